@@ -8,7 +8,6 @@ use std::str::FromStr;
 
 use clap::{Args, ValueEnum};
 use locklab_core::api::Shard;
-use locklab_core::explore::PARTS;
 use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
 
@@ -126,17 +125,9 @@ where
     }
 }
 
-/// Parses a search shard such as `3/8`. There can be at most [`PARTS`] shards.
-pub fn parse_search_shard(text: &str) -> Result<Shard, InvalidValue> {
-    parse_shard_up_to(text, PARTS)
-}
-
 /// Parses a shard such as `3/8`. There can be at most 1,000 shards.
 pub fn parse_shard(text: &str) -> Result<Shard, InvalidValue> {
-    parse_shard_up_to(text, 1_000)
-}
-
-fn parse_shard_up_to(text: &str, max: u32) -> Result<Shard, InvalidValue> {
+    let max: u32 = 1_000;
     let invalid = || {
         InvalidValue(tr!(
             "expected I/N, such as 3/8, with 1 <= I <= N <= {max}",

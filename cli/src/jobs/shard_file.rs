@@ -11,7 +11,7 @@ use crate::error::{CliError, Exit};
 use crate::output::Output;
 
 /// The only supported version of the file format.
-pub const FORMAT_VERSION: u32 = 3;
+pub const FORMAT_VERSION: u32 = 4;
 
 /// The request and result of one shard.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

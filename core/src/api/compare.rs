@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{Checkpoint, Error, Job, RunSpec, ScenarioSource, Shard, Step, StopReason, messages};
-use crate::compare::{self, Cell, CellResult, CellVerdict, FailureMode, Mechanism, Overhead, Protection};
+use crate::compare::{self, Cell, CellResult, CellVerdict, FailureMode, Mechanism, Overhead, Protection, Timing};
 use crate::i18n::Text;
 use crate::replay::{ChoiceSpec, Override};
 use crate::scenario;
@@ -15,6 +15,9 @@ pub struct CompareRequest {
     pub locks: Vec<LockSelector>,
     /// The failure modes. Empty selects all of them.
     pub against: Vec<FailureMode>,
+    /// The TTL and the work time.
+    #[serde(default)]
+    pub timing: Timing,
 }
 
 impl CompareRequest {
@@ -40,11 +43,14 @@ impl CompareRequest {
                 FailureMode::LongWork,
                 FailureMode::Pause,
                 FailureMode::LateRequest,
+                FailureMode::Partition,
                 FailureMode::Failover,
                 FailureMode::RestartEmpty,
+                FailureMode::ClockOne,
                 FailureMode::ClockMajority,
                 FailureMode::OneDown,
             ],
+            timing: Timing::default(),
         }
     }
 }
@@ -129,12 +135,16 @@ pub struct CompareCell {
 }
 
 impl CompareCell {
-    /// Evaluates a cell, and reruns its witness to obtain a replay code and an explanation.
+    /// Evaluates a cell at the default timing, and reruns its witness to obtain a replay code and an explanation.
     ///
     /// # Errors
-    /// Fails if the witness cannot be run, for example because a custom lock sends a command that is not modelled.
+    /// Fails if a custom lock sends a command that is not modelled.
     pub fn evaluate(cell: Cell) -> Result<CompareCell, Error> {
-        let mut output = CompareCell { result: cell.evaluate(), ..CompareCell::skipped(cell.failure_mode) };
+        CompareCell::with_timing(cell, Timing::default())
+    }
+
+    fn with_timing(cell: Cell, timing: Timing) -> Result<CompareCell, Error> {
+        let mut output = CompareCell { result: cell.evaluate(timing)?, ..CompareCell::skipped(cell.failure_mode) };
         if let Some(witness) = &output.result.witness {
             let run = super::run(&RunSpec {
                 scenario: ScenarioSource::built_in(&witness.scenario)?.with_lock(cell.mechanism.lock)?,
@@ -150,7 +160,7 @@ impl CompareCell {
 
     /// Returns whether the job was stopped before it evaluated this cell.
     pub fn is_skipped(&self) -> bool {
-        self.result.verdict == CellVerdict::Unknown
+        self.result.verdict == CellVerdict::Unknown && self.result.undecided.is_none()
     }
 
     fn skipped(against: FailureMode) -> CompareCell {
@@ -173,6 +183,7 @@ pub struct CompareShard {
 pub struct CompareJob {
     mechanisms: Vec<Mechanism>,
     failure_modes: Vec<FailureMode>,
+    timing: Timing,
     shard: Shard,
     issued: usize,
     result: Result<CompareShard, Error>,
@@ -201,6 +212,7 @@ impl CompareJob {
         Ok(CompareJob {
             mechanisms,
             failure_modes,
+            timing: request.timing,
             shard: Shard::WHOLE,
             issued: 0,
             result: Ok(CompareShard::default()),
@@ -244,7 +256,7 @@ impl CompareJob {
             lock: mechanism.lock.name.to_string(),
             resource: mechanism.protection,
             title: mechanism.title(),
-            cost: Overhead::measure(mechanism).ok(),
+            cost: Overhead::measure(mechanism),
             cells: self.failure_modes.iter().copied().map(CompareCell::skipped).collect(),
         }
     }
@@ -274,7 +286,7 @@ impl Job for CompareJob {
         }
         let width = self.failure_modes.len();
         let cell = Cell { mechanism: self.mechanisms[index / width], failure_mode: self.failure_modes[index % width] };
-        Ok(CompareShard { cells: vec![(index, CompareCell::evaluate(cell)?)], stopped: None })
+        Ok(CompareShard { cells: vec![(index, CompareCell::with_timing(cell, self.timing)?)], stopped: None })
     }
 
     fn record(&mut self, output: Self::Output) {

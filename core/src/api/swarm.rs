@@ -10,7 +10,7 @@ use super::job::take_runs;
 use super::shrink::ShrinkRequest;
 use super::{Checkpoint, Error, Job, LoadedScenario, RunSpec, Step, StopReason};
 use crate::check::Property;
-use crate::explore::{Counterexample, Swarm};
+use crate::explore::{Swarm, SwarmRun};
 use crate::i18n::Text;
 
 /// A random search. Its unit of work is a run.
@@ -23,6 +23,8 @@ pub struct SwarmJob {
     /// The properties that have no counterexample yet.
     unviolated: Vec<Property>,
     report: SwarmReport,
+    /// Set if a run used a command that is not modelled, which ends the job.
+    error: Option<Error>,
 }
 
 /// The result of a random search.
@@ -36,6 +38,8 @@ pub struct SwarmReport {
     pub lock: String,
     /// The number of runs checked.
     pub runs: u64,
+    /// The number of those runs that were abandoned after [`Swarm::MAX_STEPS`] steps.
+    pub truncated: u64,
     /// The number of the first run that violates each property, with a request to shrink that run.
     pub counterexamples: Vec<(u64, ShrinkRequest)>,
     /// The reason why the search stopped early, if it did.
@@ -56,17 +60,27 @@ impl SwarmJob {
             title: loaded.scenario.title.clone(),
             lock: lock.name.to_string(),
             runs: 0,
+            truncated: 0,
             counterexamples: Vec::new(),
             stopped: None,
         };
-        Ok(SwarmJob { spec: request.spec.clone(), loaded, swarm, remaining: 0..runs, unviolated, report })
+        Ok(SwarmJob { spec: request.spec.clone(), loaded, swarm, remaining: 0..runs, unviolated, report, error: None })
     }
 
-    fn record_run(&mut self, run: u64, counterexamples: Vec<Counterexample>) {
-        if self.unviolated.is_empty() {
+    fn is_decided(&self) -> bool {
+        self.unviolated.is_empty() || self.error.is_some()
+    }
+
+    fn record_run(&mut self, run: u64, result: Result<SwarmRun, Error>) {
+        if self.is_decided() {
             return;
         }
+        let Ok(SwarmRun { counterexamples, is_truncated }) = result else {
+            self.error = result.err();
+            return;
+        };
         self.report.runs += 1;
+        self.report.truncated += u64::from(is_truncated);
         for counterexample in counterexamples {
             let Some(index) = self.unviolated.iter().position(|other| *other == counterexample.property) else {
                 continue;
@@ -82,11 +96,11 @@ impl SwarmJob {
 
 impl Job for SwarmJob {
     type Task = Range<u64>;
-    type Output = Result<Vec<(u64, Vec<Counterexample>)>, StopReason>;
+    type Output = Result<Vec<(u64, Result<SwarmRun, Error>)>, StopReason>;
     type Report = SwarmReport;
 
     fn next_batch(&mut self) -> Vec<Range<u64>> {
-        if self.unviolated.is_empty() || self.report.stopped.is_some() {
+        if self.is_decided() || self.report.stopped.is_some() {
             return Vec::new();
         }
         take_runs(&mut self.remaining)
@@ -95,19 +109,19 @@ impl Job for SwarmJob {
     fn execute(&self, runs: Range<u64>, checkpoint: Checkpoint<'_>) -> Self::Output {
         match checkpoint(Step::new(runs.end - runs.start)) {
             Some(reason) => Err(reason),
-            None => Ok(runs.map(|run| (run, self.swarm.run(run, &self.unviolated))).collect()),
+            None => Ok(runs.map(|run| (run, self.swarm.run(run, &self.unviolated).map_err(Error::from))).collect()),
         }
     }
 
     fn record(&mut self, output: Self::Output) {
         match output {
-            Ok(runs) => runs.into_iter().for_each(|(run, counterexamples)| self.record_run(run, counterexamples)),
+            Ok(runs) => runs.into_iter().for_each(|(run, result)| self.record_run(run, result)),
             Err(reason) => self.report.stopped = Some(reason),
         }
     }
 
     fn report(&self) -> Result<SwarmReport, Error> {
-        Ok(self.report.clone())
+        self.error.clone().map_or_else(|| Ok(self.report.clone()), Err)
     }
 
     fn total_work(&self) -> Option<u64> {

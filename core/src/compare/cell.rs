@@ -1,22 +1,13 @@
 //! Evaluates one mechanism under one failure mode.
 
-use std::sync::Arc;
-
-use super::injection::{Injections, injections};
-use super::injection_point::{InjectionPoint, injection_points};
-use super::outcome::{FAULTY_CLIENT, RunOutcome, Severity};
-use super::workload::{self, Overrides};
-use super::{CellResult, CellVerdict, FailureMode, Inapplicable, Mechanism, Witness, Workload, messages};
-use crate::choices::Choices;
-use crate::history::{ClientEvent, EventKind, History};
+use super::baseline::Baseline;
+use super::injection::injections;
+use super::outcome::{RunOutcome, Severity};
+use super::setup::{Rejection, Setup, Variant};
+use super::{CellResult, CellVerdict, FailureMode, Inapplicable, Mechanism, Timing, Witness, messages};
 use crate::i18n::Text;
-use crate::locks::{LockSpec, ServerRequirement};
-use crate::scenario::{Fault, format_faults};
-use crate::sim::{self, Model, NotApplicable, Plan, Recorder, World};
+use crate::sim::NotApplicable;
 use crate::time::Span;
-
-/// The step limit, which stops runs that do not terminate.
-const MAX_STEPS: u64 = 50_000;
 
 /// A cell of the comparison matrix.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,118 +18,59 @@ pub struct Cell {
     pub failure_mode: FailureMode,
 }
 
-/// A workload prepared for one lock, with its fault-free history.
-#[derive(Clone, Debug)]
-pub(super) struct Baseline {
-    pub workload: Workload,
-    pub overrides: Overrides,
-    pub plan: Plan,
-    pub history: History,
-}
-
 impl Cell {
-    /// Runs the workload once for each injection. If any run corrupts data, also finds the threshold.
-    pub fn evaluate(&self) -> CellResult {
-        let mut result = self.run_injections();
-        if result.verdict == CellVerdict::Corrupted {
-            result.threshold = self.threshold();
-        }
-        result
+    /// Injects the fault into each variant of the workload until one corrupts data, and then finds the threshold.
+    ///
+    /// # Errors
+    /// Fails if a run uses a command that is not modelled.
+    pub fn evaluate(&self, timing: Timing) -> Result<CellResult, NotApplicable> {
+        let with_threshold = |(result, corrupting): (CellResult, Option<Baseline>)| {
+            Ok(CellResult { threshold: corrupting.map_or(Ok(None), |baseline| baseline.threshold())?, ..result })
+        };
+        self.run_variants(timing).and_then(with_threshold).or_else(rejected)
     }
 
     /// Like [`Cell::evaluate`], but skips the threshold search.
-    pub(super) fn run_injections(&self) -> CellResult {
-        let (workload, variants) = workload::variants(&self.mechanism, self.failure_mode);
+    ///
+    /// # Errors
+    /// Fails if a run uses a command that is not modelled.
+    pub fn decide(&self, timing: Timing) -> Result<CellResult, NotApplicable> {
+        self.run_variants(timing).map(|(result, _)| result).or_else(rejected)
+    }
+
+    /// Returns the result, and the variant that corrupted data, if one did.
+    fn run_variants(&self, timing: Timing) -> Result<(CellResult, Option<Baseline>), Rejection> {
+        let setup = Setup::new(*self, timing)?;
         let mut tally = Tally::default();
-        for overrides in variants {
-            let baseline = match Baseline::new(workload, overrides, self.mechanism.lock) {
-                Ok(baseline) => baseline,
-                Err(NotApplicable { reason }) => return CellResult::not_applicable(Inapplicable::Incompatible(reason)),
-            };
-            let Injections { runs, coverage } = match injections(self.failure_mode, &baseline) {
-                Ok(placements) => placements,
-                Err(reason) => return CellResult::not_applicable(reason),
-            };
-            tally.coverage = coverage;
-            for faults in runs {
-                let outcome = baseline.run(&faults, self.failure_mode);
-                // A run in which no fault took effect is no evidence of fault tolerance.
-                if !faults.is_empty() && outcome.ineffective_faults == faults.len() {
-                    continue;
-                }
-                tally.add(outcome, || baseline.witness(&faults, &self.mechanism));
+        for variant in setup.variants() {
+            let baseline = setup.baseline(variant)?;
+            // Work that is too long even without a fault says nothing about the fault. `long-work` reports it.
+            let is_long = variant.work > timing.short_work() && self.failure_mode != FailureMode::LongWork;
+            if is_long && matches!(baseline.outcome().severity, Severity::Corrupted | Severity::Unavailable) {
+                continue;
+            }
+            match tally.add_variant(&baseline) {
+                // A fault can apply to the first variant only, as when A never gets to release in another.
+                Err(Rejection::Inapplicable(_)) if !tally.variants.is_empty() => {}
+                result => result?,
+            }
+            if tally.corrupted > 0 {
+                return Ok((tally.finish(&setup), Some(baseline)));
             }
         }
-        tally.finish()
+        let result = tally.finish(&setup);
+        let fits = timing.work().is_some_and(|work| work < setup.ttl);
+        if self.failure_mode == FailureMode::LongWork && fits && result.verdict == CellVerdict::Safe {
+            return Err(Rejection::Inapplicable(Inapplicable::ShortWork));
+        }
+        Ok((result, None))
     }
 }
 
-impl Baseline {
-    /// Prepares a workload for `lock`. If no client acquires the lock in the fault-free run, retries with replicas (for
-    /// locks that use WAIT) and then with a longer lease (for services with a minimum TTL).
-    ///
-    /// # Errors
-    /// Fails if the lock is incompatible with the workload or is never acquired.
-    pub fn new(workload: Workload, overrides: Overrides, lock: &LockSpec) -> Result<Baseline, NotApplicable> {
-        let replicated =
-            if lock.requires == ServerRequirement::Redis { workload::replicated() } else { Overrides::new() };
-        for extra in [Overrides::new(), replicated, workload::long_lease()] {
-            let baseline = Baseline::prepare(workload, overrides.iter().cloned().chain(extra).collect(), lock)?;
-            if baseline.has_acquisition() {
-                return Ok(baseline);
-            }
-        }
-        Err(NotApplicable { reason: messages::never_acquired() })
-    }
-
-    fn prepare(workload: Workload, overrides: Overrides, lock: &LockSpec) -> Result<Baseline, NotApplicable> {
-        let scenario = workload.scenario(&overrides);
-        let plan = Plan::new(&scenario, lock)?;
-        let (run, _) = sim::simulate_once(Arc::new(plan.clone()), Choices::defaults(), sim::MAX_STEPS)?;
-        Ok(Baseline { workload, overrides, plan, history: run.history })
-    }
-
-    pub fn injection_points(&self) -> Vec<InjectionPoint> {
-        injection_points(&self.history, FAULTY_CLIENT)
-    }
-
-    fn has_acquisition(&self) -> bool {
-        let entered = |kind: &EventKind| matches!(kind, EventKind::Client { event: ClientEvent::Entered { .. }, .. });
-        self.history.events.iter().any(|event| entered(&event.kind))
-    }
-
-    pub fn ttl(&self) -> Span {
-        self.plan.params.first().map_or(Span::from_secs(3), |params| params.ttl)
-    }
-
-    /// Returns how long an unresponsive holder blocks other clients: the TTL plus any lock delay (Consul).
-    pub fn blocking_time(&self) -> Span {
-        self.ttl() + self.plan.lock.lock_delay()
-    }
-
-    /// Returns the longest fault duration to try, which outlasts both the lease and the next holder's work.
-    pub fn max_fault_duration(&self) -> Span {
-        self.blocking_time() + Span(self.blocking_time().0 / 3 * 2)
-    }
-
-    pub fn run(&self, faults: &[Fault], failure_mode: FailureMode) -> RunOutcome {
-        let plan = Arc::new(Plan { faults: faults.to_vec(), ..self.plan.clone() });
-        let Ok(mut world) = World::new(plan.clone(), Model::new(plan), Recorder::default(), Choices::defaults());
-        let Ok(_) = world.run_to_end(MAX_STEPS);
-        RunOutcome::from_events(&world.into_sink().events, &self.plan.header, self.workload, failure_mode)
-    }
-
-    pub fn witness(&self, faults: &[Fault], mechanism: &Mechanism) -> Witness {
-        let mut overrides = self.overrides.clone();
-        if !faults.is_empty() {
-            overrides.push(("fault".into(), format_faults(faults, &self.plan.header)));
-        }
-        Witness {
-            scenario: self.workload.name().to_owned(),
-            lock: mechanism.lock.name.to_string(),
-            overrides,
-            violated: Vec::new(),
-        }
+fn rejected(rejection: Rejection) -> Result<CellResult, NotApplicable> {
+    match rejection {
+        Rejection::Inapplicable(reason) => Ok(CellResult::not_applicable(reason)),
+        Rejection::Unsupported(error) => Err(error),
     }
 }
 
@@ -151,7 +83,8 @@ struct Tally {
     overlapped: u32,
     completed: u32,
     longest_wait: Span,
-    coverage: Text,
+    undecided: Option<Text>,
+    variants: Vec<Variant>,
     worst: Option<(Rank, Witness)>,
 }
 
@@ -159,6 +92,18 @@ struct Tally {
 type Rank = (Severity, bool);
 
 impl Tally {
+    fn add_variant(&mut self, baseline: &Baseline) -> Result<(), Rejection> {
+        for faults in injections(baseline).map_err(Rejection::Inapplicable)? {
+            let outcome = baseline.run(&faults)?;
+            // A run in which no fault took effect is no evidence of fault tolerance.
+            if faults.is_empty() || outcome.ineffective_faults < faults.len() {
+                self.add(outcome, || baseline.witness(&faults));
+            }
+        }
+        self.variants.push(baseline.variant);
+        Ok(())
+    }
+
     fn add(&mut self, run: RunOutcome, witness: impl FnOnce() -> Witness) {
         self.runs += 1;
         self.corrupted += u32::from(run.severity == Severity::Corrupted);
@@ -166,6 +111,7 @@ impl Tally {
         self.overlapped += u32::from(run.overlapped);
         self.completed += u32::from(run.completed);
         self.longest_wait = self.longest_wait.max(run.longest_wait);
+        self.undecided = self.undecided.take().or(run.undecided);
         let rank = (run.severity, run.overlapped);
         let worst = self.worst.as_ref().map_or((Severity::Safe, false), |(worst, _)| *worst);
         // Keep the first run that corrupts data, with or without overlap.
@@ -175,11 +121,12 @@ impl Tally {
         }
     }
 
-    fn finish(self) -> CellResult {
+    fn finish(self, setup: &Setup) -> CellResult {
         if self.runs == 0 {
             return CellResult::not_applicable(Inapplicable::NoEffect);
         }
         let verdict = match (self.corrupted, self.unavailable) {
+            (0, _) if self.undecided.is_some() => CellVerdict::Unknown,
             (0, 0) => CellVerdict::Safe,
             (0, _) => CellVerdict::Unavailable,
             _ => CellVerdict::Corrupted,
@@ -192,7 +139,8 @@ impl Tally {
             overlapped: self.overlapped,
             completed: self.completed,
             longest_wait: self.longest_wait,
-            coverage: self.coverage,
+            undecided: self.undecided.filter(|_| self.corrupted == 0),
+            coverage: messages::coverage(setup, &self.variants),
             threshold: None,
             witness: self.worst.map(|(_, witness)| witness),
         }
@@ -205,6 +153,11 @@ mod tests {
 
     #[test]
     fn a_cell_without_effective_runs_is_not_safe() {
-        assert_eq!(Tally::default().finish().verdict, CellVerdict::NotApplicable { reason: Inapplicable::NoEffect });
+        let cell = Cell { mechanism: crate::compare::mechanisms()[0], failure_mode: FailureMode::Pause };
+        let setup = Setup::new(cell, Timing::default()).expect("a built-in lock");
+        assert_eq!(
+            Tally::default().finish(&setup).verdict,
+            CellVerdict::NotApplicable { reason: Inapplicable::NoEffect }
+        );
     }
 }

@@ -4,52 +4,32 @@ use std::collections::BTreeSet;
 use std::slice;
 use std::sync::Arc;
 
-use super::cell::Baseline;
+use super::baseline::Baseline;
 use super::injection_point::{Activity, ClientPhase, InjectionPoint};
 use super::outcome::FAULTY_CLIENT;
-use super::{FailureMode, Inapplicable, messages};
+use super::setup::Setup;
+use super::{FailureMode, Inapplicable};
 use crate::history::{EventKind, Machine, MessageFault};
-use crate::i18n::Text;
 use crate::locks::ServerRequirement;
 use crate::scenario::{Fault, FaultKind, MessageDirection};
 use crate::time::Span;
 use crate::wire::{Command, NodeId};
 
-/// The runs that test one failure mode.
-#[derive(Clone, Debug)]
-pub(super) struct Injections {
-    /// The faults of each run.
-    pub runs: Vec<Vec<Fault>>,
-    /// A description of these runs for the report.
-    pub coverage: Text,
-}
-
-/// The duration of a temporary outage. It exceeds the workloads' liveness bound.
-pub(super) const OUTAGE: Span = Span::from_secs(7);
-/// The downtime of a restart.
-const RESTART: Span = Span::from_millis(100);
-/// The time from a master's crash to the promotion of a replica.
-const PROMOTION: Span = Span::from_millis(100);
-
 /// The fault sets to try at each injection point, one per run.
 type FaultSets = Vec<Vec<FaultKind>>;
 
-/// Returns the runs for a failure mode, with the default fault durations.
-pub(super) fn injections(failure_mode: FailureMode, baseline: &Baseline) -> Result<Injections, Inapplicable> {
-    expand(failure_mode, baseline, &durations(baseline.blocking_time()), clock_jump(baseline.ttl()))
+/// Returns the faults of each run, with the default fault durations.
+pub(super) fn injections(baseline: &Baseline) -> Result<Vec<Vec<Fault>>, Inapplicable> {
+    expand(baseline, &durations(&baseline.setup), clock_jump(&baseline.setup))
 }
 
 /// Returns the runs for a single fault duration or clock jump. Empty if the failure mode does not apply.
-pub(super) fn with_duration(failure_mode: FailureMode, baseline: &Baseline, duration: Span) -> Vec<Vec<Fault>> {
-    expand(failure_mode, baseline, &[duration], duration).map_or(Vec::new(), |injections| injections.runs)
+pub(super) fn with_duration(baseline: &Baseline, duration: Span) -> Vec<Vec<Fault>> {
+    expand(baseline, &[duration], duration).unwrap_or_default()
 }
 
-fn expand(
-    failure_mode: FailureMode,
-    baseline: &Baseline,
-    durations: &[Span],
-    clock_jump: Span,
-) -> Result<Injections, Inapplicable> {
+fn expand(baseline: &Baseline, durations: &[Span], clock_jump: Span) -> Result<Vec<Vec<Fault>>, Inapplicable> {
+    let (setup, failure_mode) = (&baseline.setup, baseline.setup.cell.failure_mode);
     check_applicable(failure_mode, baseline)?;
     let nodes = baseline.plan.params.first().map_or(Vec::new(), |params| params.nodes.clone());
     let all_points = baseline.injection_points();
@@ -59,11 +39,9 @@ fn expand(
     let everywhere = points_where(|_| true);
     let jumps = [signed(clock_jump), -signed(clock_jump)];
     let (points, fault_sets): (Vec<InjectionPoint>, FaultSets) = match failure_mode {
-        FailureMode::LongWork | FailureMode::ReEntry => {
-            return Ok(Injections { runs: vec![Vec::new()], coverage: messages::coverage(failure_mode, 0, baseline) });
-        }
-        FailureMode::CrashHolding => (points_where(|point| point.phase == ClientPhase::Holding), crashes()),
-        FailureMode::CrashBetween => (points_where(|point| point.phase != ClientPhase::Holding), crashes()),
+        FailureMode::LongWork | FailureMode::ReEntry => return Ok(vec![Vec::new()]),
+        FailureMode::CrashHolding => (points_where(|point| point.phase == ClientPhase::Holding), crashes(setup)),
+        FailureMode::CrashBetween => (points_where(|point| point.phase != ClientPhase::Holding), crashes(setup)),
         FailureMode::Pause => (everywhere, pauses(durations)),
         FailureMode::PauseAfterCheck => (points_where(|point| point.phase == ClientPhase::Checked), pauses(durations)),
         FailureMode::LateRequest => (
@@ -89,9 +67,9 @@ fn expand(
         FailureMode::Failover => {
             let replicas = (0..baseline.plan.nodes.len()).filter(|index| baseline.plan.nodes[*index].is_replica);
             let promoted = replicas.map(|index| NodeId(index as u8));
-            (everywhere, promoted.map(|to| vec![FaultKind::Failover { to, after: PROMOTION }]).collect())
+            (everywhere, promoted.map(|to| vec![FaultKind::Failover { to, after: downtime(setup) }]).collect())
         }
-        FailureMode::RestartEmpty => (everywhere, restarts(&nodes)),
+        FailureMode::RestartEmpty => (everywhere, restarts(&nodes, setup)),
         FailureMode::ClockOne => {
             let each = nodes.iter().flat_map(|node| jumps.map(|by| vec![jump(Machine::Node(*node), by)]));
             (everywhere, each.collect())
@@ -103,8 +81,10 @@ fn expand(
         FailureMode::ClockClient => {
             (everywhere, jumps.map(|by| vec![jump(Machine::Client(FAULTY_CLIENT), by)]).to_vec())
         }
-        FailureMode::OneDown => (everywhere, nodes.iter().flat_map(|node| outages(slice::from_ref(node))).collect()),
-        FailureMode::MajorityDown => (everywhere, outages(majority(&nodes))),
+        FailureMode::OneDown => {
+            (everywhere, nodes.iter().flat_map(|node| outages(slice::from_ref(node), setup)).collect())
+        }
+        FailureMode::MajorityDown => (everywhere, outages(majority(&nodes), setup)),
         FailureMode::Eviction => {
             let evict = |key: &Arc<str>, node: NodeId| vec![FaultKind::Evict { node, key: key.clone() }];
             let keys = keys(baseline);
@@ -130,8 +110,7 @@ fn expand(
     let run = |point: &InjectionPoint, kinds: &Vec<FaultKind>| -> Vec<Fault> {
         kinds.iter().map(|kind| Fault { kind: kind.clone(), at: point.at.clone() }).collect()
     };
-    let runs = points.iter().flat_map(|point| fault_sets.iter().map(|kinds| run(point, kinds))).collect();
-    Ok(Injections { runs, coverage: messages::coverage(failure_mode, points.len() as u64, baseline) })
+    Ok(points.iter().flat_map(|point| fault_sets.iter().map(|kinds| run(point, kinds))).collect())
 }
 
 fn check_applicable(failure_mode: FailureMode, baseline: &Baseline) -> Result<(), Inapplicable> {
@@ -177,20 +156,31 @@ fn check_applicable(failure_mode: FailureMode, baseline: &Baseline) -> Result<()
     }
 }
 
-/// Returns fault durations that end before the lease expires, during the next holder's work, and after it.
-pub(super) fn durations(blocking_time: Span) -> [Span; 3] {
-    let two_thirds = Span(blocking_time.0 / 3 * 2);
-    [two_thirds, blocking_time + Span::from_millis(500), blocking_time + two_thirds]
+/// Returns fault durations that end during the next holder's work, counted from the end and from the start of A's
+/// work, and one that ends after it.
+pub(super) fn durations(setup: &Setup) -> [Span; 3] {
+    let past_expiry = setup.blocking_time() + setup.timing.scale(500);
+    [past_expiry - setup.timing.short_work(), past_expiry, setup.long_time()]
 }
 
 /// Returns a clock jump that is large enough to expire a fresh lease.
-pub(super) fn clock_jump(ttl: Span) -> Span {
-    ttl + Span(ttl.0 / 3)
+pub(super) fn clock_jump(setup: &Setup) -> Span {
+    Span::from_millis(setup.ttl.as_millis() * 4 / 3)
 }
 
-fn crashes() -> FaultSets {
+/// Returns the duration of a temporary outage. It exceeds the workloads' liveness bound.
+pub(super) fn outage(setup: &Setup) -> Span {
+    Span::from_millis(setup.blocking_time().as_millis() * 7 / 3)
+}
+
+/// Returns the duration of a restart or a failover. The worst case is one that ends while A is still working.
+pub(super) fn downtime(setup: &Setup) -> Span {
+    Span::from_millis(setup.timing.short_work().as_millis() / 15)
+}
+
+fn crashes(setup: &Setup) -> FaultSets {
     let crash = |restart| vec![FaultKind::Crash { client: FAULTY_CLIENT, restart }];
-    vec![crash(None), crash(Some(Span::from_secs(1)))]
+    vec![crash(None), crash(Some(setup.timing.scale(1_000)))]
 }
 
 fn pauses(durations: &[Span]) -> FaultSets {
@@ -213,17 +203,17 @@ fn jump(machine: Machine, by: i64) -> FaultKind {
 }
 
 /// Restarts each node separately, and then all nodes together as in a power failure.
-fn restarts(nodes: &[NodeId]) -> FaultSets {
-    let down = |node: &NodeId| FaultKind::Down { node: *node, restart: Some(RESTART), data_kept: Some(false) };
+fn restarts(nodes: &[NodeId], setup: &Setup) -> FaultSets {
+    let down = |node: &NodeId| FaultKind::Down { node: *node, restart: Some(downtime(setup)), data_kept: Some(false) };
     let separately = nodes.iter().map(|node| vec![down(node)]);
     let together = nodes.iter().map(down).collect();
     separately.chain((nodes.len() > 1).then_some(together)).collect()
 }
 
 /// Takes all of `nodes` down together, once temporarily and once permanently.
-fn outages(nodes: &[NodeId]) -> FaultSets {
+fn outages(nodes: &[NodeId], setup: &Setup) -> FaultSets {
     let down = |node: &NodeId, restart| FaultKind::Down { node: *node, restart, data_kept: Some(true) };
-    [Some(OUTAGE), None].map(|restart| nodes.iter().map(|node| down(node, restart)).collect()).to_vec()
+    [Some(outage(setup)), None].map(|restart| nodes.iter().map(|node| down(node, restart)).collect()).to_vec()
 }
 
 fn majority(nodes: &[NodeId]) -> &[NodeId] {

@@ -1,25 +1,27 @@
 //! Localized messages for the comparison.
 
-use super::cell::Baseline;
-use super::injection::{OUTAGE, clock_jump, durations};
+use super::baseline::Baseline;
+use super::injection::{clock_jump, downtime, durations, outage};
+use super::setup::{Setup, Variant};
 use super::{
-    CellResult, CellVerdict, FailureMode, Inapplicable, LONGER_LEASE, Mechanism, Protection, Threshold,
-    UnknownMechanism, WORK, Workload,
+    CellResult, CellVerdict, FailureMode, Inapplicable, Mechanism, Protection, Threshold, Timing, UnknownMechanism,
 };
+use crate::check::Property;
+use crate::history::EndReason;
 use crate::i18n::{Text, suggest_or_list};
 use crate::tr;
 
-/// Describes the workload and the limits of the verdicts. Show this with every comparison.
-pub fn workload_note() -> Text {
+/// Describes the workloads that the verdicts cover. Show this with every comparison.
+pub fn workload_note(timing: Timing) -> Text {
+    let work = match timing.work() {
+        Some(work) => tr!("work of up to {work}", "工作时间最长 {work}", work),
+        None => tr!("short and long work", "长短两种工作时间"),
+    };
     tr!(
-        "Workload: a {lease} lease ({longer} if the service requires it), {work} of work by default, clients that \
-         start one after another, and one fault per run. \"ok\" covers only this workload: longer work or \
-         simultaneous acquisitions can still corrupt data.",
-        "工作负载：租约 {lease}（服务有下限要求时为 {longer}），默认工作 {work}，客户端先后启动，每次运行一个故障。\
-         “正常”仅针对此负载：工作时间更长或多个客户端同时获取锁时，数据仍可能损坏。",
-        lease = Workload::Update.lease(),
-        longer = LONGER_LEASE,
-        work = WORK
+        "Tested: a {ttl} TTL, {work}, staggered and simultaneous starts, one fault per run.",
+        "测试范围：TTL {ttl}，{work}，先后启动和同时启动，每次运行一个故障。",
+        ttl = timing.ttl(),
+        work
     )
 }
 
@@ -166,7 +168,7 @@ impl CellVerdict {
             CellVerdict::Corrupted => tr!("unsafe", "不安全"),
             CellVerdict::Unavailable => tr!("blocked", "阻塞"),
             CellVerdict::NotApplicable { .. } => tr!("n/a", "不适用"),
-            CellVerdict::Unknown => tr!("skipped", "未运行"),
+            CellVerdict::Unknown => tr!("unknown", "无法判定"),
         }
     }
 }
@@ -197,6 +199,7 @@ impl Inapplicable {
                 tr!("the run has no event at which to inject this fault", "运行中没有可注入该故障的事件")
             }
             Inapplicable::NoEffect => tr!("the fault took effect in none of the runs", "该故障在所有运行中均未生效"),
+            Inapplicable::ShortWork => tr!("the work fits in the lease", "工作时间未超过租约"),
             Inapplicable::Incompatible(reason) => reason.clone(),
         }
     }
@@ -220,7 +223,10 @@ impl CellResult {
             CellVerdict::NotApplicable { reason } => {
                 tr!("not applicable: {cause}", "不适用：{cause}", cause = reason.message())
             }
-            CellVerdict::Unknown => self.verdict.title(),
+            CellVerdict::Unknown => match &self.undecided {
+                Some(cause) => tr!("unknown: {cause}", "无法判定：{cause}", cause),
+                None => tr!("skipped", "未运行"),
+            },
         }
     }
 
@@ -286,41 +292,71 @@ impl Threshold {
     }
 }
 
-/// Describes the runs that test `failure_mode` at `points` injection points.
-pub(super) fn coverage(failure_mode: FailureMode, points: u64, baseline: &Baseline) -> Text {
-    let (ttl, spans) = (baseline.ttl(), durations(baseline.blocking_time()).to_vec());
-    let variants = match failure_mode {
-        FailureMode::LongWork => {
-            return tr!("work of 2 s to 12 s with a {ttl} lease", "租约 {ttl}，工作 2 秒到 12 秒", ttl);
+pub(super) fn undecided(property: Property, end: Option<EndReason>) -> Text {
+    match end {
+        Some(EndReason::EventLimit) => {
+            tr!("a run was cut off after {steps} steps", "有运行在 {steps} 步后被截断", steps = Baseline::MAX_STEPS)
         }
+        _ => tr!("{name} could not be checked", "无法检查 {name}", name = property.name()),
+    }
+}
+
+/// Describes the workloads and the faults that were tried.
+pub(super) fn coverage(setup: &Setup, variants: &[Variant]) -> Text {
+    let workloads = variants.chunk_by(|left, right| left.work == right.work).map(|variants| {
+        let mut staggers: Vec<_> = variants.iter().map(|variant| variant.stagger).collect();
+        staggers.sort();
+        match setup.cell.failure_mode {
+            FailureMode::Duplicate => tr!("A works alone for {work}", "A 单独工作 {work}", work = variants[0].work),
+            _ => tr!(
+                "A works for {work} (B starts {staggers} after A)",
+                "A 工作 {work}（B 晚 {staggers}启动）",
+                work = variants[0].work,
+                staggers
+            ),
+        }
+    });
+    let (workloads, faults) = (Text::join_clauses(workloads), faults(setup));
+    tr!("{faults}; TTL {ttl}; {workloads}", "{faults}；TTL {ttl}；{workloads}", faults, ttl = setup.ttl, workloads)
+}
+
+fn faults(setup: &Setup) -> Text {
+    let spans = durations(setup).to_vec();
+    let variants = match setup.cell.failure_mode {
+        FailureMode::LongWork => return tr!("no fault", "无故障"),
         FailureMode::ReEntry => return tr!("a nested acquisition by the holder", "持有者嵌套获取同一把锁"),
-        FailureMode::CrashHolding | FailureMode::CrashBetween => {
-            tr!("without a restart, and with one after 1 s", "不重启，或 1 秒后重启")
-        }
+        FailureMode::CrashHolding | FailureMode::CrashBetween => tr!("with and without a restart", "重启或不重启"),
         FailureMode::Pause | FailureMode::PauseAfterCheck | FailureMode::LateRequest | FailureMode::LateRelease => {
             tr!("durations of {spans}", "时长 {spans}", spans)
         }
         FailureMode::Partition => tr!("for {spans}, and permanently", "时长 {spans}，以及永久", spans),
         FailureMode::LostReply => tr!("one lost reply", "丢失一条回复"),
         FailureMode::Duplicate => tr!("one duplicated request", "重复一条请求"),
-        FailureMode::Failover => tr!("failover to a fast and to a slow replica", "分别切换到低延迟和高延迟的副本"),
+        FailureMode::Failover => tr!(
+            "failover to a fast and to a slow replica within {time}",
+            "在 {time}内分别切换到低延迟和高延迟的副本",
+            time = downtime(setup)
+        ),
         FailureMode::RestartEmpty => {
-            tr!("each server, and all servers together", "每台服务器分别重启，以及全部同时重启")
+            tr!(
+                "each server, and all together, for {time}",
+                "每台服务器分别重启，以及全部同时重启，历时 {time}",
+                time = downtime(setup)
+            )
         }
         FailureMode::ClockOne | FailureMode::ClockMajority | FailureMode::ClockClient => {
-            tr!("{jump} forward and backward", "向前、向后各跳变 {jump}", jump = clock_jump(ttl))
+            tr!("{jump} forward and backward", "向前、向后各跳变 {jump}", jump = clock_jump(setup))
         }
         FailureMode::OneDown => {
-            tr!("each server, for {outage} and permanently", "每台服务器，时长 {outage}及永久", outage = OUTAGE)
+            tr!("each server, for {outage} and permanently", "每台服务器，时长 {outage}及永久", outage = outage(setup))
         }
-        FailureMode::MajorityDown => tr!("for {outage} and permanently", "时长 {outage}及永久", outage = OUTAGE),
+        FailureMode::MajorityDown => tr!("for {outage} and permanently", "时长 {outage}及永久", outage = outage(setup)),
         FailureMode::Eviction | FailureMode::ForeignDelete => tr!("each key", "每个键"),
     };
     tr!(
-        "{variants}, injected at {points} of client A's events",
-        "{variants}；在客户端 A 的 {points} 个事件处逐一注入",
-        variants,
-        points
+        "{variants}, injected at each applicable event of client A",
+        "{variants}；在客户端 A 的各个适用事件处逐一注入",
+        variants
     )
 }
 

@@ -5,17 +5,18 @@
 //! or blocked the other client, and a [`Witness`] reproduces the worst run.
 //!
 //! ```text
-//! workload -> fault-free baseline -> injection points -> one run per point and duration -> verdict
+//! workload -> variants (work time, contention) -> fault-free baseline -> injection points -> runs -> verdict
 //! ```
 //!
 //! Cells are independent and deterministic. [`crate::api::compare::CompareJob`] evaluates a matrix of them.
 //!
 //! # Limits
 //!
-//! A verdict covers one workload with fixed timing and one fault per run (which may affect several servers). A cell
-//! that is safe here can fail with longer work or simultaneous acquisitions. `locklab explore` searches further.
+//! A verdict covers one [`Timing`], default lock settings and one fault per run (which may affect several servers).
+//! Tests check that neither a built-in scenario nor a search contradicts it.
 
 pub mod advice;
+mod baseline;
 mod cell;
 mod failure_mode;
 mod injection;
@@ -25,9 +26,11 @@ mod messages;
 mod outcome;
 mod overhead;
 mod result;
+mod setup;
 #[cfg(test)]
 mod tests;
 mod threshold;
+mod timing;
 mod workload;
 
 pub use cell::Cell;
@@ -37,4 +40,5 @@ pub use messages::workload_note;
 pub use overhead::{Overhead, ROUND_TRIP};
 pub use result::{CellResult, CellVerdict, Inapplicable, Witness};
 pub use threshold::Threshold;
-pub use workload::{LONGER_LEASE, WORK, Workload};
+pub use timing::Timing;
+use workload::Workload;

@@ -1,8 +1,10 @@
 //! Classifies a single run by its effect on the data and on the healthy client.
 
-use super::{FailureMode, Workload};
-use crate::check::{Checker, Property, Violation};
-use crate::history::{ClientEvent, Effect, Event, EventKind, Guard, Header, LockEvent, Operation, Outcome};
+use super::setup::Setup;
+use super::{FailureMode, Workload, messages};
+use crate::check::{Checker, Property, Verdict, Violation};
+use crate::history::{ClientEvent, Effect, Event, EventKind, Guard, Header, History, LockEvent, Operation, Outcome};
+use crate::i18n::Text;
 use crate::time::{Span, Time};
 use crate::wire::ClientId;
 
@@ -38,6 +40,8 @@ pub(super) struct RunOutcome {
     pub longest_wait: Span,
     pub violated: Vec<Property>,
     pub ineffective_faults: usize,
+    /// The reason that the safety of the data is unknown, if it is.
+    pub undecided: Option<Text>,
 }
 
 /// The severity of a run, from best to worst.
@@ -47,15 +51,17 @@ pub(super) enum Severity {
     Safe,
     /// The data is safe, but the healthy client was blocked.
     Unavailable,
+    /// The data may or may not be safe.
+    Unknown,
     /// The data was corrupted.
     Corrupted,
 }
 
 impl RunOutcome {
-    pub fn from_events(events: &[Event], header: &Header, workload: Workload, failure_mode: FailureMode) -> RunOutcome {
-        let mut classifier = Classifier::new(header, workload);
-        events.iter().for_each(|event| classifier.observe(event));
-        classifier.finish(failure_mode)
+    pub fn new(history: &History, setup: &Setup) -> RunOutcome {
+        let mut classifier = Classifier::new(&history.header, setup.workload());
+        history.events.iter().for_each(|event| classifier.observe(event));
+        classifier.finish(setup.cell.failure_mode)
     }
 }
 
@@ -83,8 +89,11 @@ impl Classifier {
             Workload::Once | Workload::Stock => self.updated[0] || self.updated[1],
         };
         let completed = completed || (failure_mode == FailureMode::Duplicate && self.updated[0]);
+        let unknown = self.data_properties.iter().find(|property| self.checker.verdict(**property) == Verdict::Unknown);
+        let undecided = unknown.map(|property| messages::undecided(*property, self.checker.end_reason()));
         let severity = match (violates_any(self.data_properties), violates_any(&LIVENESS_PROPERTIES) || !completed) {
             (true, _) => Severity::Corrupted,
+            (false, _) if undecided.is_some() => Severity::Unknown,
             (false, true) => Severity::Unavailable,
             (false, false) => Severity::Safe,
         };
@@ -94,6 +103,7 @@ impl Classifier {
             completed,
             longest_wait: self.longest_wait,
             violated,
+            undecided,
             ineffective_faults: self.ineffective_faults,
         }
     }

@@ -2,13 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::Mechanism;
-use super::cell::Baseline;
 use super::outcome::{FAULTY_CLIENT, HEALTHY_CLIENT};
-use super::workload;
+use super::setup::{Setup, Variant};
+use super::{Cell, FailureMode, Mechanism, Timing};
 use crate::check::{self, Ratio};
 use crate::history::{ClientEvent, EventKind, History, LockEvent};
-use crate::sim::NotApplicable;
 use crate::time::{Span, Time};
 use crate::wire::ClientId;
 
@@ -30,22 +28,23 @@ pub struct Overhead {
 }
 
 impl Overhead {
-    /// Measures a mechanism with and without contention.
-    ///
-    /// # Errors
-    /// Fails if the lock cannot run the workload.
-    pub fn measure(mechanism: &Mechanism) -> Result<Overhead, NotApplicable> {
-        let (workload, uncontended, contended) = workload::for_overhead(mechanism);
-        let uncontended = Baseline::new(workload, uncontended, mechanism.lock)?;
-        let contended = contended.into_iter().map(|overrides| Baseline::new(workload, overrides, mechanism.lock));
-        let contended = contended.collect::<Result<Vec<Baseline>, NotApplicable>>()?;
+    /// Measures a mechanism with and without contention, at the default timing. Returns `None` if the lock cannot run the
+    /// workload.
+    pub fn measure(mechanism: &Mechanism) -> Option<Overhead> {
+        let cell = Cell { mechanism: *mechanism, failure_mode: FailureMode::Pause };
+        let setup = Setup::new(cell, Timing::default()).ok()?;
+        let work = setup.timing.short_work();
+        let staggered = |millis| setup.baseline(Variant { work, stagger: Span::from_millis(millis) }).ok();
+        let uncontended = staggered(9_000)?;
+        // A polling client's wait depends on its phase.
+        let contended = (0..8).map(|step| staggered(100 + 25 * step)).collect::<Option<Vec<_>>>()?;
         let totals = check::check(&uncontended.history).totals;
         let started = first_event(&uncontended.history, FAULTY_CLIENT, |event| {
             matches!(event, ClientEvent::Lock { event: LockEvent::Acquiring, .. })
         });
         let entered = first_event(&uncontended.history, FAULTY_CLIENT, is_entry);
         let handover = contended.iter().map(|baseline| handover(&baseline.history)).max();
-        Ok(Overhead {
+        Some(Overhead {
             messages: totals.messages_per_acquisition,
             acquire: entered.zip(started).map_or(Span::ZERO, |(entered, started)| entered.since(started)),
             handover: handover.flatten(),

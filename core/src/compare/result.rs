@@ -24,7 +24,7 @@ pub enum CellVerdict {
         /// The reason.
         reason: Inapplicable,
     },
-    /// The comparison was stopped before this cell was evaluated.
+    /// A run was [undecided](CellResult::undecided), or the comparison was stopped before this cell.
     #[default]
     Unknown,
 }
@@ -66,6 +66,8 @@ pub enum Inapplicable {
     NoInjectionPoint,
     /// The fault was injected, but took effect in none of the runs.
     NoEffect,
+    /// The work is known to fit in the lease.
+    ShortWork,
     /// The lock cannot run the workload at all.
     Incompatible(Text),
 }
@@ -90,7 +92,9 @@ pub struct CellResult {
     /// The healthy client's longest wait for the lock. An unsuccessful wait lasts until the end of the run.
     #[serde(rename = "longest_wait_micros")]
     pub longest_wait: Span,
-    /// A description of the injection points and fault durations that were tried.
+    /// The reason that the verdict is unknown although the cell was evaluated.
+    pub undecided: Option<Text>,
+    /// A description of the workloads and fault durations that were tried.
     pub coverage: Text,
     /// The fault duration at which corruption begins, if the fault has a duration and short ones are safe.
     pub threshold: Option<Threshold>,

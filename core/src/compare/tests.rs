@@ -1,9 +1,9 @@
 //! Checks across the lock comparison matrix that each counterexample's explanation names the injected fault.
 
-use super::cell::Baseline;
 use super::injection::injections;
 use super::outcome::Severity;
-use super::{FailureMode, Mechanism, Witness, mechanisms, workload};
+use super::setup::Setup;
+use super::{Cell, FailureMode, Mechanism, Timing, Witness, mechanisms};
 use crate::check::{Property, check};
 use crate::choices::Choices;
 use crate::locks;
@@ -35,15 +35,11 @@ const MAX_RUNS: usize = 8;
 
 /// Returns the first run of a cell that corrupts data.
 fn witness(mechanism: &Mechanism, failure_mode: FailureMode) -> Option<Witness> {
-    let (workload, variants) = workload::variants(mechanism, failure_mode);
-    variants.into_iter().take(MAX_RUNS).find_map(|overrides| {
-        let baseline = Baseline::new(workload, overrides, mechanism.lock).ok()?;
-        let all = injections(failure_mode, &baseline).ok()?.runs;
-        all.into_iter().take(MAX_RUNS).find_map(|faults| {
-            let run = baseline.run(&faults, failure_mode);
-            (run.severity == Severity::Corrupted)
-                .then(|| Witness { violated: run.violated, ..baseline.witness(&faults, mechanism) })
-        })
+    let setup = Setup::new(Cell { mechanism: *mechanism, failure_mode }, Timing::default()).ok()?;
+    let baseline = setup.baseline(setup.variants()[0]).ok()?;
+    injections(&baseline).ok()?.into_iter().take(MAX_RUNS).find_map(|faults| {
+        let run = baseline.run(&faults).expect("supported commands");
+        (run.severity == Severity::Corrupted).then(|| Witness { violated: run.violated, ..baseline.witness(&faults) })
     })
 }
 

@@ -1,23 +1,23 @@
 //! Finds the shortest fault duration that corrupts data.
 //!
-//! The search scans upward in steps of 500 ms until a duration corrupts data at any injection point, then bisects the
-//! last step down to [`RESOLUTION`].
+//! The search scans upward in steps of a sixth of the TTL until a duration corrupts data at any injection point, then
+//! bisects the last step.
 
 use serde::{Deserialize, Serialize};
 
-use super::cell::Baseline;
+use super::FailureMode;
+use super::baseline::Baseline;
 use super::injection::with_duration;
 use super::outcome::Severity;
-use super::{Cell, FailureMode, workload};
-use crate::scenario::Fault;
+use super::setup::Rejection;
 use crate::time::Span;
 
-/// The resolution of a threshold.
-pub const RESOLUTION: Span = Span::from_millis(50);
+/// The resolution of a threshold at the default TTL.
+const RESOLUTION: Span = Span::from_millis(50);
 /// The step of the initial scan, as a multiple of the resolution.
 const STRIDE: u64 = 10;
 
-/// The boundary between safe and unsafe fault durations, to within 50 ms.
+/// The boundary between safe and unsafe fault durations, to within a sixtieth of the TTL.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Threshold {
     /// The longest safe duration below the boundary.
@@ -28,88 +28,92 @@ pub struct Threshold {
     pub corrupting: Span,
 }
 
-impl Cell {
+impl Baseline {
     /// Returns the lowest threshold, or `None` if the failure mode has no duration or no duration is safe.
-    pub(super) fn threshold(&self) -> Option<Threshold> {
-        let (workload, variants) = workload::variants(&self.mechanism, self.failure_mode);
-        let baseline = match self.failure_mode {
-            FailureMode::Pause
-            | FailureMode::PauseAfterCheck
-            | FailureMode::LateRequest
-            | FailureMode::LateRelease
-            | FailureMode::ClockOne
-            | FailureMode::ClockMajority
-            | FailureMode::ClockClient
-            | FailureMode::LongWork => {
-                Baseline::new(workload, variants.into_iter().next()?, self.mechanism.lock).ok()?
-            }
-            _ => return None,
+    pub(super) fn threshold(&self) -> Result<Option<Threshold>, Rejection> {
+        use FailureMode::{
+            ClockClient, ClockMajority, ClockOne, LateRelease, LateRequest, LongWork, Pause, PauseAfterCheck,
         };
+        let resolution = self.setup.timing.scale(RESOLUTION.as_millis());
+        let longest = self.setup.long_time().0 / resolution.0;
         let mut last_hit = 0;
-        first_threshold(baseline.max_fault_duration().0 / RESOLUTION.0, |units| {
-            self.corrupts(&baseline, Span(units * RESOLUTION.0), &mut last_hit)
-        })
+        match self.setup.cell.failure_mode {
+            LongWork => first_threshold(longest, resolution, |work| self.work_corrupts(work)),
+            Pause | PauseAfterCheck | LateRequest | LateRelease | ClockOne | ClockMajority | ClockClient => {
+                first_threshold(longest, resolution, |duration| self.fault_corrupts(duration, &mut last_hit))
+            }
+            _ => Ok(None),
+        }
+    }
+
+    fn work_corrupts(&self, work: Span) -> Result<bool, Rejection> {
+        for variant in self.setup.contended(work) {
+            if self.setup.baseline(variant)?.outcome().severity == Severity::Corrupted {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// Returns whether a fault of this duration corrupts data at any injection point. The point `last_hit` is tried
     /// first, because it is the most likely to do so again.
-    fn corrupts(&self, baseline: &Baseline, duration: Span, last_hit: &mut usize) -> bool {
-        let is_corrupted = |baseline: &Baseline, faults: &[Fault]| {
-            baseline.run(faults, self.failure_mode).severity == Severity::Corrupted
-        };
-        if self.failure_mode == FailureMode::LongWork {
-            let (workload, overrides) = workload::with_work_time(&self.mechanism, duration);
-            return Baseline::new(workload, overrides, self.mechanism.lock)
-                .is_ok_and(|baseline| is_corrupted(&baseline, &[]));
+    fn fault_corrupts(&self, duration: Span, last_hit: &mut usize) -> Result<bool, Rejection> {
+        let runs = with_duration(self, duration);
+        for (index, faults) in runs.iter().enumerate().cycle().skip(*last_hit).take(runs.len()) {
+            if self.run(faults)?.severity == Severity::Corrupted {
+                *last_hit = index;
+                return Ok(true);
+            }
         }
-        let runs = with_duration(self.failure_mode, baseline, duration);
-        if runs.get(*last_hit).is_some_and(|faults| is_corrupted(baseline, faults)) {
-            return true;
-        }
-        let hit = runs.iter().position(|faults| is_corrupted(baseline, faults));
-        *last_hit = hit.unwrap_or(*last_hit);
-        hit.is_some()
+        Ok(false)
     }
 }
 
 /// Finds the first transition from safe to unsafe in `1..=longest`, in multiples of the resolution.
-fn first_threshold(longest: u64, mut corrupts: impl FnMut(u64) -> bool) -> Option<Threshold> {
+fn first_threshold(
+    longest: u64,
+    resolution: Span,
+    mut corrupts: impl FnMut(Span) -> Result<bool, Rejection>,
+) -> Result<Option<Threshold>, Rejection> {
+    let span = |units: u64| Span(units * resolution.0);
     let durations = (1..longest).step_by(STRIDE as usize).chain([longest]);
     let mut safe = None;
     let mut corrupting = None;
     for duration in durations {
-        if corrupts(duration) {
+        if corrupts(span(duration))? {
             corrupting = Some(duration);
             break;
         }
         safe = Some(duration);
     }
-    let (mut safe, mut corrupting) = safe.zip(corrupting)?;
+    let Some((mut safe, mut corrupting)) = safe.zip(corrupting) else { return Ok(None) };
     while corrupting - safe > 1 {
         let middle = safe + (corrupting - safe) / 2;
-        *(if corrupts(middle) { &mut corrupting } else { &mut safe }) = middle;
+        *(if corrupts(span(middle))? { &mut corrupting } else { &mut safe }) = middle;
     }
-    Some(Threshold { safe: Span(safe * RESOLUTION.0), corrupting: Span(corrupting * RESOLUTION.0) })
+    Ok(Some(Threshold { safe: span(safe), corrupting: span(corrupting) }))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::compare::find_mechanisms;
+    use crate::compare::{Cell, Timing, find_mechanisms};
 
     fn threshold(mechanism: &str, failure_mode: FailureMode) -> Option<Threshold> {
         let mechanism = find_mechanisms(mechanism).expect("known mechanism").remove(0);
-        Cell { mechanism, failure_mode }.threshold()
+        Cell { mechanism, failure_mode }.evaluate(Timing::default()).expect("supported commands").threshold
     }
 
     #[test]
     fn bisection_finds_the_exact_threshold() {
+        let find =
+            |shortest: u64| first_threshold(100, RESOLUTION, |span| Ok(span.0 >= shortest * RESOLUTION.0)).unwrap();
         for shortest in 2..=100 {
-            let result = first_threshold(100, |duration| duration >= shortest).expect("the range contains a threshold");
+            let result = find(shortest).expect("the range contains a threshold");
             assert_eq!((result.safe.0 / RESOLUTION.0, result.corrupting.0 / RESOLUTION.0), (shortest - 1, shortest));
         }
-        assert_eq!(first_threshold(100, |_| true), None, "always unsafe");
-        assert_eq!(first_threshold(100, |_| false), None, "always safe");
+        assert_eq!(find(0), None, "always unsafe");
+        assert_eq!(find(101), None, "always safe");
     }
 
     #[test]

@@ -8,7 +8,7 @@ use crate::check::{Checker, Property, Verdict};
 use crate::choices::{Choice, Choices};
 use crate::history::{EndReason, History};
 use crate::scenario::{Fault, FaultKind, FaultTime, Scenario, Trigger, format_faults};
-use crate::sim::{InjectedFault, MAX_STEPS, Model, Plan, Recorder, Sink, World, last_trigger};
+use crate::sim::{InjectedFault, MAX_STEPS, Model, NotApplicable, Plan, Recorder, Sink, World, last_trigger};
 use crate::time::{Span, Time};
 
 /// A run that violates a property.
@@ -118,12 +118,12 @@ fn replay_into<S: Sink>(
     faults: &[Fault],
     choices: &[Choice],
     until: Option<Time>,
-) -> (S, EndReason) {
+) -> (S, Result<EndReason, NotApplicable>) {
     // A run with a time limit gets more steps, because polling through a long lease can take very many.
     let max_steps = if until.is_some() { MAX_STEPS } else { TERMINATION_STEPS };
     let plan = Arc::new(Plan { faults: faults.to_vec(), until, reorders_events: true, ..plan.clone() });
     let Ok(mut world) = World::new(plan.clone(), Model::new(plan), sink, Choices::replayed(choices.to_vec()));
-    let Ok(end) = world.run_to_end(max_steps);
+    let end = world.run_to_end(max_steps);
     (world.into_sink(), end)
 }
 
@@ -137,6 +137,7 @@ fn violation_start(
 ) -> Result<Time, Unconfirmed> {
     let checker = Checker::new(&plan.header, [property]);
     let (CheckerSink { checker, .. }, end) = replay_into(CheckerSink::new(checker), plan, faults, choices, until);
+    let end = end.map_err(|_| Unconfirmed::NotReproduced)?;
     let violation = match checker.verdict(property) {
         Verdict::Violated { evidence } => evidence.into_iter().next(),
         Verdict::Holds | Verdict::Unknown | Verdict::NotApplicable => None,

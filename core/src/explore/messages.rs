@@ -18,6 +18,21 @@ impl Bound {
                 "Event order: every order of simultaneous events on different machines",
                 "事件顺序：不同机器上同时发生的事件的所有顺序"
             ),
+            Bound::SendOrder => tr!(
+                "Message order: one client's simultaneous requests reach the nodes in the order in which it sent them",
+                "消息顺序：同一客户端同时发出的请求按发送顺序到达各节点"
+            ),
+            Bound::EndlessRunsTruncated(steps) => tr!(
+                "Warning: runs that only kept retrying or renewing were cut off after {steps} steps, so later faults \
+                 were not tried",
+                "注意：只剩重试或续期的运行在 {steps} 步后被截断，未尝试在此之后注入故障",
+                steps = *steps
+            ),
+            Bound::Unconfirmed(property) => tr!(
+                "Warning: a suspected violation of {name} was not reproduced within the step limit of a replay",
+                "注意：{name} 的疑似违例未能在重放的步数上限内复现",
+                name = property.name()
+            ),
             Bound::ScriptedFaults => tr!(
                 "Faults: only the scenario's faults, at their scripted times",
                 "故障：仅场景中的故障，按场景指定的时间注入"

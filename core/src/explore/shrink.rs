@@ -137,7 +137,7 @@ impl Shrinker {
         self.simulate(case).is_some_and(|trial| trial.is_violated && (trial.terminates || !self.terminates))
     }
 
-    /// Simulates a candidate, or returns `None` if it is invalid.
+    /// Simulates a candidate, or returns `None` if it is invalid or uses a command that is not modelled.
     fn simulate(&self, case: &Case) -> Option<Trial> {
         let scenario = Scenario::parse_for(&self.name, &case.text, &[&*self.lock.name]).ok()?;
         let (choices, reorders_events) = match &case.choices {
@@ -147,7 +147,7 @@ impl Shrinker {
         let plan = Arc::new(Plan { reorders_events, ..Plan::new(&scenario, &self.lock).ok()? });
         let sink = CheckerSink::new(Checker::new(&plan.header, [self.property]));
         let Ok(mut world) = World::new(plan.clone(), Model::new(plan), sink, choices);
-        let Ok(end) = world.run_to_end(MAX_STEPS);
+        let end = world.run_to_end(MAX_STEPS).ok()?;
         let is_violated = world.sink().checker.verdict(self.property).is_violated();
         Some(Trial { is_violated, terminates: end != EndReason::EventLimit })
     }

@@ -15,9 +15,6 @@ use crate::locks::LockSpec;
 use crate::scenario::Scenario;
 use crate::sim::{FaultBudget, FaultDurations, Model, NotApplicable, Plan, Progress, TimingProfile, World};
 
-/// Longer runs are abandoned.
-const MAX_STEPS: u32 = 5_000;
-
 /// A random search.
 #[derive(Clone, Debug)]
 pub struct Swarm {
@@ -27,7 +24,19 @@ pub struct Swarm {
     seed: u64,
 }
 
+/// The result of one random run.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SwarmRun {
+    /// A confirmed counterexample for each property that the run violates.
+    pub counterexamples: Vec<Counterexample>,
+    /// Whether the run was abandoned after [`Swarm::MAX_STEPS`] steps.
+    pub is_truncated: bool,
+}
+
 impl Swarm {
+    /// Longer runs are abandoned.
+    pub const MAX_STEPS: u32 = 5_000;
+
     /// Creates a random search with a fault budget. The scenario's faults and `until` are ignored.
     ///
     /// # Errors
@@ -46,8 +55,12 @@ impl Swarm {
         &self.plan
     }
 
-    /// Executes one run and returns a confirmed counterexample for each property that it violates.
-    pub fn run(&self, number: u64, properties: &[Property]) -> Vec<Counterexample> {
+    /// Executes one run.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a run uses a command that is not modelled.
+    pub fn run(&self, number: u64, properties: &[Property]) -> Result<SwarmRun, NotApplicable> {
         let plan = Arc::new(self.plan.clone());
         let checker = Checker::new(&plan.header, properties.iter().copied());
         let choices = Choices::swarm(self.seed, number);
@@ -55,8 +68,8 @@ impl Swarm {
         world.set_adversary(self.budget, FaultDurations::default(), self.profile.clone());
         let mut counterexamples = Vec::new();
         let mut idle = IdleDetector::new(&world, plan.header.within);
-        for _ in 0..MAX_STEPS {
-            let Ok(progress) = world.search_step();
+        for _ in 0..Self::MAX_STEPS {
+            let progress = world.search_step()?;
             // A client can retry forever if the lock is never released.
             let end_reason = match progress {
                 Progress::Finished(end_reason) => Some(end_reason),
@@ -79,10 +92,10 @@ impl Swarm {
                 world.sink_mut().checker.remove_property(property);
             }
             if is_finished || counterexamples.len() == properties.len() {
-                break;
+                return Ok(SwarmRun { counterexamples, is_truncated: false });
             }
         }
-        counterexamples
+        Ok(SwarmRun { counterexamples, is_truncated: true })
     }
 }
 
@@ -123,7 +136,13 @@ happens = ["A.acquired"]
     /// Returns the first run that violates mutual exclusion.
     fn first_violation(swarm: &Swarm) -> (u64, Counterexample) {
         let violated = |run| {
-            swarm.run(run, &[Property::MutualExclusion]).into_iter().next().map(|counterexample| (run, counterexample))
+            swarm
+                .run(run, &[Property::MutualExclusion])
+                .unwrap()
+                .counterexamples
+                .into_iter()
+                .next()
+                .map(|counterexample| (run, counterexample))
         };
         (0..10_000).find_map(violated).expect("a counterexample")
     }
@@ -134,7 +153,8 @@ happens = ["A.acquired"]
         let lock = locks::find("setnx-del").expect("built-in lock");
         let budget = parse_budget("crash=1").expect("valid budget");
         let swarm = Swarm::new(&scenario, lock, budget, 1).expect("compatible lock");
-        let found = (0..1_000).find_map(|run| swarm.run(run, &[Property::NoDeadlock]).into_iter().next());
+        let found = (0..1_000)
+            .find_map(|run| swarm.run(run, &[Property::NoDeadlock]).unwrap().counterexamples.into_iter().next());
         assert_eq!(found.expect("a crash should cause a deadlock").faults.len(), 1);
     }
 
@@ -144,7 +164,10 @@ happens = ["A.acquired"]
         assert!(run > 0, "the violation should be rare");
         assert_eq!(first_violation(&swarm(1)), (run, counterexample.clone()));
         // A run does not depend on earlier runs.
-        assert_eq!(swarm(1).run(run, &[Property::MutualExclusion]), std::slice::from_ref(&counterexample));
+        assert_eq!(
+            swarm(1).run(run, &[Property::MutualExclusion]).unwrap().counterexamples,
+            std::slice::from_ref(&counterexample)
+        );
         let other_seeds: Vec<u64> = (2..6).map(|seed| first_violation(&swarm(seed)).0).collect();
         assert!(other_seeds.iter().any(|other| *other != run), "{run} {other_seeds:?}");
         // An ordinary replay reproduces the violation.

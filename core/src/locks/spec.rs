@@ -258,6 +258,16 @@ impl LockSpec {
         })
     }
 
+    /// Returns whether the lock may send the command called `name`. A lock written in Rust may send any command that
+    /// its pseudocode names.
+    pub fn may_send(&self, name: &str) -> bool {
+        if let Implementation::Interpreted(definition) = &self.implementation {
+            return definition.may_send(name);
+        }
+        let mut words = self.source.split(|char: char| !char.is_ascii_alphanumeric() && char != '-' && char != '_');
+        words.any(|word| word.eq_ignore_ascii_case(name))
+    }
+
     /// Returns the default lock-delay (Consul), or zero if the lock has none.
     pub fn lock_delay(&self) -> Span {
         let parameter = self.parameters.iter().find(|parameter| parameter.name == LOCK_DELAY);

@@ -353,7 +353,7 @@ fn check_faults(scenario: &Scenario, spec: &LockSpec, topology: &Topology) -> Re
             Trigger::Start | Trigger::Client { .. } => None,
         };
         if let Some(command) = trigger_command
-            && !mentions_command(spec, command)
+            && !spec.may_send(command)
             && scenario.resource.home == ResourceHome::Dedicated
         {
             return Err(NotApplicable {
@@ -369,22 +369,13 @@ fn check_faults(scenario: &Scenario, spec: &LockSpec, topology: &Topology) -> Re
     Ok(())
 }
 
-/// Returns whether the lock or an injected command mentions EVALSHA or SCRIPT EXISTS.
+/// Returns whether the lock or an injected command may be one whose reply depends on the script cache.
 fn reads_script_cache(scenario: &Scenario, spec: &LockSpec) -> bool {
-    let reads = |text: &str| {
-        let text = text.to_ascii_uppercase().replace([' ', '\t', '"'], "");
-        text.contains("EVALSHA") || text.contains("SCRIPTEXISTS")
-    };
+    const COMMANDS: [&str; 3] = ["EVALSHA", "EVALSHA_RO", "SCRIPT"];
+    let reads = |name: &str| COMMANDS.iter().any(|command| command.eq_ignore_ascii_case(name));
     let mut faults = scenario.faults.iter().map(|fault| &fault.kind);
-    reads(&spec.source)
-        || faults.any(|kind| matches!(kind, FaultKind::Operator { command, .. } if reads(&command.to_string())))
-}
-
-/// Returns whether the lock's source mentions `command`.
-fn mentions_command(spec: &LockSpec, command: &str) -> bool {
-    let words = spec.source.split(|char: char| !char.is_ascii_alphanumeric() && char != '-' && char != '_');
-    let mut words = words.filter(|word| !word.is_empty());
-    words.any(|word| word.eq_ignore_ascii_case(command))
+    COMMANDS.iter().any(|command| spec.may_send(command))
+        || faults.any(|kind| matches!(kind, FaultKind::Operator { command, .. } if command.arg(0).is_some_and(reads)))
 }
 
 fn params(scenario: &Scenario, spec: &LockSpec, topology: &Topology) -> Vec<Params> {

@@ -55,15 +55,14 @@ pub fn simulate(plan: Arc<Plan>, choices: Choices, max_steps: u64) -> Result<Run
 /// Propagates backend errors.
 pub fn run_with<B: Backend>(plan: Arc<Plan>, backend: B, choices: Choices) -> Result<Run, B::Error> {
     let mut world = World::new(plan, backend, Recorder::default(), choices)?;
-    let end = world.run_to_end(MAX_STEPS)?;
+    let end = world.run_steps(MAX_STEPS)?;
     Ok(into_run(world, end))
 }
 
 /// Returns the run and whether any client was still working at its end.
 pub(crate) fn simulate_once(plan: Arc<Plan>, choices: Choices, max_steps: u64) -> Result<(Run, bool), NotApplicable> {
     let Ok(mut world) = World::new(plan.clone(), Model::new(plan), Recorder::default(), choices);
-    let Ok(end) = world.run_to_end(max_steps);
-    world.check_supported()?;
+    let end = world.run_to_end(max_steps)?;
     let is_busy = world.busy_until().next().is_some();
     Ok((into_run(world, end), is_busy))
 }

@@ -161,7 +161,7 @@ impl<B: Backend, S: Sink> World<B, S> {
     /// # Errors
     ///
     /// Propagates backend errors.
-    pub fn run_to_end(&mut self, max_steps: u64) -> Result<EndReason, B::Error> {
+    pub(super) fn run_steps(&mut self, max_steps: u64) -> Result<EndReason, B::Error> {
         for _ in 0..max_steps {
             if let Progress::Finished(reason) = self.step()? {
                 self.report_unfired_faults();

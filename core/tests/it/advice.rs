@@ -1,12 +1,11 @@
 //! The recommendations of `advise` for typical situations.
 
 use locklab_core::compare::advice::{Advice, Check, Remedy, Server, Situation, Stakes, Task, advise};
-use locklab_core::compare::{CellVerdict, FailureMode, Protection};
+use locklab_core::compare::{CellVerdict, FailureMode, Protection, Timing};
 use locklab_core::locks::ServerRequirement;
-use locklab_core::time::Span;
 
 fn advice(task: Task, stakes: Stakes, check: Check, servers: &[Server]) -> Advice {
-    advise(&Situation { task, stakes, check, work: None, servers: servers.to_vec() })
+    advise(&Situation { task, stakes, check, timing: Timing::default(), servers: servers.to_vec() })
 }
 
 fn names(advice: &Advice) -> Vec<String> {
@@ -33,11 +32,15 @@ fn efficiency_lock_gets_a_watchdog() {
 }
 
 #[test]
-fn short_work_needs_no_watchdog() {
-    let work = Some(Span::from_millis(200));
-    let servers = vec![Server::Redis];
-    let situation = Situation { task: Task::Update, stakes: Stakes::Waste, check: Check::Nothing, work, servers };
-    assert_eq!(advise(&situation).choice.name(), "token-lua");
+fn only_work_that_outlasts_the_ttl_needs_a_watchdog() {
+    for (work, ttl, expected) in
+        [("200ms", "3s", "token-lua"), ("20s", "30s", "token-lua"), ("200ms", "190ms", "watchdog")]
+    {
+        let timing = Timing::new(ttl.parse().ok(), work.parse().ok()).expect("valid TTL");
+        let servers = vec![Server::Redis];
+        let situation = Situation { task: Task::Update, stakes: Stakes::Waste, check: Check::Nothing, timing, servers };
+        assert_eq!(advise(&situation).choice.name(), expected, "{work} of work, TTL {ttl}");
+    }
 }
 
 #[test]

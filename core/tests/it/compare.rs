@@ -4,7 +4,8 @@ use locklab_core::api::compare::{CompareJob, CompareReport, CompareRequest, Lock
 use locklab_core::api::{Job, StopReason, run_job};
 use locklab_core::check;
 use locklab_core::compare::{
-    Cell, CellResult, CellVerdict, FailureMode, Inapplicable, Mechanism, Overhead, Witness, find_mechanisms, mechanisms,
+    Cell, CellResult, CellVerdict, FailureMode, Inapplicable, Mechanism, Overhead, Timing, Witness, find_mechanisms,
+    mechanisms,
 };
 use locklab_core::history::History;
 use locklab_core::i18n::{Language, Localize};
@@ -19,7 +20,7 @@ fn mechanism(name: &str) -> Mechanism {
 }
 
 fn cell(name: &str, failure_mode: FailureMode) -> CellResult {
-    Cell { mechanism: mechanism(name), failure_mode }.evaluate()
+    Cell { mechanism: mechanism(name), failure_mode }.evaluate(Timing::default()).expect("supported commands")
 }
 
 /// Replays a witness from the scenario source, as `locklab run --set` does.
@@ -53,6 +54,9 @@ fn cells_have_the_expected_verdicts() {
         ("fenced+fencing", FailureMode::PauseAfterCheck, CellVerdict::Safe),
         ("fenced+fencing", FailureMode::Failover, CellVerdict::Corrupted),
         ("fenced+nothing", FailureMode::Pause, CellVerdict::Corrupted),
+        ("watchdog", FailureMode::Partition, CellVerdict::Corrupted),
+        ("token-lua", FailureMode::Partition, CellVerdict::Safe),
+        ("redlock", FailureMode::ClockOne, CellVerdict::Corrupted),
         ("redlock", FailureMode::OneDown, CellVerdict::Safe),
         ("redlock", FailureMode::MajorityDown, CellVerdict::Unavailable),
         ("redisson-multi", FailureMode::OneDown, CellVerdict::Unavailable),
@@ -165,6 +169,7 @@ fn a_stopped_job_keeps_its_results_and_round_trips_through_json() {
     let request = CompareRequest {
         locks: vec![LockSelector::BuiltIn("v4".into())],
         against: vec![FailureMode::LongWork, FailureMode::MajorityDown, FailureMode::Pause],
+        timing: Timing::default(),
     };
     let mut job = CompareJob::new(&request).expect("valid request");
     let mut started = 0;
@@ -183,5 +188,19 @@ fn a_stopped_job_keeps_its_results_and_round_trips_through_json() {
 fn serialized_names_match_command_line_names() {
     for mode in FailureMode::ALL {
         assert_eq!(serde_json::json!(mode), mode.name());
+    }
+}
+
+#[test]
+fn verdicts_do_not_depend_on_the_scale_of_the_ttl() {
+    for failure_mode in FailureMode::ALL {
+        let verdict = |ttl: &str| {
+            let timing = Timing::new(ttl.parse().ok(), None).expect("valid TTL");
+            Cell { mechanism: mechanism("fixed-value"), failure_mode }
+                .decide(timing)
+                .expect("supported commands")
+                .verdict
+        };
+        assert_eq!([verdict("100ms"), verdict("1h")], [verdict("3s"), verdict("3s")], "{failure_mode}");
     }
 }

@@ -14,6 +14,7 @@ mod history_jsonl;
 mod ineffective_faults;
 mod lessons;
 mod long_timeline;
+mod matrix;
 mod redis_behaviour;
 mod redis_properties;
 mod redis_recorded;

@@ -51,15 +51,12 @@ impl<'a> Driver<'a> {
             if batch.is_empty() {
                 return job.report().map(Rc::new);
             }
-            let (job_bytes, is_split) = (job.bytes(), batch.len() > 1);
+            let job_bytes = job.bytes();
             let mut checkpoint = |step: Step| {
                 progress.work += step.work;
                 progress.frontier = step.frontier;
                 progress.bytes = job_bytes + step.bytes;
-                // The cost reached by one part of a split search does not apply to the other parts.
-                if !is_split {
-                    progress.reached = step.reached;
-                }
+                progress.reached = step.reached;
                 if self.tick() {
                     progress.elapsed_millis = self.last_update - start;
                     (self.send)(Message::Progress(progress));

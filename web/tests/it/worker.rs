@@ -129,7 +129,10 @@ fn matrix_cells_are_streamed_with_replay_codes() {
     }
     let [(_, pause), (_, majority)] = &*cells else { panic!("the unknown lock should be skipped: {cells:?}") };
     let mechanism = compare::mechanisms().into_iter().find(|row| row.name() == "token-lua").expect("built-in lock");
-    assert_eq!(pause.result, compare::Cell { mechanism, failure_mode: FailureMode::Pause }.evaluate());
+    assert_eq!(
+        pause.result,
+        compare::Cell { mechanism, failure_mode: FailureMode::Pause }.evaluate(compare::Timing::default()).unwrap()
+    );
     assert!(matches!(majority.result.verdict, CellVerdict::NotApplicable { .. }) && majority.replay_code.is_none());
     assert!(!replay(pause.replay_code.as_ref().expect("a pause causes a violation")).is_empty());
 }

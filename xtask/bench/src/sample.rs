@@ -39,7 +39,9 @@ pub fn measure(cores: usize) -> anyhow::Result<Sample> {
         let workers: Vec<_> = (0..cores as u64).map(|core| (runs(core), &sampler)).collect();
         let workers: Vec<_> = workers
             .into_iter()
-            .map(|(runs, sampler)| scope.spawn(move || sampler.sample(runs).runs.iter().sum::<u64>()))
+            .map(|(runs, sampler)| {
+                scope.spawn(move || sampler.sample(runs).expect("supported commands").runs.iter().sum::<u64>())
+            })
             .collect();
         workers.into_iter().map(|worker| worker.join().expect("a run does not panic")).sum()
     });

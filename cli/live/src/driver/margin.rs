@@ -144,7 +144,7 @@ fn simulate_outcome(
     let plan = Arc::new(Plan::new(scenario, lock).map_err(|rejection| LiveError::NotApplicable(rejection.reason))?);
     let header = plan.header.clone();
     let Ok(mut world) = World::new(plan.clone(), Model::new(plan), Recorder::default(), choices);
-    let Ok(end) = world.run_to_end(MAX_STEPS);
+    let end = world.run_to_end(MAX_STEPS).map_err(|rejection| LiveError::NotApplicable(rejection.reason))?;
     let history = History { header, events: world.into_sink().events };
     Ok(run_outcome(scenario, lock, &history, end))
 }

@@ -22,6 +22,9 @@ pub struct AdviseArgs {
     /// Maximum duration of the critical section, such as 200ms, or unknown.
     #[arg(long, allow_hyphen_values = true, value_name = "TIME", value_parser = parse_work)]
     pub work: Option<WorkDuration>,
+    /// The lock's TTL, from 100ms to 1h [default: 3s].
+    #[arg(long, allow_hyphen_values = true, value_name = "TIME")]
+    pub ttl: Option<Span>,
     /// Available servers: redis, redlock (independent nodes), zookeeper, etcd, consul, kubernetes, database.
     #[arg(long, value_name = "NAME,...", value_delimiter = ',')]
     pub servers: Vec<Server>,

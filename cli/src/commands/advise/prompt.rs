@@ -2,8 +2,10 @@
 
 use std::io::{self, BufRead, IsTerminal, Read, Write};
 
+use locklab_core::compare::Timing;
 use locklab_core::compare::advice::{Check, Server, Situation, Stakes, Task};
 use locklab_core::i18n::{Language, Text};
+use locklab_core::time::Span;
 use locklab_core::tr;
 
 use super::args::{AdviseArgs, WorkDuration, parse_work};
@@ -32,11 +34,15 @@ pub fn situation(args: &AdviseArgs, language: Language) -> Result<Situation, Cli
         None if prompts_for_work => prompter.work()?,
         None => WorkDuration::Unknown,
     };
+    let timing = match args.ttl {
+        None if args.is_incomplete() && io::stdin().is_terminal() => prompter.timing(work.bound())?,
+        ttl => Timing::new(ttl, work.bound()).map_err(CliError::input)?,
+    };
     let servers = match args.servers.as_slice() {
         [] => prompter.servers()?,
         servers => servers.to_vec(),
     };
-    Ok(Situation { task, stakes, check, work: work.bound(), servers })
+    Ok(Situation { task, stakes, check, timing, servers })
 }
 
 /// The limit on attempts per question, in case stdin is an endless stream of invalid input.
@@ -77,6 +83,14 @@ impl Prompter {
         self.print(&allowed);
         let retry_hint = tr!("enter {allowed}", "请输入{allowed}", allowed);
         self.ask("--work", &["200ms", "3s", "unknown"], &retry_hint, |line| parse_work(line).ok())
+    }
+
+    fn timing(&self, work: Option<Span>) -> Result<Timing, CliError> {
+        self.heading(&tr!("What is the lock's TTL?", "锁的 TTL 是多少？"));
+        let hint =
+            tr!("enter a duration from 100ms to 1h, or \"unknown\"", "请输入 100ms 到 1h 之间的时长，或 unknown");
+        self.print(&hint);
+        self.ask("--ttl", &["3s", "30s"], &hint, |line| Timing::new(parse_work(line).ok()?.bound(), work).ok())
     }
 
     /// Reads lines until `parse` accepts one.

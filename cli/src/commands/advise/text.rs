@@ -31,9 +31,11 @@ pub fn render(situation: &Situation, advice: &Advice, language: Language) -> Str
         risks.into_iter().for_each(|risk| document.item("      ", &describe(risk)));
     }
     document.line("");
-    document.paragraph(&workload_note());
+    document.paragraph(&workload_note(situation.timing));
     if let Some(example) = advice.remaining_risks.first().or(advice.reasons.first()) {
-        let command = format!("locklab compare --locks {} --against {}", advice.choice, example.cell.failure_mode);
+        let (choice, fault, ttl) = (advice.choice, example.cell.failure_mode, situation.timing.ttl());
+        let work = situation.timing.work().map_or(String::new(), |work| format!(" --work {work}"));
+        let command = format!("locklab compare --locks {choice} --against {fault} --ttl {ttl}{work}");
         let hint = tr!("To see the runs: {command}", "查看相关运行：{command}", command);
         document.line(&format!("{HINT}{}{HINT:#}", hint.in_language(language)));
     }

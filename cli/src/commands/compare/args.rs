@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use locklab_core::api::Shard;
+use locklab_core::time::Span;
 
 use crate::input::options::parse_shard;
 use crate::output::compare::CompareFormat;
@@ -28,6 +29,12 @@ pub struct CompareArgs {
     /// Failure modes to test, such as pause,failover (see `locklab list failure-modes`).
     #[arg(long, value_name = "NAME,...", value_delimiter = ',')]
     pub against: Vec<String>,
+    /// The lock's TTL, from 100ms to 1h [default: 3s].
+    #[arg(long, allow_hyphen_values = true, value_name = "TIME", conflicts_with = "file")]
+    pub ttl: Option<Span>,
+    /// Maximum duration of the critical section [default: both shorter and longer than the TTL].
+    #[arg(long, allow_hyphen_values = true, value_name = "TIME", conflicts_with = "file")]
+    pub work: Option<Span>,
     /// Run only shard I of N; combine the results with `locklab merge`.
     #[arg(long, allow_hyphen_values = true, value_name = "I/N")]
     #[arg(value_parser = parse_shard, conflicts_with_all = ["file", "format"])]

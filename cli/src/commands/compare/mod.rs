@@ -7,7 +7,7 @@ mod scenario;
 
 use locklab_core::api::compare::{CompareJob, CompareRequest, LockSelector};
 use locklab_core::api::{self, Job, Shard};
-use locklab_core::compare::FailureMode;
+use locklab_core::compare::{FailureMode, Timing};
 use locklab_core::i18n::Language;
 use locklab_core::tr;
 
@@ -38,10 +38,12 @@ pub fn compare(args: &CompareArgs, language: Language) -> Result<Exit, CliError>
 }
 
 fn request(args: &CompareArgs) -> Result<CompareRequest, CliError> {
+    let timing = Timing::new(args.ttl, args.work).map_err(CliError::input)?;
     if !args.all && args.locks.is_empty() && args.against.is_empty() {
-        return Ok(CompareRequest::summary());
+        return Ok(CompareRequest { timing, ..CompareRequest::summary() });
     }
     Ok(CompareRequest {
+        timing,
         locks: args.locks.iter().map(|name| select_lock(name)).collect::<Result<_, _>>()?,
         against: args.against.iter().map(|name| parse_failure_mode(name)).collect::<Result<_, _>>()?,
     })

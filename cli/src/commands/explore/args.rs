@@ -6,7 +6,7 @@ use clap::Args;
 use locklab_core::api::Shard;
 use locklab_core::time::Span;
 
-use crate::input::options::{PlainFormat, integer_in, parse_search_shard, parse_size};
+use crate::input::options::{PlainFormat, integer_in, parse_shard, parse_size};
 
 /// Options for a search.
 #[derive(Debug, Args)]
@@ -41,13 +41,13 @@ pub struct ExploreArgs {
     /// Number of threads; does not affect the result [default: one per CPU].
     #[arg(long, allow_hyphen_values = true, value_name = "N", value_parser = integer_in::<u16>(1..=1_024))]
     pub threads: Option<u16>,
-    /// Split the search among threads and shards after this many states.
+    /// With --shard, divide the search among the shards after this many states.
     #[arg(long, allow_hyphen_values = true, value_name = "STATES", default_value_t = 65_536)]
     #[arg(value_parser = integer_in::<u64>(1..=1_000_000_000))]
     pub split_after: u64,
-    /// Run only shard I of N (at most 16); combine the results with `locklab merge`.
+    /// Run only shard I of N; combine the results with `locklab merge`.
     #[arg(long, allow_hyphen_values = true, value_name = "I/N")]
-    #[arg(value_parser = parse_search_shard, conflicts_with = "swarm")]
+    #[arg(value_parser = parse_shard, conflicts_with = "swarm")]
     pub shard: Option<Shard>,
     /// Output format [default: from the extension of -o, or text].
     #[arg(long, value_enum)]

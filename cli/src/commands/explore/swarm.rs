@@ -4,6 +4,7 @@ use locklab_core::api::Job;
 use locklab_core::api::explore::{ExploreRequest, SearchVerdict};
 use locklab_core::api::shrink::ShrinkReport;
 use locklab_core::api::swarm::{SwarmJob, SwarmReport};
+use locklab_core::explore::Swarm;
 use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
 use serde_json::{Value, json};
@@ -66,6 +67,12 @@ fn render(report: &SwarmReport, shrunk: &[(u64, ShrinkReport)], seed: u64, langu
     let mut doc = Document::new(language);
     styled(&mut doc, style, &headline);
     doc.line(&subject(&report.title, &report.scenario, &report.lock, language));
+    if report.truncated > 0 {
+        let (count, steps) = (report.truncated, Swarm::MAX_STEPS);
+        let warning =
+            tr!("Runs cut off after {steps} steps: {count}", "在 {steps} 步后被截断的运行：{count} 次", steps, count);
+        styled(&mut doc, WARNING, &warning);
+    }
     let seed = seed.to_string();
     for (run, counterexample) in shrunk {
         doc.line("");
@@ -88,6 +95,7 @@ fn json_entry(report: &SwarmReport, shrunk: &[(u64, ShrinkReport)]) -> Value {
         "lock": report.lock,
         "verdict": if shrunk.is_empty() { SearchVerdict::Unknown } else { SearchVerdict::Violated },
         "runs": report.runs,
+        "truncated": report.truncated,
         "counterexamples": counterexamples.collect::<Value>(),
     });
     if let Some(reason) = report.stopped {

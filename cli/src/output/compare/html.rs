@@ -39,7 +39,7 @@ fn table(view: &View) -> String {
     }
     html += "</tr></thead>\n<tbody>\n";
     for (index, failure_mode) in view.report.against.iter().enumerate() {
-        html += &format!("<tr><th scope=\"row\">{}</th>", localize(failure_mode.title()));
+        html += &format!("<tr><th scope=\"row\">{} <code>{failure_mode}</code></th>", localize(failure_mode.title()));
         for row in &view.report.rows {
             let cell = &row.cells[index];
             let (class, id) = (cell.result.verdict.name(), anchor(row, cell));

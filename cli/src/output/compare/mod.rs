@@ -10,7 +10,7 @@ mod text;
 use clap::ValueEnum;
 use locklab_core::api::compare::{CompareReport, CompareRequest, CompareRow};
 use locklab_core::check::Amount;
-use locklab_core::compare::{CellVerdict, workload_note};
+use locklab_core::compare::{CellVerdict, FailureMode, Timing, workload_note};
 use locklab_core::i18n::{Language, Localize, Text};
 
 use super::Output;
@@ -44,7 +44,13 @@ pub fn write(
     mut output: Output,
     language: Language,
 ) -> Result<Exit, CliError> {
-    let view = View { report, is_summary: *request == CompareRequest::summary(), language };
+    let timing = request.timing;
+    let view = View {
+        report,
+        timing,
+        is_summary: *request == CompareRequest { timing, ..CompareRequest::summary() },
+        language,
+    };
     output.write(&match format {
         CompareFormat::Text => text::render(&view)?,
         CompareFormat::Html => html::render(&view),
@@ -63,6 +69,7 @@ pub fn write(
 /// The content that the text, Markdown and HTML formats share.
 struct View<'a> {
     report: &'a CompareReport,
+    timing: Timing,
     /// The summary labels its columns v1 to v5 and omits the overhead.
     is_summary: bool,
     language: Language,
@@ -78,11 +85,16 @@ impl View<'_> {
     }
 
     /// Appends the verdict rows and the overhead rows. `decorate` adds emphasis to a verdict's label.
-    fn push_rows(&self, table: &mut Table, decorate: impl Fn(&CellVerdict, String) -> String) {
+    fn push_rows(
+        &self,
+        table: &mut Table,
+        label: impl Fn(FailureMode) -> String,
+        decorate: impl Fn(&CellVerdict, String) -> String,
+    ) {
         for (index, failure_mode) in self.report.against.iter().enumerate() {
             let verdicts = self.report.rows.iter().map(|row| &row.cells[index].result.verdict);
             let cells = verdicts.map(|verdict| decorate(verdict, verdict.title().localize(self.language)));
-            table.push(failure_mode.title().localize(self.language), cells);
+            table.push(label(*failure_mode), cells);
         }
         for (label, cells) in self.overhead_rows() {
             table.push(label, cells);
@@ -110,7 +122,7 @@ impl View<'_> {
 
     /// Returns the paragraphs below the table.
     fn notes(&self) -> Vec<Text> {
-        let mut notes = vec![messages::verdict_note(), workload_note()];
+        let mut notes = vec![messages::verdict_note(), workload_note(self.timing)];
         notes.extend((!self.is_summary).then(messages::overhead_note));
         notes
     }
@@ -121,6 +133,7 @@ impl View<'_> {
         table.push(messages::fault_heading().localize(self.language), headings);
         self.push_rows(
             &mut table,
+            |mode| format!("{} (`{mode}`)", mode.title().localize(self.language)),
             |verdict, label| if *verdict == CellVerdict::Corrupted { format!("**{label}**") } else { label },
         );
         let mut blocks: Vec<String> = table.split(MARKDOWN_WIDTH).iter().map(Table::markdown).collect();

@@ -3,7 +3,7 @@
 use anstyle::Style;
 use locklab_core::api;
 use locklab_core::api::compare::{CompareCell, CompareRow};
-use locklab_core::compare::CellVerdict;
+use locklab_core::compare::{CellVerdict, FailureMode};
 use locklab_core::tr;
 
 use super::{View, messages};
@@ -26,7 +26,6 @@ pub(super) fn render(view: &View) -> Result<String, CliError> {
     let cells: Vec<_> = view.report.cells().collect();
     if let [(row, cell)] = cells[..] {
         write_cell(&mut document, row, cell);
-        document.item("  ", &locklab_core::compare::workload_note());
         if let Some(code) = &cell.replay_code {
             let (spec, _) = replay::load(code, view.language)?;
             document.line("");
@@ -52,16 +51,31 @@ pub(super) fn render(view: &View) -> Result<String, CliError> {
 }
 
 fn write_table(document: &mut Document, view: &View) {
+    let names = view.report.against.iter().map(|mode| mode.name().len());
+    let width = names.max().unwrap_or_default();
+    let described = |mode: FailureMode| format!("{:width$}  {}", mode.name(), mode.title().in_language(view.language));
+    let (wide, narrow) = (tables(view, described), tables(view, |mode| mode.to_string()));
+    // The descriptions move below the table if they would split it.
+    let has_legend = narrow.len() < wide.len();
+    for block in if has_legend { narrow } else { wide } {
+        document.line(&block.text());
+    }
+    if has_legend {
+        view.report.against.iter().for_each(|mode| document.line(&format!("{DIM}{}{DIM:#}", described(*mode))));
+        document.line("");
+    }
+    view.notes().iter().for_each(|note| document.paragraph(note));
+}
+
+/// Returns the table, split to fit the terminal.
+fn tables(view: &View, label: impl Fn(FailureMode) -> String) -> Vec<Table> {
     let mut table = Table::default();
     let headings = view.headings();
     let bold = |text: &str| format!("{BOLD}{text}{BOLD:#}");
-    table.push(bold(document.localize(&messages::fault_heading())), headings.iter().map(|(name, _)| bold(name)));
-    table.push("", headings.iter().map(|(_, detail)| *detail));
-    view.push_rows(&mut table, |verdict, label| styled(verdict, &label));
-    for block in table.split(terminal::width()) {
-        document.line(&block.text());
-    }
-    view.notes().iter().for_each(|note| document.paragraph(note));
+    table.push(bold(messages::fault_heading().in_language(view.language)), headings.iter().map(|(name, _)| bold(name)));
+    table.push("(--against)", headings.iter().map(|(_, detail)| *detail));
+    view.push_rows(&mut table, label, |verdict, label| styled(verdict, &label));
+    table.split(terminal::width())
 }
 
 fn write_cell(document: &mut Document, row: &CompareRow, cell: &CompareCell) {

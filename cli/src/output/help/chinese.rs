@@ -56,6 +56,8 @@ fn arg_help(command: &str, flag: &str) -> Option<&'static str> {
         }
         ("compare", "against") => "要测试的故障模式，如 pause,failover（见 locklab list failure-modes）",
 
+        ("compare" | "advise", "ttl") => "锁的 TTL，100ms 到 1h（默认：3s）",
+        ("compare", "work") => "临界区的最长耗时（默认：短于和长于 TTL 的都测试）",
         ("advise", "task") => "操作类型：update（读后写）、once（仅一次）、counter、several（多个资源）或 job",
         ("advise", "stakes") => "重复执行的后果：waste（浪费资源）、harm（数据损坏）或 money（资金损失）",
         ("advise", "check") => "资源支持的校验：nothing、condition（条件写入）或 token（防护令牌）",
@@ -68,8 +70,8 @@ fn arg_help(command: &str, flag: &str) -> Option<&'static str> {
         ("explore", "swarm") => "不穷举，改为随机运行 N 次，并最小化找到的反例",
         ("explore", "seed") => "--swarm 的随机种子",
         ("explore", "budget") => "每把锁的搜索时限",
-        ("explore", "split-after") => "搜索到这么多状态后，将剩余工作拆分给各线程和分片",
-        ("explore", "shard") => "只运行 N 个分片中的第 I 个（N 最大为 16），结果用 locklab merge 合并",
+        ("explore", "split-after") => "配合 --shard：搜索到这么多状态后，将剩余工作拆分给各分片",
+        ("explore", "shard") => "只运行 N 个分片中的第 I 个，结果用 locklab merge 合并",
         ("merge", POSITIONAL) => "同一任务的分片文件，顺序不限",
 
         ("envelope", "vary") => "要改变的参数：pause、ttl、latency、drift、clock-step 或 lag",

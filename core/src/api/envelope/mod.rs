@@ -12,10 +12,9 @@ pub use request::{EnvelopeFaults, EnvelopeRequest, SecondAxis};
 
 use std::collections::BTreeMap;
 
-use super::explore::advance_until;
 use super::{Checkpoint, Error, Job, Step, StopReason};
 use crate::explore::envelope::{Envelope, Outcome, candidate_thresholds};
-use crate::explore::{Answer, Bound, scenario_durations};
+use crate::explore::{Answer, Bound, Progress, Search, scenario_durations};
 use request::Sweep;
 
 /// The [`Job::time_divisor`] of each attempt at a point.
@@ -57,6 +56,7 @@ pub struct PointTask {
 pub struct PointOutput {
     task: PointTask,
     answers: Vec<Answer>,
+    caps: Vec<Bound>,
     stopped: Option<StopReason>,
 }
 
@@ -83,7 +83,8 @@ impl EnvelopeJob {
         Ok(EnvelopeJob { sweep, range: (from, to), bounds, rows, retries: Vec::new(), stopped: None, error: None })
     }
 
-    fn record_point(&mut self, PointOutput { task, mut answers, stopped }: PointOutput) {
+    fn record_point(&mut self, PointOutput { task, mut answers, caps, stopped }: PointOutput) {
+        self.bounds = Bound::union(std::mem::take(&mut self.bounds), caps);
         let row = &mut self.rows[task.row];
         // A retry can be stopped sooner than the previous attempt.
         for (answer, previous) in answers.iter_mut().zip(row.answers.remove(&task.value).unwrap_or_default()) {
@@ -123,14 +124,25 @@ impl Job for EnvelopeJob {
 
     fn execute(&self, task: PointTask, checkpoint: Checkpoint<'_>) -> Self::Output {
         if let stopped @ Some(_) = checkpoint(Step::new(u64::from(task.attempt == 0))) {
-            return Ok(PointOutput { task, answers: vec![Answer::Unknown; self.sweep.properties.len()], stopped });
+            return Ok(PointOutput {
+                task,
+                answers: vec![Answer::Unknown; self.sweep.properties.len()],
+                caps: Vec::new(),
+                stopped,
+            });
         }
         let (_, mut search) = self.sweep.search_at(self.rows[task.row].against, task.value)?;
-        let stopped = advance_until(&mut search, u64::MAX, &mut |step| checkpoint(Step { work: 0, ..step }));
-        if let Some(message) = search.summary().unsupported {
+        let stopped = finish(&mut search, checkpoint);
+        let summary = search.summary();
+        if let Some(message) = summary.unsupported {
             return Err(Error::new(message));
         }
-        Ok(PointOutput { task, answers: search.answers().map(|(_, answer)| answer).collect(), stopped })
+        Ok(PointOutput {
+            task,
+            answers: search.answers().map(|(_, answer)| answer).collect(),
+            caps: summary.caps,
+            stopped,
+        })
     }
 
     fn record(&mut self, output: Self::Output) {
@@ -147,4 +159,18 @@ impl Job for EnvelopeJob {
     fn time_divisor(&self, task: &PointTask) -> u32 {
         TIME_DIVISORS[task.attempt]
     }
+}
+
+/// Advances a search until it finishes or is stopped.
+fn finish(search: &mut Search, checkpoint: Checkpoint<'_>) -> Option<StopReason> {
+    /// Kept small because a state can have hundreds of successors, and cancellation must be prompt.
+    const STATES_PER_CHECKPOINT: usize = 16;
+    while search.advance(STATES_PER_CHECKPOINT) == Progress::Running {
+        let step = Step { bytes: search.bytes(), frontier: search.frontier_len() as u64, ..Step::default() };
+        if let Some(reason) = checkpoint(step) {
+            search.accept_best();
+            return Some(reason);
+        }
+    }
+    None
 }

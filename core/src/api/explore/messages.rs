@@ -37,12 +37,19 @@ impl ExploreReport {
 
     /// Describes how far the search got, such as "Explored 903 states (complete)".
     pub fn coverage(&self) -> Text {
-        let states = self.states;
+        let states = match self.states_include_repeats {
+            true => tr!(
+                "{count} states, including repeats across shards",
+                "{count} 个状态，含各分片之间的重复",
+                count = self.states
+            ),
+            false => tr!("{count} states", "{count} 个状态", count = self.states),
+        };
         match self.stopped {
-            None => tr!("Explored {states} states (complete)", "已搜索 {states} 个状态（搜索完毕）", states),
+            None => tr!("Explored {states} (complete)", "已搜索 {states}（搜索完毕）", states),
             Some(reason) => tr!(
-                "Explored {states} states (incomplete: {reason}). Fully covered: {runs}",
-                "已搜索 {states} 个状态（未完成：{reason}）。已完整覆盖：{runs}",
+                "Explored {states} (incomplete: {reason}). Fully covered: {runs}",
+                "已搜索 {states}（未完成：{reason}）。已完整覆盖：{runs}",
                 states,
                 reason = reason.description(),
                 runs = self.reached.coverage()

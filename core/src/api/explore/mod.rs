@@ -1,7 +1,7 @@
 //! Model-checks a scenario and reports a minimal counterexample for each violated property.
 //!
-//! The job has at most two batches. The first is a single task, the root search. If it is still unfinished after
-//! [`ExploreRequest::split_after`] states, the second batch searches its frontier in [`PARTS`] independent parts.
+//! Each batch is one round of the search, with a task for each [`Lane`]. Every shard runs the same rounds up to
+//! [`ExploreRequest::split_after`] states, and then keeps only its share of the frontier.
 
 mod messages;
 mod report;
@@ -10,19 +10,13 @@ mod request;
 pub use report::{ExploreReport, PropertyResult, SearchVerdict};
 pub use request::ExploreRequest;
 
-use std::collections::BTreeMap;
-use std::sync::OnceLock;
-
 use serde::{Deserialize, Serialize};
 
 use super::counterexample::StoredCounterexample;
 use super::messages::inconsistent_shards;
 use super::{Checkpoint, Error, Job, LoadedScenario, Shard, Step, StopReason};
-use crate::explore::{Bound, PARTS, Progress, Search, Summary};
+use crate::explore::{Bound, Lane, Search, Summary};
 use crate::locks::LockSpec;
-
-/// Kept small because a state can have hundreds of successors, and cancellation must be prompt.
-const STATES_PER_CHECKPOINT: u64 = 16;
 
 /// An exhaustive search. Its unit of work is a state.
 #[derive(Debug)]
@@ -31,29 +25,14 @@ pub struct ExploreJob {
     lock: LockSpec,
     split_after: u64,
     shard: Shard,
-    root: Search,
-    pending: Vec<ExploreTask>,
-    parts: BTreeMap<u32, Summary<StoredCounterexample>>,
-    /// Stopping one part stops all of them.
-    stopped: OnceLock<StopReason>,
-}
-
-/// A task of an [`ExploreJob`].
-#[derive(Clone, Copy, Debug)]
-pub enum ExploreTask {
-    /// Searches from the initial state until the split.
-    Root,
-    /// Searches the part of the root's frontier with this index.
-    Part(u32),
-}
-
-/// The output of an [`ExploreTask`].
-#[derive(Debug)]
-pub enum ExploreOutput {
-    /// The root search at the split.
-    Root(Box<Search>),
-    /// The index and result of a part.
-    Part(u32, Summary),
+    search: Search,
+    /// The results at the time when the frontier was divided among the shards.
+    common: Option<Summary<StoredCounterexample>>,
+    /// The number of states at the start of the round.
+    states: u64,
+    /// The memory use at the start of the round.
+    bytes: usize,
+    stopped: Option<StopReason>,
 }
 
 /// The result of one shard of a search.
@@ -61,15 +40,15 @@ pub enum ExploreOutput {
 pub struct ExploreShard {
     /// The reason why the shard stopped early, if it did.
     pub stopped: Option<StopReason>,
-    /// Every shard repeats the root search, so this is the same in all of them.
-    root: Summary<StoredCounterexample>,
-    parts: BTreeMap<u32, Summary<StoredCounterexample>>,
+    /// The results before the split, which are the same in all shards. `None` if the search ended earlier.
+    common: Option<Summary<StoredCounterexample>>,
+    summary: Summary<StoredCounterexample>,
 }
 
 impl ExploreShard {
-    /// Returns whether the shard completed the root search, which is required for merging.
+    /// Returns whether the shard completed the common part of the search, which is required for merging.
     pub fn is_mergeable(&self) -> bool {
-        self.stopped.is_none() || !self.parts.is_empty()
+        self.stopped.is_none() || self.common.is_some()
     }
 }
 
@@ -82,98 +61,93 @@ impl ExploreJob {
         let (loaded, lock) = request.spec.load()?;
         let (budget, properties) = request.resolve(&loaded)?;
         Ok(ExploreJob {
-            root: Search::new(&loaded.scenario, &lock, budget, &properties)?,
+            search: Search::new(&loaded.scenario, &lock, budget, &properties)?,
             loaded,
             lock,
             split_after: request.split_after,
             shard: Shard::WHOLE,
-            pending: vec![ExploreTask::Root],
-            parts: BTreeMap::new(),
-            stopped: OnceLock::new(),
+            common: None,
+            states: 0,
+            bytes: 0,
+            stopped: None,
         })
     }
 
-    /// Restricts a new job to one of at most [`PARTS`] shards.
+    /// Restricts a new job to one shard.
     pub fn with_shard(self, shard: Shard) -> ExploreJob {
         ExploreJob { shard, ..self }
     }
 
     /// Returns the bounds of the search. The job need not have run.
     pub fn bounds(&self) -> Vec<Bound> {
-        self.root.bounds()
+        self.search.bounds()
     }
 
     /// Returns the result of a finished shard.
     pub fn shard_result(&self) -> ExploreShard {
-        let root = self.serializable(self.root.summary());
-        ExploreShard { stopped: self.stopped.get().copied(), root, parts: self.parts.clone() }
+        ExploreShard { stopped: self.stopped, common: self.common.clone(), summary: self.summary() }
     }
 
     /// Builds the report from the results of all shards. The job itself need not have run.
     ///
     /// # Errors
-    /// Fails if a part is missing, the shards disagree about the root search, or a command is not modelled.
+    /// Fails if the shards disagree about the common part of the search, or if a command is not modelled.
     pub fn merge(&self, shards: &[&ExploreShard]) -> Result<ExploreReport, Error> {
-        let root = &shards.first().ok_or_else(inconsistent_shards)?.root;
-        let parts: BTreeMap<_, _> = shards.iter().flat_map(|shard| shard.parts.clone()).collect();
-        let has_all_parts = parts.is_empty() || parts.keys().copied().eq(0..PARTS);
-        if !has_all_parts || shards.iter().any(|shard| shard.root != *root) {
+        let first = shards.first().ok_or_else(inconsistent_shards)?;
+        if shards.iter().any(|shard| shard.common != first.common) {
             return Err(inconsistent_shards());
         }
-        let summary = root.clone().merge(&parts.into_values().collect::<Vec<_>>());
+        let summaries: Vec<_> = shards.iter().map(|shard| shard.summary.clone()).collect();
+        let summary = first.common.clone().map_or_else(|| first.summary.clone(), |common| common.merge(&summaries));
         if let Some(message) = summary.unsupported {
             return Err(Error::new(message));
         }
-        ExploreReport::new(self, summary, shards.iter().find_map(|shard| shard.stopped))
+        ExploreReport::new(self, summary, first.common.is_some(), shards.iter().find_map(|shard| shard.stopped))
     }
 
-    fn serializable(&self, summary: Summary) -> Summary<StoredCounterexample> {
-        summary
-            .map(|counterexample| StoredCounterexample::new(&counterexample, self.root.plan(), &self.loaded.scenario))
+    fn summary(&self) -> Summary<StoredCounterexample> {
+        self.search
+            .summary()
+            .map(|counterexample| StoredCounterexample::new(&counterexample, self.search.plan(), &self.loaded.scenario))
     }
 }
 
 impl Job for ExploreJob {
-    type Task = ExploreTask;
-    type Output = ExploreOutput;
+    type Task = (Lane, Step);
+    type Output = (Lane, Option<StopReason>);
     type Report = ExploreReport;
 
-    fn next_batch(&mut self) -> Vec<ExploreTask> {
-        std::mem::take(&mut self.pending)
+    fn next_batch(&mut self) -> Vec<(Lane, Step)> {
+        // The other lanes may have finished the search in the round in which one was stopped.
+        self.stopped = self.stopped.filter(|_| self.search.frontier_len() > 0);
+        if self.stopped.is_some() {
+            self.search.accept_best();
+            return Vec::new();
+        }
+        let (states, frontier) = (self.search.states() as u64, self.search.frontier_len() as u64);
+        if self.shard != Shard::WHOLE && self.common.is_none() && states >= self.split_after && frontier > 0 {
+            self.common = Some(self.summary());
+            self.search.keep_shard(self.shard.index - 1, self.shard.count);
+        }
+        // Distinct states are known only after a merge, so the first task reports those of the previous round.
+        let mut work = states - self.states;
+        (self.states, self.bytes) = (states, self.search.bytes());
+        let step = Step { frontier, reached: self.search.reached(), ..Step::default() };
+        let lanes = self.search.start_round().into_iter();
+        lanes.map(|lane| (lane, Step { work: std::mem::take(&mut work), ..step })).collect()
     }
 
-    fn execute(&self, task: ExploreTask, checkpoint: Checkpoint<'_>) -> ExploreOutput {
-        let mut shared_checkpoint = |step| match checkpoint(step) {
-            Some(reason) => Some(*self.stopped.get_or_init(|| reason)),
-            None => self.stopped.get().copied(),
-        };
-        match task {
-            ExploreTask::Root => {
-                let mut search = self.root.clone();
-                advance_until(&mut search, self.split_after, &mut shared_checkpoint);
-                ExploreOutput::Root(Box::new(search))
-            }
-            ExploreTask::Part(index) => {
-                let mut search = self.root.part(index, PARTS);
-                advance_until(&mut search, u64::MAX, &mut shared_checkpoint);
-                ExploreOutput::Part(index, search.summary())
-            }
+    fn execute(&self, (mut lane, step): (Lane, Step), checkpoint: Checkpoint<'_>) -> Self::Output {
+        let stopped = checkpoint(step);
+        if stopped.is_none() {
+            self.search.run_lane(&mut lane);
         }
+        (lane, stopped)
     }
 
-    fn record(&mut self, output: ExploreOutput) {
-        match output {
-            ExploreOutput::Root(search) => {
-                self.root = *search;
-                if self.root.frontier_len() > 0 && self.stopped.get().is_none() {
-                    self.pending
-                        .extend(self.shard.indices(PARTS as usize).map(|index| ExploreTask::Part(index as u32)));
-                }
-            }
-            ExploreOutput::Part(index, summary) => {
-                self.parts.insert(index, self.serializable(summary));
-            }
-        }
+    fn record(&mut self, (lane, stopped): Self::Output) {
+        self.search.merge_lane(lane);
+        self.stopped = self.stopped.or(stopped);
     }
 
     fn report(&self) -> Result<ExploreReport, Error> {
@@ -181,30 +155,6 @@ impl Job for ExploreJob {
     }
 
     fn bytes(&self) -> usize {
-        self.root.bytes()
-    }
-}
-
-/// Advances a search until it finishes, has expanded `max_states` states or is stopped.
-pub(super) fn advance_until(search: &mut Search, max_states: u64, checkpoint: Checkpoint<'_>) -> Option<StopReason> {
-    loop {
-        let before = search.states();
-        let states = STATES_PER_CHECKPOINT.min(max_states.saturating_sub(search.expanded()));
-        if search.advance(states as usize) == Progress::Done {
-            return None;
-        }
-        let step = Step {
-            work: (search.states() - before) as u64,
-            bytes: search.bytes(),
-            frontier: search.frontier_len() as u64,
-            reached: search.reached(),
-        };
-        if let Some(reason) = checkpoint(step) {
-            search.accept_best();
-            return Some(reason);
-        }
-        if search.expanded() >= max_states {
-            return None;
-        }
+        self.bytes
     }
 }

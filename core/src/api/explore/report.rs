@@ -25,8 +25,10 @@ pub struct ExploreReport {
     pub conclusion: RunVerdict,
     /// Whether a client acquired the lock in any run, or no client needs it.
     pub lock_acquired: bool,
-    /// The number of states visited. A state that several parts reach counts once per part.
+    /// The number of states visited. They are distinct unless `states_include_repeats` is set.
     pub states: u64,
+    /// Whether `states` is a sum over shards, in which a state counts once for each shard that reached it.
+    pub states_include_repeats: bool,
     /// The number of unexplored frontier entries, which is zero for a complete search.
     pub frontier: u64,
     /// The last cost layer. All cheaper layers were explored completely.
@@ -71,6 +73,7 @@ impl ExploreReport {
     pub(super) fn new(
         job: &ExploreJob,
         summary: Summary<StoredCounterexample>,
+        states_include_repeats: bool,
         stopped: Option<StopReason>,
     ) -> Result<Self, Error> {
         let mut properties = Vec::new();
@@ -98,14 +101,15 @@ impl ExploreReport {
                 SearchVerdict::NotApplicable => RunVerdict::NotTested,
                 SearchVerdict::Holds => RunVerdict::NoViolations,
                 SearchVerdict::Unknown => RunVerdict::Unknown,
-                SearchVerdict::Violated => effect_on_data(&properties, job.root.plan().header.resource.guard),
+                SearchVerdict::Violated => effect_on_data(&properties, job.search.plan().header.resource.guard),
             },
             lock_acquired: summary.lock_acquired,
             states: summary.states,
+            states_include_repeats,
             frontier: summary.frontier_len,
             reached: summary.reached,
             stopped,
-            bounds: job.bounds(),
+            bounds: Bound::union(job.bounds(), summary.caps),
             properties,
         })
     }

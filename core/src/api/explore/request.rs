@@ -17,7 +17,7 @@ pub struct ExploreRequest {
     pub faults: Option<FaultBudget>,
     /// The properties to check, or all of them if empty.
     pub properties: Vec<Property>,
-    /// The number of expanded states after which the search is split into parts. Affects the state count.
+    /// The number of states after which the frontier is divided among shards. Has no effect without shards.
     pub split_after: u64,
 }
 

@@ -74,6 +74,8 @@ pub struct RiskShard {
     pub stopped: Option<StopReason>,
     /// One tally per started stage. The last is partial if the shard was stopped.
     stages: Vec<Tally>,
+    /// Set if a run used a command that is not modelled, which ends the job.
+    error: Option<Error>,
 }
 
 impl RiskJob {
@@ -115,8 +117,11 @@ impl RiskJob {
     /// An alternative TTL is omitted unless every shard finished it.
     ///
     /// # Errors
-    /// Fails if a tally does not match the request.
+    /// Fails if a tally does not match the request, or a run used a command that is not modelled.
     pub fn merge(&self, shards: &[&RiskShard]) -> Result<RiskReport, Error> {
+        if let Some(error) = shards.iter().find_map(|shard| shard.error.clone()) {
+            return Err(error);
+        }
         let mut stages: Vec<Tally> = Vec::new();
         for (stage, tally) in shards.iter().flat_map(|shard| shard.stages.iter().enumerate()) {
             if stage >= self.stage_count() || !self.sampler(stage).is_valid_tally(tally) {
@@ -154,11 +159,11 @@ impl RiskJob {
 
 impl Job for RiskJob {
     type Task = Range<u64>;
-    type Output = Result<Tally, StopReason>;
+    type Output = Result<Result<Tally, Error>, StopReason>;
     type Report = RiskReport;
 
     fn next_batch(&mut self) -> Vec<Range<u64>> {
-        if self.result.stopped.is_some() {
+        if self.result.stopped.is_some() || self.result.error.is_some() {
             return Vec::new();
         }
         while self.remaining.is_empty() && self.result.stages.len() < self.stage_count() {
@@ -172,13 +177,14 @@ impl Job for RiskJob {
     fn execute(&self, runs: Range<u64>, checkpoint: Checkpoint<'_>) -> Self::Output {
         match checkpoint(Step::new(runs.end - runs.start)) {
             Some(reason) => Err(reason),
-            None => Ok(self.sampler(self.result.stages.len() - 1).sample(runs)),
+            None => Ok(self.sampler(self.result.stages.len() - 1).sample(runs).map_err(Error::from)),
         }
     }
 
     fn record(&mut self, output: Self::Output) {
         match output {
-            Ok(tally) => self.result.stages.last_mut().expect("a stage has started").add(&tally),
+            Ok(Err(error)) => self.result.error = self.result.error.take().or(Some(error)),
+            Ok(Ok(tally)) => self.result.stages.last_mut().expect("a stage has started").add(&tally),
             Err(reason) => self.result.stopped = Some(reason),
         }
     }

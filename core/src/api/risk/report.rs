@@ -193,7 +193,7 @@ fn ttl_curve(job: &RiskJob, tallies: &[Tally], property: usize, main_estimate: E
 
 /// Repeats a sampled run as an ordinary run with overrides, and returns its replay code.
 fn replay_code(job: &RiskJob, run: u64) -> Result<Option<ReplayCode>, Error> {
-    let sampled = job.main.sampled_run(run);
+    let sampled = job.main.sampled_run(run)?;
     let latency =
         sampled.latency.map(|(min, max)| Override { key: "network.latency".into(), value: format!("{min}..{max}") });
     let faults =

@@ -3,13 +3,9 @@
 use super::{Check, Server, Situation, Stakes, Task};
 use crate::compare::{FailureMode, Mechanism, Protection};
 use crate::locks::{self, LockCategory, LockSpec, ServerRequirement};
-use crate::time::Span;
 
 /// The candidate locks for a single Redis, simplest first.
 const REDIS_LOCKS: [&str; 3] = ["token-lua", "watchdog", "fenced"];
-
-/// Work up to this duration is assumed to fit in any reasonable lease.
-const SHORT_WORK: Span = Span::from_secs(1);
 
 /// A failure mode that the recommended mechanism must tolerate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -21,10 +17,7 @@ pub(super) struct Requirement {
 
 pub(super) fn requirements(situation: &Situation) -> Vec<Requirement> {
     // A deadlock is unacceptable even if duplicate work is cheap.
-    let mut failure_modes = vec![FailureMode::CrashHolding, FailureMode::CrashBetween];
-    if may_outlast_a_lease(situation) {
-        failure_modes.push(FailureMode::LongWork);
-    }
+    let mut failure_modes = vec![FailureMode::CrashHolding, FailureMode::CrashBetween, FailureMode::LongWork];
     if situation.stakes >= Stakes::Harm {
         failure_modes.extend([
             FailureMode::Pause,
@@ -42,10 +35,6 @@ pub(super) fn requirements(situation: &Situation) -> Vec<Requirement> {
         [FailureMode::Failover, FailureMode::RestartEmpty, FailureMode::ClockOne, FailureMode::ClockMajority];
     let server_failures = server_failures.into_iter().filter(|_| situation.stakes == Stakes::Money);
     requirements.chain(server_failures.map(|failure_mode| Requirement { failure_mode, is_strict: true })).collect()
-}
-
-pub(super) fn may_outlast_a_lease(situation: &Situation) -> bool {
-    situation.work.is_none_or(|work| work > SHORT_WORK)
 }
 
 /// Returns the candidates in order of preference: lock-free mechanisms, then locks on the available servers.

@@ -13,7 +13,7 @@ use candidates::Requirement;
 pub use question::{Check, Server, Situation, Stakes, Task};
 pub use remedy::Remedy;
 
-use super::{Cell, CellResult, CellVerdict, FailureMode, Mechanism};
+use super::{Cell, CellResult, CellVerdict, FailureMode, Inapplicable, Mechanism, Timing};
 
 /// A recommendation.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -56,9 +56,12 @@ impl Advice {
 }
 
 impl Evidence {
-    fn new(mechanism: Mechanism, failure_mode: FailureMode, is_strict: bool) -> Evidence {
+    fn new(mechanism: Mechanism, failure_mode: FailureMode, is_strict: bool, timing: Timing) -> Evidence {
         let cell = Cell { mechanism, failure_mode };
-        Evidence { cell, result: cell.run_injections(), is_strict }
+        let result = cell
+            .decide(timing)
+            .unwrap_or_else(|error| CellResult { undecided: Some(error.reason), ..CellResult::default() });
+        Evidence { cell, result, is_strict }
     }
 
     /// Returns the share of runs that corrupted data, in thousandths.
@@ -68,7 +71,12 @@ impl Evidence {
 
     /// Returns whether the mechanism meets this requirement.
     pub fn passes(&self) -> bool {
-        let is_safe = matches!(self.result.verdict, CellVerdict::Safe | CellVerdict::NotApplicable { .. });
+        let is_safe = match &self.result.verdict {
+            CellVerdict::Safe => true,
+            // A lock that cannot run the workload, for example with this TTL, has not passed it.
+            CellVerdict::NotApplicable { reason } => !matches!(reason, Inapplicable::Incompatible(_)),
+            CellVerdict::Corrupted | CellVerdict::Unavailable | CellVerdict::Unknown => false,
+        };
         is_safe && !(self.is_strict && self.result.overlapped > 0)
     }
 }
@@ -79,7 +87,7 @@ pub fn advise(situation: &Situation) -> Advice {
     let mut rejected: Vec<Evidence> = Vec::new();
     let mut accepted: Vec<(Mechanism, Vec<Evidence>)> = Vec::new();
     for mechanism in candidates::candidates(situation) {
-        match evaluate(mechanism, &requirements) {
+        match evaluate(mechanism, &requirements, situation.timing) {
             Ok(reasons) => accepted.push((mechanism, reasons)),
             Err(evidence) if accepted.is_empty() => rejected.push(*evidence),
             Err(_) => {}
@@ -89,7 +97,7 @@ pub fn advise(situation: &Situation) -> Advice {
         }
     }
     if accepted.is_empty() {
-        let all = evaluate_all(&rejected, &requirements);
+        let all = evaluate_all(&rejected, &requirements, situation.timing);
         let best_score = all.iter().map(|(_, reasons)| failure_score(reasons)).min();
         let (best, worse): (Vec<_>, Vec<_>) =
             all.into_iter().partition(|(_, reasons)| Some(failure_score(reasons)) == best_score);
@@ -108,21 +116,29 @@ pub fn advise(situation: &Situation) -> Advice {
 }
 
 /// Evaluates the requirements in order and stops at the first failure.
-fn evaluate(mechanism: Mechanism, requirements: &[Requirement]) -> Result<Vec<Evidence>, Box<Evidence>> {
+fn evaluate(
+    mechanism: Mechanism,
+    requirements: &[Requirement],
+    timing: Timing,
+) -> Result<Vec<Evidence>, Box<Evidence>> {
     let evidence = |requirement: &Requirement| {
-        let evidence = Evidence::new(mechanism, requirement.failure_mode, requirement.is_strict);
+        let evidence = Evidence::new(mechanism, requirement.failure_mode, requirement.is_strict, timing);
         if evidence.passes() { Ok(evidence) } else { Err(Box::new(evidence)) }
     };
     requirements.iter().map(evidence).collect()
 }
 
 /// Evaluates every requirement for each rejected mechanism.
-fn evaluate_all(rejected: &[Evidence], requirements: &[Requirement]) -> Vec<(Mechanism, Vec<Evidence>)> {
+fn evaluate_all(
+    rejected: &[Evidence],
+    requirements: &[Requirement],
+    timing: Timing,
+) -> Vec<(Mechanism, Vec<Evidence>)> {
     let evaluate_one = |evidence: &Evidence| {
         let mechanism = evidence.cell.mechanism;
         let reasons = requirements
             .iter()
-            .map(|requirement| Evidence::new(mechanism, requirement.failure_mode, requirement.is_strict));
+            .map(|requirement| Evidence::new(mechanism, requirement.failure_mode, requirement.is_strict, timing));
         (mechanism, reasons.collect())
     };
     rejected.iter().map(evaluate_one).collect()
@@ -156,8 +172,7 @@ fn remaining_risks(
         .into_iter()
         .filter(|failure_mode| !requirements.iter().any(|requirement| requirement.failure_mode == *failure_mode));
     let others = others
-        .filter(|failure_mode| *failure_mode != FailureMode::LongWork || candidates::may_outlast_a_lease(situation));
-    let others =
-        others.map(|failure_mode| Evidence::new(choice, failure_mode, false)).filter(|evidence| !evidence.passes());
+        .map(|failure_mode| Evidence::new(choice, failure_mode, false, situation.timing))
+        .filter(|evidence| !evidence.passes());
     required.chain(others).collect()
 }

@@ -3,9 +3,9 @@
 use std::str::FromStr;
 
 use crate::check::UnknownName;
+use crate::compare::Timing;
 use crate::i18n::Text;
 use crate::locks::ServerRequirement;
-use crate::time::Span;
 use crate::tr;
 
 /// A user's use case and infrastructure.
@@ -17,8 +17,8 @@ pub struct Situation {
     pub stakes: Stakes,
     /// The checks that the resource supports.
     pub check: Check,
-    /// The maximum duration of the work, if known.
-    pub work: Option<Span>,
+    /// The TTL and the maximum duration of the work.
+    pub timing: Timing,
     /// The available servers.
     pub servers: Vec<Server>,
 }

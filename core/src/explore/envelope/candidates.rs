@@ -42,7 +42,8 @@ pub fn candidate_thresholds(plan: &Plan, durations: FaultDurations) -> Vec<u64> 
 fn key_times(plan: &Plan) -> BTreeSet<Time> {
     let plan = Arc::new(Plan { faults: Vec::new(), ..plan.clone() });
     let Ok(mut world) = World::new(plan.clone(), Model::new(plan.clone()), Recorder::default(), Choices::defaults());
-    let Ok(_) = world.run_to_end(MAX_STEPS);
+    // These are only hints. The searches report a command that is not modelled.
+    let _ = world.run_to_end(MAX_STEPS);
     let mut key_times: BTreeSet<Time> = plan.clients.iter().map(|client| client.starts).collect();
     for Event { at, kind } in world.into_sink().events {
         match kind {

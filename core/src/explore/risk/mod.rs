@@ -43,7 +43,7 @@ use crate::history::{EndReason, Event, EventKind, GrantEvent};
 use crate::i18n::Text;
 use crate::locks;
 use crate::scenario::{Fault, LinkSettings, Scenario};
-use crate::sim::{self, FaultBudget, FaultClass, FaultDurations, Plan, Recorder, World};
+use crate::sim::{self, FaultBudget, FaultClass, FaultDurations, NotApplicable, Plan, Recorder, World};
 use crate::time::{Span, Time};
 use strata::FaultRates;
 
@@ -133,7 +133,8 @@ impl Sampler {
             plan.network.default = LinkSettings { latency: range.min, latency_max: range.max, ..plan.network.default };
         }
         let delays = model.latency.as_ref().map(|latency| Arc::from(latency.table()));
-        let (acquisitions, window) = measure_fault_free_run(&plan);
+        let (acquisitions, window) =
+            measure_fault_free_run(&plan).map_err(|error| RiskError { reason: error.reason })?;
         if acquisitions == 0 || window == Span::ZERO {
             return Err(messages::no_acquisition());
         }
@@ -223,11 +224,15 @@ impl Sampler {
     }
 
     /// Simulates the runs with these numbers and counts their violations.
-    pub fn sample(&self, runs: Range<u64>) -> Tally {
+    ///
+    /// # Errors
+    ///
+    /// Fails if a run uses a command that is not modelled.
+    pub fn sample(&self, runs: Range<u64>) -> Result<Tally, NotApplicable> {
         let mut tally = self.empty_tally();
         for index in runs {
             let (_, mut world) = self.world(index, CheckerSink::new(self.checker()));
-            let Ok(end) = world.run_to_end(MAX_STEPS);
+            let end = world.run_to_end(MAX_STEPS)?;
             let stratum = self.stratum(index);
             tally.runs[stratum] += 1;
             tally.unfinished += u64::from(end == EndReason::EventLimit);
@@ -239,15 +244,19 @@ impl Sampler {
                 }
             }
         }
-        tally
+        Ok(tally)
     }
 
     /// Returns the faults and choices of one run.
-    pub fn sampled_run(&self, index: u64) -> SampledRun {
+    ///
+    /// # Errors
+    ///
+    /// Fails if a run uses a command that is not modelled.
+    pub fn sampled_run(&self, index: u64) -> Result<SampledRun, NotApplicable> {
         let (faults, mut world) = self.world(index, CheckerSink::new(self.checker()));
-        let Ok(_) = world.run_to_end(MAX_STEPS);
+        world.run_to_end(MAX_STEPS)?;
         let latency = self.model.latency.as_ref().map(|latency| (latency.full_range().min, latency.full_range().max));
-        SampledRun { faults, choices: world.choices().recorded().to_vec(), latency }
+        Ok(SampledRun { faults, choices: world.choices().recorded().to_vec(), latency })
     }
 
     /// Estimates the probability that a run violates a property.
@@ -371,12 +380,12 @@ fn excluded(scenario: &Scenario, lock: &locks::LockSpec, kind: &StratumKind, pro
 }
 
 /// Returns the number of grants in the fault-free run and its duration.
-fn measure_fault_free_run(plan: &Plan) -> (u64, Span) {
+fn measure_fault_free_run(plan: &Plan) -> Result<(u64, Span), NotApplicable> {
     let plan = Arc::new(plan.clone());
     let Ok(mut world) = World::new(plan.clone(), sim::Model::new(plan), Recorder::default(), Choices::defaults());
-    let Ok(_) = world.run_to_end(MAX_STEPS);
+    world.run_to_end(MAX_STEPS)?;
     let events = world.into_sink().events;
     let is_grant = |event: &&Event| matches!(event.kind, EventKind::Grant { event: GrantEvent::Granted { .. }, .. });
     let grants = events.iter().filter(is_grant).count();
-    (grants as u64, events.last().map_or(Span::ZERO, |event| event.at.since(Time::START)))
+    Ok((grants as u64, events.last().map_or(Span::ZERO, |event| event.at.since(Time::START))))
 }

@@ -68,6 +68,16 @@ impl PropertyState {
         }
     }
 
+    /// Adds what a lane found in one round. Of two equally cheap counterexamples, the one merged first wins.
+    pub fn merge(&mut self, found: PropertyState) {
+        self.tested |= found.tested;
+        match found.counterexample {
+            Some(counterexample) => self.record(Ok(*counterexample)),
+            None if self.counterexample.is_none() => self.unconfirmed = self.unconfirmed.max(found.unconfirmed),
+            None => {}
+        }
+    }
+
     /// Returns whether too many violations were unconfirmed to try any more.
     pub fn is_abandoned(&self) -> bool {
         self.unconfirmed >= MAX_UNCONFIRMED

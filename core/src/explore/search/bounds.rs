@@ -5,6 +5,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::FaultModel;
+use crate::check::Property;
 use crate::choices::Choices;
 use crate::explore::envelope::Axis;
 use crate::history::{Event, EventKind, Phase};
@@ -23,6 +24,8 @@ pub enum Bound {
     Clients(Vec<String>),
     /// Simultaneous events on different machines occur in every order.
     EventOrder,
+    /// The simultaneous messages of one client reach several servers in the order in which they were sent.
+    SendOrder,
     /// Only the scenario's faults are injected.
     ScriptedFaults,
     /// No fault is injected.
@@ -68,11 +71,25 @@ pub enum Bound {
     ProfileStepsTruncated,
     /// The timing profile omits some timer durations or lease margins.
     ProfileTimingsTruncated,
+    /// A run that only retried or renewed, without revisiting a state, was abandoned after this many steps.
+    EndlessRunsTruncated(u32),
+    /// A suspected violation of this property was not confirmed.
+    Unconfirmed(Property),
+}
+
+impl Bound {
+    /// Appends the bounds in `more` that are not in `bounds` yet.
+    pub(crate) fn union(mut bounds: Vec<Bound>, mut more: Vec<Bound>) -> Vec<Bound> {
+        more.retain(|bound| !bounds.contains(bound));
+        bounds.append(&mut more);
+        bounds
+    }
 }
 
 /// Lists the bounds of a search, with the warnings last.
 pub(super) fn bounds(plan: &Plan, faults: FaultModel, truncation: ProfileTruncation) -> Vec<Bound> {
     let mut bounds = vec![Bound::Clients(plan.names.iter().map(ToString::to_string).collect()), Bound::EventOrder];
+    bounds.extend(plan.params.iter().any(|params| params.nodes.len() > 1).then_some(Bound::SendOrder));
     match faults {
         FaultModel::Scripted => bounds.push(Bound::ScriptedFaults),
         FaultModel::Searched(budget, _) if budget.is_empty() => bounds.push(Bound::NoFaults),

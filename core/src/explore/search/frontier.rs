@@ -159,16 +159,34 @@ impl Frontier {
         self.len
     }
 
-    /// Removes the next entry, moving to the next layer if the current one is exhausted.
-    pub fn pop(&mut self) -> Option<BranchPoints> {
+    /// Moves to `layer`, which must not be more expensive than [`Frontier::min_cost`].
+    pub fn enter(&mut self, layer: Cost) {
+        self.layer = layer;
         if self.current.is_empty() {
-            (self.layer, self.current) = self.deferred.pop_first()?;
+            self.current = self.deferred.remove(&layer).unwrap_or_default();
             self.current.reverse();
         }
-        let branches = self.current.pop();
+    }
+
+    /// Returns the entries that are ready to be popped, last first.
+    pub fn ready(&self) -> &[BranchPoints] {
+        &self.current
+    }
+
+    /// Takes the half of the ready entries of `other` that it would explore last.
+    pub fn steal(&mut self, other: &mut Frontier) {
+        let count = other.current.len() / 2;
+        self.current.extend(other.current.drain(..count));
+        self.len += count;
+        other.len -= count;
+    }
+
+    /// Removes the next ready entry.
+    pub fn pop(&mut self) -> Option<BranchPoints> {
+        let branches = self.current.pop()?;
         self.len -= 1;
         self.insert_at = self.current.len();
-        branches
+        Some(branches)
     }
 
     /// Puts back the remainder of the last popped entry. Branches added afterwards are explored before it.
@@ -203,18 +221,14 @@ impl Frontier {
         *self = Frontier { layer: self.layer, ..Frontier::new() };
     }
 
-    /// Returns part `index` of `count`, assigning entries round-robin.
-    pub fn part(&self, index: u32, count: u32) -> Frontier {
-        let mut part = Frontier { layer: self.layer, ..Frontier::new() };
-        let current = self.current.iter().rev().map(|branches| (self.layer, branches));
-        let deferred =
-            self.deferred.iter().flat_map(|(layer, entries)| entries.iter().map(|branches| (*layer, branches)));
-        let owners = (0..count).cycle();
-        for (_, (layer, branches)) in owners.zip(current.chain(deferred)).filter(|(owner, _)| *owner == index) {
-            part.deferred.entry(layer).or_default().push(*branches);
-            part.len += 1;
+    /// Calls `keep` once for each entry, and drops the entry if it returns `false`.
+    pub fn retain(&mut self, mut keep: impl FnMut(&BranchPoints) -> bool) {
+        self.len = 0;
+        for entries in std::iter::once(&mut self.current).chain(self.deferred.values_mut()) {
+            entries.retain(&mut keep);
+            self.len += entries.len();
         }
-        part
+        self.deferred.retain(|_, entries| !entries.is_empty());
     }
 
     /// Returns the approximate memory use in bytes.

@@ -7,13 +7,16 @@
 
 use std::collections::BTreeMap;
 
+use super::lane::LANES;
 use crate::explore::sink::CheckerSink;
+use crate::history::EndReason;
+use crate::i18n::Text;
 use crate::sim::{Model, Progress, World};
 
 /// A world with a checker. Boxed because it is large and moved often.
 pub(super) type CheckedWorld = Box<World<Model, CheckerSink>>;
 
-/// The index of a run in the [`RunTree`].
+/// A run in the [`RunTree`]: `1 + index * LANES + lane`, so that lanes number their runs independently.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct RunId(u32);
 
@@ -28,15 +31,21 @@ pub(super) struct Position {
 ///
 /// Earlier choice points of that step are resolved as in the parent.
 #[derive(Clone, Copy, Debug)]
-struct Branch {
+pub(super) struct Branch {
     at: Position,
     choice_point: u32,
     alternative: u32,
 }
 
-/// The branch that created each run, except for the root.
-#[derive(Clone, Debug, Default)]
-pub(super) struct RunTree(Vec<Branch>);
+/// The branch that created each run except for the root, as one lane sees them during a round.
+#[derive(Debug)]
+pub(super) struct RunTree<'a> {
+    /// The runs of earlier rounds, by lane.
+    pub shared: &'a [Vec<Branch>; LANES],
+    pub lane: usize,
+    /// The runs that this lane has added in this round.
+    pub added: Vec<Branch>,
+}
 
 /// Reconstructs the world at any position.
 #[derive(Clone, Debug)]
@@ -51,9 +60,15 @@ pub(super) struct Replayer {
     last_used: Option<(Position, CheckedWorld)>,
     /// Unused worlds whose allocations can be reused.
     pool: Vec<CheckedWorld>,
+    /// The maximum number of optional snapshots.
+    pub max_snapshots: usize,
+    /// The number of steps simulated, including replays.
+    pub steps: u64,
+    /// Set if a step sent a command that is not modelled, which ends the search.
+    pub unsupported: Option<Text>,
 }
 
-/// The maximum number of optional snapshots, about 16 MB.
+/// The initial limit on optional snapshots, about 16 MB.
 const MAX_SNAPSHOTS: usize = 2_048;
 
 /// A few copies are made before any is recycled, so the pool needs more than one world.
@@ -70,16 +85,17 @@ impl Position {
     }
 }
 
-impl RunTree {
+impl RunTree<'_> {
     /// Adds a run that takes `alternative` at a choice point of step `at`.
     pub fn push(&mut self, at: Position, choice_point: u32, alternative: u32) -> RunId {
-        self.0.push(Branch { at, choice_point, alternative });
-        RunId(self.0.len() as u32)
+        let index = self.shared[self.lane].len() + self.added.len();
+        self.added.push(Branch { at, choice_point, alternative });
+        RunId(u32::try_from(1 + index * LANES + self.lane).expect("a lane has fewer than 2^28 runs"))
     }
 
     /// Removes the most recently added run.
     pub fn pop(&mut self) {
-        self.0.pop();
+        self.added.pop();
     }
 
     /// Returns the explicit choices of a step. Any further choice points take the default.
@@ -96,13 +112,10 @@ impl RunTree {
         (0, self.branch(run).map_or(0, |branch| branch.alternative))
     }
 
-    /// Returns the approximate memory use in bytes.
-    pub fn bytes(&self) -> usize {
-        self.0.capacity() * size_of::<Branch>()
-    }
-
     fn branch(&self, run: RunId) -> Option<Branch> {
-        (run.0 as usize).checked_sub(1).map(|index| self.0[index])
+        let number = (run.0 as usize).checked_sub(1)?;
+        let (shared, index) = (&self.shared[number % LANES], number / LANES);
+        Some(shared.get(index).copied().unwrap_or_else(|| self.added[index - shared.len()]))
     }
 
     /// Returns the branch positions from the root to `to`, followed by `to`.
@@ -116,21 +129,40 @@ impl RunTree {
 
 impl Replayer {
     pub fn new(initial: CheckedWorld) -> Replayer {
-        Replayer { initial, path: Vec::new(), snapshots: BTreeMap::new(), last_used: None, pool: Vec::new() }
+        Replayer {
+            initial,
+            path: Vec::new(),
+            snapshots: BTreeMap::new(),
+            last_used: None,
+            pool: Vec::new(),
+            max_snapshots: MAX_SNAPSHOTS,
+            steps: 0,
+            unsupported: None,
+        }
     }
 
-    /// Returns a replayer with the same initial state and no snapshots.
-    pub fn without_snapshots(&self) -> Replayer {
-        Replayer::new(self.initial.clone())
+    /// Advances a world by one step with the given explicit choices.
+    pub fn step(&mut self, world: &mut CheckedWorld, choices: &[u32]) -> Progress {
+        self.steps += 1;
+        world.choices_mut().prepare(choices);
+        world.search_step().unwrap_or_else(|error| {
+            self.unsupported.get_or_insert(error.reason);
+            Progress::Finished(EndReason::EventLimit)
+        })
+    }
+
+    /// Drops the snapshots that were kept for reaching `position`.
+    pub fn forget(&mut self, position: Position) {
+        self.take_nearest(position);
     }
 
     /// Returns the world just before the step at `position`.
-    pub fn world_at(&mut self, runs: &RunTree, position: Position) -> CheckedWorld {
+    pub fn world_at(&mut self, runs: &RunTree<'_>, position: Position) -> CheckedWorld {
         let Some((mut current, mut world)) = self.take_nearest(position) else {
             return self.replay_path(runs, position);
         };
         while current < position {
-            step(&mut world, &runs.choices(current));
+            self.step(&mut world, &runs.choices(current));
             current = current.next();
         }
         world
@@ -157,7 +189,7 @@ impl Replayer {
 
     /// Returns whether another optional snapshot fits.
     pub fn has_room(&self) -> bool {
-        self.snapshots.len() < MAX_SNAPSHOTS
+        self.snapshots.len() < self.max_snapshots
     }
 
     /// Replaces the most recently used world. The next request is often for a slightly later step.
@@ -179,7 +211,7 @@ impl Replayer {
         self.last_used.take_if(|(last_used, _)| run.contains(last_used) && is_later(*last_used)).or(snapshot)
     }
 
-    fn replay_path(&mut self, runs: &RunTree, position: Position) -> CheckedWorld {
+    fn replay_path(&mut self, runs: &RunTree<'_>, position: Position) -> CheckedWorld {
         let targets = runs.path(position);
         let is_same = |((current, _), target): (&(Position, CheckedWorld), &Position)| {
             current.run == target.run && current.step == target.step
@@ -198,11 +230,12 @@ impl Replayer {
                 let start = self.path.last().map_or(&self.initial, |(_, world)| world).clone();
                 self.path.push((Position { step: 0, ..*target }, start));
             }
-            let (current, world) = &mut self.path[depth];
+            let (mut current, mut world) = self.path.remove(depth);
             while current.step < target.step {
-                step(world, &runs.choices(*current));
-                *current = current.next();
+                self.step(&mut world, &runs.choices(current));
+                current = current.next();
             }
+            self.path.push((current, world));
         }
         // The caller advances the last world, and no other replay starts from it, so it need not be cloned.
         self.path.pop().map_or_else(|| self.initial.clone(), |(_, world)| world)
@@ -212,11 +245,4 @@ impl Replayer {
     pub fn world_count(&self) -> usize {
         self.path.len() + self.snapshots.len() + self.pool.len() + usize::from(self.last_used.is_some()) + 1
     }
-}
-
-/// Advances a world by one step with the given explicit choices.
-pub(super) fn step(world: &mut CheckedWorld, choices: &[u32]) -> Progress {
-    world.choices_mut().prepare(choices);
-    let Ok(progress) = world.search_step();
-    progress
 }

@@ -35,7 +35,7 @@ impl StateHash {
     /// Returns whether this state was visited with more of the `initial` budget remaining.
     pub fn is_dominated(self, world: &CheckedWorld, initial: FaultBudget, visited: &Visited) -> bool {
         let remaining = world.remaining_budget().unwrap_or(initial);
-        remaining.supersets(initial).any(|larger| visited.contains(self.with_budget(world, larger)))
+        remaining.supersets(initial).any(|larger| visited.cost(self.with_budget(world, larger)).is_some())
     }
 
     fn with_budget(self, world: &CheckedWorld, remaining: FaultBudget) -> u64 {

@@ -1,16 +1,12 @@
-//! Search results, and merging the results of a split search.
+//! Search results, and merging the results of shards.
 
 use serde::{Deserialize, Serialize};
 
 use crate::check::Property;
-use crate::explore::{Answer, Cost, Counterexample};
+use crate::explore::{Answer, Bound, Cost, Counterexample};
 use crate::i18n::Text;
 
-/// The number of parts of a split search. It is fixed so that results do not depend on the number of threads or
-/// machines.
-pub const PARTS: u32 = 16;
-
-/// The result of a search or of one part. `C` is the representation of a counterexample.
+/// The result of a search or of one shard. `C` is the representation of a counterexample.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Summary<C = Counterexample> {
     /// The answers, in the order in which the properties were given.
@@ -23,18 +19,20 @@ pub struct Summary<C = Counterexample> {
     pub reached: Cost,
     /// Whether a client acquired the lock in any run.
     pub lock_acquired: bool,
+    /// The limits that the search hit while it ran.
+    pub caps: Vec<Bound>,
     /// The error message if the search ended at a command that is not modelled.
     pub unsupported: Option<Text>,
 }
 
 impl<C: Clone + AsRef<Cost>> Summary<C> {
-    /// Combines the results of all `parts`, in order. `self` is the summary at the time of the split.
+    /// Combines the results of all `shards`, in order. `self` is the summary at the time of the split.
     ///
-    /// The cheapest counterexample wins, and ties go to the earlier part. A property without a counterexample is
-    /// unknown if it is unknown in any part.
-    pub fn merge(self, parts: &[Self]) -> Self {
+    /// The cheapest counterexample wins, and ties go to the earlier shard. A property without a counterexample is
+    /// unknown if it is unknown in any shard.
+    pub fn merge(self, shards: &[Self]) -> Self {
         let shared_states = self.states;
-        let merged = parts.iter().cloned().reduce(|left, right| Summary {
+        let merged = shards.iter().cloned().reduce(|left, right| Summary {
             answers: left
                 .answers
                 .into_iter()
@@ -45,6 +43,7 @@ impl<C: Clone + AsRef<Cost>> Summary<C> {
             frontier_len: left.frontier_len.saturating_add(right.frontier_len),
             reached: left.reached.min(right.reached),
             lock_acquired: left.lock_acquired || right.lock_acquired,
+            caps: Bound::union(left.caps, right.caps),
             unsupported: left.unsupported.or(right.unsupported),
         });
         merged.unwrap_or(self)
@@ -52,7 +51,7 @@ impl<C: Clone + AsRef<Cost>> Summary<C> {
 
     /// Converts each counterexample to another representation.
     pub fn map<D>(self, convert: impl Fn(C) -> D) -> Summary<D> {
-        let Summary { answers, states, frontier_len, reached, lock_acquired, unsupported } = self;
+        let Summary { answers, states, frontier_len, reached, lock_acquired, caps, unsupported } = self;
         let map_answer = |answer: Answer<C>| match answer {
             Answer::Violated(counterexample) => Answer::Violated(Box::new(convert(*counterexample))),
             Answer::Holds => Answer::Holds,
@@ -60,7 +59,7 @@ impl<C: Clone + AsRef<Cost>> Summary<C> {
             Answer::Unknown => Answer::Unknown,
         };
         let answers = answers.into_iter().map(|(property, answer)| (property, map_answer(answer))).collect();
-        Summary { answers, states, frontier_len, reached, lock_acquired, unsupported }
+        Summary { answers, states, frontier_len, reached, lock_acquired, caps, unsupported }
     }
 }
 

@@ -1,6 +1,6 @@
 //! Decides whether a run terminates, which end-of-run properties such as deadlock freedom depend on.
 
-use super::Search;
+use super::lane::Lane;
 use super::replayer::CheckedWorld;
 use super::state::StateHash;
 use crate::explore::sink::IdleDetector;
@@ -9,7 +9,7 @@ use crate::sim::Progress;
 /// The number of steps to look ahead when deciding whether a run is endless.
 const MAX_LOOKAHEAD_STEPS: usize = 20_000;
 
-impl Search {
+impl Lane {
     /// Marks properties as unknown if their verdict depends on a run whose termination could not be decided.
     pub(super) fn mark_undecided(&mut self, world: &CheckedWorld) {
         let layer = self.frontier.layer();
@@ -27,8 +27,7 @@ impl Search {
         let mut path = vec![start];
         let mut endless = self.endless_cache.get(&start).copied();
         while endless.is_none() && path.len() < MAX_LOOKAHEAD_STEPS {
-            ahead.choices_mut().prepare(&[]);
-            if ahead.search_step() != Ok(Progress::Running) {
+            if self.replayer.step(&mut ahead, &[]) != Progress::Running {
                 endless = Some(false);
             } else if idle.is_idle(&ahead) {
                 endless = Some(true);

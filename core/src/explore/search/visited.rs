@@ -38,10 +38,23 @@ impl Visited {
         self.slots * size_of::<(u64, Cost)>()
     }
 
-    pub fn contains(&self, fingerprint: u64) -> bool {
+    /// Returns the lowest cost at which a state was visited.
+    pub fn cost(&self, fingerprint: u64) -> Option<Cost> {
         let fingerprint = fingerprint.max(1);
         let segment = &self.segments[fingerprint as usize % SEGMENTS];
-        segment.slots[segment.slot(fingerprint)].0 != 0
+        let (stored, cost) = segment.slots[segment.slot(fingerprint)];
+        (stored != 0).then_some(cost)
+    }
+
+    /// Moves all visits from `other` into this set. `other` keeps its capacity.
+    pub fn append(&mut self, other: &mut Visited) {
+        for segment in other.segments.iter_mut().filter(|segment| segment.occupied > 0) {
+            for (fingerprint, cost) in segment.slots.iter_mut().filter(|(fingerprint, _)| *fingerprint != 0) {
+                self.insert(std::mem::take(fingerprint), *cost);
+            }
+            segment.occupied = 0;
+        }
+        other.count = 0;
     }
 
     /// Records a visit. Returns `false` if the state was already visited at the same or a lower cost.

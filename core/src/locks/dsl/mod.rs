@@ -16,6 +16,7 @@
 //! See `docs/lock-definitions.md` for the full grammar. A definition talks to one server and has no arithmetic or
 //! subscriptions. Locks that need more implement [`LockClient`](super::LockClient) in Rust.
 
+mod commands;
 mod error;
 pub(super) mod interpreter;
 mod line;

@@ -271,6 +271,12 @@ impl Service for Consul {
         keys.chain(sessions).collect()
     }
 
+    /// A session that holds no key is no lease, and the end of a lock-delay changes no record.
+    fn hidden_expiries(&self, clock: &LocalClock, now: Time) -> Vec<Time> {
+        let expiries = self.sessions.expiries().chain(self.lock_delays.values().copied());
+        expiries.map(|expiry| clock.time_at_monotonic(now, expiry)).collect()
+    }
+
     fn hash_state<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
         let Consul { keys, index, sessions, lock_delays, queries } = self;
         (keys.len(), lock_delays.len(), queries.len()).hash(hasher);

@@ -104,3 +104,11 @@ fn malformed_commands_are_rejected() {
         assert!(run(&mut consul, 0, line).starts_with("(error) 400 "), "{line}");
     }
 }
+
+#[test]
+fn idle_session_and_lock_delay_have_hidden_expiries() {
+    let mut consul = cluster_with_holder();
+    run(&mut consul, 14, "session renew 2");
+    run(&mut consul, 15, "kv get lock");
+    assert_eq!(consul.hidden_expiries(&LocalClock::default(), Time(15_000_000)), [Time(29_000_000), Time(30_000_000)]);
+}

@@ -224,6 +224,10 @@ impl Service for ZooKeeper {
         records.collect()
     }
 
+    fn hidden_expiries(&self, clock: &LocalClock, now: Time) -> Vec<Time> {
+        self.sessions.expiries().map(|expiry| clock.time_at_monotonic(now, expiry)).collect()
+    }
+
     fn hash_state<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
         let ZooKeeper { znodes, sequence_numbers, zxid, sessions, watches } = self;
         (zxid, znodes.len()).hash(hasher);

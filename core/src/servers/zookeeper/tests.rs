@@ -93,3 +93,8 @@ fn malformed_commands_are_rejected() {
         assert!(run(&mut zookeeper, 0, line).starts_with("(error) BADARGUMENTS "), "{line}");
     }
 }
+
+#[test]
+fn session_without_a_znode_has_a_hidden_expiry() {
+    assert_eq!(ensemble_with_sessions().hidden_expiries(&LocalClock::default(), Time::START), [Time(10_000_000); 2]);
+}

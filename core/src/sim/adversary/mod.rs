@@ -244,13 +244,8 @@ impl<B: Backend, S: Sink> World<B, S> {
         self.queue.simultaneous_ranks() > 1
     }
 
-    /// Advances to the next search state. Unlike [`World::step`], this treats an expiry as a step of its own and lets
-    /// the adversary schedule timed faults and end active ones.
-    ///
-    /// # Errors
-    ///
-    /// Propagates backend errors.
-    pub fn search_step(&mut self) -> Result<Progress, B::Error> {
+    /// Implements [`World::search_step`].
+    pub(super) fn step_with_adversary(&mut self) -> Result<Progress, B::Error> {
         let expiry = self.next_expiry;
         let queued = self.queue.next_time();
         let expiry_first = queued.is_none_or(|queued| expiry <= queued);

@@ -173,6 +173,8 @@ impl<B: Backend, S: Sink> World<B, S> {
             self.backend.hidden_expiries(NodeContext { node: NodeId(index as u8), now: self.now, clock: &state.clock })
         });
         for expiry in self.lease_expiries().chain(hidden_expiries) {
+            // A hidden expiry is not an event, so no other candidate lies next to it.
+            add(expiry);
             let waits = profile.waits.iter().map(|(_, wait)| wait);
             waits.chain(profile.margins.iter()).for_each(|timing| add(expiry - *timing));
         }

@@ -64,7 +64,7 @@ fn naive(scenario: &Scenario, lock: &LockSpec, faults: &[FaultKind]) -> Vec<Opti
             let plan = Arc::new(Plan { faults, until, ..base.clone() });
             let backend = Model::new(plan.clone());
             let Ok(mut world) = World::new(plan, backend, Recorder::default(), Choices::defaults());
-            let Ok(end) = world.run_to_end(100_000);
+            let end = world.run_to_end(100_000).expect("supported commands");
             assert_ne!(end, EndReason::EventLimit);
             let mut checker = Checker::new(&base.header, PROPERTIES);
             for event in world.into_sink().events {

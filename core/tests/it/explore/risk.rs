@@ -41,7 +41,7 @@ fn estimates_an_extremely_rare_overrun() {
     // ends after 10.001 s.
     let rate = 6e-9;
     let sampler = sampler(&format!("[pause]\nper_minute = {rate}\npercentiles = {{ min = \"5s\", max = \"9s\" }}"), 1);
-    let tally = sampler.sample(0..6_000);
+    let tally = sampler.sample(0..6_000).expect("supported commands");
     let exact = rate / 60.0 * 3.0 * (1.999 * 1.999 / 2.0) / (3.0 * 4.0);
     assert_near(sampler.per_acquisition(&tally, 0), exact);
     assert_near(sampler.per_year(&tally, 0), exact * 10.0 * SECONDS_PER_YEAR);
@@ -53,7 +53,7 @@ fn estimates_an_extremely_rare_overrun() {
 fn handles_many_pauses_per_run() {
     // Two 1 s pauses per second. An overrun needs more than 7.001 s of pauses in total.
     let sampler = sampler("[pause]\nper_minute = 120\npercentiles = { min = \"1s\", max = \"1s\" }", 1);
-    let estimate = sampler.per_run(&sampler.sample(0..3_000), 0);
+    let estimate = sampler.per_run(&sampler.sample(0..3_000).expect("supported commands"), 0);
     assert!(estimate.high < 0.2 && estimate.unobserved < 0.01, "{estimate:?}");
     assert!((sampler.strata().iter().map(|stratum| stratum.weight).sum::<f64>() - 1.0).abs() < 1e-9);
 }
@@ -62,7 +62,7 @@ fn handles_many_pauses_per_run() {
 fn unobserved_violations_have_only_an_upper_bound() {
     let pauses = "[pause]\nper_minute = 0.001\npercentiles = { min = \"1s\", max = \"4s\" }";
     let pauses_only = sampler(pauses, 1);
-    let estimate = pauses_only.per_run(&pauses_only.sample(0..3_000), 0);
+    let estimate = pauses_only.per_run(&pauses_only.sample(0..3_000).expect("supported commands"), 0);
     assert_eq!((estimate.probability, estimate.low, estimate.high), (None, 0.0, 0.0));
     // The search rules out a single pause of up to 4 s, but does not cover several pauses.
     assert!(estimate.unobserved > 0.0 && estimate.unobserved < 1e-11, "{estimate:?}");
@@ -70,7 +70,7 @@ fn unobserved_violations_have_only_an_upper_bound() {
     // 1/2 of the runs.
     let network = "[network]\npercentiles = { min = \"1ms\", max = \"3ms\" }";
     let with_latency = sampler(&format!("{pauses}\n{network}"), 1);
-    let estimate = with_latency.per_run(&with_latency.sample(0..3_000), 0);
+    let estimate = with_latency.per_run(&with_latency.sample(0..3_000).expect("supported commands"), 0);
     assert!(estimate.probability.is_none() && (estimate.unobserved - 3.0 / 2_000.0).abs() < 1e-5, "{estimate:?}");
 }
 
@@ -79,8 +79,8 @@ fn sample_depends_on_the_seed_but_not_on_the_split() {
     let model = "[pause]\nper_minute = 3\npercentiles = { p50 = \"100ms\", p99 = \"5s\", max = \"20s\" }\n\
                  [network]\npercentiles = { min = \"1ms\", p99 = \"30ms\", max = \"2s\" }";
     let sampler = sampler(model, 7);
-    let whole = sampler.sample(0..600);
-    let split = [400..600, 0..1, 1..400].map(|runs| sampler.sample(runs)).iter().fold(
+    let whole = sampler.sample(0..600).expect("supported commands");
+    let split = [400..600, 0..1, 1..400].map(|runs| sampler.sample(runs).expect("supported commands")).iter().fold(
         sampler.empty_tally(),
         |mut sum, tally: &Tally| {
             sum.add(tally);
@@ -89,5 +89,5 @@ fn sample_depends_on_the_seed_but_not_on_the_split() {
     );
     assert_eq!(whole, split);
     assert!(whole.first_violation[0].is_some() && whole.unfinished == 0);
-    assert_ne!(whole, self::sampler(model, 8).sample(0..600));
+    assert_ne!(whole, self::sampler(model, 8).sample(0..600).expect("supported commands"));
 }

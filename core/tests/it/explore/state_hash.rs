@@ -92,7 +92,7 @@ impl State {
         while let Some(prefix) = prefixes.pop() {
             let mut world = self.world.clone();
             world.choices_mut().prepare(&prefix);
-            let Ok(progress) = world.search_step();
+            let progress = world.search_step().expect("supported commands");
             for (position, choice) in world.choices().choice_points().iter().enumerate().skip(prefix.len()) {
                 let first = match choice.kind {
                     ChoiceKind::Order | ChoiceKind::NodeOrder | ChoiceKind::Fault | ChoiceKind::Duration => 1,

@@ -83,6 +83,6 @@ pub fn simulate(scenario: &Scenario, lock: &LockSpec) -> Option<History> {
     let header = plan.header.clone();
     let backend = Model::new(Arc::clone(&plan));
     let Ok(mut world) = World::new(plan, backend, Recorder::default(), Choices::seeded(1));
-    let Ok(_) = world.run_to_end(MAX_STEPS);
+    let _ = world.run_to_end(MAX_STEPS);
     Some(History { header, events: world.into_sink().events })
 }

@@ -3,7 +3,7 @@
 mod detail;
 mod row;
 
-use locklab_core::compare::{FailureMode, workload_note};
+use locklab_core::compare::{FailureMode, Timing, workload_note};
 use locklab_core::i18n::Language;
 use locklab_core::tr;
 use yew::{Callback, Html, InputEvent, KeyboardEvent, html};
@@ -77,7 +77,7 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
                             </tbody>
                         </table>
                     </div>
-                    <p class="muted small">{ workload_note().in_language(language) }</p>
+                    <p class="muted small">{ workload_note(Timing::default()).in_language(language) }</p>
                     <p class="muted small keys">{ messages.matrix_keys }</p>
                 }
             </section>

@@ -82,7 +82,7 @@ impl Model for Adapter {
         while let Some(prefix) = prefixes.pop() {
             let mut world = state.world.clone();
             world.choices_mut().prepare(&prefix);
-            let Ok(progress) = world.search_step();
+            let progress = world.search_step().expect("supported commands");
             for (position, point) in world.choices().choice_points().iter().enumerate().skip(prefix.len()) {
                 for index in alternatives(*point) {
                     let mut branch: Vec<u32> = prefix.clone();

@@ -48,7 +48,7 @@ impl Locklab {
     fn run<S: Sink>(&self, sink: S) -> anyhow::Result<(S, u64)> {
         let backend = Model::new(Arc::clone(&self.plan));
         let Ok(mut world) = World::new(Arc::clone(&self.plan), backend, sink, Choices::defaults());
-        let Ok(end) = world.run_to_end(u64::MAX);
+        let end = world.run_to_end(u64::MAX).expect("supported commands");
         ensure!(end == EndReason::TimeLimit, "the run ended early: {end:?}");
         let commands = world.command_count();
         Ok((world.into_sink(), commands))

@@ -52,11 +52,8 @@ impl Interpreter {
     }
 
     /// Returns whether the definition may depend on a client's or a server's wall-clock time.
-    ///
-    /// This is a conservative substring search of the whole text, including scripts and comments.
     pub fn depends_on_wall_clock(&self) -> bool {
-        let text = self.program.definition.text.to_ascii_uppercase();
-        self.program.reads_clock || ["TIME", "EXPIREAT", "EXAT", "PXAT"].iter().any(|word| text.contains(word))
+        self.program.reads_clock || self.program.definition.may_use_server_time()
     }
 
     /// Returns the state after a crash and restart. Only the acquisition counter survives, to keep tokens unique.

@@ -1,0 +1,176 @@
+//! Adapts a workload to a cell, and varies it so that it can expose the cell's fault.
+//!
+//! A fault harms only a workload that depends on what it breaks. A partition defeats a watchdog only if the work
+//! outlasts the lease, and one node decides a quorum only if contention left the holder with a bare majority.
+
+use std::sync::Arc;
+
+use super::baseline::Baseline;
+use super::workload::{self, Overrides, setting};
+use super::{Cell, FailureMode, Inapplicable, Timing, Workload, messages};
+use crate::choices::Choices;
+use crate::locks::ServerRequirement;
+use crate::sim::{self, NotApplicable, Plan};
+use crate::time::Span;
+
+/// The TTL for services that do not grant a shorter one.
+const LONGER_TTL: Span = Span::from_secs(10);
+
+/// Client A's start time in every workload. By then, the replicas have the initial data.
+const FIRST_START: Span = Span::from_secs(3);
+
+/// The longest work, in leases, into which faults are injected. The cost grows with its square.
+const MAX_LEASES_WITH_FAULTS: u64 = 4;
+
+/// The longest work, in leases, that is run without faults.
+const MAX_LEASES: u64 = 100;
+
+/// What all runs of a cell have in common.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Setup {
+    pub cell: Cell,
+    pub timing: Timing,
+    /// The timing's TTL, or a longer one if the service requires it.
+    pub ttl: Span,
+    is_replicated: bool,
+}
+
+/// One variation of a workload.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Variant {
+    /// Client A's work time.
+    pub work: Span,
+    /// The time from A's start to B's.
+    pub stagger: Span,
+}
+
+/// The reason that a cell has no runs to report.
+#[derive(Clone, Debug)]
+pub(super) enum Rejection {
+    Inapplicable(Inapplicable),
+    /// A run used a command that is not modelled.
+    Unsupported(NotApplicable),
+}
+
+impl Setup {
+    /// Finds a configuration in which the lock is acquired: the plain one, one with replicas (for locks that use WAIT),
+    /// or one with a longer TTL.
+    pub fn new(cell: Cell, timing: Timing) -> Result<Setup, Rejection> {
+        let is_redis = cell.mechanism.lock.requires == ServerRequirement::Redis;
+        let is_replicated = is_redis && cell.failure_mode == FailureMode::Failover;
+        let plain = Setup { cell, timing, ttl: timing.ttl(), is_replicated };
+        for setup in
+            [plain, Setup { is_replicated: is_redis, ..plain }, Setup { ttl: plain.ttl.max(LONGER_TTL), ..plain }]
+        {
+            if setup.baseline(setup.variants()[0])?.has_acquisition() {
+                return Ok(setup);
+            }
+        }
+        Err(Rejection::Inapplicable(Inapplicable::Incompatible(messages::never_acquired())))
+    }
+
+    /// Returns the variants that decide the cell, simplest first. There is at least one.
+    pub fn variants(&self) -> Vec<Variant> {
+        let short = self.timing.short_work();
+        let at_most =
+            |leases: u64| self.timing.work().map(|work| work.clamp(short, Span(self.blocking_time().0 * leases)));
+        let mut work_times = match (self.cell.failure_mode, at_most(MAX_LEASES)) {
+            (FailureMode::ReEntry, _) => return vec![self.contended(short)[0]],
+            // B starts after the end, so that only the duplicated message can cause a second effect.
+            (FailureMode::Duplicate, _) => return vec![Variant { work: short, stagger: self.until(short) }],
+            (FailureMode::LongWork, Some(work)) => vec![work],
+            (FailureMode::LongWork, None) => {
+                vec![self.long_time(), Span(self.blocking_time().0 * MAX_LEASES_WITH_FAULTS)]
+            }
+            _ => vec![short, at_most(MAX_LEASES_WITH_FAULTS).unwrap_or(self.long_time())],
+        };
+        work_times.dedup();
+        work_times.into_iter().flat_map(|work| self.contended(work)).collect()
+    }
+
+    /// Returns the ways in which B contends: it starts soon after A, together with A, or just in time to read before
+    /// A's write. The last finds a lost lease however rarely a waiter polls.
+    pub fn contended(&self, work: Span) -> [Variant; 3] {
+        [self.timing.scale(100).min(Span(work.0 / 2)), Span::ZERO, work].map(|stagger| Variant { work, stagger })
+    }
+
+    /// Runs a variant without faults.
+    pub fn baseline(&self, variant: Variant) -> Result<Baseline, Rejection> {
+        let overrides = self.overrides(variant);
+        let plan = Plan::new(&self.workload().scenario(&overrides), self.cell.mechanism.lock)
+            .map_err(|error| Rejection::Inapplicable(Inapplicable::Incompatible(error.reason)))?;
+        let (run, _) = sim::simulate_once(Arc::new(plan.clone()), Choices::defaults(), Baseline::MAX_STEPS)
+            .map_err(Rejection::Unsupported)?;
+        Ok(Baseline { setup: *self, variant, overrides, plan, history: run.history })
+    }
+
+    pub fn workload(&self) -> Workload {
+        match self.cell.failure_mode {
+            FailureMode::Duplicate => Workload::Once,
+            FailureMode::LateRelease => Workload::Queue,
+            _ => self.cell.mechanism.protection.workload(),
+        }
+    }
+
+    /// Returns how long an unresponsive holder blocks other clients: the TTL plus any lock delay (Consul).
+    pub fn blocking_time(&self) -> Span {
+        self.ttl + self.cell.mechanism.lock.lock_delay()
+    }
+
+    /// Returns a time that outlasts both the lease and the next holder's work.
+    pub fn long_time(&self) -> Span {
+        Span::from_millis(self.blocking_time().as_millis() * 5 / 3)
+    }
+
+    /// Returns the time limit of a run, which lets A work twice, in case it restarts.
+    fn until(&self, work: Span) -> Span {
+        FIRST_START + Span(self.blocking_time().0 * 6) + work + work
+    }
+
+    fn overrides(&self, Variant { work, stagger }: Variant) -> Overrides {
+        let Cell { mechanism, failure_mode } = self.cell;
+        let (lock, check, unlock) = match failure_mode {
+            FailureMode::PauseAfterCheck => (r#""lock""#, r#""check", "#, r#""unlock""#),
+            FailureMode::ReEntry => (r#""lock", "lock""#, "", r#""unlock", "unlock""#),
+            _ => (r#""lock""#, "", r#""unlock""#),
+        };
+        let task = if self.workload() == Workload::Queue { Workload::Queue } else { mechanism.protection.workload() };
+        let mut overrides = workload::protection_overrides(mechanism.protection);
+        overrides.extend([
+            setting("A.steps", task.steps(lock, work, check, unlock)),
+            setting("B.starts", FIRST_START + stagger),
+            setting("until", self.until(work)),
+        ]);
+        if self.blocking_time() != Timing::DEFAULT_TTL {
+            overrides.extend(self.scaled_times());
+        }
+        if self.is_replicated {
+            overrides.extend(workload::replicated());
+        }
+        if let (ServerRequirement::IndependentRedis { nodes }, Span::ZERO) = (mechanism.lock.requires, stagger) {
+            overrides.extend(workload::split_vote(nodes));
+        }
+        overrides
+    }
+
+    /// Returns the times of the workload's scenario file in proportion to the TTL.
+    fn scaled_times(&self) -> Overrides {
+        let (workload, scale) = (self.workload(), |millis| self.timing.scale(millis));
+        let steps = |millis| workload.steps(r#""lock""#, scale(millis), "", r#""unlock""#);
+        let within = |leases: u64| setting("within", Span(self.blocking_time().0 * leases));
+        let mut overrides =
+            vec![setting("ttl", self.ttl), setting("retry", scale(200)), setting("timeout", scale(500))];
+        match workload {
+            Workload::Queue => overrides.extend([
+                within(3),
+                setting("B.steps", steps(1_500)),
+                setting("C.steps", steps(1_500)),
+                setting("C.starts", FIRST_START + scale(200)),
+            ]),
+            Workload::Update | Workload::Once | Workload::Stock => {
+                overrides.extend([within(2), setting("B.steps", steps(500))])
+            }
+        }
+        overrides
+    }
+}

@@ -1,0 +1,67 @@
+//! The TTL and work time from which all durations of a comparison are derived.
+
+use std::ops::RangeInclusive;
+
+use serde::{Deserialize, Serialize};
+
+use crate::i18n::Text;
+use crate::time::Span;
+use crate::tr;
+
+/// The TTL and the work time of a comparison. The default is a 3 s TTL and work of unknown duration.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Timing {
+    ttl: Span,
+    work: Option<Span>,
+}
+
+/// The workloads' 1 ms latency would dominate a shorter TTL.
+const TTL_RANGE: RangeInclusive<Span> = Span::from_millis(100)..=Span::from_secs(3_600);
+
+impl Timing {
+    /// The TTL of the built-in workloads.
+    pub const DEFAULT_TTL: Span = Span::from_secs(3);
+
+    /// Creates a timing. `work` is the longest that the critical section can take, if that is known.
+    ///
+    /// # Errors
+    /// Fails unless the TTL is a whole number of milliseconds from 100 ms to 1 hour.
+    pub fn new(ttl: Option<Span>, work: Option<Span>) -> Result<Timing, Text> {
+        let ttl = ttl.unwrap_or(Self::DEFAULT_TTL);
+        if !TTL_RANGE.contains(&ttl) || !ttl.0.is_multiple_of(1_000) {
+            return Err(tr!(
+                "invalid TTL {ttl}: expected whole milliseconds from 100ms to 1h",
+                "无效的 TTL {ttl}：应为 100ms 到 1h 之间的整数毫秒",
+                ttl = ttl.to_string()
+            ));
+        }
+        Ok(Timing { ttl, work })
+    }
+
+    /// Returns the TTL.
+    pub fn ttl(self) -> Span {
+        self.ttl
+    }
+
+    /// Returns the longest work time, if it is known.
+    pub fn work(self) -> Option<Span> {
+        self.work
+    }
+
+    /// Converts a duration that suits the default TTL to this TTL, in whole milliseconds.
+    pub(super) fn scale(self, millis: u64) -> Span {
+        Span::from_millis((millis * self.ttl.0 / Self::DEFAULT_TTL.0).max(1))
+    }
+
+    /// Returns a work time that fits in the lease: half of it, which includes a renewal, unless all work is shorter.
+    pub(super) fn short_work(self) -> Span {
+        let half = self.scale(1_500);
+        self.work.map_or(half, |work| work.clamp(Span::from_millis(1), half))
+    }
+}
+
+impl Default for Timing {
+    fn default() -> Timing {
+        Timing { ttl: Timing::DEFAULT_TTL, work: None }
+    }
+}

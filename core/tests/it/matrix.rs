@@ -1,0 +1,142 @@
+//! The comparison matrix must not call a mechanism safe from a fault with which a scenario or a search defeats it.
+
+use std::collections::BTreeMap;
+
+use locklab_core::check::{Property, check};
+use locklab_core::choices::Choices;
+use locklab_core::compare::{
+    Cell, CellResult, CellVerdict, FailureMode, Mechanism, Protection, Timing, find_mechanisms,
+};
+use locklab_core::explore::{Answer, Search, parse_budget};
+use locklab_core::history::{Guard, History, Machine, MessageFault};
+use locklab_core::locks;
+use locklab_core::scenario::{Fault, FaultKind, MessageDirection, Scenario, library};
+use locklab_core::sim;
+
+use crate::support;
+
+/// Evaluates cells on demand.
+#[derive(Default)]
+struct Matrix(BTreeMap<(String, FailureMode), CellResult>);
+
+impl Matrix {
+    /// Returns whether a cell for one of the faults shows that `property` can be violated.
+    fn admits(&mut self, mechanism: Mechanism, faults: &[Fault], property: Property) -> bool {
+        faults.iter().flat_map(|fault| failure_modes(&fault.kind)).any(|&failure_mode| {
+            let decide = || Cell { mechanism, failure_mode }.decide(Timing::default()).expect("supported commands");
+            let cell = self.0.entry((mechanism.name(), failure_mode)).or_insert_with(decide);
+            cell.verdict == CellVerdict::Corrupted
+                || (property == Property::MutualExclusion && cell.overlapped > 0)
+                || (property == Property::NoDeadlock && cell.verdict == CellVerdict::Unavailable)
+        })
+    }
+}
+
+/// Returns the rows that make a claim about a fault.
+fn failure_modes(fault: &FaultKind) -> &'static [FailureMode] {
+    match fault {
+        FaultKind::Pause { worker_only: false, .. } => &[FailureMode::Pause],
+        FaultKind::Crash { .. } => &[FailureMode::CrashHolding, FailureMode::CrashBetween],
+        FaultKind::Down { data_kept: Some(true), .. } | FaultKind::Down { restart: None, .. } => {
+            &[FailureMode::OneDown, FailureMode::MajorityDown]
+        }
+        FaultKind::Down { .. } => &[FailureMode::RestartEmpty, FailureMode::OneDown, FailureMode::MajorityDown],
+        FaultKind::Failover { .. } | FaultKind::Promote { .. } => &[FailureMode::Failover],
+        FaultKind::Partition { .. } => &[FailureMode::Partition],
+        FaultKind::ClockJump { machine: Machine::Client(_), .. } => &[FailureMode::ClockClient],
+        FaultKind::ClockJump { .. } => &[FailureMode::ClockOne],
+        FaultKind::Evict { .. } => &[FailureMode::Eviction],
+        FaultKind::Operator { command, .. } if command.arg(0) == Some("DEL") => &[FailureMode::ForeignDelete],
+        FaultKind::Message { direction, fault, .. } => match (direction, fault) {
+            (MessageDirection::Request, MessageFault::Delayed(_)) => &[FailureMode::LateRequest],
+            (MessageDirection::Request, MessageFault::Duplicated) => &[FailureMode::Duplicate],
+            (MessageDirection::Reply, MessageFault::Lost) => &[FailureMode::LostReply],
+            _ => &[],
+        },
+        _ => &[],
+    }
+}
+
+fn has_rows(faults: &[Fault]) -> bool {
+    faults.iter().all(|fault| !failure_modes(&fault.kind).is_empty())
+}
+
+/// Returns the violations that a cell would report.
+fn violations(history: &History) -> Vec<Property> {
+    let is_reported = |property: &Property| match property {
+        Property::NoStaleWrite => history.header.resource.guard != Guard::Version,
+        Property::MutualExclusion | Property::NoDeadlock => true,
+        _ => Property::DATA.contains(property),
+    };
+    check(history).violated().filter(is_reported).collect()
+}
+
+#[test]
+fn no_scenario_contradicts_the_matrix() {
+    let (mut matrix, mut checked, mut contradictions) = (Matrix::default(), 0, Vec::new());
+    for entry in library::all() {
+        let scenario = support::scenario(entry.name, entry.text);
+        if scenario.faults.is_empty() || !has_rows(&scenario.faults) {
+            continue;
+        }
+        let fault_free = Scenario { faults: Vec::new(), ..scenario.clone() };
+        for lock in scenario.expectations.iter().filter_map(|expectation| locks::find(&expectation.lock).ok()) {
+            let run = |scenario| sim::run(scenario, lock, Choices::defaults()).expect("compatible lock").history;
+            let history = run(&scenario);
+            let protection = match history.header.resource.guard {
+                Guard::Fencing => Protection::Fencing,
+                Guard::Version => Protection::Version,
+                Guard::UniqueKey => Protection::UniqueKey,
+                _ => Protection::Nothing,
+            };
+            let (mechanism, anyway) = (Mechanism { lock, protection }, violations(&run(&fault_free)));
+            for property in violations(&history).into_iter().filter(|property| !anyway.contains(property)) {
+                checked += 1;
+                if !matrix.admits(mechanism, &scenario.faults, property) {
+                    contradictions.push(format!("{}: {mechanism} violates {property}", entry.name));
+                }
+            }
+        }
+    }
+    assert!(contradictions.is_empty() && checked > 100, "{checked} checked\n{}", contradictions.join("\n"));
+}
+
+/// The search's own workload, with other times than those of the matrix.
+fn workload(mechanism: Mechanism, work: &str) -> Scenario {
+    let guard = if mechanism.protection == Protection::Fencing { "fencing" } else { "none" };
+    let text = format!(
+        r#"
+        title = "Two writers"
+        lock = {{ kind = "{}", ttl = "6s", retry = "1700ms" }}
+        resource.guard = "{guard}"
+        network.latency = "1ms"
+        client = [{{ name = "A", work = "{work}" }}, {{ name = "B", work = "1s" }}]
+        "#,
+        mechanism.lock.name
+    );
+    support::scenario("two-writers", &text)
+}
+
+#[test]
+fn no_search_contradicts_the_matrix() {
+    const MAX_STATES: usize = 4_000;
+    let (mut matrix, mut checked, mut contradictions) = (Matrix::default(), 0, Vec::new());
+    for name in ["setnx-del", "token-lua", "watchdog", "fenced+fencing", "redlock", "zookeeper+nothing", "lease-row"] {
+        let mechanism = find_mechanisms(name).expect("a mechanism")[0];
+        for faults in ["pause", "crash", "partition", "clock-step", "lost-reply", "restart"] {
+            for work in ["2s", "9s"] {
+                let (scenario, budget) = (workload(mechanism, work), parse_budget(faults).expect("valid budget"));
+                let mut search =
+                    Search::new(&scenario, mechanism.lock, budget, &[Property::NoLostUpdate]).expect("compatible lock");
+                let _ = search.advance(MAX_STATES);
+                search.accept_best();
+                let Some((property, Answer::Violated(found))) = search.answers().next() else { continue };
+                checked += found.faults.len();
+                if !found.faults.is_empty() && !matrix.admits(mechanism, &found.faults, property) {
+                    contradictions.push(format!("{mechanism}, {work} of work: {:?}", found.faults));
+                }
+            }
+        }
+    }
+    assert!(contradictions.is_empty() && checked > 12, "{checked} checked\n{}", contradictions.join("\n"));
+}
