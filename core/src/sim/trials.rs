@@ -1,0 +1,239 @@
+//! The short runs from which the holder rule of a lock definition is inferred, and on which it checks itself.
+//!
+//! They use the scenario's lock and topology, with their own clients, correct clocks and an instant network. In each,
+//! some holders take all the permits and one more client, the contender, tries to get in.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use super::lock_spec::is_killed_script;
+use super::{Model, Plan, Progress, Recorder, World};
+use crate::choices::Choices;
+use crate::history::{ClientEvent, Event, EventKind, History, Mode};
+use crate::i18n::Text;
+use crate::locks::Trial;
+use crate::scenario::{ClientSettings, Fault, FaultKind, FaultTime, Memory, Scenario, Trigger};
+use crate::time::{Span, Time};
+use crate::tr;
+use crate::wire::{ClientId, Command, LockId};
+use crate::worker::Step;
+
+/// Supplies the default settings of a client.
+const TEMPLATE: &str =
+    "title = 'trial'\n[lock]\nkind = 'token-lua'\n[[client]]\nname = 'A'\nsteps = ['lock', 'unlock']";
+
+/// When the first client starts: so late that a stored time cannot be mistaken for a count or a duration.
+const START: Time = Time(50_000_000_000_000);
+
+/// The gap between holders. All of them start, and a contender retries, within one millisecond of the server's clock.
+const GAP: Span = Span(5);
+
+/// A lock that admits this many clients more than it declares is taken to exclude nobody.
+const MAX_UNDECLARED_PERMITS: usize = 16;
+
+const MAX_STEPS: u32 = 20_000;
+
+/// Runs the trials for one lock of a plan.
+pub(super) struct Trials<'a> {
+    plan: &'a Plan,
+    /// The common settings, with one client as a template.
+    base: Scenario,
+    permits: usize,
+}
+
+impl<'a> Trials<'a> {
+    pub fn new(scenario: &Scenario, plan: &'a Plan, lock: usize) -> Trials<'a> {
+        let mut base = Scenario::parse("trial", TEMPLATE).expect("the template is valid");
+        (base.servers, base.lock) = (scenario.servers.clone(), scenario.lock.clone());
+        (base.servers.clocks, base.servers.memory) = (Vec::new(), Memory::Enough);
+        base.lock.keys = vec![plan.params[lock].key.clone()];
+        (base.lock.retry, base.lock.backoff, base.lock.jitter) = (Span(1), Span::ZERO, Span::ZERO);
+        Trials { plan, base, permits: plan.header.locks[lock].permits.unwrap_or(1) as usize }
+    }
+
+    /// Runs all trials with holders in `mode`, or says why the lock cannot run at all.
+    pub fn run_all(&mut self, mode: Mode) -> Result<Vec<Trial>, Text> {
+        let alone = self.alone(mode)?;
+        if admitted(&alone) == 0 {
+            return Ok(vec![alone]);
+        }
+        let (crowd, capacity) = self.crowd(mode)?;
+        let mut trials = vec![alone, crowd, self.nested(mode)?];
+        let Some(holders) = capacity else { return Ok(trials) };
+        trials.push(self.handover(mode, holders)?);
+        // Only this trial renews. A scenario that never does is not affected by an unsupported command there.
+        trials.extend(self.long_work(mode, holders));
+        let abandoned = self.abandoned(mode, holders, &[], self.horizon())?;
+        trials.push(self.earliest_takeover(mode, holders, &abandoned)?);
+        trials.push(abandoned);
+        Ok(trials)
+    }
+
+    /// One client. If it fails, the scenario's operator commands may be what sets the lock up (`SCRIPT LOAD`).
+    fn alone(&mut self, mode: Mode) -> Result<Trial, Text> {
+        let trial = self.run(self.scenario(mode, 1, GAP))?;
+        if admitted(&trial) > 0 {
+            return Ok(trial);
+        }
+        let commands = self.plan.faults.iter().filter(|fault| matches!(fault.kind, FaultKind::Operator { .. }));
+        self.base.faults = commands.map(|fault| fault_at(START, fault.kind.clone())).collect();
+        self.run(self.scenario(mode, 1, GAP))
+    }
+
+    /// More clients than permits. Also returns how many it takes to keep the contender out, if any number does.
+    fn crowd(&self, mode: Mode) -> Result<(Trial, Option<usize>), Text> {
+        let run = |holders: usize| {
+            let trial = self.run(self.contended(mode, holders, gaps(holders + 2), gaps(holders)))?;
+            let capacity = Some(admitted(&trial)).filter(|admitted| *admitted <= holders);
+            Ok::<_, Text>((trial, capacity))
+        };
+        match (run(if mode == Mode::Shared { 2 } else { self.permits })?, mode) {
+            ((_, None), Mode::Exclusive) => run(self.permits + MAX_UNDECLARED_PERMITS),
+            (result, _) => Ok(result),
+        }
+    }
+
+    /// A holder acquires again.
+    fn nested(&self, mode: Mode) -> Result<Trial, Text> {
+        let mut scenario = self.scenario(mode, 1, GAP);
+        scenario.clients[0].steps.splice(1..1, self.base.clients[0].steps.iter().copied());
+        self.run(scenario)
+    }
+
+    /// The contender waits until the holders release.
+    fn handover(&self, mode: Mode, holders: usize) -> Result<Trial, Text> {
+        let ttl = self.base.lock.ttl;
+        let tick = Span(ttl.0 / 16).max(gaps(holders + 1));
+        let mut scenario = self.contended(mode, holders, Span(tick.0 * 4), tick);
+        (scenario.lock.retry, scenario.clients[holders].wait) =
+            ((tick + tick).min(Span::from_secs(3_600)), Some(ttl + ttl));
+        self.run(scenario)
+    }
+
+    /// The contender arrives when the leases have either expired or been renewed.
+    fn long_work(&self, mode: Mode, holders: usize) -> Result<Trial, Text> {
+        let ttl = self.base.lock.ttl.0;
+        self.run(self.contended(mode, holders, Span(ttl * 2), Span(ttl / 4 * 7)))
+    }
+
+    /// The holders crash, after `commands` have run, and the contender arrives `millis` after the start.
+    fn abandoned(&self, mode: Mode, holders: usize, commands: &[FaultKind], millis: u64) -> Result<Trial, Text> {
+        let mut scenario = self.contended(mode, holders, gaps(holders + 1), Span::from_millis(millis) + gaps(holders));
+        let crashes = (0..holders).map(|id| FaultKind::Crash { client: ClientId(id as u16), restart: None });
+        scenario
+            .faults
+            .extend(commands.iter().cloned().chain(crashes).map(|kind| fault_at(START + gaps(holders), kind)));
+        self.run(scenario)
+    }
+
+    /// Keeps the keys from expiring, and finds the first millisecond at which the contender gets in all the same. This
+    /// reveals an expiry in a value or score, even if the key has a TTL too.
+    fn earliest_takeover(&self, mode: Mode, holders: usize, abandoned: &Trial) -> Result<Trial, Text> {
+        let expiring = abandoned.history.events.iter().filter_map(|event| match &event.kind {
+            EventKind::Key { node, key, record: Some(record), by: Some(_), .. } => {
+                record.expires_at.map(|_| (*node, key))
+            }
+            _ => None,
+        });
+        let lifetime = (self.horizon() * 2).to_string();
+        let commands: Vec<FaultKind> = BTreeSet::from_iter(expiring)
+            .into_iter()
+            .map(|(node, key)| FaultKind::Operator {
+                node,
+                command: Arc::new(Command::new(["PEXPIRE", &**key, &*lifetime])),
+            })
+            .collect();
+        let (mut refused_at, mut admitted_at) = (0, self.horizon());
+        let mut earliest = self.abandoned(mode, holders, &commands, admitted_at)?;
+        let ttl = self.base.lock.ttl.as_millis();
+        while admitted(&earliest) > holders && admitted_at - refused_at > 1 {
+            let likely =
+                [ttl, ttl + 1, ttl - 1].into_iter().find(|millis| (refused_at + 1..admitted_at).contains(millis));
+            let millis = likely.unwrap_or(u64::midpoint(refused_at, admitted_at));
+            match self.abandoned(mode, holders, &commands, millis)? {
+                trial if admitted(&trial) > holders => (admitted_at, earliest) = (millis, trial),
+                _ => refused_at = millis,
+            }
+        }
+        Ok(earliest)
+    }
+
+    /// Returns the milliseconds after which any lease has ended, even one with a hard-coded length or a wrong unit.
+    fn horizon(&self) -> u64 {
+        self.base.lock.ttl.as_millis() * 2_000 + 86_400_000
+    }
+
+    fn contended(&self, mode: Mode, holders: usize, work: Span, arrival: Span) -> Scenario {
+        let mut scenario = self.scenario(mode, holders, work);
+        scenario.clients.push(self.client(holders, Mode::Exclusive, arrival, GAP));
+        scenario
+    }
+
+    fn scenario(&self, mode: Mode, holders: usize, work: Span) -> Scenario {
+        Scenario {
+            clients: (0..holders).map(|id| self.client(id, mode, gaps(id), work)).collect(),
+            ..self.base.clone()
+        }
+    }
+
+    fn client(&self, id: usize, mode: Mode, delay: Span, work: Span) -> ClientSettings {
+        let mut client = self.base.clients[0].clone();
+        client.steps.insert(1, Step::Work(work));
+        // One retry lets a client clear an expired lease and then take the lock.
+        let (name, wait) = (format!("Trial{id:03}").into(), Some(Span(1)));
+        ClientSettings { name, starts: START + delay, locks: vec![(LockId(0), mode)], wait, ..client }
+    }
+
+    fn run(&self, scenario: Scenario) -> Result<Trial, Text> {
+        let failed = |reason: Text| {
+            tr!(
+                "Locklab cannot tell who holds this lock, because a trial run failed: {reason}.",
+                "试运行失败，Locklab 无法确定这把锁的持有者：{reason}。",
+                reason
+            )
+        };
+        let mut plan = Plan::without_holder_rules(&scenario, &self.plan.lock).map_err(|error| failed(error.reason))?;
+        plan.nodes.iter_mut().for_each(|node| node.lag = Span::ZERO);
+        plan.scripting = self.plan.scripting.clone();
+        plan.until = scenario.clients.last().map(|last| last.starts + Span(scenario.lock.ttl.0 * 3));
+        let plan = Arc::new(plan);
+        let Ok(mut world) =
+            World::new(plan.clone(), Model::new(plan.clone()), Recorder::default(), Choices::defaults());
+        for _ in 0..MAX_STEPS {
+            let seen = world.sink().events.len();
+            let Ok(progress) = world.step();
+            if world.sink().events[seen..].iter().any(is_killed_script) {
+                return Err(failed(tr!("a script does not terminate", "有脚本不会结束")));
+            }
+            if progress != Progress::Running {
+                break;
+            }
+        }
+        world.check_supported().map_err(|error| failed(error.reason))?;
+        Ok(Trial { history: History { header: plan.header.clone(), events: world.into_sink().events }, epoch: 0 })
+    }
+}
+
+/// Returns the number of clients that entered the critical section as soon as they had started.
+fn admitted(trial: &Trial) -> usize {
+    let mut started = vec![Time::START; trial.history.header.clients.len()];
+    let mut count = 0;
+    for Event { at, kind } in &trial.history.events {
+        let EventKind::Client { client, event } = kind else { continue };
+        let started = &mut started[usize::from(client.0)];
+        match event {
+            ClientEvent::Started { .. } => *started = *at,
+            ClientEvent::Entered { .. } => count += usize::from(at.since(*started) < GAP),
+            _ => {}
+        }
+    }
+    count
+}
+
+fn gaps(count: usize) -> Span {
+    Span(GAP.0 * count as u64)
+}
+
+fn fault_at(at: Time, kind: FaultKind) -> Fault {
+    Fault { kind, at: FaultTime { trigger: Trigger::Start, occurrence: 1, delay: at.since(Time::START) } }
+}
