@@ -11,6 +11,9 @@ impl Report {
         let title = self.run_verdict.title();
         match self.run_verdict {
             RunVerdict::DataCorrupted | RunVerdict::DataSafe | RunVerdict::LockViolated => title,
+            RunVerdict::Unknown if self.untracked.is_some() => {
+                tr!("{title} (cannot tell who holds the lock)", "{title}（无法确定锁的持有者）", title)
+            }
             RunVerdict::Unknown => tr!("{title} (the run ended too early)", "{title}（运行过早结束）", title),
             RunVerdict::NotTested => {
                 tr!("{title} (no client acquired the lock)", "{title}（没有客户端获取到锁）", title)

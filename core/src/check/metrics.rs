@@ -7,7 +7,7 @@ use super::totals::{Interval, Ratio};
 use super::{Checker, Totals};
 use crate::check::monitor::Monitor;
 use crate::history::{
-    CellId, ClientEvent, Effect, Event, EventKind, FaultEvent, GrantEvent, Guard, Header, LockEvent, Mode, Operation,
+    CellId, ClientEvent, Effect, Event, EventKind, FaultEvent, GrantEvent, Guard, Header, LockEvent, Operation,
     Outcome, Phase,
 };
 use crate::time::Time;
@@ -28,6 +28,8 @@ pub struct MetricsCollector {
     versions: BTreeMap<CellId, u32>,
     /// Whether the resource's guard detects concurrent modification.
     detects_conflicts: bool,
+    /// Whether the history has the grants of its locks.
+    has_grants: bool,
     /// Whether each client completed its last run, or `None` if it has not finished.
     completed: Vec<Option<bool>>,
     /// The reentrancy count stored under each lock's key.
@@ -62,6 +64,7 @@ impl MetricsCollector {
             messages: 0,
             versions: BTreeMap::new(),
             detects_conflicts: detects_conflicts(header.resource.guard),
+            has_grants: header.untracked().is_none(),
             completed: vec![None; header.clients.len()],
             hold_counts: vec![0; header.locks.len()],
         }
@@ -72,8 +75,11 @@ impl MetricsCollector {
         let from = state.now;
         let elapsed = until.since(from);
         for (lock, lock_state) in state.iter_locks() {
+            let holders = state.iter_clients().filter(|(client, _)| state.section(*client, lock).is_some()).count();
+            self.totals.peak_holders = self.totals.peak_holders.max(holders as u64);
             let conflicts = |left: &Lease, right: &Lease| {
-                left.holder != right.holder && !(left.mode == Mode::Shared && right.mode == Mode::Shared)
+                left.holder != right.holder
+                    && lock_state.conflicts([left.mode, right.mode], lock_state.leases.iter().map(|lease| lease.mode))
             };
             for (index, left) in lock_state.leases.iter().enumerate() {
                 for right in lock_state.leases[index + 1..].iter().filter(|right| conflicts(left, right)) {
@@ -141,7 +147,7 @@ impl MetricsCollector {
                             .filter(|(field, _)| self.names.iter().any(|name| is_owner_field(field, name)));
                         counts.filter_map(|(_, value)| value.parse::<u64>().ok()).sum()
                     }
-                    Some(RecordValue::Text(_) | RecordValue::List(_)) | None => 0,
+                    Some(RecordValue::Text(_) | RecordValue::List(_) | RecordValue::Scores(_)) | None => 0,
                 };
             }
             EventKind::Fault(FaultEvent::Crashed { client }) => {
@@ -187,7 +193,8 @@ impl MetricsCollector {
                     totals.missed_runs = monitor.missed().into();
                 }
                 Monitor::Fairness(monitor) => totals.most_overtaken = monitor.max_overtaken().into(),
-                Monitor::NoDeadlock(_)
+                Monitor::Untracked
+                | Monitor::NoDeadlock(_)
                 | Monitor::Progress(_)
                 | Monitor::Available(_)
                 | Monitor::FencingMonotonic(_) => {}
@@ -238,6 +245,7 @@ impl MetricsCollector {
         match lock_event {
             LockEvent::Acquired { valid_for, .. } => {
                 totals.grants += 1;
+                totals.peak_holders = totals.peak_holders.max(1);
                 metrics.contacted.clear();
                 metrics.claim = Some(Claim { lock, until: valid_for.map_or(Time::NEVER, |span| at + span) });
             }
@@ -247,7 +255,7 @@ impl MetricsCollector {
             LockEvent::AcquireFailed { .. } => {
                 metrics.contacted.clear();
                 let free = before.lock(lock).is_some_and(|lock| lock.leases.is_empty());
-                totals.false_failure += u64::from(before.exclusion && (has_lease || free));
+                totals.false_failure += u64::from(self.has_grants && before.exclusion && (has_lease || free));
             }
             LockEvent::ReleaseFailed { .. } => totals.false_failure += u64::from(has_lease),
             LockEvent::RenewFailed { .. } => totals.failed_renewals += 1,
@@ -267,11 +275,10 @@ impl MetricsCollector {
             .filter_map(|(id, client)| Some((id, client.claim?)))
             .filter(|(id, claim)| state.section(*id, claim.lock).is_some())
             .collect();
-        let shared =
-            |client: ClientId, lock| state.section(client, lock).is_some_and(|section| section.mode == Mode::Shared);
+        let mode = |client: ClientId, lock| state.section(client, lock).map(|section| section.mode).unwrap_or_default();
         for (index, (first, left)) in claims.iter().enumerate() {
             for (second, right) in claims[index + 1..].iter().filter(|(_, right)| right.lock == left.lock) {
-                if !(shared(*first, left.lock) && shared(*second, left.lock)) {
+                if state.sections_conflict(left.lock, [mode(*first, left.lock), mode(*second, left.lock)]) {
                     self.totals.claimed_overlap += until.min(left.until).min(right.until).since(state.now);
                 }
             }

@@ -58,6 +58,8 @@ macro_rules! monitors {
         /// Static dispatch over all monitors.
         #[derive(Clone, Debug, PartialEq, Eq)]
         pub enum Monitor {
+            /// Stands in for a property that depends on unknown holders.
+            Untracked,
             $($property($module::Monitor)),*
         }
 
@@ -65,6 +67,7 @@ macro_rules! monitors {
             /// Creates the monitor for `property`.
             pub fn new(property: Property, header: &Header) -> Monitor {
                 match property {
+                    _ if property.is_untracked(header) => Monitor::Untracked,
                     $(Property::$property => Monitor::$property($module::Monitor::new(header))),*
                 }
             }
@@ -72,23 +75,38 @@ macro_rules! monitors {
 
         impl PropertyMonitor for Monitor {
             fn elapse(&mut self, state: &RunState, until: Time) {
-                match self { $(Monitor::$property(monitor) => monitor.elapse(state, until)),* }
+                match self {
+                    Monitor::Untracked => {}
+                    $(Monitor::$property(monitor) => monitor.elapse(state, until)),*
+                }
             }
 
             fn step(&mut self, before: &RunState, event: &Event) {
-                match self { $(Monitor::$property(monitor) => monitor.step(before, event)),* }
+                match self {
+                    Monitor::Untracked => {}
+                    $(Monitor::$property(monitor) => monitor.step(before, event)),*
+                }
             }
 
             fn status(&self) -> Status {
-                match self { $(Monitor::$property(monitor) => monitor.status()),* }
+                match self {
+                    Monitor::Untracked => Status::Undecided,
+                    $(Monitor::$property(monitor) => monitor.status()),*
+                }
             }
 
             fn violations(&self) -> Vec<Violation> {
-                match self { $(Monitor::$property(monitor) => monitor.violations()),* }
+                match self {
+                    Monitor::Untracked => Vec::new(),
+                    $(Monitor::$property(monitor) => monitor.violations()),*
+                }
             }
 
             fn hash_state<H: Hasher>(&self, state: &RunState, hasher: &mut H) {
-                match self { $(Monitor::$property(monitor) => monitor.hash_state(state, hasher)),* }
+                match self {
+                    Monitor::Untracked => {}
+                    $(Monitor::$property(monitor) => monitor.hash_state(state, hasher)),*
+                }
             }
         }
     };

@@ -6,6 +6,7 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 
 use super::UnknownName;
+use crate::history::{Guard, Header};
 use crate::i18n::Language;
 
 /// A condition that the lock or the protected resource must satisfy. Serializes as its id.
@@ -77,6 +78,22 @@ impl Property {
     /// [`Report::corrupting_properties`](super::Report::corrupting_properties).
     pub fn is_data_property(self) -> bool {
         Property::DATA.contains(&self)
+    }
+
+    /// Returns whether the property cannot be decided, because it depends on holders that are unknown.
+    pub fn is_untracked(self, header: &Header) -> bool {
+        let needs_grants = match self {
+            Property::MutualExclusion
+            | Property::NoLostUpdate
+            | Property::Progress
+            | Property::Available
+            | Property::NoOversell
+            | Property::ExactlyOnce
+            | Property::Fairness => false,
+            Property::FencingMonotonic => header.guarantees.fencing || header.resource.guard == Guard::Fencing,
+            _ => true,
+        };
+        needs_grants && header.untracked().is_some()
     }
 
     /// Returns whether a violation requires at least two competing clients.

@@ -6,6 +6,7 @@ use super::metrics::MetricsCollector;
 use super::run_verdict::corrupts_data;
 use super::{Checker, IneffectiveFault, Property, RunVerdict, Totals, Verdict, Violation};
 use crate::history::{Event, History};
+use crate::i18n::Text;
 
 /// The verdicts, violations and metrics of one run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -20,6 +21,9 @@ pub struct Report {
     pub violations: Vec<Violation>,
     /// The scenario's faults that had no effect.
     pub ineffective_faults: Vec<IneffectiveFault>,
+    /// The reason that the holders, and the properties that depend on them, are unknown.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub untracked: Option<Text>,
 }
 
 impl Report {
@@ -59,7 +63,14 @@ pub fn check(history: &History) -> Report {
     let totals = metrics.totals(&checker);
     let ineffective_faults = IneffectiveFault::find_all(history);
     let run_verdict = RunVerdict::new(history, &verdicts, &totals);
-    Report { run_verdict, verdicts, totals, violations, ineffective_faults }
+    Report {
+        run_verdict,
+        verdicts,
+        totals,
+        violations,
+        ineffective_faults,
+        untracked: history.header.untracked().cloned(),
+    }
 }
 
 fn step(checker: &mut Checker, metrics: &mut MetricsCollector, event: &Event) {

@@ -73,6 +73,8 @@ pub struct LockState {
     pub latest_by_client: SmallVec<[Option<GrantId>; 4]>,
     /// The most recent grant to any client.
     pub newest: GrantId,
+    /// The number of permits, if the lock is a semaphore.
+    pub permits: Option<u32>,
 }
 
 /// The state of a run at one instant.
@@ -105,7 +107,7 @@ impl RunState {
             exclusion: header.guarantees.exclusion,
             wait_limit: header.within,
             clients: vec![ClientState::default(); header.clients.len()],
-            locks: vec![lock; header.locks.len()],
+            locks: header.locks.iter().map(|info| LockState { permits: info.permits, ..lock.clone() }).collect(),
             faults: ActiveFaults::new(header),
             end_reason: None,
         }
@@ -170,6 +172,13 @@ impl RunState {
     /// Returns whether any client is in the critical section of `lock`.
     pub fn is_occupied(&self, lock: LockId) -> bool {
         self.clients.iter().any(|client| client.sections.iter().any(|section| section.lock == lock))
+    }
+
+    /// Returns whether two clients that are in the critical section of `lock`, in these modes, should not be.
+    pub fn sections_conflict(&self, lock: LockId, modes: [Mode; 2]) -> bool {
+        let sections = self.clients.iter().flat_map(|client| &client.sections);
+        let modes_inside = sections.filter(|section| section.lock == lock).map(|section| section.mode);
+        self.lock(lock).is_some_and(|state| state.conflicts(modes, modes_inside))
     }
 
     /// Returns whether a client is waiting for `lock` while its critical section is empty.
@@ -319,6 +328,19 @@ impl RunState {
             }
             FaultEvent::Restarted { .. } => state.exited = false,
             _ => {}
+        }
+    }
+}
+
+impl LockState {
+    /// Returns whether two holders conflict, given their modes and the modes of `all` holders.
+    pub fn conflicts(&self, modes: [Mode; 2], all: impl Iterator<Item = Mode>) -> bool {
+        match (modes, self.permits) {
+            ([Mode::Shared, Mode::Shared], _) => false,
+            ([Mode::Exclusive, Mode::Exclusive], Some(permits)) => {
+                all.filter(|mode| *mode == Mode::Exclusive).count() > permits as usize
+            }
+            _ => true,
         }
     }
 }

@@ -147,6 +147,7 @@ macro_rules! totals {
 
 totals! {
     overlap: Span, "Overlap between conflicting critical sections, summed over client pairs.", "互斥的临界区重叠的时间，按客户端两两累加。";
+    peak_holders: u64, "Most clients in the critical section of one lock at the same time.", "同时处于同一把锁的临界区内的最多客户端数。";
     lease_overlap: Span, "Overlap between conflicting leases, summed over pairs.", "互斥的租约同时有效的时间，两两累加。";
     claimed_overlap: Span, "Critical section overlap while both clients considered their leases valid.", "两个客户端同时处于临界区、且都认为自己的租约仍有效的时间。";
     overrun: Span, "Time spent in the critical section without a valid lease.", "在没有有效租约的情况下处于临界区的时间。";
@@ -208,6 +209,7 @@ impl Totals {
     /// Returns the nonzero safety metrics followed by the nonzero operational metrics.
     pub fn notable_metrics(&self) -> Vec<(&'static TotalInfo, Amount)> {
         let mut metrics = self.safety_metrics();
+        metrics.extend(self.nonzero(&["peak_holders"]).into_iter().filter(|_| self.peak_holders > 1));
         metrics.extend(self.nonzero(&OPERATIONAL_METRICS));
         metrics
     }

@@ -19,7 +19,7 @@ pub enum Verdict {
         /// At least one violation, ordered by start time.
         evidence: Vec<Violation>,
     },
-    /// The history ends too early to decide, because it is truncated or the run reached a limit.
+    /// The history ends too early to decide, or the property depends on holders that are unknown.
     Unknown,
     /// The run has no lock, or nothing in it could have violated the property.
     NotApplicable,

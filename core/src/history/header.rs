@@ -39,6 +39,13 @@ pub struct Header {
     pub environment: Environment,
 }
 
+impl Header {
+    /// Returns the reason that the holders of some lock are unknown, if they are.
+    pub fn untracked(&self) -> Option<&Text> {
+        self.locks.iter().find_map(|lock| lock.untracked.as_ref())
+    }
+}
+
 /// The guarantees that a lock claims. They determine which properties apply.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Guarantees {
@@ -85,6 +92,19 @@ pub enum NodeRole {
 pub struct LockInfo {
     /// The key or path.
     pub key: String,
+    /// The number of clients that may hold a semaphore at once, or `None` for one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub permits: Option<u32>,
+    /// The reason that the lock's holders are unknown, if they are. The history then has no grants for it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub untracked: Option<Text>,
+}
+
+impl LockInfo {
+    /// Describes a lock with one permit whose holders are known.
+    pub fn new(key: impl Into<String>) -> LockInfo {
+        LockInfo { key: key.into(), permits: None, untracked: None }
+    }
 }
 
 /// The protected resource.

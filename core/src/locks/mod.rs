@@ -42,7 +42,10 @@ pub use consul::Consul;
 pub use dispatch::Client;
 pub use dsl::interpreter::{Interpreter, MAX_RENEWALS, RENEW_EVERY};
 pub use etcd::Etcd;
-pub use holder::{ChangeCause, GrantTracker, HashLayout, HashLocation, HolderRule, NodeRecords, Ownership};
+pub use holder::{
+    ChangeCause, DeclaredLayout, EntryRule, ExpiryClock, GrantTracker, HolderRule, KeyWrite, Mismatch, NodeRecords,
+    Observation, Ownership, Trial, add_grants, infer_holder_rule,
+};
 pub use kubernetes::Kubernetes;
 pub use params::{Identity, Params, TokenFormat, Value};
 pub use redisson::{MultiLock, Redisson};

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use super::dsl::{Definition, DefinitionError};
+use super::dsl::{Definition, DefinitionError, MAX_PERMITS, Part};
 use super::{Client, HolderRule, Identity, Interpreter, MAX_RENEWALS, Params, RENEW_EVERY, TokenFormat, Value};
-use crate::history::Guarantees;
+use crate::history::{Guarantees, Mode};
 use crate::i18n::{Text, nearest};
 use crate::time::Span;
 
@@ -188,27 +188,51 @@ impl LockSpec {
         }
         match &self.implementation {
             Implementation::Interpreted(definition) => {
+                let definition =
+                    definition.shared.as_ref().filter(|_| identity.mode == Mode::Shared).unwrap_or(definition);
                 Client::Interpreted(Interpreter::new(definition.clone(), params, identity))
             }
             Implementation::Native { build, .. } => build(&params, identity),
         }
     }
 
-    /// Returns the rule that derives this lock's holder from the servers' records.
-    pub fn holder_rule(&self, params: &Params) -> HolderRule {
+    /// Returns the rule that derives this lock's holders from the servers' records, or `None` if it must be inferred.
+    pub fn holder_rule(&self, params: &Params) -> Option<HolderRule> {
         match &self.implementation {
-            Implementation::Interpreted(_) if !self.guarantees.exclusion => HolderRule::NoHolder,
+            Implementation::Interpreted(_) if !self.guarantees.exclusion => Some(HolderRule::NoHolder),
             Implementation::Interpreted(_) if self.requires == ServerRequirement::Database => {
-                HolderRule::Session { key: params.key.clone() }
+                Some(HolderRule::Session { key: params.key.clone() })
             }
-            Implementation::Interpreted(definition) if definition.stores_timestamp() => {
-                HolderRule::Timestamp { key: params.key.clone() }
+            // Most built-in definitions are known to use a plain string, which saves the trial runs.
+            Implementation::Interpreted(definition) => {
+                let is_built_in = super::all_specs().iter().any(|spec| Arc::ptr_eq(&spec.source, &self.source));
+                let uses_plain_key =
+                    definition.lines.iter().flat_map(|line| &line.args).any(|argument| argument.parts() == [Part::Key]);
+                (is_built_in && uses_plain_key && !definition.reads_clock())
+                    .then(|| HolderRule::string(&params.key, &params.nodes))
             }
-            Implementation::Interpreted(definition) if definition.checks_owner() => {
-                HolderRule::OwnerToken { key: params.key.clone(), token: params.token }
-            }
-            Implementation::Interpreted(_) => HolderRule::Creator { key: params.key.clone() },
-            Implementation::Native { holder_rule, .. } => holder_rule(params),
+            Implementation::Native { holder_rule, .. } => Some(holder_rule(params)),
+        }
+    }
+
+    /// Returns whether the lock is a definition that uses the client's wall clock, in any mode.
+    pub fn reads_clock(&self) -> bool {
+        let Implementation::Interpreted(definition) = &self.implementation else { return false };
+        definition.shared.iter().chain([definition]).any(|definition| definition.reads_clock())
+    }
+
+    /// Returns the number of permits if the lock is a semaphore.
+    pub fn permits(&self, params: &Params) -> Option<u32> {
+        let Implementation::Interpreted(definition) = &self.implementation else { return None };
+        Some(definition.permits(params)).filter(|permits| *permits > 1)
+    }
+
+    /// Returns whether clients can hold the lock in shared mode.
+    pub fn has_shared_mode(&self, params: &Params) -> bool {
+        match (&self.implementation, self.holder_rule(params)) {
+            (Implementation::Interpreted(definition), _) => definition.shared.is_some() || self.is_no_op(),
+            (_, Some(HolderRule::Entries(rule))) => rule.layouts.iter().any(|layout| layout.mode == Mode::Shared),
+            _ => false,
         }
     }
 
@@ -372,9 +396,12 @@ pub enum ParamErrorKind {
 
 /// Returns the parameters that a definition declares, plus the renewal parameters if it has a `renew` section.
 pub(super) fn definition_parameters(definition: &Definition) -> Vec<Parameter> {
-    let declared = definition.parameters.iter().map(|(name, default)| {
+    let declared = definition.parameters.iter().enumerate().map(|(index, (name, default))| {
         let range = match default {
             Value::Span(_) => Range::Span { min: Span::ZERO, max: MAX_TTL },
+            _ if definition.holder.permits_parameter() == Some(index) => {
+                Range::Integer { min: 1, max: MAX_PERMITS.into() }
+            }
             _ => Range::Integer { min: i64::MIN, max: i64::MAX },
         };
         let summary = Text::new("Declared in the lock definition.", "锁定义中声明的参数。");

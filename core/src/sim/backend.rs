@@ -23,6 +23,11 @@ pub trait Backend {
         Ok(now)
     }
 
+    /// Returns the Unix time that the servers read at the start of the run, in microseconds.
+    fn epoch(&self) -> i64 {
+        0
+    }
+
     /// Creates a client process that waits for [`Input::Start`]. `incarnation` starts at 1, and `holds` is the number
     /// of critical sections that earlier incarnations entered.
     fn spawn(&mut self, client: ClientId, incarnation: u32, holds: u32) -> Result<(), Self::Error>;

@@ -186,6 +186,8 @@ impl<B: Backend, S: Sink> World<B, S> {
             }
             Machine::Node(node) => {
                 self.reload_records(node, ChangeCause::Expired)?;
+                // An expiry that is stored in a value moves with the clock, although no record changes.
+                self.update_grants(node, ChangeCause::Expired);
                 self.expire(node)
             }
             Machine::Resource => Ok(()),

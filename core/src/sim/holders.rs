@@ -77,14 +77,19 @@ impl Plan {
         };
         let modes: Vec<Option<Mode>> = self.clients.iter().map(only_mode).collect();
         let mut trials = Trials::new(scenario, self, index);
-        let mut runs = trials.run_all(Mode::Exclusive)?;
+        // A lock that the simulator cannot run may still run live. Its declaration is then taken on trust.
+        let mut run_trials = |mode, definition: &Definition| match trials.run_all(mode) {
+            Err(_) if definition.holder.layout(params).lease.is_some() => Ok(Vec::new()),
+            result => result,
+        };
+        let mut runs = run_trials(Mode::Exclusive, definition)?;
         let mut rule = EntryRule::new(Vec::new(), &params.nodes)
             .with_inferred_layout(Mode::Exclusive, &definition.holder.layout(params), &runs)
             .map_err(|mismatch| advice(mismatch, "holder"))?;
         if let Some(shared) = &definition.shared
             && self.clients.iter().any(|client| uses(client, Mode::Shared))
         {
-            let shared_runs = trials.run_all(Mode::Shared)?;
+            let shared_runs = run_trials(Mode::Shared, shared)?;
             let advice = |mismatch| advice(mismatch, "shared holder");
             rule =
                 rule.with_inferred_layout(Mode::Shared, &shared.holder.layout(params), &shared_runs).map_err(advice)?;
@@ -94,7 +99,7 @@ impl Plan {
                 runs.iter().try_for_each(|run| rule.clone().check(run)).map_err(advice)?;
             }
         }
-        let clock = if definition.reads_clock() { self.client_clock() } else { ExpiryClock::Server };
+        let clock = if self.lock.reads_clock() { self.client_clock() } else { ExpiryClock::Server };
         self.redirect_faults(index, &rule, &runs);
         Ok(HolderRule::Entries(EntryRule { modes, clock, ..rule }))
     }

@@ -49,7 +49,7 @@ pub fn resolve_lock(scenario: &Scenario, name: &str) -> Result<LockSpec, Invalid
 
 /// Simulates the scenario and returns the call site of the first script that exceeds its budget.
 fn find_nonterminating_script(scenario: &Scenario, lock: &LockSpec) -> Option<CodeLocation> {
-    let plan = Arc::new(Plan::new(scenario, lock).ok()?);
+    let plan = Arc::new(Plan::without_holder_rules(scenario, lock).ok()?);
     let Ok(mut world) = World::new(plan.clone(), Model::new(plan), Recorder::default(), Choices::defaults());
     let mut seen = 0;
     for _ in 0..MAX_TRIAL_STEPS {
@@ -66,7 +66,7 @@ fn find_nonterminating_script(scenario: &Scenario, lock: &LockSpec) -> Option<Co
     None
 }
 
-fn is_killed_script(event: &Event) -> bool {
+pub(super) fn is_killed_script(event: &Event) -> bool {
     matches!(&event.kind, EventKind::Executed { reply: Some(reply), .. } if redis::was_killed(reply))
 }
 

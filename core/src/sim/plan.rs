@@ -117,6 +117,11 @@ impl Plan {
     /// Returns [`NotApplicable`] if the lock rejects the parameters, its servers cannot store the resource, or a fault
     /// refers to a server or command that the lock does not use.
     pub fn new(scenario: &Scenario, spec: &LockSpec) -> Result<Plan, NotApplicable> {
+        Plan::without_holder_rules(scenario, spec)?.with_holder_rules(scenario)
+    }
+
+    /// Like [`Plan::new`], but runs of the plan have no grants.
+    pub(super) fn without_holder_rules(scenario: &Scenario, spec: &LockSpec) -> Result<Plan, NotApplicable> {
         let topology = topology(scenario, spec)?;
         let names = topology.names();
         check_faults(scenario, spec, &topology)?;
@@ -124,7 +129,7 @@ impl Plan {
         for params in &params {
             spec.check(params).map_err(|error| NotApplicable { reason: error.message() })?;
         }
-        let holder_rules = params.iter().map(|params| spec.holder_rule(params)).collect();
+        let holder_rules = vec![HolderRule::NoHolder; params.len()];
         let replica_lags = match &topology {
             Topology::Replicated { lags } => lags.clone(),
             _ => Vec::new(),
@@ -146,7 +151,7 @@ impl Plan {
             Memory::Full => redis::Memory::Full,
         };
         Ok(Plan {
-            header: header(scenario, spec, &topology, &names),
+            header: header(scenario, spec, &topology, &names, &params),
             lock: spec.clone(),
             holder_rules,
             clients: scenario
@@ -422,7 +427,7 @@ fn clock(scenario: &Scenario, machine: Machine) -> LocalClock {
     clock
 }
 
-fn header(scenario: &Scenario, spec: &LockSpec, topology: &Topology, names: &[Arc<str>]) -> Header {
+fn header(scenario: &Scenario, spec: &LockSpec, topology: &Topology, names: &[Arc<str>], params: &[Params]) -> Header {
     let role = |index: usize| match topology {
         Topology::Replicated { .. } if index > 0 => NodeRole::Replica,
         Topology::Independent { .. } => NodeRole::Independent,
@@ -445,7 +450,10 @@ fn header(scenario: &Scenario, spec: &LockSpec, topology: &Topology, names: &[Ar
             .enumerate()
             .map(|(index, name)| NodeInfo { name: name.to_string(), role: role(index) })
             .collect(),
-        locks: scenario.lock.keys.iter().map(|key| LockInfo { key: key.to_string() }).collect(),
+        locks: params
+            .iter()
+            .map(|params| LockInfo { permits: spec.permits(params), ..LockInfo::new(&*params.key) })
+            .collect(),
         resource: ResourceInfo {
             kind: scenario.resource.kind,
             guard: guard(scenario, spec),

@@ -10,7 +10,7 @@ use super::state::{Blocked, ClientItem, Message, Pending};
 use super::world::World;
 use super::{Backend, NodeContext};
 use crate::history::{EventKind, FaultEvent, GrantEvent, KeyChange, Machine, Phase};
-use crate::locks::{ChangeCause, NodeRecords};
+use crate::locks::{ChangeCause, KeyWrite, NodeRecords, Observation};
 use crate::resource::ObservedCommand;
 use crate::time::{Span, Time};
 use crate::wire::{ClientId, Command, LockId, NodeId, Reply, RequestId};
@@ -180,6 +180,10 @@ impl<B: Backend, S: Sink> World<B, S> {
                 Some(record) => records.insert(key.clone(), record.clone()),
                 None => records.remove(key.as_ref()),
             };
+            let write = KeyWrite { node, key: &key, before: before.as_deref(), after: record.as_deref(), by };
+            for (grants, rule) in self.grants.iter_mut().zip(&self.plan.holder_rules) {
+                grants.writers.record(rule, write, &self.plan.names);
+            }
             let change = match (before, &record) {
                 (None, Some(_)) => KeyChange::Created,
                 (None, None) => continue,
@@ -230,13 +234,17 @@ impl<B: Backend, S: Sink> World<B, S> {
                 .enumerate()
                 .map(|(index, state)| {
                     let node = NodeId(index as u8);
-                    NodeRecords { node, serves_clients: node == self.authority, records: &state.records }
+                    NodeRecords {
+                        node,
+                        clock: &state.clock,
+                        serves_clients: node == self.authority,
+                        records: &state.records,
+                    }
                 })
                 .collect();
-            let rule = &self.plan.holder_rules[lock];
-            let mut owners = rule.holders(self.now, &records, &self.plan.names);
-            rule.attribute(&mut owners, cause, &self.grants[lock]);
-            self.grants[lock].observe(self.now, &owners, cause, &mut events);
+            let seen =
+                Observation { now: self.now, epoch: self.backend.epoch(), nodes: &records, names: &self.plan.names };
+            self.grants[lock].update(&self.plan.holder_rules[lock], seen, cause, &mut events);
             self.emit_grant_events(lock, &mut events);
         }
         self.update_next_expiry();
@@ -272,6 +280,9 @@ impl<B: Backend, S: Sink> World<B, S> {
                 let mut events = Vec::new();
                 self.grants[lock].advance(self.now, &mut events);
                 self.emit_grant_events(lock, &mut events);
+            }
+            if self.plan.holder_rules.iter().any(|rule| rule.has_queue()) {
+                self.update_grants(NodeId(0), ChangeCause::Expired);
             }
             self.update_next_expiry();
             for index in 0..self.nodes.len() {

@@ -72,6 +72,7 @@ impl<S: Sink> World<Model, S> {
             for (_, Ownership { holder, mode, expires_at, lease_id: (node, _) }) in tracker.active() {
                 (holder, mode, self.micros_until(*expires_at), node).hash(hasher);
             }
+            tracker.writers.hash(hasher);
             hasher.write_u8(0xfe);
         }
         (master, authority, partitions, observer).hash(hasher);

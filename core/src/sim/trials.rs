@@ -39,6 +39,8 @@ pub(super) struct Trials<'a> {
     /// The common settings, with one client as a template.
     base: Scenario,
     permits: usize,
+    /// The time that an uncontended acquire takes. It is zero unless a command blocks, like `WAIT`.
+    latency: Span,
 }
 
 impl<'a> Trials<'a> {
@@ -48,15 +50,14 @@ impl<'a> Trials<'a> {
         (base.servers.clocks, base.servers.memory) = (Vec::new(), Memory::Enough);
         base.lock.keys = vec![plan.params[lock].key.clone()];
         (base.lock.retry, base.lock.backoff, base.lock.jitter) = (Span(1), Span::ZERO, Span::ZERO);
-        Trials { plan, base, permits: plan.header.locks[lock].permits.unwrap_or(1) as usize }
+        Trials { plan, base, latency: Span::ZERO, permits: plan.header.locks[lock].permits.unwrap_or(1) as usize }
     }
 
     /// Runs all trials with holders in `mode`, or says why the lock cannot run at all.
     pub fn run_all(&mut self, mode: Mode) -> Result<Vec<Trial>, Text> {
         let alone = self.alone(mode)?;
-        if admitted(&alone) == 0 {
-            return Ok(vec![alone]);
-        }
+        let Some(latency) = waits(&alone).pop() else { return Ok(vec![alone]) };
+        self.latency = latency;
         let (crowd, capacity) = self.crowd(mode)?;
         let mut trials = vec![alone, crowd, self.nested(mode)?];
         let Some(holders) = capacity else { return Ok(trials) };
@@ -72,7 +73,7 @@ impl<'a> Trials<'a> {
     /// One client. If it fails, the scenario's operator commands may be what sets the lock up (`SCRIPT LOAD`).
     fn alone(&mut self, mode: Mode) -> Result<Trial, Text> {
         let trial = self.run(self.scenario(mode, 1, GAP))?;
-        if admitted(&trial) > 0 {
+        if !waits(&trial).is_empty() {
             return Ok(trial);
         }
         let commands = self.plan.faults.iter().filter(|fault| matches!(fault.kind, FaultKind::Operator { .. }));
@@ -83,8 +84,8 @@ impl<'a> Trials<'a> {
     /// More clients than permits. Also returns how many it takes to keep the contender out, if any number does.
     fn crowd(&self, mode: Mode) -> Result<(Trial, Option<usize>), Text> {
         let run = |holders: usize| {
-            let trial = self.run(self.contended(mode, holders, gaps(holders + 2), gaps(holders)))?;
-            let capacity = Some(admitted(&trial)).filter(|admitted| *admitted <= holders);
+            let trial = self.run(self.contended(mode, holders, gaps(holders + 2), self.latency + gaps(holders)))?;
+            let capacity = Some(self.admitted(&trial)).filter(|admitted| *admitted <= holders);
             Ok::<_, Text>((trial, capacity))
         };
         match (run(if mode == Mode::Shared { 2 } else { self.permits })?, mode) {
@@ -120,9 +121,9 @@ impl<'a> Trials<'a> {
     fn abandoned(&self, mode: Mode, holders: usize, commands: &[FaultKind], millis: u64) -> Result<Trial, Text> {
         let mut scenario = self.contended(mode, holders, gaps(holders + 1), Span::from_millis(millis) + gaps(holders));
         let crashes = (0..holders).map(|id| FaultKind::Crash { client: ClientId(id as u16), restart: None });
-        scenario
-            .faults
-            .extend(commands.iter().cloned().chain(crashes).map(|kind| fault_at(START + gaps(holders), kind)));
+        scenario.faults.extend(
+            commands.iter().cloned().chain(crashes).map(|kind| fault_at(START + self.latency + gaps(holders), kind)),
+        );
         self.run(scenario)
     }
 
@@ -143,15 +144,15 @@ impl<'a> Trials<'a> {
                 command: Arc::new(Command::new(["PEXPIRE", &**key, &*lifetime])),
             })
             .collect();
-        let (mut refused_at, mut admitted_at) = (0, self.horizon());
+        let (mut refused_at, mut admitted_at) = (self.latency.as_millis(), self.horizon());
         let mut earliest = self.abandoned(mode, holders, &commands, admitted_at)?;
         let ttl = self.base.lock.ttl.as_millis();
-        while admitted(&earliest) > holders && admitted_at - refused_at > 1 {
+        while self.admitted(&earliest) > holders && admitted_at - refused_at > 1 {
             let likely =
                 [ttl, ttl + 1, ttl - 1].into_iter().find(|millis| (refused_at + 1..admitted_at).contains(millis));
             let millis = likely.unwrap_or(u64::midpoint(refused_at, admitted_at));
             match self.abandoned(mode, holders, &commands, millis)? {
-                trial if admitted(&trial) > holders => (admitted_at, earliest) = (millis, trial),
+                trial if self.admitted(&trial) > holders => (admitted_at, earliest) = (millis, trial),
                 _ => refused_at = millis,
             }
         }
@@ -161,6 +162,11 @@ impl<'a> Trials<'a> {
     /// Returns the milliseconds after which any lease has ended, even one with a hard-coded length or a wrong unit.
     fn horizon(&self) -> u64 {
         self.base.lock.ttl.as_millis() * 2_000 + 86_400_000
+    }
+
+    /// Returns the number of clients that entered the critical section without waiting for another.
+    fn admitted(&self, trial: &Trial) -> usize {
+        waits(trial).into_iter().filter(|wait| *wait < self.latency + GAP).count()
     }
 
     fn contended(&self, mode: Mode, holders: usize, work: Span, arrival: Span) -> Scenario {
@@ -187,8 +193,8 @@ impl<'a> Trials<'a> {
     fn run(&self, scenario: Scenario) -> Result<Trial, Text> {
         let failed = |reason: Text| {
             tr!(
-                "Locklab cannot tell who holds this lock, because a trial run failed: {reason}.",
-                "试运行失败，Locklab 无法确定这把锁的持有者：{reason}。",
+                "Locklab cannot tell who holds this lock, because a simulated trial run failed ({reason}). For a live run, declare `lease = ...` in the `holder:` section of the lock definition.",
+                "模拟试运行失败（{reason}），Locklab 无法确定这把锁的持有者。如需真实运行，请在锁定义的 `holder:` 小节中声明 `lease = ...`。",
                 reason
             )
         };
@@ -214,20 +220,20 @@ impl<'a> Trials<'a> {
     }
 }
 
-/// Returns the number of clients that entered the critical section as soon as they had started.
-fn admitted(trial: &Trial) -> usize {
+/// Returns how long each client that entered the critical section had waited.
+fn waits(trial: &Trial) -> Vec<Span> {
     let mut started = vec![Time::START; trial.history.header.clients.len()];
-    let mut count = 0;
+    let mut waits = Vec::new();
     for Event { at, kind } in &trial.history.events {
         let EventKind::Client { client, event } = kind else { continue };
         let started = &mut started[usize::from(client.0)];
         match event {
             ClientEvent::Started { .. } => *started = *at,
-            ClientEvent::Entered { .. } => count += usize::from(at.since(*started) < GAP),
+            ClientEvent::Entered { .. } => waits.push(at.since(*started)),
             _ => {}
         }
     }
-    count
+    waits
 }
 
 fn gaps(count: usize) -> Span {

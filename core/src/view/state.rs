@@ -148,6 +148,7 @@ pub(super) fn record_value(record: &Record) -> String {
             fields.iter().map(|(field, value)| format!("{field}={value}")).collect::<Vec<_>>().join(" ")
         }
         RecordValue::List(items) => items.join(" "),
+RecordValue::Scores(members) => members.iter().map(|(member, score)| format!("{member}={score}")).collect::<Vec<_>>().join(" "),
     }
 }
 

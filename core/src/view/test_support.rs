@@ -38,7 +38,7 @@ impl HistoryBuilder {
             within: Span::from_secs(30),
             clients: clients.iter().map(|name| ClientInfo { name: (*name).into(), cell: None }).collect(),
             nodes: nodes.iter().map(|(name, role)| NodeInfo { name: (*name).into(), role: *role }).collect(),
-            locks: vec![LockInfo { key: "lock".into() }],
+            locks: vec![LockInfo::new("lock")],
             resource: ResourceInfo { kind: ResourceKind::Register, guard: Guard::None, initial: 0, cells: vec!["register".into()] },
             environment: "sim".into(),
         };

@@ -17,8 +17,10 @@ pub enum RecordValue {
     Text(String),
     /// Fields and their values, such as a Redis hash or a database row.
     Fields(BTreeMap<String, String>),
-    /// A list or a sorted set, in order.
+    /// A list or a set, in order.
     List(Vec<String>),
+    /// The members of a sorted set with their scores, in order.
+    Scores(Vec<(String, String)>),
 }
 
 /// A snapshot of one key.

@@ -48,7 +48,7 @@ impl HistoryBuilder {
             within: Span::from_secs(30),
             clients: ["A", "B", "C"].map(client).to_vec(),
             nodes: vec![NodeInfo { name: "redis".into(), role: NodeRole::Master }],
-            locks: vec![LockInfo { key: "lock".into() }],
+            locks: vec![LockInfo::new("lock")],
             resource: ResourceInfo {
                 kind: ResourceKind::Register,
                 guard: Guard::None,

@@ -68,10 +68,13 @@ pub fn shim_unavailable() -> LiveError {
     ))
 }
 
-/// Returns whether a clock can read earlier than time zero.
+/// Returns whether a server's clock can read earlier than time zero.
 fn may_go_back(plan: &Plan) -> bool {
     let steps_back =
         |kind: &FaultKind| matches!(kind, FaultKind::ClockJump { machine: Machine::Node(_), by } if *by < 0);
     plan.faults.iter().any(|fault| steps_back(&fault.kind))
-        || plan.initial_clock_offsets().iter().any(|(_, offset)| *offset < 0)
+        || plan
+            .initial_clock_offsets()
+            .iter()
+            .any(|(machine, offset)| matches!(machine, Machine::Node(_)) && *offset < 0)
 }

@@ -29,6 +29,8 @@ pub struct LiveContext {
     names: Vec<Arc<str>>,
     pub clients: Vec<LiveClient>,
     resource: Resource,
+    /// Whether the lock sends its clients' time to Redis, so that their clocks need the server's epoch.
+    sends_time: bool,
     pub clock: ClockSource,
     pub supervisor: Supervisor,
 }
@@ -45,7 +47,8 @@ impl LiveContext {
         let clients = plan.clients.iter().map(|_| LiveClient::new(plan.nodes.len())).collect::<Result<_, _>>()?;
         let info = &plan.header.resource;
         let resource = Resource::new(info.kind, info.guard, info.initial, info.cells.len());
-        Ok(LiveContext { program, setup, names: plan.names.clone(), clients, resource, clock, supervisor })
+        let sends_time = plan.topology.is_redis() && plan.lock.reads_clock();
+        Ok(LiveContext { program, sends_time, setup, names: plan.names.clone(), clients, resource, clock, supervisor })
     }
 
     /// Starts all client processes and waits until they are ready. Call this before the clock starts.
@@ -105,6 +108,7 @@ impl LiveContext {
     /// Passes an optional input to a client and returns its next output.
     pub fn drive(&mut self, client: ClientId, now: LocalTime, input: Option<Input>) -> Result<Output, LiveError> {
         let start = Instant::now();
+        let now = if self.sends_time { LocalTime { wall: now.wall + self.clock.epoch(), ..now } } else { now };
         let client = self.client(client);
         if let Some(input) = input {
             let notification = client.deliver_input(input)?;
@@ -128,6 +132,10 @@ macro_rules! delegate_to_context {
     () => {
         fn advance_to(&mut self, now: Time) -> Result<Time, LiveError> {
             Ok(self.context.clock.wait_until(now))
+        }
+
+        fn epoch(&self) -> i64 {
+            self.context.clock.epoch()
         }
 
         fn spawn(&mut self, client: ClientId, incarnation: u32, holds: u32) -> Result<(), LiveError> {

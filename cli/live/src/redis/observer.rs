@@ -38,7 +38,7 @@ for _, key in ipairs(#ARGV > 0 and ARGV or redis.call('KEYS', '*')) do
   elseif kind == 'hash' then value = redis.call('HGETALL', key)
   elseif kind == 'list' then value = redis.call('LRANGE', key, 0, -1)
   elseif kind == 'set' then value = redis.call('SMEMBERS', key)
-  elseif kind == 'zset' then value = redis.call('ZRANGE', key, 0, -1)
+  elseif kind == 'zset' then value = redis.call('ZRANGE', key, 0, -1, 'WITHSCORES')
   end
   if kind ~= 'none' then found[#found + 1] = {key, kind, last(key), value} end
 end
@@ -67,6 +67,13 @@ struct KeyState {
 }
 
 impl KeyState {
+    /// Returns whether all members of a sorted set were replaced. Redis deletes a key when it becomes empty, so a script
+    /// that removes expired members and then adds its own creates a new key.
+    fn was_emptied_for(&self, next: &KeyState) -> bool {
+        let (RecordValue::Scores(old), RecordValue::Scores(new)) = (&self.value, &next.value) else { return false };
+        old.iter().all(|(member, _)| new.iter().all(|(other, _)| other != member))
+    }
+
     /// Keeps the previous expiry if the new reading is within [`JITTER`] of it.
     fn ignore_jitter(&mut self, before: &KeyState) {
         if let (Some(current), Some(previous)) = (self.expires_at, before.expires_at)
@@ -149,7 +156,8 @@ impl Observer {
                 Some(_) => KeyChange::Changed,
                 None => KeyChange::Created,
             };
-            if !self.origins.contains_key(key) {
+            let is_recreated = client.is_some() && before.get(key).is_some_and(|old| old.was_emptied_for(state));
+            if is_recreated || !self.origins.contains_key(key) {
                 self.last_generation += 1;
                 self.origins.insert(key.clone(), Origin { client, generation: self.last_generation });
             }
@@ -264,6 +272,9 @@ fn parse_key(item: &Reply) -> Option<(String, KeyState)> {
     let value = match (kind.as_slice(), value) {
         (b"hash", Reply::Array(items)) => {
             RecordValue::Fields(items.chunks_exact(2).map(|pair| (text(&pair[0]), text(&pair[1]))).collect())
+        }
+        (b"zset", Reply::Array(items)) => {
+            RecordValue::Scores(items.chunks_exact(2).map(|pair| (text(&pair[0]), text(&pair[1]))).collect())
         }
         (b"set", Reply::Array(items)) => {
             let mut members: Vec<String> = items.iter().map(text).collect();

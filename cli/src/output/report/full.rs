@@ -104,6 +104,9 @@ fn findings(doc: &mut Document, run: &CheckedRun, verbose: bool) {
         messages::property_list(Property::ALL.into_iter().filter(|property| *run.report.verdict(*property) == verdict))
     };
     finding(doc, &tr!("Unknown:", "无法判定："), WARNING, &with_verdict(Verdict::Unknown));
+    if let Some(reason) = &run.report.untracked {
+        doc.item(&pad("", LABEL_WIDTH), reason);
+    }
     finding(doc, &tr!("Holds:", "成立："), SUCCESS, &with_verdict(Verdict::Holds));
     // Without this warning, a reader could conclude that the lock tolerated the fault.
     for fault in &run.report.ineffective_faults {

@@ -6,11 +6,12 @@ use crate::check::evidence::Evidence;
 use crate::check::monitor::{PropertyMonitor, Status, status};
 use crate::check::state::{CriticalSection, RunState};
 use crate::check::{Property, Violation};
-use crate::history::{ClientEvent, Event, EventKind, Header, LockEvent, Mode};
+use crate::history::{ClientEvent, Event, EventKind, Header, LockEvent};
 use crate::time::{Span, Time};
 use crate::wire::{ClientId, LockId};
 
 /// Violated if two clients are in the critical section of the same lock for a nonzero time, unless both are readers.
+/// A semaphore admits as many clients as it has permits.
 ///
 /// A critical section starts when the acquire succeeds. It ends when the client starts to release, crashes, or stops
 /// after learning that it lost the lock. A pause does not end it. Adjacent sections do not overlap.
@@ -57,7 +58,8 @@ impl PropertyMonitor for Monitor {
     fn elapse(&mut self, state: &RunState, until: Time) {
         for (first, left) in state.iter_clients() {
             for (second, right) in state.iter_clients().skip(usize::from(first.0) + 1) {
-                let Some(section) = left.sections.iter().find(|section| conflicts(section, &right.sections)) else {
+                let Some(section) = left.sections.iter().find(|section| conflicts(state, section, &right.sections))
+                else {
                     continue;
                 };
                 self.overlap += until.since(state.now);
@@ -101,7 +103,8 @@ impl PropertyMonitor for Monitor {
 }
 
 /// Returns whether `section` conflicts with any of `others`.
-fn conflicts(section: &CriticalSection, others: &[CriticalSection]) -> bool {
-    let shared = |other: &CriticalSection| section.mode == Mode::Shared && other.mode == Mode::Shared;
-    others.iter().any(|other| other.lock == section.lock && !shared(other))
+fn conflicts(state: &RunState, section: &CriticalSection, others: &[CriticalSection]) -> bool {
+    others
+        .iter()
+        .any(|other| other.lock == section.lock && state.sections_conflict(section.lock, [section.mode, other.mode]))
 }

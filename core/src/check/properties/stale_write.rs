@@ -13,7 +13,7 @@ use crate::wire::{ClientId, LockId};
 /// accepting any request, including a read, under a newer grant of the same lock.
 ///
 /// A request belongs to the latest grant of its critical section. A critical section without a grant is older than
-/// every grant.
+/// every grant. The holders of a semaphore are peers, so a write is not stale while its own lease lasts.
 ///
 /// Exercised once a cell has received requests, accepted or rejected, under two grants, including at least one write.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -65,7 +65,10 @@ impl Monitor {
         if matches!(effect.outcome, Outcome::Accepted(_)) {
             match newest {
                 Some((newest, newer_holder)) if newest > grant => {
-                    if is_write {
+                    let has_permit = state.lock(lock).is_some_and(|lock| {
+                        lock.permits.is_some() && lock.leases.iter().any(|lease| lease.grant == grant)
+                    });
+                    if is_write && !has_permit {
                         self.stale_writes += 1;
                         let clients = vec![effect.client, newer_holder];
                         let violation = Violation::at(Property::NoStaleWrite, event.at, state.event_count, clients);

@@ -82,6 +82,10 @@ pub enum ErrorKind {
     InvalidValue { found: String },
     /// A duration placeholder without a unit suffix, or an integer placeholder with one.
     UnitMismatch { name: String, is_duration: bool },
+    /// An invalid or repeated line in a `holder` section.
+    InvalidHolder { found: String },
+    /// A `holder` or `shared` section in a database lock.
+    RequiresRedis,
     /// A definition that exceeds the size limit.
     TooLong { max: usize },
 }
@@ -106,7 +110,8 @@ impl fmt::Display for DefinitionError {
     }
 }
 
-const SECTIONS: &str = "`acquire:`, `release:`, `renew every ...:`, `check:`, `parameters:`, `script NAME:`";
+const SECTIONS: &str =
+    "`acquire:`, `release:`, `renew every ...:`, `check:`, `shared acquire:`, `holder:`, `parameters:`, `script NAME:`";
 const PATTERNS: &str =
     "`1`, `>=1`, `OK`, `nil`, `\"text\"`, `{token}`, `error`, `error CODE`, `timeout`, `disconnected`, `*`";
 
@@ -246,6 +251,13 @@ impl ErrorKind {
                 "{{{name}}} 是整数，没有单位；请写 {{{name}}}",
                 name
             ),
+            ErrorKind::InvalidHolder { found } => {
+                tr!("invalid holder declaration \"{found}\"", "无效的持有者声明 \"{found}\"", found)
+            }
+            ErrorKind::RequiresRedis => Text::new(
+                "`holder` and `shared` sections are only available for Redis locks",
+                "`holder` 和 `shared` 小节仅适用于 Redis 锁",
+            ),
             ErrorKind::TooLong { max } => {
                 tr!(
                     "the lock definition exceeds the limit of {max} bytes",
@@ -286,6 +298,14 @@ impl ErrorKind {
                     "请在场景的 [lock] 表中设置 TTL：ttl = \"{found}{unit}\"",
                     found,
                     unit
+                ));
+            }
+            ErrorKind::InvalidHolder { .. } => {
+                return Some(tr!(
+                    "write each at most once: `permits = N` (1 to {max}, not for readers), `lease = ENTRY`, `expiry = ENTRY`; an ENTRY is `{entry}` with at most three wildcards",
+                    "以下各项最多写一次：`permits = N`（1 到 {max}，不适用于读者）、`lease = ENTRY`、`expiry = ENTRY`；ENTRY 的格式为 `{entry}`，最多包含三个通配符",
+                    max = super::MAX_PERMITS,
+                    entry = "KEY [field|member NAME] [value|score VALUE] [in seconds|microseconds]"
                 ));
             }
             ErrorKind::UnsupportedSyntax { .. } => {

@@ -3,7 +3,7 @@
 use super::error::{DefinitionError, ErrorKind};
 use super::line::LineParser;
 use super::parse::SourceLine;
-use super::{Definition, Part, Template, Unit};
+use super::{Definition, Part, Template};
 use crate::locks::holder::{DeclaredLayout, EntryPattern, Pattern, Piece};
 use crate::locks::{Identity, Params, TokenFormat, Value};
 
@@ -34,23 +34,23 @@ struct EntryTemplate {
 
 impl HolderSection {
     /// Parses one line of the section.
-    pub(super) fn add_line(&mut self, parser: &LineParser, raw: SourceLine) -> Result<(), DefinitionError> {
+    pub(super) fn add_line(
+        &mut self,
+        parser: &LineParser,
+        raw: SourceLine,
+        is_shared: bool,
+    ) -> Result<(), DefinitionError> {
         let line = raw.text.trim_start();
         let invalid = || raw.error(line, ErrorKind::InvalidHolder { found: line.to_owned() });
         let (name, words) = line.split_once('=').ok_or_else(invalid)?;
         let words = parser.arguments(raw, words)?;
         let is_repeated = match name.trim_end() {
-            "permits" => self.permits.replace(permits(&words).ok_or_else(invalid)?).is_some(),
+            "permits" if !is_shared => self.permits.replace(permits(parser, &words).ok_or_else(invalid)?).is_some(),
             "lease" => self.lease.replace(EntryTemplate::parse(&words).ok_or_else(invalid)?).is_some(),
             "expiry" => self.expiry.replace(EntryTemplate::parse(&words).ok_or_else(invalid)?).is_some(),
             _ => return Err(invalid()),
         };
         if is_repeated { Err(invalid()) } else { Ok(()) }
-    }
-
-    /// Returns whether the section declares a number of permits.
-    pub(super) fn has_permits(&self) -> bool {
-        self.permits.is_some()
     }
 
     /// Returns the index of the parameter that is the number of permits, if any.
@@ -135,12 +135,15 @@ impl EntryTemplate {
     }
 }
 
-fn permits(words: &[Template]) -> Option<Part> {
+fn permits(parser: &LineParser, words: &[Template]) -> Option<Part> {
     let [word] = words else { return None };
     let [part] = word.parts() else { return None };
     let is_valid = match part {
         Part::Text(number) => number.parse::<u32>().is_ok_and(|number| (1..=MAX_PERMITS).contains(&number)),
-        _ => matches!(part, Part::Parameter(_, Unit::Plain)),
+        Part::Parameter(index, _) => {
+            matches!(parser.default_value(*index), Value::Integer(number) if (1..=i64::from(MAX_PERMITS)).contains(number))
+        }
+        _ => false,
     };
     is_valid.then(|| part.clone())
 }

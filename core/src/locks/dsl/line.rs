@@ -83,6 +83,16 @@ impl LineParser {
         Ok(Line { section, number: raw.number as u16, binding, args, cases })
     }
 
+    /// Parses space-separated words that may contain placeholders.
+    pub(super) fn arguments(&self, raw: SourceLine, text: &str) -> Result<Vec<Template>, DefinitionError> {
+        tokens(raw, text)?.iter().map(|token| self.argument(raw, token)).collect()
+    }
+
+    /// Returns the default value of a parameter.
+    pub(super) fn default_value(&self, index: u8) -> &Value {
+        &self.scope.parameters[usize::from(index)].1
+    }
+
     fn declare_variable(&mut self, raw: SourceLine, name: &str) -> Result<u8, DefinitionError> {
         let invalid_name = || raw.error(name, ErrorKind::InvalidName { found: name.to_owned() });
         let taken = self.scope.variables.iter().any(|variable| variable == name);

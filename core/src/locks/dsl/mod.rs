@@ -18,6 +18,7 @@
 
 mod commands;
 mod error;
+mod holder;
 pub(super) mod interpreter;
 mod line;
 mod parse;
@@ -25,6 +26,7 @@ mod script;
 mod template;
 
 pub use error::{DefinitionError, ErrorKind};
+pub use holder::{HolderSection, MAX_PERMITS};
 pub use template::{Part, Template, Unit};
 
 use std::sync::Arc;
@@ -52,6 +54,10 @@ pub struct Definition {
     pub variables: Vec<String>,
     /// The Lua scripts, by name.
     pub scripts: Vec<(String, Arc<str>)>,
+    /// The declarations of the `holder` section.
+    pub holder: HolderSection,
+    /// The definition that readers use, in which each `shared` section replaces the section of that name.
+    pub shared: Option<Arc<Definition>>,
     sections: [LineRange; 4],
 }
 
@@ -221,6 +227,7 @@ impl Definition {
     /// Returns whether any command uses `{ttl_s}`.
     pub fn uses_whole_seconds(&self) -> bool {
         self.lines.iter().flat_map(|line| &line.args).any(|argument| argument.parts().contains(&Part::TtlSeconds))
+            || self.shared.as_ref().is_some_and(|shared| shared.uses_whole_seconds())
     }
 
     /// Returns whether any command or pattern uses the client's wall clock.
@@ -230,22 +237,6 @@ impl Definition {
         self.lines.iter().any(|line| {
             line.args.iter().any(uses_clock) || line.cases.iter().flat_map(|case| &case.patterns).any(in_pattern)
         })
-    }
-
-    /// Returns whether `release`, `renew` or `check` uses `{token}` or `{client}`.
-    pub fn checks_owner(&self) -> bool {
-        let has_owner =
-            |argument: &Template| argument.parts().iter().any(|part| matches!(part, Part::Token | Part::Client));
-        let compares = |pattern: &Pattern| matches!(pattern, Pattern::Text(argument) if has_owner(argument));
-        let uses_owner = |line: &Line| {
-            line.args.iter().any(has_owner) || line.cases.iter().flat_map(|case| &case.patterns).any(compares)
-        };
-        self.lines.iter().any(|line| line.section != Section::Acquire && uses_owner(line))
-    }
-
-    /// Returns whether `acquire` stores an expiry timestamp (`{until_ms}`).
-    pub fn stores_timestamp(&self) -> bool {
-        self.uses(Section::Acquire, |part| *part == Part::UntilMillis)
     }
 
     /// Returns whether any command is an SQL statement.

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use super::error::{DefinitionError, ErrorKind};
 use super::line::{LineParser, Scope, find_unquoted};
-use super::{Definition, Line, LineRange, Part, RenewalInterval, RenewalMode, script, section_index};
-use crate::history::Section;
+use super::{Definition, HolderSection, Line, LineRange, Part, RenewalInterval, RenewalMode, script, section_index};
+use crate::history::{Mode, Section};
 use crate::i18n::nearest;
 use crate::locks::Value;
 use crate::time::Span;
@@ -36,7 +36,9 @@ impl<'a> SourceLine<'a> {
 /// A section header and its body.
 struct Block<'a> {
     header: SourceLine<'a>,
+    /// The title, without the prefix `shared`.
     title: &'a str,
+    is_shared: bool,
     body: Vec<SourceLine<'a>>,
 }
 
@@ -44,6 +46,7 @@ struct Block<'a> {
 #[derive(Default)]
 struct Declarations<'a> {
     commands: [Option<Block<'a>>; 4],
+    holder: Option<Block<'a>>,
     /// `None` until a `parameters` section is found.
     parameters: Option<Vec<(String, Value)>>,
     scripts: Vec<(Block<'a>, String, Arc<str>)>,
@@ -55,19 +58,24 @@ struct Declarations<'a> {
 /// Parses a definition or returns its errors in source order, omitting those caused by an earlier error.
 pub(super) fn definition(text: &str) -> Result<Definition, Vec<DefinitionError>> {
     let mut errors = Vec::new();
-    let parsed = parse_with_recovery(text, &mut errors);
+    let parsed = parse_with_recovery(text, Mode::Exclusive, &mut errors);
     errors.sort_by_key(|error| (error.line, error.column));
+    errors.dedup();
     parsed.filter(|_| errors.is_empty()).ok_or(errors)
 }
 
-fn parse_with_recovery(text: &str, errors: &mut Vec<DefinitionError>) -> Option<Definition> {
+fn parse_with_recovery(text: &str, mode: Mode, errors: &mut Vec<DefinitionError>) -> Option<Definition> {
     let start = SourceLine { number: 1, text: "" };
     if text.len() > MAX_BYTES {
         errors.push(start.error("", ErrorKind::TooLong { max: MAX_BYTES }));
         return None;
     }
     let mut declared = Declarations::default();
-    for block in blocks(text, errors) {
+    let blocks = blocks(text, errors);
+    let has_readers = blocks.iter().any(|block| block.is_shared);
+    let redis_only =
+        blocks.iter().find(|block| block.is_shared || block.title == "holder").map(|block| (block.header, block.title));
+    for block in blocks_for(mode, blocks) {
         let section_error = declared.add_section(block, errors).err();
         errors.extend(section_error);
     }
@@ -79,7 +87,8 @@ fn parse_with_recovery(text: &str, errors: &mut Vec<DefinitionError>) -> Option<
         errors.extend(missing.map(|(_, section)| start.error("", ErrorKind::MissingSection { section })));
         return None;
     }
-    let Declarations { commands, parameters, scripts, renewal, renewal_mode, reentrant } = declared;
+    let Declarations { commands, holder: holder_block, parameters, scripts, renewal, renewal_mode, reentrant } =
+        declared;
 
     let script_sources = scripts.iter().map(|(_, name, source)| (name.clone(), source.clone())).collect();
     // If a declaration failed to parse, suppress errors about undefined names. A `renew` header declares none.
@@ -113,7 +122,10 @@ fn parse_with_recovery(text: &str, errors: &mut Vec<DefinitionError>) -> Option<
                 }
             }
         }
-        let uses_key = |line: &Line| line.args.iter().any(|argument| argument.parts().contains(&Part::Key));
+        // A variable may hold a key that the acquire returned.
+        let is_key =
+            |part: &Part| *part == Part::Key || (section != Section::Acquire && matches!(part, Part::Variable(_)));
+        let uses_key = |line: &Line| line.args.iter().any(|argument| argument.parts().iter().any(is_key));
         let accesses_lock = |line: &Line| uses_key(line) || line.is_sql();
         let all_parsed = lines.len() - from == block.body.len();
         if let Some(first) = block.body.first().filter(|_| all_parsed)
@@ -125,13 +137,27 @@ fn parse_with_recovery(text: &str, errors: &mut Vec<DefinitionError>) -> Option<
         sections[section_index(section)] = LineRange { from: from as u16, to: lines.len() as u16 };
     }
 
+    let mut holder = HolderSection::default();
+    if let Some(block) = holder_block {
+        errors.extend(block.body.iter().filter_map(|raw| holder.add_line(&parser, *raw, block.is_shared).err()));
+    }
+    if let Some((header, title)) = redis_only.filter(|_| lines.iter().any(Line::is_sql)) {
+        errors.push(header.error(title, ErrorKind::RequiresRedis));
+    }
+    let parses_readers = has_readers && mode == Mode::Exclusive && errors.is_empty();
+    let shared = parses_readers.then(|| parse_with_recovery(text, Mode::Shared, errors)).flatten().map(Arc::new);
+
     // Report unused scripts only if every line parsed, since an invalid line may call one.
-    if errors.is_empty() {
+    if errors.is_empty() && mode == Mode::Exclusive {
         let calls = |part: &Part, source: &Arc<str>| match part {
-            Part::Script(called) | Part::ScriptHash(called, _) => Arc::ptr_eq(called, source),
+            Part::Script(called) | Part::ScriptHash(called, _) => called == source,
             _ => false,
         };
-        let parts = lines.iter().flat_map(|line| &line.args).flat_map(|argument| argument.parts());
+        let parts = lines
+            .iter()
+            .chain(shared.iter().flat_map(|shared| &shared.lines))
+            .flat_map(|line| &line.args)
+            .flat_map(|argument| argument.parts());
         let is_called = |source: &Arc<str>| parts.clone().any(|part| calls(part, source));
         let unused = scripts.iter().filter(|(.., source)| !is_called(source));
         errors.extend(
@@ -142,7 +168,34 @@ fn parse_with_recovery(text: &str, errors: &mut Vec<DefinitionError>) -> Option<
     }
     let Scope { parameters, scripts, variables } = parser.into_scope();
     let text = text.into();
-    Some(Definition { text, lines, renewal, renewal_mode, reentrant, parameters, variables, scripts, sections })
+    Some(Definition {
+        text,
+        lines,
+        renewal,
+        renewal_mode,
+        reentrant,
+        parameters,
+        variables,
+        scripts,
+        holder,
+        shared,
+        sections,
+    })
+}
+
+/// Selects the sections for `mode`. Readers use the ordinary section where there is no `shared` one, but never the
+/// writers' `holder` section.
+fn blocks_for(mode: Mode, mut blocks: Vec<Block<'_>>) -> Vec<Block<'_>> {
+    let replaced: Vec<&str> = blocks.iter().filter(|block| block.is_shared).map(|block| keyword(block.title)).collect();
+    blocks.retain(|block| match mode {
+        Mode::Exclusive => !block.is_shared,
+        Mode::Shared => block.is_shared || (block.title != "holder" && !replaced.contains(&keyword(block.title))),
+    });
+    blocks
+}
+
+fn keyword(title: &str) -> &str {
+    title.split([' ', ',']).next().unwrap_or_default()
 }
 
 impl<'a> Declarations<'a> {
@@ -156,6 +209,11 @@ impl<'a> Declarations<'a> {
                     return Err(duplicate());
                 }
                 self.parameters = Some(parse_parameters(&block.body, errors));
+            }
+            ["holder"] => {
+                if self.holder.replace(block).is_some() {
+                    return Err(duplicate());
+                }
             }
             ["script", name] => {
                 if self.scripts.iter().any(|(_, taken, _)| taken == name) {
@@ -186,7 +244,8 @@ impl<'a> Declarations<'a> {
     }
 }
 
-const SECTION_KEYWORDS: [&str; 6] = ["acquire", "release", "renew", "check", "parameters", "script"];
+const SECTION_KEYWORDS: [&str; 8] =
+    ["acquire", "release", "renew", "check", "parameters", "script", "holder", "shared"];
 
 /// Splits the text at its section headers, which are the least indented lines.
 ///
@@ -227,7 +286,17 @@ fn blocks<'a>(text: &'a str, errors: &mut Vec<DefinitionError>) -> Vec<Block<'a>
         }
         skipping = title.is_none() && !is_title;
         if !skipping {
-            blocks.push(Block { header: raw, title: title.unwrap_or(line), body: Vec::new() });
+            let title = title.unwrap_or(line);
+            let shared = title
+                .strip_prefix("shared ")
+                .map(str::trim_start)
+                .filter(|title| !matches!(keyword(title), "script" | "parameters"));
+            blocks.push(Block {
+                header: raw,
+                title: shared.unwrap_or(title),
+                is_shared: shared.is_some(),
+                body: Vec::new(),
+            });
         }
     }
     blocks
@@ -266,7 +335,7 @@ fn section(block: &Block) -> Result<Section, DefinitionError> {
         let found = block.title.to_owned();
         let first = block.title.split_whitespace().next().unwrap_or_default();
         // Do not suggest "script" for a script header that only lacks its name.
-        let nearest = nearest(first, SECTION_KEYWORDS).filter(|_| first != "script");
+        let nearest = nearest(first, SECTION_KEYWORDS).filter(|_| first != "script" && first != "shared");
         block.header.error(block.title, ErrorKind::UnknownSection { found, nearest })
     })
 }

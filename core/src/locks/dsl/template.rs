@@ -23,7 +23,7 @@ pub enum Part {
     TtlSeconds,
     /// `{now_ms}`: the client's wall-clock time in milliseconds when the command is sent or its reply is matched.
     NowMillis,
-    /// `{until_ms}`: the client's wall-clock time at the start of this attempt plus the TTL, in milliseconds.
+    /// `{until_ms}`: the client's wall clock at the start of this attempt or renewal plus the TTL, in milliseconds.
     UntilMillis,
     /// `{name}`: a reply saved by an earlier line, by variable index.
     Variable(u8),

@@ -2,7 +2,7 @@
 
 use smallvec::SmallVec;
 
-use super::Ownership;
+use super::{HolderRule, Observation, Ownership, Writers};
 use crate::history::{GrantEnd, GrantEvent, GrantId};
 use crate::time::Time;
 use crate::wire::ClientId;
@@ -20,10 +20,12 @@ pub enum ChangeCause {
 
 /// Tracks the grants of one lock by comparing successive snapshots of its ownership.
 ///
-/// A driver calls [`observe`](Self::observe) whenever a record relevant to the lock changes, and
+/// A driver calls [`update`](Self::update) whenever a record relevant to the lock changes, and
 /// [`advance`](Self::advance) when [`next_expiry`](Self::next_expiry) is reached.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct GrantTracker {
+    /// The writers of the lock's entries. A driver records each key change here before it calls `update`.
+    pub writers: Writers,
     grant_count: u32,
     active: SmallVec<[(GrantId, Ownership); 1]>,
 }
@@ -50,11 +52,23 @@ impl GrantTracker {
         });
     }
 
+    /// Applies `rule` to the servers' records and emits the changes in ownership.
+    pub fn update(
+        &mut self,
+        rule: &HolderRule,
+        seen: Observation<'_>,
+        cause: ChangeCause,
+        events: &mut Vec<GrantEvent>,
+    ) {
+        let owners = rule.holders(seen, &self.writers);
+        self.observe(seen.now, &owners, cause, events);
+    }
+
     /// Compares the current owners with the previous snapshot. Emits ended grants first, then changed expiry times,
     /// then new grants.
     ///
     /// A grant continues if a failover moved its record to another node with the same holder.
-    pub fn observe(&mut self, now: Time, owners: &[Ownership], cause: ChangeCause, events: &mut Vec<GrantEvent>) {
+    fn observe(&mut self, now: Time, owners: &[Ownership], cause: ChangeCause, events: &mut Vec<GrantEvent>) {
         self.advance(now, events);
         let unchanged =
             self.active.len() == owners.len() && self.active.iter().zip(owners).all(|((_, old), new)| old == new);

@@ -2,12 +2,11 @@
 
 use std::sync::Arc;
 
-use super::quorum::parse_token;
 use super::{NodeRecords, Ownership};
 use crate::history::Mode;
 use crate::locks::TokenFormat;
 use crate::time::{Span, Time};
-use crate::wire::RecordValue;
+use crate::wire::{ClientId, RecordValue};
 
 /// Returns the leader named in the Lease, until `leaseDurationSeconds` after the last write. The API server does not
 /// enforce this expiry; it is a convention among the candidates.
@@ -33,10 +32,24 @@ pub(super) fn find_holder(
     })
 }
 
+/// Parses an owner token into its client and acquisition number.
+fn parse_token(token: &str, format: TokenFormat, names: &[Arc<str>]) -> Option<(ClientId, u64)> {
+    let (name, number) = match format {
+        TokenFormat::Unique => {
+            let (name, number) = token.rsplit_once('-')?;
+            (name, number.parse().ok()?)
+        }
+        TokenFormat::PerClient => (token, 0),
+        TokenFormat::Fixed => return None,
+    };
+    let client = names.iter().position(|known| **known == *name)?;
+    Some((ClientId(client as u16), number))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::wire::{ClientId, NodeId, Record, SharedRecords};
+    use crate::wire::{NodeId, Record, SharedRecords};
 
     #[test]
     fn lease_duration_counts_from_the_last_write() {
@@ -49,7 +62,8 @@ mod tests {
             generation: 1,
         };
         let records: SharedRecords = [("lock".into(), Arc::new(record))].into_iter().collect();
-        let nodes = [NodeRecords { node: NodeId(0), serves_clients: true, records: &records }];
+        let nodes =
+            [NodeRecords { node: NodeId(0), serves_clients: true, records: &records, clock: &Default::default() }];
         let names: [Arc<str>; 2] = ["A".into(), "B".into()];
         let ownership = |micros| find_holder(Time(micros), "lock", TokenFormat::Unique, &nodes, &names);
         let held = ownership(17_499_999).expect("the lease has not expired");

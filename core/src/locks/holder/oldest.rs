@@ -36,7 +36,8 @@ mod tests {
         ]
         .into_iter()
         .collect();
-        let nodes = [NodeRecords { node: NodeId(0), serves_clients: true, records: &records }];
+        let nodes =
+            [NodeRecords { node: NodeId(0), serves_clients: true, records: &records, clock: &Default::default() }];
         let holder =
             |second| find_holder(Time::START + Span::from_secs(second), "lock/", &nodes).map(|held| held.holder.0);
         assert_eq!([holder(4), holder(5), holder(20)], [Some(0), Some(1), None]);

@@ -7,12 +7,6 @@ use crate::history::Mode;
 use crate::time::Time;
 use crate::wire::Record;
 
-/// Returns whether `record` is `advisory/KEY`, `locks/KEY FOR UPDATE`, `locks/KEY` or `claims/KEY`.
-pub(super) fn depends_on(key: &str, record: &str) -> bool {
-    let Some((table, row)) = record.split_once('/') else { return false };
-    matches!(table, "advisory" | "locks" | "claims") && row.strip_suffix(" FOR UPDATE").unwrap_or(row) == key
-}
-
 /// Returns the client that holds the lock. Rows created during setup have no holder.
 pub(super) fn find_holder(now: Time, key: &str, nodes: &[NodeRecords]) -> Option<Ownership> {
     let master = nodes.iter().find(|node| node.serves_clients)?;

@@ -2,10 +2,10 @@
 
 use super::config::{Flavor, SYNC_DELAY, SYNC_TIMEOUT, WAITER_TIMEOUT};
 use super::{MultiLock, Redisson, multi};
-use crate::history::Guarantees;
+use crate::history::{Guarantees, Mode};
 use crate::i18n::Text;
 use crate::locks::explanation::explanation;
-use crate::locks::holder::{HashLayout, HashLocation};
+use crate::locks::holder::{EntryPattern, EntryRule, Layout, Pattern, Piece};
 use crate::locks::{
     Client, Defaults, HolderRule, Identity, Implementation, LockCategory, LockSpec, MAX_TTL, Parameter, Params, Range,
     ServerRequirement, TokenFormat, Value,
@@ -93,11 +93,12 @@ fn base_spec(
     build: fn(&Params, Identity) -> Client,
 ) -> LockSpec {
     let holder_rule: fn(&Params) -> HolderRule = match flavor {
-        Flavor::ReadWrite => |params| {
-            let allow_plain = params.keyword("exclusive_as") == Some("plain");
-            hash_on_master(params, HashLayout::ReadersAndWriters { allow_plain })
+        Flavor::ReadWrite => read_write_rule,
+        Flavor::MultiLockChild => |params| {
+            let layouts: Vec<Layout> = multi::keys(params).map(|key| field(&key, Pattern::any())).collect();
+            HolderRule::Entries(EntryRule { needed: layouts.len(), ..EntryRule::new(layouts, &[]) })
         },
-        _ => |params| hash_on_master(params, HashLayout::Owners),
+        _ => |params| HolderRule::Entries(EntryRule::new(vec![field(&params.key, Pattern::any())], &params.nodes)),
     };
     LockSpec {
         name: name.into(),
@@ -115,9 +116,25 @@ fn base_spec(
     }
 }
 
-fn hash_on_master(params: &Params, layout: HashLayout) -> HolderRule {
-    let locations = vec![HashLocation { node: None, key: params.key.clone() }];
-    HolderRule::Hashes { locations, needed: 1, layout }
+/// Returns the layout of a lease that is a field of the hash `key`.
+fn field(key: &str, name: Pattern) -> Layout {
+    Layout::new(EntryPattern { key: Pattern::literal(key), name: Some(name), value: None })
+}
+
+/// The field `A:1:write` is a writer. `A:1` is a reader while one of its timeout keys exists, such as
+/// `{lock}:A:1:rwlock_timeout:1`. Otherwise it is an expired reader, or the owner of a plain lock.
+fn read_write_rule(params: &Params) -> HolderRule {
+    let owner = |prefix: &str, suffix: &[Piece]| {
+        let thread = [Piece::text(prefix), Piece::Owner, Piece::Any, Piece::text(":"), Piece::Number];
+        thread.iter().chain(suffix).cloned().collect::<Pattern>()
+    };
+    let key = owner(&format!("{{{}}}:", params.key), &[Piece::text(":rwlock_timeout:"), Piece::Number]);
+    let timeout = EntryPattern { key, name: None, value: None };
+    let plain = field(&params.key, owner("", &[]));
+    let reader = Layout { mode: Mode::Shared, expiry: Some(timeout), ..plain.clone() };
+    let mut layouts = vec![field(&params.key, owner("", &[Piece::text(":write")])), reader];
+    layouts.extend((params.keyword("exclusive_as") == Some("plain")).then_some(plain));
+    HolderRule::Entries(EntryRule::new(layouts, &[]))
 }
 
 fn multi_lock() -> LockSpec {
@@ -132,14 +149,7 @@ fn multi_lock() -> LockSpec {
         explanation!("redisson-multi").into(),
         |params, identity| Client::Multi(MultiLock::across_keys(params, identity)),
     );
-    let holder_rule: fn(&Params) -> HolderRule = |params| {
-        let locations: Vec<HashLocation> = multi::keys(params).map(|key| HashLocation { node: None, key }).collect();
-        HolderRule::Hashes { needed: locations.len(), locations, layout: HashLayout::Owners }
-    };
-    with_holder_rule(
-        LockSpec { defaults: Defaults { retry: Defaults::default().retry, ..defaults() }, ..spec },
-        holder_rule,
-    )
+    LockSpec { defaults: Defaults { retry: Defaults::default().retry, ..defaults() }, ..spec }
 }
 
 fn red_lock() -> LockSpec {
@@ -154,24 +164,8 @@ fn red_lock() -> LockSpec {
         explanation!("redisson-red-lock").into(),
         |params, identity| Client::Multi(MultiLock::across_nodes(params, identity)),
     );
-    let holder_rule: fn(&Params) -> HolderRule = |params| {
-        let location = |node: &crate::wire::NodeId| HashLocation { node: Some(*node), key: params.key.clone() };
-        let locations: Vec<HashLocation> = params.nodes.iter().map(location).collect();
-        HolderRule::Hashes { needed: locations.len() / 2 + 1, locations, layout: HashLayout::Owners }
-    };
     let defaults = Defaults { retry: Defaults::default().retry, ..defaults() };
-    with_holder_rule(
-        LockSpec { requires: ServerRequirement::IndependentRedis { nodes: 5 }, defaults, ..spec },
-        holder_rule,
-    )
-}
-
-fn with_holder_rule(spec: LockSpec, holder_rule: fn(&Params) -> HolderRule) -> LockSpec {
-    let implementation = match spec.implementation {
-        Implementation::Native { build, .. } => Implementation::Native { build, holder_rule },
-        interpreted @ Implementation::Interpreted(_) => interpreted,
-    };
-    LockSpec { implementation, ..spec }
+    LockSpec { requires: ServerRequirement::IndependentRedis { nodes: 5 }, defaults, ..spec }
 }
 
 /// Returns Redisson's defaults. `ttl` is the watchdog timeout, and `retry` applies when the server returns a TTL of 0.

@@ -28,11 +28,7 @@ pub(in crate::locks) fn spec() -> LockSpec {
         parameters: parameters(),
         implementation: Implementation::Native {
             build: |params, identity| Client::Redlock(Redlock::new(params, identity)),
-            holder_rule: |params| HolderRule::Quorum {
-                key: params.key.clone(),
-                nodes: params.nodes.clone(),
-                token: params.token,
-            },
+            holder_rule: |params| HolderRule::string(&params.key, &params.nodes),
         },
     }
 }

@@ -64,8 +64,8 @@ fn record_value(value: &Value) -> RecordValue {
         ),
         Value::List(items) => RecordValue::List(items.iter().map(Bytes::to_string_lossy).collect()),
         Value::Set(members) => RecordValue::List(members.iter().map(Bytes::to_string_lossy).collect()),
-        Value::SortedSet(members) => {
-            RecordValue::List(members.iter().map(|(_, member)| member.to_string_lossy()).collect())
-        }
+        Value::SortedSet(members) => RecordValue::Scores(
+            members.iter().map(|(score, member)| (member.to_string_lossy(), score.to_string())).collect(),
+        ),
     }
 }

@@ -120,7 +120,8 @@ impl Builder<'_> {
         change: KeyChange,
         creator: Option<ClientId>,
     ) -> Element {
-        let lock = self.history.header.locks.iter().position(|lock| key.starts_with(lock.key.as_str()));
+        let lock =
+            self.history.header.locks.iter().position(|lock| key.starts_with(&lock.key) || key.ends_with(&lock.key));
         let owner = LaneOwner::Node(node);
         let tone = creator.map_or(Tone::Plain, Tone::Client);
         let description = messages::key_changed(&self.names.node(node), key, change);

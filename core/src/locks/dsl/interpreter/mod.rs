@@ -13,7 +13,7 @@ use std::sync::Arc;
 use program::{Program, Response};
 use state::{Acquisition, AfterRollback, Attempt, Hold, PendingRequest, Renewal, State};
 
-use super::{Definition, FENCE, Line, Outcome, RenewalMode};
+use super::{Definition, FENCE, Line, Outcome, Part, RenewalMode};
 use crate::choices::ChoiceKind;
 use crate::history::{CodeLocation, LockEvent, LockFailure, Phase, Section, Token};
 use crate::locks::outbox::Outbox;
@@ -316,6 +316,9 @@ impl Interpreter {
         if self.program.definition.renewal_mode == RenewalMode::UntilExpiry && self.program.lease_expired(now, due) {
             self.holds[hold].renewal = Renewal::Off;
             return self.emit(LockEvent::RenewFailed { reason: LockFailure::Expired });
+        }
+        if self.program.reads_clock && self.program.definition.uses(Section::Renew, |part| *part == Part::UntilMillis) {
+            self.holds[hold].acquisition.expires_at = self.wall_ms + self.program.params.ttl.as_millis().cast_signed();
         }
         let first = self.program.definition.section(Section::Renew).start;
         self.run_renew_line(now, hold, first, now, false);

@@ -14,6 +14,7 @@ use super::replay::{client_names, with_grants};
 use super::{EntryPattern, EntryRule, HolderRule, Layout};
 use crate::history::{ClientEvent, Environment, EventKind, FaultEvent, History, Mode, NodeRole};
 use crate::i18n::Text;
+use crate::time::Time;
 use crate::wire::NodeId;
 use candidates::Sample;
 
@@ -52,7 +53,7 @@ pub fn infer_holder_rule(trials: &[Trial]) -> Result<HolderRule, Text> {
 }
 
 impl EntryRule {
-    /// Adds the layout for `mode` that accounts for the holders in all trials.
+    /// Adds the layout for `mode` that accounts for the holders in all trials. Without trials, it must be declared.
     ///
     /// # Errors
     /// If there is none, returns the mismatch of the candidate that passed the most trials.
@@ -62,7 +63,11 @@ impl EntryRule {
         declared: &DeclaredLayout,
         trials: &[Trial],
     ) -> Result<EntryRule, Mismatch> {
-        let sample = Sample::new(trials).ok_or(Mismatch::HolderWithoutLease)?;
+        let Some(sample) = Sample::new(trials) else {
+            let DeclaredLayout { lease, expiry, expiry_offset } = declared.clone();
+            let lease = lease.ok_or(Mismatch::HolderWithoutLease)?;
+            return Ok(self.with_layout(Layout { mode, lease, expiry, expiry_offset, queue: None }));
+        };
         let mut closest = None;
         for mut layout in sample.layouts(declared) {
             let measured = trials.iter().filter_map(|trial| expiry_offset(&layout, trial)).min();
@@ -72,8 +77,7 @@ impl EntryRule {
                 continue;
             }
             (layout.mode, layout.expiry_offset) = (mode, measured.unwrap_or(declared.expiry_offset));
-            let mut rule = self.clone();
-            rule.layouts.push(layout);
+            let rule = self.with_layout(layout);
             let failure = |(passed, trial): (usize, &Trial)| {
                 EntryRule { modes: modes(trial), ..rule.clone() }.check(trial).err().map(|mismatch| (passed, mismatch))
             };
@@ -83,6 +87,12 @@ impl EntryRule {
             }
         }
         Err(closest.map_or(Mismatch::HolderWithoutLease, |(_, mismatch)| mismatch))
+    }
+
+    fn with_layout(&self, layout: Layout) -> EntryRule {
+        let mut rule = self.clone();
+        rule.layouts.push(layout);
+        rule
     }
 
     /// Checks the rule against one trial.
@@ -129,10 +139,12 @@ fn expiry_offset(layout: &Layout, trial: &Trial) -> Option<i64> {
         .flat_map(|(key, record)| pattern.select(key, record, &names))
         .filter_map(|(_, captures)| captures.time.filter(|time| (0..i64::MAX / 4).contains(time)))
         .min()?;
-    let measured = trial.epoch + takeover.0.cast_signed() - stored;
+    let since_stored = |at: Time| trial.epoch + at.0.cast_signed() - stored;
     if header.environment == Environment::Simulator {
-        return Some(measured.div_euclid(1_000) * 1_000);
+        // A simulated contender does not wait, so the lease had ended when it sent its first command.
+        let attempt = after.iter().find(|event| matches!(event.kind, EventKind::Sent { .. }))?;
+        return Some(since_stored(attempt.at).div_euclid(1_000) * 1_000);
     }
     // A real waiter polls, so it is late. The stored time is either the start or the end of the lease.
-    Some(header.ttl.map(|ttl| ttl.0.cast_signed()).filter(|ttl| *ttl <= measured).unwrap_or(0))
+    Some(header.ttl.map(|ttl| ttl.0.cast_signed()).filter(|ttl| *ttl <= since_stored(takeover)).unwrap_or(0))
 }
