@@ -89,7 +89,7 @@ fn render(lock: &str, run: &Run, report: &Report) -> String {
     let mut output = format!("==== {lock} {}\n\n", "=".repeat(WIDTH - 6 - lock.len()));
     writeln!(output, "violated: {}", if violated.is_empty() { "none".to_owned() } else { violated.join(", ") })
         .expect("writing to a String cannot fail");
-    for sentence in &locklab_core::explain::explain(&run.history, report) {
+    for sentence in &locklab_core::explain::explain(&run.history, report).texts() {
         writeln!(output, "  {}", sentence.english()).expect("writing to a String cannot fail");
     }
     writeln!(output, "totals: {}\n", totals.collect::<Vec<_>>().join("; ")).expect("writing to a String cannot fail");

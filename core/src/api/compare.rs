@@ -153,7 +153,7 @@ impl CompareCell {
                 choices: Some(ChoiceSpec::Defaults),
             })?;
             output.replay_code = run.replay_code().map(ToString::to_string);
-            output.explanation = run.checked().map(|checked| checked.explanation.clone()).unwrap_or_default();
+            output.explanation = run.checked().map(|checked| checked.explanation.texts()).unwrap_or_default();
         }
         Ok(output)
     }

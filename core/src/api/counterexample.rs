@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::{Error, LoadedScenario, Outcome, RunResult, RunSpec, ScenarioSource};
 use crate::check::Property;
 use crate::choices::Choice;
+use crate::explain::RootCause;
 use crate::explore::{Cost, Counterexample};
 use crate::locks::LockSpec;
 use crate::replay::{ChoiceSpec, Override, ReplayCode};
@@ -20,6 +21,8 @@ pub struct CounterexampleReport {
     pub cost: Cost,
     /// Whether the violation corrupts data in this run.
     pub corrupts_data: bool,
+    /// The root causes of the violations in this run.
+    pub root_causes: Vec<RootCause>,
     /// The code that reproduces the run.
     pub replay_code: ReplayCode,
 }
@@ -67,6 +70,7 @@ impl StoredCounterexample {
                 faults: self.overrides.first().map(|faults| faults.value.clone()).unwrap_or_default(),
                 cost: self.cost,
                 corrupts_data: run.report.corrupting_properties(&run.history).contains(&property),
+                root_causes: run.explanation.causes,
                 replay_code: run.replay_code.expect("a simulated run has a replay code"),
             }),
             Outcome::NotApplicable { reason, .. } => Err(Error::new(reason)),

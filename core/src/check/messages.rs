@@ -44,7 +44,12 @@ impl Report {
     pub fn data_summary(&self, history: &History) -> Option<Text> {
         let parts = match self.run_verdict {
             RunVerdict::DataCorrupted => {
-                self.corrupting_properties(history).into_iter().map(|property| self.damage(property)).collect()
+                let leak = self.violated().filter(|property| *property == Property::NoLeak).map(Property::violation);
+                self.corrupting_properties(history)
+                    .into_iter()
+                    .map(|property| self.damage(property))
+                    .chain(leak)
+                    .collect()
             }
             RunVerdict::DataSafe => self.protection(history.header.resource.guard),
             RunVerdict::LockViolated | RunVerdict::Unknown | RunVerdict::NotTested | RunVerdict::NoViolations => {
@@ -136,6 +141,7 @@ impl Property {
             Property::NoFalseSuccess => tr!("no false success", "无虚假成功"),
             Property::Continuity => tr!("lease continuity", "租约连续"),
             Property::NoDeadlock => tr!("no deadlock", "无死锁"),
+            Property::NoLeak => tr!("no leaked lock", "无锁泄漏"),
             Property::Progress => tr!("progress", "活性"),
             Property::Available => tr!("availability", "可用性"),
             Property::FencingMonotonic => tr!("monotonic fencing tokens", "令牌单调递增"),
@@ -156,6 +162,7 @@ impl Property {
             Property::NoFalseSuccess => tr!("false success", "虚假成功"),
             Property::Continuity => tr!("lease gap", "租约中断"),
             Property::NoDeadlock => tr!("deadlock", "死锁"),
+            Property::NoLeak => tr!("leaked lock", "锁泄漏"),
             Property::Progress => tr!("stalled waiter", "等待停滞"),
             Property::Available => tr!("lock unavailable", "锁不可用"),
             Property::FencingMonotonic => tr!("non-increasing token", "令牌未递增"),
@@ -189,7 +196,7 @@ impl Property {
                 tr!("The final value reflects every accepted update.", "最终的值包含每一次被接受的更新。")
             }
             Property::NoForeignRelease => tr!(
-                "No client releases or renews a lock that another client holds.",
+                "No client releases or extends a lock that another client holds.",
                 "客户端不会释放或续期其他客户端持有的锁。"
             ),
             Property::NoFalseSuccess => tr!(
@@ -203,6 +210,10 @@ impl Property {
             Property::NoDeadlock => tr!(
                 "An abandoned lock is eventually freed, and no client waits for itself or in a cycle.",
                 "被遗弃的锁最终会释放，且没有客户端等待自己或循环等待。"
+            ),
+            Property::NoLeak => tr!(
+                "A release or failed acquire leaves no lease, renewal ends with the work, and no client waits behind its own key.",
+                "释放或获取失败后不留下租约，续期随工作结束，客户端也不会被自己的键挡住。"
             ),
             Property::Progress => tr!(
                 "After the last fault, a client waiting for an unused lock acquires it within the time limit.",

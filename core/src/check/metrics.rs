@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use super::orphans::Orphans;
 use super::state::{Lease, RunState};
 use super::totals::{Interval, Ratio};
 use super::{Checker, Totals};
@@ -17,6 +18,7 @@ use crate::wire::{ClientId, LockId, NodeId, RecordValue};
 #[derive(Clone, Debug)]
 pub struct MetricsCollector {
     totals: Totals,
+    orphans: Orphans,
     clients: Vec<ClientMetrics>,
     /// Client names, indexed by id.
     names: Vec<String>,
@@ -58,6 +60,7 @@ impl MetricsCollector {
     pub fn new(header: &Header) -> MetricsCollector {
         MetricsCollector {
             totals: Totals::default(),
+            orphans: Orphans::default(),
             clients: vec![ClientMetrics::default(); header.clients.len()],
             names: header.clients.iter().map(|client| client.name.clone()).collect(),
             keys: header.locks.iter().map(|lock| lock.key.clone()).collect(),
@@ -88,10 +91,6 @@ impl MetricsCollector {
                     self.totals.lease_overlap += end.since(from);
                 }
             }
-            let orphans = lock_state.leases.iter().filter(|lease| is_orphaned(state, lock, lease));
-            if let Some(end) = orphans.map(|lease| lease.expires_at.unwrap_or(Time::NEVER)).max() {
-                extend(&mut self.totals.orphan, from, until.min(end));
-            }
             if state.is_idle(lock) {
                 extend(&mut self.totals.idle, from, until);
                 self.totals.idle_time += elapsed;
@@ -108,9 +107,11 @@ impl MetricsCollector {
             }
         }
         self.add_claimed_overlap(state, until);
+        self.orphans.elapse(state, until);
     }
 
     pub fn step(&mut self, before: &RunState, event: &Event) {
+        self.orphans.step(before, event);
         match &event.kind {
             EventKind::Sent { client, node, phase, location, .. } => {
                 self.totals.commands += 1;
@@ -132,8 +133,7 @@ impl MetricsCollector {
                 self.completed[usize::from(client.0)] = None
             }
             EventKind::Grant { event: GrantEvent::ExpiryChanged { by: Some(by), expires_at, grant }, lock } => {
-                let leases = before.lock(*lock).map_or(&[][..], |lock| &lock.leases);
-                let later = leases.iter().any(|lease| lease.grant == *grant && is_later(*expires_at, lease.expires_at));
+                let later = before.lease(*lock, *grant).is_some_and(|lease| lease.is_extended_by(*expires_at));
                 let renewing = before.client(*by).is_some_and(|client| client.phase == Some(Phase::Renew));
                 self.totals.renewals += u64::from(later && renewing);
             }
@@ -168,12 +168,10 @@ impl MetricsCollector {
             messages_per_acquisition: Ratio { numerator: self.messages, denominator: self.totals.grants },
             ..self.totals.clone()
         };
-        // A lease that is orphaned when the run ends stays orphaned until it expires.
-        let now = checker.state().now;
-        for (id, lock) in checker.state().iter_locks() {
-            for lease in lock.leases.iter().filter(|lease| is_orphaned(checker.state(), id, lease)) {
-                extend(&mut totals.orphan, now, lease.expires_at.unwrap_or(Time::NEVER));
-            }
+        let state = checker.state();
+        totals.orphan = self.orphans.finish(state);
+        if state.is_cut_off() && state.iter_locks().any(|(lock, _)| state.is_idle(lock)) {
+            extend(&mut totals.idle, state.now, Time::NEVER);
         }
         for monitor in checker.monitors() {
             match monitor {
@@ -195,6 +193,7 @@ impl MetricsCollector {
                 Monitor::Fairness(monitor) => totals.most_overtaken = monitor.max_overtaken().into(),
                 Monitor::Untracked
                 | Monitor::NoDeadlock(_)
+                | Monitor::NoLeak(_)
                 | Monitor::Progress(_)
                 | Monitor::Available(_)
                 | Monitor::FencingMonotonic(_) => {}
@@ -292,14 +291,6 @@ impl MetricsCollector {
     }
 }
 
-/// Returns whether a lease is valid although its holder is neither in the critical section nor acquiring.
-fn is_orphaned(state: &RunState, lock: LockId, lease: &Lease) -> bool {
-    let expired = lease.expires_at.is_some_and(|expiry| expiry <= state.now);
-    let acquiring =
-        state.client(lease.holder).and_then(|client| client.waiting).is_some_and(|waiting| waiting.lock == lock);
-    !expired && (lease.holder_crashed_at.is_some() || (state.section(lease.holder, lock).is_none() && !acquiring))
-}
-
 /// Returns whether a hash field, such as `A` or `A:1`, stores the reentrancy count of client `name`.
 fn is_owner_field(field: &str, name: &str) -> bool {
     field.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest.starts_with([':', '-']))
@@ -313,12 +304,8 @@ fn detects_conflicts(guard: Guard) -> bool {
     }
 }
 
-/// Compares expiry times, where `None` means no expiry.
-fn is_later(new: Option<Time>, old: Option<Time>) -> bool {
-    new.unwrap_or(Time::NEVER) > old.unwrap_or(Time::NEVER)
-}
-
-fn extend(intervals: &mut Vec<Interval>, from: Time, until: Time) {
+/// Appends an interval that starts no earlier than the last one, merging the two if they touch.
+pub(super) fn extend(intervals: &mut Vec<Interval>, from: Time, until: Time) {
     if until <= from {
         return;
     }

@@ -3,8 +3,8 @@
 use std::hash::Hasher;
 
 use super::properties::{
-    available, continuity, exactly_once, fairness, false_success, fencing_monotonic, foreign_release, lost_update,
-    mutual_exclusion, no_deadlock, overrun, oversell, progress, stale_write,
+    available, continuity, exactly_once, fairness, false_success, fencing_monotonic, foreign_release, leak,
+    lost_update, mutual_exclusion, no_deadlock, overrun, oversell, progress, stale_write,
 };
 use super::state::RunState;
 use super::{Property, Violation};
@@ -121,6 +121,7 @@ monitors! {
     NoFalseSuccess => false_success,
     Continuity => continuity,
     NoDeadlock => no_deadlock,
+    NoLeak => leak,
     Progress => progress,
     Available => available,
     FencingMonotonic => fencing_monotonic,

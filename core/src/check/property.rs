@@ -31,6 +31,8 @@ pub enum Property {
     Continuity,
     /// No client waits forever for an abandoned lock, for itself, or in a cycle.
     NoDeadlock,
+    /// A running client does not leave its own lease behind.
+    NoLeak,
     /// After the last fault, a client waiting for an unused lock acquires it within a time bound.
     Progress,
     /// While servers are unreachable, some client still acquires the lock within a time bound.
@@ -47,7 +49,7 @@ pub enum Property {
 
 impl Property {
     /// All properties, in display order.
-    pub const ALL: [Property; 14] = [
+    pub const ALL: [Property; 15] = [
         Property::MutualExclusion,
         Property::NoOverrun,
         Property::NoStaleWrite,
@@ -56,6 +58,7 @@ impl Property {
         Property::NoFalseSuccess,
         Property::Continuity,
         Property::NoDeadlock,
+        Property::NoLeak,
         Property::Progress,
         Property::Available,
         Property::FencingMonotonic,
@@ -110,6 +113,7 @@ impl Property {
             | Property::NoFalseSuccess
             | Property::Continuity
             | Property::NoDeadlock
+            | Property::NoLeak
             | Property::Available
             | Property::FencingMonotonic
             | Property::ExactlyOnce => false,
@@ -127,6 +131,7 @@ impl Property {
             Property::NoFalseSuccess => "no-false-success",
             Property::Continuity => "continuity",
             Property::NoDeadlock => "no-deadlock",
+            Property::NoLeak => "no-leak",
             Property::Progress => "progress",
             Property::Available => "available",
             Property::FencingMonotonic => "fencing-monotonic",

@@ -7,6 +7,7 @@ use super::run_verdict::corrupts_data;
 use super::{Checker, IneffectiveFault, Property, RunVerdict, Totals, Verdict, Violation};
 use crate::history::{Event, History};
 use crate::i18n::Text;
+use crate::time::{Span, Time};
 
 /// The verdicts, violations and metrics of one run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -56,7 +57,10 @@ pub fn check(history: &History) -> Report {
     for event in &history.events {
         step(&mut checker, &mut metrics, event);
     }
-    let verdicts = checker.verdicts();
+    let mut verdicts = checker.verdicts();
+    if checker.state().is_cut_off() {
+        mark_open(&checker, &mut verdicts);
+    }
     let mut violations: Vec<Violation> =
         verdicts.iter().flat_map(|(_, verdict)| verdict.violations()).cloned().collect();
     violations.sort_by_key(|violation| (violation.from, violation.event, violation.property));
@@ -70,6 +74,22 @@ pub fn check(history: &History) -> Report {
         violations,
         ineffective_faults,
         untracked: history.header.untracked().cloned(),
+    }
+}
+
+/// Marks the violations that would have gone on if the run had lasted another microsecond.
+fn mark_open(checker: &Checker, verdicts: &mut [(Property, Verdict)]) {
+    let (mut later, end) = (checker.clone(), checker.state().now);
+    later.advance(end + Span(1));
+    for (property, verdict) in verdicts {
+        let Verdict::Violated { evidence } = verdict else { continue };
+        let mut ongoing = later.violations(*property);
+        ongoing.retain(|violation| violation.until > end);
+        for violation in evidence.iter_mut().filter(|violation| violation.until >= end) {
+            if ongoing.iter().any(|other| *other == Violation { until: other.until, ..violation.clone() }) {
+                (violation.until, violation.open) = (Time::NEVER, true);
+            }
+        }
     }
 }
 

@@ -156,6 +156,23 @@ impl RunState {
         leases.iter().filter(is_valid).max_by_key(|lease| lease.expires_at.unwrap_or(Time::NEVER))
     }
 
+    /// Returns an active lease by its grant.
+    pub fn lease(&self, lock: LockId, grant: GrantId) -> Option<&Lease> {
+        self.lock(lock)?.leases.iter().find(|lease| lease.grant == grant)
+    }
+
+    /// Returns whether the holder has crashed, or is neither in the critical section nor acquiring.
+    pub fn is_holder_gone(&self, lock: LockId, lease: &Lease) -> bool {
+        let Some(owner) = self.client(lease.holder) else { return true };
+        let acquiring = owner.waiting.is_some_and(|waiting| waiting.lock == lock);
+        lease.holder_crashed_at.is_some() || (self.section(lease.holder, lock).is_none() && !acquiring)
+    }
+
+    /// Returns whether more could have happened after the last event.
+    pub fn is_cut_off(&self) -> bool {
+        self.end_reason != Some(EndReason::Idle)
+    }
+
     /// Returns the client's critical section for `lock`, if it is in one.
     pub fn section(&self, client: ClientId, lock: LockId) -> Option<&CriticalSection> {
         self.client(client)?.sections.iter().find(|section| section.lock == lock)
@@ -342,10 +359,21 @@ impl LockState {
             }
             _ => true,
         }
+}}
+
+impl Lease {
+    /// Returns whether `expires_at` is later than the current expiry. `None` means no expiry.
+    pub fn is_extended_by(&self, expires_at: Option<Time>) -> bool {
+        expires_at.unwrap_or(Time::NEVER) > self.expires_at.unwrap_or(Time::NEVER)
     }
 }
 
 impl ClientState {
+    /// Returns the grant of the critical section that the client left last.
+    pub fn last_grant(&self) -> Option<(LockId, GrantId)> {
+        self.past_holds.last().and_then(|(_, lock, grant)| Some((*lock, (*grant)?)))
+    }
+
     /// Returns whether the client has ever entered a critical section.
     pub fn has_entered(&self) -> bool {
         !self.sections.is_empty() || !self.past_holds.is_empty()

@@ -19,7 +19,7 @@ pub enum Amount {
     Ratio(Ratio),
 }
 
-/// A half-open interval `[start, end)`. The end is [`Time::NEVER`] if it is unbounded.
+/// A half-open interval `[start, end)`. The end is [`Time::NEVER`] if it has none, or none within the run.
 pub type Interval = (Time, Time);
 
 /// An exact, unreduced ratio.
@@ -55,8 +55,8 @@ impl Localize for Amount {
             },
             Amount::Intervals(intervals) => {
                 let never = match language {
-                    Language::English => "never",
-                    Language::Chinese => "永不",
+                    Language::English => "open",
+                    Language::Chinese => "未结束",
                 };
                 let end = |until: Time| if until == Time::NEVER { never.to_owned() } else { until.localize(language) };
                 let formatted =
@@ -160,7 +160,7 @@ totals! {
     false_success: u64, "Acquires and renewals that reported success without a valid lease.", "没有有效租约，获取或续期却返回成功的次数。";
     false_failure: u64, "Operations that reported failure although the caller held the lock or it was free.", "调用方持有锁或锁空闲，操作却返回失败的次数。";
     resurrections: u64, "Leases that lapsed and resumed within one critical section.", "在同一次临界区内中断后又恢复的租约数。";
-    orphan: Vec<Interval>, "Intervals in which a lease was valid but its holder was neither using nor acquiring it.", "租约有效、但持有者既不在临界区也不在获取锁的时段。";
+    orphan: Vec<Interval>, "Intervals in which a lease was valid but its holder was not using, acquiring or releasing it.", "租约有效、但持有者并未使用、获取或释放锁的时段。";
     idle: Vec<Interval>, "Intervals with a waiting client and an empty critical section, even if the lock was held.", "有客户端等待而临界区为空的时段；锁可能仍被占用。";
     idle_time: Span, "Time with a waiting client and an empty critical section, even if the lock was held.", "有客户端等待而临界区为空的总时间；锁可能仍被占用。";
     grants: u64, "Acquires that reported success.", "获取锁返回成功的次数。";

@@ -55,8 +55,10 @@ impl Verdict {
 pub struct Violation {
     /// The start time.
     pub from: Time,
-    /// The end time: equal to `from` for an instantaneous violation, or [`Time::NEVER`] if it never ends.
+    /// The end time: equal to `from` for an instantaneous violation, or [`Time::NEVER`] if it has no end.
     pub until: Time,
+    /// Whether it has no end because the run was cut off while it lasted.
+    pub open: bool,
     /// The violated property.
     pub property: Property,
     /// The clients involved, starting with the offender.
@@ -69,12 +71,45 @@ pub struct Violation {
     pub cell: Option<CellId>,
     /// The index of the history event that revealed the violation.
     pub event: usize,
+    /// How the property was violated, for `no-foreign-release` and `no-leak`.
+    pub manner: Option<Manner>,
+}
+
+/// What happened to the lease that a violation is about.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Manner {
+    /// Someone other than the holder removed it.
+    Removed,
+    /// Another client made it expire later, or never.
+    Extended,
+    /// Another client made it expire earlier.
+    Shortened,
+    /// The holder's release left it in place.
+    IneffectiveRelease,
+    /// The acquire that created it reported failure.
+    FailedAcquire,
+    /// It made the holder's next attempt fail.
+    OwnKey,
+    /// The holder renewed it after the work had ended.
+    RenewedAfterWork,
 }
 
 impl Violation {
     /// Creates an instantaneous violation with no lock, grant or cell.
     pub fn at(property: Property, at: Time, event: usize, clients: Vec<ClientId>) -> Violation {
-        Violation { from: at, until: at, property, clients, lock: None, grant: None, cell: None, event }
+        Violation {
+            from: at,
+            until: at,
+            property,
+            clients,
+            lock: None,
+            grant: None,
+            cell: None,
+            event,
+            open: false,
+            manner: None,
+        }
     }
 
     /// Sets the affected lock.
@@ -85,6 +120,11 @@ impl Violation {
     /// Sets the affected grant.
     pub fn with_grant(self, grant: Option<GrantId>) -> Violation {
         Violation { grant, ..self }
+    }
+
+    /// Sets the manner.
+    pub fn with_manner(self, manner: Manner) -> Violation {
+        Violation { manner: Some(manner), ..self }
     }
 
     /// Sets the affected cell.

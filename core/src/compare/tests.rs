@@ -63,7 +63,7 @@ fn explanations_name_the_injected_fault() {
             let Some(witness) = witness(&mechanism, failure_mode) else { continue };
             let history = replay(&witness, |_| true);
             let report = check(&history);
-            let explanation = crate::explain::explain(&history, &report);
+            let explanation = crate::explain::explain(&history, &report).texts();
             // Skip violations that also occur without the fault.
             let baseline_violations: Vec<Property> =
                 check(&replay(&witness, |key| key != "fault" && key != "A.steps")).violated().collect();

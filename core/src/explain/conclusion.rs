@@ -1,10 +1,12 @@
 //! The closing sentences of an explanation.
 
-use super::names;
+use std::collections::BTreeSet;
+
 use super::scope::Scope;
+use super::{Sentence, names};
 use crate::check::state::RunState;
-use crate::check::{Property, Totals, Verdict, Violation};
-use crate::history::{ClientEvent, Event, EventKind, Header, History, LockEvent, LockFailure};
+use crate::check::{Property, Report, Totals, Verdict, Violation};
+use crate::history::{Header, History};
 use crate::i18n::Text;
 use crate::time::{Span, Time};
 use crate::tr;
@@ -12,22 +14,20 @@ use crate::tr;
 /// Returns a summary of each violation that the narrative has not fully covered, or of the run if it has no violations.
 ///
 /// `state` is the state at the end of the run.
-pub fn summarize(
-    history: &History,
-    verdicts: &[(Property, Verdict)],
-    scope: &Scope,
-    totals: &Totals,
-    state: &RunState,
-) -> Vec<Text> {
+pub fn summarize(history: &History, report: &Report, scope: &Scope, state: &RunState) -> Vec<Sentence> {
+    let Report { verdicts, totals, .. } = report;
     if scope.primary.is_empty() {
         let first = [no_violations(&history.header, verdicts, totals)];
-        return first.into_iter().chain(orphaned_lock(totals)).chain(unserved_waiter(&history.header, state)).collect();
+        let texts = first.into_iter().chain(orphaned_lock(totals)).chain(unserved_waiter(&history.header, state));
+        return texts.map(|text| Sentence::new(history, history.events.len(), text)).collect();
     }
-    Property::ALL
-        .into_iter()
-        .filter_map(|property| scope.primary.iter().find(|violation| violation.property == property))
-        .filter_map(|violation| summarize_violation(history, verdicts, scope, violation, totals, state))
-        .collect()
+    let summaries = verdicts.iter().filter_map(|(_, verdict)| {
+        let violation = verdict.violations().first()?;
+        let start = history.events.partition_point(|event| event.at <= violation.from).saturating_sub(1);
+        let text = summarize_violation(history, verdicts, violation, totals, state)?;
+        Some(Sentence::new(history, start.min(violation.event), text))
+    });
+    summaries.collect()
 }
 
 /// Orphaned locks and waits up to this duration are treated as normal latency.
@@ -38,9 +38,14 @@ fn orphaned_lock(totals: &Totals) -> Option<Text> {
     // On a tie, prefer the earliest period: it is the most likely to have blocked a client.
     let (from, until) = totals.orphan.iter().rev().copied().max_by_key(|(from, until)| until.since(*from))?;
     (until.since(from) > MIN_NOTABLE_DURATION).then(|| {
+        let until = if until == Time::NEVER {
+            tr!("the end of the run", "运行结束")
+        } else {
+            tr!("{until}", " {until}", until)
+        };
         tr!(
             "However, the lock remained held from {from} to {until} while its holder was not using it.",
-            "不过，从 {from}到 {until}，锁一直被占用，而持有者并未使用它。",
+            "不过，从 {from}到{until}，锁一直被占用，而持有者并未使用它。",
             from,
             until
         )
@@ -68,7 +73,6 @@ fn unserved_waiter(header: &Header, state: &RunState) -> Option<Text> {
 fn summarize_violation(
     history: &History,
     verdicts: &[(Property, Verdict)],
-    scope: &Scope,
     violation: &Violation,
     totals: &Totals,
     state: &RunState,
@@ -79,14 +83,13 @@ fn summarize_violation(
     let second = clients.get(1).cloned().unwrap_or_default();
     let forever = violation.until == Time::NEVER;
     Some(match violation.property {
-        Property::MutualExclusion => overlaps(header, scope, totals),
+        Property::MutualExclusion => overlaps(header, violations_of(verdicts, violation.property), totals)?,
         Property::NoOverrun => overrun(header, verdicts, violation, totals),
-        // The narrative covers the write itself.
-        Property::NoStaleWrite => return late_ownership_check(history, violation),
+        Property::NoLeak => leak(&first, violation, totals, state.now),
         // The narrative covers the first lost update.
         Property::NoLostUpdate => return other_lost_updates(header, verdicts),
         // Fully covered by the narrative.
-        Property::NoForeignRelease => return None,
+        Property::NoForeignRelease | Property::NoStaleWrite => return None,
         Property::NoFalseSuccess => tr!(
             "The success reported to {first} at {from} was false: it had no valid lease.",
             "{first} 在 {from}得到的是虚假成功：它当时没有有效的租约。",
@@ -241,55 +244,53 @@ fn overrun(header: &Header, verdicts: &[(Property, Verdict)], first: &Violation,
     )
 }
 
-/// Explains why an ownership check on release did not prevent a stale write.
-fn late_ownership_check(history: &History, violation: &Violation) -> Option<Text> {
-    let writer = *violation.clients.first()?;
-    let writer_event = |event: &Event| match &event.kind {
-        EventKind::Client { client, event: ClientEvent::Lock { event, .. } } if *client == writer => {
-            Some(event.clone())
+/// Lists the overlaps, and the largest group of clients if that is more than two.
+fn overlaps(header: &Header, all: &[Violation], totals: &Totals) -> Option<Text> {
+    const MAX_LISTED: usize = 3;
+    const MAX_SEARCHED: usize = 256;
+    let listed = all.iter().take(MAX_LISTED).map(|overlap| {
+        let (clients, from, until) = (names::clients(header, &overlap.clients), overlap.from, names::until(overlap));
+        tr!("{clients} from {from} {until}", "{clients}（从 {from}起，{until}）", clients, from, until)
+    });
+    let more = (all.len() > MAX_LISTED).then(|| tr!("and more", "此外还有其他重叠"));
+    let list = listed.chain(more).reduce(|left, right| tr!("{left}; {right}", "{left}；{right}", left, right))?;
+    let groups = all.iter().take(MAX_SEARCHED).rev().map(|start| {
+        let ongoing =
+            all.iter().filter(|other| other.lock == start.lock && (other.from..other.until).contains(&start.from));
+        (ongoing.flat_map(|other| &other.clients).collect::<BTreeSet<_>>().len() as u64, start.from)
+    });
+    let peak = match groups.max_by_key(|(count, _)| *count)? {
+        (count @ 3.., at) => {
+            tr!(" At {at}, {count} clients were inside at once.", "{at}时，{count} 个客户端同时处于临界区。", at, count)
         }
-        _ => None,
+        _ => Text::default(),
     };
-    // A release after the next acquire belongs to a different critical section.
-    let after = history.events.iter().skip(violation.event);
-    let mut lock_events = after.filter_map(|event| Some((event.at, writer_event(event)?)));
-    let (at, _) = lock_events
-        .by_ref()
-        .take_while(|(_, event)| *event != LockEvent::Acquiring)
-        .find(|(_, event)| *event == LockEvent::ReleaseFailed { reason: LockFailure::NotHolder })?;
     Some(tr!(
-        "At {at}, {name}'s release detected that it no longer held the lock. That check protects other holders' locks, but came too late to prevent the write.",
-        "{at}时，{name} 在释放时发现自己已不再持有锁。这项检查能避免误删他人的锁，但无法阻止已经发生的写入。",
-        name = names::client(&history.header, writer),
-        at
+        "Critical sections overlapped for {overlap} in total: {list}.{peak}",
+        "临界区重叠总计 {overlap}：{list}。{peak}",
+        list,
+        peak,
+        overlap = totals.overlap
     ))
 }
 
-fn overlaps(header: &Header, scope: &Scope, totals: &Totals) -> Text {
-    let overlaps = || scope.primary.iter().filter(|violation| violation.property == Property::MutualExclusion);
-    let listed = overlaps().fold(Span::ZERO, |sum, violation| sum + violation.until.since(violation.from));
-    let others = match listed < totals.overlap {
-        true => tr!("; and more later", "；此后还有其他重叠"),
-        false => Text::same(""),
+/// Describes a leaked lease and how long it kept clients waiting.
+fn leak(name: &str, leak: &Violation, totals: &Totals, end: Time) -> Text {
+    let waits = totals.idle.iter().map(|(from, until)| end.min(*until).min(leak.until).since(leak.from.max(*from)));
+    let cost = match waits.fold(Span::ZERO, |sum, wait| sum + wait) {
+        Span::ZERO => Text::default(),
+        waited => {
+            tr!(" Clients waited {waited} for the unused lock.", "客户端为这把无人使用的锁等待了 {waited}。", waited)
+        }
     };
-    let list = overlaps()
-        .map(|violation| {
-            tr!(
-                "{clients} from {from} to {until}",
-                "{clients}（{from}到 {until}）",
-                clients = names::clients(header, &violation.clients),
-                from = violation.from,
-                until = violation.until
-            )
-        })
-        .reduce(|left, right| tr!("{left}; {right}", "{left}；{right}", left, right))
-        .unwrap_or_default();
+    let (from, until) = (leak.from, names::until(leak));
     tr!(
-        "Critical sections overlapped for {overlap} in total: {list}{others}.",
-        "临界区重叠总计 {overlap}：{list}{others}。",
-        list,
-        others,
-        overlap = totals.overlap
+        "{name}'s lock was leaked from {from} {until}.{cost}",
+        "{name} 的锁从 {from}起泄漏，{until}。{cost}",
+        name,
+        from,
+        until,
+        cost
     )
 }
 

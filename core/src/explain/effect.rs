@@ -43,9 +43,16 @@ fn opening(explainer: &Explainer, at: Time, effect: &Effect, resumed_at: Option<
         (Operation::Call, false) => tr!("tried to call the third party", "尝试调用第三方"),
         (Operation::Read, _) => tr!("tried to read", "尝试读取"),
     };
+    let action = match effect.token {
+        Some(Token::Fencing(token)) => {
+            tr!("{action} with fencing token {token}", "携带防护令牌 {token} {action}", action, token)
+        }
+        _ => action,
+    };
     let held = explainer.state.hold(effect.client, effect.hold).map(|(lock, _)| lock);
     let lapsed = held.is_some_and(|lock| explainer.state.valid_lease(effect.client, lock).is_none())
-        && explainer.header.guarantees.exclusion;
+        && explainer.header.guarantees.exclusion
+        && explainer.scope.knows_holders;
     let in_section = held.is_some_and(|lock| explainer.state.section(effect.client, lock).is_some());
     match (lapsed, in_section, resumed_at) {
         (true, true, _) if explainer.context(effect.client).belief == Belief::HasLost => tr!(

@@ -2,7 +2,7 @@
 
 use super::explainer::Explainer;
 use super::names;
-use crate::history::{FaultEvent, Machine, MessageFault};
+use crate::history::{FaultEvent, Header, Machine, MessageFault};
 use crate::i18n::Text;
 use crate::time::{Span, Time};
 use crate::tr;
@@ -181,8 +181,6 @@ pub fn describe(explainer: &Explainer, position: usize, at: Time, fault: &FaultE
                 by
             )
         }
-        // The eviction of a lock key is described when its lease ends.
-        FaultEvent::Evicted { key, .. } if header.locks.iter().any(|lock| lock.key == **key) => return None,
         FaultEvent::Evicted { node, key } => tr!(
             "At {at}, {node} evicted {key} to free memory.",
             "{at}时，{node} 为腾出内存淘汰了 {key}。",
@@ -208,14 +206,17 @@ pub fn describe(explainer: &Explainer, position: usize, at: Time, fault: &FaultE
     })
 }
 
-/// Returns the client and server at the ends of a link, or `None` for any other kind of link.
-pub fn client_server_link(from: Machine, to: Machine) -> Option<(ClientId, NodeId)> {
-    match (from, to) {
-        (Machine::Client(client), Machine::Node(node)) | (Machine::Node(node), Machine::Client(client)) => {
-            Some((client, node))
-        }
-        _ => None,
-    }
+/// Describes a clock that is `offset` microseconds ahead from the start.
+pub fn describe_clock(header: &Header, machine: Machine, offset: i64) -> Text {
+    let (machine, error) = (names::machine(header, machine), Span(offset.unsigned_abs()));
+    let direction = if offset < 0 { tr!("behind", "慢") } else { tr!("ahead", "快") };
+    tr!(
+        "{machine}'s clock was {error} {direction}.",
+        "{machine} 的时钟{direction} {error}。",
+        machine,
+        error,
+        direction
+    )
 }
 
 fn describe_pause(

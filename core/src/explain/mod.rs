@@ -1,8 +1,11 @@
-//! Explains a run in prose, as a chain of causes and effects.
+//! Explains a run: the root causes of its violations, then the steps that led to them.
 //!
-//! The explainer replays the history from the first acquisition involved in a violation and describes the relevant
-//! grants, faults, expiries and writes. A conclusion then summarizes each violation. Every sentence must follow from
-//! the history and make sense without the timeline.
+//! `trace` links each lease to the commands that created, changed and ended it. `cause` follows those links backwards
+//! from each violation, and `explainer` narrates them forwards. Both read only the history, so they also work for real
+//! programs. Every sentence must follow from the history and make sense without the timeline.
+
+mod cause;
+pub use cause::{CauseClass, CauseKind, RootCause};
 
 mod conclusion;
 mod effect;
@@ -10,55 +13,103 @@ mod explainer;
 mod fault;
 mod lease;
 mod lock;
-mod names;
+pub(crate) mod names;
 mod scope;
-mod units;
+mod trace;
+
+use serde::{Deserialize, Serialize};
 
 use self::explainer::Explainer;
 use self::scope::Scope;
-pub use self::units::ttl_unit_mismatch;
+use self::trace::Trace;
 use crate::check::Report;
 use crate::history::History;
 use crate::i18n::Text;
+use crate::time::Time;
 use crate::tr;
 
 /// The maximum number of sentences before the conclusion.
 const MAX_SENTENCES: usize = 24;
 
-/// Returns the sentences that explain the violations in `report`, or that summarize the run if there are none.
+/// Why a run ended as it did.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Explanation {
+    /// See [`root_causes`].
+    pub causes: Vec<RootCause>,
+    /// The relevant events in order, followed by a summary of each violation or of the run.
+    pub steps: Vec<Sentence>,
+}
+
+/// A sentence and the event that it is about.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Sentence {
+    /// The wording.
+    pub text: Text,
+    /// The time of the event.
+    pub at: Time,
+    /// The index of the event in the history.
+    pub event: usize,
+}
+
+impl Explanation {
+    /// Returns the whole explanation as plain paragraphs, root causes first.
+    pub fn texts(&self) -> Vec<Text> {
+        let causes = self.causes.iter().flat_map(RootCause::labelled);
+        let causes = causes.map(|(label, text)| tr!("{label}: {text}", "{label}：{text}", label, text));
+        causes.chain(self.steps.iter().map(|step| step.text.clone())).collect()
+    }
+}
+
+impl Sentence {
+    fn new(history: &History, event: usize, text: Text) -> Sentence {
+        let event = event.min(history.events.len().saturating_sub(1));
+        Sentence { text, at: history.events.get(event).map_or(Time::START, |event| event.at), event }
+    }
+}
+
+/// Explains the violations in `report`, or summarizes the run if there are none.
 ///
 /// `report` must be the result of checking `history`.
-pub fn explain(history: &History, report: &Report) -> Vec<Text> {
-    let Report { verdicts, violations, totals, ineffective_faults, .. } = report;
-    let scope = Scope::new(history, violations);
-    let mut explainer = Explainer::new(history, &scope);
+pub fn explain(history: &History, report: &Report) -> Explanation {
+    let trace = Trace::new(history);
+    let causes = cause::find(&trace, report);
+    let scope = Scope::new(&trace, report, &causes);
+    let mut explainer = Explainer::new(&trace, &scope);
     for (position, event) in history.events.iter().enumerate() {
         explainer.step(position, event);
     }
-    let conclusion = conclusion::summarize(history, verdicts, &scope, totals, &explainer.state);
-    let mut sentences = truncate(explainer.finish(), scope.primary.is_empty());
-    sentences.extend(conclusion);
-    sentences.extend(ttl_unit_mismatch(history));
-    sentences.extend(ineffective_faults.iter().map(|fault| {
-        tr!(
+    let conclusion = conclusion::summarize(history, report, &scope, &explainer.state);
+    let mut steps = truncate(explainer.sentences, scope.primary.is_empty());
+    steps.extend(conclusion);
+    steps.extend(report.ineffective_faults.iter().map(|fault| {
+        let note = tr!(
             "Note: {reason}. This run does not show whether the lock tolerates that fault.",
             "注意：{reason}。本次运行无法说明锁能否容忍该故障。",
             reason = fault.reason
-        )
+        );
+        Sentence::new(history, history.events.len(), note)
     }));
-    sentences
+    Explanation { causes, steps }
+}
+
+/// Returns the causes of the violations in `report`: one per kind, defects first and otherwise in order of time.
+///
+/// Every violated property belongs to at least one cause. A TTL in the wrong unit is listed even if it did no harm.
+pub fn root_causes(history: &History, report: &Report) -> Vec<RootCause> {
+    cause::find(&Trace::new(history), report)
 }
 
 /// Drops the middle of a narrative longer than [`MAX_SENTENCES`], or all of it if the run has no violations.
-fn truncate(mut sentences: Vec<Text>, no_violations: bool) -> Vec<Text> {
-    if sentences.len() <= MAX_SENTENCES {
+fn truncate(mut sentences: Vec<Sentence>, no_violations: bool) -> Vec<Sentence> {
+    if sentences.len() <= MAX_SENTENCES + 1 {
         return sentences;
     }
     if no_violations {
         return Vec::new();
     }
-    let surplus = sentences.len() - MAX_SENTENCES;
-    let gap = tr!("(Steps omitted: {count}.)", "（省略 {count} 步。）", count = surplus as u64);
-    sentences.splice(MAX_SENTENCES / 2..MAX_SENTENCES / 2 + surplus, [gap]);
+    let (from, surplus) = (MAX_SENTENCES / 2, sentences.len() - MAX_SENTENCES);
+    let text = tr!("(Steps omitted: {count}.)", "（省略 {count} 步。）", count = surplus as u64);
+    let gap = Sentence { text, ..sentences[from] };
+    sentences.splice(from..from + surplus, [gap]);
     sentences
 }

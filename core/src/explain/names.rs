@@ -1,9 +1,17 @@
-//! Display names of clients and servers.
+//! Display names of machines, commands and replies, shared with the timelines.
 
-use crate::history::{Header, Machine};
+use unicode_width::UnicodeWidthStr;
+
+use super::trace::Lease;
+use crate::check::Violation;
+use crate::history::{CodeLocation, Header, LockFailure, Machine, Phase};
 use crate::i18n::Text;
+use crate::time::Time;
 use crate::tr;
-use crate::wire::{ClientId, NodeId};
+use crate::wire::{ClientId, Command, LockId, NodeId, Reply};
+
+/// The maximum display width of a command argument, in columns.
+const MAX_ARG_WIDTH: usize = 28;
 
 pub fn client(header: &Header, id: ClientId) -> String {
     header.clients.get(usize::from(id.0)).map_or_else(|| format!("#{}", id.0), |client| client.name.clone())
@@ -25,11 +33,120 @@ pub fn machine(header: &Header, machine: Machine) -> Text {
     }
 }
 
-/// Truncates a key, value or command so that it fits in a sentence.
-pub fn shorten(text: &str) -> String {
-    const MAX_CHARS: usize = 40;
-    if text.chars().count() <= MAX_CHARS {
-        return text.to_owned();
+/// Returns the quoted key with a leading space, or an empty string if the run has only one lock.
+pub fn key_suffix(header: &Header, lock: LockId) -> String {
+    let lock = header.locks.get(usize::from(lock.0)).filter(|_| header.locks.len() > 1);
+    lock.map_or_else(String::new, |lock| format!(" \"{}\"", lock.key))
+}
+
+/// Names the operation that a command belongs to.
+pub fn phase(phase: Phase) -> Text {
+    match phase {
+        Phase::Acquire => tr!("acquire", "获取"),
+        Phase::Renew => tr!("renewal", "续期"),
+        Phase::Release => tr!("release", "释放"),
+        Phase::Check => tr!("ownership check", "检查"),
+        Phase::Resource => tr!("resource access", "资源访问"),
     }
-    text.chars().take(MAX_CHARS - 1).chain(['…']).collect()
+}
+
+/// Returns the verb for what the grant event at `position` did to a lease.
+pub(super) fn change(lease: &Lease, position: usize) -> Text {
+    let terms = lease.terms.windows(2).find(|terms| terms[1].position == position);
+    match terms.map(|terms| (terms[0].expires_at, terms[1].expires_at)) {
+        None => tr!("removed", "删除了"),
+        Some((_, None)) => tr!("erased the TTL of", "永久延长了"),
+        Some((Some(old), Some(new))) if new > old => tr!("extended", "延长了"),
+        Some(_) => tr!("shortened", "缩短了"),
+    }
+}
+
+/// Says when a violation ended, such as "until 10s".
+pub fn until(violation: &Violation) -> Text {
+    match violation.until {
+        _ if violation.open => tr!("with no end (still open when the run was cut off)", "到运行截止时仍未结束"),
+        Time::NEVER => tr!("with no end", "永不结束"),
+        until => tr!("until {until}", "直到 {until}", until),
+    }
+}
+
+pub fn lock_failure(reason: &LockFailure) -> Text {
+    match reason {
+        // The client cannot tell who refused it: another holder, its own key, or a failed WAIT.
+        LockFailure::Held => Text::new("refused", "被拒绝"),
+        LockFailure::Expired => Text::new("lease already expired", "租约已过期"),
+        LockFailure::NoQuorum => Text::new("no quorum", "未达到多数派"),
+        LockFailure::NotHolder => Text::new("not the holder", "不是持有者"),
+        LockFailure::TimedOut => Text::new("timed out", "等待回复超时"),
+        LockFailure::Disconnected => Text::new("connection lost", "连接中断"),
+        LockFailure::Error(code) if **code == *LockFailure::UNEXPECTED => {
+            tr!("unexpected reply", "意外的回复")
+        }
+        LockFailure::Error(code) => tr!("error {code}", "错误 {code}", code),
+    }
+}
+
+/// Formats a command, replacing a script with its name and truncating long arguments.
+pub fn command(header: &Header, command: &Command, location: Option<CodeLocation>) -> String {
+    if command.is_sql() {
+        return command.to_string();
+    }
+    let name = command.name();
+    let mut args = Vec::new();
+    for (index, arg) in command.args().iter().enumerate() {
+        let is_script = index == 1 && matches!(name.as_str(), "EVAL" | "EVALSHA" | "EVAL_RO" | "EVALSHA_RO");
+        args.push(match is_script {
+            true => script(header, location).unwrap_or_else(|| "<script>".into()),
+            false => shorten(&Command::new([arg]).to_string()),
+        });
+    }
+    args.join(" ")
+}
+
+/// Returns the name of the script on a line of the lock definition, such as `@renew`.
+pub fn script(header: &Header, location: Option<CodeLocation>) -> Option<String> {
+    let line = header.definition.lines().nth(usize::from(location?.line).checked_sub(1)?)?;
+    line.split_whitespace().find(|arg| arg.starts_with('@')).map(str::to_owned)
+}
+
+/// Truncates a key or a value so that it fits in a sentence.
+pub fn shorten(arg: &str) -> String {
+    if arg.width() <= MAX_ARG_WIDTH {
+        return arg.to_owned();
+    }
+    let mut short = String::new();
+    for char in arg.chars() {
+        if short.width() >= MAX_ARG_WIDTH - 2 {
+            break;
+        }
+        short.push(char);
+    }
+    short + "…"
+}
+
+/// Formats a reply compactly, without type annotations.
+pub fn reply(reply: &Reply) -> String {
+    match reply {
+        Reply::Integer(number) => number.to_string(),
+        Reply::Nil | Reply::NilArray => "nil".into(),
+        Reply::Error(text) => shorten_reply(text),
+        Reply::Array(items) if is_confirmation(items) => "done".into(),
+        other => shorten_reply(&other.to_string()),
+    }
+}
+
+/// Returns whether `items` acknowledge a SUBSCRIBE or UNSUBSCRIBE.
+fn is_confirmation(items: &[Reply]) -> bool {
+    let confirms = |item: &Reply| match item {
+        Reply::Array(args) => args.first().and_then(Reply::text).is_some_and(|arg| arg.ends_with("subscribe")),
+        _ => false,
+    };
+    !items.is_empty() && items.iter().all(confirms)
+}
+
+fn shorten_reply(text: &str) -> String {
+    match text.char_indices().nth(60) {
+        Some((cut, _)) => format!("{}…", &text[..cut]),
+        None => text.to_owned(),
+    }
 }

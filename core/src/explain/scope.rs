@@ -2,13 +2,15 @@
 
 use std::collections::BTreeMap;
 
+use super::RootCause;
+use super::trace::Trace;
 use crate::check::state::RunState;
-use crate::check::{Property, Violation};
+use crate::check::{Property, Report, Verdict, Violation};
 use crate::history::{ClientEvent, EventKind, History, LockEvent};
 use crate::wire::ClientId;
 
 /// The maximum number of clients whose actions are described.
-const MAX_CLIENTS: usize = 4;
+const MAX_CLIENTS: usize = 6;
 
 /// In a run with more fault events than this, those before the first relevant acquisition are omitted.
 const MAX_FAULTS: usize = 12;
@@ -25,12 +27,18 @@ pub struct Scope {
     pub events: std::ops::Range<usize>,
     /// The event index from which faults are described.
     pub faults_from: usize,
+    /// The positions of the commands that the root causes cite.
+    pub commands: Vec<usize>,
+    /// Whether the absence of a grant means that a client has no lease.
+    pub knows_holders: bool,
 }
 
 impl Scope {
-    /// Computes the scope for `violations`, which must be ordered by time. If there are none, the scope is the whole
+    /// Computes the scope for the violations of a run and their causes. If there are none, the scope is the whole
     /// run and its first few clients.
-    pub fn new(history: &History, violations: &[Violation]) -> Scope {
+    pub fn new(trace: &Trace, report: &Report, causes: &[RootCause]) -> Scope {
+        let (history, violations) = (trace.history, &report.violations);
+        let commands: Vec<usize> = causes.iter().flat_map(|cause| &cause.commands).copied().collect();
         let mut primary: Vec<Violation> = Vec::new();
         for violation in violations {
             if primary.iter().all(|first| first.property != violation.property) {
@@ -45,6 +53,9 @@ impl Scope {
             }
         };
         primary.iter().flat_map(|violation| &violation.clients).for_each(|client| add(*client));
+        commands.iter().filter_map(|position| trace.origin(*position)).for_each(|call| add(call.client));
+        let overlaps = report.verdict(Property::MutualExclusion).violations();
+        overlaps.iter().flat_map(|overlap| &overlap.clients).for_each(|client| add(*client));
         if primary.iter().all(involves_all_clients) {
             (0..).map(ClientId).take(history.header.clients.len()).for_each(add);
         }
@@ -56,7 +67,7 @@ impl Scope {
             .iter()
             .enumerate()
             .position(|(position, event)| !within(position) && until.is_some_and(|until| event.at > until));
-        let first = first_relevant_acquire(history, &primary);
+        let first = commands.iter().copied().fold(first_relevant_acquire(history, &primary), usize::min);
         let faults = history.events.iter().filter(|event| matches!(event.kind, EventKind::Fault(_))).count();
         let mut by_event: BTreeMap<usize, Vec<Violation>> = BTreeMap::new();
         for violation in &primary {
@@ -68,6 +79,8 @@ impl Scope {
             clients,
             events: first..end.unwrap_or(history.events.len()),
             faults_from: if faults > MAX_FAULTS { first } else { 0 },
+            commands,
+            knows_holders: *report.verdict(Property::NoFalseSuccess) != Verdict::Unknown,
         }
     }
 
@@ -92,7 +105,7 @@ fn overlap_after_foreign_release(violations: &[Violation], primary: &[Violation]
 
 /// Returns whether any client may be relevant to `violation`, as with deadlocks and stalls.
 fn involves_all_clients(violation: &Violation) -> bool {
-    matches!(violation.property, Property::NoDeadlock | Property::Progress | Property::Available)
+    matches!(violation.property, Property::NoDeadlock | Property::NoLeak | Property::Progress | Property::Available)
         || violation.clients.is_empty()
 }
 

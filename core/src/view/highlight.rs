@@ -2,7 +2,7 @@
 
 use super::scene::Names;
 use super::{BarKind, ExchangeTarget, Highlight, Point, Scene};
-use crate::check::{Property, Report, Violation};
+use crate::check::{Manner, Property, Report, Violation};
 use crate::history::Header;
 use crate::i18n::{Short, Text};
 use crate::time::Time;
@@ -52,6 +52,7 @@ fn highlight(violation: &Violation, names: Names<'_>) -> Highlight {
     let duration = match violation.duration() {
         Some(span) if violation.until > violation.from => tr!(" for {span}", "，持续 {span}", span = Short(span)),
         Some(_) => Text::default(),
+        None if violation.open => tr!(", still open at the end", "，到运行截止时仍未结束"),
         None => tr!(" forever", "，永久持续"),
     };
     let clients: Vec<String> = violation.clients.iter().map(|client| names.client(*client)).collect();
@@ -92,8 +93,17 @@ fn describe(violation: &Violation, clients: &[String]) -> Text {
             tr!("{first}'s lock is deleted while in use", "{first} 的锁在使用中被删除", first)
         }
         Property::NoForeignRelease => {
-            tr!("{first} deletes or renews {second}'s lock", "{first} 删除或续期了 {second} 的锁", first, second)
+            let verb = match violation.manner {
+                Some(Manner::Extended) => tr!("extends", "延长"),
+                Some(Manner::Shortened) => tr!("shortens", "缩短"),
+                _ => tr!("deletes", "删除"),
+            };
+            tr!("{first} {verb} {second}'s lock", "{first} {verb}了 {second} 的锁", first, verb, second)
         }
+        Property::NoLeak if violation.manner == Some(Manner::OwnKey) => {
+            tr!("{first}'s own key blocks it", "{first} 被自己的键挡住", first)
+        }
+        Property::NoLeak => tr!("{first}'s unused lease stays", "{first} 的租约无人使用却仍然存在", first),
         Property::NoDeadlock if violation.grant.is_some() => {
             tr!("{first}'s abandoned lock stays held", "{first} 遗留的锁未被释放", first)
         }

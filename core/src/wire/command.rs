@@ -72,6 +72,11 @@ impl Command {
         self.args.first().map(|arg| String::from_utf8_lossy(arg).to_ascii_uppercase()).unwrap_or_default()
     }
 
+    /// Returns whether both have the same name and the same key or script, as two attempts at one step do.
+    pub fn is_like(&self, other: &Command) -> bool {
+        self.args.iter().take(2).eq(other.args.iter().take(2))
+    }
+
     /// Returns the arguments as strings, or `None` if any is not UTF-8.
     pub fn str_args(&self) -> Option<Vec<&str>> {
         self.args.iter().map(|arg| std::str::from_utf8(arg).ok()).collect()

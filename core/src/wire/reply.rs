@@ -44,6 +44,24 @@ impl Reply {
         }
     }
 
+    /// Returns whether this error is due to the server's condition, so that the same command could succeed later.
+    pub fn is_transient_error(&self) -> bool {
+        const CODES: [&str; 11] = [
+            "ASK",
+            "BUSY",
+            "CLUSTERDOWN",
+            "LOADING",
+            "MASTERDOWN",
+            "MISCONF",
+            "MOVED",
+            "NOREPLICAS",
+            "OOM",
+            "READONLY",
+            "TRYAGAIN",
+        ];
+        self.error_code().is_some_and(|code| CODES.contains(&code))
+    }
+
     /// Converts a status, an integer or a UTF-8 bulk string to a string.
     pub fn text(&self) -> Option<String> {
         match self {

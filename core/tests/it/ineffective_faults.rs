@@ -95,7 +95,8 @@ fn ineffective_fault_fails_the_run_unless_expected() {
     let (report, differences) = run_with_faults(pause, "");
     assert!(report.violated().next().is_none());
     assert_eq!(report.headline().english(), "No violations (fault 1 had no effect)");
-    let explanation = locklab_core::explain::explain(&support::run(&scenario(pause, ""), "token-lua").history, &report);
+    let explanation =
+        locklab_core::explain::explain(&support::run(&scenario(pause, ""), "token-lua").history, &report).texts();
     assert!(
         explanation.iter().any(|sentence| sentence.english().contains("fault 1 was not injected")),
         "{explanation:?}"

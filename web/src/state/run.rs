@@ -164,7 +164,7 @@ impl Run {
                 .is_some_and(|event| event.kind == EventKind::End(EndReason::EventLimit)),
             history,
             report,
-            explanation,
+            explanation: explanation.texts(),
             scene,
         }
     }

@@ -5,7 +5,7 @@ use std::path::Path;
 use locklab_core::catalog::{Entry, FaultInfo, GuardInfo, Topic};
 use locklab_core::check::Property;
 use locklab_core::compare::FailureMode;
-use locklab_core::explain::ttl_unit_mismatch;
+use locklab_core::explain::CauseKind;
 use locklab_core::i18n::{Language, Text};
 use locklab_core::locks::{self, LockSpec, Preset, PresetOverride};
 use locklab_core::replay::Override;
@@ -101,9 +101,9 @@ pub fn custom_lock(doc: &mut Document, path: &str) -> Result<(), CliError> {
     if let Some(run) = loaded.run(&lock, loaded.choices(None))?.checked() {
         doc.heading(&tr!("Timeline with one client and no faults", "单个客户端、无故障时的时间线"));
         doc.timeline(run);
-        if let Some(warning) = ttl_unit_mismatch(&run.history) {
+        if let Some(warning) = run.explanation.causes.iter().find(|cause| cause.kind == CauseKind::WrongTtl) {
             doc.heading(&tr!("Possible unit mismatch", "时间单位可能有误"));
-            doc.paragraph(&warning);
+            doc.paragraph(&warning.summary);
         }
     }
     next_steps(doc, &format!("expiry/gc-pause --lock {path}"));

@@ -3,6 +3,7 @@
 use anstyle::Style;
 use locklab_core::api::{CheckedRun, Outcome, RunResult, Timing};
 use locklab_core::check::{Property, RunVerdict, Verdict};
+use locklab_core::explain::Explanation;
 use locklab_core::history::Environment;
 use locklab_core::i18n::{Localize, Text};
 use locklab_core::replay::Override;
@@ -122,12 +123,22 @@ fn finding(doc: &mut Document, label: &Text, style: Style, text: &Text) {
 }
 
 fn explanation(doc: &mut Document, run: &CheckedRun) {
-    if run.explanation.is_empty() {
-        return;
-    }
+    let Explanation { causes, steps } = &run.explanation;
     doc.heading(&if run.report.run_verdict.is_violation() { tr!("Cause", "原因") } else { tr!("Summary", "概要") });
-    for (number, sentence) in (1..).zip(&run.explanation) {
-        doc.item(&format!("{number:>3}. "), sentence);
+    for cause in causes {
+        for (label, text) in cause.labelled() {
+            let label = pad(doc.localize(&tr!("{label}:", "{label}：", label)), LABEL_WIDTH + 1);
+            doc.item(&format!("  {BOLD}{label}{BOLD:#}"), &text);
+        }
+        if causes.len() > 1 {
+            let label = pad(doc.localize(&tr!("Explains:", "导致：")), LABEL_WIDTH + 1);
+            let names = Text::join_clauses(cause.properties.iter().map(|property| property.violation()));
+            doc.item(&format!("  {BOLD}{label}{BOLD:#}"), &names);
+        }
+        doc.line("");
+    }
+    for (number, step) in (1..).zip(steps) {
+        doc.item(&format!("{number:>3}. "), &step.text);
     }
 }
 

@@ -2,6 +2,7 @@
 
 use locklab_core::api::{CheckedRun, Outcome, RunResult};
 use locklab_core::check::{Amount, IneffectiveFault, RunVerdict, TOTALS, Violation};
+use locklab_core::explain::RootCause;
 use locklab_core::history::{Header, VERSION as HISTORY_VERSION};
 use locklab_core::i18n::Text;
 use locklab_core::time::Time;
@@ -31,6 +32,7 @@ pub struct Run {
     expected: Option<bool>,
     differences: Vec<Text>,
     ineffective_faults: Vec<Value>,
+    root_causes: Vec<RootCause>,
     cause: Vec<Text>,
     not_applicable: Option<Text>,
     environment: Option<String>,
@@ -56,7 +58,8 @@ impl Run {
                 totals: totals(run),
                 differences: run.expectation.differences().to_vec(),
                 ineffective_faults: run.report.ineffective_faults.iter().map(ineffective_fault).collect(),
-                cause: run.explanation.clone(),
+                root_causes: run.explanation.causes.clone(),
+                cause: run.explanation.texts(),
                 environment: Some(run.history.header.environment.to_string()),
                 digest: Some(run.history.digest().to_string()),
                 replay: run.replay_code.as_ref().map(ToString::to_string),
@@ -78,6 +81,7 @@ struct PropertyVerdict {
 struct Evidence {
     from: u64,
     until: Option<u64>,
+    open: bool,
     clients: Vec<String>,
     lock: Option<String>,
     grant: Option<u32>,
@@ -110,6 +114,7 @@ fn evidence(violation: &Violation, header: &Header) -> Evidence {
     Evidence {
         from: violation.from.0,
         until: end_time(violation.until),
+        open: violation.open,
         clients: violation.clients.iter().map(|client| header.clients[usize::from(client.0)].name.clone()).collect(),
         lock: violation.lock.map(|lock| header.locks[usize::from(lock.0)].key.clone()),
         grant: violation.grant.map(|grant| grant.0),

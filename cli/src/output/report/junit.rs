@@ -26,7 +26,7 @@ pub fn test_case(result: &RunResult, options: &Options) -> TestCase {
         if let ExpectationResult::Unmet(differences) = &run.expectation {
             case.status.set_message(join(differences, "; "));
         }
-        case.status.set_description(join(&run.explanation, "\n"));
+        case.status.set_description(join(&run.explanation.texts(), "\n"));
         case.set_system_out(format!("{headline}\n{}", options.replay_command(run).unwrap_or_default()));
     }
     case

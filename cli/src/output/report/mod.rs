@@ -110,7 +110,7 @@ impl Reporter {
             }
             Format::Html => {
                 let run = require_checked(result)?;
-                self.output.write(&view::html(&run.history, &run.report, language))?;
+                self.output.write(&view::html(&run.history, &run.report, &run.explanation, language))?;
             }
             Format::Mermaid => self.output.write(&view::mermaid::render(&scene(require_checked(result)?), language))?,
             Format::History => self.output.write(&require_checked(result)?.history.to_jsonl())?,

@@ -136,7 +136,7 @@ fn history_output_is_deterministic() {
 fn check_history_matches_the_original_run() {
     let history = locklab(&["run", GC_PAUSE, "--lock", "token-lua", "--format", "history"]).stdout;
     let result = locklab_with(&["check-history", "-"], &[], history.as_bytes());
-    assert_eq!(result.code, Some(0), "{}", result.stderr);
+    assert_eq!(result.code, Some(1), "{}", result.stderr);
     let run = locklab(&["run", GC_PAUSE, "--lock", "token-lua"]).stdout;
     let timeline = |text: &str| text[text.find("\nTimeline").unwrap()..text.find("\nMetrics").unwrap()].to_owned();
     assert_eq!(timeline(&result.stdout), timeline(&run));

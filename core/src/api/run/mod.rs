@@ -7,6 +7,8 @@
 //! RunSpec --load--> LoadedScenario --prepare--> PreparedRun --simulate--> History --finish--> RunResult
 //! ```
 
+mod counterfactual;
+
 mod loaded;
 pub use loaded::LoadedScenario;
 

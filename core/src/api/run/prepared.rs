@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{CheckedRun, ExpectationResult, LoadedScenario, Outcome, RunResult, Timing};
+use super::{CheckedRun, ExpectationResult, LoadedScenario, Outcome, RunResult, Timing, counterfactual};
 use crate::history::History;
 use crate::i18n::Text;
 use crate::locks::LockSpec;
@@ -46,6 +46,7 @@ impl<'a> PreparedRun<'a> {
     /// Checks the run's history, compares it with the expectation and creates the replay code.
     pub fn finish(&self, history: History, timing: Timing) -> RunResult {
         let mut run = CheckedRun { timing, ..CheckedRun::new(history) };
+        counterfactual::add_conditions(&mut run, self.loaded, &self.plan, &self.choices);
         run.expectation = self.compare_with_expectation(&run);
         run.replay_code = Some(ReplayCode {
             scenario: self.loaded.source.reference(),

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::ReplayWarning;
 use crate::check::{self, Report};
-use crate::explain::explain;
+use crate::explain::{Explanation, explain};
 use crate::history::History;
 use crate::i18n::Text;
 use crate::replay::ReplayCode;
@@ -32,7 +32,10 @@ impl RunResult {
             title: history.header.title.clone(),
             lesson: Text::default(),
             lock: history.header.lock.clone(),
-            outcome: Outcome::Checked(Box::new(CheckedRun::new(history))),
+            outcome: Outcome::Checked(Box::new(CheckedRun {
+                expectation: ExpectationResult::Absent,
+                ..CheckedRun::new(history)
+            })),
         }
     }
 
@@ -106,8 +109,8 @@ pub struct CheckedRun {
     pub history: History,
     /// The verdicts and metrics.
     pub report: Report,
-    /// The sentences that explain the cause of the verdict.
-    pub explanation: Vec<Text>,
+    /// The root causes, and the steps that led to the verdict.
+    pub explanation: Explanation,
     /// The comparison with the scenario's `[expect]` table.
     pub expectation: ExpectationResult,
     /// The code that reproduces the run, or `None` for an imported history.
@@ -134,9 +137,9 @@ impl CheckedRun {
 /// The result of comparing a run with the scenario's `[expect]` table.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ExpectationResult {
-    /// The scenario has no `[expect]` table.
+    /// The scenario has no `[expect]` table, or the history was imported.
     Absent,
-    /// No expectation applies: the table does not cover this lock, there are overrides, or the history was imported.
+    /// No expectation applies: the table does not cover this lock, or there are overrides.
     Skipped,
     /// The run matches the expectation.
     Met,

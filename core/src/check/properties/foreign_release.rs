@@ -5,23 +5,25 @@ use std::hash::{Hash, Hasher};
 use crate::check::evidence::Evidence;
 use crate::check::monitor::{PropertyMonitor, Status, status};
 use crate::check::state::{Lease, RunState};
-use crate::check::{Property, Violation};
+use crate::check::{Manner, Property, Violation};
 use crate::history::{Event, EventKind, GrantEnd, GrantEvent, Header, Mode, Phase};
 use crate::wire::{ClientId, LockId};
 
 /// Violated if a release or renewal removes or changes another client's grant, or if an operator removes the grant of a
 /// client in the critical section.
 ///
-/// Ownership is by client, so comparing a token that two clients share does not help. Acquire commands are exempt
-/// (`mutual-exclusion` covers takeovers), as is a reader that changes an expiry shared with another live reader.
+/// Ownership is by client, so comparing a token that two clients share does not help. An acquire counts if it
+/// extends the lease (`mutual-exclusion` covers takeovers). Live holders may change an expiry that they share.
 ///
 /// Exercised once a release or renewal is executed.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Monitor {
     applies: bool,
     exercised: bool,
     releases: u32,
     renewals: u32,
+    /// Extensions by an acquire, which count unless the same command makes its sender a holder too.
+    pending: Vec<Violation>,
     evidence: Evidence,
 }
 
@@ -32,6 +34,7 @@ impl Monitor {
             exercised: false,
             releases: 0,
             renewals: 0,
+            pending: Vec::new(),
             evidence: Evidence::default(),
         }
     }
@@ -46,10 +49,32 @@ impl Monitor {
         self.renewals
     }
 
-    fn record_violation(&mut self, state: &RunState, event: &Event, lock: LockId, lease: &Lease, by: Option<ClientId>) {
+    fn record(&mut self, violation: Violation) {
+        self.exercised = true;
+        match violation.manner {
+            Some(Manner::Removed) => self.releases += 1,
+            _ => self.renewals += 1,
+        }
+        self.evidence.add(violation);
+    }
+
+    fn on_change(&mut self, state: &RunState, lock: LockId, lease: &Lease, by: Option<ClientId>, manner: Manner) {
+        if by == Some(lease.holder) {
+            return;
+        }
         let clients = by.into_iter().chain([lease.holder]).collect();
-        let violation = Violation::at(Property::NoForeignRelease, event.at, state.event_count, clients);
-        self.evidence.add(violation.with_lock(lock).with_grant(Some(lease.grant)));
+        let violation = Violation::at(Property::NoForeignRelease, state.now, state.event_count, clients);
+        let violation = violation.with_lock(lock).with_grant(Some(lease.grant)).with_manner(manner);
+        let removed = manner == Manner::Removed;
+        match by {
+            None if removed && state.section(lease.holder, lock).is_some() => self.record(violation),
+            Some(by) if is_unauthorized(state, lock, lease, by, removed) => self.record(violation),
+            Some(_) if manner == Manner::Extended && lease.holder_crashed_at.is_some() => self.record(violation),
+            Some(by) if manner == Manner::Extended && state.valid_lease(by, lock).is_none() => {
+                self.pending.push(violation)
+            }
+            _ => {}
+        }
     }
 }
 
@@ -58,28 +83,22 @@ impl PropertyMonitor for Monitor {
         if let EventKind::Executed { client: Some(_), phase: Phase::Release | Phase::Renew, .. } = event.kind {
             self.exercised = true;
         }
-        let EventKind::Grant { lock, event: change } = &event.kind else { return };
-        let (GrantEvent::Ended { grant, reason: GrantEnd::Removed, by } | GrantEvent::ExpiryChanged { grant, by, .. }) =
-            change
-        else {
-            return;
+        let EventKind::Grant { lock, event: ref change } = event.kind else {
+            return std::mem::take(&mut self.pending).into_iter().for_each(|violation| self.record(violation));
         };
-        let leases = before.lock(*lock).map_or(&[][..], |lock| &lock.leases);
-        let Some(lease) = leases.iter().find(|lease| lease.grant == *grant) else { return };
-        let removed = matches!(change, GrantEvent::Ended { .. });
-        let foreign = match *by {
-            None => removed && before.section(lease.holder, *lock).is_some(),
-            Some(by) => by != lease.holder && is_unauthorized(before, *lock, lease, by, removed),
+        let (grant, by, expiry) = match *change {
+            GrantEvent::Granted { holder, .. } => return self.pending.retain(|pending| pending.clients[0] != holder),
+            GrantEvent::Ended { grant, reason: GrantEnd::Removed, by } => (grant, by, None),
+            GrantEvent::Ended { .. } => return,
+            GrantEvent::ExpiryChanged { grant, by, expires_at } => (grant, by, Some(expires_at)),
         };
-        if foreign {
-            self.exercised = true;
-            if removed {
-                self.releases += 1;
-            } else {
-                self.renewals += 1;
-            }
-            self.record_violation(before, event, *lock, lease, *by);
-        }
+        let Some(lease) = before.lease(lock, grant) else { return };
+        let manner = match expiry {
+            None => Manner::Removed,
+            Some(expires_at) if lease.is_extended_by(expires_at) => Manner::Extended,
+            Some(_) => Manner::Shortened,
+        };
+        self.on_change(before, lock, lease, by, manner);
     }
 
     fn status(&self) -> Status {
@@ -91,7 +110,7 @@ impl PropertyMonitor for Monitor {
     }
 
     fn hash_state<H: Hasher>(&self, _: &RunState, hasher: &mut H) {
-        (self.releases + self.renewals > 0, self.exercised).hash(hasher);
+        (self.releases + self.renewals > 0, self.exercised, self.pending.is_empty()).hash(hasher);
     }
 }
 

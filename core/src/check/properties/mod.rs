@@ -7,6 +7,7 @@ pub mod fairness;
 pub mod false_success;
 pub mod fencing_monotonic;
 pub mod foreign_release;
+pub mod leak;
 pub mod lost_update;
 pub mod mutual_exclusion;
 pub mod no_deadlock;

@@ -42,7 +42,7 @@ impl Monitor {
     }
 
     fn check_abandoned(&mut self, state: &RunState, lock: LockId, lease: &Lease, until: Time) {
-        if lease.expires_at.is_none() && is_holder_gone(state, lock, lease) {
+        if lease.expires_at.is_none() && state.is_holder_gone(lock, lease) {
             // The violation starts when a client is first blocked, if any ever is.
             let matches_lease = |blocked: &Violation| (blocked.lock, blocked.grant) == (Some(lock), Some(lease.grant));
             let blocked = self.blocked.sorted().into_iter().find(matches_lease).map(|blocked| blocked.from);
@@ -75,7 +75,7 @@ impl Monitor {
 impl PropertyMonitor for Monitor {
     fn elapse(&mut self, state: &RunState, until: Time) {
         for (id, lock) in state.iter_locks() {
-            let is_abandoned = |lease: &&Lease| lease.expires_at.is_none() && is_holder_gone(state, id, lease);
+            let is_abandoned = |lease: &&Lease| lease.expires_at.is_none() && state.is_holder_gone(id, lease);
             for lease in lock.leases.iter().filter(is_abandoned) {
                 if state.waiters(id).any(|(client, _)| client != lease.holder) {
                     let blocked =
@@ -129,12 +129,6 @@ impl PropertyMonitor for Monitor {
     fn hash_state<H: Hasher>(&self, _: &RunState, hasher: &mut H) {
         (self.violated, self.exercised).hash(hasher);
     }
-}
-
-fn is_holder_gone(state: &RunState, lock: LockId, lease: &Lease) -> bool {
-    let Some(owner) = state.client(lease.holder) else { return true };
-    let acquiring = owner.waiting.is_some_and(|waiting| waiting.lock == lock);
-    lease.holder_crashed_at.is_some() || (state.section(lease.holder, lock).is_none() && !acquiring)
 }
 
 /// Returns the clients that block `client`. An unused lease that will expire does not count.

@@ -8,6 +8,7 @@ use super::svg::{Options, STYLE, StyleSheet, axis_of, svg};
 
 use super::{Highlight, LaneOwner, Scene, Snapshots, scene};
 use crate::check::Report;
+use crate::explain::{Explanation, RootCause, Sentence};
 use crate::history::History;
 use crate::i18n::{Language, Localize, Text};
 use crate::tr;
@@ -16,7 +17,7 @@ use crate::tr;
 const MAX_STEPS: usize = 2_000;
 
 /// Renders the verdict, timeline, playback controls and explanation as an HTML document.
-pub fn html(history: &History, report: &Report, language: Language) -> String {
+pub fn html(history: &History, report: &Report, explanation: &Explanation, language: Language) -> String {
     let scene = scene(history, Highlight::from_report(report, &history.header));
     let wide =
         Options { language, width: 1_160, style: StyleSheet::External, prefix: "wide-".into(), ..Options::default() };
@@ -47,13 +48,14 @@ pub fn html(history: &History, report: &Report, language: Language) -> String {
     page.text("p", &[("class", &"meta")], &subtitle);
     page.text("p", &[("class", &"question")], &localize(&history.header.question));
     verdict(&mut page, history, report, language);
+    root_causes(&mut page, &explanation.causes, language);
     for (class, options) in [("wide", &wide), ("narrow", &narrow)] {
         page.open("div", &[("class", &format!("drawing {class}"))]);
         page.raw(&svg(&scene, options));
         page.close();
     }
     controls(&mut page, &scene, history, language);
-    explanation(&mut page, &crate::explain::explain(history, report), language);
+    narrative(&mut page, &explanation.steps, language);
     page.close();
     let data = steps(history, &scene, language, (&wide, &narrow));
     page.raw("<script type=\"application/json\" id=\"steps\">");
@@ -121,7 +123,16 @@ fn controls(page: &mut Markup, scene: &Scene, history: &History, language: Langu
     page.close();
 }
 
-fn explanation(page: &mut Markup, sentences: &[Text], language: Language) {
+fn root_causes(page: &mut Markup, causes: &[RootCause], language: Language) {
+    for (label, text) in causes.iter().flat_map(RootCause::labelled) {
+        page.open("p", &[]);
+        page.text("b", &[], tr!("{label}: ", "{label}：", label).in_language(language));
+        page.text("span", &[], text.in_language(language));
+        page.close();
+    }
+}
+
+fn narrative(page: &mut Markup, sentences: &[Sentence], language: Language) {
     if sentences.is_empty() {
         return;
     }
@@ -129,7 +140,7 @@ fn explanation(page: &mut Markup, sentences: &[Text], language: Language) {
     page.text("h2", &[], tr!("What happened", "发生了什么").in_language(language));
     page.open("ol", &[]);
     for sentence in sentences {
-        page.text("li", &[], sentence.in_language(language));
+        page.text("li", &[], sentence.text.in_language(language));
     }
     page.close();
     page.close();
@@ -165,7 +176,8 @@ mod tests {
     use crate::view::test_support::gc_pause;
 
     fn page(history: &History, language: Language) -> String {
-        html(history, &check(history), language)
+        let report = check(history);
+        html(history, &report, &crate::explain::explain(history, &report), language)
     }
 
     #[test]

@@ -1,18 +1,15 @@
 //! Labels and descriptions for scene elements.
 
-use unicode_width::UnicodeWidthStr;
-
+use crate::explain::names::{self, shorten};
+pub(super) use crate::explain::names::{lock_failure, reply};
 use crate::history::{
-    CellId, CodeLocation, Effect, EndReason, FaultEvent, GrantEnd, Guard, Header, KeyChange, LeaveReason, LockFailure,
-    LossReason, Machine, MessageFault, Operation, Outcome, Token,
+    CellId, CodeLocation, Effect, EndReason, FaultEvent, GrantEnd, Guard, Header, KeyChange, LeaveReason, LossReason,
+    Machine, MessageFault, Operation, Outcome, Token,
 };
 use crate::i18n::{Short, Text};
 use crate::time::{Span, Time};
 use crate::tr;
-use crate::wire::{ClientId, Command, NodeId, Reply};
-
-/// The maximum display width of a command argument, in columns.
-const MAX_ARG_WIDTH: usize = 28;
+use crate::wire::{ClientId, Command, NodeId};
 
 /// Looks up client and server names, with a placeholder for unknown ids.
 #[derive(Clone, Copy)]
@@ -43,19 +40,7 @@ impl Names<'_> {
 
     /// Formats a command, replacing a script with its name and truncating long arguments.
     pub fn command(self, command: &Command, location: Option<CodeLocation>) -> String {
-        if command.is_sql() {
-            return command.to_string();
-        }
-        let name = command.name();
-        let mut args = Vec::new();
-        for (index, arg) in command.args().iter().enumerate() {
-            let is_script = index == 1 && matches!(name.as_str(), "EVAL" | "EVALSHA" | "EVAL_RO" | "EVALSHA_RO");
-            args.push(match is_script {
-                true => self.script(location).unwrap_or_else(|| "<script>".into()),
-                false => shorten(&Command::new([arg]).to_string()),
-            });
-        }
-        args.join(" ")
+        names::command(self.0, command, location)
     }
 
     /// Returns a short label, such as `SET NX` or `@release`.
@@ -66,15 +51,9 @@ impl Names<'_> {
             "SET" if flag("NX") => "SET NX".into(),
             "SELECT" if flag("FOR") => "SELECT FOR UPDATE".into(),
             "SELECT" if command.is_sql() => pg_function(command).unwrap_or(name),
-            "EVAL" | "EVALSHA" => self.script(location).unwrap_or(name),
+            "EVAL" | "EVALSHA" => names::script(self.0, location).unwrap_or(name),
             _ => shorten(&name),
         }
-    }
-
-    /// Returns the name of the script on a line of the lock definition, such as `@renew`.
-    fn script(self, location: Option<CodeLocation>) -> Option<String> {
-        let line = self.0.definition.lines().nth(usize::from(location?.line).checked_sub(1)?)?;
-        line.split_whitespace().find(|arg| arg.starts_with('@')).map(str::to_owned)
     }
 }
 
@@ -82,47 +61,6 @@ impl Names<'_> {
 fn pg_function(command: &Command) -> Option<String> {
     let (function, _) = command.arg(1)?.split_once('(')?;
     function.starts_with("pg_").then(|| shorten(function))
-}
-
-fn shorten(arg: &str) -> String {
-    if arg.width() <= MAX_ARG_WIDTH {
-        return arg.to_owned();
-    }
-    let mut short = String::new();
-    for char in arg.chars() {
-        if short.width() >= MAX_ARG_WIDTH - 2 {
-            break;
-        }
-        short.push(char);
-    }
-    short + "…"
-}
-
-/// Formats a reply compactly, without type annotations.
-pub(super) fn reply(reply: &Reply) -> String {
-    match reply {
-        Reply::Integer(number) => number.to_string(),
-        Reply::Nil | Reply::NilArray => "nil".into(),
-        Reply::Error(text) => shorten_reply(text),
-        Reply::Array(items) if is_confirmation(items) => "done".into(),
-        other => shorten_reply(&other.to_string()),
-    }
-}
-
-/// Returns whether `items` acknowledge a SUBSCRIBE or UNSUBSCRIBE.
-fn is_confirmation(items: &[Reply]) -> bool {
-    let confirms = |item: &Reply| match item {
-        Reply::Array(args) => args.first().and_then(Reply::text).is_some_and(|arg| arg.ends_with("subscribe")),
-        _ => false,
-    };
-    !items.is_empty() && items.iter().all(confirms)
-}
-
-fn shorten_reply(text: &str) -> String {
-    match text.char_indices().nth(60) {
-        Some((cut, _)) => format!("{}…", &text[..cut]),
-        None => text.to_owned(),
-    }
 }
 
 pub(super) fn token(token: &Token) -> String {
@@ -212,21 +150,6 @@ pub(super) fn effect_label(operation: Operation, outcome: &Outcome) -> Text {
         (Outcome::Accepted(result), _) => tr!("now {value}", "变为 {value}", value = value(&result.value)),
         (Outcome::Rejected { .. }, _) => Text::new("rejected", "被拒绝"),
         (Outcome::SoldOut, _) => Text::new("sold out", "已售罄"),
-    }
-}
-
-pub(super) fn lock_failure(reason: &LockFailure) -> Text {
-    match reason {
-        LockFailure::Held => Text::new("already held", "锁已被占用"),
-        LockFailure::Expired => Text::new("lease already expired", "租约已过期"),
-        LockFailure::NoQuorum => Text::new("no quorum", "未达到多数派"),
-        LockFailure::NotHolder => Text::new("not the holder", "不是持有者"),
-        LockFailure::TimedOut => Text::new("timed out", "等待回复超时"),
-        LockFailure::Disconnected => Text::new("connection lost", "连接中断"),
-        LockFailure::Error(code) if **code == *LockFailure::UNEXPECTED => {
-            tr!("unexpected reply", "意外的回复")
-        }
-        LockFailure::Error(code) => tr!("error {code}", "错误 {code}", code),
     }
 }
 

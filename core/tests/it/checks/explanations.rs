@@ -386,5 +386,5 @@ fn reports_ttl_unit_mismatch() {
 }
 
 fn explanation(history: &History) -> Vec<locklab_core::i18n::Text> {
-    locklab_core::explain::explain(history, &check(history))
+    locklab_core::explain::explain(history, &check(history)).texts()
 }

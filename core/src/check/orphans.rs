@@ -1,0 +1,70 @@
+//! Collects the `orphan` metric: the intervals in which a valid lease is not in use.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::metrics::extend;
+use super::state::{Lease, RunState};
+use super::totals::Interval;
+use crate::history::{ClientEvent, Event, EventKind, GrantEvent, GrantId, LeaveReason, LockEvent};
+use crate::time::Time;
+use crate::wire::{ClientId, LockId};
+
+/// The orphaned intervals of each lease. The round trip of an undisturbed release is not one.
+#[derive(Clone, Debug, Default)]
+pub struct Orphans {
+    intervals: BTreeMap<(LockId, GrantId), Vec<Interval>>,
+    /// The clients with a release in flight, unless there has been a fault since it began.
+    releasing: BTreeSet<ClientId>,
+}
+
+impl Orphans {
+    /// Advances time from `state.now` to `until`.
+    pub fn elapse(&mut self, state: &RunState, until: Time) {
+        for (lock, lease) in orphaned(state) {
+            let until = until.min(lease.expires_at.unwrap_or(Time::NEVER));
+            extend(self.intervals.entry((lock, lease.grant)).or_default(), state.now, until);
+        }
+    }
+
+    pub fn step(&mut self, before: &RunState, event: &Event) {
+        match &event.kind {
+            EventKind::Client { client, event: ClientEvent::Left { reason: LeaveReason::Releasing, .. } } => {
+                self.releasing.insert(*client);
+            }
+            EventKind::RequestFailed { client, .. }
+            | EventKind::Client {
+                client,
+                event: ClientEvent::Lock { event: LockEvent::Released | LockEvent::ReleaseFailed { .. }, .. },
+            } => {
+                self.releasing.remove(client);
+            }
+            EventKind::Fault(_) => self.releasing.clear(),
+            EventKind::Grant { lock, event: GrantEvent::Ended { grant, by: Some(by), .. } } => {
+                let is_own = before.client(*by).is_some_and(|client| client.last_grant() == Some((*lock, *grant)));
+                if let Some(intervals) = self.intervals.get_mut(&(*lock, *grant)) {
+                    intervals.pop_if(|(_, until)| is_own && self.releasing.contains(by) && *until == before.now);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Returns the union of the intervals. One that outlasts the run ends when the lease expires or, if the run was cut
+    /// off, is open.
+    pub fn finish(&self, state: &RunState) -> Vec<Interval> {
+        let end = |lease: &Lease| lease.expires_at.filter(|_| !state.is_cut_off()).unwrap_or(Time::NEVER);
+        let remaining = orphaned(state).map(|(_, lease)| (state.now, end(lease)));
+        let sorted: BTreeSet<Interval> = self.intervals.values().flatten().copied().chain(remaining).collect();
+        let mut union = Vec::new();
+        sorted.into_iter().for_each(|(from, until)| extend(&mut union, from, until));
+        union
+    }
+}
+
+/// Returns the leases that are valid although their holder is neither in the critical section nor acquiring.
+fn orphaned(state: &RunState) -> impl Iterator<Item = (LockId, &Lease)> {
+    let leases = state.iter_locks().flat_map(|(id, lock)| lock.leases.iter().map(move |lease| (id, lease)));
+    leases.filter(|(lock, lease)| {
+        lease.expires_at.is_none_or(|expiry| expiry > state.now) && state.is_holder_gone(*lock, lease)
+    })
+}

@@ -1,0 +1,298 @@
+//! `no-leak`: a running client does not leave its own lease behind.
+
+use std::hash::{Hash, Hasher};
+use std::sync::Arc;
+
+use crate::check::evidence::Evidence;
+use crate::check::monitor::{PropertyMonitor, Status, status};
+use crate::check::state::RunState;
+use crate::check::{Manner, Property, Violation};
+use crate::history::{
+    ClientEvent, EndReason, Event, EventKind, FaultEvent, GrantEnd, GrantEvent, GrantId, Header, LeaveReason,
+    LockEvent, LockFailure, Phase,
+};
+use crate::time::Time;
+use crate::wire::{ClientId, Command, LockId, NodeId};
+
+/// Caps the count of undelivered commands, so that endless retries have finitely many states.
+const MAX_UNDELIVERED: u8 = 16;
+
+/// Violated if a client outside the critical section keeps a lease in one of these ways:
+///
+/// - its release returns, and has neither ended nor shortened the lease;
+/// - its acquire fails although it was granted the lease and the server has answered since;
+/// - its acquire is sent again, is refused because of that lease, and goes on waiting;
+/// - it starts a renewal after its work has ended, and the renewal extends the lease.
+///
+/// The TTL exists for the remaining cases, which are not violations: a crash, a release that no server could execute,
+/// an acquire with an unknown outcome, and a lease that the application leaves to expire.
+///
+/// Exercised once a client enters a lock that guarantees exclusion.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Monitor {
+    applies: bool,
+    exercised: bool,
+    violated: bool,
+    unused: Vec<UnusedLease>,
+    /// The acquire command whose effects the next events describe.
+    executing: Option<(ClientId, NodeId, Arc<Command>)>,
+    evidence: Evidence,
+}
+
+/// A lease whose holder has not yet entered the critical section, or has left it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct UnusedLease {
+    lock: LockId,
+    grant: GrantId,
+    holder: ClientId,
+    since: Time,
+    stage: Stage,
+    created_by: Option<(NodeId, Arc<Command>)>,
+    /// The release commands that have been sent but not executed.
+    undelivered: u8,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+enum Stage {
+    /// The acquire is in progress.
+    Acquiring {
+        answered: bool,
+        resent: bool,
+    },
+    /// The release is in progress.
+    Releasing {
+        shortened: bool,
+    },
+    /// The holder is done, and the lease may be left to expire.
+    Expiring {
+        renewal_sent: bool,
+    },
+    /// The lease is leaked unless the holder cleans up before time passes.
+    Suspect(Manner),
+    Leaked,
+}
+
+const EXPIRING: Stage = Stage::Expiring { renewal_sent: false };
+const REFUSED_BY_OWN_KEY: Stage = Stage::Acquiring { answered: true, resent: true };
+
+impl Monitor {
+    pub fn new(header: &Header) -> Monitor {
+        Monitor {
+            applies: header.guarantees.exclusion,
+            exercised: false,
+            violated: false,
+            unused: Vec::new(),
+            executing: None,
+            evidence: Evidence::default(),
+        }
+    }
+
+    fn leases_of(&mut self, client: ClientId) -> impl Iterator<Item = &mut UnusedLease> {
+        self.unused.iter_mut().filter(move |lease| lease.holder == client)
+    }
+
+    /// Records a violation for each lease that `leaks` selects.
+    fn report(&mut self, state: &RunState, leaks: impl Fn(&UnusedLease) -> Option<Manner>) {
+        for lease in &mut self.unused {
+            let Some(manner) = leaks(lease) else { continue };
+            (lease.stage, self.violated) = (Stage::Leaked, true);
+            self.evidence.add(lease.violation(state, Time::NEVER).with_manner(manner));
+        }
+    }
+
+    fn confirm_suspects(&mut self, state: &RunState) {
+        self.report(state, |lease| match lease.stage {
+            Stage::Suspect(manner) if lease.is_settled(state) => Some(manner),
+            _ => None,
+        });
+    }
+
+    /// Stops tracking the leases for which `ends_at` gives a time, which also ends their violations.
+    fn close(&mut self, state: &RunState, ends_at: impl Fn(&UnusedLease) -> Option<Time>) {
+        self.unused.retain(|lease| {
+            let Some(until) = ends_at(lease) else { return true };
+            if lease.stage == Stage::Leaked {
+                self.evidence.extend(lease.violation(state, until));
+            }
+            false
+        });
+    }
+
+    fn on_client_event(&mut self, state: &RunState, holder: ClientId, event: &ClientEvent) {
+        match *event {
+            ClientEvent::Entered { lock, .. } => {
+                self.exercised = true;
+                self.close(state, |lease| (lease.holder == holder && lease.lock == lock).then_some(state.now));
+            }
+            ClientEvent::Left { lock, hold, reason } if reason != LeaveReason::Crashed => {
+                let mut sections = state.client(holder).into_iter().flat_map(|client| &client.sections);
+                let is_still_inside = sections.any(|section| section.lock == lock && section.hold != hold);
+                if let Some(lease) = state.valid_lease(holder, lock).filter(|_| !is_still_inside) {
+                    let is_releasing = reason == LeaveReason::Releasing;
+                    let stage = if is_releasing { Stage::Releasing { shortened: false } } else { EXPIRING };
+                    self.unused.push(UnusedLease::new(lock, lease.grant, holder, state.now, stage));
+                }
+            }
+            ClientEvent::Lock { lock, ref event } => {
+                self.leases_of(holder).filter(|lease| lease.lock == lock).for_each(|lease| lease.on_result(event));
+            }
+            _ => {}
+        }
+    }
+
+    fn on_grant_event(&mut self, state: &RunState, lock: LockId, event: &GrantEvent) {
+        match *event {
+            GrantEvent::Granted { grant, holder, .. } if state.section(holder, lock).is_none() => {
+                let waiting = state.client(holder).and_then(|client| client.waiting);
+                let is_acquiring = waiting.is_some_and(|waiting| waiting.lock == lock);
+                let stage = if is_acquiring { Stage::Acquiring { answered: false, resent: false } } else { EXPIRING };
+                let own_command = self.executing.clone().filter(|(client, ..)| *client == holder);
+                let created_by = own_command.map(|(_, node, command)| (node, command));
+                self.unused.push(UnusedLease { created_by, ..UnusedLease::new(lock, grant, holder, state.now, stage) });
+            }
+            GrantEvent::ExpiryChanged { grant, expires_at, by: Some(by) } => {
+                let is_extended = state.lease(lock, grant).is_some_and(|lease| lease.is_extended_by(expires_at));
+                for lease in self.leases_of(by).filter(|lease| lease.is(lock, grant)) {
+                    match &mut lease.stage {
+                        // An acquire that refreshes the lease has recognized it.
+                        Stage::Acquiring { resent, .. } => *resent = false,
+                        Stage::Releasing { shortened } => *shortened |= !is_extended,
+                        Stage::Expiring { .. } | Stage::Suspect(_) | Stage::Leaked => {}
+                    }
+                }
+                self.report(state, |lease| {
+                    let is_renewed = lease.holder == by && lease.stage == Stage::Expiring { renewal_sent: true };
+                    (lease.is(lock, grant) && is_renewed && is_extended).then_some(Manner::RenewedAfterWork)
+                });
+            }
+            GrantEvent::Ended { grant, reason, .. } => {
+                self.report(state, |lease| {
+                    let was_waited_out = reason == GrantEnd::Expired && lease.stage == REFUSED_BY_OWN_KEY;
+                    (lease.is(lock, grant) && was_waited_out && lease.is_settled(state)).then_some(Manner::OwnKey)
+                });
+                self.close(state, |lease| lease.is(lock, grant).then_some(state.now));
+            }
+            GrantEvent::Granted { .. } | GrantEvent::ExpiryChanged { .. } => {}
+        }
+    }
+}
+
+impl PropertyMonitor for Monitor {
+    fn elapse(&mut self, state: &RunState, _: Time) {
+        self.confirm_suspects(state);
+    }
+
+    fn step(&mut self, before: &RunState, event: &Event) {
+        let is_command_effect = match &event.kind {
+            EventKind::Key { by, .. } | EventKind::Grant { event: GrantEvent::Ended { by, .. }, .. } => by.is_some(),
+            kind => matches!(kind, EventKind::Grant { .. }),
+        };
+        self.executing.take_if(|_| !is_command_effect);
+        match &event.kind {
+            EventKind::Sent { client, node, phase, command, .. } => {
+                self.leases_of(*client).for_each(|lease| lease.on_sent(*node, *phase, command));
+            }
+            EventKind::Executed { client: Some(client), node, phase: Phase::Acquire, command, .. } => {
+                self.executing = Some((*client, *node, command.clone()));
+            }
+            EventKind::Executed { client: Some(client), phase: Phase::Release, reply, .. }
+                if !reply.as_ref().is_some_and(|reply| reply.is_transient_error()) =>
+            {
+                self.leases_of(*client).for_each(|lease| lease.undelivered = lease.undelivered.saturating_sub(1));
+            }
+            EventKind::Received { client, phase: Phase::Acquire, reply, .. } if !reply.is_transient_error() => {
+                for lease in self.leases_of(*client) {
+                    if let Stage::Acquiring { answered, .. } = &mut lease.stage {
+                        *answered = true;
+                    }
+                }
+            }
+            EventKind::Client { client, event } => self.on_client_event(before, *client, event),
+            EventKind::Grant { lock, event } => self.on_grant_event(before, *lock, event),
+            EventKind::Fault(FaultEvent::Crashed { client }) => {
+                self.unused.retain(|lease| lease.holder != *client || lease.stage == Stage::Leaked);
+            }
+            EventKind::End(EndReason::Idle) => {
+                self.confirm_suspects(before);
+                self.close(before, |lease| before.lease(lease.lock, lease.grant)?.expires_at);
+            }
+            EventKind::End(EndReason::TimeLimit) => self.confirm_suspects(before),
+            _ => {}
+        }
+    }
+
+    fn status(&self) -> Status {
+        status(self.applies && self.violated, self.applies && self.exercised)
+    }
+
+    fn violations(&self) -> Vec<Violation> {
+        self.evidence.sorted()
+    }
+
+    fn hash_state<H: Hasher>(&self, state: &RunState, hasher: &mut H) {
+        (self.violated, self.exercised).hash(hasher);
+        for UnusedLease { lock, grant, holder, since: _, stage, created_by, undelivered } in &self.unused {
+            // The node is left out so that it does not break symmetry: a quorum acquire is sent to every node.
+            let command = created_by.as_ref().map(|(_, command)| command.args().first());
+            (lock, state.grant_age(*lock, *grant), holder, stage, command, undelivered).hash(hasher);
+        }
+    }
+}
+
+impl UnusedLease {
+    fn new(lock: LockId, grant: GrantId, holder: ClientId, since: Time, stage: Stage) -> UnusedLease {
+        UnusedLease { lock, grant, holder, since, stage, created_by: None, undelivered: 0 }
+    }
+
+    fn is(&self, lock: LockId, grant: GrantId) -> bool {
+        (self.lock, self.grant) == (lock, grant)
+    }
+
+    /// Returns whether the holder is running and has no release on its way.
+    fn is_settled(&self, state: &RunState) -> bool {
+        self.undelivered == 0 && state.client(self.holder).is_some_and(|client| !client.paused)
+    }
+
+    fn on_sent(&mut self, node: NodeId, phase: Phase, command: &Command) {
+        let is_repeat = self.created_by.as_ref().is_some_and(|(to, first)| *to == node && first.is_like(command));
+        match (phase, self.stage) {
+            (_, Stage::Leaked) => {}
+            (Phase::Release, _) => self.undelivered = MAX_UNDELIVERED.min(self.undelivered + 1),
+            (Phase::Renew, Stage::Suspect(_)) if self.undelivered == 0 => {}
+            (Phase::Renew, Stage::Expiring { .. } | Stage::Suspect(_)) => {
+                self.stage = Stage::Expiring { renewal_sent: true };
+            }
+            (Phase::Acquire, REFUSED_BY_OWN_KEY) if is_repeat => self.stage = Stage::Suspect(Manner::OwnKey),
+            (Phase::Acquire, Stage::Acquiring { .. }) if is_repeat => {
+                self.stage = Stage::Acquiring { answered: false, resent: true };
+            }
+            _ => {}
+        }
+    }
+
+    fn on_result(&mut self, event: &LockEvent) {
+        use LockEvent::{AcquireFailed, ReleaseFailed, Released, ReleasedNested};
+        self.stage = match (self.stage, event) {
+            (REFUSED_BY_OWN_KEY, AcquireFailed { .. }) => Stage::Suspect(Manner::OwnKey),
+            (Stage::Acquiring { answered: true, .. }, AcquireFailed { .. }) => Stage::Suspect(Manner::FailedAcquire),
+            (Stage::Acquiring { .. }, AcquireFailed { .. })
+            | (Stage::Releasing { .. }, ReleaseFailed { reason: LockFailure::TimedOut | LockFailure::Disconnected }) => {
+                EXPIRING
+            }
+            (Stage::Releasing { shortened }, Released | ReleasedNested { .. } | ReleaseFailed { .. }) => {
+                if shortened {
+                    EXPIRING
+                } else {
+                    Stage::Suspect(Manner::IneffectiveRelease)
+                }
+            }
+            (stage, _) => stage,
+        };
+    }
+
+    fn violation(&self, state: &RunState, until: Time) -> Violation {
+        let event = state.event_count.saturating_sub(1);
+        let violation = Violation::at(Property::NoLeak, self.since, event, vec![self.holder]);
+        Violation { until, ..violation.with_lock(self.lock).with_grant(Some(self.grant)) }
+    }
+}

@@ -1,0 +1,180 @@
+//! Explains why a command was able to remove or change a lease that was in use.
+
+use super::{CauseKind, Finding, expiry, loss};
+use crate::explain::names;
+use crate::explain::trace::{Call, Lease, NEVER, Trace};
+use crate::history::{EventKind, FaultEvent, LockEvent, Machine, Phase};
+use crate::time::Span;
+use crate::tr;
+use crate::wire::{RecordValue, Reply};
+
+/// Explains the grant event at `position`, which ended `lease` or changed its expiry.
+pub fn interference<'a>(trace: &Trace<'a>, lease: &Lease, position: usize) -> Option<Finding<'a>> {
+    let Some(call) = trace.origin(position) else {
+        return operator(trace, lease, position).or_else(|| (position == lease.end).then(|| loss::lost(trace, lease)));
+    };
+    let (name, holder, operation) = (trace.name(call.client), trace.name(lease.holder), names::phase(call.phase));
+    if call.client == lease.holder {
+        let claim = tr!(
+            "{name}'s own {operation} command removed its lock while {name} still relied on it.",
+            "{name} 仍依赖这把锁时，它自己的{operation}命令却删除了锁。",
+            name,
+            operation
+        );
+        return Some(
+            repeated(trace, call).unwrap_or_else(|| CauseKind::SelfRemoval.at(position, claim).citing([call])),
+        );
+    }
+    let is_takeover = call.phase == Phase::Acquire && position == lease.end;
+    let skew = is_takeover.then(|| fast_clock(trace, lease, call)).flatten();
+    if let Some(finding) = skew.or_else(|| race(trace, lease, call)).or_else(|| shared_token(trace, lease, call)) {
+        return Some(finding);
+    }
+    if is_takeover {
+        let claim = tr!(
+            "{name}'s acquire took the lock away from {holder}, whose lease was still valid.",
+            "{holder} 的租约仍然有效，{name} 的获取操作却夺走了锁。",
+            name,
+            holder
+        );
+        return Some(CauseKind::Overwrite.at(position, claim).citing(preceding_read(trace, call)).citing([call]));
+    }
+    let claim = tr!(
+        "{name}'s {operation} {changed} {holder}'s lock, because no owner check stopped it.",
+        "由于没有有效的持有者校验，{name} 的{operation}操作{changed} {holder} 的锁。",
+        name,
+        operation,
+        changed = names::change(lease, position),
+        holder
+    );
+    Some(CauseKind::NoOwnerCheck.at(position, claim).citing(preceding_read(trace, call)).citing([call]))
+}
+
+fn operator<'a>(trace: &Trace<'a>, lease: &Lease, position: usize) -> Option<Finding<'a>> {
+    let (_, FaultEvent::Operator { command, .. }) = trace.faults(lease.start..position).next_back()? else {
+        return None;
+    };
+    let claim = tr!(
+        "An operator's `{command}` {changed} {holder}'s lock at {at}.",
+        "运维人员在 {at}执行的 `{command}` {changed} {holder} 的锁。",
+        command = names::command(trace.header, command, None),
+        changed = names::change(lease, position),
+        holder = trace.name(lease.holder),
+        at = trace.time(position)
+    );
+    Some(CauseKind::Operator.at(position, claim))
+}
+
+/// Returns the commands that the same operation executed on the same server before `call`, latest first.
+fn predecessors<'a>(trace: &Trace<'a>, call: Call<'a>) -> impl Iterator<Item = Call<'a>> {
+    let start = trace.lock_events(call.client, 0..call.sent).rfind(|(_, event)| match event {
+        LockEvent::Renewed { .. } => call.phase == Phase::Renew,
+        LockEvent::Releasing => call.phase == Phase::Release,
+        event => **event == LockEvent::Acquiring,
+    });
+    let earlier = trace.calls(call.client, call.phase, start.map_or(0, |(position, _)| position)..call.sent);
+    earlier.rev().filter(move |other| other.node == call.node && other.executed != NEVER && !other.is_housekeeping())
+}
+
+fn preceding_read<'a>(trace: &Trace<'a>, call: Call<'a>) -> Option<Call<'a>> {
+    let is_queued = |other: &Call| matches!(other.reply, Some(Reply::Status(_)));
+    let previous = predecessors(trace, call).find(|other| other.wrote || !is_queued(other))?;
+    (!previous.wrote && !previous.is_error() && !previous.command.is_like(call.command)).then_some(previous)
+}
+
+/// Detects that `lease` was granted between another client's check and the command that relied on it.
+pub fn race<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>) -> Option<Finding<'a>> {
+    let check = preceding_read(trace, call).filter(|check| (check.executed..call.executed).contains(&lease.start))?;
+    let claim = tr!(
+        "{name}'s {operation} checks the lock and changes it in separate commands, and {holder} acquired it in between, at {at}.",
+        "{name} 的{operation}操作用两条命令分别检查和修改锁，而 {holder} 恰在两者之间（{at}）获得了锁。",
+        name = trace.name(call.client),
+        operation = names::phase(call.phase),
+        holder = trace.name(lease.holder),
+        at = trace.time(lease.start)
+    );
+    Some(CauseKind::CheckThenAct.at(call.executed, claim).citing([check, call]))
+}
+
+/// Detects that one operation executed `call` twice, and that both executions changed the lock.
+pub fn repeated<'a>(trace: &Trace<'a>, call: Call<'a>) -> Option<Finding<'a>> {
+    let first = predecessors(trace, call).find(|first| call.wrote && first.wrote && first.command == call.command)?;
+    let claim = tr!(
+        "One {operation} by {name} reached the server twice, and the server applied it both times.",
+        "{name} 的同一次{operation}操作两次到达服务器，并且两次都生效了。",
+        name = trace.name(call.client),
+        operation = names::phase(call.phase)
+    );
+    Some(CauseKind::RepeatedCommand.at(call.executed, claim).citing([first, call]))
+}
+
+/// Detects that another client's command presented the token that identifies the holder of `lease`.
+pub fn shared_token<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>) -> Option<Finding<'a>> {
+    let creator = trace.creator(lease)?;
+    let check = preceding_read(trace, call);
+    let own_acquire = trace.calls(call.client, Phase::Acquire, 0..call.sent).rfind(|acquire| acquire.wrote);
+    let is_presented = |token: &&String| {
+        let was_read = check.and_then(|check| check.reply?.text()).as_ref() == Some(*token);
+        // A plain acquire command stores its value without comparing it.
+        let compares = call.phase != Phase::Acquire || (call.wrote && is_script(&call));
+        (compares && has_value(&call, token))
+            || check.is_some_and(|check| has_value(&check, token))
+            || (was_read && own_acquire.is_some_and(|acquire| has_value(&acquire, token)))
+    };
+    let stored = trace.events(creator.executed..lease.start).flat_map(|(_, kind)| match kind {
+        EventKind::Key { record: Some(record), .. } => match &record.value {
+            RecordValue::Text(text) => vec![text],
+            RecordValue::Fields(fields) => fields.keys().chain(fields.values()).collect(),
+            RecordValue::List(items) => items.iter().collect(),
+RecordValue::Scores(members) => members.iter().map(|(member, _)| member).collect(),
+        },
+        _ => Vec::new(),
+    });
+    let is_key = |value: &str| trace.header.locks.iter().any(|lock| lock.key == value);
+    let token = stored.filter(|value| has_value(&creator, value) && !is_key(value)).find(is_presented)?;
+    let claim = tr!(
+        "{name} and {holder} used the same owner token, \"{token}\", so {name}'s {operation} treated {holder}'s lock as its own.",
+        "{name} 和 {holder} 使用了相同的持有者令牌“{token}”，因此 {name} 的{operation}操作把 {holder} 的锁当成了自己的。",
+        name = trace.name(call.client),
+        holder = trace.name(lease.holder),
+        token = names::shorten(token),
+        operation = names::phase(call.phase)
+    );
+    Some(CauseKind::SharedToken.at(call.executed, claim).citing([creator, call]).citing(check))
+}
+
+fn is_script(call: &Call) -> bool {
+    call.command.name().starts_with("EVAL")
+}
+
+/// Returns whether `value` is among the arguments that follow the command's key.
+fn has_value(call: &Call, value: &str) -> bool {
+    let literal = if call.command.is_sql() { format!("'{value}'") } else { value.to_owned() };
+    let mut args = call.command.args().iter().skip(if is_script(call) { 3 } else { 2 });
+    args.any(|arg| arg.to_string_lossy().trim_matches([',', '(', ')']) == literal)
+}
+
+/// Detects a takeover by a client that sends timestamps, and by whose clock the lease had expired.
+fn fast_clock<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>) -> Option<Finding<'a>> {
+    let term = lease.last_term();
+    let taker = expiry::clock_offset(trace, Machine::Client(call.client), call.sent);
+    let skew = taker.saturating_sub(expiry::clock_offset(trace, Machine::Client(lease.holder), term.position));
+    let skew = Span(u64::try_from(skew).ok().filter(|skew| *skew > 0)?);
+    let age = trace.span(term.position..call.executed);
+    let length = trace.length(term).into_iter().chain(trace.header.ttl).min().unwrap_or(Span::ZERO);
+    let large_numbers = |call: Call| -> Vec<u64> {
+        let text = call.command.to_string();
+        let numbers = text.split(|char: char| !char.is_ascii_digit()).filter_map(|digits| digits.parse().ok());
+        numbers.filter(|number| *number >= 10).collect()
+    };
+    let sends_time = trace.origin(term.position).map(large_numbers) != Some(large_numbers(call));
+    let claim = tr!(
+        "{name}'s clock was {skew} ahead of {holder}'s, so {name} treated {holder}'s valid lease as expired and took the lock.",
+        "{name} 的时钟比 {holder} 快 {skew}，因此它把 {holder} 仍然有效的租约当作已到期，夺走了锁。",
+        name = trace.name(call.client),
+        holder = trace.name(lease.holder),
+        skew
+    );
+    (sends_time && age + skew + expiry::TOLERANCE >= length)
+        .then(|| CauseKind::ClientClock.at(lease.end, claim).citing(preceding_read(trace, call)).citing([call]))
+}

@@ -1,0 +1,295 @@
+//! Explains why a lease expired before its holder was done: it was too short, was not renewed, or was used up waiting.
+
+use std::ops::Range;
+
+use super::{CauseKind, Finding, command, liveness, loss};
+use crate::check::state::RunState;
+use crate::explain::names;
+use crate::explain::trace::{Call, Lease, NEVER, Trace};
+use crate::history::{ClientEvent, EventKind, FaultEvent, LockEvent, Machine, MessageFault, Phase};
+use crate::time::{Span, Time};
+use crate::tr;
+use crate::wire::ClientId;
+
+/// The allowance for rounding by servers when durations are compared.
+pub const TOLERANCE: Span = Span::from_millis(3);
+
+/// Explains the expiry of a lease that its holder still relied on.
+pub fn expired<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> {
+    let mut holds = trace.holds.iter().filter(|hold| (hold.client, hold.lock) == (lease.holder, lease.lock));
+    let hold = holds.find(|hold| hold.requested < lease.end && hold.left >= lease.end);
+    let section = hold.map_or(NEVER..NEVER, |hold| hold.entered..hold.left);
+    let own_term = lease.terms.iter().rfind(|term| term.by == Some(lease.holder))?;
+    let is_short = trace.header.ttl.is_some_and(|ttl| trace.span(own_term.position..lease.end) < ttl);
+    let finding = wrong_unit(trace, lease)
+        .filter(|_| is_short)
+        .or_else(|| cut_short(trace, lease))
+        .or_else(|| blocked_inside(trace, lease, section.start))
+        .or_else(|| renewal_stopped(trace, lease, section.end))
+        .or_else(|| renewal_failed(trace, lease, own_term.position))
+        .unwrap_or_else(|| used_up(trace, lease, own_term.position, section));
+    let set_by = trace.origin(own_term.position).filter(|call| call.client == lease.holder && finding.calls.is_empty());
+    Some(finding.citing(set_by))
+}
+
+/// Detects a lease that is 1,000 times longer or shorter than the requested TTL.
+pub fn wrong_unit<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> {
+    let intended = trace.header.ttl?;
+    let (longer, seconds) = (Span(intended.0.saturating_mul(1_000)), intended.0.div_ceil(1_000_000));
+    lease.terms.iter().find_map(|term| {
+        let (length, call) = (trace.length(term)?, trace.origin(term.position));
+        let has_seconds = |call: Call| call.command.args().iter().any(|arg| **arg == *seconds.to_string().as_bytes());
+        let shorter = Span::from_millis(seconds);
+        let is_shorter = length.0.abs_diff(shorter.0) <= TOLERANCE.0 && length.0 < intended.0 / 10;
+        let (actual, mistake) = if length.0.abs_diff(longer.0) <= longer.0 / 1_000 {
+            (
+                longer,
+                tr!("milliseconds were passed to a command that expects seconds", "命令以秒为单位，传入的却是毫秒数"),
+            )
+        } else if is_shorter && call.is_some_and(has_seconds) {
+            (
+                shorter,
+                tr!("seconds were passed to a command that expects milliseconds", "命令以毫秒为单位，传入的却是秒数"),
+            )
+        } else {
+            return None;
+        };
+        let claim = tr!(
+            "The intended TTL is {intended}, but the server received {actual}: {mistake}.",
+            "预期的 TTL 是 {intended}，服务器收到的却是 {actual}：{mistake}。",
+            intended,
+            actual,
+            mistake
+        );
+        Some(CauseKind::WrongTtl.at(term.position, claim).citing(call))
+    })
+}
+
+/// Returns how far a machine's wall clock was ahead before `position`, in microseconds.
+pub fn clock_offset(trace: &Trace, of: Machine, position: usize) -> i64 {
+    trace.events(0..position).fold(0, |current, (_, kind)| match *kind {
+        EventKind::Clock { machine, offset } if machine == of => offset,
+        EventKind::Fault(FaultEvent::ClockJumped { machine, by }) if machine == of => current.saturating_add(by),
+        _ => current,
+    })
+}
+
+/// Detects a lease that ended earlier than its holder had asked for.
+fn cut_short<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> {
+    let (own, last) = (lease.terms.iter().rfind(|term| term.by == Some(lease.holder))?, lease.last_term());
+    let (name, at) = (trace.name(lease.holder), trace.time(lease.end));
+    let was_moved = at + TOLERANCE < own.expires_at.unwrap_or(Time::NEVER);
+    let shortfall = trace.header.ttl.unwrap_or(Span::ZERO) - trace.span(own.position..lease.end);
+    if was_moved && last.by.is_some_and(|by| by != lease.holder) {
+        return command::interference(trace, lease, last.position);
+    }
+    let server_clock = trace.faults(0..lease.end).rev().find_map(|(position, fault)| match *fault {
+        FaultEvent::ClockJumped { machine: Machine::Node(node), by: by @ 1.. }
+            if was_moved && position > own.position =>
+        {
+            Some((node, tr!("jumped forward by {by}", "向前跳了 {by}", by = Span(by.unsigned_abs()))))
+        }
+        FaultEvent::ClockDrifted { machine: Machine::Node(node), ppm: 1.. } if shortfall > TOLERANCE => {
+            Some((node, tr!("ran fast", "走得偏快")))
+        }
+        _ => None,
+    });
+    if let Some((node, error)) = server_clock {
+        let claim = tr!(
+            "{node}'s clock {error}, so {name}'s lease expired early, at {at}.",
+            "{node} 的时钟{error}，使 {name} 的租约提前在 {at}到期。",
+            node = names::node(trace.header, node),
+            error,
+            name,
+            at
+        );
+        return Some(CauseKind::ServerClock.at(lease.end, claim));
+    }
+    if was_moved {
+        let kind = loss::server_fault(trace, lease.holder, own.position..lease.end).map(|finding| finding.kind);
+        let claim = tr!(
+            "After a server failure, the remaining copy of {name}'s lock had an earlier expiry, so the lease ended at {at}.",
+            "服务器故障后，{name} 的锁剩下的副本到期时间更早，租约因此在 {at}结束。",
+            name,
+            at
+        );
+        return kind
+            .map(|kind| kind.at(lease.end, claim))
+            .or_else(|| command::interference(trace, lease, last.position));
+    }
+    let server = clock_offset(trace, Machine::Node(trace.origin(own.position)?.node), own.position);
+    let lag = server.saturating_sub(clock_offset(trace, Machine::Client(lease.holder), own.position));
+    let lag = Span(u64::try_from(lag).ok()?);
+    let claim = tr!(
+        "{name} computed the expiry from its own clock, which was {lag} behind the server's, so its lease ended early, at {at}.",
+        "{name} 用自己的时钟计算到期时间，而它比服务器慢 {lag}，租约因此提前在 {at}结束。",
+        name,
+        lag,
+        at
+    );
+    (lag > TOLERANCE && shortfall + TOLERANCE >= lag).then(|| CauseKind::ClientClock.at(lease.end, claim))
+}
+
+/// Detects a holder that was waiting for a lock when its lease expired.
+fn blocked_inside<'a>(trace: &Trace<'a>, lease: &Lease, entered: usize) -> Option<Finding<'a>> {
+    let state = state_before(trace, lease.end);
+    let client = state.client(lease.holder).filter(|client| !client.paused && entered < lease.end)?;
+    let wanted = client.waiting?.lock;
+    let (rival, _) = state.waiters(lease.lock).find(|(rival, _)| state.section(*rival, wanted).is_some())?;
+    let clients = if wanted == lease.lock { vec![lease.holder] } else { vec![lease.holder, rival] };
+    Some(liveness::circular_wait(trace, &clients, lease.end))
+}
+
+/// Returns the state of the run before the event at `position`.
+pub fn state_before(trace: &Trace, position: usize) -> RunState {
+    let mut state = RunState::new(trace.header);
+    trace.history.events.iter().take(position).for_each(|event| state.step(event));
+    state
+}
+
+/// Detects a holder that saw a renewal fail, and then neither tried again nor reported the loss although it could have.
+fn renewal_stopped<'a>(trace: &Trace<'a>, lease: &Lease, left: usize) -> Option<Finding<'a>> {
+    let holder = lease.holder;
+    let last = trace.calls(holder, Phase::Renew, 0..left).next_back()?;
+    let failed = Some(if last.is_error() { last.received } else { last.failed }).filter(|at| *at < lease.end)?;
+    let previous = trace
+        .calls
+        .iter()
+        .rfind(|call| call.client == holder && call.node == last.node && call.wrote && call.executed < last.sent)?;
+    let interval = trace.span(previous.executed..last.sent);
+    let calm_since = trace.faults(failed..left).next_back().map_or(failed, |(position, _)| position);
+    let had_time = trace.span(calm_since..left).0 > interval.0.saturating_add(interval.0 / 8);
+    let was_told = trace.lock_events(holder, failed..left).any(|(_, event)| *event == LockEvent::Lost);
+    let claim = tr!(
+        "{name} never renewed again after one renewal failed, so its lease expired at {at} while it was still working.",
+        "一次续期失败后，{name} 再也没有续期，租约在 {at}到期，而它仍在工作。",
+        name = trace.name(holder),
+        at = trace.time(lease.end)
+    );
+    (had_time && !was_told && state_before(trace, left).faults.is_empty())
+        .then(|| CauseKind::RenewalStopped.at(failed, claim).citing([last]))
+}
+
+/// Detects renewals that were attempted since the expiry was last set, at `since`, and did not extend the lease.
+fn renewal_failed<'a>(trace: &Trace<'a>, lease: &Lease, since: usize) -> Option<Finding<'a>> {
+    let (name, at, window) = (trace.name(lease.holder), trace.time(lease.end), since..lease.end);
+    if paused_time(trace, lease.holder, window.clone()).0 > trace.span(window.clone()).0 / 2 {
+        return None;
+    }
+    let first = trace.origin(since).filter(|call| call.phase == Phase::Renew).map_or(since, |call| call.sent);
+    let renewals = || trace.calls(lease.holder, Phase::Renew, first..lease.end);
+    let is_unanswered =
+        |call: &Call| call.received > lease.end || call.reply.is_some_and(|reply| reply.is_transient_error());
+    let unanswered = renewals().rfind(is_unanswered);
+    let has_failed = trace
+        .lock_events(lease.holder, window.clone())
+        .any(|(_, event)| matches!(event, LockEvent::RenewFailed { .. }));
+    if unanswered.is_some() || (has_failed && renewals().next().is_none()) {
+        let claim = tr!(
+            "{name} could not get a renewal through, so its lease expired at {at} while it was still working.",
+            "{name} 的续期未能完成，租约在 {at}到期，而它仍在工作。",
+            name,
+            at
+        );
+        return Some(CauseKind::CutOff.at(lease.end, claim).citing(unanswered));
+    }
+    let idle = renewals().next_back().filter(|call| !call.wrote && call.sent > since)?;
+    let claim = tr!(
+        "{name}'s renewal did not extend its valid lease, which expired at {at}.",
+        "{name} 的续期没有延长它仍然有效的租约，租约在 {at}到期。",
+        name,
+        at
+    );
+    (trace.faults(window).next().is_none() || idle.is_error())
+        .then(|| CauseKind::IneffectiveRenewal.at(idle.position(), claim).citing([idle]).citing(trace.creator(lease)))
+}
+
+/// Blames whatever consumed the lease since `since`: a pause or a delay if that covers the overrun, or else the work.
+fn used_up<'a>(trace: &Trace<'a>, lease: &Lease, since: usize, section: Range<usize>) -> Finding<'a> {
+    let (holder, name, at) = (lease.holder, trace.name(lease.holder), trace.time(lease.end));
+    let (length, overrun) = (trace.length(lease.last_term()).unwrap_or(Span::ZERO), trace.span(lease.end..section.end));
+    let late_renewal = trace.calls(holder, Phase::Renew, lease.end..section.end).next();
+    let paused = paused_time(trace, holder, since..section.end);
+    let paused_before = paused_time(trace, holder, since..lease.end);
+    // The lease of a session or a quorum starts before the grant.
+    let has_head_start = since == lease.start && (trace.is_quorum() || trace.creator(lease).is_none());
+    let head_start = trace.header.ttl.filter(|_| has_head_start).map_or(Span::ZERO, |ttl| ttl - length);
+    let acquiring = trace.span(since..section.start) - paused_time(trace, holder, since..section.start);
+    let delayed = head_start + acquiring + delay_time(trace, holder, section.start.max(since)..section.end);
+    let is_enough = |lost: Span| lost + TOLERANCE >= overrun || lost.0 > length.0 / 2;
+    let (kind, reason) =
+        if paused_before > Span::ZERO && paused >= delayed && (is_enough(paused + delayed) || late_renewal.is_some()) {
+            (CauseKind::Pause, tr!("{name} was paused for {paused}", "{name} 暂停了 {paused}", name, paused))
+        } else if delayed > TOLERANCE && is_enough(paused + delayed) {
+            (
+                CauseKind::Delay,
+                tr!("{name} lost {delayed} waiting for replies", "{name} 等待回复用去了 {delayed}", name, delayed),
+            )
+        } else if late_renewal.is_some() && trace.faults(0..lease.end).next().is_none() {
+            (CauseKind::IneffectiveRenewal, tr!("{name} renewed too late", "{name} 续期太晚", name))
+        } else {
+            let reason = tr!(
+                "{name}'s work took longer than its lease, and nothing renewed it after {since}",
+                "{name} 的工作耗时超过了租约，且 {since}之后没有续期",
+                name,
+                since = trace.time(since)
+            );
+            (CauseKind::LongWork, reason)
+        };
+    let moment = match section.start > lease.end {
+        true => tr!("before it entered the critical section", "此时它还未进入临界区"),
+        false => tr!("while it was still in the critical section", "此时它仍在临界区内"),
+    };
+    let claim = tr!(
+        "{reason}, so its {length} lease expired at {at}, {moment}.",
+        "{reason}，因此 {length}的租约在 {at}到期，{moment}。",
+        reason,
+        length,
+        at,
+        moment
+    );
+    kind.at(lease.end, claim).citing(late_renewal.filter(|_| kind == CauseKind::IneffectiveRenewal))
+}
+
+/// Returns how long a client was paused within `range`.
+fn paused_time(trace: &Trace, of: ClientId, range: Range<usize>) -> Span {
+    let (mut total, mut since) = (Span::ZERO, None);
+    for (position, fault) in trace.faults(0..range.end) {
+        match *fault {
+            FaultEvent::Paused { client, .. } if client == of => since = since.or(Some(position.max(range.start))),
+            FaultEvent::Resumed { client } | FaultEvent::Crashed { client } if client == of => {
+                total += since.take().map_or(Span::ZERO, |since| trace.span(since..position));
+            }
+            _ => {}
+        }
+    }
+    total + since.map_or(Span::ZERO, |since| trace.span(since..range.end))
+}
+
+/// Returns how long a running client waited for the resource or for delayed messages within `range`.
+fn delay_time(trace: &Trace, of: ClientId, range: Range<usize>) -> Span {
+    let (mut total, mut asked) = (Span::ZERO, None);
+    for (position, kind) in trace.events(range.clone()) {
+        match *kind {
+            EventKind::Client { client, event: ClientEvent::ResourceRequest { .. } } if client == of => {
+                asked = Some(position)
+            }
+            EventKind::Client {
+                client,
+                event: ClientEvent::ResourceReply { .. } | ClientEvent::ResourceTimeout { .. },
+            }
+            | EventKind::Received { client, phase: Phase::Resource, .. }
+            | EventKind::Fault(FaultEvent::Paused { client, .. })
+                if client == of =>
+            {
+                total += asked.take().map_or(Span::ZERO, |asked| trace.span(asked..position));
+            }
+            EventKind::Fault(
+                FaultEvent::Request { client, fault: MessageFault::Delayed(by), .. }
+                | FaultEvent::Reply { client, fault: MessageFault::Delayed(by), .. },
+            ) if client == of && asked.is_none() => total += by,
+            _ => {}
+        }
+    }
+    total + asked.map_or(Span::ZERO, |asked| trace.span(asked..range.end))
+}

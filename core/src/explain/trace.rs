@@ -1,0 +1,384 @@
+//! An index of a history: its commands, leases and critical sections, and the links between them.
+//!
+//! Every `usize` position in this module is an index into the history's events.
+
+use std::collections::BTreeMap;
+use std::ops::{Range, RangeInclusive};
+
+use super::names;
+use crate::history::{
+    ClientEvent, CodeLocation, EventKind, FaultEvent, GrantEnd, GrantEvent, GrantId, Header, History, LockEvent,
+    LossReason, Mode, NodeRole, Phase, Token,
+};
+use crate::i18n::Text;
+use crate::time::{Span, Time};
+use crate::tr;
+use crate::wire::{ClientId, Command, LockId, NodeId, Reply, RequestId};
+
+/// The position of something that does not happen within the history.
+pub const NEVER: usize = usize::MAX;
+
+/// One delivery of a client's command.
+#[derive(Clone, Copy, Debug)]
+pub struct Call<'a> {
+    pub client: ClientId,
+    pub node: NodeId,
+    pub phase: Phase,
+    pub command: &'a Command,
+    pub location: Option<CodeLocation>,
+    pub reply: Option<&'a Reply>,
+    pub sent: usize,
+    pub executed: usize,
+    pub received: usize,
+    /// Where the client learned that it would get no reply.
+    pub failed: usize,
+    /// Whether the command changed a record or a lease.
+    pub wrote: bool,
+}
+
+/// The life of one grant.
+#[derive(Clone, Debug)]
+pub struct Lease {
+    pub lock: LockId,
+    pub holder: ClientId,
+    pub start: usize,
+    pub end: usize,
+    pub ended_by: Option<(GrantEnd, Option<ClientId>)>,
+    /// The initial expiry, followed by each change.
+    pub terms: Vec<Term>,
+}
+
+/// An expiry time that a lease was given.
+#[derive(Clone, Copy, Debug)]
+pub struct Term {
+    pub position: usize,
+    pub expires_at: Option<Time>,
+    pub by: Option<ClientId>,
+}
+
+/// A critical section and the acquire that preceded it.
+#[derive(Clone, Copy, Debug)]
+pub struct Hold<'a> {
+    pub client: ClientId,
+    pub lock: LockId,
+    pub number: u32,
+    pub mode: Mode,
+    pub token: Option<&'a Token>,
+    /// Whether the acquire reported success.
+    pub acquired: bool,
+    pub requested: usize,
+    pub entered: usize,
+    pub left: usize,
+}
+
+/// The index. Calls and holds are in order of their start.
+pub struct Trace<'a> {
+    pub history: &'a History,
+    pub header: &'a Header,
+    pub calls: Vec<Call<'a>>,
+    pub leases: BTreeMap<(LockId, GrantId), Lease>,
+    pub holds: Vec<Hold<'a>>,
+    /// The index of the call behind each execution, record change and grant event.
+    origins: BTreeMap<usize, usize>,
+}
+
+impl<'a> Trace<'a> {
+    pub fn new(history: &'a History) -> Trace<'a> {
+        let (calls, origins) = index_calls(history);
+        let (leases, holds) = (index_leases(history), index_holds(history));
+        Trace { history, header: &history.header, calls, leases, holds, origins }
+    }
+
+    /// Returns the time of an event, or the end of the run for a later position.
+    pub fn time(&self, position: usize) -> Time {
+        let events = &self.history.events;
+        events.get(position).or(events.last()).map_or(Time::START, |event| event.at)
+    }
+
+    pub fn span(&self, range: Range<usize>) -> Span {
+        self.time(range.end).since(self.time(range.start))
+    }
+
+    pub fn name(&self, client: ClientId) -> String {
+        names::client(self.header, client)
+    }
+
+    pub fn is_quorum(&self) -> bool {
+        self.header.nodes.iter().filter(|node| node.role == NodeRole::Independent).count() > 1
+    }
+
+    pub fn events(&self, range: Range<usize>) -> impl DoubleEndedIterator<Item = (usize, &'a EventKind)> + use<'a> {
+        let events = &self.history.events;
+        (range.start..range.end.min(events.len())).map(move |position| (position, &events[position].kind))
+    }
+
+    pub fn faults(&self, range: Range<usize>) -> impl DoubleEndedIterator<Item = (usize, &'a FaultEvent)> + use<'a> {
+        self.events(range).filter_map(|(position, kind)| match kind {
+            EventKind::Fault(fault) => Some((position, fault)),
+            _ => None,
+        })
+    }
+
+    pub fn lock_events(
+        &self,
+        of: ClientId,
+        range: Range<usize>,
+    ) -> impl DoubleEndedIterator<Item = (usize, &'a LockEvent)> + use<'a> {
+        self.events(range).filter_map(move |(position, kind)| match kind {
+            EventKind::Client { client, event: ClientEvent::Lock { event, .. } } if *client == of => {
+                Some((position, event))
+            }
+            _ => None,
+        })
+    }
+
+    /// Returns the commands that a client sent within `range`.
+    pub fn calls(
+        &self,
+        client: ClientId,
+        phase: Phase,
+        range: Range<usize>,
+    ) -> impl DoubleEndedIterator<Item = Call<'a>> {
+        let [from, to] = [range.start, range.end].map(|limit| self.calls.partition_point(|call| call.sent < limit));
+        self.calls[from..to.max(from)].iter().copied().filter(move |call| call.client == client && call.phase == phase)
+    }
+
+    /// Returns the last use of each different command within `range`, in order: the last attempt of an operation.
+    pub fn last_attempt(&self, client: ClientId, phase: Phase, range: Range<usize>) -> Vec<Call<'a>> {
+        const MAX_CITED: usize = 3;
+        const MAX_SEARCHED: usize = 64;
+        let mut attempt: Vec<Call> = Vec::new();
+        for call in self.calls(client, phase, range).rev().take(MAX_SEARCHED) {
+            let is_same = |other: &Call| other.location == call.location && other.command.name() == call.command.name();
+            if attempt.len() < MAX_CITED && !call.is_housekeeping() && !attempt.iter().any(is_same) {
+                attempt.insert(0, call);
+            }
+        }
+        attempt
+    }
+
+    /// Returns the command that caused the event at `position`.
+    pub fn origin(&self, position: usize) -> Option<Call<'a>> {
+        self.origins.get(&position).map(|index| self.calls[*index])
+    }
+
+    /// Returns the holder's command that created a lease. A queued client is granted the lock without one.
+    pub fn creator(&self, lease: &Lease) -> Option<Call<'a>> {
+        self.origin(lease.start).filter(|call| call.client == lease.holder)
+    }
+
+    /// Returns the client's latest critical section that began at or before `position`.
+    pub fn hold_at(&self, client: ClientId, lock: Option<LockId>, position: usize) -> Option<&Hold<'a>> {
+        let earlier = &self.holds[..self.holds.partition_point(|hold| hold.entered <= position)];
+        earlier.iter().rfind(|hold| hold.client == client && lock.is_none_or(|lock| hold.lock == lock))
+    }
+
+    /// Returns the leases of a lock that exist at some point of `range`, oldest first.
+    pub fn leases_during(&self, lock: LockId, range: Range<usize>) -> impl DoubleEndedIterator<Item = &Lease> {
+        let overlaps = move |lease: &&Lease| lease.lock == lock && lease.start <= range.end && lease.end > range.start;
+        self.leases.values().filter(overlaps)
+    }
+
+    /// Returns how long a term was to last, without the millisecond that servers add by rounding.
+    pub fn length(&self, term: &Term) -> Option<Span> {
+        let length = term.expires_at?.since(self.time(term.position));
+        let rounded = Span::from_millis(length.as_millis() / 10 * 10);
+        let is_close = |nominal: &Span| *nominal > Span::ZERO && nominal.0.abs_diff(length.0) <= 2_000;
+        Some(self.header.ttl.into_iter().chain([rounded]).find(is_close).unwrap_or(length))
+    }
+
+    /// Formats a command with its reply and its place in the definition: `` `GET lock` → "A-1" (line 4) ``.
+    pub fn cite(&self, call: &Call) -> Text {
+        let command = names::command(self.header, call.command, call.location);
+        let reply = call.reply.map_or_else(|| tr!("no reply", "无回复"), |reply| Text::same(names::reply(reply)));
+        let node = (self.header.nodes.len() > 1).then(|| Text::same(names::node(self.header, call.node)));
+        let line = call.location.map(|at| tr!("line {line}", "第 {line} 行", line = at.line.to_string()));
+        let script = self.script_lines(call).map(|lines| match [lines.start(), lines.end()].map(u16::to_string) {
+            [from, to] if from == to => tr!("script on line {from}", "脚本见第 {from} 行", from),
+            [from, to] => tr!("script on lines {from}-{to}", "脚本见第 {from}-{to} 行", from, to),
+        });
+        let is_unheard = call.reply.is_some() && call.received == NEVER && call.failed != NEVER;
+        let unheard = is_unheard.then(|| tr!("reply not received", "回复未送达"));
+        let notes = Text::join_clauses([node, line, script, unheard].into_iter().flatten());
+        match notes.english() {
+            "" => tr!("`{command}` → {reply}", "`{command}` → {reply}", command, reply),
+            _ => tr!("`{command}` → {reply} ({notes})", "`{command}` → {reply}（{notes}）", command, reply, notes),
+        }
+    }
+
+    /// Returns the definition lines of the script that a command runs.
+    pub fn script_lines(&self, call: &Call) -> Option<RangeInclusive<u16>> {
+        let heading = format!("script {}:", names::script(self.header, call.location)?.trim_start_matches('@'));
+        let lines = (1..u16::MAX).zip(self.header.definition.lines()).filter(|(_, line)| !line.trim().is_empty());
+        let mut lines = lines.skip_while(|(_, line)| !line.trim_start().starts_with(&heading));
+        let indent = |line: &str| line.len() - line.trim_start().len();
+        let outer = indent(lines.next()?.1);
+        let mut body = lines.take_while(|(_, line)| indent(line) > outer).map(|(number, _)| number);
+        let first = body.next()?;
+        Some(first..=body.last().unwrap_or(first))
+    }
+}
+
+impl Call<'_> {
+    /// Returns where the command was executed or, if it never was, where it was sent.
+    pub fn position(&self) -> usize {
+        if self.executed == NEVER { self.sent } else { self.executed }
+    }
+
+    pub fn is_error(&self) -> bool {
+        self.reply.is_some_and(|reply| reply.error_code().is_some())
+    }
+
+    /// Returns whether the command neither reads nor writes data.
+    pub fn is_housekeeping(&self) -> bool {
+        const NAMES: [&str; 10] =
+            ["BEGIN", "CLIENT", "HELLO", "INFO", "MULTI", "PUBLISH", "SCRIPT", "SUBSCRIBE", "UNSUBSCRIBE", "UNWATCH"];
+        NAMES.contains(&self.command.name().as_str())
+    }
+}
+
+impl Lease {
+    /// Returns the expiry that was set last.
+    pub fn last_term(&self) -> &Term {
+        self.terms.last().expect("a lease has an initial term")
+    }
+}
+
+fn index_calls(history: &History) -> (Vec<Call<'_>>, BTreeMap<usize, usize>) {
+    let (mut calls, mut origins) = (Vec::<Call>::new(), BTreeMap::new());
+    let mut requests: BTreeMap<(ClientId, RequestId), usize> = BTreeMap::new();
+    let mut executing: Option<usize> = None;
+    for (position, event) in history.events.iter().enumerate() {
+        let previous = executing.take();
+        match event.kind {
+            EventKind::Sent { client, node, request, phase, location, ref command } => {
+                requests.insert((client, request), calls.len());
+                let (sent, [executed, received, failed], reply, wrote) = (position, [NEVER; 3], None, false);
+                calls.push(Call {
+                    client,
+                    node,
+                    phase,
+                    command,
+                    location,
+                    reply,
+                    sent,
+                    executed,
+                    received,
+                    failed,
+                    wrote,
+                });
+            }
+            EventKind::Executed { client: Some(client), node, request, phase, ref command, ref reply } => {
+                let known = request.and_then(|request| requests.get(&(client, request)).copied());
+                let known = known.filter(|index| *calls[*index].command == **command);
+                // A second delivery is a call of its own.
+                let index = known.filter(|index| calls[*index].executed == NEVER).unwrap_or(calls.len());
+                let location = known.and_then(|index| calls[index].location);
+                let (sent, failed) = calls.get(index).map_or((position, NEVER), |call| (call.sent, call.failed));
+                let (reply, executed, received, wrote) = (reply.as_deref(), position, NEVER, false);
+                let call =
+                    Call { client, node, phase, command, location, reply, sent, executed, received, failed, wrote };
+                match calls.get_mut(index) {
+                    Some(known) => *known = call,
+                    None => calls.push(call),
+                }
+                executing = Some(index);
+            }
+            EventKind::Received { client, request, ref reply, .. } => {
+                if let Some(call) = requests.get(&(client, request)).map(|index| &mut calls[*index]) {
+                    (call.received, call.reply) = (position, call.reply.or(Some(&**reply)));
+                }
+            }
+            EventKind::RequestFailed {
+                client,
+                request,
+                reason: LossReason::Disconnected | LossReason::TimedOut,
+                ..
+            } => {
+                if let Some(index) = requests.get(&(client, request)) {
+                    calls[*index].failed = position;
+                }
+            }
+            EventKind::Key { by: None, .. } | EventKind::Grant { event: GrantEvent::Ended { by: None, .. }, .. } => {
+                // A lazy expiry can come between a command and its effects.
+                executing = previous.filter(|index| history.events[calls[*index].executed].at == event.at);
+                continue;
+            }
+            EventKind::Key { .. } | EventKind::Grant { .. } | EventKind::Effect(_) => {
+                executing = previous.inspect(|index| calls[*index].wrote = true);
+            }
+            _ => {}
+        }
+        origins.extend(executing.map(|index| (position, index)));
+    }
+    (calls, origins)
+}
+
+fn index_leases(history: &History) -> BTreeMap<(LockId, GrantId), Lease> {
+    let mut leases = BTreeMap::new();
+    for (position, event) in history.events.iter().enumerate() {
+        let EventKind::Grant { lock, ref event } = event.kind else { continue };
+        match *event {
+            GrantEvent::Granted { grant, holder, expires_at, .. } => {
+                let terms = vec![Term { position, expires_at, by: Some(holder) }];
+                leases
+                    .insert((lock, grant), Lease { lock, holder, start: position, end: NEVER, ended_by: None, terms });
+            }
+            GrantEvent::ExpiryChanged { grant, expires_at, by } => {
+                leases.entry((lock, grant)).and_modify(|lease| lease.terms.push(Term { position, expires_at, by }));
+            }
+            GrantEvent::Ended { grant, reason, by } => {
+                let end = (position, Some((reason, by)));
+                leases.entry((lock, grant)).and_modify(|lease| (lease.end, lease.ended_by) = end);
+            }
+        }
+    }
+    leases
+}
+
+fn index_holds(history: &History) -> Vec<Hold<'_>> {
+    let mut holds: Vec<Hold> = Vec::new();
+    let mut open: Vec<usize> = Vec::new();
+    let mut acquires: BTreeMap<ClientId, (usize, bool, Option<&Token>)> = BTreeMap::new();
+    for (position, event) in history.events.iter().enumerate() {
+        let (client, leaves) = match event.kind {
+            EventKind::Client { client, event: ClientEvent::Left { hold, .. } } => (client, Some(hold)),
+            EventKind::Client { client, event: ClientEvent::Finished { .. } }
+            | EventKind::Fault(FaultEvent::Crashed { client }) => (client, None),
+            EventKind::Client { client, event: ClientEvent::Lock { ref event, .. } } => {
+                let acquire = acquires.entry(client).or_default();
+                match event {
+                    LockEvent::Acquiring => *acquire = (position, false, None),
+                    LockEvent::Acquired { token, .. } => *acquire = (acquire.0, true, token.as_ref()),
+                    _ => {}
+                }
+                continue;
+            }
+            EventKind::Client { client, event: ClientEvent::Entered { lock, hold: number, mode } } => {
+                let (requested, acquired, token) = acquires.get(&client).copied().unwrap_or((0, true, None));
+                open.push(holds.len());
+                holds.push(Hold {
+                    client,
+                    lock,
+                    number,
+                    mode,
+                    token,
+                    acquired,
+                    requested,
+                    entered: position,
+                    left: NEVER,
+                });
+                continue;
+            }
+            _ => continue,
+        };
+        open.retain(|index| {
+            let hold = &mut holds[*index];
+            if hold.client == client && leaves.is_none_or(|number| number == hold.number) {
+                hold.left = position;
+            }
+            hold.left == NEVER
+        });
+    }
+    holds
+}
