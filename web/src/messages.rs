@@ -344,6 +344,8 @@ pub fn topic(name: &str, language: Language) -> &str {
         "release" => ("Releasing another client's lock", "误删他人的锁"),
         "expiry" => ("Lease expiry", "租约提前到期"),
         "renewal" => ("Renewal and watchdogs", "续期与看门狗"),
+        "sentinel" => ("Redis Sentinel", "Redis Sentinel（哨兵）"),
+        "cluster" => ("Redis Cluster", "Redis Cluster（集群）"),
         "failover" => ("Failover and replicas", "故障转移与副本"),
         "fencing" => ("Fencing tokens", "防护令牌"),
         "resource" => ("Guarding the resource", "保护资源"),

@@ -12,8 +12,11 @@ use crate::deadline::IO_TIMEOUT;
 pub use crate::postgres::connection::Connection as PostgresConnection;
 use crate::postgres::endpoint::PostgresEndpoint;
 use crate::postgres::server::PostgresServer;
+use crate::process::ports::free_port;
 pub use crate::proxy::connection::Connection as RedisConnection;
-use crate::redis::server::{Persistence, RedisProgram, RedisServer};
+use crate::redis::deployment::cluster::{self, Ports};
+use crate::redis::deployment::sentinel::{self, Sentinels};
+use crate::redis::server::{Persistence, RedisProgram, RedisServer, start_replication, wait_for};
 
 /// A `redis-server` without persistence. Killed on drop.
 pub struct TestRedis {
@@ -45,6 +48,69 @@ impl TestRedis {
     pub fn connect(&self) -> RedisConnection {
         RedisConnection::connect(self.server.address(), IO_TIMEOUT).unwrap()
     }
+}
+
+/// A master named `locklab` with one replica and three Sentinels. Killed on drop.
+pub struct TestSentinel {
+    sentinels: Sentinels,
+    servers: [RedisServer; 2],
+    _dir: TempDir,
+}
+
+impl TestSentinel {
+    /// Starts the servers on the real clock.
+    pub fn start() -> TestSentinel {
+        let dir = tempfile::tempdir().unwrap();
+        let servers = [(); 2].map(|()| start_member(&dir, free_port().unwrap(), sentinel::SERVER_ARGS));
+        let [master, replica] = &servers;
+        start_replication(replica, master.address(), master).unwrap();
+        let (program, port) = (RedisProgram::find().unwrap(), master.address().port());
+        let sentinels = Sentinels::start(&program, dir.path(), port, Span::from_secs(30), None).unwrap();
+        TestSentinel { sentinels, servers, _dir: dir }
+    }
+
+    /// Returns the loopback port of a Sentinel.
+    pub fn port(&self) -> u16 {
+        self.sentinels.ports[0]
+    }
+
+    /// Returns the loopback ports of the master and the replica.
+    pub fn data_ports(&self) -> Vec<u16> {
+        self.servers.iter().map(|server| server.address().port()).collect()
+    }
+}
+
+/// A Redis Cluster of three masters. Killed on drop.
+pub struct TestCluster {
+    servers: [RedisServer; 3],
+    _dir: TempDir,
+}
+
+impl TestCluster {
+    /// Starts the servers on the real clock, which takes two seconds.
+    pub fn start() -> TestCluster {
+        let dir = tempfile::tempdir().unwrap();
+        let nodes = [(); 3].map(|()| Ports { data: free_port().unwrap(), bus: free_port().unwrap() });
+        let servers = [0, 1, 2].map(|index: usize| {
+            let args = cluster::configure(dir.path(), &nodes, 1, index).unwrap();
+            start_member(&dir, nodes[index].data, &format!("{args} --cluster-port {}", nodes[index].bus))
+        });
+        for server in &servers {
+            let mut connection = server.connect().unwrap();
+            wait_for("the start of the cluster", || cluster::is_serving(&mut connection)).unwrap();
+        }
+        TestCluster { servers, _dir: dir }
+    }
+
+    /// Returns the loopback ports, in the order of their hash slots.
+    pub fn ports(&self) -> Vec<u16> {
+        self.servers.iter().map(|server| server.address().port()).collect()
+    }
+}
+
+fn start_member(dir: &TempDir, port: u16, args: &str) -> RedisServer {
+    let (dir, args) = (dir.path().join(port.to_string()), args.split(' ').map(String::from).collect());
+    RedisServer::start_on(port, &RedisProgram::find().unwrap(), dir, Persistence::Disabled, args, None).unwrap()
 }
 
 /// A PostgreSQL server with an empty database. Stopped on drop.

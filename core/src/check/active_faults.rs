@@ -24,13 +24,14 @@ pub struct ActiveFaults {
     pub last_change: Option<Time>,
     /// The start of the current period in which some server is down or partitioned.
     pub unreachable_since: Option<Time>,
-    masters: Arc<[NodeId]>,
+    /// The first server and the current master of each shard.
+    masters: Arc<[(NodeId, NodeId)]>,
 }
 
 impl ActiveFaults {
     pub fn new(header: &Header) -> ActiveFaults {
         let nodes = (0..).map(NodeId).zip(&header.nodes);
-        let masters = nodes.filter(|(_, node)| node.role == NodeRole::Master).map(|(id, _)| id).collect();
+        let masters = nodes.filter(|(_, node)| node.role == NodeRole::Master).map(|(id, _)| (id, id)).collect();
         ActiveFaults { active: Vec::new(), last_change: None, unreachable_since: None, masters }
     }
 
@@ -50,7 +51,8 @@ impl ActiveFaults {
             FaultEvent::Up { node, .. } => self.remove(Fault::Down(*node)),
             // Clients now use the promoted server, so faults on the old master no longer count.
             FaultEvent::Promoted { node } => {
-                for master in std::mem::replace(&mut self.masters, [*node].into()).iter().copied() {
+                let shard = Arc::make_mut(&mut self.masters).iter_mut().rfind(|(first, _)| *first <= *node);
+                if let Some(master) = shard.map(|(_, master)| std::mem::replace(master, *node)) {
                     self.remove(Fault::Down(master));
                     self.active.retain(
                         |fault| !matches!(fault, Fault::Partition(from, to) if involves(*from, *to, Machine::Node(master))),

@@ -54,6 +54,16 @@ pub fn describe(explainer: &Explainer, position: usize, at: Time, fault: &FaultE
                 node = server(node)
             )
         }
+        FaultEvent::FailureDetected { node } => {
+            tr!("At {at}, {node} was declared failed.", "{at}时，{node} 被判定为故障。", at, node = server(node))
+        }
+        FaultEvent::Demoted { node, master } => tr!(
+            "At {at}, {node} became a replica of {master} and lost its unreplicated writes.",
+            "{at}时，{node} 降为 {master} 的副本，丢失了尚未复制的写入。",
+            at,
+            node = server(node),
+            master = server(master)
+        ),
         FaultEvent::Promoted { node } => {
             tr!("At {at}, {node} was promoted to master.", "{at}时，{node} 被提升为主节点。", at, node = server(node))
         }

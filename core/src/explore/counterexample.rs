@@ -157,7 +157,7 @@ fn with_duration(injected: &InjectedFault) -> FaultKind {
         FaultKind::Partition { from, to, .. } => FaultKind::Partition { from, to, duration },
         FaultKind::Failover { to, .. } => FaultKind::Failover { to, after: duration.unwrap_or(FOREVER) },
         // `data_kept` has no meaning without a restart.
-        FaultKind::Down { node, data_kept, .. } => {
+        FaultKind::Down { node, data_kept: data_kept @ Some(_), .. } => {
             FaultKind::Down { node, restart: Some(duration.unwrap_or(FOREVER)), data_kept }
         }
         kind => kind,

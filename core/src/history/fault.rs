@@ -37,8 +37,12 @@ pub enum FaultEvent {
     Down { node: NodeId },
     /// A server restarted, with or without its data.
     Up { node: NodeId, data_kept: bool },
-    /// A replica was promoted to master, and clients switched to it.
+    /// The Sentinels or the cluster agreed that a master has failed.
+    FailureDetected { node: NodeId },
+    /// A replica was promoted to the master of its shard.
     Promoted { node: NodeId },
+    /// A former master became a replica of `master`, whose data replaces its own.
+    Demoted { node: NodeId, master: NodeId },
     /// The network between two machines was partitioned.
     Partitioned { from: Machine, to: Machine },
     /// A partition healed.

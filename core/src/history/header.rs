@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::{CellId, Environment};
 use crate::i18n::Text;
 use crate::time::Span;
+use crate::wire::NodeId;
 
 /// Describes a run. Checkers and renderers rely on the header and never see the scenario.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -44,6 +45,12 @@ impl Header {
     pub fn untracked(&self) -> Option<&Text> {
         self.locks.iter().find_map(|lock| lock.untracked.as_ref())
     }
+
+    /// Identifies a server's shard by its initial master. Only a Redis Cluster has more than one.
+    pub fn shard_of(&self, node: NodeId) -> NodeId {
+        let mut up_to_node = self.nodes.iter().take(usize::from(node.0) + 1);
+        NodeId(up_to_node.rposition(|node| node.role == NodeRole::Master).unwrap_or(0) as u8)
+    }
 }
 
 /// The guarantees that a lock claims. They determine which properties apply.
@@ -81,8 +88,10 @@ pub struct NodeInfo {
 pub enum NodeRole {
     /// A standalone server or a master.
     Master,
-    /// A replica of the master.
+    /// A replica of the nearest master before it in [`Header::nodes`].
     Replica,
+    /// The Sentinels that monitor the master.
+    Sentinel,
     /// One of several independent nodes, as in Redlock.
     Independent,
 }

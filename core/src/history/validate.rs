@@ -53,8 +53,10 @@ impl Ids<'_> {
             | FaultEvent::Resumed { client }
             | FaultEvent::Crashed { client }
             | FaultEvent::Restarted { client } => self.client(*client),
+            FaultEvent::Demoted { node, master } => self.node(*node).and(self.node(*master)),
             FaultEvent::Down { node }
             | FaultEvent::Up { node, .. }
+            | FaultEvent::FailureDetected { node }
             | FaultEvent::Promoted { node }
             | FaultEvent::Slowed { node, .. }
             | FaultEvent::Evicted { node, .. }

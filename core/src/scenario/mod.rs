@@ -9,6 +9,7 @@ mod format;
 pub mod library;
 mod milestone;
 mod parse;
+mod replication;
 mod set;
 mod settings;
 mod verify;
@@ -22,6 +23,7 @@ pub use fault::{Fault, FaultKind, FaultTime, MessageDirection, Trigger};
 pub use format::{format_fault_time, format_faults};
 pub use milestone::Milestone;
 pub use parse::{MAX_LATENCY, fault_keys, file_keys};
+pub use replication::{FailoverMode, MAX_SHARDS, Replication};
 pub use set::{SetError, set, settings};
 pub use settings::{
     ClientSettings, DatabaseSettings, LinkSettings, LockSettings, Memory, NetworkSettings, Persistence, ResourceHome,

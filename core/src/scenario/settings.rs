@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use super::{FailoverMode, Replication};
 use crate::history::{CellId, Guard, Machine, Mode, ResourceKind};
 use crate::locks::{TokenFormat, Value};
 use crate::servers::redis::Version;
 use crate::time::{Span, Time};
-use crate::wire::LockId;
+use crate::wire::{LockId, NodeId, slot_shard};
 use crate::worker::{Reaction, Step};
 
 /// The server configuration.
@@ -50,10 +51,13 @@ pub struct DatabaseSettings {
 pub enum Topology {
     /// One Redis, `redis`.
     Single,
-    /// A master, `redis`, and its replicas, `replica-1` and so on, each with its replication lag.
+    /// A master, `redis`, and its replicas, `replica-1` and so on, with `sentinels` if Sentinel manages them.
+    /// A cluster has `master-1` with `replica-1`, `master-2` with `replica-2` and so on.
     Replicated {
-        /// The lag of each replica.
+        /// The lag of each replica of a master.
         lags: Vec<Span>,
+        /// The way in which the servers are managed and used.
+        replication: Replication,
     },
     /// Independent Redis nodes: `node-1` and so on.
     Independent {
@@ -78,17 +82,33 @@ impl Topology {
         matches!(self, Topology::Single | Topology::Replicated { .. } | Topology::Independent { .. })
     }
 
-    /// Returns the server names, indexed by [`NodeId`](crate::wire::NodeId).
+    /// Returns the replication settings, which are the defaults for a topology without replication.
+    pub fn replication(&self) -> Replication {
+        match self {
+            Topology::Replicated { replication, .. } => *replication,
+            _ => Replication::new(FailoverMode::Manual),
+        }
+    }
+
+    /// Returns the number of servers that hold the same data: a master and its replicas.
+    pub fn shard_size(&self) -> usize {
+        match self {
+            Topology::Replicated { lags, .. } => 1 + lags.len(),
+            _ => 1,
+        }
+    }
+
+    /// Returns the initial master of a hash slot. Outside a cluster, this is the first server.
+    pub fn slot_master(&self, slot: u16) -> NodeId {
+        NodeId((slot_shard(slot, self.replication().shards) * self.shard_size()) as u8)
+    }
+
+    /// Returns the server names, indexed by [`NodeId`].
     pub fn names(&self) -> Vec<Arc<str>> {
-        let numbered =
-            |role: &str, count: usize| (1..=count).map(|number| Arc::from(format!("{role}-{number}"))).collect();
         match self {
             Topology::Single => vec![Arc::from("redis")],
-            Topology::Replicated { lags } => {
-                let replicas: Vec<Arc<str>> = numbered("replica", lags.len());
-                [Arc::from("redis")].into_iter().chain(replicas).collect()
-            }
-            Topology::Independent { nodes } => numbered("node", usize::from(*nodes)),
+            Topology::Replicated { lags, replication } => replication.names(lags.len()),
+            Topology::Independent { nodes } => (1..=*nodes).map(|number| Arc::from(format!("node-{number}"))).collect(),
             Topology::ZooKeeper => vec![Arc::from("zookeeper")],
             Topology::Etcd => vec![Arc::from("etcd")],
             Topology::Kubernetes => vec![Arc::from("kubernetes")],

@@ -6,6 +6,7 @@
 
 use std::sync::Arc;
 
+use super::FailoverStep;
 use crate::history::{KeyChange, Outcome};
 use crate::resource::ResourceRequest;
 pub use crate::servers::Delivery;
@@ -17,6 +18,9 @@ use crate::worker::{Input, Output};
 pub trait Backend {
     /// An infrastructure failure, as opposed to an injected fault. The simulated backend cannot fail.
     type Error;
+
+    /// Whether real Sentinels or cluster nodes decide on failovers. Otherwise the world models their decisions.
+    const DECIDES_FAILOVER: bool = false;
 
     /// Advances to `now` and returns the time reached. A real-time backend sleeps and may overshoot.
     fn advance_to(&mut self, now: Time) -> Result<Time, Self::Error> {
@@ -79,6 +83,21 @@ pub trait Backend {
     fn full_sync(&mut self, at: NodeContext<'_>, master: NodeId) -> Result<(), Self::Error>;
     /// Promotes a replica to master.
     fn promote(&mut self, at: NodeContext<'_>) -> Result<(), Self::Error>;
+    /// Records that `node` now replicates `master`. A full synchronization follows once the two can communicate.
+    fn follow(&mut self, _node: NodeId, _master: NodeId) {}
+    /// Partitions or reconnects two servers.
+    fn set_server_link(&mut self, _from: NodeId, _to: NodeId, _is_up: bool) -> Result<(), Self::Error> {
+        Ok(())
+    }
+    /// Makes a modelled cluster node reject or accept commands.
+    fn set_cluster_down(&mut self, _node: NodeId, _is_down: bool) {}
+    /// Sets whether a modelled master counts a replica towards `min-replicas-to-write`.
+    fn set_good_replica(&mut self, _master: NodeId, _replica: NodeId, _is_good: bool) {}
+    /// Returns the current state of real servers as steps, including steps that are already known. Returns `None` if
+    /// nothing more will change before the next fault or recovery.
+    fn poll_failover(&mut self) -> Result<Option<Vec<FailoverStep>>, Self::Error> {
+        Ok(None)
+    }
     /// Kills a server and returns the resulting record changes. For example, etcd leases stop expiring.
     fn stop_server(&mut self, at: NodeContext<'_>) -> Result<Vec<RecordChange>, Self::Error>;
     /// Restarts a server with or without its data.

@@ -53,6 +53,9 @@ impl<B: Backend, S: Sink> World<B, S> {
             }
             ClientItem::Reply { node, request, phase, reply } => {
                 self.emit(|| EventKind::Received { client, node, request, phase, reply: reply.clone() });
+                if self.follow_redirect(client, node, request, phase) {
+                    return Ok(());
+                }
                 self.inject_at(InjectionPoint::Received(client))?;
                 if !self.is_running(client) {
                     // A fault hit between the reply's arrival and its handling. Defer the reply until the client
@@ -92,7 +95,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             match self.backend.drive(client, self.local_time(client), input.take()) {
                 Err(error) => return Err(error),
                 Ok(Output::Send { to, request, phase, code: location, command }) => {
-                    let node = self.route(client, to);
+                    let node = self.route(client, to, phase, &command);
                     self.emit(|| EventKind::Sent { client, node, request, phase, location, command: command.clone() });
                     if phase == Phase::Resource {
                         self.emit_resource_request(client, request, operation_of(&command));
@@ -204,6 +207,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         state.interrupted = false;
         state.finished = false;
         let (incarnation, holds) = (state.incarnation, state.holds);
+        self.discover_masters(client);
         self.backend.spawn(client, incarnation, holds)?;
         if incarnation > 1 {
             self.emit(|| EventKind::Fault(FaultEvent::Restarted { client }));

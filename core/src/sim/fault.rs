@@ -48,7 +48,12 @@ impl<B: Backend, S: Sink> World<B, S> {
                     return Ok(false);
                 }
                 self.schedule_recovery(*restart, Recovery::Up { node: *node, data_kept });
-                self.stop_server(*node, data_kept && (restart.is_some() || self.adversary.is_some()))?;
+                // Whether the locks of a monitored master survive is only known at its failover or restart.
+                let may_fail_over = self.plan.is_replicated
+                    && self.plan.replication.is_automatic()
+                    && self.shard(*node).master == *node;
+                let may_restart = restart.is_some() || self.adversary.is_some();
+                self.stop_server(*node, may_fail_over || (data_kept && may_restart))?;
             }
             FaultKind::Failover { to, after } => self.fail_over(*to, *after)?,
             FaultKind::Promote { to } => return self.promote(*to),
@@ -119,10 +124,9 @@ impl<B: Backend, S: Sink> World<B, S> {
                 Ok(())
             }
             Recovery::Promote(node) => self.promote(node).map(drop),
-            Recovery::Heal(from, to) => {
-                self.heal(from, to);
-                Ok(())
-            }
+            Recovery::Heal(from, to) => self.heal(from, to),
+            Recovery::Failover(step) => self.take_failover_step(step),
+            Recovery::PollFailover => self.poll_failover(),
             Recovery::EndDrift(machine) => self.drift(machine, 0),
             Recovery::EndSlowdown(node) => {
                 self.slow(node, Span::ZERO);
@@ -146,11 +150,11 @@ impl<B: Backend, S: Sink> World<B, S> {
     /// Kills the master and schedules the promotion of a replica, unless the adversary chooses that time. Unreplicated
     /// writes are lost immediately: the replica's records now determine the lock holder.
     fn fail_over(&mut self, to: NodeId, after: Span) -> Result<(), B::Error> {
-        let old_master = self.master;
+        let old_master = self.shard(to).master;
         if self.node(old_master).up {
             self.stop_server(old_master, true)?;
         }
-        self.authority = to;
+        self.shards[self.plan.shard_of(to)].authority = to;
         self.update_grants(to, ChangeCause::DataLoss);
         if self.adversary.is_none() {
             self.schedule_recovery(Some(after), Recovery::Promote(to));

@@ -8,6 +8,7 @@
 mod adversary;
 mod backend;
 mod client;
+mod failover;
 mod fault;
 mod holders;
 mod ineffective;
@@ -16,9 +17,12 @@ mod model;
 mod network;
 mod plan;
 mod queue;
+mod replication;
+mod routing;
 mod run;
 mod server;
 mod service;
+mod shards;
 mod sink;
 mod state;
 mod state_hash;
@@ -31,6 +35,7 @@ pub use adversary::{
     FaultBudget, FaultClass, FaultDurations, InjectedFault, POLLING_ROUNDS, ProfileTruncation, TimingProfile,
 };
 pub use backend::{Backend, Call, Delivery, Executed, NodeContext, RecordChange, Response};
+pub use failover::FailoverStep;
 pub use lock_spec::{InvalidLock, resolve_lock};
 pub use model::Model;
 pub use plan::{ClientPlan, NotApplicable, Plan};

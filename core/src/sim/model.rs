@@ -14,7 +14,7 @@ use crate::history::{KeyChange, Outcome};
 use crate::locks::Client;
 use crate::resource::{Resource, ResourceRequest};
 use crate::servers::Unsupported;
-use crate::servers::redis::{self, Effect, Persisted, Redis};
+use crate::servers::redis::{self, ClusterView, Effect, Persisted, Redis};
 use crate::time::{LocalTime, Time};
 use crate::wire::{ClientId, NodeId, Records, Reply, RequestId};
 use crate::worker::{Input, Output, Worker};
@@ -27,13 +27,22 @@ pub struct Model {
     /// Copy-on-write, like the servers and the resource, because a search clones the model for every branch.
     workers: Vec<Arc<Worker<Client>>>,
     servers: Vec<Arc<Service>>,
-    master: NodeId,
-    /// The master's replication stream since the last promotion. `stream[0]` is the effect after offset `stream_start`.
-    stream: Vec<Effect>,
-    stream_start: u64,
+    /// Indexed by node. Empty if there are no replicas.
+    streams: Vec<Stream>,
     resource: Arc<Resource>,
     /// The first command that a server could not execute.
     pub(super) unsupported: Option<Arc<Unsupported>>,
+}
+
+/// A server's end of a replication stream.
+#[derive(Clone, Debug, Default)]
+struct Stream {
+    /// The server that a replica reads from.
+    master: Option<NodeId>,
+    /// The offset before the first of the `effects`.
+    start: u64,
+    /// A master's writes since its promotion.
+    effects: Vec<Effect>,
 }
 
 impl Model {
@@ -43,31 +52,42 @@ impl Model {
         let resource = &plan.header.resource;
         let resource = Arc::new(Resource::new(resource.kind, resource.guard, resource.initial, resource.cells.len()));
         let workers = plan.clients.iter().map(|client| client.initial_worker.clone()).collect();
-        let mut model = Model {
-            workers,
-            servers,
-            master: NodeId(0),
-            stream: Vec::new(),
-            stream_start: 0,
-            resource,
-            unsupported: None,
-            plan,
-        };
-        model.attach_replicas();
+        let streams = vec![Stream::default(); if plan.is_replicated { plan.nodes.len() } else { 0 }];
+        let mut model = Model { workers, servers, streams, resource, unsupported: None, plan };
+        (0..model.servers.len() as u8).for_each(|node| model.join_shard(NodeId(node)));
         model
     }
 
-    fn attach_replicas(&mut self) {
-        for index in (0..self.servers.len()).filter(|index| self.plan.nodes[*index].is_replica).collect::<Vec<_>>() {
-            let replica = NodeId(index as u8);
-            if let Some(redis) = self.redis(replica) {
-                redis.replicate_from(NodeId(0));
-                redis.set_link(redis::Link::Up);
-            }
-            if let Some(master) = self.redis(NodeId(0)) {
-                master.attach(replica, 0);
+    /// Gives a server its initial role.
+    fn join_shard(&mut self, node: NodeId) {
+        let (replication, shard) = (self.plan.replication, self.plan.shard_of(node));
+        if replication.is_cluster() {
+            let masters = (0..replication.shards).map(|shard| self.plan.first_master(shard)).collect();
+            let view =
+                ClusterView { shard, masters, is_down: false, reads_from_replica: replication.reads_from_replica };
+            if let Some(redis) = self.redis(node) {
+                redis.settings_mut().cluster = Some(Arc::new(view));
             }
         }
+        if let Some(master) = self.plan.first_master_of(node) {
+            self.follow(node, master);
+            self.copy_data(node, master);
+        }
+    }
+
+    /// Connects a replica to its master and replaces its data.
+    fn copy_data(&mut self, node: NodeId, master: NodeId) {
+        let Some(snapshot) = self.redis(master).map(|master| master.snapshot()) else { return };
+        if let Some(replica) = self.redis(node) {
+            replica.load(&snapshot);
+            replica.set_link(redis::Link::Up);
+        }
+        // The master only tracks the write offsets that WAIT needs while it has a replica attached.
+        self.set_good_replica(master, node, true);
+    }
+
+    fn cluster_view(&mut self, node: NodeId) -> Option<&mut ClusterView> {
+        self.redis(node)?.settings_mut().cluster.as_mut().map(Arc::make_mut)
     }
 
     fn server(&self, node: NodeId) -> &Service {
@@ -97,18 +117,19 @@ impl Model {
     pub(super) fn hash_server<H: Hasher>(&self, at: NodeContext<'_>, hasher: &mut H) {
         // Workers and the resource are hashed by `hash_worker` and `hash_resource`. An unsupported command ends
         // the search.
-        let Model { plan, workers: _, servers, master, stream, stream_start, resource: _, unsupported: _ } = self;
+        let Model { plan, workers: _, servers, streams, resource: _, unsupported: _ } = self;
         servers[usize::from(at.node.0)].hash_state(at, hasher);
         if plan.reads_script_cache
             && let Service::Redis(redis) = self.server(at.node)
         {
             redis.hash_script_cache(hasher);
         }
-        if plan.is_replicated && at.node == *master {
-            let others = servers.iter().enumerate().filter(|(index, _)| *index != usize::from(at.node.0));
-            let min_offset = others.map(|(_, server)| server.offset()).min().unwrap_or(u64::MAX);
-            let first_pending = (min_offset.saturating_sub(*stream_start) as usize).min(stream.len());
-            for effect in &stream[first_pending..] {
+        // The world hashes each server's master.
+        if let Some(Stream { master: None, start, effects }) = streams.get(usize::from(at.node.0)) {
+            let replicas = servers.iter().zip(streams).filter(|(_, stream)| stream.master == Some(at.node));
+            let min_offset = replicas.map(|(server, _)| server.offset()).min().unwrap_or(u64::MAX);
+            let first_pending = min_offset.saturating_sub(*start).min(effects.len() as u64) as usize;
+            for effect in &effects[first_pending..] {
                 effect.hash_state(at.local(), hasher);
             }
         }
@@ -120,8 +141,8 @@ impl Model {
     }
 
     fn append_to_stream(&mut self, node: NodeId, effects: Vec<Effect>) {
-        if self.plan.is_replicated && node == self.master {
-            self.stream.extend(effects);
+        if let Some(stream) = self.streams.get_mut(usize::from(node.0)) {
+            stream.effects.extend(effects);
         }
     }
 }
@@ -236,10 +257,11 @@ impl Backend for Model {
         Ok(self.server(at.node).records(at))
     }
 
-    fn replicate(&mut self, at: NodeContext<'_>, _master: NodeId, up_to: u64) -> Result<Vec<RecordChange>, Infallible> {
-        let start = self.server(at.node).offset().saturating_sub(self.stream_start) as usize;
-        let end = (up_to.saturating_sub(self.stream_start) as usize).min(self.stream.len());
-        let effects: Vec<Effect> = self.stream.get(start..end).unwrap_or_default().to_vec();
+    fn replicate(&mut self, at: NodeContext<'_>, master: NodeId, up_to: u64) -> Result<Vec<RecordChange>, Infallible> {
+        let stream = &self.streams[usize::from(master.0)];
+        let start = self.server(at.node).offset().saturating_sub(stream.start) as usize;
+        let end = (up_to.saturating_sub(stream.start) as usize).min(stream.effects.len());
+        let effects: Vec<Effect> = stream.effects.get(start..end).unwrap_or_default().to_vec();
         let Some(replica) = self.redis(at.node) else { return Ok(Vec::new()) };
         for effect in &effects {
             replica.apply(at.local(), effect);
@@ -256,22 +278,38 @@ impl Backend for Model {
     fn promote(&mut self, at: NodeContext<'_>) -> Result<(), Infallible> {
         let Some(replica) = self.redis(at.node) else { return Ok(()) };
         replica.promote();
-        self.stream_start = replica.offset();
-        self.master = at.node;
-        self.stream.clear();
+        let start = replica.offset();
+        self.streams[usize::from(at.node.0)] = Stream { start, ..Stream::default() };
+        let shard = self.plan.shard_of(at.node);
+        for node in 0..self.servers.len() as u8 {
+            if let Some(view) = self.cluster_view(NodeId(node)) {
+                view.masters[shard] = at.node;
+            }
+        }
         Ok(())
     }
 
+    fn follow(&mut self, node: NodeId, master: NodeId) {
+        self.streams[usize::from(node.0)] = Stream { master: Some(master), ..Stream::default() };
+        if let Some(redis) = self.redis(node) {
+            redis.replicate_from(master);
+        }
+    }
+
     fn full_sync(&mut self, at: NodeContext<'_>, master: NodeId) -> Result<(), Infallible> {
-        let Some(snapshot) = self.redis(master).map(|master| master.snapshot()) else { return Ok(()) };
-        if let Some(replica) = self.redis(at.node) {
-            replica.load(&snapshot);
-        }
-        // The master only tracks the write offsets that WAIT needs while it has a replica attached.
-        if let Some(master) = self.redis(master) {
-            master.attach(at.node, 0);
-        }
+        self.copy_data(at.node, master);
         Ok(())
+    }
+
+    fn set_cluster_down(&mut self, node: NodeId, is_down: bool) {
+        if let Some(view) = self.cluster_view(node) {
+            view.is_down = is_down;
+        }
+    }
+
+    fn set_good_replica(&mut self, master: NodeId, replica: NodeId, is_good: bool) {
+        let Some(master) = self.redis(master) else { return };
+        if is_good { master.attach(replica, 0) } else { master.detach(replica) }
     }
 
     fn stop_server(&mut self, at: NodeContext<'_>) -> Result<Vec<RecordChange>, Infallible> {

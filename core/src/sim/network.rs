@@ -1,4 +1,4 @@
-//! The simulated network: routing, latency, message faults and partitions.
+//! The simulated network: latency, message faults and partitions.
 
 use super::Backend;
 use super::adversary::DelayedMessage;
@@ -14,19 +14,6 @@ use crate::time::{Span, Time};
 use crate::wire::{ClientId, NodeId, RequestId};
 
 impl<B: Backend, S: Sink> World<B, S> {
-    /// Resolves the destination of a request. With replication, node 0 means the current master, unless the client is
-    /// partitioned from it and can still reach the old master.
-    pub(super) fn route(&self, client: ClientId, to: NodeId) -> NodeId {
-        let targets_master = self.plan.is_replicated && to == NodeId(0);
-        if !targets_master || self.master == to {
-            return to;
-        }
-        let reaches = |node: NodeId| !self.is_partitioned(Machine::Client(client), Machine::Node(node));
-        let old_master_is_up =
-            self.nodes[usize::from(to.0)].is_available() && !self.nodes[usize::from(to.0)].is_replica;
-        if !reaches(self.master) && old_master_is_up && reaches(to) { to } else { self.master }
-    }
-
     /// Sends a command to a server.
     pub(super) fn send(&mut self, client: ClientId, node: NodeId, message: Message) {
         // The message is still sent if a fault crashed the sender at this injection point.
@@ -204,22 +191,29 @@ impl<B: Backend, S: Sink> World<B, S> {
         self.partitions.push((from, to));
         match (from, to) {
             (Machine::Client(client), peer) | (peer, Machine::Client(client)) => self.break_connection(client, peer)?,
+            (Machine::Node(from), Machine::Node(to)) => self.set_server_link(from, to, false)?,
             _ => {}
         }
         Ok(())
     }
 
     /// Heals a partition and lets replicas catch up.
-    pub(super) fn heal(&mut self, from: Machine, to: Machine) {
+    pub(super) fn heal(&mut self, from: Machine, to: Machine) -> Result<(), B::Error> {
         let before = self.partitions.len();
         self.partitions.retain(|partition| *partition != (from, to) && *partition != (to, from));
         if self.partitions.len() == before {
-            return;
+            return Ok(());
         }
         self.emit(|| EventKind::Fault(FaultEvent::Healed { from, to }));
-        if let (Machine::Node(_), Machine::Node(_)) = (from, to) {
-            self.schedule_replication();
+        match (from, to) {
+            (Machine::Node(from), Machine::Node(to)) => self.set_server_link(from, to, true),
+            _ => Ok(()),
         }
+    }
+
+    fn set_server_link(&mut self, from: NodeId, to: NodeId, is_up: bool) -> Result<(), B::Error> {
+        self.backend.set_server_link(from, to, is_up)?;
+        self.on_topology_change()
     }
 }
 

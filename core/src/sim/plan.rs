@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use super::shards::assign_shard;
 use super::{FaultBudget, FaultClass};
 use crate::history::{
     CellId, ClientInfo, Environment, Guard, Header, LockInfo, Machine, NodeInfo, NodeRole, ResourceInfo, VERSION,
@@ -11,7 +12,8 @@ use crate::i18n::Text;
 use crate::locks::{self, Client, HolderRule, Identity, LockSpec, Params, ServerRequirement, Value};
 use crate::resource::{DatabaseObserver, Observer, RedisObserver, Statements};
 use crate::scenario::{
-    ClientSettings, Fault, FaultKind, LinkSettings, Memory, NetworkSettings, ResourceHome, Scenario, Topology, Trigger,
+    ClientSettings, Fault, FaultKind, LinkSettings, Memory, NetworkSettings, Replication, ResourceHome, Scenario,
+    Topology, Trigger,
 };
 use crate::servers::{database, redis};
 use crate::time::{LocalClock, Span, Time};
@@ -48,8 +50,10 @@ pub struct Plan {
     pub topology: Topology,
     /// The servers.
     pub nodes: Vec<NodePlan>,
-    /// Whether the servers are a master and its replicas.
+    /// Whether any server starts as a replica.
     pub is_replicated: bool,
+    /// The topology's replication settings.
+    pub replication: Replication,
     /// The configuration of each Redis server.
     pub redis_settings: redis::Settings,
     /// The Lua runtime. All runs of the plan share its memoized results.
@@ -125,20 +129,21 @@ impl Plan {
         let topology = topology(scenario, spec)?;
         let names = topology.names();
         check_faults(scenario, spec, &topology)?;
-        let params = params(scenario, spec, &topology);
-        for params in &params {
+        let mut params = params(scenario, spec, &topology);
+        for params in &mut params {
             spec.check(params).map_err(|error| NotApplicable { reason: error.message() })?;
+            assign_shard(spec, params, &topology);
         }
         let holder_rules = vec![HolderRule::NoHolder; params.len()];
         let replica_lags = match &topology {
-            Topology::Replicated { lags } => lags.clone(),
+            Topology::Replicated { lags, .. } => lags.clone(),
             _ => Vec::new(),
         };
         let nodes = (0..names.len())
-            .map(|index| NodePlan {
-                clock: clock(scenario, Machine::Node(NodeId(index as u8))),
-                is_replica: index > 0 && !replica_lags.is_empty(),
-                lag: index.checked_sub(1).and_then(|replica| replica_lags.get(replica)).copied().unwrap_or(Span::ZERO),
+            .map(|index| {
+                let lag = (index % topology.shard_size()).checked_sub(1).map(|replica| replica_lags[replica]);
+                let clock = clock(scenario, Machine::Node(NodeId(index as u8)));
+                NodePlan { clock, is_replica: lag.is_some(), lag: lag.unwrap_or(Span::ZERO) }
             })
             .collect();
         let resource_observer = resource_observer(scenario, spec, &topology)?;
@@ -150,7 +155,8 @@ impl Plan {
             Memory::Enough => redis::Memory::Enough,
             Memory::Full => redis::Memory::Full,
         };
-        Ok(Plan {
+        let replication = topology.replication();
+        let plan = Plan {
             header: header(scenario, spec, &topology, &names, &params),
             lock: spec.clone(),
             holder_rules,
@@ -163,7 +169,12 @@ impl Plan {
             names: scenario.clients.iter().map(|client| client.name.clone()).collect(),
             nodes,
             is_replicated: !replica_lags.is_empty(),
-            redis_settings: redis::Settings { memory, version: scenario.servers.version, ..redis::Settings::default() },
+            redis_settings: redis::Settings {
+                memory,
+                version: scenario.servers.version,
+                min_replicas_to_write: replication.min_replicas_to_write,
+                ..redis::Settings::default()
+            },
             scripting: redis::Scripting::default(),
             reads_script_cache: reads_script_cache(scenario, spec),
             data_kept: scenario.servers.is_durable(Some(&topology)),
@@ -177,7 +188,10 @@ impl Plan {
             reorders_events: false,
             params,
             topology,
-        })
+            replication,
+        };
+        plan.check_replication()?;
+        Ok(plan)
     }
 
     /// Checks that the topology supports every fault class in the budget.
@@ -388,7 +402,7 @@ fn params(scenario: &Scenario, spec: &LockSpec, topology: &Topology) -> Vec<Para
         (ServerRequirement::IndependentRedis { .. }, Topology::Independent { nodes }) => {
             (0..*nodes).map(NodeId).collect()
         }
-        (ServerRequirement::IndependentRedis { .. }, Topology::Replicated { lags }) => {
+        (ServerRequirement::IndependentRedis { .. }, Topology::Replicated { lags, .. }) => {
             (0..=lags.len() as u8).map(NodeId).collect()
         }
         _ => vec![NodeId(0)],
@@ -429,7 +443,10 @@ fn clock(scenario: &Scenario, machine: Machine) -> LocalClock {
 
 fn header(scenario: &Scenario, spec: &LockSpec, topology: &Topology, names: &[Arc<str>], params: &[Params]) -> Header {
     let role = |index: usize| match topology {
-        Topology::Replicated { .. } if index > 0 => NodeRole::Replica,
+        Topology::Replicated { replication, .. } if index == replication.shards * topology.shard_size() => {
+            NodeRole::Sentinel
+        }
+        Topology::Replicated { .. } if !index.is_multiple_of(topology.shard_size()) => NodeRole::Replica,
         Topology::Independent { .. } => NodeRole::Independent,
         _ => NodeRole::Master,
     };

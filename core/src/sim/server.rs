@@ -1,4 +1,4 @@
-//! Drives the servers: command execution, record tracking, expiry, replication and blocking commands.
+//! Drives the servers: command execution, record tracking, expiry and blocking commands.
 
 use std::sync::Arc;
 
@@ -63,13 +63,17 @@ impl<B: Backend, S: Sink> World<B, S> {
             command: command.clone(),
             reply: reply.clone(),
         });
-        if let Some(reply) = &reply {
+        let is_moved = reply.as_ref().is_some_and(|reply| reply.error_code() == Some("MOVED"));
+        if let Some(reply) = reply.as_ref().filter(|_| !is_moved) {
             self.observe_resource(client, request, phase, &command, reply);
         }
         self.apply_changes(node, changes, ChangeCause::Command(Some(client)));
         self.update_offset(node, offset);
         self.inject_at(InjectionPoint::Executed(client, node))?;
         if let Some(reply) = reply {
+            if is_moved && self.plan.replication.is_cluster() {
+                self.client(client).redirected.push((request, command.clone()));
+            }
             self.send_reply(client, incarnation, node, request, phase, reply);
         }
         if let Some((replicas, timeout)) = blocks {
@@ -237,7 +241,7 @@ impl<B: Backend, S: Sink> World<B, S> {
                     NodeRecords {
                         node,
                         clock: &state.clock,
-                        serves_clients: node == self.authority,
+                        serves_clients: node == self.shard(node).authority,
                         records: &state.records,
                     }
                 })
@@ -344,55 +348,6 @@ impl<B: Backend, S: Sink> World<B, S> {
         Ok(())
     }
 
-    /// Records a server's replication offset and, on the master, replicates any new writes.
-    fn update_offset(&mut self, node: NodeId, offset: u64) {
-        let state = self.node(node);
-        if offset == state.offset {
-            return;
-        }
-        state.offset = offset;
-        if node == self.master && self.plan.is_replicated {
-            self.schedule_replication();
-        }
-    }
-
-    /// Schedules the unsent part of the replication stream for each reachable replica, after its lag.
-    pub(super) fn schedule_replication(&mut self) {
-        let (master, up_to) = (self.master, self.node(self.master).offset);
-        for index in 0..self.nodes.len() {
-            let replica = NodeId(index as u8);
-            let is_partitioned = self.is_partitioned(Machine::Node(master), Machine::Node(replica));
-            let state = self.node(replica);
-            if replica == master || !state.is_replica || !state.up || is_partitioned || state.sent_offset >= up_to {
-                continue;
-            }
-            state.sent_offset = up_to;
-            let boot = state.boot;
-            let at = self.now + self.node(replica).lag;
-            self.queue.push(at, Rank::SERVER, Pending::Replicate { replica, boot, up_to });
-        }
-    }
-
-    /// Applies the stream on a replica and completes the WAIT commands that this satisfies.
-    pub(super) fn replicate(&mut self, replica: NodeId, boot: u32, up_to: u64) -> Result<(), B::Error> {
-        let master = self.master;
-        let is_partitioned = self.is_partitioned(Machine::Node(master), Machine::Node(replica));
-        let master_up = self.nodes[usize::from(master.0)].up;
-        let state = self.node(replica);
-        if !state.up || !state.is_replica || state.boot != boot {
-            return Ok(());
-        }
-        if is_partitioned || !master_up {
-            // The data in flight is lost. It is sent again when the partition heals.
-            state.sent_offset = state.applied_offset;
-            return Ok(());
-        }
-        state.applied_offset = up_to;
-        let changes = self.with_backend(replica, |backend, at| backend.replicate(at, master, up_to))?;
-        self.apply_changes(replica, changes, ChangeCause::Command(None));
-        self.complete_waits(master)
-    }
-
     fn block(&mut self, node: NodeId, blocked: Blocked, timeout: Option<Span>) {
         /// About 9,000 years. A longer timeout never fires, because its deadline could overflow the clock.
         const MAX_TIMEOUT: Span = Span(1 << 58);
@@ -409,7 +364,7 @@ impl<B: Backend, S: Sink> World<B, S> {
     }
 
     /// Completes the WAIT commands that have enough acknowledgements.
-    fn complete_waits(&mut self, node: NodeId) -> Result<(), B::Error> {
+    pub(super) fn complete_waits(&mut self, node: NodeId) -> Result<(), B::Error> {
         let mut position = 0;
         while position < self.node(node).blocked.len() {
             let enough = match self.node(node).blocked[position].replicas {
@@ -424,15 +379,6 @@ impl<B: Backend, S: Sink> World<B, S> {
             }
         }
         Ok(())
-    }
-
-    fn count_acks(&self, master: NodeId, offset: u64) -> u64 {
-        let reached = |index: usize| {
-            let state = &self.nodes[index];
-            let is_partitioned = self.is_partitioned(Machine::Node(master), Machine::Node(NodeId(index as u8)));
-            state.is_replica && state.up && !is_partitioned && state.applied_offset >= offset
-        };
-        (0..self.nodes.len()).filter(|index| reached(*index)).count() as u64
     }
 
     fn unblock(&mut self, node: NodeId, blocked: Blocked) -> Result<(), B::Error> {
@@ -495,6 +441,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         for client in 0..self.clients.len() {
             self.break_connection(ClientId(client as u16), Machine::Node(node))?;
         }
+        self.on_topology_change()?;
         if data_kept {
             return Ok(());
         }
@@ -517,47 +464,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         state.boot += 1;
         self.reload_records(node, ChangeCause::DataLoss)?;
         self.schedule_deadline(node)?;
-        self.full_sync(node)
-    }
-
-    /// Performs a full synchronization of `node`, or of all replicas if it is the master. Replicas lose any data that
-    /// the master lacks.
-    fn full_sync(&mut self, node: NodeId) -> Result<(), B::Error> {
-        let master = self.master;
-        if !self.plan.is_replicated || !self.nodes[usize::from(master.0)].up {
-            return Ok(());
-        }
-        let offset = self.node(master).offset;
-        for index in 0..self.nodes.len() {
-            let replica = NodeId(index as u8);
-            let is_partitioned = self.is_partitioned(Machine::Node(master), Machine::Node(replica));
-            let state = self.node(replica);
-            if !state.up || !state.is_replica || is_partitioned || (node != master && node != replica) {
-                continue;
-            }
-            state.applied_offset = offset;
-            state.sent_offset = offset;
-            self.with_backend(replica, |backend, at| backend.full_sync(at, master))?;
-            self.reload_records(replica, ChangeCause::DataLoss)?;
-        }
-        Ok(())
-    }
-
-    /// Promotes a replica and routes clients to it. Returns `false` if the node is down or not a replica.
-    pub(super) fn promote(&mut self, node: NodeId) -> Result<bool, B::Error> {
-        if !self.node(node).up || !self.node(node).is_replica {
-            return Ok(false);
-        }
-        self.emit(|| EventKind::Fault(FaultEvent::Promoted { node }));
-        self.with_backend(node, |backend, at| backend.promote(at))?;
-        let state = self.node(node);
-        state.is_replica = false;
-        state.offset = state.applied_offset;
-        self.master = node;
-        self.authority = node;
-        self.reload_records(node, ChangeCause::DataLoss)?;
-        self.full_sync(node)?;
-        Ok(true)
+        self.rejoin_after_restart(node, data_kept)
     }
 }
 

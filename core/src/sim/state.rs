@@ -4,6 +4,9 @@ use std::sync::Arc;
 
 use smallvec::SmallVec;
 
+use super::plan::NodePlan;
+use super::routing::Routes;
+use super::{FailoverStep, Plan};
 use crate::history::{Machine, MessageFault, Outcome, Phase};
 use crate::resource::ResourceRequest;
 use crate::time::{LocalClock, Span, Time};
@@ -22,7 +25,7 @@ pub(super) enum Pending {
     /// A request arrives at the resource.
     ResourceRequest { client: ClientId, incarnation: u32, request: RequestId, resource_request: Arc<ResourceRequest> },
     /// A replica applies its master's stream.
-    Replicate { replica: NodeId, boot: u32, up_to: u64 },
+    Replicate { replica: NodeId, up_to: u64 },
     /// A server reaches its [next deadline](super::Backend::next_deadline).
     ServerDeadline(NodeId),
     /// A blocked command times out.
@@ -86,6 +89,10 @@ pub(super) enum Recovery {
     },
     EndQuarantine(NodeId),
     Promote(NodeId),
+    /// The model of Sentinel or Cluster reacts.
+    Failover(FailoverStep),
+    /// Real Sentinels or a real cluster may have reacted.
+    PollFailover,
     Heal(Machine, Machine),
     EndDrift(Machine),
     EndSlowdown(NodeId),
@@ -115,6 +122,9 @@ pub(super) struct ClientState {
     pub backlog: Vec<ClientItem>,
     /// The requests awaiting a reply, with their destination (`None` for the resource).
     pub outstanding: SmallVec<[(RequestId, Option<NodeId>); 2]>,
+    pub routes: Routes,
+    /// The commands whose MOVED reply is on its way.
+    pub redirected: Vec<(RequestId, Arc<Command>)>,
     /// Timers of an older generation are ignored.
     pub timer_generation: u32,
     /// The timer's deadline, in microseconds on the client's monotonic clock.
@@ -147,6 +157,8 @@ impl ClientState {
             interrupted: false,
             backlog: Vec::new(),
             outstanding: SmallVec::new(),
+            routes: Routes::default(),
+            redirected: Vec::new(),
             timer_generation: 0,
             wake_at: None,
             has_queued_timer: false,
@@ -207,7 +219,14 @@ pub(super) struct NodeState {
     pub lag: Span,
     /// A master's replication offset.
     pub offset: u64,
-    pub is_replica: bool,
+    /// The server that this one replicates, or `None` if it acts as a master.
+    pub master: Option<NodeId>,
+    /// Whether a replica must copy all data when it next reaches its master.
+    pub needs_full_sync: bool,
+    /// The replicas that a master counts towards `min-replicas-to-write`, as one bit per node id.
+    pub good_replicas: u16,
+    /// Whether a cluster node rejects commands because it is out of touch with the majority.
+    pub is_isolated: bool,
     pub blocked: Vec<Blocked>,
     /// Reused for identical replies, which are common while clients poll a held lock.
     pub last_reply: Arc<Reply>,
@@ -220,7 +239,10 @@ pub(super) struct NodeState {
 }
 
 impl NodeState {
-    pub fn new(clock: LocalClock, is_replica: bool, lag: Span) -> NodeState {
+    pub fn new(plan: &Plan, node: NodeId) -> NodeState {
+        let NodePlan { clock, lag, .. } = plan.nodes[usize::from(node.0)];
+        let replicas =
+            plan.shard_members(plan.shard_of(node)).filter(|other| plan.first_master_of(*other) == Some(node));
         NodeState {
             clock,
             up: true,
@@ -231,7 +253,10 @@ impl NodeState {
             sent_offset: 0,
             lag,
             offset: 0,
-            is_replica,
+            master: plan.first_master_of(node),
+            needs_full_sync: false,
+            good_replicas: replicas.map(|replica| 1_u16 << replica.0).sum(),
+            is_isolated: false,
             blocked: Vec::new(),
             last_reply: Arc::new(Reply::Nil),
             records: Arc::default(),

@@ -17,6 +17,7 @@ use super::world::World;
 use super::{Model, NodeContext};
 use crate::locks::Ownership;
 use crate::resource::ResourceRequest;
+use crate::scenario::Topology;
 use crate::time::{LocalClock, Time};
 use crate::wire::{ClientId, NodeId, Record, RequestId};
 
@@ -41,8 +42,7 @@ impl<S: Sink> World<Model, S> {
             queue,
             clients,
             nodes,
-            master,
-            authority,
+            shards,
             partitions,
             grants,
             next_expiry: _, // Derived from grants and records.
@@ -75,7 +75,7 @@ impl<S: Sink> World<Model, S> {
             tracker.writers.hash(hasher);
             hasher.write_u8(0xfe);
         }
-        (master, authority, partitions, observer).hash(hasher);
+        (shards, partitions, observer).hash(hasher);
         if let Some(adversary) = adversary {
             self.hash_adversary(adversary, hasher);
         }
@@ -152,6 +152,8 @@ impl<S: Sink> World<Model, S> {
             interrupted,
             backlog,
             outstanding,
+            routes,
+            redirected: _,       // Implied by the pending replies and the worker.
             timer_generation: _, // Compared with each pending timer in `hash_client_item`.
             wake_at: _,          // Implied by the pending timer.
             has_queued_timer: _, // Only avoids a scan of the queue.
@@ -164,6 +166,9 @@ impl<S: Sink> World<Model, S> {
             reply_fault,
         } = client;
         (connected, broken, up, paused, interrupted, incarnation).hash(hasher);
+        if matches!(self.plan.topology, Topology::Replicated { .. }) {
+            routes.hash(hasher);
+        }
         self.hash_clock(clock, hasher);
         (request_fault, reply_fault, critical_sections.len()).hash(hasher);
         for (lock, hold) in critical_sections {
@@ -192,17 +197,21 @@ impl<S: Sink> World<Model, S> {
             sent_offset,
             lag: _,    // Constant during a search.
             offset: _, // The origin for relative offsets.
-            is_replica,
+            master,
+            needs_full_sync,
+            good_replicas: _, // A copy of the server model's state.
+            is_isolated,
             blocked,
             last_reply: _, // A cache.
             records,
             next_expiry: _, // Derived from the records.
             deadline: _,    // Implied by the queue.
         } = node;
-        let master_offset = self.nodes[usize::from(self.master.0)].offset;
-        (up, quarantined, slowdown, is_replica).hash(hasher);
+        let master_offset = self.nodes[usize::from(master.unwrap_or(id).0)].offset;
+        (up, quarantined, slowdown, is_isolated, master.is_some()).hash(hasher);
         self.hash_clock(clock, hasher);
-        if *is_replica {
+        if let Some(master) = master {
+            (master, needs_full_sync).hash(hasher);
             (master_offset.wrapping_sub(*applied_offset), master_offset.wrapping_sub(*sent_offset)).hash(hasher);
         }
         // The ignored fields follow from the state of the waiting worker and of the server model.
@@ -256,10 +265,10 @@ impl<S: Sink> World<Model, S> {
                     &**resource_request;
                 (holds.saturating_sub(*hold), cell, operation, token, write, amount, idempotency_key).hash(hasher);
             }
-            Pending::Replicate { replica, boot, up_to } => {
-                let state = &self.nodes[usize::from(replica.0)];
-                let master_offset = self.nodes[usize::from(self.master.0)].offset;
-                (*replica, state.boot == *boot, master_offset.wrapping_sub(*up_to)).hash(hasher);
+            Pending::Replicate { replica, up_to } => {
+                let master = self.master_of(*replica).unwrap_or(*replica);
+                let master_offset = self.nodes[usize::from(master.0)].offset;
+                (*replica, master_offset.wrapping_sub(*up_to)).hash(hasher);
             }
             Pending::ServerDeadline(node) => node.hash(hasher),
             Pending::BlockTimeout { node, client, request } => {

@@ -8,6 +8,7 @@ use smallvec::SmallVec;
 use super::adversary::{Adversary, partial_order};
 use super::plan::Plan;
 use super::queue::{Queue, Rank};
+use super::replication::Shard;
 use super::server::DisconnectKind;
 use super::sink::Sink;
 use super::state::{ClientItem, ClientState, NodeState, Paused, Pending, Recovery};
@@ -33,10 +34,7 @@ pub struct World<B, S> {
     pub(super) queue: Queue<Pending>,
     pub(super) clients: Vec<ClientState>,
     pub(super) nodes: Vec<NodeState>,
-    /// The master that clients are routed to.
-    pub(super) master: NodeId,
-    /// The server whose records determine the lock holder: the master or, during a failover, its successor.
-    pub(super) authority: NodeId,
+    pub(super) shards: SmallVec<[Shard; 1]>,
     pub(super) partitions: Vec<(Machine, Machine)>,
     pub(super) grants: SmallVec<[GrantTracker; 1]>,
     /// The earliest expiry of any lease or record.
@@ -70,7 +68,7 @@ impl<B: Backend, S: Sink> World<B, S> {
     /// Propagates backend errors.
     pub fn new(plan: Arc<Plan>, backend: B, sink: S, choices: Choices) -> Result<World<B, S>, B::Error> {
         let clients = plan.clients.iter().map(|client| ClientState::new(client.clock)).collect();
-        let nodes = plan.nodes.iter().map(|node| NodeState::new(node.clock, node.is_replica, node.lag)).collect();
+        let nodes = (0..plan.nodes.len() as u8).map(|node| NodeState::new(&plan, NodeId(node))).collect();
         let grants = plan.holder_rules.iter().map(|_| GrantTracker::default()).collect();
         let armed = plan.faults.iter().enumerate();
         let armed = armed.filter(|(_, fault)| fault.at.trigger != Trigger::Start);
@@ -83,8 +81,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             queue: Queue::new(),
             clients,
             nodes,
-            master: NodeId(0),
-            authority: NodeId(0),
+            shards: (0..plan.replication.shards).map(|shard| Shard::new(plan.first_master(shard))).collect(),
             partitions: Vec::new(),
             grants,
             next_expiry: Time::NEVER,
@@ -108,7 +105,8 @@ impl<B: Backend, S: Sink> World<B, S> {
             self.emit(|| EventKind::Clock { machine, offset });
         }
         for command in &plan.setup_commands {
-            self.execute_as_operator(NodeId(0), command, false)?;
+            let node = plan.first_master(self.key_shard(command).unwrap_or(0));
+            self.execute_as_operator(node, command, false)?;
         }
         for (index, fault) in plan.faults.iter().enumerate() {
             if fault.at.trigger == Trigger::Start {
@@ -234,7 +232,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             Pending::ResourceRequest { client, incarnation, request, resource_request } => {
                 self.arrive_at_resource(client, incarnation, request, resource_request)
             }
-            Pending::Replicate { replica, boot, up_to } => self.replicate(replica, boot, up_to),
+            Pending::Replicate { replica, up_to } => self.replicate(replica, up_to),
             Pending::ServerDeadline(node) => {
                 self.node(node).deadline = None;
                 self.expire(node)

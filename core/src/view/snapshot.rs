@@ -11,7 +11,7 @@ use crate::history::{
     Machine, NodeRole, Outcome, Token,
 };
 use crate::time::{Span, Time};
-use crate::wire::{ClientId, LockId, Record, Records};
+use crate::wire::{ClientId, LockId, NodeId, Record, Records};
 
 /// The number of events between checkpoints.
 const CHECKPOINT_INTERVAL: usize = 128;
@@ -77,6 +77,8 @@ pub enum Belief {
 pub struct NodeSnapshot {
     /// Whether it is the master now; false for independent nodes.
     pub is_master: bool,
+    /// Its shard; see [`Header::shard_of`].
+    pub shard: NodeId,
     /// Whether it is down.
     pub is_down: bool,
     /// The stored records, by key. See [`Snapshot::remaining`] for their TTLs.
@@ -112,12 +114,16 @@ pub struct CellSnapshot {
 impl Snapshot {
     /// Returns the state before the first event.
     pub fn initial(header: &Header) -> Snapshot {
-        let node = |role: NodeRole| NodeSnapshot { is_master: role == NodeRole::Master, ..NodeSnapshot::default() };
+        let node = |id: usize, role: NodeRole| NodeSnapshot {
+            shard: header.shard_of(NodeId(id as u8)),
+            is_master: role == NodeRole::Master,
+            ..NodeSnapshot::default()
+        };
         Snapshot {
             at: Time::START,
             events: 0,
             clients: vec![ClientSnapshot::default(); header.clients.len()],
-            nodes: header.nodes.iter().map(|info| node(info.role)).collect(),
+            nodes: header.nodes.iter().enumerate().map(|(id, info)| node(id, info.role)).collect(),
             leases: BTreeMap::new(),
             cells: BTreeMap::new(),
             partitions: BTreeSet::new(),
@@ -267,7 +273,9 @@ impl Snapshot {
                 self.nodes.get_mut(usize::from(node.0)).into_iter().for_each(|node| node.is_down = false);
             }
             FaultEvent::Promoted { node } => {
-                for (index, other) in self.nodes.iter_mut().enumerate() {
+                let shard = self.nodes.get(usize::from(node.0)).map(|node| node.shard);
+                for (index, other) in self.nodes.iter_mut().enumerate().filter(|(_, other)| Some(other.shard) == shard)
+                {
                     other.is_master = index == usize::from(node.0);
                 }
             }
@@ -278,6 +286,8 @@ impl Snapshot {
                 self.partitions.remove(&(*from.min(to), *from.max(to)));
             }
             FaultEvent::Request { .. }
+            | FaultEvent::FailureDetected { .. }
+            | FaultEvent::Demoted { .. }
             | FaultEvent::Reply { .. }
             | FaultEvent::ClockJumped { .. }
             | FaultEvent::ClockDrifted { .. }

@@ -54,6 +54,11 @@ pub fn hash_tag(key: &[u8]) -> Option<&[u8]> {
     (!tag.is_empty()).then_some(tag)
 }
 
+/// Returns `key` in braces, unless it has a hash tag already. Names built from the result share the slot of `key`.
+pub fn tagged_key(key: &str) -> String {
+    if hash_tag(key.as_bytes()).is_some() { key.to_owned() } else { format!("{{{key}}}") }
+}
+
 /// Returns a key's hash slot, from 0 to 16383.
 pub fn hash_slot(key: &[u8]) -> u16 {
     crc16::State::<crc16::XMODEM>::calculate(hash_tag(key).unwrap_or(key)) % SLOTS as u16

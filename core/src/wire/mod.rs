@@ -16,6 +16,8 @@ pub use bytes::Bytes;
 pub use command::Command;
 pub use digest::script_digest;
 pub use ids::{ClientId, LockId, NodeId, RequestId};
-pub use keys::{KEY_SPECS, KeySpec, hash_slot, hash_tag, key_positions, key_slots, shard_slots, slot_shard};
+pub use keys::{
+    KEY_SPECS, KeySpec, hash_slot, hash_tag, key_positions, key_slots, shard_slots, slot_shard, tagged_key,
+};
 pub use record::{Record, RecordValue, Records, SharedRecords};
 pub use reply::Reply;

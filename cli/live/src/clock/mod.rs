@@ -14,7 +14,7 @@ use self::shim::{ServerClock, Shim};
 use crate::error::LiveError;
 
 /// 2026-01-01 as Unix time in microseconds.
-const SHIFTED_EPOCH: i64 = 1_767_225_600_000_000;
+pub const SHIFTED_EPOCH: i64 = 1_767_225_600_000_000;
 
 /// Returns whether any server clock is offset, jumps or drifts.
 pub fn has_clock_faults(plan: &Plan) -> bool {
@@ -29,9 +29,9 @@ pub fn has_clock_faults(plan: &Plan) -> bool {
 /// Returns the Unix time, in microseconds, that corresponds to time zero of the run.
 ///
 /// This is normally 0, so that `TIME` matches the model. It is later if a clock can fall behind time zero, because
-/// servers cannot handle times before 1970.
+/// servers cannot handle times before 1970, and in a cluster, whose nodes take 0 to mean "never".
 pub fn epoch(plan: &Plan) -> i64 {
-    if may_go_back(plan) { SHIFTED_EPOCH } else { 0 }
+    if may_go_back(plan) || plan.replication.is_cluster() { SHIFTED_EPOCH } else { 0 }
 }
 
 /// Creates a server clock that follows real time with an adjustable offset.

@@ -127,13 +127,9 @@ impl LiveContext {
     }
 }
 
-/// Implements the backend methods for time, clients and the resource by forwarding them to `self.context`.
+/// Implements the backend methods for clients and the resource by forwarding them to `self.context`.
 macro_rules! delegate_to_context {
     () => {
-        fn advance_to(&mut self, now: Time) -> Result<Time, LiveError> {
-            Ok(self.context.clock.wait_until(now))
-        }
-
         fn epoch(&self) -> i64 {
             self.context.clock.epoch()
         }

@@ -173,6 +173,12 @@ pub fn run(
     if let Some(service) = service {
         check_clock_support(service, &plan, options, clock)?;
     }
+    if plan.replication.is_automatic() && clock != Clock::Virtual && !options.external.any() {
+        return Err(LiveError::NotApplicable(tr!(
+            "Sentinel and Cluster run on the virtual clock, which follows real time during a failover; omit --clock and --time-scale",
+            "Sentinel 和 Cluster 使用虚拟时钟，故障转移期间它按真实时间推进；请去掉 --clock 和 --time-scale"
+        )));
+    }
     if request.reorders_events && clock != Clock::Virtual {
         return Err(LiveError::NotApplicable(tr!(
             "this run specifies the order of simultaneous events, which requires the virtual clock",
@@ -263,9 +269,11 @@ fn run_on_redis(
 ) -> Result<AttemptResult, LiveError> {
     let program = current_executable()?;
     let mut supervisor = Supervisor::start(&program)?;
+    let mut deployment = None;
     let (nodes, clock_source, servers) = match &options.external.redis {
         None => {
             let cluster = ServerGroup::launch(options.server_binary.as_deref(), &plan, clock, &mut supervisor)?;
+            deployment = cluster.deployment;
             (cluster.nodes, cluster.clock_source, cluster.version)
         }
         Some(server) => connect_external_redis(server, &spec, options.language, &mut supervisor)?,
@@ -273,7 +281,7 @@ fn run_on_redis(
     let setup = Setup::new(&request.scenario.name, request.source, request.lock, spec.transform.clone());
     let max_lag = clock_source.max_lag();
     let context = LiveContext::new(&plan, program, setup, clock_source, supervisor)?;
-    let mut backend = RedisBackend { nodes, context };
+    let mut backend = RedisBackend { nodes, deployment, context };
     backend.context.start_clients()?;
     run_attempt(plan, backend, spec, &max_lag, Environment::Servers { servers, clock })
 }

@@ -103,6 +103,10 @@ impl Backend for ServiceBackend {
 
     delegate_to_context!();
 
+    fn advance_to(&mut self, now: Time) -> Result<Time, LiveError> {
+        Ok(self.context.clock.wait_until(now))
+    }
+
     fn execute(&mut self, call: Call<'_>) -> Result<Executed, LiveError> {
         let Call { at, client, command } = call;
         self.sync_clock(at);

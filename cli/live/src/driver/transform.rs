@@ -46,7 +46,7 @@ fn scale_durations(scenario: &mut Scenario, scale: u64) {
     span(&mut scenario.servers.delayed_restart);
     scenario.servers.database.pool_lifetime.as_mut().map(span);
     span(&mut scenario.servers.database.keep_alive);
-    if let Some(Topology::Replicated { lags }) = &mut scenario.servers.topology {
+    if let Some(Topology::Replicated { lags, .. }) = &mut scenario.servers.topology {
         lags.iter_mut().for_each(span);
     }
     for (_, offset, _) in &mut scenario.servers.clocks {

@@ -3,6 +3,7 @@
 pub mod client;
 pub mod connection;
 pub mod link;
+pub mod mesh;
 pub mod relay;
 pub mod resource;
 pub mod resp;

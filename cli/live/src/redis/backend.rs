@@ -10,11 +10,13 @@ use std::time::Duration;
 
 use locklab_core::history::{KeyChange, Outcome};
 use locklab_core::resource::ResourceRequest;
-use locklab_core::sim::{Backend, Call, Delivery, Executed, NodeContext, RecordChange, Response};
+use locklab_core::sim::{Backend, Call, Delivery, Executed, FailoverStep, NodeContext, RecordChange, Response};
 use locklab_core::time::{LocalTime, Span, Time};
 use locklab_core::wire::{ClientId, Command, NodeId, Records, Reply, RequestId};
 use locklab_core::worker::{Input, Output};
 
+use super::deployment::Deployment;
+use super::deployment::sentinel::Sentinels;
 use super::guard::guard_error;
 use super::node::Node;
 use crate::deadline::{Deadline, IO_TIMEOUT};
@@ -31,6 +33,8 @@ const MAX_EXPIRY_POLLS: u32 = 50;
 #[derive(Debug)]
 pub struct RedisBackend {
     pub nodes: Vec<Node>,
+    /// Present if Locklab has started Sentinels or a cluster.
+    pub deployment: Option<Deployment>,
     pub context: LiveContext,
 }
 
@@ -43,15 +47,36 @@ impl RedisBackend {
         &mut self.nodes[usize::from(node.0)]
     }
 
-    /// Mutably borrows a replica and its master.
-    fn replica_and_master(&mut self, replica: NodeId, master: NodeId) -> (&mut Node, &mut Node) {
-        let (replica, master) = (usize::from(replica.0), usize::from(master.0));
-        let [replica, master] =
-            self.nodes.get_disjoint_mut([replica, master]).expect("a replica is not its own master");
-        (replica, master)
+    /// Returns the Sentinels if `node` stands for them.
+    fn sentinels(&mut self, node: NodeId) -> Option<&mut Sentinels> {
+        self.deployment.as_mut()?.sentinels.as_mut().filter(|_| usize::from(node.0) == self.nodes.len())
+    }
+
+    /// Calls `action` if the run has a deployment.
+    fn with_deployment<T: Default>(
+        &mut self,
+        action: impl FnOnce(&mut Deployment, &mut [Node]) -> Result<T, LiveError>,
+    ) -> Result<T, LiveError> {
+        self.deployment.as_mut().map_or(Ok(T::default()), |deployment| action(deployment, &mut self.nodes))
+    }
+
+    fn set_observing(&mut self, node: NodeId, is_observing: bool) -> Result<(), LiveError> {
+        self.with_deployment(|deployment, nodes| {
+            deployment.set_observing(&mut nodes[usize::from(node.0)], is_observing)
+        })
+    }
+
+    /// Returns whether `node` is a cluster replica that clients read from, which they must announce with `READONLY`.
+    fn needs_read_only(&self, node: NodeId) -> bool {
+        let replication = self.deployment.as_ref().map(|deployment| deployment.replication);
+        replication.is_some_and(|replication| replication.is_cluster() && replication.reads_from_replica)
+            && self.nodes[usize::from(node.0)].applied().is_some()
     }
 
     fn sync_clock(&mut self, at: NodeContext<'_>) {
+        if let Some(deployment) = &mut self.deployment {
+            deployment.clocks[usize::from(at.node.0)] = *at.clock;
+        }
         self.nodes[usize::from(at.node.0)].sync_clock(at, &self.context.clock);
     }
 
@@ -110,10 +135,15 @@ impl RedisBackend {
     ) -> Result<(usize, ConnectionId), LiveError> {
         let endpoint = self.node(node).endpoint().clone();
         let prepared = self.node(node).prepare_command(command)?;
+        let needs_read_only = self.needs_read_only(node);
         let client = self.client(client);
         let sent = client.sent.iter().rev().find(|(sent, _, _)| Arc::ptr_eq(sent, command));
         let unknown = || LiveError::Internal(format!("the client never sent {command}"));
         let (_, link, connection) = *sent.ok_or_else(unknown)?;
+        if needs_read_only {
+            client.links[link].forward(connection, &endpoint, &Command::new(["READONLY"]))?;
+            client.links[link].receive(connection, IO_TIMEOUT)?;
+        }
         client.links[link].forward(connection, &endpoint, &prepared)?;
         Ok((link, connection))
     }
@@ -189,7 +219,14 @@ impl RedisBackend {
 impl Backend for RedisBackend {
     type Error = LiveError;
 
+    const DECIDES_FAILOVER: bool = true;
+
     delegate_to_context!();
+
+    fn advance_to(&mut self, now: Time) -> Result<Time, LiveError> {
+        self.with_deployment(|deployment, nodes| deployment.advance_to(nodes, now))?;
+        Ok(self.context.clock.wait_until(now))
+    }
 
     fn execute(&mut self, call: Call<'_>) -> Result<Executed, LiveError> {
         let Call { at, client, command } = call;
@@ -200,6 +237,7 @@ impl Backend for RedisBackend {
             let offset = self.node(node).offset()?;
             self.replicas_of(node).for_each(|replica| replica.close_gate_at(offset));
         }
+        self.set_observing(node, false)?;
         let response = match client {
             None => Response::Reply(self.node(node).run(command)?),
             Some(client) => {
@@ -207,6 +245,7 @@ impl Backend for RedisBackend {
                 self.read_response(node, client, command, link, connection)?
             }
         };
+        self.set_observing(node, true)?;
         let mut offset = 0;
         if has_replicas {
             offset = self.node(node).offset()?;
@@ -235,6 +274,9 @@ impl Backend for RedisBackend {
 
     fn disconnect(&mut self, at: NodeContext<'_>, client: ClientId) -> Result<Executed, LiveError> {
         let node = at.node;
+        if self.sentinels(node).is_some() {
+            return Ok(Executed::default());
+        }
         let server = self.node(node).endpoint().clone();
         let client = self.client(client);
         client.links.iter_mut().for_each(|link| link.close_upstream(&server));
@@ -261,6 +303,9 @@ impl Backend for RedisBackend {
     }
 
     fn records(&mut self, at: NodeContext<'_>) -> Result<Records, LiveError> {
+        if self.sentinels(at.node).is_some() {
+            return Ok(Records::default());
+        }
         self.sync_clock(at);
         let at = self.at_current_time(at);
         self.node(at.node).records(at)
@@ -272,23 +317,45 @@ impl Backend for RedisBackend {
         }
         self.sync_clock(at);
         let at = self.at_current_time(at);
-        let (replica, master) = self.replica_and_master(at.node, master);
+        let (replica, master) = replica_and_master(&mut self.nodes, at.node, master);
         replica.apply(at, master, up_to)
     }
 
     fn full_sync(&mut self, at: NodeContext<'_>, master: NodeId) -> Result<(), LiveError> {
         self.sync_clock(at);
-        let (replica, master_node) = self.replica_and_master(at.node, master);
-        replica.replicate_from(master, master_node)
+        let (replica, master_node) = replica_and_master(&mut self.nodes, at.node, master);
+        replica.replicate_from(at.node, master, master_node, self.deployment.as_ref())
     }
 
     fn promote(&mut self, at: NodeContext<'_>) -> Result<(), LiveError> {
         self.sync_clock(at);
-        self.node(at.node).promote()
+        if self.deployment.is_none() {
+            self.node(at.node).command(&["REPLICAOF", "NO", "ONE"])?;
+        }
+        self.node(at.node).leave_master();
+        Ok(())
+    }
+
+    fn follow(&mut self, node: NodeId, _master: NodeId) {
+        self.node(node).leave_master();
+    }
+
+    fn set_server_link(&mut self, from: NodeId, to: NodeId, is_up: bool) -> Result<(), LiveError> {
+        self.with_deployment(Deployment::expect_reaction)?;
+        self.deployment.iter().for_each(|deployment| deployment.set_link(from, to, is_up));
+        Ok(())
+    }
+
+    fn poll_failover(&mut self) -> Result<Option<Vec<FailoverStep>>, LiveError> {
+        self.with_deployment(Deployment::poll)
     }
 
     fn stop_server(&mut self, at: NodeContext<'_>) -> Result<Vec<RecordChange>, LiveError> {
-        self.node(at.node).crash();
+        self.with_deployment(Deployment::expect_reaction)?;
+        match self.sentinels(at.node) {
+            Some(sentinels) => sentinels.crash(),
+            None => self.node(at.node).crash(),
+        }
         for client in self.context.client_ids() {
             self.disconnect(at, client)?;
         }
@@ -296,12 +363,19 @@ impl Backend for RedisBackend {
     }
 
     fn start_server(&mut self, at: NodeContext<'_>, data_kept: bool) -> Result<(), LiveError> {
-        self.sync_clock(at);
-        self.node(at.node).restart(data_kept)?;
-        match self.node(at.node).process_id() {
-            Some(id) => self.context.supervisor.register(&CleanupItem::process(id)),
-            None => Ok(()),
+        let process_ids: Vec<u32> = if let Some(sentinels) = self.sentinels(at.node) {
+            sentinels.launch()?;
+            sentinels.process_ids().collect()
+        } else {
+            self.sync_clock(at);
+            self.node(at.node).restart(data_kept)?;
+            self.with_deployment(|deployment, nodes| deployment.join(at.node, &mut nodes[usize::from(at.node.0)]))?;
+            self.node(at.node).process_id().into_iter().collect()
+        };
+        for id in process_ids {
+            self.context.supervisor.register(&CleanupItem::process(id))?;
         }
+        self.with_deployment(Deployment::expect_reaction)
     }
 
     fn evict(&mut self, at: NodeContext<'_>, key: &str) -> Result<Vec<RecordChange>, LiveError> {
@@ -314,6 +388,12 @@ impl Backend for RedisBackend {
         self.node(at.node).command(&["SCRIPT", "FLUSH"])?;
         Ok(())
     }
+}
+
+/// Mutably borrows a replica and its master.
+fn replica_and_master(nodes: &mut [Node], replica: NodeId, master: NodeId) -> (&mut Node, &mut Node) {
+    let indexes = [replica, master].map(|node| usize::from(node.0));
+    nodes.get_disjoint_mut(indexes).expect("a replica is not its own master").into()
 }
 
 /// The parameters of a blocking command.

@@ -2,6 +2,7 @@
 
 pub mod backend;
 pub mod connection;
+pub mod deployment;
 pub mod endpoint;
 pub mod external;
 mod guard;

@@ -12,10 +12,11 @@ use locklab_core::sim::{NodeContext, RecordChange};
 use locklab_core::wire::{ClientId, Command, NodeId, Records, Reply};
 
 use super::connection::RedisConnection;
+use super::deployment::Deployment;
 use super::endpoint::RedisEndpoint;
 use super::guard::{ScriptGuard, check_keys};
 use super::observer::{Observer, Scope};
-use super::server::{RedisServer, start_replication};
+use super::server::{RedisServer, start_replication, wait_for};
 use crate::clock::source::{ClockSource, unix_micros};
 use crate::deadline::IO_TIMEOUT;
 use crate::error::{LiveError, SystemOperation};
@@ -44,6 +45,8 @@ pub struct Node {
     /// The key changes in the replication stream, used to attribute keys on replicas.
     journal: Vec<JournalEntry>,
     replication: Option<ReplicationLink>,
+    /// Links to earlier masters. They stay open, because a partitioned master must not notice that its replica left.
+    former_links: Vec<ReplicationLink>,
 }
 
 /// A key change and the replication offset just after it.
@@ -102,6 +105,7 @@ impl Node {
             offset: 0,
             journal: Vec::new(),
             replication: None,
+            former_links: Vec::new(),
         })
     }
 
@@ -199,10 +203,25 @@ impl Node {
     }
 
     /// Becomes a replica of `master` and waits for the full sync. Leaves the relay's gate open.
-    pub fn replicate_from(&mut self, id: NodeId, master: &mut Node) -> Result<(), LiveError> {
+    ///
+    /// In a `deployment`, the server is already trying to connect, and only needs a route.
+    pub fn replicate_from(
+        &mut self,
+        own_id: NodeId,
+        id: NodeId,
+        master: &mut Node,
+        deployment: Option<&Deployment>,
+    ) -> Result<(), LiveError> {
         let relay =
             Relay::open(master.local_process()?.address()).map_err(LiveError::system(SystemOperation::Listen))?;
-        start_replication(self.local_process()?, relay.address(), master.local_process()?)?;
+        self.leave_master();
+        if let Some(deployment) = deployment {
+            deployment.route_replication(own_id, id, relay.address());
+            self.former_links.retain(|link| link.master != id);
+            wait_for("replica sync", || Ok(relay.forwarded() > 0 && self.is_linked()?))?;
+        } else {
+            start_replication(self.local_process()?, relay.address(), master.local_process()?)?;
+        }
         let applied = master.offset()?;
         self.base_offset = master.base_offset;
         self.await_offset(applied)?;
@@ -273,17 +292,19 @@ impl Node {
         Ok(())
     }
 
-    /// Promotes this replica to master.
-    pub fn promote(&mut self) -> Result<(), LiveError> {
-        self.command(&["REPLICAOF", "NO", "ONE"])?;
-        self.replication = None;
-        Ok(())
+    /// Stops feeding this server its master's stream.
+    pub fn leave_master(&mut self) {
+        self.former_links.extend(self.replication.take());
+    }
+
+    fn is_linked(&mut self) -> Result<bool, LiveError> {
+        Ok(self.connection()?.info("replication")?.text("master_link_status") == Some("up"))
     }
 
     /// Kills the server and drops its replication link.
     pub fn crash(&mut self) {
         self.connection = None;
-        self.replication = None;
+        self.leave_master();
         if let Some(process) = &mut self.process {
             process.crash();
         }
@@ -311,7 +332,8 @@ impl Node {
 
     fn await_offset(&mut self, offset: u64) -> Result<(), LiveError> {
         let deadline = Instant::now() + IO_TIMEOUT;
-        while self.offset()? < offset {
+        // Sentinel or the cluster may have just given the server another role.
+        while self.offset()? < offset && self.is_linked()? {
             if Instant::now() > deadline {
                 return Err(LiveError::Internal("a replica failed to catch up with its master".into()));
             }
@@ -334,11 +356,11 @@ impl Node {
         Ok(acked.filter(|acked| *acked >= target).count())
     }
 
-    fn local_process(&self) -> Result<&RedisServer, LiveError> {
+    pub fn local_process(&self) -> Result<&RedisServer, LiveError> {
         self.process.as_ref().ok_or_else(|| not_local(&self.endpoint))
     }
 
-    fn connection(&mut self) -> Result<&mut RedisConnection, LiveError> {
+    pub fn connection(&mut self) -> Result<&mut RedisConnection, LiveError> {
         self.connection.as_mut().ok_or_else(|| server_down(&self.endpoint))
     }
 }

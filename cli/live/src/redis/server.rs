@@ -63,7 +63,7 @@ impl RedisProgram {
     }
 
     /// The binary selects its mode from `argv[0]`.
-    fn command(&self) -> ProcessCommand {
+    pub(super) fn command(&self) -> ProcessCommand {
         let mut command = ProcessCommand::new(&self.path);
         if self.path.ends_with("redis-check-rdb") {
             command.arg0("redis-server");
@@ -104,8 +104,19 @@ impl RedisServer {
         extra_args: Vec<String>,
         clock: Option<ServerClock>,
     ) -> Result<RedisServer, LiveError> {
+        RedisServer::start_on(free_port()?, program, dir, persistence, extra_args, clock)
+    }
+
+    /// Like [`start`](Self::start), on a given port.
+    pub fn start_on(
+        port: u16,
+        program: &RedisProgram,
+        dir: PathBuf,
+        persistence: Persistence,
+        extra_args: Vec<String>,
+        clock: Option<ServerClock>,
+    ) -> Result<RedisServer, LiveError> {
         fs::create_dir_all(&dir).map_err(LiveError::temp_file(&dir))?;
-        let port = free_port()?;
         let program = program.clone();
         let process = ServerProcess::new("redis-server", dir.join("log"));
         let mut server = RedisServer { program, dir, persistence, extra_args, clock, port, process };
@@ -180,21 +191,27 @@ pub fn start_replication(replica: &RedisServer, address: SocketAddr, master: &Re
     replica.connect()?.command(&["REPLICAOF", "127.0.0.1", &port])?;
     let mut replica_connection = replica.connect()?;
     let mut master_connection = master.connect()?;
-    let deadline = Instant::now() + IO_TIMEOUT;
     master_connection.command(&["SET", "locklab-warm", "1"])?;
-    while replica_connection.command(&["EXISTS", "locklab-warm"])? != Reply::Integer(1) {
-        if Instant::now() > deadline {
-            return Err(LiveError::NotStarted { server: "redis-server", reason: "replica sync timed out".into() });
-        }
-        thread::sleep(Duration::from_micros(500));
-    }
+    wait_for("replica sync", || Ok(replica_connection.command(&["EXISTS", "locklab-warm"])? == Reply::Integer(1)))?;
     master_connection.command(&["DEL", "locklab-warm"])?;
     master_connection.command(&["WAIT", "1", "1000"])?;
     Ok(())
 }
 
+/// Polls until a step of setting up the servers is done. Fails after [`IO_TIMEOUT`].
+pub fn wait_for(step: &str, mut is_done: impl FnMut() -> Result<bool, LiveError>) -> Result<(), LiveError> {
+    let deadline = Instant::now() + IO_TIMEOUT;
+    while !is_done()? {
+        if Instant::now() > deadline {
+            return Err(LiveError::NotStarted { server: "redis-server", reason: format!("{step} timed out") });
+        }
+        thread::sleep(Duration::from_millis(1));
+    }
+    Ok(())
+}
+
 /// Returns whether the port is served by this process and the server has finished loading its data.
-fn is_ready(port: u16, process_id: u32) -> bool {
+pub(super) fn is_ready(port: u16, process_id: u32) -> bool {
     let address = SocketAddr::from((Ipv4Addr::LOCALHOST, port));
     let Ok(mut connection) = RedisEndpoint::local(address).connect() else { return false };
     let is_ours = connection.info("server").is_ok_and(|info| info.number("process_id") == Some(process_id.into()));

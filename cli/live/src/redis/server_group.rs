@@ -3,13 +3,14 @@
 use std::io;
 use std::path::Path;
 
-use locklab_core::history::NodeRole;
 use locklab_core::scenario::FaultKind;
 use locklab_core::servers::redis::Memory;
 use locklab_core::sim::Plan;
 use locklab_core::time::Time;
 use locklab_core::wire::NodeId;
 
+use super::deployment::sentinel::Sentinels;
+use super::deployment::{CLUSTER_HEAD_START, Deployment};
 use super::node::Node;
 use super::server::{Persistence, RedisProgram, RedisServer};
 use crate::clock::shim::{ServerClock, Shim};
@@ -18,10 +19,12 @@ use crate::clock::{epoch, has_clock_faults, install_shim, shim_unavailable};
 use crate::error::LiveError;
 use crate::process::supervisor::{CleanupItem, Supervisor};
 
-/// Running servers with replication established. Unrelated to Redis Cluster.
+/// Running servers with replication established.
 #[derive(Debug)]
 pub struct ServerGroup {
     pub nodes: Vec<Node>,
+    /// Present with Sentinel or Cluster.
+    pub deployment: Option<Deployment>,
     pub clock_source: ClockSource,
     /// For example, `redis 7.0.15`.
     pub version: String,
@@ -45,17 +48,24 @@ impl ServerGroup {
         if shim.is_none() && (clock == Clock::Virtual || has_clock_faults(plan)) {
             return Err(shim_unavailable());
         }
-        let mut nodes = start_nodes(&redis, &dir, plan, shim.as_ref(), &clock_source)?;
+        let mut deployment = plan.replication.is_automatic().then(|| Deployment::new(plan, epoch(plan))).transpose()?;
+        let mut nodes = start_nodes(&redis, &dir, plan, shim.as_ref(), &clock_source, deployment.as_ref())?;
         for id in nodes.iter().filter_map(Node::process_id) {
             supervisor.register(&CleanupItem::process(id))?;
         }
-        connect_replicas(plan, &mut nodes)?;
+        connect_replicas(plan, &mut nodes, deployment.as_ref())?;
+        if let (Some(deployment), Some(shim), Some(_)) = (&mut deployment, &shim, plan.sentinels()) {
+            deployment.start_sentinels(&redis, &dir, shim)?;
+            for id in deployment.sentinels.iter().flat_map(Sentinels::process_ids) {
+                supervisor.register(&CleanupItem::process(id))?;
+            }
+        }
         if plan.redis_settings.memory == Memory::Full {
             for node in &mut nodes {
                 node.command(&["CONFIG", "SET", "maxmemory", "1"])?;
             }
         }
-        Ok(ServerGroup { nodes, clock_source, version: redis.version()? })
+        Ok(ServerGroup { nodes, deployment, clock_source, version: redis.version()? })
     }
 }
 
@@ -65,15 +75,21 @@ fn start_nodes(
     plan: &Plan,
     shim: Option<&Shim>,
     clock_source: &ClockSource,
+    deployment: Option<&Deployment>,
 ) -> Result<Vec<Node>, LiveError> {
     let restarts = plan.faults.iter().any(|fault| matches!(fault.kind, FaultKind::Down { restart: Some(_), .. }));
     let persistence = if restarts { Persistence::AppendOnly } else { Persistence::Disabled };
-    let servers = plan.nodes.iter().enumerate().map(|(index, server)| {
-        let name = format!("node-{index}");
+    let servers = (0..).map(NodeId).zip(&plan.nodes).filter(|(id, _)| Some(*id) != plan.sentinels());
+    let servers = servers.map(|(id, server)| {
+        let name = format!("node-{}", id.0);
         let offset = server.clock.error(Time::START);
         let clock = shim.map(|shim| create_clock(shim, &name, clock_source, offset)).transpose();
         let clock = clock.map_err(LiveError::temp_file(dir))?;
-        Node::local(RedisServer::start(redis, dir.join(&name), persistence, Vec::new(), clock)?, clock_source)
+        if let Some(clock) = clock.as_ref().filter(|_| plan.replication.is_cluster()) {
+            clock.set_offset(-CLUSTER_HEAD_START);
+        }
+        let args = deployment.map_or(Ok(Vec::new()), |deployment| deployment.configure(dir, id))?;
+        Node::local(RedisServer::start(redis, dir.join(&name), persistence, args, clock)?, clock_source)
     });
     servers.collect()
 }
@@ -91,15 +107,19 @@ fn create_clock(shim: &Shim, name: &str, clock_source: &ClockSource, offset: i64
     }
 }
 
-fn connect_replicas(plan: &Plan, nodes: &mut [Node]) -> Result<(), LiveError> {
-    let Some((master, others)) = nodes.split_first_mut() else { return Ok(()) };
-    if !plan.is_replicated {
-        return Ok(());
-    }
-    master.rebase_offset(0)?;
-    let roles = plan.header.nodes.iter().skip(1).map(|info| info.role);
-    for (replica, _) in others.iter_mut().zip(roles).filter(|(_, role)| *role == NodeRole::Replica) {
-        replica.replicate_from(NodeId(0), master)?;
+fn connect_replicas(plan: &Plan, nodes: &mut [Node], deployment: Option<&Deployment>) -> Result<(), LiveError> {
+    for id in (0..).map(NodeId).take(nodes.len()) {
+        let (earlier, rest) = nodes.split_at_mut(usize::from(id.0));
+        let node = &mut rest[0];
+        if let Some(deployment) = deployment {
+            deployment.warm_up(node)?;
+            deployment.join(id, node)?;
+        }
+        match plan.first_master_of(id) {
+            Some(master) => node.replicate_from(id, master, &mut earlier[usize::from(master.0)], deployment)?,
+            None if plan.is_replicated => node.rebase_offset(0)?,
+            None => {}
+        }
     }
     Ok(())
 }

@@ -148,7 +148,7 @@ impl Axis {
                 plan.header.nodes.iter().map(|node| (format!("clocks.{}", node.name), formatted.clone())).collect()
             }
             Axis::Lag => match &scenario.servers.topology {
-                Some(Topology::Replicated { lags }) => {
+                Some(Topology::Replicated { lags, .. }) if !lags.is_empty() => {
                     vec![("servers.replicas".into(), lags.len().to_string()), ("servers.lag".into(), formatted)]
                 }
                 _ => return Err(messages::no_replicas()),

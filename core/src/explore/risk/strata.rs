@@ -136,7 +136,7 @@ fn fault(source: FaultSource, model: &RiskModel, plan: &Plan, window: Span, rng:
         FaultSource::Failover(after) => {
             let replicas: Vec<usize> = (0..plan.nodes.len()).filter(|node| plan.nodes[*node].is_replica).collect();
             let to = replicas.get(random_index(replicas.len()) as usize).copied().unwrap_or(0);
-            FaultKind::Failover { to: NodeId(to as u8), after }
+            plan.failover_fault(NodeId(to as u8), after)
         }
         FaultSource::Restart(duration, data_kept) => {
             let node = NodeId(random_index(plan.nodes.len()) as u8);

@@ -161,6 +161,7 @@ impl LineParser {
     fn placeholder(&self, raw: SourceLine, name: &str) -> Result<Part, DefinitionError> {
         match name {
             "key" => return Ok(Part::Key),
+            "key_tag" => return Ok(Part::KeyTag),
             "token" => return Ok(Part::Token),
             "client" => return Ok(Part::Client),
             "ttl_ms" => return Ok(Part::TtlMillis),
@@ -187,7 +188,8 @@ impl LineParser {
     }
 
     fn placeholders(&self) -> Vec<String> {
-        let built_in = ["key", "token", "client", "ttl_ms", "ttl_s", "now_ms", "until_ms"].map(str::to_owned);
+        let built_in =
+            ["key", "key_tag", "token", "client", "ttl_ms", "ttl_s", "now_ms", "until_ms"].map(str::to_owned);
         let variables = self.visible.iter().map(|index| self.scope.variables[usize::from(*index)].clone());
         let parameters = self.scope.parameters.iter().map(|(name, value)| match value {
             Value::Span(_) => format!("{name}_ms"),

@@ -123,8 +123,10 @@ fn parse_with_recovery(text: &str, mode: Mode, errors: &mut Vec<DefinitionError>
             }
         }
         // A variable may hold a key that the acquire returned.
-        let is_key =
-            |part: &Part| *part == Part::Key || (section != Section::Acquire && matches!(part, Part::Variable(_)));
+        let is_key = |part: &Part| {
+            matches!(part, Part::Key | Part::KeyTag)
+                || (section != Section::Acquire && matches!(part, Part::Variable(_)))
+        };
         let uses_key = |line: &Line| line.args.iter().any(|argument| argument.parts().iter().any(is_key));
         let accesses_lock = |line: &Line| uses_key(line) || line.is_sql();
         let all_parsed = lines.len() - from == block.body.len();
@@ -418,5 +420,6 @@ pub(super) fn is_name(text: &str) -> bool {
 
 /// Returns whether `name` is reserved for a built-in placeholder.
 pub(super) fn is_reserved(name: &str) -> bool {
-    ["key", "token", "client", "ttl", "ttl_ms", "ttl_s", "now", "now_ms", "until", "until_ms"].contains(&name)
+    ["key", "key_tag", "token", "client", "ttl", "ttl_ms", "ttl_s", "now", "now_ms", "until", "until_ms"]
+        .contains(&name)
 }

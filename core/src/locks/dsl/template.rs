@@ -13,6 +13,8 @@ pub enum Part {
     Text(Box<str>),
     /// `{key}`: the lock's key.
     Key,
+    /// `{key_tag}`: the lock's key as a Redis Cluster hash tag.
+    KeyTag,
     /// `{token}`: the owner token of this acquisition.
     Token,
     /// `{client}`: the client's name.

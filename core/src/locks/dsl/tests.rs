@@ -171,7 +171,7 @@ fn errors_show_the_position_and_valid_alternatives() {
         SET {key} -> if SET {key}
             line 2, column 5: unexpected "if"; each line must be a single command; hint: save a reply with `value = GET {key}`, or branch on it with `GET {key} -> {token}: next, *: lost`
         SET {key} -> SET {kye}
-            line 2, column 10: unknown placeholder {kye}; expected one of {key} {token} {client} {ttl_ms} {ttl_s} {now_ms} {until_ms}; hint: did you mean "{key}"?
+            line 2, column 10: unknown placeholder {kye}; expected one of {key} {key_tag} {token} {client} {ttl_ms} {ttl_s} {now_ms} {until_ms}; hint: did you mean "{key}"?
         SET {key} -> SET {key
             line 2, column 9: unmatched `{` or `}`
         SET {key} -> SET key}
@@ -187,7 +187,7 @@ fn errors_show_the_position_and_valid_alternatives() {
         {ttl_ms}  -> -> {ttl}  ->
             line 2, column 30: {ttl} is a duration and needs a unit; use {ttl_ms} or {ttl_s}
         {ttl_ms}  -> -> {fence}  ->
-            line 2, column 30: unknown placeholder {fence}; expected one of {key} {token} {client} {ttl_ms} {ttl_s} {now_ms} {until_ms}
+            line 2, column 30: unknown placeholder {fence}; expected one of {key} {key_tag} {token} {client} {ttl_ms} {ttl_s} {now_ms} {until_ms}
         -> -> =>
             line 2, column 39: expected `-> pattern: outcome, ...`, found "=>"
         OK: next -> OK next
@@ -280,7 +280,7 @@ fn only_duration_parameters_take_a_unit() {
         ok: 2 lines
         line 5, column 13: {limit} is a duration and needs a unit; use {limit_ms} or {limit_s}
         line 5, column 9: {n} is an integer and takes no unit; use {n}
-        line 5, column 9: unknown placeholder {m}; expected one of {key} {token} {client} {ttl_ms} {ttl_s} {now_ms} {until_ms} {n} {limit_ms}"#]].assert_eq(&["{n} {limit_ms}", "{n} {limit}", "{n_ms} {limit_s}", "{m} 1"].map(diagnose).join("\n"));
+        line 5, column 9: unknown placeholder {m}; expected one of {key} {key_tag} {token} {client} {ttl_ms} {ttl_s} {now_ms} {until_ms} {n} {limit_ms}"#]].assert_eq(&["{n} {limit_ms}", "{n} {limit}", "{n_ms} {limit_s}", "{m} 1"].map(diagnose).join("\n"));
 }
 
 #[test]
@@ -289,7 +289,7 @@ fn variables_are_scoped_to_their_section() {
         "acquire:\n  fence = INCR {key}:fence\n  SET {key} {fence}\nrelease:\n  old = GET {key}\n  ECHO {old}\n";
     assert!(Definition::parse(in_scope).is_ok_and(|definition| definition.issues_fencing_tokens()));
     let out_of_scope = "acquire:\nrelease:\n  old = GET {key}\ncheck:\n  ECHO {old}\n";
-    expect!["line 5, column 9: unknown placeholder {old}; expected one of {key} {token} {client} {ttl_ms} {ttl_s} {now_ms} {until_ms}"]
+    expect!["line 5, column 9: unknown placeholder {old}; expected one of {key} {key_tag} {token} {client} {ttl_ms} {ttl_s} {now_ms} {until_ms}"]
         .assert_eq(&diagnostics(out_of_scope));
 }
 

@@ -6,7 +6,7 @@ use super::source::{Line, Source};
 use crate::history::{CodeLocation, Mode, Phase, Section};
 use crate::locks::{Identity, Params};
 use crate::time::{LocalTime, Span};
-use crate::wire::{Command, NodeId};
+use crate::wire::{Command, NodeId, hash_tag};
 
 /// A type of Redisson lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -234,7 +234,9 @@ impl Config {
         if let Some(script) = self.flavor.parsed_source().script(argument) {
             return script.to_string();
         }
-        let (mut rendered, mut rest) = (String::new(), argument);
+        // Redisson adds no hash tag to a name that has one.
+        let untagged = hash_tag(self.params.key.as_bytes()).map(|_| argument.replace("{{key}}", "{key}"));
+        let (mut rendered, mut rest) = (String::new(), untagged.as_deref().unwrap_or(argument));
         while let Some((before, after)) = rest.split_once('}') {
             let placeholder = before.rsplit_once('{').and_then(|(text, name)| Some((text, self.value(name, context)?)));
             match placeholder {

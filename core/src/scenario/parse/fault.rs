@@ -13,7 +13,7 @@ use crate::i18n::Text;
 use crate::scenario::{Fault, FaultKind, FaultTime, MessageDirection, Topology, Trigger};
 use crate::time::Span;
 use crate::tr;
-use crate::wire::{ClientId, Command, NodeId};
+use crate::wire::{ClientId, Command, NodeId, hash_slot, key_slots};
 
 /// The syntax of one fault type: its identifying key, its other keys and its parser.
 struct FaultSyntax {
@@ -137,17 +137,28 @@ impl Parser<'_> {
         trigger_client
     }
 
-    /// Returns the server named by `on`, which defaults to the first server.
-    fn target_node(&self, diagnostics: &mut Diagnostics) -> Option<NodeId> {
+    /// Returns the server named by `on`. The default is the first server or, in a cluster, the master of `slot`.
+    fn target_node(&self, slot: Option<u16>, diagnostics: &mut Diagnostics) -> Option<NodeId> {
         match self.fields.string("on", diagnostics) {
             Some(input) => self.names.node(&input, diagnostics),
-            None => self.names.first_node(),
+            None => {
+                self.topology.zip(slot).map(|(topology, slot)| topology.slot_master(slot)).or(self.names.first_node())
+            }
         }
     }
 
     /// Resolves the replica to promote.
     fn replica(&self, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<NodeId> {
         let node = self.names.node(input, diagnostics)?;
+        if self.topology.is_some_and(|topology| topology.replication().is_automatic()) {
+            let message =
+                tr!("Sentinel and Cluster promote a replica themselves", "Sentinel 和 Cluster 会自行提升副本");
+            diagnostics.add(input.at.clone(), message).hint(tr!(
+                "use `crash` or `partition` on the master, or set `redis = \"replicated\"`",
+                "请对主节点使用 `crash` 或 `partition`，或者设置 `redis = \"replicated\"`"
+            ));
+            return None;
+        }
         let (en, zh) = match self.topology {
             Some(Topology::Replicated { .. }) if node != NodeId(0) => return Some(node),
             Some(Topology::Replicated { .. }) => ("this node is already the master", "该节点已经是主节点"),
@@ -292,7 +303,8 @@ fn slow(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> O
 }
 
 fn evict(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
-    Some(vec![FaultKind::Evict { node: parser.target_node(diagnostics)?, key: Arc::from(input.text) }])
+    let node = parser.target_node(Some(hash_slot(input.text.as_bytes())), diagnostics)?;
+    Some(vec![FaultKind::Evict { node, key: Arc::from(input.text) }])
 }
 
 fn flush_scripts(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
@@ -306,6 +318,6 @@ fn operator(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) 
             .hint(tr!("for example: `operator = \"DEL lock\"`", "例如写成 `operator = \"DEL lock\"`"));
         return None;
     };
-    let node = parser.target_node(diagnostics)?;
+    let node = parser.target_node(key_slots(command.args()).next(), diagnostics)?;
     Some(vec![FaultKind::Operator { node, command: Arc::new(command) }])
 }

@@ -1,17 +1,26 @@
 //! Parses the `[servers]` table.
 
+use std::ops::RangeInclusive;
+
 use crate::config::{Diagnostics, Fields, YEAR, excerpt, span, unknown_name};
 use crate::i18n::Text;
-use crate::scenario::{DatabaseSettings, Memory, Persistence, ServerSettings, Topology};
+use crate::scenario::{
+    DatabaseSettings, FailoverMode, MAX_SHARDS, Memory, Persistence, Replication, ServerSettings, Topology,
+};
 use crate::servers::redis::Version;
 use crate::time::Span;
 use crate::tr;
 
-pub(super) const KEYS: [&str; 12] = [
+pub(super) const KEYS: [&str; 17] = [
     "redis",
     "service",
     "replicas",
     "lag",
+    "read_from",
+    "down_after",
+    "min_replicas_to_write",
+    "min_replicas_max_lag",
+    "shards",
     "nodes",
     "persistence",
     "memory",
@@ -22,7 +31,7 @@ pub(super) const KEYS: [&str; 12] = [
     "keep_alive",
 ];
 
-const REDIS_TOPOLOGIES: [&str; 3] = ["single", "replicated", "independent"];
+const REDIS_TOPOLOGIES: [&str; 5] = ["single", "replicated", "sentinel", "cluster", "independent"];
 
 const SERVICES: [(&str, Topology); 5] = [
     ("zookeeper", Topology::ZooKeeper),
@@ -33,6 +42,8 @@ const SERVICES: [(&str, Topology); 5] = [
 ];
 
 const MAX_REPLICAS: usize = 5;
+/// Per shard. The largest cluster then has 15 nodes.
+const MAX_CLUSTER_REPLICAS: usize = 2;
 
 /// Parses the table. By default, the lock determines the topology.
 pub(super) fn servers(fields: Option<&Fields>, diagnostics: &mut Diagnostics) -> ServerSettings {
@@ -91,8 +102,16 @@ fn database(fields: &Fields, topology: Option<&Topology>, diagnostics: &mut Diag
 fn topology(fields: &Fields, diagnostics: &mut Diagnostics) -> Option<Topology> {
     let redis = fields.string("redis", diagnostics);
     let redis_is = |way| redis.as_ref().is_some_and(|redis| redis.text == way);
-    if !redis_is("replicated") {
-        reject_keys(fields, &["replicas", "lag"], "redis = \"replicated\"", diagnostics);
+    let is_automatic = redis_is("sentinel") || redis_is("cluster");
+    if !redis_is("replicated") && !is_automatic {
+        reject_keys(fields, &["replicas", "lag", "read_from"], "redis = \"replicated\"", diagnostics);
+    }
+    if !is_automatic {
+        let keys = ["down_after", "min_replicas_to_write", "min_replicas_max_lag"];
+        reject_keys(fields, &keys, "redis = \"sentinel\"", diagnostics);
+    }
+    if !redis_is("cluster") {
+        reject_keys(fields, &["shards"], "redis = \"cluster\"", diagnostics);
     }
     if !redis_is("independent") {
         reject_keys(fields, &["nodes"], "redis = \"independent\"", diagnostics);
@@ -115,7 +134,9 @@ fn topology(fields: &Fields, diagnostics: &mut Diagnostics) -> Option<Topology> 
     let redis = redis?;
     match redis.text {
         "single" => Some(Topology::Single),
-        "replicated" => Some(Topology::Replicated { lags: lags(fields, diagnostics)? }),
+        "replicated" => replicated(FailoverMode::Manual, fields, diagnostics),
+        "sentinel" => replicated(FailoverMode::Sentinel, fields, diagnostics),
+        "cluster" => replicated(FailoverMode::Cluster, fields, diagnostics),
         "independent" => {
             let nodes = match fields.value("nodes") {
                 Some(_) => fields.integer("nodes", 1..=15, diagnostics)?,
@@ -130,13 +151,39 @@ fn topology(fields: &Fields, diagnostics: &mut Diagnostics) -> Option<Topology> 
     }
 }
 
+fn replicated(failover: FailoverMode, fields: &Fields, diagnostics: &mut Diagnostics) -> Option<Topology> {
+    let default = Replication::new(failover);
+    let timeouts = Span::from_secs(1)..=Span::from_secs(600);
+    let max_lag = fields.span("min_replicas_max_lag", timeouts.clone(), diagnostics);
+    if max_lag.is_some_and(|lag| !lag.0.is_multiple_of(Span::from_secs(1).0)) {
+        diagnostics.add(
+            fields.key_range("min_replicas_max_lag"),
+            tr!("`min_replicas_max_lag` must be a whole number of seconds", "`min_replicas_max_lag` 必须是整数秒"),
+        );
+    }
+    let shards = fields.integer("shards", 3..=MAX_SHARDS as i64, diagnostics).filter(|_| default.is_cluster());
+    let min_replicas = fields.integer("min_replicas_to_write", 0..=MAX_REPLICAS as i64, diagnostics);
+    let read_from = fields.one_of("read_from", &[("master", false), ("replica", true)], diagnostics);
+    let replication = Replication {
+        failover,
+        shards: shards.map_or(default.shards, |shards| shards as usize),
+        down_after: fields.span("down_after", timeouts, diagnostics).unwrap_or(default.down_after),
+        min_replicas_to_write: min_replicas.unwrap_or(0) as u8,
+        min_replicas_max_lag: max_lag.unwrap_or(default.min_replicas_max_lag),
+        reads_from_replica: read_from.unwrap_or(false),
+    };
+    let counts = if default.is_cluster() { 0..=MAX_CLUSTER_REPLICAS } else { 1..=MAX_REPLICAS };
+    Some(Topology::Replicated { lags: lags(fields, counts, diagnostics)?, replication })
+}
+
 /// Nonzero, because Redis replicates asynchronously.
 const DEFAULT_LAG: Span = Span::from_millis(1);
 
 /// Returns the lag of each replica. `lag` is either one value for all replicas or an array.
-fn lags(fields: &Fields, diagnostics: &mut Diagnostics) -> Option<Vec<Span>> {
+fn lags(fields: &Fields, counts: RangeInclusive<usize>, diagnostics: &mut Diagnostics) -> Option<Vec<Span>> {
+    let (min, max) = counts.into_inner();
     let replicas = match fields.value("replicas") {
-        Some(_) => Some(fields.integer("replicas", 1..=MAX_REPLICAS as i64, diagnostics)? as usize),
+        Some(_) => Some(fields.integer("replicas", min as i64..=max as i64, diagnostics)? as usize),
         None => None,
     };
     let Some(items) = fields.strings("lag", diagnostics) else {
@@ -150,7 +197,7 @@ fn lags(fields: &Fields, diagnostics: &mut Diagnostics) -> Option<Vec<Span>> {
     if let [lag] = lags[..] {
         return Some(vec![lag; replicas]);
     }
-    if lags.len() != replicas || lags.len() > MAX_REPLICAS || lags.is_empty() {
+    if lags.len() != replicas || lags.len() > max || lags.is_empty() {
         let given = lags.len();
         diagnostics
             .add(
@@ -165,7 +212,7 @@ fn lags(fields: &Fields, diagnostics: &mut Diagnostics) -> Option<Vec<Span>> {
             .allowed(tr!(
                 "a single value, or one per replica (at most {max})",
                 "一个（对所有副本）或每个副本一个，副本最多 {max} 个",
-                max = MAX_REPLICAS.to_string()
+                max = max.to_string()
             ));
         return None;
     }

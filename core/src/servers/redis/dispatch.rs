@@ -4,6 +4,7 @@
 //! rejected after MULTI also makes EXEC fail.
 
 use super::call::{Args, Call, CommandResult, Context};
+use super::cluster::is_slot_error;
 use super::command_table::{Spec, SubcommandError, Verb, check_subcommand};
 use super::data::Bytes;
 use super::error::CommandError;
@@ -25,6 +26,9 @@ impl Call<'_> {
                 }
                 if args.first().is_some_and(|name| name.eq_ignore_ascii_case(b"EXEC")) {
                     self.end_transaction();
+                    if is_slot_error(&error) {
+                        return Outcome::Reply(self.reject(args, error));
+                    }
                     let reason = error.text.strip_prefix("ERR ").unwrap_or(&error.text);
                     let text = format!("EXECABORT Transaction discarded because of: {reason}");
                     return Outcome::Reply(Reply::Error(text));
@@ -57,6 +61,7 @@ impl Call<'_> {
         {
             return Err(CommandError::NO_AUTH);
         }
+        self.check_slots(spec, args)?;
         let (writes, denies_oom) = self.effective_flags(spec);
         if self.redis.settings.memory == Memory::Full && (denies_oom || (self.in_transaction() && is_queued(spec.verb)))
         {

@@ -32,7 +32,7 @@
 //!
 //! # Limitations
 //!
-//! The model has one database and speaks RESP2. It does not support cluster mode, modules, streams or geo commands.
+//! The model has one database and speaks RESP2. It does not support modules, streams or geo commands.
 //! Where Redis is random or unordered (RANDOMKEY, SPOP, KEYS, SMEMBERS), it uses byte order. Memory usage is not
 //! tracked; a setting marks the server as full.
 //!
@@ -40,6 +40,7 @@
 //! and the recorded replies in the tests.
 
 mod call;
+mod cluster;
 mod command_table;
 mod data;
 mod dispatch;
@@ -65,6 +66,7 @@ mod strings;
 mod transaction;
 mod version;
 
+pub use cluster::{ClusterView, is_read_only};
 pub use command_table::command_names;
 pub use data::{Bytes, Entry, Score, Value};
 pub use effect::{Change, DeleteCause, Effect};

@@ -188,10 +188,10 @@ impl Redis {
     }
 }
 
-const HOST: &str = "127.0.0.1";
+pub(super) const HOST: &str = "127.0.0.1";
 
 /// Returns a node's simulated port.
-fn port_of(node: NodeId) -> u16 {
+pub(super) fn port_of(node: NodeId) -> u16 {
     6379 + u16::from(node.0)
 }
 

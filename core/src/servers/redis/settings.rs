@@ -1,5 +1,8 @@
 //! The server settings that can affect a lock.
 
+use std::sync::Arc;
+
+use super::ClusterView;
 use super::data::Bytes;
 use super::version::Version;
 
@@ -16,6 +19,8 @@ pub struct Settings {
     pub snapshots: Snapshots,
     /// `min-replicas-to-write`: writes are rejected while fewer replicas are connected.
     pub min_replicas_to_write: u8,
+    /// The state of the cluster, with `cluster-enabled yes`.
+    pub cluster: Option<Arc<ClusterView>>,
     /// `replica-serve-stale-data`.
     pub stale_reads: StaleReads,
     /// `requirepass`.

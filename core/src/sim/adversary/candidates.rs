@@ -66,7 +66,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             | Pending::CloseConnection { node: target, .. }
             | Pending::BlockTimeout { node: target, .. }
             | Pending::ServerDeadline(target) => *target == node,
-            Pending::Replicate { replica, .. } => node == *replica || node == self.master,
+            Pending::Replicate { replica, .. } => node == *replica || Some(node) == self.master_of(*replica),
             Pending::Client { .. } | Pending::ResourceRequest { .. } | Pending::Inject(_) | Pending::Recovery(_) => {
                 false
             }
@@ -163,7 +163,9 @@ impl<B: Backend, S: Sink> World<B, S> {
     /// Returns all servers, or none if the budget has no server faults left.
     fn faultable_nodes(&self) -> impl Iterator<Item = NodeId> + use<B, S> {
         let classes = [FaultClass::ClockStep, FaultClass::Failover, FaultClass::Restart, FaultClass::RestartEmpty];
-        let count = if classes.into_iter().any(|class| self.allows(class)) { self.nodes.len() } else { 0 };
+        let may_partition = self.plan.replication.is_automatic() && self.allows(FaultClass::Partition);
+        let count =
+            if may_partition || classes.into_iter().any(|class| self.allows(class)) { self.nodes.len() } else { 0 };
         (0..count).map(|node| NodeId(node as u8))
     }
 
@@ -181,10 +183,30 @@ impl<B: Backend, S: Sink> World<B, S> {
                 offer(class, FaultKind::Down { node, restart: None, data_kept: Some(data_kept) });
             }
         }
-        if node == self.master && self.plan.is_replicated && self.allows(FaultClass::Failover) {
-            let replicas = (0..self.nodes.len()).filter(|index| self.nodes[*index].is_replica && self.nodes[*index].up);
-            for to in replicas.map(|index| NodeId(index as u8)) {
-                offer(FaultClass::Failover, FaultKind::Failover { to, after: Span::ZERO });
+        if self.plan.is_replicated && node == self.shard(node).master {
+            self.offer_master_failures(node, offer);
+        }
+    }
+
+    fn offer_master_failures(&self, master: NodeId, offer: &mut Offer<'_>) {
+        let can_take_over = |node: &NodeId| {
+            self.allows(FaultClass::Failover)
+                && self.master_of(*node) == Some(master)
+                && self.nodes[usize::from(node.0)].up
+        };
+        let mut replicas = self.node_ids().filter(can_take_over);
+        if !self.plan.replication.is_automatic() {
+            return replicas.for_each(|to| offer(FaultClass::Failover, FaultKind::Failover { to, after: Span::ZERO }));
+        }
+        if replicas.next().is_some() {
+            offer(FaultClass::Failover, FaultKind::Down { node: master, restart: None, data_kept: None });
+        }
+        // In a cluster, the replicas of other shards have no say in this master's failover.
+        let matters = |node: &NodeId| *node != master && self.master_of(*node).is_none_or(|other| other == master);
+        for to in self.node_ids().filter(matters).map(Machine::Node) {
+            let from = Machine::Node(master);
+            if self.allows(FaultClass::Partition) && !self.is_partitioned(from, to) {
+                offer(FaultClass::Partition, FaultKind::Partition { from, to, duration: None });
             }
         }
     }
@@ -192,7 +214,7 @@ impl<B: Backend, S: Sink> World<B, S> {
     /// Offers clock steps for `machine`: the maximum step in both directions and, unless the size is fixed, steps that
     /// land 1 ms before, exactly at and 1 ms after each pending lease expiry.
     fn offer_clock_steps(&self, machine: Machine, offer: &mut Offer<'_>) {
-        if !self.allows(FaultClass::ClockStep) {
+        if !self.allows(FaultClass::ClockStep) || self.plan.sentinels().map(Machine::Node) == Some(machine) {
             return;
         }
         let is_observable = self.adversary.as_ref().is_some_and(|adversary| adversary.wall_clocks_observable);

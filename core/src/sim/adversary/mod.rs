@@ -7,7 +7,8 @@
 //! # Faults
 //!
 //! The [`FaultBudget`] limits the number of faults of each [`FaultClass`] in one run. A pause stops the whole process,
-//! a crashed client never restarts, and a partition separates one client from one server. Message delays and clock
+//! a crashed client never restarts, and a partition separates one client from one server or, with Sentinel and
+//! Cluster, a master from one other machine. Message delays and clock
 //! steps are limited by [`Plan::max_delay_and_clock_step`](super::Plan::max_delay_and_clock_step).
 //!
 //! # Start times
@@ -333,7 +334,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         let recovery = match &fault.kind {
             FaultKind::Pause { client, .. } => Some(Recovery::Resume(*client)),
             FaultKind::Down { node, data_kept, .. } => {
-                Some(Recovery::Up { node: *node, data_kept: data_kept.unwrap_or(self.plan.data_kept) })
+                data_kept.map(|data_kept| Recovery::Up { node: *node, data_kept })
             }
             FaultKind::Failover { to, .. } => Some(Recovery::Promote(*to)),
             FaultKind::Partition { from, to, .. } => Some(Recovery::Heal(*from, *to)),

@@ -10,7 +10,7 @@ use super::{
     fold,
 };
 use crate::check::IneffectiveFault;
-use crate::history::{EndReason, Event, EventKind, GrantId, History, Machine, NodeRole};
+use crate::history::{EndReason, Event, EventKind, GrantId, History, Machine};
 use crate::i18n::Text;
 use crate::time::Time;
 use crate::tr;
@@ -55,21 +55,23 @@ pub(super) struct Builder<'h> {
     pub(super) acquired: BTreeMap<(ClientId, LockId), u32>,
     /// The lock shown on each row of a client's lane.
     pub(super) rows: BTreeMap<ClientId, Vec<LockId>>,
-    pub(super) master: NodeId,
+    /// The current master of each shard that has failed over.
+    pub(super) masters: BTreeMap<NodeId, NodeId>,
+    /// The shard of the latest key change, which is the cause of any grant that follows.
+    pub(super) changed_shard: NodeId,
     /// A failover whose surviving leases have not yet moved to the new master's lane.
-    pub(super) promoted: Option<Point>,
+    pub(super) promoted: Option<(Point, NodeId)>,
     pub(super) exchanges: Exchanges,
 }
 
 impl<'h> Builder<'h> {
     fn new(history: &'h History, highlights: Vec<Highlight>) -> Builder<'h> {
         let header = &history.header;
-        let master = header.nodes.iter().position(|node| node.role == NodeRole::Master).unwrap_or(0);
         let scene = Scene {
             title: header.title.clone(),
             lock: header.lock.clone(),
             end: history.events.last().map_or(Time::START, |event| event.at),
-            lanes: lanes(header),
+            lanes: lanes(history),
             bars: Vec::new(),
             marks: Vec::new(),
             exchanges: Vec::new(),
@@ -87,7 +89,8 @@ impl<'h> Builder<'h> {
             holders: BTreeMap::new(),
             acquired: BTreeMap::new(),
             rows: BTreeMap::new(),
-            master: NodeId(master as u8),
+            masters: BTreeMap::new(),
+            changed_shard: NodeId(0),
             promoted: None,
             exchanges: Exchanges::default(),
         }
@@ -112,8 +115,10 @@ impl<'h> Builder<'h> {
             event.kind,
             EventKind::Key { .. } | EventKind::Grant { .. } | EventKind::Fault(_) | EventKind::Clock { .. }
         );
-        if let Some(promoted) = self.promoted.take_if(|promoted| !is_failover_effect || promoted.time < point.time) {
-            self.move_leases(promoted);
+        if let Some((promoted, master)) =
+            self.promoted.take_if(|(promoted, _)| !is_failover_effect || promoted.time < point.time)
+        {
+            self.move_leases(promoted, master);
         }
         match &event.kind {
             EventKind::Sent { .. }

@@ -4,11 +4,11 @@ use super::build::{BarKey, Builder};
 use super::lanes::lane_owner;
 use super::messages::{self, Names};
 use super::{BarKind, Element, LaneId, LaneOwner, MarkKind, Point, Prominence, Scene, Tone};
-use crate::history::{FaultEvent, Machine};
+use crate::history::{FaultEvent, Machine, NodeRole};
 use crate::i18n::{Short, Text};
 use crate::time::Span;
 use crate::tr;
-use crate::wire::LockId;
+use crate::wire::{LockId, NodeId};
 
 impl Builder<'_> {
     pub(super) fn on_fault(&mut self, point: Point, fault: &FaultEvent) -> Element {
@@ -75,6 +75,12 @@ impl Builder<'_> {
                 self.close(BarKey::Down(*node), point);
                 kind = MarkKind::Recovery;
             }
+            FaultEvent::FailureDetected { node } => {
+                let sentinels = self.history.header.nodes.iter().position(|node| node.role == NodeRole::Sentinel);
+                let owner = LaneOwner::Node(sentinels.map_or(*node, |index| NodeId(index as u8)));
+                return self.add_mark(owner, point, kind, Tone::Fault, Prominence::High, label, description);
+            }
+            FaultEvent::Demoted { .. } => kind = MarkKind::Recovery,
             FaultEvent::Promoted { node } => {
                 self.promote(point, *node);
                 kind = MarkKind::Promoted;
@@ -180,6 +186,8 @@ fn fault_label(names: Names<'_>, fault: &FaultEvent) -> Text {
             let node = names.node(*node);
             tr!("{node} up", "{node} 恢复", node)
         }
+        FaultEvent::FailureDetected { .. } => tr!("failure detected", "判定故障"),
+        FaultEvent::Demoted { node, .. } => tr!("{node} demoted", "{node} 降为副本", node = names.node(*node)),
         FaultEvent::Promoted { node } => {
             let node = names.node(*node);
             tr!("{node} promoted", "{node} 升主", node)
@@ -233,9 +241,7 @@ pub(super) fn assign_rows(scene: &mut Scene) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::NodeRole;
     use crate::view::test_support::HistoryBuilder;
-    use crate::wire::NodeId;
 
     #[test]
     fn the_end_of_a_slowdown_is_labelled_as_a_recovery() {

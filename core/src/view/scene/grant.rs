@@ -126,6 +126,7 @@ impl Builder<'_> {
         let tone = creator.map_or(Tone::Plain, Tone::Client);
         let description = messages::key_changed(&self.names.node(node), key, change);
         let causing_exchange = self.exchanges.just_executed(point.time, node);
+        self.changed_shard = self.history.header.shard_of(node);
         let is_authoritative = self.lease_lane(LockId(0)) == owner;
         if let (Some(lock), false) = (lock, is_authoritative) {
             let bar_key = BarKey::Record(node, lock as u8);
@@ -173,25 +174,30 @@ impl Builder<'_> {
         if uses_quorum(&self.history.header) {
             return;
         }
-        self.master = node;
-        self.promoted = Some(point);
+        self.changed_shard = self.history.header.shard_of(node);
+        self.masters.insert(self.changed_shard, node);
+        if let Some((earlier, master)) = self.promoted.replace((point, node)) {
+            self.move_leases(earlier, master);
+        }
         for lock in 0..self.history.header.locks.len() as u8 {
             self.close(BarKey::Record(node, lock), point);
         }
     }
 
     /// Continues the leases that survived a failover on the new master's lane.
-    pub(super) fn move_leases(&mut self, promoted: Point) {
+    pub(super) fn move_leases(&mut self, promoted: Point, master: NodeId) {
+        let header = &self.history.header;
         let leases: Vec<BarKey> =
             self.open.keys().copied().filter(|bar_key| matches!(bar_key, BarKey::Lease(..))).collect();
         for lease in leases {
             let Some(index) = self.open.get(&lease).copied() else { continue };
             let bar = self.scene.bars[index as usize].clone();
-            if bar.from.event < promoted.event {
+            let LaneOwner::Node(node) = self.scene.lanes[usize::from(bar.lane.0)].owner else { continue };
+            if bar.from.event < promoted.event && header.shard_of(node) == header.shard_of(master) {
                 self.close(lease, promoted);
                 self.open(
                     lease,
-                    LaneOwner::Node(self.master),
+                    LaneOwner::Node(master),
                     bar.row,
                     BarKind::Lease,
                     bar.tone,
@@ -207,7 +213,7 @@ impl Builder<'_> {
     fn lease_lane(&self, lock: LockId) -> LaneOwner {
         match uses_quorum(&self.history.header) {
             true => LaneOwner::Lock(lock),
-            false => LaneOwner::Node(self.master),
+            false => LaneOwner::Node(*self.masters.get(&self.changed_shard).unwrap_or(&self.changed_shard)),
         }
     }
 

@@ -1,13 +1,16 @@
 //! Creates the lanes of a scene.
 
+use std::collections::BTreeSet;
+
 use super::{Lane, LaneId, LaneOwner};
-use crate::history::{Guard, Header, Machine, NodeRole, ResourceKind};
+use crate::history::{EventKind, FaultEvent, Guard, Header, History, Machine, NodeRole, ResourceKind};
 use crate::i18n::Text;
 use crate::tr;
 use crate::wire::{ClientId, LockId, NodeId};
 
 /// Returns the lanes in display order: faults, clients, quorum locks, servers, resource.
-pub(super) fn lanes(header: &Header) -> Vec<Lane> {
+pub(super) fn lanes(history: &History) -> Vec<Lane> {
+    let header = &history.header;
     let lane = |owner, name, description| Lane { owner, name, description, rows: 1 };
     let mut lanes = vec![lane(
         LaneOwner::Faults,
@@ -40,11 +43,18 @@ pub(super) fn lanes(header: &Header) -> Vec<Lane> {
             ));
         }
     }
+    let shards = active_shards(history);
     for (index, node) in header.nodes.iter().enumerate() {
+        if !shards.is_empty() && !shards.contains(&header.shard_of(NodeId(index as u8))) {
+            continue;
+        }
         let name = &node.name;
         let description = match node.role {
             NodeRole::Master => tr!("Server {name}, the master.", "服务器 {name}，主节点。", name),
             NodeRole::Replica => tr!("Server {name}, a replica.", "服务器 {name}，副本。", name),
+            NodeRole::Sentinel => {
+                tr!("The Sentinels, which decide on a failover.", "Sentinel，负责决定是否进行故障转移。")
+            }
             NodeRole::Independent => {
                 tr!("Server {name}, an independent node.", "服务器 {name}，独立节点。", name)
             }
@@ -53,6 +63,19 @@ pub(super) fn lanes(header: &Header) -> Vec<Lane> {
     }
     lanes.push(lane(LaneOwner::Resource, resource_name(header.resource.kind), describe_guard(header.resource.guard)));
     lanes
+}
+
+/// Returns the shards that have anything to show. The other shards of a cluster get no lanes.
+fn active_shards(history: &History) -> BTreeSet<NodeId> {
+    let nodes = history.events.iter().filter_map(|event| match &event.kind {
+        EventKind::Sent { node, .. }
+        | EventKind::Executed { node, .. }
+        | EventKind::Key { node, .. }
+        | EventKind::Clock { machine: Machine::Node(node), .. }
+        | EventKind::Fault(FaultEvent::Down { node } | FaultEvent::FailureDetected { node }) => Some(*node),
+        _ => None,
+    });
+    nodes.map(|node| history.header.shard_of(node)).collect()
 }
 
 /// Returns whether the holder is determined by a quorum of independent nodes.

@@ -4,7 +4,7 @@ use crate::explain::names::{self, shorten};
 pub(super) use crate::explain::names::{lock_failure, reply};
 use crate::history::{
     CellId, CodeLocation, Effect, EndReason, FaultEvent, GrantEnd, Guard, Header, KeyChange, LeaveReason, LossReason,
-    Machine, MessageFault, Operation, Outcome, Token,
+    Machine, MessageFault, NodeRole, Operation, Outcome, Token,
 };
 use crate::i18n::{Short, Text};
 use crate::time::{Span, Time};
@@ -311,6 +311,17 @@ pub(super) fn fault(names: Names<'_>, fault: &FaultEvent) -> Text {
                 true => tr!("{node} comes back up with its data", "{node} 恢复，数据完好", node),
                 false => tr!("{node} restarts without its data", "{node} 重启，数据丢失", node),
             }
+        }
+        FaultEvent::FailureDetected { node } => {
+            let node = names.node(*node);
+            match names.0.nodes.iter().any(|node| node.role == NodeRole::Sentinel) {
+                true => tr!("the Sentinels agree that {node} has failed", "Sentinel 判定 {node} 故障", node),
+                false => tr!("the cluster agrees that {node} has failed", "集群判定 {node} 故障", node),
+            }
+        }
+        FaultEvent::Demoted { node, master } => {
+            let (node, master) = (names.node(*node), names.node(*master));
+            tr!("{node} is demoted to a replica of {master}", "{node} 降为 {master} 的副本", node, master)
         }
         FaultEvent::Promoted { node } => {
             let node = names.node(*node);

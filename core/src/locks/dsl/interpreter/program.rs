@@ -6,7 +6,7 @@ use crate::history::{LockFailure, Section};
 use crate::locks::dsl::{Case, Definition, Line, Outcome, Part, Pattern, RenewalInterval, Template, Unit};
 use crate::locks::{Identity, Params, Value};
 use crate::time::{Span, span_between};
-use crate::wire::{Bytes, Command, NodeId, Reply};
+use crate::wire::{Bytes, Command, NodeId, Reply, tagged_key};
 
 /// A lock definition bound to one client's parameters. Immutable.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -185,6 +185,7 @@ impl Program {
                 Part::Text(literal) => text.push_str(literal),
                 Part::Script(source) => text.push_str(source),
                 Part::ScriptHash(_, hash) => text.push_str(hash),
+                Part::KeyTag => text.push_str(&tagged_key(&self.params.key)),
                 Part::Key => text.push_str(&self.params.key),
                 Part::Token => text.push_str(&self.token(bindings.number)),
                 Part::Client => text.push_str(&self.identity.name),

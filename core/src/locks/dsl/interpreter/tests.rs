@@ -133,8 +133,8 @@ fn script_result_becomes_the_fencing_token() {
     harness.acquire(None).reply(Reply::Nil).advance_to(100).reply(int(34)).release().reply(int(1)).assert_log(expect![
         [r#"
         0s Acquiring
-        0s #0 Acquire line 2: EVAL <script> 2 lock lock:fence A-1 10000
-        100ms #1 Acquire line 2: EVAL <script> 2 lock lock:fence A-1 10000
+        0s #0 Acquire line 2: EVAL <script> 2 lock {lock}:fence A-1 10000
+        100ms #1 Acquire line 2: EVAL <script> 2 lock {lock}:fence A-1 10000
         100ms Acquired { token: Some(Fencing(34)), valid_for: Some(Span(10000000)) }
         100ms Releasing
         100ms #2 Release line 4: EVAL <script> 1 lock A-1

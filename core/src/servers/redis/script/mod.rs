@@ -20,7 +20,7 @@ use super::data::Bytes;
 use super::error::CommandError;
 use super::number;
 use super::settings::Memory;
-use crate::wire::{Reply, script_digest};
+use crate::wire::{Reply, key_slots, script_digest};
 use engine::ScriptResult;
 use memo::Memo;
 use run::{Run, ScriptState};
@@ -100,6 +100,8 @@ struct Shebang<'a> {
     is_present: bool,
     no_writes: bool,
     allow_oom: bool,
+    no_cluster: bool,
+    allow_cross_slot: bool,
 }
 
 impl Shebang<'_> {
@@ -123,7 +125,9 @@ impl Shebang<'_> {
                 match flag {
                     "no-writes" => shebang.no_writes = true,
                     "allow-oom" => shebang.allow_oom = true,
-                    "allow-stale" | "no-cluster" | "allow-cross-slot-keys" => {}
+                    "no-cluster" => shebang.no_cluster = true,
+                    "allow-cross-slot-keys" => shebang.allow_cross_slot = true,
+                    "allow-stale" => {}
                     _ => return Err(format!("ERR Unexpected flag in script shebang: {flag}").into()),
                 }
             }
@@ -157,7 +161,10 @@ impl Call<'_> {
         if shebang.is_present {
             self.check_flags(&shebang, is_read_only)?;
         }
-        let state = ScriptState::new(&shebang, is_read_only);
+        let mut state = ScriptState::new(&shebang, is_read_only);
+        if shebang.is_present && !shebang.allow_cross_slot && self.redis.settings.cluster.is_some() {
+            state.only_slot = key_slots(args).next();
+        }
         let run = Run { digest: &digest, body: shebang.body, args: &args[2..], key_count, state };
         let reply = match self.run_script(run) {
             ScriptResult::Reply(reply) => reply,
@@ -177,6 +184,9 @@ impl Call<'_> {
 
     /// Checks a script's declared flags against the server state.
     fn check_flags(&self, shebang: &Shebang<'_>, is_read_only: bool) -> Result<(), CommandError> {
+        if shebang.no_cluster && self.redis.settings.cluster.is_some() {
+            return Err("ERR Can not run script on cluster, 'no-cluster' flag is set.".into());
+        }
         if !shebang.no_writes {
             if is_read_only {
                 return Err("ERR Can not execute a script with write flag using *_ro command.".into());

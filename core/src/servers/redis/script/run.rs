@@ -18,6 +18,8 @@ use crate::wire::Reply;
 pub(super) struct ScriptState {
     pub(super) may_write: bool,
     pub(super) allow_oom: bool,
+    /// The hash slot that the script is confined to in a cluster, if any.
+    pub(super) only_slot: Option<u16>,
     /// After its first write, a script is no longer subject to OOM errors.
     has_written: bool,
     /// The number of commands executed so far.
@@ -33,6 +35,7 @@ impl ScriptState {
         ScriptState {
             may_write: !is_read_only && !shebang.no_writes,
             allow_oom: shebang.allow_oom,
+            only_slot: None,
             has_written: false,
             commands: 0,
         }
@@ -150,6 +153,7 @@ impl Call<'_> {
         {
             return Err(CommandError::OUT_OF_MEMORY);
         }
+        self.check_script_slots(spec, args, state.only_slot)?;
         state.has_written |= spec.flags.writes();
         Ok(spec)
     }

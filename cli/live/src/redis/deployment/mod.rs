@@ -1,0 +1,238 @@
+//! Local Sentinel and Cluster deployments, which decide on their failovers themselves.
+//!
+//! The driver only kills and partitions servers, and then polls their roles. Their timers and elections need real time,
+//! so after each fault or recovery the virtual clock advances no faster than real time until they have settled.
+
+pub mod cluster;
+pub mod sentinel;
+
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::path::Path;
+use std::thread;
+use std::time::Duration;
+
+use locklab_core::scenario::Replication;
+use locklab_core::sim::{FailoverStep, NodeContext, Plan};
+use locklab_core::time::{LocalClock, Span, Time};
+use locklab_core::wire::NodeId;
+
+use self::cluster::Ports;
+use self::sentinel::Sentinels;
+use super::node::Node;
+use super::server::{RedisProgram, wait_for};
+use crate::clock::SHIFTED_EPOCH;
+use crate::clock::shim::Shim;
+use crate::clock::source::ClockSource;
+use crate::error::{LiveError, SystemOperation};
+use crate::process::ports::free_port;
+use crate::proxy::mesh::Mesh;
+
+/// The largest step of the paced clock.
+const TICK: Span = Span::from_millis(20);
+/// The time allowed for a repeated election and a demotion, in addition to failure detection.
+const SETTLING: Span = Span::from_secs(15);
+/// How long before time zero cluster nodes start, in microseconds. They reject commands for their first two seconds.
+pub const CLUSTER_HEAD_START: i64 = 3_600_000_000;
+/// The node timeout until the first fault, in milliseconds. Jumps of the virtual clock must not look like failures.
+const IDLE_NODE_TIMEOUT_MS: u64 = 1 << 40;
+
+/// The network, the clocks and any Sentinels of a run's servers.
+#[derive(Debug)]
+pub struct Deployment {
+    pub replication: Replication,
+    pub sentinels: Option<Sentinels>,
+    mesh: Mesh,
+    /// The mesh ports that each server announces.
+    ports: Vec<Ports>,
+    /// The master that each server last reported.
+    masters: Vec<Option<NodeId>>,
+    /// The simulated clock of each server.
+    pub clocks: Vec<LocalClock>,
+    clock_source: ClockSource,
+    now: Time,
+    /// The Sentinels' Unix time in microseconds. It only counts paced time, since a jump would put them in TILT mode.
+    sentinel_time: i64,
+    /// The time by which the servers have reacted to the last fault or recovery.
+    settled_at: Time,
+}
+
+impl Deployment {
+    /// Opens the network. `epoch` is the Unix time at time zero, in microseconds.
+    pub fn new(plan: &Plan, epoch: i64) -> Result<Deployment, LiveError> {
+        let mesh = Mesh::default();
+        let servers: Vec<NodeId> = (0..plan.replication.shards).flat_map(|shard| plan.shard_members(shard)).collect();
+        let listen = |node| mesh.listen(source_address(node)).map_err(LiveError::system(SystemOperation::Listen));
+        let ports = servers.iter().map(|node| Ok(Ports { data: listen(*node)?, bus: listen(*node)? }));
+        let ports = ports.collect::<Result<_, LiveError>>()?;
+        Ok(Deployment {
+            replication: plan.replication,
+            sentinels: None,
+            mesh,
+            ports,
+            masters: servers.iter().map(|node| plan.first_master_of(*node)).collect(),
+            clocks: plan.nodes.iter().map(|node| node.clock).collect(),
+            clock_source: ClockSource::Virtual { epoch },
+            now: Time::START,
+            sentinel_time: SHIFTED_EPOCH,
+            settled_at: Time::START,
+        })
+    }
+
+    /// Prepares a server's configuration and returns its arguments.
+    pub fn configure(&self, dir: &Path, node: NodeId) -> Result<Vec<String>, LiveError> {
+        let (index, replication) = (usize::from(node.0), self.replication);
+        let Ports { data, bus } = self.ports[index];
+        let mut args = format!(
+            "--bind-source-addr {} --replica-announce-ip 127.0.0.1 --replica-announce-port {data} \
+             --min-replicas-to-write {} --min-replicas-max-lag {} ",
+            source_address(node),
+            replication.min_replicas_to_write,
+            replication.min_replicas_max_lag.as_millis() / 1_000,
+        );
+        if replication.is_cluster() {
+            let port = free_port()?;
+            for peer in self.servers() {
+                self.mesh.route(source_address(peer), bus, SocketAddr::from((Ipv4Addr::LOCALHOST, port)));
+            }
+            args += &cluster::configure(dir, &self.ports, self.ports.len() / replication.shards, index)?;
+            args += &format!(" --cluster-port {port} --cluster-node-timeout {IDLE_NODE_TIMEOUT_MS}");
+        } else {
+            args += sentinel::SERVER_ARGS;
+        }
+        Ok(args.split(' ').map(String::from).collect())
+    }
+
+    /// Gives a server that has just started the role that it had before.
+    pub fn join(&self, id: NodeId, node: &mut Node) -> Result<(), LiveError> {
+        let master = self.masters[usize::from(id.0)];
+        if self.replication.is_cluster() {
+            node.command(&["READONLY"])?;
+            self.set_observing(node, true)?;
+        } else {
+            self.mesh.route(Ipv4Addr::LOCALHOST.into(), self.port(id), node.local_process()?.address());
+            if let Some(master) = master {
+                node.command(&["REPLICAOF", "127.0.0.1", &self.port(master).to_string()])?;
+            }
+        }
+        wait_for("the start of replication", || Ok(master.is_none() || self.reported_master(node)?.is_some()))
+    }
+
+    /// Lets a new cluster node use up its [`CLUSTER_HEAD_START`].
+    pub fn warm_up(&self, node: &mut Node) -> Result<(), LiveError> {
+        let mut offset = -CLUSTER_HEAD_START;
+        wait_for("the start of the cluster", || {
+            let is_serving = !self.replication.is_cluster() || cluster::is_serving(node.connection()?)?;
+            offset = if is_serving { 0 } else { (offset + 500_000).min(0) };
+            node.local_process()?.clock().into_iter().for_each(|clock| clock.set_offset(offset));
+            Ok(is_serving)
+        })
+    }
+
+    /// Starts the Sentinels. The replicas must be connected.
+    pub fn start_sentinels(&mut self, program: &RedisProgram, dir: &Path, shim: &Shim) -> Result<(), LiveError> {
+        let clock = shim.clock("sentinels", self.sentinel_time).map_err(LiveError::temp_file(dir))?;
+        let (port, down_after) = (self.port(NodeId(0)), self.replication.down_after);
+        self.sentinels = Some(Sentinels::start(program, dir, port, down_after, Some(clock))?);
+        Ok(())
+    }
+
+    /// Leads a replica's connection to its master through `relay`.
+    pub fn route_replication(&self, replica: NodeId, master: NodeId, relay: SocketAddr) {
+        self.mesh.route(source_address(replica), self.port(master), relay);
+    }
+
+    /// Partitions or reconnects two servers, or a server and the Sentinels.
+    pub fn set_link(&self, from: NodeId, to: NodeId, is_up: bool) {
+        let address = |node: NodeId| match usize::from(node.0) < self.ports.len() {
+            true => source_address(node),
+            false => Ipv4Addr::LOCALHOST.into(),
+        };
+        self.mesh.set_link(address(from), address(to), is_up);
+    }
+
+    /// Sets whether a node serves reads while its cluster is down. The observer needs that, but clients must not get it.
+    pub fn set_observing(&self, node: &mut Node, is_observing: bool) -> Result<(), LiveError> {
+        if self.replication.is_cluster() {
+            let value = if is_observing { "yes" } else { "no" };
+            node.connection()?.query(&["CONFIG", "SET", "cluster-allow-reads-when-down", value])?;
+        }
+        Ok(())
+    }
+
+    /// Starts pacing the clock. Call this before a server or a link fails, and when it recovers.
+    pub fn expect_reaction(&mut self, nodes: &mut [Node]) -> Result<(), LiveError> {
+        let down_after = self.replication.down_after;
+        self.settled_at = self.now + down_after + down_after + SETTLING;
+        self.sync_clocks(nodes)?;
+        for node in nodes.iter_mut().filter(|node| self.replication.is_cluster() && node.process_id().is_some()) {
+            let timeout = down_after.as_millis().to_string();
+            node.connection()?.query(&["CONFIG", "SET", "cluster-node-timeout", &timeout])?;
+        }
+        Ok(())
+    }
+
+    /// Advances the virtual clock. `min-replicas-to-write` depends on an acknowledgement per real second, so it paces
+    /// the whole run.
+    pub fn advance_to(&mut self, nodes: &mut [Node], to: Time) -> Result<(), LiveError> {
+        let paced_until = if self.replication.min_replicas_to_write > 0 { to } else { to.min(self.settled_at) };
+        while self.now < paced_until {
+            let step = paced_until.since(self.now).min(TICK);
+            thread::sleep(Duration::from_micros(step.0));
+            self.now = self.now + step;
+            self.sentinel_time += step.0.cast_signed();
+            self.sync_clocks(nodes)?;
+        }
+        self.now = to;
+        Ok(())
+    }
+
+    /// Returns the failures and roles that the servers report, or `None` once they have settled.
+    pub fn poll(&mut self, nodes: &mut [Node]) -> Result<Option<Vec<FailoverStep>>, LiveError> {
+        let mut failed = self.sentinels.as_mut().map_or(Ok(Vec::new()), Sentinels::failed_ports)?;
+        let mut roles = Vec::new();
+        for (id, node) in self.servers().zip(nodes).filter(|(_, node)| node.process_id().is_some()) {
+            if self.replication.is_cluster() {
+                failed.extend(cluster::failed_ports(node.connection()?)?);
+            }
+            let master = self.reported_master(node)?;
+            self.masters[usize::from(id.0)] = master;
+            match master {
+                Some(master) => roles.push(FailoverStep::Follow { node: id, master }),
+                None => roles.insert(0, FailoverStep::Promote(id)),
+            }
+        }
+        let failure = |master| FailoverStep::SetFailed { master, has_failed: failed.contains(&self.port(master)) };
+        Ok((self.now <= self.settled_at).then(|| self.servers().map(failure).chain(roles).collect()))
+    }
+
+    /// Sets all clocks and waits for every process to run, so that a busy machine causes no timeouts.
+    fn sync_clocks(&mut self, nodes: &mut [Node]) -> Result<(), LiveError> {
+        for ((id, clock), node) in self.servers().zip(&self.clocks).zip(nodes) {
+            node.sync_clock(NodeContext { node: id, now: self.now, clock }, &self.clock_source);
+            if node.process_id().is_some() {
+                node.command(&["PING"])?;
+            }
+        }
+        let Some(Sentinels { clock: Some(clock), connections, .. }) = &mut self.sentinels else { return Ok(()) };
+        clock.freeze(self.sentinel_time);
+        connections.iter_mut().try_for_each(|connection| connection.command(&["PING"]).map(drop))
+    }
+
+    fn reported_master(&self, node: &mut Node) -> Result<Option<NodeId>, LiveError> {
+        let port = node.connection()?.info("replication")?.number("master_port");
+        Ok(self.servers().find(|server| port == Some(self.port(*server).into())))
+    }
+
+    fn servers(&self) -> impl Iterator<Item = NodeId> + use<> {
+        (0..).map(NodeId).take(self.ports.len())
+    }
+
+    fn port(&self, node: NodeId) -> u16 {
+        self.ports[usize::from(node.0)].data
+    }
+}
+
+/// Returns the address from which a server connects. The Sentinels connect from 127.0.0.1.
+fn source_address(node: NodeId) -> IpAddr {
+    Ipv4Addr::new(127, 0, 0, 2 + node.0).into()
+}

@@ -1,0 +1,127 @@
+//! Three local Sentinels with a quorum of two.
+
+use std::fs;
+use std::net::{Ipv4Addr, SocketAddr};
+use std::path::{Path, PathBuf};
+
+use locklab_core::time::Span;
+
+use crate::clock::shim::ServerClock;
+use crate::error::LiveError;
+use crate::process::ports::free_port;
+use crate::process::server::ServerProcess;
+use crate::redis::connection::{Info, RedisConnection, items};
+use crate::redis::endpoint::RedisEndpoint;
+use crate::redis::server::{RedisProgram, is_ready, wait_for};
+
+/// The name under which the master is monitored.
+pub const MASTER_NAME: &str = "locklab";
+
+/// The arguments of a monitored server. The Sentinels may not publish their hello messages on it, because those would
+/// enter the replication stream. They also send them to each other directly.
+pub const SERVER_ARGS: &str = "--user sentinel on >sentinel ~* &* +@all -publish";
+
+/// The difference between the Sentinels' timeouts, in milliseconds. On a shared clock, they would split their votes.
+const STAGGER_MS: u64 = 150;
+
+/// Sentinel processes, running or crashed. Killed on drop.
+#[derive(Debug)]
+pub struct Sentinels {
+    program: RedisProgram,
+    /// `None` for real time.
+    pub clock: Option<ServerClock>,
+    pub ports: [u16; 3],
+    /// Each process with its configuration file.
+    processes: Vec<(ServerProcess, PathBuf)>,
+    /// Empty while the Sentinels are down.
+    pub connections: Vec<RedisConnection>,
+}
+
+impl Sentinels {
+    /// Starts the Sentinels of the master on `master_port`, and waits until they are able to fail over.
+    pub fn start(
+        program: &RedisProgram,
+        dir: &Path,
+        master_port: u16,
+        down_after: Span,
+        clock: Option<ServerClock>,
+    ) -> Result<Sentinels, LiveError> {
+        let ports = [free_port()?, free_port()?, free_port()?];
+        let mut processes = Vec::new();
+        for (index, port) in (0_u64..).zip(ports) {
+            let file = dir.join(format!("sentinel-{index}.conf"));
+            let text = configuration(port, ports, master_port, down_after.as_millis() + index * STAGGER_MS);
+            fs::write(&file, text).map_err(LiveError::temp_file(&file))?;
+            processes.push((ServerProcess::new("redis-server --sentinel", file.with_extension("log")), file));
+        }
+        let mut sentinels = Sentinels { program: program.clone(), clock, ports, processes, connections: Vec::new() };
+        sentinels.launch()?;
+        for connection in &mut sentinels.connections {
+            wait_for("replica discovery by Sentinel", || {
+                let reply = connection.query(&["SENTINEL", "REPLICAS", MASTER_NAME])?;
+                let mut replicas = items(&reply).iter().map(Info::from_pairs);
+                Ok(!items(&reply).is_empty() && replicas.all(|info| info.text("master-link-status") == Some("ok")))
+            })?;
+        }
+        Ok(sentinels)
+    }
+
+    /// Starts or restarts the processes. They keep their state in their configuration files.
+    pub fn launch(&mut self) -> Result<(), LiveError> {
+        for ((process, file), port) in self.processes.iter_mut().zip(self.ports) {
+            let mut command = self.program.command();
+            command.arg(&*file).arg("--sentinel").envs(self.clock.iter().flat_map(ServerClock::environment));
+            process.launch(&mut command, |pid| is_ready(port, pid))?;
+            let mut connection = RedisEndpoint::local(SocketAddr::from((Ipv4Addr::LOCALHOST, port))).connect()?;
+            // By default, a demotion comes up to 10 s late, depending on when the Sentinel last sent INFO.
+            connection.query(&["SENTINEL", "DEBUG", "INFO-PERIOD", "500"])?;
+            // Without hello messages, the subscriptions are idle, which must not count as a broken link.
+            connection.query(&["SENTINEL", "DEBUG", "MIN-LINK-RECONNECT-PERIOD", "86400000"])?;
+            self.connections.push(connection);
+        }
+        Ok(())
+    }
+
+    /// Kills all Sentinels with `SIGKILL`.
+    pub fn crash(&mut self) {
+        self.connections.clear();
+        self.processes.iter_mut().for_each(|(process, _)| process.crash());
+    }
+
+    pub fn process_ids(&self) -> impl Iterator<Item = u32> {
+        self.processes.iter().filter_map(|(process, _)| process.id())
+    }
+
+    /// Returns the ports of the masters that are objectively down (ODOWN).
+    pub fn failed_ports(&mut self) -> Result<Vec<u16>, LiveError> {
+        let mut ports = Vec::new();
+        for connection in &mut self.connections {
+            let master = Info::from_pairs(&connection.query(&["SENTINEL", "MASTER", MASTER_NAME])?);
+            if master.text("flags").is_some_and(|flags| flags.contains("o_down")) {
+                ports.extend(master.text("port").and_then(|port| port.parse::<u16>().ok()));
+            }
+        }
+        Ok(ports)
+    }
+}
+
+/// `CLIENT KILL` becomes a harmless command: it would also close the driver's connection, and the simulator disconnects
+/// the clients of a reconfigured server.
+fn configuration(port: u16, all_ports: [u16; 3], master_port: u16, down_after_ms: u64) -> String {
+    let peers = all_ports.into_iter().filter(|peer| *peer != port);
+    let peers: String =
+        peers.map(|peer| format!("sentinel known-sentinel {MASTER_NAME} 127.0.0.1 {peer} {peer:040}\n")).collect();
+    format!(
+        "port {port}\n\
+         bind 127.0.0.1\n\
+         sentinel myid {port:040}\n\
+         sentinel monitor {MASTER_NAME} 127.0.0.1 {master_port} 2\n\
+         sentinel down-after-milliseconds {MASTER_NAME} {down_after_ms}\n\
+         sentinel failover-timeout {MASTER_NAME} 3000\n\
+         sentinel parallel-syncs {MASTER_NAME} 5\n\
+         sentinel auth-user {MASTER_NAME} sentinel\n\
+         sentinel auth-pass {MASTER_NAME} sentinel\n\
+         sentinel rename-command {MASTER_NAME} CLIENT EXISTS\n\
+         {peers}"
+    )
+}
