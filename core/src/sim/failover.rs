@@ -16,10 +16,8 @@ use crate::history::{EventKind, FaultEvent, Machine};
 use crate::time::Span;
 use crate::wire::NodeId;
 
-/// The typical time in which the Sentinels elect a leader and it promotes a replica.
-const SENTINEL_ELECTION: Span = Span::from_millis(500);
-/// A cluster replica waits 500 to 1000 ms before it asks for votes.
-const CLUSTER_ELECTION: Span = Span::from_secs(1);
+/// The typical time from the earliest possible detection to the promotion, for both Sentinel and Cluster.
+const ELECTION: Span = Span::from_secs(1);
 /// Sentinel demotes a former master once it has been reachable for four hello periods.
 const SENTINEL_DEMOTION: Span = Span::from_secs(8);
 /// The time for which a restarted cluster master rejects commands.
@@ -27,7 +25,7 @@ const CLUSTER_START: Span = Span::from_secs(2);
 /// The longest time for which a cluster master rejects commands after it has rejoined the majority.
 const MAX_CLUSTER_REJOIN: Span = Span::from_secs(5);
 /// Not a round number, so that polls rarely coincide with other events.
-const POLL_INTERVAL: Span = Span::from_millis(47);
+const POLL_INTERVAL: Span = Span::from_millis(97);
 
 /// A reaction of Sentinel or Cluster to a fault or a recovery.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -146,8 +144,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         let candidates = replicas.filter(|replica| self.quorum_agrees(|voter| self.are_connected(voter, *replica)));
         let best = candidates.min_by_key(|replica| Reverse(self.nodes[usize::from(replica.0)].applied_offset));
         if let Some(replica) = best.filter(|_| has_failed) {
-            let election = if replication.is_cluster() { CLUSTER_ELECTION } else { SENTINEL_ELECTION };
-            return Some((FailoverStep::Promote(replica), election));
+            return Some((FailoverStep::Promote(replica), ELECTION));
         }
         if !self.quorum_agrees(|voter| self.are_connected(voter, master) == has_failed) {
             return None;

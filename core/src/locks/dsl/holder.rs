@@ -6,6 +6,7 @@ use super::parse::SourceLine;
 use super::{Definition, Part, Template};
 use crate::locks::holder::{DeclaredLayout, EntryPattern, Pattern, Piece};
 use crate::locks::{Identity, Params, TokenFormat, Value};
+use crate::wire::tagged_key;
 
 /// The maximum number of permits of a semaphore.
 pub const MAX_PERMITS: u32 = 100;
@@ -105,7 +106,7 @@ impl EntryTemplate {
         }
         let wildcards = |part: &Part| match part {
             Part::Text(text) => text.matches('*').count(),
-            Part::Key | Part::Token | Part::Client | Part::NowMillis | Part::UntilMillis => 0,
+            Part::Key | Part::KeyTag | Part::Token | Part::Client | Part::NowMillis | Part::UntilMillis => 0,
             _ => 1,
         };
         let owners = entry.parts().filter(|part| matches!(part, Part::Token | Part::Client)).count();
@@ -119,6 +120,7 @@ impl EntryTemplate {
     fn bind(&self, params: &Params) -> EntryPattern {
         let pieces = |part: &Part| match (part, params.token) {
             (Part::Text(text), _) => text.split('*').flat_map(|text| [Piece::Any, Piece::text(text)]).skip(1).collect(),
+            (Part::KeyTag, _) => vec![Piece::text(&*tagged_key(&params.key))],
             (Part::Key, _) => vec![Piece::text(&*params.key)],
             (Part::Token, TokenFormat::Unique) => vec![Piece::Owner, Piece::text("-"), Piece::Number],
             (Part::Token, TokenFormat::Fixed) => vec![Piece::text(Identity::new("").token(TokenFormat::Fixed, 0))],

@@ -11,6 +11,7 @@ use crate::locks::{
     ServerRequirement, TokenFormat, Value,
 };
 use crate::time::Span;
+use crate::wire::tagged_key;
 
 pub(in crate::locks) fn specs() -> Vec<LockSpec> {
     let reentrant = base_spec(
@@ -128,7 +129,7 @@ fn read_write_rule(params: &Params) -> HolderRule {
         let thread = [Piece::text(prefix), Piece::Owner, Piece::Any, Piece::text(":"), Piece::Number];
         thread.iter().chain(suffix).cloned().collect::<Pattern>()
     };
-    let key = owner(&format!("{{{}}}:", params.key), &[Piece::text(":rwlock_timeout:"), Piece::Number]);
+    let key = owner(&format!("{}:", tagged_key(&params.key)), &[Piece::text(":rwlock_timeout:"), Piece::Number]);
     let timeout = EntryPattern { key, name: None, value: None };
     let plain = field(&params.key, owner("", &[]));
     let reader = Layout { mode: Mode::Shared, expiry: Some(timeout), ..plain.clone() };

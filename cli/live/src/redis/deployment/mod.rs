@@ -9,7 +9,7 @@ pub mod sentinel;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::Path;
 use std::thread;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use locklab_core::scenario::Replication;
 use locklab_core::sim::{FailoverStep, NodeContext, Plan};
@@ -29,6 +29,10 @@ use crate::proxy::mesh::Mesh;
 
 /// The largest step of the paced clock.
 const TICK: Span = Span::from_millis(20);
+/// The paced time after which every process must have run, so that a busy machine causes no timeouts.
+const MAX_POLL_GAP: Span = Span::from_millis(250);
+/// How far the paced clock may run ahead at once after it has fallen behind real time.
+const MAX_CATCH_UP: Duration = Duration::from_millis(100);
 /// The time allowed for a repeated election and a demotion, in addition to failure detection.
 const SETTLING: Span = Span::from_secs(15);
 /// How long before time zero cluster nodes start, in microseconds. They reject commands for their first two seconds.
@@ -54,6 +58,10 @@ pub struct Deployment {
     sentinel_time: i64,
     /// The time by which the servers have reacted to the last fault or recovery.
     settled_at: Time,
+    /// When every process last answered.
+    answered_at: Time,
+    /// The real time that corresponds to the last paced step.
+    ticked_at: Instant,
 }
 
 impl Deployment {
@@ -75,6 +83,8 @@ impl Deployment {
             now: Time::START,
             sentinel_time: SHIFTED_EPOCH,
             settled_at: Time::START,
+            answered_at: Time::START,
+            ticked_at: Instant::now(),
         })
     }
 
@@ -163,7 +173,7 @@ impl Deployment {
     pub fn expect_reaction(&mut self, nodes: &mut [Node]) -> Result<(), LiveError> {
         let down_after = self.replication.down_after;
         self.settled_at = self.now + down_after + down_after + SETTLING;
-        self.sync_clocks(nodes)?;
+        self.sync_clocks(nodes);
         for node in nodes.iter_mut().filter(|node| self.replication.is_cluster() && node.process_id().is_some()) {
             let timeout = down_after.as_millis().to_string();
             node.connection()?.query(&["CONFIG", "SET", "cluster-node-timeout", &timeout])?;
@@ -177,10 +187,14 @@ impl Deployment {
         let paced_until = if self.replication.min_replicas_to_write > 0 { to } else { to.min(self.settled_at) };
         while self.now < paced_until {
             let step = paced_until.since(self.now).min(TICK);
-            thread::sleep(Duration::from_micros(step.0));
+            self.ticked_at += self.ticked_at.elapsed().saturating_sub(MAX_CATCH_UP) + Duration::from_micros(step.0);
+            thread::sleep(self.ticked_at.saturating_duration_since(Instant::now()));
             self.now = self.now + step;
             self.sentinel_time += step.0.cast_signed();
-            self.sync_clocks(nodes)?;
+            self.sync_clocks(nodes);
+            if self.now >= self.answered_at + MAX_POLL_GAP {
+                self.poll(nodes)?;
+            }
         }
         self.now = to;
         Ok(())
@@ -189,12 +203,13 @@ impl Deployment {
     /// Returns the failures and roles that the servers report, or `None` once they have settled.
     pub fn poll(&mut self, nodes: &mut [Node]) -> Result<Option<Vec<FailoverStep>>, LiveError> {
         let mut failed = self.sentinels.as_mut().map_or(Ok(Vec::new()), Sentinels::failed_ports)?;
+        self.answered_at = self.now;
         let mut roles = Vec::new();
         for (id, node) in self.servers().zip(nodes).filter(|(_, node)| node.process_id().is_some()) {
-            if self.replication.is_cluster() {
+            let master = self.reported_master(node)?;
+            if self.replication.is_cluster() && master.is_none() {
                 failed.extend(cluster::failed_ports(node.connection()?)?);
             }
-            let master = self.reported_master(node)?;
             self.masters[usize::from(id.0)] = master;
             match master {
                 Some(master) => roles.push(FailoverStep::Follow { node: id, master }),
@@ -205,17 +220,13 @@ impl Deployment {
         Ok((self.now <= self.settled_at).then(|| self.servers().map(failure).chain(roles).collect()))
     }
 
-    /// Sets all clocks and waits for every process to run, so that a busy machine causes no timeouts.
-    fn sync_clocks(&mut self, nodes: &mut [Node]) -> Result<(), LiveError> {
+    fn sync_clocks(&self, nodes: &mut [Node]) {
         for ((id, clock), node) in self.servers().zip(&self.clocks).zip(nodes) {
             node.sync_clock(NodeContext { node: id, now: self.now, clock }, &self.clock_source);
-            if node.process_id().is_some() {
-                node.command(&["PING"])?;
-            }
         }
-        let Some(Sentinels { clock: Some(clock), connections, .. }) = &mut self.sentinels else { return Ok(()) };
-        clock.freeze(self.sentinel_time);
-        connections.iter_mut().try_for_each(|connection| connection.command(&["PING"]).map(drop))
+        if let Some(Sentinels { clock: Some(clock), .. }) = &self.sentinels {
+            clock.freeze(self.sentinel_time);
+        }
     }
 
     fn reported_master(&self, node: &mut Node) -> Result<Option<NodeId>, LiveError> {

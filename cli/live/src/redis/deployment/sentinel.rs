@@ -34,7 +34,7 @@ pub struct Sentinels {
     /// Each process with its configuration file.
     processes: Vec<(ServerProcess, PathBuf)>,
     /// Empty while the Sentinels are down.
-    pub connections: Vec<RedisConnection>,
+    connections: Vec<RedisConnection>,
 }
 
 impl Sentinels {
