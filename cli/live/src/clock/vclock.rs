@@ -9,7 +9,7 @@
 #![no_std]
 
 use core::arch::asm;
-use core::ffi::{c_char, c_int, c_long, c_void};
+use core::ffi::{CStr, c_char, c_int, c_long, c_void};
 use core::ptr;
 use core::sync::atomic::{AtomicI64, AtomicPtr, Ordering};
 
@@ -39,6 +39,7 @@ static PAGE: AtomicPtr<Page> = AtomicPtr::new(ptr::null_mut());
 
 unsafe extern "C" {
     fn getenv(name: *const c_char) -> *const c_char;
+    fn fopen(path: *const c_char, mode: *const c_char) -> *mut c_void;
 }
 
 /// Overrides libc's `clock_gettime`.
@@ -84,6 +85,20 @@ pub unsafe extern "C" fn time(out: *mut i64) -> i64 {
         unsafe { *out = seconds };
     }
     seconds
+}
+
+/// Overrides libc's `fopen64` to make `/proc/cpuinfo` look empty while the clock is frozen.
+///
+/// If that file lists a constant-rate TSC, Valkey 9.1 reads the wall clock only once per millisecond and extrapolates
+/// in between, so it would miss the driver's updates.
+///
+/// # Safety
+/// `path` and `mode` are C strings.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn fopen64(path: *const c_char, mode: *const c_char) -> *mut c_void {
+    let is_frozen = page().is_some_and(|page| page.frozen.load(Ordering::Acquire) != 0);
+    let is_hidden = is_frozen && !path.is_null() && unsafe { CStr::from_ptr(path) } == c"/proc/cpuinfo";
+    unsafe { fopen(if is_hidden { c"/dev/null".as_ptr() } else { path }, mode) }
 }
 
 /// Returns the frozen or real Unix time plus the offset, in nanoseconds.

@@ -361,4 +361,5 @@ fn is_validated_differently(args: &[String]) -> bool {
         || (has(&[" 5", ""]) && args.iter().any(|arg| arg.starts_with(['Z', 'z'])))
         || (has(&["GETEX"]) && has(&["PX", "EXAT"]) && !ends_with_expiry)
         || (has(&["IFEQ", "IFNE"]) && has(&["NX"]))
+        || has(&["AUTH"])
 }

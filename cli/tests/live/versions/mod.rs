@@ -7,7 +7,7 @@ mod differential;
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::{env, fs};
+use std::{env, fs, thread};
 
 use locklab_core::servers::redis::Version;
 use locklab_live::testing::TestRedis;
@@ -28,16 +28,19 @@ fn name(binary: &Path) -> String {
     text.split(' ').take(2).collect::<Vec<_>>().join(" ")
 }
 
+/// Tests one server and returns its row of the results table.
+fn test_server(binary: PathBuf) -> String {
+    let name = name(&binary);
+    let version = Version::parse(&name).expect("a supported version");
+    let commands = differential::compare(&TestRedis::with_binary(Some(&binary)), version);
+    let (compared, skipped) = exact::compare_all(binary.to_str().unwrap());
+    format!("| {name} | {commands} | {compared} | {} |\n", skipped.join(", "))
+}
+
 #[test]
 fn every_server_matches_the_model() {
-    let mut rows = String::new();
-    for binary in binaries() {
-        let name = name(&binary);
-        let version = Version::parse(&name).expect("a supported version");
-        let commands = differential::compare(&TestRedis::with_binary(Some(&binary)), version);
-        let (compared, skipped) = exact::compare_all(binary.to_str().unwrap());
-        rows += &format!("| {name} | {commands} | {compared} | {} |\n", skipped.join(", "));
-    }
+    let threads = binaries().map(|binary| thread::spawn(|| test_server(binary)));
+    let rows = threads.map(|thread| thread.join()).map(|row| row.expect("the server matches the model")).concat();
     if env::var_os("UPDATE_EXPECT").is_some() {
         for page in ["docs/servers.md", "docs/zh/servers.md"].map(|page| workspace().join(page)) {
             let text = fs::read_to_string(&page).unwrap();

@@ -26,6 +26,7 @@ impl Call<'_> {
                 }
                 if args.first().is_some_and(|name| name.eq_ignore_ascii_case(b"EXEC")) {
                     self.end_transaction();
+                    self.unwatch();
                     if is_slot_error(&error) {
                         return Outcome::Reply(self.reject(args, error));
                     }
@@ -208,7 +209,7 @@ impl Call<'_> {
             Verb::Exec => self.exec(),
             Verb::Discard => self.discard(),
             Verb::Watch => self.watch(args),
-            Verb::Unwatch => self.unwatch(),
+            Verb::Unwatch => Ok(self.unwatch()),
             Verb::Publish | Verb::Spublish => self.publish(verb, args),
             Verb::Pubsub => self.pubsub(args),
             Verb::Script => self.script(args),

@@ -40,12 +40,12 @@ impl Call<'_> {
         Ok(Reply::ok())
     }
 
-    pub(super) fn unwatch(&mut self) -> CommandResult {
+    pub(super) fn unwatch(&mut self) -> Reply {
         if let Some(session) = self.session_mut() {
             session.unwatch();
         }
         self.redis.sessions.remove_if_default(self.caller);
-        Ok(Reply::ok())
+        Reply::ok()
     }
 
     pub(super) fn exec(&mut self) -> CommandResult {
