@@ -72,6 +72,11 @@ impl ServerClock {
         self.slot(0).store(unix_micros.saturating_mul(1_000).max(1), Ordering::Release);
     }
 
+    /// Returns whether only the driver advances the clock.
+    pub fn is_frozen(&self) -> bool {
+        self.slot(0).load(Ordering::Acquire) != 0
+    }
+
     /// Makes the clock follow real time.
     pub fn unfreeze(&self) {
         self.slot(0).store(0, Ordering::Release);

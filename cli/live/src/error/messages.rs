@@ -162,6 +162,10 @@ impl SystemOperation {
 impl Incompatibility {
     fn message_and_hint(&self) -> (Text, Text) {
         match self {
+            Self::HardwareClock => (
+                tr!("it does not follow the virtual clock on this processor", "在此处理器上无法跟随虚拟时钟"),
+                tr!("use --clock wall", "请改用 --clock wall"),
+            ),
             Self::ShimNotLoaded => (
                 tr!("it did not load the virtual clock", "未能加载虚拟时钟"),
                 tr!(

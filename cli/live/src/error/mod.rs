@@ -200,6 +200,8 @@ pub enum SystemOperation {
 pub enum Incompatibility {
     /// The server did not load the clock shim.
     ShimNotLoaded,
+    /// The server derives the time from a processor counter, which the shim cannot control.
+    HardwareClock,
     /// The server is a Redis Cluster node.
     RedisCluster,
     /// The URL requires TLS, and the PostgreSQL server declined it.

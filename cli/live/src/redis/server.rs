@@ -12,6 +12,8 @@ use locklab_core::wire::Reply;
 
 use super::connection::RedisConnection;
 use super::endpoint::RedisEndpoint;
+use locklab_core::servers::redis::Version;
+
 use crate::clock::shim::ServerClock;
 use crate::deadline::IO_TIMEOUT;
 use crate::error::{Incompatibility, LiveError, SystemOperation};
@@ -175,13 +177,33 @@ impl RedisServer {
         if let Some(clock) = &self.clock {
             command.envs(clock.environment());
         }
+        // Redis 6 has no such option, and needs no adjustment.
+        let is_frozen = self.clock.as_ref().is_some_and(ServerClock::is_frozen);
+        let version = if is_frozen { Version::parse(&self.program.version()?) } else { None };
+        if version.is_some() {
+            command.args(["--enable-debug-command", "local"]);
+        }
         self.process.launch(&mut command, |pid| is_ready(self.port, pid))?;
         match (&self.clock, self.process.id()) {
             (Some(clock), Some(pid)) if !clock.is_loaded_by(pid) => {
                 Err(LiveError::incompatible("redis-server", Incompatibility::ShimNotLoaded))
             }
-            _ => Ok(()),
+            _ => version.map_or(Ok(()), |version| self.make_expiry_exact(version)),
         }
+    }
+
+    /// Ensures that keys expire by the frozen clock alone.
+    fn make_expiry_exact(&self, version: Version) -> Result<(), LiveError> {
+        let mut connection = self.connect()?;
+        // Redis 8's background cycle may delete a key during its last millisecond, in which commands still see it.
+        connection.query(&["DEBUG", "SET-ACTIVE-EXPIRE", "0"])?;
+        // The shim can stop Valkey from extrapolating the time only on x86-64.
+        if matches!(version, Version::Valkey(major, minor) if (major, minor) >= (9, 1))
+            && connection.info("server")?.text("monotonic_clock").is_some_and(|clock| !clock.starts_with("POSIX"))
+        {
+            return Err(LiveError::incompatible("valkey-server", Incompatibility::HardwareClock));
+        }
+        Ok(())
     }
 }
 
