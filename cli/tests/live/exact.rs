@@ -3,6 +3,7 @@
 use std::fs;
 
 use locklab_core::scenario::Scenario;
+use serde_json::Value;
 
 use crate::support::{GC_PAUSE, locklab, locklab_with, workspace};
 
@@ -13,20 +14,23 @@ const MIN_COMPARED_RUNS: usize = 228;
 fn events(arguments: &[&str]) -> Vec<String> {
     let output = locklab(&[arguments, &["--format", "history"]].concat());
     assert!(output.code.is_some_and(|code| code < 2), "{arguments:?}: {}", output.stderr);
-    output.stdout.lines().skip(1).map(strip_generations).collect()
+    output.stdout.lines().skip(1).map(|line| normalize(line.parse().unwrap()).to_string()).collect()
 }
 
-/// Strips key generation numbers. The observer cannot count keys that exist only during one command, such as a list
-/// whose only element goes to a blocked client.
-fn strip_generations(line: &str) -> String {
-    let parts = line.split("\"generation\":").enumerate();
-    parts
-        .map(
-            |(index, part)| {
-                if index == 0 { part } else { part.trim_start_matches(|digit: char| digit.is_ascii_digit()) }
-            },
-        )
-        .collect()
+/// Removes the details that may differ:
+///
+/// - Key generation numbers. The observer cannot count keys that exist only during one command, such as a list whose
+///   only element goes to a blocked client.
+/// - The text after an error code, which depends on the server version. The differential test covers it.
+fn normalize(mut value: Value) -> Value {
+    for (name, field) in value.as_object_mut().into_iter().flatten() {
+        *field = match (name.as_str(), field.take()) {
+            ("generation", _) => Value::Null,
+            ("error", Value::String(text)) => text.split(' ').next().into(),
+            (_, other) => normalize(other),
+        };
+    }
+    value
 }
 
 fn scenario_files() -> Vec<String> {
@@ -53,6 +57,7 @@ fn runs_on_redis(scenario: &Scenario, lock: &str) -> bool {
 /// skipped because the server lacks one of their commands.
 pub fn compare_all(binary: &str) -> (usize, Vec<String>) {
     let (mut compared, mut skipped) = (0, Vec::new());
+    let mut differences = String::new();
     for file in scenario_files() {
         let text = fs::read_to_string(&file).unwrap();
         let scenario = Scenario::parse(&file, &text).unwrap_or_else(|errors| panic!("{file}: {errors}"));
@@ -70,8 +75,8 @@ pub fn compare_all(binary: &str) -> (usize, Vec<String>) {
             let first = simulated.iter().zip(&live).position(|(simulated, live)| simulated != live);
             if let Some(first) = first.or((simulated.len() != live.len()).then(|| simulated.len().min(live.len()))) {
                 let at = |events: &[String]| events.get(first).cloned().unwrap_or_else(|| "end of history".into());
-                panic!(
-                    "{file} with {lock} on {binary}, event {first}:\nsimulated {}\nlive      {}",
+                differences += &format!(
+                    "\n{file} with {lock} on {binary}, event {first}:\nsimulated {}\nlive      {}",
                     at(&simulated),
                     at(&live)
                 );
@@ -79,6 +84,7 @@ pub fn compare_all(binary: &str) -> (usize, Vec<String>) {
             compared += 1;
         }
     }
+    assert!(differences.is_empty(), "{differences}");
     assert!(compared >= MIN_COMPARED_RUNS, "only {compared} runs were compared");
     (compared, skipped)
 }

@@ -8,12 +8,11 @@ use std::process::Command as ProcessCommand;
 use std::thread;
 use std::time::{Duration, Instant};
 
+use locklab_core::servers::redis::Version;
 use locklab_core::wire::Reply;
 
 use super::connection::RedisConnection;
 use super::endpoint::RedisEndpoint;
-use locklab_core::servers::redis::Version;
-
 use crate::clock::shim::ServerClock;
 use crate::deadline::IO_TIMEOUT;
 use crate::error::{Incompatibility, LiveError, SystemOperation};
