@@ -7,6 +7,7 @@ mod database;
 mod exact;
 mod external_postgres;
 mod external_redis;
+mod metamorphic;
 mod services;
 mod support;
 mod versions;

@@ -7,6 +7,7 @@ use super::{Checkpoint, Error, Outcome, RunResult, RunSpec, ScenarioSource, Step
 use crate::check::Property;
 use crate::explore::shrink::{Case, CaseChoices, ShrinkError, Shrinker, with_expectation};
 use crate::replay::ChoiceSpec;
+use crate::sim::Plan;
 
 /// A request to shrink a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -50,6 +51,7 @@ pub fn shrink(request: &ShrinkRequest, checkpoint: Checkpoint<'_>) -> Result<Shr
         return Err(Error::new(reason));
     }
     let property = request.property.map_or_else(|| first_violation(&original), Ok)?;
+    Plan::new(&loaded.scenario, &lock)?.check_decidable(&[property])?;
     let choices = match request.spec.resolve_choices(&loaded) {
         ChoiceSpec::Defaults => CaseChoices::Recorded(Vec::new()),
         ChoiceSpec::Seed(seed) => CaseChoices::Seed(seed),

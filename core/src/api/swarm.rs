@@ -55,6 +55,7 @@ impl SwarmJob {
         let (loaded, lock) = request.spec.load()?;
         let (budget, unviolated) = request.resolve(&loaded)?;
         let swarm = Swarm::new(&loaded.scenario, &lock, budget, seed)?;
+        swarm.plan().check_decidable(&unviolated)?;
         let report = SwarmReport {
             scenario: loaded.scenario.name.to_string(),
             title: loaded.scenario.title.clone(),

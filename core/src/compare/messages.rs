@@ -7,7 +7,7 @@ use super::{
     CellResult, CellVerdict, FailureMode, Inapplicable, Mechanism, Protection, Threshold, Timing, UnknownMechanism,
 };
 use crate::check::Property;
-use crate::history::EndReason;
+use crate::history::{EndReason, Header};
 use crate::i18n::{Text, suggest_or_list};
 use crate::tr;
 
@@ -292,7 +292,10 @@ impl Threshold {
     }
 }
 
-pub(super) fn undecided(property: Property, end: Option<EndReason>) -> Text {
+pub(super) fn undecided(property: Property, header: &Header, end: Option<EndReason>) -> Text {
+    if let Some(reason) = header.untracked().filter(|_| property.is_untracked(header)) {
+        return reason.clone();
+    }
     match end {
         Some(EndReason::EventLimit) => {
             tr!("a run was cut off after {steps} steps", "有运行在 {steps} 步后被截断", steps = Baseline::MAX_STEPS)

@@ -61,7 +61,7 @@ impl RunOutcome {
     pub fn new(history: &History, setup: &Setup) -> RunOutcome {
         let mut classifier = Classifier::new(&history.header, setup.workload());
         history.events.iter().for_each(|event| classifier.observe(event));
-        classifier.finish(setup.cell.failure_mode)
+        classifier.finish(&history.header, setup.cell.failure_mode)
     }
 }
 
@@ -80,7 +80,7 @@ impl Classifier {
         }
     }
 
-    fn finish(&self, failure_mode: FailureMode) -> RunOutcome {
+    fn finish(&self, header: &Header, failure_mode: FailureMode) -> RunOutcome {
         let violated: Vec<Property> = self.checker.violated().filter(|property| self.is_relevant(*property)).collect();
         let violates_any = |properties: &[Property]| violated.iter().any(|property| properties.contains(property));
         let completed = match self.workload {
@@ -90,7 +90,7 @@ impl Classifier {
         };
         let completed = completed || (failure_mode == FailureMode::Duplicate && self.updated[0]);
         let unknown = self.data_properties.iter().find(|property| self.checker.verdict(**property) == Verdict::Unknown);
-        let undecided = unknown.map(|property| messages::undecided(*property, self.checker.end_reason()));
+        let undecided = unknown.map(|property| messages::undecided(*property, header, self.checker.end_reason()));
         let severity = match (violates_any(self.data_properties), violates_any(&LIVENESS_PROPERTIES) || !completed) {
             (true, _) => Severity::Corrupted,
             (false, _) if undecided.is_some() => Severity::Unknown,

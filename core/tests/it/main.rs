@@ -11,6 +11,7 @@ mod fuzz;
 mod game;
 mod history_builder;
 mod history_jsonl;
+mod holders;
 mod ineffective_faults;
 mod lessons;
 mod long_timeline;

@@ -93,6 +93,7 @@ fn verdicts(doc: &mut Document, report: &ExploreReport) {
     });
     let others = [
         (tr!("Unknown:", "无法判定："), WARNING, property_list(report.properties_with(SearchVerdict::Unknown))),
+        (Text::default(), WARNING, report.untracked.clone().unwrap_or_default()),
         (tr!("Holds:", "成立："), SUCCESS, property_list(report.properties_with(SearchVerdict::Holds))),
         (tr!("Not tested:", "未经检验："), DIM, property_list(report.properties_with(SearchVerdict::NotApplicable))),
     ];

@@ -35,6 +35,8 @@ pub struct Run {
     root_causes: Vec<RootCause>,
     cause: Vec<Text>,
     not_applicable: Option<Text>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    untracked: Option<Text>,
     environment: Option<String>,
     digest: Option<String>,
     replay: Option<String>,
@@ -56,6 +58,7 @@ impl Run {
                 conclusion: Some(run.report.run_verdict),
                 verdicts: verdicts(run),
                 totals: totals(run),
+                untracked: run.report.untracked.clone(),
                 differences: run.expectation.differences().to_vec(),
                 ineffective_faults: run.report.ineffective_faults.iter().map(ineffective_fault).collect(),
                 root_causes: run.explanation.causes.clone(),

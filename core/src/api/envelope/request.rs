@@ -100,6 +100,7 @@ impl Sweep {
         };
         let plan = Plan::new(&loaded.scenario, &lock)?;
         let properties = properties::select(&request.properties, &Property::DEFAULT);
+        plan.check_decidable(&properties)?;
         Ok(Sweep { loaded, lock, axis: request.axis, properties, plan, faults })
     }
 

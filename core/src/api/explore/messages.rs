@@ -21,6 +21,9 @@ impl ExploreReport {
             (SearchVerdict::Unknown, Some(reason)) => {
                 tr!("{reason}; no violations so far", "{reason}；目前未发现违例", reason = reason.description())
             }
+            (SearchVerdict::Unknown, None) if self.untracked.is_some() => {
+                tr!("cannot tell who holds the lock", "无法确定锁的持有者")
+            }
             (SearchVerdict::Unknown, None) => {
                 tr!("a possible violation could not be reproduced", "发现疑似违例，但无法复现")
             }

@@ -36,6 +36,9 @@ pub struct ExploreReport {
     /// The reason why the search stopped early, if it did.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stopped: Option<StopReason>,
+    /// The reason that the holders, and with them some of the requested properties, are unknown.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub untracked: Option<Text>,
     /// The limits of the verdict.
     pub bounds: Vec<Bound>,
     /// Violations that corrupt data, then other violations, each by increasing cost, then the remaining properties.
@@ -92,6 +95,8 @@ impl ExploreReport {
             (rank.is_none(), rank)
         });
         let verdict = properties.iter().map(|result| result.answer).max().unwrap_or(SearchVerdict::NotApplicable);
+        let header = &job.search.plan().header;
+        let needs_holders = properties.iter().any(|result| result.property.is_untracked(header));
         Ok(ExploreReport {
             scenario: job.loaded.scenario.name.to_string(),
             title: job.loaded.scenario.title.clone(),
@@ -101,8 +106,9 @@ impl ExploreReport {
                 SearchVerdict::NotApplicable => RunVerdict::NotTested,
                 SearchVerdict::Holds => RunVerdict::NoViolations,
                 SearchVerdict::Unknown => RunVerdict::Unknown,
-                SearchVerdict::Violated => effect_on_data(&properties, job.search.plan().header.resource.guard),
+                SearchVerdict::Violated => effect_on_data(&properties, header.resource.guard),
             },
+            untracked: header.untracked().filter(|_| needs_holders).cloned(),
             lock_acquired: summary.lock_acquired,
             states: summary.states,
             states_include_repeats,

@@ -69,10 +69,13 @@ impl RunResult {
 
     /// Returns whether the run passes as a test, or `None` if it neither passes nor fails.
     ///
-    /// A run passes if it meets its expectation or, in a scenario without `[expect]`, if it has no violation.
+    /// A run passes if it meets its expectation or, in a scenario without `[expect]`, if it has no violation and its
+    /// holders are known.
     pub fn passed(&self) -> Option<bool> {
         match self.checked() {
-            Some(run) if run.expectation == ExpectationResult::Absent => Some(!run.report.run_verdict.is_violation()),
+            Some(run) if run.expectation == ExpectationResult::Absent => {
+                Some(!run.report.run_verdict.is_violation() && run.report.untracked.is_none())
+            }
             _ => self.as_expected(),
         }
     }

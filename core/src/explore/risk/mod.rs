@@ -39,7 +39,7 @@ use super::sink::CheckerSink;
 use super::{Answer, FaultModel, Search};
 use crate::check::{Checker, Property};
 use crate::choices::{Choice, Choices};
-use crate::history::{EndReason, Event, EventKind, GrantEvent};
+use crate::history::{ClientEvent, EndReason, Event, EventKind, GrantEvent};
 use crate::i18n::Text;
 use crate::locks;
 use crate::scenario::{Fault, LinkSettings, Scenario};
@@ -127,6 +127,7 @@ impl Sampler {
     ) -> Result<Sampler, RiskError> {
         let scenario = Scenario { faults: Vec::new(), ..scenario.clone() };
         let mut plan = Plan::new(&scenario, lock).map_err(|error| RiskError { reason: error.reason })?;
+        plan.check_decidable(properties).map_err(|error| RiskError { reason: error.reason })?;
         plan.reorders_events = true;
         if let Some(latency) = &model.latency {
             let range = latency.full_range();
@@ -381,11 +382,16 @@ fn excluded(scenario: &Scenario, lock: &locks::LockSpec, kind: &StratumKind, pro
 
 /// Returns the number of grants in the fault-free run and its duration.
 fn measure_fault_free_run(plan: &Plan) -> Result<(u64, Span), NotApplicable> {
+    let has_grants = plan.header.untracked().is_none();
     let plan = Arc::new(plan.clone());
     let Ok(mut world) = World::new(plan.clone(), sim::Model::new(plan), Recorder::default(), Choices::defaults());
     world.run_to_end(MAX_STEPS)?;
     let events = world.into_sink().events;
-    let is_grant = |event: &&Event| matches!(event.kind, EventKind::Grant { event: GrantEvent::Granted { .. }, .. });
+    let is_grant = |event: &&Event| match event.kind {
+        EventKind::Grant { event: GrantEvent::Granted { .. }, .. } => has_grants,
+        EventKind::Client { event: ClientEvent::Entered { .. }, .. } => !has_grants,
+        _ => false,
+    };
     let grants = events.iter().filter(is_grant).count();
     Ok((grants as u64, events.last().map_or(Span::ZERO, |event| event.at.since(Time::START))))
 }

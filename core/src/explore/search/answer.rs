@@ -6,7 +6,7 @@ use super::replayer::CheckedWorld;
 use crate::check::Property;
 use crate::explore::counterexample::Unconfirmed;
 use crate::explore::{Cost, Counterexample};
-use crate::history::EndReason;
+use crate::history::{EndReason, Header};
 
 /// The search's knowledge about one property.
 #[derive(Clone, Debug)]
@@ -33,7 +33,7 @@ pub enum Answer<C = Counterexample> {
     Holds,
     /// No run exercised the property.
     NotApplicable,
-    /// The search is unfinished or could not confirm a violation.
+    /// The search is unfinished, could not confirm a violation, or cannot tell who holds the lock.
     Unknown,
 }
 
@@ -41,8 +41,10 @@ pub enum Answer<C = Counterexample> {
 const MAX_UNCONFIRMED: u32 = 20;
 
 impl PropertyState {
-    pub fn new(property: Property) -> PropertyState {
-        PropertyState { property, tested: false, counterexample: None, is_final: false, unconfirmed: 0 }
+    pub fn new(property: Property, header: &Header) -> PropertyState {
+        // A property that depends on unknown holders is abandoned from the start.
+        let unconfirmed = if property.is_untracked(header) { MAX_UNCONFIRMED } else { 0 };
+        PropertyState { property, tested: false, counterexample: None, is_final: false, unconfirmed }
     }
 
     /// Returns the current answer. `is_complete` means that the frontier is empty.

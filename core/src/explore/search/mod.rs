@@ -128,6 +128,7 @@ impl Search {
         }
         let (plan, world, truncation) = initial_world(&scenario, lock, fault_model, properties, reductions)?;
         let mut lane = Lane::new(0, plan.clone(), world);
+        let properties = properties.iter().map(|property| PropertyState::new(*property, &plan.header)).collect();
         let mut search = Search {
             scenario,
             lock: lock.clone(),
@@ -140,7 +141,7 @@ impl Search {
             lane_count: 1,
             reached: Cost::ZERO,
             visited: Visited::new(),
-            properties: properties.iter().copied().map(PropertyState::new).collect(),
+            properties,
         };
         search.with_expander(&mut lane, |expander| expander.start());
         search.merge_lane(lane);

@@ -65,6 +65,9 @@ pub fn PropertyList(properties: &PropertyListProperties) -> Html {
         <section class={classes!("card", "properties", verdict_style(run.report.run_verdict).1)}>
             { violations(run, *language) }
             { row(messages.unknown, "is-unknown", run, *language, |verdict| *verdict == Verdict::Unknown) }
+            if let Some(reason) = &run.report.untracked {
+                <p class="small">{ reason.in_language(*language).to_owned() }</p>
+            }
             { row(messages.holds, "is-ok", run, *language, |verdict| *verdict == Verdict::Holds) }
             <details>
                 <summary>{ messages.property_details }</summary>

@@ -1,0 +1,47 @@
+//! On a real Redis, the way in which a lock stores its lease changes no verdict.
+
+#[path = "../../../core/tests/it/holders/rewrites.rs"]
+mod rewrites;
+
+use std::fs;
+
+use rewrites::{FAULTS, LOCKS, STORAGES, scenario};
+use serde_json::Value;
+
+use crate::support::locklab;
+
+/// Returns the verdicts of a run, and the metrics that depend on when each lease began and ended.
+fn outcome(scenario: &str, options: &[&str]) -> Vec<Value> {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("rewrite.toml");
+    fs::write(&file, scenario).unwrap();
+    let output = locklab(&[&["run", file.to_str().unwrap(), "--format", "json"], options].concat());
+    let report: Value = serde_json::from_str(&output.stdout).unwrap_or_else(|_| panic!("{}", output.stderr));
+    let run = &report["runs"][0];
+    assert_eq!(run["not_applicable"], Value::Null);
+    let verdicts = run["verdicts"].as_array().unwrap().iter().map(|verdict| verdict["verdict"].clone());
+    verdicts.chain(["overrun", "orphan", "renewals"].map(|metric| run["totals"][metric].clone())).collect()
+}
+
+#[test]
+fn rewritten_locks_match_the_simulation_of_the_original() {
+    let [token_lua, watchdog, get_then_del, shedlock] = LOCKS;
+    let [no_fault, pause, crash, late_reply] = FAULTS;
+    for (lock, fault) in [(token_lua, no_fault), (watchdog, crash), (get_then_del, late_reply), (shedlock, pause)] {
+        let expected = outcome(&scenario(&STORAGES[0].rewrite(lock), fault), &["--lock", lock]);
+        for storage in &STORAGES {
+            let live = outcome(&scenario(&storage.rewrite(lock), fault), &["--live"]);
+            assert_eq!(live, expected, "{lock}, {}", storage.name);
+        }
+    }
+}
+
+/// A server clock that steps back makes the driver use real Unix times instead of starting at zero.
+#[test]
+fn stored_times_do_not_depend_on_the_epoch() {
+    let faults = format!("{}\n[[fault]]\nclock = 'redis'\nstep = '-1ms'\nat = '5s'", FAULTS[2]);
+    for storage in &STORAGES {
+        let scenario = scenario(&storage.rewrite("watchdog"), &faults);
+        assert_eq!(outcome(&scenario, &["--live"]), outcome(&scenario, &[]), "{}", storage.name);
+    }
+}

@@ -1,0 +1,70 @@
+//! Rewrites that preserve a lock's behavior change neither its grants nor any verdict.
+
+use std::collections::BTreeSet;
+
+use locklab_core::check::{Property, check};
+use locklab_core::locks::{self, Implementation, ServerRequirement};
+
+use super::rewrites::{FAULTS, LOCKS, STORAGES, scenario};
+use super::{grants, run, search};
+
+fn source(lock: &str) -> &'static str {
+    &locks::find(lock).expect("built-in lock").source
+}
+
+fn outcome(definition: &str, fault: &str) -> (Vec<(Property, &'static str)>, String) {
+    let history = run(&scenario(definition, fault));
+    (check(&history).verdicts.iter().map(|(property, verdict)| (*property, verdict.name())).collect(), grants(&history))
+}
+
+#[test]
+fn storage_does_not_change_a_run() {
+    let mut violated = BTreeSet::new();
+    for lock in LOCKS {
+        for fault in FAULTS {
+            let expected = outcome(source(lock), fault);
+            violated
+                .extend(expected.0.iter().filter(|(_, verdict)| *verdict == "broken").map(|(property, _)| *property));
+            for storage in &STORAGES {
+                assert_eq!(outcome(&storage.rewrite(lock), fault), expected, "{lock}, {}, {fault}", storage.name);
+            }
+        }
+    }
+    assert!(violated.is_superset(&[Property::NoOverrun, Property::NoStaleWrite, Property::NoForeignRelease].into()));
+}
+
+#[test]
+fn storage_does_not_change_a_search() {
+    let properties = [Property::NoForeignRelease, Property::NoOverrun, Property::NoDeadlock];
+    for (lock, faults, expected) in [
+        ("token-lua", "pause=1", ["holds", "broken", "holds"]),
+        ("get-then-del", "pause=1", ["broken", "broken", "holds"]),
+        ("watchdog", "crash=1", ["holds", "holds", "holds"]),
+    ] {
+        assert_eq!(search(&scenario(source(lock), ""), faults, &properties), expected, "{lock}");
+        for storage in &STORAGES {
+            let answers = search(&scenario(&storage.rewrite(lock), ""), faults, &properties);
+            assert_eq!(answers, expected, "{lock}, {}", storage.name);
+        }
+    }
+}
+
+/// Most built-in definitions skip inference, so this also checks the rule that they get instead.
+#[test]
+fn a_prefix_does_not_change_the_grants_of_a_built_in_definition() {
+    let others = [
+        "[[fault]]\nevict = 'lock'\nat = '100ms'",
+        "[servers]\nredis = 'replicated'\n[[fault]]\npause = 'A'\nat = 'A.acquired'\nfor = '1200ms'",
+    ];
+    for spec in locks::all_specs().iter().filter(|spec| spec.requires == ServerRequirement::Redis && !spec.is_no_op()) {
+        if !matches!(spec.implementation, Implementation::Interpreted(_)) {
+            continue;
+        }
+        for fault in others.into_iter().chain([FAULTS[2]]) {
+            let text = scenario(&spec.source.replace("{key}", "app:{key}"), fault).replace("400ms", "1s");
+            let text = format!("until = '3s'\n{text}");
+            let built_in = crate::support::run(&crate::support::scenario("built-in", &text), &spec.name).history;
+            assert_eq!(grants(&run(&text)), grants(&built_in), "{}, {fault}", spec.name);
+        }
+    }
+}
