@@ -295,6 +295,12 @@ fn leak(name: &str, leak: &Violation, totals: &Totals, end: Time) -> Text {
 }
 
 fn no_violations(header: &Header, verdicts: &[(Property, Verdict)], totals: &Totals) -> Text {
+    if header.untracked().is_some() {
+        return tr!(
+            "No violation was found, but the properties that depend on who holds the lock could not be checked.",
+            "未发现违例，但依赖锁持有者的性质无法检查。"
+        );
+    }
     if verdicts.iter().any(|(_, verdict)| *verdict == Verdict::Unknown) {
         return tr!(
             "No violation was found, but the run ended before every property could be decided.",

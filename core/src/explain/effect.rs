@@ -127,7 +127,7 @@ fn describe_accepted(explainer: &Explainer, position: usize, effect: &Effect, op
         _ => tr!("{opening}.", "{opening}。", opening),
     };
     let rest = [
-        stale.map(|violation| stale_text(explainer, violation)),
+        stale.map(|violation| stale_text(explainer, effect, violation)),
         lost.map(|violation| lost_text(explainer, effect, violation)),
         oversold.map(|_| tr!("This sale exceeded the stock.", "这次售出超过了库存。")),
         duplicate.map(|_| tr!("The job took effect a second time.", "任务第二次生效。")),
@@ -140,8 +140,15 @@ fn victim(explainer: &Explainer, violation: &Violation) -> String {
     violation.clients.get(1).map(|client| names::client(explainer.header, *client)).unwrap_or_default()
 }
 
-fn stale_text(explainer: &Explainer, violation: &Violation) -> Text {
+fn stale_text(explainer: &Explainer, effect: &Effect, violation: &Violation) -> Text {
     let newer = victim(explainer, violation);
+    if explainer.state.hold(effect.client, effect.hold).is_some_and(|(_, grant)| grant.is_none()) {
+        return tr!(
+            "The resource accepted this write, made without any lease, after serving the holder, {newer}.",
+            "资源在处理过持有者 {newer} 的请求后，仍接受了这次没有任何租约的写入。",
+            newer
+        );
+    }
     if explainer.header.resource.guard == Guard::None {
         return tr!(
             "The resource has no fencing check, so it accepted this stale write after serving the newer holder, {newer}.",

@@ -211,7 +211,7 @@ pub fn describe(explainer: &Explainer, position: usize, at: Time, fault: &FaultE
             "{at}时，运维人员在 {node} 上执行了 {command}。",
             at,
             node = server(node),
-            command = names::shorten(&command.to_string())
+            command = names::command(header, command, None)
         ),
     })
 }

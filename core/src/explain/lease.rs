@@ -33,7 +33,7 @@ fn start(explainer: &mut Explainer, lease: &Lease, mode: Mode) -> Option<Text> {
         return None;
     }
     let mut terms = match trace.length(&lease.terms[0]) {
-        Some(length) => tr!("a {length} lease", "租约 {length}", length),
+        Some(length) => tr!("a lease of {length}", "租约 {length}", length),
         None => tr!("no TTL", "没有 TTL"),
     };
     if let Some(Token::Fencing(token)) = hold.and_then(|hold| hold.token) {
@@ -82,7 +82,9 @@ fn change(explainer: &mut Explainer, lease: &Lease, term: Term) -> Option<Text> 
     let phase = |term: &Term| trace.origin(term.position).map(|call| call.phase);
     // The expiry of a quorum moves with each vote of the acquire and the release.
     let is_vote = trace.is_quorum() && term.by == Some(lease.holder) && phase(&term) != Some(Phase::Renew);
-    if is_vote || !explainer.is_new(lease.holder, Topic::Change(lease.lock, term.by, phase(&term))) {
+    // A stopped server has no expiry times until it restarts.
+    let is_suspended = term.by.is_none() && term.expires_at.is_none();
+    if is_vote || is_suspended || !explainer.is_new(lease.holder, Topic::Change(lease.lock, term.by, phase(&term))) {
         return None;
     }
     let holder = trace.name(lease.holder);
@@ -91,7 +93,7 @@ fn change(explainer: &mut Explainer, lease: &Lease, term: Term) -> Option<Text> 
         None => tr!("never to expire", "永不到期"),
     };
     let (Some(by), Some(operation)) = (term.by, phase(&term).map(names::phase)) else {
-        return Some(tr!("{holder}'s lease changed, now {result}", "{holder} 的租约变为{result}", holder, result));
+        return Some(tr!("{holder}'s lease was now due {result}", "{holder} 的租约变为{result}", holder, result));
     };
     let last = lease.terms.iter().rfind(|later| later.by == term.by && phase(later) == phase(&term))?;
     let repeats = match trace.time(last.position) {

@@ -7,7 +7,7 @@ use crate::history::{ClientEvent, LeaveReason, LockEvent, LockFailure, Phase};
 use crate::i18n::Text;
 use crate::time::Span;
 use crate::tr;
-use crate::wire::{ClientId, LockId};
+use crate::wire::{ClientId, LockId, Reply};
 
 /// An acquire that returns later than this after the grant is described as a separate step.
 const LATE_REPLY: Span = Span::from_millis(250);
@@ -41,9 +41,12 @@ fn contention(explainer: &mut Explainer, call: Call) -> Option<Text> {
         Some(own) => {
             trace.creator(own).is_some_and(|first| first.node == call.node && first.command.is_like(call.command))
         }
-        None => !holders.is_empty() && call.command.str_args()?.iter().any(|arg| arg.contains(key)),
+        None => {
+            !holders.is_empty() && call.command.str_args()?.iter().any(|arg| arg.contains(key) && !arg.starts_with('-'))
+        }
     };
-    if !is_attempt || !explainer.is_new(client, Topic::Contention { own: own.is_some() }) {
+    let is_reentry = call.wrote && explainer.state.section(client, lock).is_some();
+    if !is_attempt || is_reentry || !explainer.is_new(client, Topic::Contention { own: own.is_some() }) {
         return None;
     }
     let (name, key) = (trace.name(client), names::key_suffix(trace.header, lock));
@@ -78,7 +81,9 @@ pub fn describe(explainer: &mut Explainer, position: usize, client: ClientId, ev
     };
     let since = explainer.context(client).requested;
     let call = phase.and_then(|phase| trace.last_attempt(client, phase, since..position).pop());
-    Some(explainer.sentence(position, &clause, call.filter(|_| !trace.is_quorum())))
+    // One node's reply does not account for a quorum's result, nor does a final clean-up for a failed release.
+    let is_clean_up = |call: &Call| call.phase == Phase::Release && call.reply == Some(&Reply::ok());
+    Some(explainer.sentence(position, &clause, call.filter(|call| !trace.is_quorum() && !is_clean_up(call))))
 }
 
 /// Returns a clause about a lock event, and the phase whose last command led to it.
@@ -102,6 +107,10 @@ fn result(
             );
             return Some((clause, None));
         }
+        LockEvent::Reentered { count } => (
+            tr!("{name} re-entered the lock (hold count {count})", "{name} 重入了锁（重入计数 {count}）", name, count),
+            Phase::Acquire,
+        ),
         LockEvent::AcquireFailed { reason } if explainer.is_new(client, Topic::AcquireFailure(reason.clone())) => {
             (failure(&name, Phase::Acquire, reason), Phase::Acquire)
         }

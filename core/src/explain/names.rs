@@ -64,8 +64,8 @@ pub(super) fn change(lease: &Lease, position: usize) -> Text {
 /// Says when a violation ended, such as "until 10s".
 pub fn until(violation: &Violation) -> Text {
     match violation.until {
-        _ if violation.open => tr!("with no end (still open when the run was cut off)", "到运行截止时仍未结束"),
-        Time::NEVER => tr!("with no end", "永不结束"),
+        _ if violation.open => tr!("indefinitely (still open when the run was cut off)", "到运行截止时仍未结束"),
+        Time::NEVER => tr!("forever", "永不结束"),
         until => tr!("until {until}", "直到 {until}", until),
     }
 }
@@ -96,7 +96,7 @@ pub fn command(header: &Header, command: &Command, location: Option<CodeLocation
     for (index, arg) in command.args().iter().enumerate() {
         let is_script = index == 1 && matches!(name.as_str(), "EVAL" | "EVALSHA" | "EVAL_RO" | "EVALSHA_RO");
         args.push(match is_script {
-            true => script(header, location).unwrap_or_else(|| "<script>".into()),
+            true => script(header, command, location).unwrap_or_else(|| "<script>".into()),
             false => shorten(&Command::new([arg]).to_string()),
         });
     }
@@ -104,9 +104,23 @@ pub fn command(header: &Header, command: &Command, location: Option<CodeLocation
 }
 
 /// Returns the name of the script on a line of the lock definition, such as `@renew`.
-pub fn script(header: &Header, location: Option<CodeLocation>) -> Option<String> {
+pub fn script(header: &Header, command: &Command, location: Option<CodeLocation>) -> Option<String> {
     let line = header.definition.lines().nth(usize::from(location?.line).checked_sub(1)?)?;
-    line.split_whitespace().find(|arg| arg.starts_with('@')).map(str::to_owned)
+    let names: Vec<&str> = line.split_whitespace().filter(|arg| arg.starts_with('@')).collect();
+    // A line of pseudocode can name alternatives.
+    let source = command.arg(1).unwrap_or_default();
+    let was_sent =
+        |name: &&&str| names.len() > 1 && script_body(header, name).all(|(_, line)| source.contains(line.trim()));
+    names.iter().find(was_sent).or(names.first()).map(|name| (*name).to_owned())
+}
+
+/// Returns the numbered lines of the script `@name` in the lock definition.
+pub fn script_body<'h>(header: &'h Header, name: &str) -> impl Iterator<Item = (u16, &'h str)> + use<'h> {
+    let heading = format!("script {}:", name.trim_start_matches('@'));
+    let mut lines = (1..u16::MAX).zip(header.definition.lines()).filter(|(_, line)| !line.trim().is_empty());
+    let indent = |line: &str| line.len() - line.trim_start().len();
+    let outer = lines.find(|(_, line)| line.trim_start().starts_with(&heading)).map_or(0, |(_, line)| indent(line));
+    lines.take_while(move |(_, line)| indent(line) > outer)
 }
 
 /// Truncates a key or a value so that it fits in a sentence.

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::RootCause;
 use super::trace::Trace;
 use crate::check::state::RunState;
-use crate::check::{Property, Report, Verdict, Violation};
+use crate::check::{Property, Report, Violation};
 use crate::history::{ClientEvent, EventKind, History, LockEvent};
 use crate::wire::ClientId;
 
@@ -80,7 +80,7 @@ impl Scope {
             events: first..end.unwrap_or(history.events.len()),
             faults_from: if faults > MAX_FAULTS { first } else { 0 },
             commands,
-            knows_holders: *report.verdict(Property::NoFalseSuccess) != Verdict::Unknown,
+            knows_holders: history.header.untracked().is_none(),
         }
     }
 

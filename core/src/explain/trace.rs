@@ -199,7 +199,10 @@ impl<'a> Trace<'a> {
         });
         let is_unheard = call.reply.is_some() && call.received == NEVER && call.failed != NEVER;
         let unheard = is_unheard.then(|| tr!("reply not received", "回复未送达"));
-        let notes = Text::join_clauses([node, line, script, unheard].into_iter().flatten());
+        let was_blocked = matches!(self.history.events[call.position()].kind, EventKind::Executed { reply: None, .. });
+        let answered = (was_blocked && call.received != NEVER)
+            .then(|| tr!("answered at {at}", "{at}时得到回复", at = self.time(call.received)));
+        let notes = Text::join_clauses([node, line, script, unheard, answered].into_iter().flatten());
         match notes.english() {
             "" => tr!("`{command}` → {reply}", "`{command}` → {reply}", command, reply),
             _ => tr!("`{command}` → {reply} ({notes})", "`{command}` → {reply}（{notes}）", command, reply, notes),
@@ -208,12 +211,8 @@ impl<'a> Trace<'a> {
 
     /// Returns the definition lines of the script that a command runs.
     pub fn script_lines(&self, call: &Call) -> Option<RangeInclusive<u16>> {
-        let heading = format!("script {}:", names::script(self.header, call.location)?.trim_start_matches('@'));
-        let lines = (1..u16::MAX).zip(self.header.definition.lines()).filter(|(_, line)| !line.trim().is_empty());
-        let mut lines = lines.skip_while(|(_, line)| !line.trim_start().starts_with(&heading));
-        let indent = |line: &str| line.len() - line.trim_start().len();
-        let outer = indent(lines.next()?.1);
-        let mut body = lines.take_while(|(_, line)| indent(line) > outer).map(|(number, _)| number);
+        let name = names::script(self.header, call.command, call.location)?;
+        let mut body = names::script_body(self.header, &name).map(|(number, _)| number);
         let first = body.next()?;
         Some(first..=body.last().unwrap_or(first))
     }

@@ -1,9 +1,10 @@
 //! Checks a run against its scenario's `[expect]` table.
 
 use super::Expectation;
-use crate::check::{Property, Report, Verdict, happened};
-use crate::history::History;
+use crate::check::{Amount, Interval, Property, Report, Verdict, happened};
+use crate::history::{EndReason, EventKind, History};
 use crate::i18n::Text;
+use crate::time::Time;
 use crate::tr;
 
 /// The differences between a run and its expectation.
@@ -35,7 +36,7 @@ impl Expectation {
         });
         let totals = self.totals.iter().filter_map(|(name, expected)| {
             let found = report.totals.by_name(name).ok()?;
-            (found != *expected).then(|| {
+            (!matches(expected, &found, history)).then(|| {
                 tr!(
                     "expected {name} = {expected}, found {found}",
                     "预期 {name} 为 {expected}，实际为 {found}",
@@ -102,4 +103,14 @@ impl Expectation {
             }
         }
     }
+}
+
+/// Compares metrics. An interval that was open when the run was cut off matches any end from that time on.
+fn matches(expected: &Amount, found: &Amount, history: &History) -> bool {
+    let (Amount::Intervals(expected), Amount::Intervals(found)) = (expected, found) else { return expected == found };
+    let cut_off = history.events.last().filter(|last| last.kind != EventKind::End(EndReason::Idle));
+    let agree = |(expected, found): (&Interval, &Interval)| {
+        expected == found || (*found == (expected.0, Time::NEVER) && cut_off.is_some_and(|end| expected.1 >= end.at))
+    };
+    expected.len() == found.len() && expected.iter().zip(found).all(agree)
 }

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use toml_edit::{DocumentMut, Item, TableLike};
 
 use super::{CheckedRun, LoadedScenario};
-use crate::check::check;
-use crate::explain::{CauseKind, root_causes};
+use crate::check::{Report, RunVerdict, check};
+use crate::explain::{CauseKind, RootCause, root_causes};
 use crate::history::{EndReason, Environment, Header};
 use crate::i18n::Text;
 use crate::replay::ChoiceSpec;
@@ -26,107 +26,146 @@ const ESSENTIAL_KEYS: [&str; 22] = [
 
 /// The limits on the re-runs of one run: their number, and about how many events they may have in all.
 const MAX_RERUNS: usize = 32;
-const MAX_EVENTS: usize = 200_000;
+const MAX_EVENTS: u64 = 400_000;
 
 /// The scenario without one fault or setting.
 struct Variant {
-    removed: Text,
+    removed: String,
     is_fault: bool,
     scenario: Scenario,
 }
 
-/// The root causes of a re-run.
+/// The result of a re-run.
 struct Rerun {
+    report: Report,
     kinds: Vec<CauseKind>,
     is_complete: bool,
 }
 
-impl Rerun {
-    /// Returns whether the re-run has this cause, or `None` if it was cut off too early to tell.
-    fn has(&self, kind: CauseKind) -> Option<bool> {
-        Some(self.kinds.contains(&kind)).filter(|found| *found || self.is_complete)
-    }
+/// The re-runs of one run.
+struct Experiment {
+    variants: Vec<(Variant, Rerun)>,
+    fault_free: Option<Rerun>,
+    has_faults: bool,
+    is_exhaustive: bool,
 }
 
 /// Fills in the conditions of each root cause of `run`, which executed `plan`.
 pub(super) fn add_conditions(run: &mut CheckedRun, loaded: &LoadedScenario, plan: &Plan, choices: &ChoiceSpec) {
-    let events = &run.history.events;
-    let Some(end) = events.last().map(|event| event.at).filter(|_| run.report.run_verdict.is_violation()) else {
-        return;
-    };
-    let until = plan.until.or(Some(end + end.since(Time::START) + sim::idle_limit(plan.header.within)));
-    let rerun = |scenario: &Scenario| {
+    let Some(end) = run.history.events.last().filter(|_| run.report.run_verdict.is_violation()) else { return };
+    let until = plan.until.or(Some(end.at + end.at.since(Time::START) + sim::idle_limit(plan.header.within)));
+    let mut budget = MAX_EVENTS;
+    let mut rerun = |scenario: &Scenario| {
         let plan = Plan { reorders_events: plan.reorders_events, until, ..Plan::new(scenario, &plan.lock).ok()? };
-        let run = sim::simulate(Arc::new(plan), choices.choices(), 10_000 + 2 * events.len() as u64).ok()?;
-        let causes = root_causes(&run.history, &check(&run.history));
+        let run = sim::simulate(Arc::new(plan), choices.choices(), budget / 2).ok()?;
+        budget = budget.saturating_sub(run.history.events.len() as u64);
+        let report = check(&run.history);
+        let causes = root_causes(&run.history, &report);
         let kinds = causes.iter().filter(|cause| !cause.properties.is_empty()).map(|cause| cause.kind).collect();
-        Some(Rerun { kinds, is_complete: run.end != EndReason::EventLimit })
+        Some(Rerun { is_complete: run.end != EndReason::EventLimit, report, kinds })
     };
     let scenario = &loaded.scenario;
-    let mut variants = without_each_fault(scenario, &plan.header).chain(without_each_setting(loaded, &plan.lock.name));
-    let affordable = variants.by_ref().take(MAX_RERUNS.min(MAX_EVENTS / events.len()));
-    let reruns: Vec<_> = affordable.filter_map(|variant| Some((rerun(&variant.scenario)?, variant))).collect();
-    let is_exhaustive = variants.next().is_none();
-    let fault_free = (scenario.faults.len() > 1).then(|| rerun(&Scenario { faults: Vec::new(), ..scenario.clone() }));
-    let fault_free = fault_free.flatten();
     // Simulations say something about a live run only if they reproduce its cause.
     let baseline = (run.history.header.environment != Environment::Simulator).then(|| rerun(scenario));
+    let mut all = without_each_fault(scenario, &plan.header).chain(without_each_setting(loaded, &plan.lock.name));
+    let tried = all.by_ref().take(MAX_RERUNS);
+    let experiment = Experiment {
+        variants: tried.filter_map(|variant| rerun(&variant.scenario).map(|rerun| (variant, rerun))).collect(),
+        fault_free: (scenario.faults.len() > 1)
+            .then(|| rerun(&Scenario { faults: Vec::new(), ..scenario.clone() }))
+            .flatten(),
+        has_faults: !scenario.faults.is_empty(),
+        is_exhaustive: all.next().is_none(),
+    };
+    let corrupted = run.report.corrupting_properties(&run.history);
     for cause in run.explanation.causes.iter_mut().filter(|cause| !cause.properties.is_empty()) {
-        let has_cause = |rerun: &Option<Rerun>| rerun.as_ref()?.has(cause.kind);
-        if baseline.as_ref().is_none_or(|baseline| has_cause(baseline) == Some(true)) {
-            let without_faults = if scenario.faults.is_empty() { Some(true) } else { has_cause(&fault_free) };
-            cause.conditions = describe(cause.kind, &reruns, without_faults, is_exhaustive);
+        if baseline.as_ref().is_none_or(|rerun| rerun.as_ref().is_some_and(|rerun| rerun.has(cause) == Some(true))) {
+            let corrupts = cause.properties.iter().any(|property| corrupted.contains(property));
+            experiment.annotate(cause, corrupts);
         }
     }
 }
 
-/// Words the results for one cause. `without_faults` is whether it occurs with no fault at all, if that is known.
-fn describe(
-    kind: CauseKind,
-    reruns: &[(Rerun, Variant)],
-    without_faults: Option<bool>,
-    is_exhaustive: bool,
-) -> Option<Text> {
-    let with_result =
-        |result| reruns.iter().filter(move |(rerun, _)| rerun.has(kind) == result).map(|(_, variant)| variant);
-    let needed: Vec<&Text> = with_result(Some(false)).map(|variant| &variant.removed).collect();
-    let spare: Vec<&Text> =
-        with_result(Some(true)).filter(|variant| variant.is_fault).map(|variant| &variant.removed).collect();
-    let needs = match needed.len() {
-        0 => None,
-        1 => Some(tr!(
-            "It does not happen in a re-run without {needed}.",
-            "去掉 {needed} 后重新运行，问题不再出现。",
-            needed
-        )),
-        _ => Some(tr!(
-            "It does not happen in a re-run without any one of {needed}.",
-            "去掉 {needed} 中的任意一项后重新运行，问题不再出现。",
-            needed
-        )),
-    };
-    let faults = match without_faults {
-        Some(true) => Some(tr!("It needs no injected fault.", "无需注入任何故障即可出现。")),
-        Some(false) if is_exhaustive && !with_result(Some(false)).any(|variant| variant.is_fault) => {
-            Some(tr!("It needs some of the faults, but no particular one.", "需要其中一些故障，但不依赖特定的某一个。"))
+impl Rerun {
+    /// Returns whether the re-run has a cause of this kind, or `None` if it was cut off too early to tell.
+    fn has(&self, cause: &RootCause) -> Option<bool> {
+        Some(self.kinds.contains(&cause.kind)).filter(|found| *found || self.is_complete)
+    }
+
+    /// Returns whether the cause is gone, and was not merely replaced by another one.
+    fn is_cured_of(&self, cause: &RootCause) -> bool {
+        self.has(cause) == Some(false)
+            && !self.kinds.contains(&CauseKind::NoTimeout)
+            && cause.properties.iter().any(|property| !self.report.verdict(*property).is_violated())
+    }
+}
+
+impl Experiment {
+    /// Lists the faults or the settings whose removal had a certain result.
+    fn removed(&self, is_fault: bool, result: impl Fn(&Rerun) -> bool) -> Vec<&str> {
+        let matching = self.variants.iter().filter(|(variant, rerun)| variant.is_fault == is_fault && result(rerun));
+        matching.map(|(variant, _)| variant.removed.as_str()).collect()
+    }
+
+    fn annotate(&self, cause: &mut RootCause, corrupts_data: bool) {
+        let faults = self.removed(true, |rerun| rerun.has(cause) == Some(false));
+        let settings = self.removed(false, |rerun| rerun.is_cured_of(cause));
+        let needed = [&faults[..], &settings].concat();
+        let needs = (!needed.is_empty()).then(|| match needed.len() {
+            1 => tr!(
+                "It needs {needed}: a re-run without that does not show it.",
+                "需要 {needed}：去掉后重新运行，问题不再出现。",
+                needed
+            ),
+            _ => tr!(
+                "It needs {needed}: re-runs without any one of them do not show it.",
+                "需要 {needed}：去掉其中任意一项后重新运行，问题不再出现。",
+                needed
+            ),
+        });
+        let harmful = self.removed(false, |rerun| {
+            corrupts_data && rerun.has(cause) == Some(true) && rerun.report.run_verdict == RunVerdict::DataSafe
+        });
+        let damage = harmful.first().map(|setting| {
+            tr!("Without {setting}, the data stays safe.", "去掉 {setting} 后，数据保持安全。", setting)
+        });
+        let is_partial = !self.is_exhaustive || self.variants.iter().any(|(_, rerun)| rerun.has(cause).is_none());
+        let caveat = is_partial.then(|| {
+            tr!("The run is too large to test every fault and setting.", "运行规模过大，未能逐一检验所有故障和设置。")
+        });
+        let others = self.other_faults(cause, !faults.is_empty()).filter(|_| !is_partial || !self.has_faults);
+        let join = |left: Text, right: Text| tr!("{left} {right}", "{left}{right}", left, right);
+        cause.conditions = [needs, damage, others, caveat].into_iter().flatten().reduce(join);
+        let options: Vec<&str> = settings.into_iter().filter(|setting| setting.starts_with("`lock.")).collect();
+        if !options.is_empty() {
+            cause.fix = join(tr!("Reconsider {options}.", "请重新考虑 {options}。", options), cause.fix.clone());
         }
-        _ if spare.is_empty() => None,
-        _ => Some(tr!("Not needed: {spare}.", "非必要条件：{spare}。", spare)),
-    };
-    let caveat = (!is_exhaustive || with_result(None).next().is_some()).then(|| {
-        tr!("The run is too large to test every fault and setting.", "运行规模过大，未能逐一检验所有故障和设置。")
-    });
-    [needs, faults, caveat]
-        .into_iter()
-        .flatten()
-        .reduce(|left, right| tr!("{left} {right}", "{left}{right}", left, right))
+    }
+
+    /// Says what the re-runs show about the faults that are not necessary.
+    fn other_faults(&self, cause: &RootCause, needs_a_fault: bool) -> Option<Text> {
+        let spare = self.removed(true, |rerun| rerun.has(cause) == Some(true));
+        if needs_a_fault {
+            return (!spare.is_empty())
+                .then(|| tr!("No other single fault is necessary.", "其余故障单独来看都不是必要条件。"));
+        }
+        let only_fault =
+            self.variants.iter().find(|(variant, _)| variant.is_fault && variant.scenario.faults.is_empty());
+        let fault_free = self.fault_free.as_ref().or(only_fault.map(|(_, rerun)| rerun));
+        Some(match !self.has_faults || fault_free?.has(cause)? {
+            true => tr!("It happens without any injected fault.", "无需注入任何故障即可出现。"),
+            false => {
+                tr!("It needs some of the faults, but no particular one.", "需要其中一些故障，但不依赖特定的某一个。")
+            }
+        })
+    }
 }
 
 fn without_each_fault(scenario: &Scenario, header: &Header) -> impl Iterator<Item = Variant> {
     (0..scenario.faults.len()).map(|index| {
         let mut scenario = scenario.clone();
         let table = format_faults(&[scenario.faults.remove(index)], header);
-        let removed = Text::same(format!("`{}`", table.trim_matches(['[', ']', '{', '}', ' '])));
+        let removed = format!("`{}`", table.trim_matches(['[', ']', '{', '}', ' ']));
         Variant { removed, is_fault: true, scenario }
     })
 }
@@ -149,7 +188,7 @@ fn without_each_setting(loaded: &LoadedScenario, lock: &str) -> impl Iterator<It
         let mut document = document.clone();
         table(&mut document, name, index)?.remove(&key);
         let scenario = Scenario::parse_for(&loaded.scenario.name, &document.to_string(), &[lock]).ok()?;
-        Some(Variant { removed: Text::same(label), is_fault: false, scenario })
+        Some(Variant { removed: label, is_fault: false, scenario })
     })
 }
 

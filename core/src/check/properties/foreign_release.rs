@@ -120,8 +120,7 @@ fn is_unauthorized(state: &RunState, lock: LockId, lease: &Lease, by: ClientId, 
     if phase == Some(Phase::Acquire) {
         return false;
     }
-    let both_readers = lease.mode == Mode::Shared
-        && lease.holder_crashed_at.is_none()
-        && state.valid_lease(by, lock).is_some_and(|own| own.mode == Mode::Shared);
-    removed || !both_readers
+    let is_semaphore = state.lock(lock).is_some_and(|lock| lock.permits.is_some());
+    let shares = |own: &Lease| is_semaphore || (lease.mode == Mode::Shared && own.mode == Mode::Shared);
+    removed || lease.holder_crashed_at.is_some() || !state.valid_lease(by, lock).is_some_and(shares)
 }

@@ -9,10 +9,10 @@ use crate::check::state::RunState;
 use crate::check::{Manner, Property, Violation};
 use crate::history::{
     ClientEvent, EndReason, Event, EventKind, FaultEvent, GrantEnd, GrantEvent, GrantId, Header, LeaveReason,
-    LockEvent, LockFailure, Phase,
+    LockEvent, LockFailure, LossReason, NodeRole, Phase,
 };
 use crate::time::Time;
-use crate::wire::{ClientId, Command, LockId, NodeId};
+use crate::wire::{ClientId, Command, LockId};
 
 /// Caps the count of undelivered commands, so that endless retries have finitely many states.
 const MAX_UNDELIVERED: u8 = 16;
@@ -33,9 +33,11 @@ pub struct Monitor {
     applies: bool,
     exercised: bool,
     violated: bool,
+    /// The number of servers that one acquire attempt goes to.
+    fan_out: usize,
     unused: Vec<UnusedLease>,
     /// The acquire command whose effects the next events describe.
-    executing: Option<(ClientId, NodeId, Arc<Command>)>,
+    executing: Option<(ClientId, Arc<Command>)>,
     evidence: Evidence,
 }
 
@@ -47,7 +49,9 @@ struct UnusedLease {
     holder: ClientId,
     since: Time,
     stage: Stage,
-    created_by: Option<(NodeId, Arc<Command>)>,
+    created_by: Option<Arc<Command>>,
+    /// How often that command has been sent since, less the requests that failed and any complete rounds.
+    repeats: usize,
     /// The release commands that have been sent but not executed.
     undelivered: u8,
 }
@@ -81,6 +85,7 @@ impl Monitor {
             applies: header.guarantees.exclusion,
             exercised: false,
             violated: false,
+            fan_out: header.nodes.iter().filter(|node| node.role == NodeRole::Independent).count().max(1),
             unused: Vec::new(),
             executing: None,
             evidence: Evidence::default(),
@@ -147,7 +152,7 @@ impl Monitor {
                 let is_acquiring = waiting.is_some_and(|waiting| waiting.lock == lock);
                 let stage = if is_acquiring { Stage::Acquiring { answered: false, resent: false } } else { EXPIRING };
                 let own_command = self.executing.clone().filter(|(client, ..)| *client == holder);
-                let created_by = own_command.map(|(_, node, command)| (node, command));
+                let created_by = own_command.map(|(_, command)| command);
                 self.unused.push(UnusedLease { created_by, ..UnusedLease::new(lock, grant, holder, state.now, stage) });
             }
             GrantEvent::ExpiryChanged { grant, expires_at, by: Some(by) } => {
@@ -189,11 +194,15 @@ impl PropertyMonitor for Monitor {
         };
         self.executing.take_if(|_| !is_command_effect);
         match &event.kind {
-            EventKind::Sent { client, node, phase, command, .. } => {
-                self.leases_of(*client).for_each(|lease| lease.on_sent(*node, *phase, command));
+            EventKind::Sent { client, phase, command, .. } => {
+                let fan_out = self.fan_out;
+                self.leases_of(*client).for_each(|lease| lease.on_sent(*phase, command, fan_out));
             }
-            EventKind::Executed { client: Some(client), node, phase: Phase::Acquire, command, .. } => {
-                self.executing = Some((*client, *node, command.clone()));
+            EventKind::RequestFailed { client, reason: LossReason::Disconnected | LossReason::TimedOut, .. } => {
+                self.leases_of(*client).for_each(|lease| lease.repeats = lease.repeats.saturating_sub(1));
+            }
+            EventKind::Executed { client: Some(client), phase: Phase::Acquire, command, .. } => {
+                self.executing = Some((*client, command.clone()));
             }
             EventKind::Executed { client: Some(client), phase: Phase::Release, reply, .. }
                 if !reply.as_ref().is_some_and(|reply| reply.is_transient_error()) =>
@@ -231,17 +240,16 @@ impl PropertyMonitor for Monitor {
 
     fn hash_state<H: Hasher>(&self, state: &RunState, hasher: &mut H) {
         (self.violated, self.exercised).hash(hasher);
-        for UnusedLease { lock, grant, holder, since: _, stage, created_by, undelivered } in &self.unused {
-            // The node is left out so that it does not break symmetry: a quorum acquire is sent to every node.
-            let command = created_by.as_ref().map(|(_, command)| command.args().first());
-            (lock, state.grant_age(*lock, *grant), holder, stage, command, undelivered).hash(hasher);
+        for UnusedLease { lock, grant, holder, since: _, stage, created_by, repeats, undelivered } in &self.unused {
+            let command = created_by.as_ref().map(|command| command.args().first());
+            (lock, state.grant_age(*lock, *grant), holder, stage, command, repeats, undelivered).hash(hasher);
         }
     }
 }
 
 impl UnusedLease {
     fn new(lock: LockId, grant: GrantId, holder: ClientId, since: Time, stage: Stage) -> UnusedLease {
-        UnusedLease { lock, grant, holder, since, stage, created_by: None, undelivered: 0 }
+        UnusedLease { lock, grant, holder, since, stage, created_by: None, repeats: 0, undelivered: 0 }
     }
 
     fn is(&self, lock: LockId, grant: GrantId) -> bool {
@@ -253,8 +261,10 @@ impl UnusedLease {
         self.undelivered == 0 && state.client(self.holder).is_some_and(|client| !client.paused)
     }
 
-    fn on_sent(&mut self, node: NodeId, phase: Phase, command: &Command) {
-        let is_repeat = self.created_by.as_ref().is_some_and(|(to, first)| *to == node && first.is_like(command));
+    fn on_sent(&mut self, phase: Phase, command: &Command, fan_out: usize) {
+        let is_alike = phase == Phase::Acquire && self.created_by.as_ref().is_some_and(|first| first.is_like(command));
+        self.repeats = (self.repeats + usize::from(is_alike)) % fan_out;
+        let is_repeat = is_alike && self.repeats == 0;
         match (phase, self.stage) {
             (_, Stage::Leaked) => {}
             (Phase::Release, _) => self.undelivered = MAX_UNDELIVERED.min(self.undelivered + 1),

@@ -5,8 +5,9 @@ use std::ops::Range;
 use super::{CauseKind, Finding, command, liveness, loss};
 use crate::check::state::RunState;
 use crate::explain::names;
-use crate::explain::trace::{Call, Lease, NEVER, Trace};
+use crate::explain::trace::{Call, Hold, Lease, NEVER, Trace};
 use crate::history::{ClientEvent, EventKind, FaultEvent, LockEvent, Machine, MessageFault, Phase};
+use crate::i18n::Text;
 use crate::time::{Span, Time};
 use crate::tr;
 use crate::wire::ClientId;
@@ -30,6 +31,27 @@ pub fn expired<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> {
         .unwrap_or_else(|| used_up(trace, lease, own_term.position, section));
     let set_by = trace.origin(own_term.position).filter(|call| call.client == lease.holder && finding.calls.is_empty());
     Some(finding.citing(set_by))
+}
+
+/// Explains, without knowing the leases, a critical section that was older than the TTL when another began at `end`.
+pub fn outlasted_ttl<'a>(trace: &Trace<'a>, hold: &Hold, end: usize) -> Option<Finding<'a>> {
+    let (ttl, range) = (trace.header.ttl?, hold.requested..end);
+    let paused = paused_time(trace, hold.client, range.clone());
+    let renews = trace.calls(hold.client, Phase::Renew, range.clone()).next().is_some();
+    let kind = match trace.faults(range.clone()).next() {
+        Some(_) if paused.0 > ttl.0 / 2 => CauseKind::Pause,
+        None if !renews => CauseKind::LongWork,
+        _ => return None,
+    };
+    let claim = tr!(
+        "{title}: {name} had asked for a TTL of {ttl}, and was still in the critical section {age} later, when the next client entered.",
+        "{title}：{name} 申请的 TTL 为 {ttl}，而 {age}后下一个客户端进入时，它仍在临界区内。",
+        title = kind.title(),
+        name = trace.name(hold.client),
+        age = trace.span(range),
+        ttl
+    );
+    Some(kind.at(end, claim).citing(trace.last_attempt(hold.client, Phase::Acquire, hold.requested..hold.entered)))
 }
 
 /// Detects a lease that is 1,000 times longer or shorter than the requested TTL.
@@ -61,7 +83,10 @@ pub fn wrong_unit<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> {
             actual,
             mistake
         );
-        Some(CauseKind::WrongTtl.at(term.position, claim).citing(call))
+let sets_own_ttl = |(_, kind): (usize, &EventKind)| {
+matches!(kind, EventKind::Client { event: ClientEvent::Step { step }, .. } if step.contains(&actual.to_string()) && step.contains(' '))
+};
+(!trace.events(0..term.position).any(sets_own_ttl)).then(|| CauseKind::WrongTtl.at(term.position, claim).citing(call))
     })
 }
 
@@ -219,7 +244,7 @@ fn used_up<'a>(trace: &Trace<'a>, lease: &Lease, since: usize, section: Range<us
     let is_enough = |lost: Span| lost + TOLERANCE >= overrun || lost.0 > length.0 / 2;
     let (kind, reason) =
         if paused_before > Span::ZERO && paused >= delayed && (is_enough(paused + delayed) || late_renewal.is_some()) {
-            (CauseKind::Pause, tr!("{name} was paused for {paused}", "{name} 暂停了 {paused}", name, paused))
+            (CauseKind::Pause, describe_pause(trace, holder, lease.end))
         } else if delayed > TOLERANCE && is_enough(paused + delayed) {
             (
                 CauseKind::Delay,
@@ -240,24 +265,61 @@ fn used_up<'a>(trace: &Trace<'a>, lease: &Lease, since: usize, section: Range<us
         true => tr!("before it entered the critical section", "此时它还未进入临界区"),
         false => tr!("while it was still in the critical section", "此时它仍在临界区内"),
     };
+    let renewed = match trace.origin(since).map(|call| call.phase) {
+        Some(Phase::Renew) => tr!(", last renewed at {at},", "（最后一次续期在 {at}）", at = trace.time(since)),
+        _ => Text::default(),
+    };
     let claim = tr!(
-        "{reason}, so its {length} lease expired at {at}, {moment}.",
-        "{reason}，因此 {length}的租约在 {at}到期，{moment}。",
+        "{reason}, so its {length} lease{renewed} expired at {at}, {moment}.",
+        "{reason}，因此 {length}的租约{renewed}在 {at}到期，{moment}。",
         reason,
         length,
         at,
-        moment
+        moment,
+        renewed
     );
     kind.at(lease.end, claim).citing(late_renewal.filter(|_| kind == CauseKind::IneffectiveRenewal))
+}
+
+/// Describes the last pause of a client that began before `end`.
+fn describe_pause(trace: &Trace, of: ClientId, end: usize) -> Text {
+    let is_start = |(_, fault): &(usize, &FaultEvent)| pause_change(fault) == Some((of, true));
+    let start = trace.faults(0..end).rfind(is_start);
+    let (name, position) = (trace.name(of), start.map_or(0, |(position, _)| position));
+    let subject = match start {
+        Some((_, FaultEvent::Paused { worker_only: false, .. })) | None => tr!("{name}", "{name} ", name),
+        Some((_, FaultEvent::Paused { .. })) => tr!("{name}'s work", "{name} 的工作", name),
+        Some(_) => tr!("{name}'s renewal timer", "{name} 的续期定时器", name),
+    };
+    match trace.faults(position..NEVER).find(|(_, fault)| pause_change(fault) == Some((of, false))) {
+        Some((resumed, _)) => tr!(
+            "{subject} was paused for {span}",
+            "{subject}暂停了 {span}",
+            subject,
+            span = trace.span(position..resumed)
+        ),
+        None => {
+            tr!("{subject} was paused from {at} on", "{subject}从 {at}起一直暂停", subject, at = trace.time(position))
+        }
+    }
+}
+
+/// Returns the client that a fault event stops (`true`) or no longer stops (`false`).
+fn pause_change(fault: &FaultEvent) -> Option<(ClientId, bool)> {
+    match *fault {
+        FaultEvent::Paused { client, .. } => Some((client, true)),
+        FaultEvent::Resumed { client } | FaultEvent::Crashed { client } => Some((client, false)),
+        _ => None,
+    }
 }
 
 /// Returns how long a client was paused within `range`.
 fn paused_time(trace: &Trace, of: ClientId, range: Range<usize>) -> Span {
     let (mut total, mut since) = (Span::ZERO, None);
     for (position, fault) in trace.faults(0..range.end) {
-        match *fault {
-            FaultEvent::Paused { client, .. } if client == of => since = since.or(Some(position.max(range.start))),
-            FaultEvent::Resumed { client } | FaultEvent::Crashed { client } if client == of => {
+        match pause_change(fault) {
+            Some((client, true)) if client == of => since = since.or(Some(position.max(range.start))),
+            Some((client, false)) if client == of => {
                 total += since.take().map_or(Span::ZERO, |since| trace.span(since..position));
             }
             _ => {}

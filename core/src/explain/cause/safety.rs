@@ -22,8 +22,8 @@ pub fn overlap<'a>(trace: &Trace<'a>, report: &Report, violation: &Violation) ->
         // On the wall clock, the end of a lease is recorded a little after its expiry.
         return lease_end(trace, lease?);
     }
-    if lease.is_none() && trace.header.ttl.is_none_or(|ttl| trace.span(first.requested..last.entered) >= ttl) {
-        return None;
+    if lease.is_none() && trace.header.ttl.is_some_and(|ttl| trace.span(first.requested..last.entered) >= ttl) {
+        return expiry::outlasted_ttl(trace, first, last.entered);
     }
     let others: Vec<String> =
         holds.iter().filter(|hold| hold.client != last.client).map(|hold| trace.name(hold.client)).collect();
@@ -76,7 +76,8 @@ fn lease_end<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> {
 fn never_granted<'a>(trace: &Trace<'a>, client: ClientId, lock: LockId, acquire: Range<usize>) -> Finding<'a> {
     let (name, end) = (trace.name(client), acquire.end);
     let attempt = trace.last_attempt(client, Phase::Acquire, acquire.clone());
-    let rival = trace.leases_during(lock, attempt.first().map_or(end, |call| call.position())..end).next();
+    let vote = trace.calls(client, Phase::Acquire, acquire.clone()).rfind(|call| call.wrote && trace.is_quorum());
+    let rival = trace.leases_during(lock, attempt.last().map_or(end, |call| call.position())..end).next();
     let shared = rival.and_then(|rival| attempt.iter().find_map(|call| command::shared_token(trace, rival, *call)));
     if let Some(finding) = loss::lost_vote(trace, client, acquire).or(shared) {
         return finding;
@@ -99,7 +100,7 @@ fn never_granted<'a>(trace: &Trace<'a>, client: ClientId, lock: LockId, acquire:
             name
         ),
     };
-    CauseKind::FalseSuccess.at(end, claim).citing(attempt)
+    CauseKind::FalseSuccess.at(end, claim).citing(attempt).citing(vote)
 }
 
 /// Explains a success that was either never true or no longer true when it was reported.

@@ -261,7 +261,7 @@ fn interval(value: &Value, diagnostics: &mut Diagnostics) -> Option<Interval> {
     };
     let from = span(from, Span::ZERO..=YEAR, diagnostics)?;
     let until = match until.text {
-        "never" => Time::NEVER,
+        "never" | "open" => Time::NEVER,
         _ => Time::START + span(until, from..=YEAR, diagnostics)?,
     };
     Some((Time::START + from, until))

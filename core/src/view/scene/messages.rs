@@ -51,7 +51,7 @@ impl Names<'_> {
             "SET" if flag("NX") => "SET NX".into(),
             "SELECT" if flag("FOR") => "SELECT FOR UPDATE".into(),
             "SELECT" if command.is_sql() => pg_function(command).unwrap_or(name),
-            "EVAL" | "EVALSHA" => names::script(self.0, location).unwrap_or(name),
+            "EVAL" | "EVALSHA" => names::script(self.0, command, location).unwrap_or(name),
             _ => shorten(&name),
         }
     }

@@ -1,0 +1,118 @@
+//! Root causes, their triggers, and leaks, through the application API.
+
+use locklab_core::api::{self, CheckedRun, RunSpec, ScenarioSource};
+use locklab_core::check::Property;
+use locklab_core::explain::CauseKind;
+use locklab_core::explore::{Answer, Progress, Search};
+use locklab_core::sim::{self, FaultBudget};
+use locklab_core::time::Time;
+
+use crate::support;
+
+const RELEASE_NEVER_WORKS: &str = include_str!("../../field/release-never-works.toml");
+const FORGOTTEN_UNLOCK: &str = include_str!("../../field/forgotten-unlock-under-watchdog.toml");
+
+fn run(source: ScenarioSource, settings: &[&str]) -> CheckedRun {
+    let settings: Vec<String> = settings.iter().map(ToString::to_string).collect();
+    let spec = RunSpec { overrides: api::parse_overrides(&settings).expect("valid settings"), ..RunSpec::new(source) };
+    api::run(&spec).expect("a valid run").checked().expect("an applicable lock").clone()
+}
+
+fn built_in(name: &str, settings: &[&str]) -> CheckedRun {
+    run(ScenarioSource::built_in(name).expect("a built-in scenario"), settings)
+}
+
+fn field(text: &str) -> CheckedRun {
+    run(ScenarioSource::new("field", text), &[])
+}
+
+#[track_caller]
+fn assert_cause(run: &CheckedRun, kind: CauseKind, phrases: &[&str]) {
+    let cause = &run.explanation.causes[0];
+    let text: String = cause.labelled().iter().map(|(_, text)| text.english()).collect();
+    assert_eq!(cause.kind, kind, "{text}");
+    assert!(phrases.iter().all(|phrase| text.contains(phrase)), "{text}");
+}
+
+#[test]
+fn a_leak_that_outlasts_the_run_is_open() {
+    let run = field(FORGOTTEN_UNLOCK);
+    assert_cause(&run, CauseKind::NoUnlock, &["without unlocking", "still open"]);
+    let leak = &run.report.violations[0];
+    assert_eq!((leak.from, leak.until, leak.open), (Time(1_000_000), Time::NEVER, true));
+}
+
+#[test]
+fn only_an_overlap_that_is_cut_off_is_open() {
+    let is_open =
+        |until| built_in("expiry/gc-pause", &[until]).report.verdict(Property::MutualExclusion).violations()[0].open;
+    assert!(is_open("until=11s"));
+    assert!(!is_open("until=14s"));
+}
+
+#[test]
+fn a_release_that_never_works_is_cited_with_its_acquire() {
+    let phrases = ["packed:A-1", "`EVAL @free 1 lock A-1` → 0 (line 4", "without any injected fault"];
+    assert_cause(&field(RELEASE_NEVER_WORKS), CauseKind::IneffectiveRelease, &phrases);
+}
+
+#[test]
+fn a_search_without_faults_finds_leaks() {
+    for text in [RELEASE_NEVER_WORKS, FORGOTTEN_UNLOCK] {
+        let scenario = support::scenario("leak", text);
+        let lock = sim::resolve_lock(&scenario, &scenario.lock.kind).expect("a valid lock");
+        let mut search = Search::new(&scenario, &lock, FaultBudget::default(), &[Property::NoLeak]).expect("a search");
+        while search.advance(1_000) == Progress::Running {}
+        assert!(matches!(search.answers().next(), Some((_, Answer::Violated { .. }))));
+    }
+}
+
+#[test]
+fn a_resent_acquire_meets_its_own_key() {
+    let run = field(include_str!("../../field/resent-set-meets-own-key.toml"));
+    assert_cause(&run, CauseKind::OwnKey, &["its own key", "→ nil (line 3)", "It needs `lose = \"reply\""]);
+}
+
+#[test]
+fn a_clock_is_blamed_only_if_it_matters() {
+    let run = field(include_str!("../../field/why-omits-the-fast-clock.toml"));
+    assert_cause(&run, CauseKind::ClientClock, &["B's clock was 9 s ahead", "It needs `clocks.B"]);
+    let run = built_in("expiry/gc-pause", &["clocks.B=+9s"]);
+    assert_cause(&run, CauseKind::Pause, &["It needs `pause", "a re-run without that"]);
+}
+
+#[test]
+fn reruns_find_the_setting_behind_a_violation() {
+    assert_cause(
+        &built_in("redisson/lease-switches-the-watchdog-off", &[]),
+        CauseKind::LongWork,
+        &["Reconsider `lock.lease"],
+    );
+    assert_cause(&built_in("fencing/no-guard", &[]), CauseKind::Pause, &["Without `resource.guard"]);
+}
+
+#[test]
+fn a_lock_that_expired_on_the_replica_did_reach_it() {
+    let run = field(
+        r#"
+        title = "the replica's clock is ahead"
+        servers = { redis = "replicated", lag = "1ms" }
+        clocks = { replica-1 = "+8s" }
+        lock = { kind = "token-lua", ttl = "10s" }
+        client = [{ name = "A", work = "8s" }]
+        fault = [{ failover = "replica-1", after = "1s", at = "3s" }]
+        "#,
+    );
+    assert_cause(&run, CauseKind::Failover, &["had reached it but had expired there", "clocks.replica-1"]);
+}
+
+#[test]
+fn a_release_in_flight_is_not_an_orphan() {
+    assert_eq!(built_in("basics/contended", &["network.latency=5ms"]).report.totals.orphan, []);
+}
+
+#[test]
+fn every_kind_is_documented() {
+    let page = include_str!("../../../../docs/causes.md");
+    assert!(CauseKind::ALL.iter().all(|kind| page.contains(&format!("`{}`", kind.id()))));
+}
