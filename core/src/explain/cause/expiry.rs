@@ -253,13 +253,14 @@ fn used_up<'a>(trace: &Trace<'a>, lease: &Lease, since: usize, section: Range<us
         } else if late_renewal.is_some() && trace.faults(0..lease.end).next().is_none() {
             (CauseKind::IneffectiveRenewal, tr!("{name} renewed too late", "{name} 续期太晚", name))
         } else {
-            let reason = tr!(
-                "{name}'s work took longer than its lease, and nothing renewed it after {since}",
-                "{name} 的工作耗时超过了租约，且 {since}之后没有续期",
-                name,
-                since = trace.time(since)
-            );
-            (CauseKind::LongWork, reason)
+            (
+                CauseKind::LongWork,
+                tr!(
+                    "{name}'s work took longer than its lease and no renewal came in time",
+                    "{name} 的工作耗时超过了租约，又没有及时续期",
+                    name
+                ),
+            )
         };
     let moment = match section.start > lease.end {
         true => tr!("before it entered the critical section", "此时它还未进入临界区"),

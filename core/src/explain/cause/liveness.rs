@@ -40,7 +40,8 @@ pub fn leak<'a>(trace: &Trace<'a>, lease: &Lease, violation: &Violation) -> Opti
             );
             let creator = trace.creator(lease)?;
             let mut later = trace.calls(holder, Phase::Acquire, lease.start..end);
-            let retry = later.find(|call| call.node == creator.node && call.command.is_like(creator.command))?;
+            let retry =
+                later.find(|call| !call.wrote && call.reply.is_some() && call.command.is_like(creator.command))?;
             CauseKind::OwnKey.at(retry.position(), claim).citing([retry])
         }
         Manner::FailedAcquire => {
@@ -227,12 +228,17 @@ fn obstacle<'a>(
     let failed: Vec<Call> = calls().filter(is_over).take(nodes).filter(is_refused).collect();
     let unreachable: BTreeSet<String> = failed.iter().map(|call| names::node(trace.header, call.node)).collect();
     if unreachable.len() * 2 >= nodes || last.is_none() {
+        let servers: Vec<String> = unreachable.into_iter().collect();
+        let servers = if servers.is_empty() {
+            tr!("the lock service", "锁服务")
+        } else {
+            tr!("{servers}", "{servers} ", servers)
+        };
         let claim = tr!(
-            "{name} could not acquire the lock because the lock service was unreachable or refused requests ({count} of {nodes} servers).",
-            "锁服务不可达或拒绝请求（{nodes} 台服务器中的 {count} 台），{name} 因此无法获取锁。",
+            "{name} could not acquire the lock because {servers} could not be reached or refused requests.",
+            "{servers}不可达或拒绝请求，{name} 因此无法获取锁。",
             name,
-            count = unreachable.len().max(1) as u64,
-            nodes = nodes as u64
+            servers
         );
         return Some(CauseKind::Outage.at(range.start, claim).citing(failed.first().copied()));
     }
@@ -271,10 +277,26 @@ fn failed_attempt(trace: &Trace, attempt: &[Call], failed: &[Call]) -> (CauseKin
         tr!("the server answered with an error", "服务器返回了错误")
     } else if trace.is_quorum() {
         tr!("none of its attempts won a majority of the nodes in time", "它的尝试都没能及时赢得多数节点")
+    } else if let crashed @ [_, ..] = &crashed_waiters(trace, attempt.last().map_or(0, Call::position))[..] {
+        tr!(
+            "it was still refused after {crashed} had crashed while waiting, leaving entries on the server",
+            "{crashed} 在等待期间崩溃并在服务器上留下了记录，此后它一直被拒绝",
+            crashed
+        )
     } else {
         tr!("its last attempt did not succeed", "它的最后一次尝试没有成功")
     };
     (CauseKind::Stalled, reason)
+}
+
+/// Names the clients that crashed before `end` during an acquire that had written to a server.
+fn crashed_waiters(trace: &Trace, end: usize) -> Vec<String> {
+    let crashed = trace.faults(0..end).filter_map(|(position, fault)| {
+        let FaultEvent::Crashed { client } = *fault else { return None };
+        let (start, LockEvent::Acquiring) = trace.lock_events(client, 0..position).next_back()? else { return None };
+        trace.calls(client, Phase::Acquire, start..position).any(|call| call.wrote).then(|| trace.name(client))
+    });
+    crashed.collect()
 }
 
 /// Explains a job that never took effect, from the last client that failed to run it.
@@ -289,16 +311,20 @@ pub fn missed_job<'a>(trace: &Trace<'a>, report: &Report) -> Option<Finding<'a>>
     let end = trace.history.events.len();
     let waiter = state.iter_clients().find_map(|(id, client)| Some((id, client.waiting?.lock, end..end)));
     if let Some((client, lock, range)) = waiter.or(refusal)
-        && !expiry::state_before(trace, range.end).is_occupied(lock)
+        && let Some(finding) = obstacle(trace, report, client, lock, range.clone())
+        && (finding.kind == CauseKind::Outage || !expiry::state_before(trace, range.end).is_occupied(lock))
     {
-        return obstacle(trace, report, client, lock, range);
+        return Some(finding);
     }
-    let hold = trace.holds.last()?;
+    let stop = trace.events(0..NEVER).filter_map(|(position, kind)| match *kind {
+        EventKind::Client { client, event: ClientEvent::Finished { done } } => Some((done, position, client)),
+        _ => None,
+    });
     let crash = trace.faults(0..NEVER).find_map(|(position, fault)| match fault {
         FaultEvent::Crashed { client } => Some((position, *client)),
         _ => None,
     });
-    let (position, client) = crash.unwrap_or((hold.left, hold.client));
+    let (position, client) = crash.or(stop.min().map(|(_, position, client)| (position, client)))?;
     let claim = tr!(
         "A run of the job had not taken effect when {name} {stopped} at {at}, and no client repeated it.",
         "{name} 在 {at}{stopped}时，任务的一次运行尚未生效，此后也没有客户端重新执行。",

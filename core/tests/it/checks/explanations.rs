@@ -351,14 +351,15 @@ fn releases_are_attributed_per_lock() {
         "#,
     );
     let sentences = explanation(&support::run(&scenario, "token-lua").history);
-    let handovers =
-        sentences.iter().filter(|sentence| sentence.english().starts_with("After ")).map(|sentence| sentence.english());
-    let handovers: Vec<&str> = handovers.collect();
+    let handovers = sentences.iter().filter_map(|sentence| Some(sentence.english().split_once(':')?.0));
+    let handovers: Vec<&str> = handovers.skip_while(|clause| !clause.contains("released")).take(4).collect();
     assert_eq!(
         handovers,
         [
-            "After B released it, C acquired the lock \"order\" at 3s with a 10 s lease.",
-            "After A released it, C acquired the lock \"stock\" at 4s with a 10 s lease."
+            "At 2s, A released the lock \"stock\"",
+            "At 3s, B released the lock \"order\"",
+            "At 3s, C acquired the lock \"order\" with a lease of 10 s",
+            "At 4s, C acquired the lock \"stock\" with a lease of 10 s"
         ]
     );
 }

@@ -43,7 +43,9 @@ fn lease_with_pending_reply_is_not_orphaned() {
     let mut run = HistoryBuilder::new();
     run.at(0).waits(A).at(1).granted(A, Some(10_002)).at(2).enters(A);
     run.at(5).leaves(A, locklab_core::history::LeaveReason::Releasing);
-    run.at(7).grant_ends(1, GrantEnd::Removed, Some(A));
+    assert_eq!(check(&run.clone().at(7).grant_ends(1, GrantEnd::Removed, Some(A)).finish()).totals.orphan, []);
+    // A release that a fault holds up does leave the lease unused.
+    run.pauses(A, 2).at(7).resumes(A).grant_ends(1, GrantEnd::Removed, Some(A));
     assert_eq!(check(&run.finish()).totals.orphan, [(Time(5_000), Time(7_000))]);
 }
 
