@@ -24,28 +24,32 @@ fn pause_longer_than_lease() {
     assert_explanation(
         &gc_pause().finish(),
         expect![[r#"
-            At 0s, A acquired the lock with a 10 s lease.
-            At 1s, B tried to acquire the lock, but it was already held.
+            Root cause: A was paused for 15 s, so its 10 s lease expired at 10.001s, while it was still in the critical section.
+            Fix: No lease survives an unbounded pause; a longer TTL only makes this rarer. To protect the data, have the resource check a fencing token or a version on every request.
+            At 0s, A acquired the lock with a lease of 10 s.
             At 2s, A was paused for 15 s in the critical section. It could not finish its work or renew its lease until it resumed.
             At 10.001s, A's lease expired while A was still paused.
-            At 10.1s, the lock service granted the lock to B with a 10 s lease, while A remained in the critical section, unaware of the new holder.
+            At 10.1s, B acquired the lock with a lease of 10 s, while A remained in the critical section.
             At 12.1s, B wrote to the resource.
+            At 12.1s, B's lock was removed.
             At 17s, A resumed and wrote to the resource, still believing that it held the lock. The write was based on a value read at 0s, before B's write. The resource has no fencing check, so it accepted this stale write after serving the newer holder, B. B's update was lost: the value is now "A".
-            Critical sections overlapped for 2 s in total: A and B from 10.1s to 12.1s.
+            At 17s, A's release failed (not the holder).
+            Critical sections overlapped for 2 s in total: A and B from 10.1s until 12.1s.
             A was in the critical section without a lease from 10.001s (total overrun: 6.999 s).
-            At 17s, A's release detected that it no longer held the lock. That check protects other holders' locks, but came too late to prevent the write.
         "#]],
         expect![[r#"
+            根本原因：A 暂停了 15 秒，因此 10 秒的租约在 10.001 秒到期，此时它仍在临界区内。
+            修复方法：任何租约都无法承受无限长的暂停，加长 TTL 只能降低概率。要保护数据，应让资源对每个请求校验防护令牌或版本号。
             0 秒时，A 获得锁，租约 10 秒。
-            1 秒时，B 尝试获取锁，但锁已被占用。
             2 秒时，A 在临界区内暂停了 15 秒。恢复之前，它既无法完成工作，也无法续期。
-            10.001 秒时，A 的租约到期，而暂停中的 A 仍处于临界区内。
-            10.1 秒时，锁服务将锁授予 B，租约 10 秒；而 A 仍在临界区内，且并不知情。
+            10.001 秒时，A 的租约到期，而 A 仍处于暂停状态。
+            10.1 秒时，B 获得锁，租约 10 秒，而 A 仍在临界区内。
             12.1 秒时，B 写入了资源。
+            12.1 秒时，B 的锁被删除。
             17 秒时，A 恢复运行，仍以为自己持有锁，并写入了资源。这次写入基于 0 秒时读到的值，当时 B 尚未写入。资源不校验防护令牌，因此在处理过新持有者 B 的请求后，仍接受了这次过期写入。B 的更新因此丢失：现在的值是“A”。
-            临界区重叠总计 2 秒：A 和 B（10.1 秒到 12.1 秒）。
+            17 秒时，A 的释放操作失败（不是持有者）。
+            临界区重叠总计 2 秒：A 和 B（从 10.1 秒起，直到 12.1 秒）。
             A 从 10.001 秒起在没有租约的情况下处于临界区（超期总计 6.999 秒）。
-            17 秒时，A 在释放时发现自己已不再持有锁。这项检查能避免误删他人的锁，但无法阻止已经发生的写入。
         "#]],
     );
 }
@@ -65,25 +69,31 @@ fn pause_with_fencing() {
     assert_explanation(
         &run.finish(),
         expect![[r#"
-            At 0s, A acquired the lock with a 10 s lease.
-            At 1s, B tried to acquire the lock, but it was already held.
+            Root cause: A was paused for 15 s, so its 10 s lease expired at 10.001s, while it was still in the critical section.
+            Fix: No lease survives an unbounded pause; a longer TTL only makes this rarer. Keep the resource's check on every write.
+            At 0s, A acquired the lock with a lease of 10 s and fencing token 33.
             At 2s, A was paused for 15 s in the critical section. It could not finish its work or renew its lease until it resumed.
             At 10.001s, A's lease expired while A was still paused.
-            At 10.1s, the lock service granted the lock to B with a 10 s lease, while A remained in the critical section, unaware of the new holder.
+            At 10.1s, B acquired the lock with a lease of 10 s and fencing token 34, while A remained in the critical section.
             At 12.1s, B wrote to the resource.
-            At 17s, A resumed and tried to write, still believing that it held the lock. The resource rejected the request: fencing token 33 is older than 34, the highest it had seen.
-            Critical sections overlapped for 2 s in total: A and B from 10.1s to 12.1s.
+            At 12.1s, B's lock was removed.
+            At 17s, A resumed and tried to write with fencing token 33, still believing that it held the lock. The resource rejected the request: fencing token 33 is older than 34, the highest it had seen.
+            At 17s, A's release failed (not the holder).
+            Critical sections overlapped for 2 s in total: A and B from 10.1s until 12.1s.
             A was in the critical section without a lease from 10.001s (total overrun: 6.999 s).
         "#]],
         expect![[r#"
-            0 秒时，A 获得锁，租约 10 秒。
-            1 秒时，B 尝试获取锁，但锁已被占用。
+            根本原因：A 暂停了 15 秒，因此 10 秒的租约在 10.001 秒到期，此时它仍在临界区内。
+            修复方法：任何租约都无法承受无限长的暂停，加长 TTL 只能降低概率。请保留资源对每次写入的校验。
+            0 秒时，A 获得锁，租约 10 秒，防护令牌为 33。
             2 秒时，A 在临界区内暂停了 15 秒。恢复之前，它既无法完成工作，也无法续期。
-            10.001 秒时，A 的租约到期，而暂停中的 A 仍处于临界区内。
-            10.1 秒时，锁服务将锁授予 B，租约 10 秒；而 A 仍在临界区内，且并不知情。
+            10.001 秒时，A 的租约到期，而 A 仍处于暂停状态。
+            10.1 秒时，B 获得锁，租约 10 秒，防护令牌为 34，而 A 仍在临界区内。
             12.1 秒时，B 写入了资源。
-            17 秒时，A 恢复运行，仍以为自己持有锁，并尝试写入，但被资源拒绝：防护令牌 33 比已见过的最大令牌 34 旧。
-            临界区重叠总计 2 秒：A 和 B（10.1 秒到 12.1 秒）。
+            12.1 秒时，B 的锁被删除。
+            17 秒时，A 恢复运行，仍以为自己持有锁，并携带防护令牌 33 尝试写入，但被资源拒绝：防护令牌 33 比已见过的最大令牌 34 旧。
+            17 秒时，A 的释放操作失败（不是持有者）。
+            临界区重叠总计 2 秒：A 和 B（从 10.1 秒起，直到 12.1 秒）。
             A 从 10.001 秒起在没有租约的情况下处于临界区（超期总计 6.999 秒）。
         "#]],
     );
@@ -102,25 +112,31 @@ fn slow_holder_releases_next_holders_lock() {
     assert_explanation(
         &run.finish(),
         expect![[r#"
-            At 0s, A acquired the lock with a 10 s lease.
-            At 1s, B tried to acquire the lock, but it was already held.
-            At 1s, C tried to acquire the lock, but it was already held.
-            A's work took longer than its lease, which expired at 10.001s while A was still in the critical section.
-            At 10.001s, the lock service granted the lock to B with a 10 s lease, while A remained in the critical section, unaware of the new holder.
-            At 12s, A's release deleted the lock that B now held.
-            At 12s, the lock service granted the lock to C with a 10 s lease, while B remained in the critical section, unaware of the new holder.
-            Critical sections overlapped for 3.999 s in total: A and B from 10.001s to 12s; B and C from 12s to 14s.
+            Root cause: A's release removed B's lock, because no owner check stopped it. A ran `PING` → no reply at 12s.
+            Fix: Store a unique token in the lock, and delete or extend the lock only if it still has that token, in one script.
+            Root cause: A's work took longer than its lease and no renewal came in time, so its 10 s lease expired at 10.001s, while it was still in the critical section.
+            Fix: Renew the lease for as long as the work runs, or use a TTL above the longest work time. To protect the data, have the resource check a fencing token or a version on every request.
+            At 0s, A acquired the lock with a lease of 10 s.
+            At 10.001s, A's lease expired while A was still in the critical section.
+            At 10.001s, B acquired the lock with a lease of 10 s, while A remained in the critical section.
+            At 12s, A's release removed B's lock while B was still in the critical section: `PING` → no reply.
+            At 12s, C acquired the lock with a lease of 10 s, while B remained in the critical section.
+            At 14s, C's lock was removed.
+            Critical sections overlapped for 3.999 s in total: A and B from 10.001s until 12s; B and C from 12s until 14s.
             A was in the critical section without a lease for 1.999 s, starting at 10.001s (total overrun across clients: 4.999 s).
         "#]],
         expect![[r#"
+            根本原因：由于没有有效的持有者校验，A 的释放操作删除了 B 的锁。A 在 12 秒执行 `PING` → 无回复。
+            修复方法：在锁中保存唯一令牌，并在同一个脚本中确认令牌一致后再删除或续期。
+            根本原因：A 的工作耗时超过了租约，又没有及时续期，因此 10 秒的租约在 10.001 秒到期，此时它仍在临界区内。
+            修复方法：在工作期间持续续期，或把 TTL 设得比最长的工作时间更长。要保护数据，应让资源对每个请求校验防护令牌或版本号。
             0 秒时，A 获得锁，租约 10 秒。
-            1 秒时，B 尝试获取锁，但锁已被占用。
-            1 秒时，C 尝试获取锁，但锁已被占用。
-            A 的工作耗时超过了租约：租约在 10.001 秒时到期，而 A 仍在临界区内。
-            10.001 秒时，锁服务将锁授予 B，租约 10 秒；而 A 仍在临界区内，且并不知情。
-            12 秒时，A 的释放操作误删了 B 持有的锁。
-            12 秒时，锁服务将锁授予 C，租约 10 秒；而 B 仍在临界区内，且并不知情。
-            临界区重叠总计 3.999 秒：A 和 B（10.001 秒到 12 秒）；B 和 C（12 秒到 14 秒）。
+            10.001 秒时，A 的租约到期，而 A 仍在临界区内。
+            10.001 秒时，B 获得锁，租约 10 秒，而 A 仍在临界区内。
+            12 秒时，A 的释放操作删除了 B 的锁，而 B 仍在临界区内：`PING` → 无回复。
+            12 秒时，C 获得锁，租约 10 秒，而 B 仍在临界区内。
+            14 秒时，C 的锁被删除。
+            临界区重叠总计 3.999 秒：A 和 B（从 10.001 秒起，直到 12 秒）；B 和 C（从 12 秒起，直到 14 秒）。
             A 从 10.001 秒起在没有租约的情况下处于临界区，共 1.999 秒（所有客户端超期总计 4.999 秒）。
         "#]],
     );
@@ -136,15 +152,21 @@ fn crash_without_ttl() {
     assert_explanation(
         &run.end(EndReason::TimeLimit),
         expect![[r#"
+            Root cause: A crashed at 1s, and the lock has no TTL to free it.
+            Fix: Give the lock a TTL in the command that creates it, as SET with NX and PX does, and keep one on every later write.
+            Root cause: B could not acquire the lock because the lock service could not be reached or refused requests.
+            Fix: Add failover or more nodes, and retry for longer than an outage lasts.
             At 0s, A acquired the lock with no TTL.
-            At 0.5s, B tried to acquire the lock, but it was already held.
             At 1s, A crashed without releasing the lock, which has no TTL.
             The lock is held forever: A will never release it, and it has no TTL.
             Starting at 1s, B waited for an unused lock and did not acquire it within 30 s.
         "#]],
         expect![[r#"
+            根本原因：A 在 1 秒崩溃，而锁没有 TTL，不会自动解除。
+            修复方法：在创建锁的命令中同时设置 TTL（例如带 NX 和 PX 的 SET），之后的写入也要保留 TTL。
+            根本原因：锁服务不可达或拒绝请求，B 因此无法获取锁。
+            修复方法：增加故障转移或更多节点，并让重试时间超过故障的持续时间。
             0 秒时，A 获得锁，没有 TTL。
-            0.5 秒时，B 尝试获取锁，但锁已被占用。
             1 秒时，A 未释放锁就崩溃了，而锁没有 TTL。
             锁被永久占用：A 不会再释放它，而它没有 TTL。
             B 从 1 秒起等待一把无人使用的锁，未能在 30 秒内获取。
@@ -165,21 +187,29 @@ fn failover_before_replication() {
     assert_explanation(
         &run.finish(),
         expect![[r#"
-            At 0s, A acquired the lock with a 10 s lease.
+            Root cause: The failover at 0.5s promoted replica-1, and A's lock had not been replicated to it.
+            Fix: Asynchronous replication can lose any write, and WAIT only narrows the window. Keep the lock and its fencing counter in a consensus store, or check versions at the resource.
+            At 0s, A acquired the lock with a lease of 10 s.
             At 0.002s, redis went down.
             At 0.5s, replica-1 was promoted to master.
-            A's lock had not been replicated to replica-1, so it was lost in the failover. A was not notified.
-            At 0.6s, replica-1 granted the lock to B with a 10 s lease, while A remained in the critical section, unaware of the new holder.
-            Critical sections overlapped for 3.4 s in total: A and B from 0.6s to 4s.
+            At 0.5s, A's lock was lost while A was still in the critical section.
+            At 0.6s, B acquired the lock with a lease of 10 s, while A remained in the critical section.
+            At 4s, B's lock was removed.
+            At 9s, A's release failed (not the holder).
+            Critical sections overlapped for 3.4 s in total: A and B from 0.6s until 4s.
             A was in the critical section without a lease from 0.5s (total overrun: 8.5 s).
         "#]],
         expect![[r#"
+            根本原因：0.5 秒开始的故障转移提升了 replica-1，而 A 的锁尚未复制到该节点。
+            修复方法：异步复制可能丢失任何写入，WAIT 只能缩小窗口。请把锁及其防护计数器放在共识存储中，或在资源端校验版本。
             0 秒时，A 获得锁，租约 10 秒。
             0.002 秒时，redis 宕机。
             0.5 秒时，replica-1 被提升为主节点。
-            A 的锁尚未复制到 replica-1，因此在故障转移中丢失，而 A 没有收到通知。
-            0.6 秒时，replica-1 将锁授予 B，租约 10 秒；而 A 仍在临界区内，且并不知情。
-            临界区重叠总计 3.4 秒：A 和 B（0.6 秒到 4 秒）。
+            0.5 秒时，A 的锁丢失，而 A 仍在临界区内。
+            0.6 秒时，B 获得锁，租约 10 秒，而 A 仍在临界区内。
+            4 秒时，B 的锁被删除。
+            9 秒时，A 的释放操作失败（不是持有者）。
+            临界区重叠总计 3.4 秒：A 和 B（从 0.6 秒起，直到 4 秒）。
             A 从 0.5 秒起在没有租约的情况下处于临界区（超期总计 8.5 秒）。
         "#]],
     );
@@ -199,28 +229,34 @@ fn partitioned_watchdog() {
     assert_explanation(
         &run.finish(),
         expect![[r#"
-            At 0s, A acquired the lock with a 10 s lease.
+            Root cause: A could not get a renewal through, so its lease expired at 10.001s while it was still working. A ran `PING` → no reply at 0.5s.
+            Fix: Stop the work as soon as the lock can no longer be confirmed, before the lease ends. To protect the data, have the resource check a fencing token or a version on every request.
+            At 0s, A acquired the lock with a lease of 10 s.
+            At 0.5s, A's renewal ran a command: `PING` → no reply.
             At 1s, a network partition separated A from redis.
-            At 1s, B tried to acquire the lock, but it was already held.
-            A could not reach redis to renew its lease, which expired at 10.001s while A was still in the critical section.
-            At 10.1s, the lock service granted the lock to B with a 10 s lease, while A remained in the critical section, unaware of the new holder.
+            At 10.001s, A's lease expired while A was still in the critical section.
+            At 10.1s, B acquired the lock with a lease of 10 s, while A remained in the critical section.
             At 11s, A wrote to the resource, still believing that it held the lock. The resource has no fencing check, so it accepted this stale write after serving the newer holder, B.
             At 12s, B wrote to the resource. The write was based on a value read at 10.1s, before A's write. A's update was lost: the value is now "B".
-            Critical sections overlapped for 1.9 s in total: A and B from 10.1s to 12s.
+            At 12s, B's lock was removed.
+            At 13s, A's release failed (not the holder).
+            Critical sections overlapped for 1.9 s in total: A and B from 10.1s until 12s.
             A was in the critical section without a lease from 10.001s (total overrun: 2.999 s).
-            At 13s, A's release detected that it no longer held the lock. That check protects other holders' locks, but came too late to prevent the write.
         "#]],
         expect![[r#"
+            根本原因：A 的续期未能完成，租约在 10.001 秒到期，而它仍在工作。A 在 0.5 秒执行 `PING` → 无回复。
+            修复方法：一旦无法确认仍持有锁，就应在租约结束前停止工作。要保护数据，应让资源对每个请求校验防护令牌或版本号。
             0 秒时，A 获得锁，租约 10 秒。
+            0.5 秒时，A 的续期操作执行了命令：`PING` → 无回复。
             1 秒时，A 与 redis 之间发生网络分区。
-            1 秒时，B 尝试获取锁，但锁已被占用。
-            由于 A 无法连接 redis 进行续期，它的租约在 10.001 秒时到期，而 A 仍在临界区内。
-            10.1 秒时，锁服务将锁授予 B，租约 10 秒；而 A 仍在临界区内，且并不知情。
+            10.001 秒时，A 的租约到期，而 A 仍在临界区内。
+            10.1 秒时，B 获得锁，租约 10 秒，而 A 仍在临界区内。
             11 秒时，A 仍以为自己持有锁，并写入了资源。资源不校验防护令牌，因此在处理过新持有者 B 的请求后，仍接受了这次过期写入。
             12 秒时，B 写入了资源。这次写入基于 10.1 秒时读到的值，当时 A 尚未写入。A 的更新因此丢失：现在的值是“B”。
-            临界区重叠总计 1.9 秒：A 和 B（10.1 秒到 12 秒）。
+            12 秒时，B 的锁被删除。
+            13 秒时，A 的释放操作失败（不是持有者）。
+            临界区重叠总计 1.9 秒：A 和 B（从 10.1 秒起，直到 12 秒）。
             A 从 10.001 秒起在没有租约的情况下处于临界区（超期总计 2.999 秒）。
-            13 秒时，A 在释放时发现自己已不再持有锁。这项检查能避免误删他人的锁，但无法阻止已经发生的写入。
         "#]],
     );
 }
@@ -236,19 +272,27 @@ fn forward_clock_jump() {
     assert_explanation(
         &run.finish(),
         expect![[r#"
-            At 0s, A acquired the lock with a 10 s lease.
+            Root cause: redis's clock jumped forward by 1 min, so A's lease expired early, at 2s.
+            Fix: Keep server clocks synchronized, and slew them instead of stepping them. To protect the data, have the resource check a fencing token or a version on every request.
+            At 0s, A acquired the lock with a lease of 10 s.
             At 2s, redis's clock jumped forward by 1 min.
-            Because redis's clock had jumped forward, A's lease expired at 2s, while A was still in the critical section.
-            At 2.1s, the lock service granted the lock to B with a 10 s lease, while A remained in the critical section, unaware of the new holder.
-            Critical sections overlapped for 3.9 s in total: A and B from 2.1s to 6s.
+            At 2s, A's lease expired while A was still in the critical section.
+            At 2.1s, B acquired the lock with a lease of 10 s, while A remained in the critical section.
+            At 6s, B's lock was removed.
+            At 9s, A's release failed (not the holder).
+            Critical sections overlapped for 3.9 s in total: A and B from 2.1s until 6s.
             A was in the critical section without a lease from 2s (total overrun: 7 s).
         "#]],
         expect![[r#"
+            根本原因：redis 的时钟向前跳了 1 分钟，使 A 的租约提前在 2 秒到期。
+            修复方法：保持服务器时钟同步，并采用平滑校时而不是跳变。要保护数据，应让资源对每个请求校验防护令牌或版本号。
             0 秒时，A 获得锁，租约 10 秒。
             2 秒时，redis 的时钟向前跳了 1 分钟。
-            由于 redis 的时钟向前跳变，它在 2 秒时就认为 A 的租约已到期，而 A 仍在临界区内。
-            2.1 秒时，锁服务将锁授予 B，租约 10 秒；而 A 仍在临界区内，且并不知情。
-            临界区重叠总计 3.9 秒：A 和 B（2.1 秒到 6 秒）。
+            2 秒时，A 的租约到期，而 A 仍在临界区内。
+            2.1 秒时，B 获得锁，租约 10 秒，而 A 仍在临界区内。
+            6 秒时，B 的锁被删除。
+            9 秒时，A 的释放操作失败（不是持有者）。
+            临界区重叠总计 3.9 秒：A 和 B（从 2.1 秒起，直到 6 秒）。
             A 从 2 秒起在没有租约的情况下处于临界区（超期总计 7 秒）。
         "#]],
     );
@@ -263,11 +307,15 @@ fn self_deadlock() {
     assert_explanation(
         &run.end(EndReason::TimeLimit),
         expect![[r#"
+            Root cause: A asked for a lock that it already held, and waited for itself.
+            Fix: Release the lock before acquiring it again, or use a lock that is reentrant in this mode.
             At 0s, A acquired the lock with no TTL.
             At 1s, A tried to acquire the lock again while already in the critical section.
             A deadlocked at 1s: it is waiting for a lock that it already holds.
         "#]],
         expect![[r#"
+            根本原因：A 再次请求自己已持有的锁，于是陷入对自己的等待。
+            修复方法：先释放再重新获取，或改用在该模式下可重入的锁。
             0 秒时，A 获得锁，没有 TTL。
             1 秒时，A 已在临界区内，却再次尝试获取锁。
             A 从 1 秒起陷入死锁：它在等待自己已持有的锁。
@@ -288,11 +336,15 @@ fn overselling_without_lock() {
     assert_explanation(
         &run.finish(),
         expect![[r#"
+            Root cause: B's write conflicted with A's request at 2s, and no lock kept them apart.
+            Fix: Hold one exclusive lock from the read to the write, or use an atomic update or a version check.
             At 2s, A wrote to the resource.
             At 3s, B wrote to the resource. The write was based on a value read at 1s, before A's write. A's update was lost: the value is now "B". This sale exceeded the stock.
             In total, sales exceeded the stock by 1.
         "#]],
         expect![[r#"
+            根本原因：B 的写入与 A 在 2 秒的请求冲突，而没有锁将两者隔开。
+            修复方法：从读取到写入全程持有同一把排他锁，或者使用原子更新或版本校验。
             2 秒时，A 写入了资源。
             3 秒时，B 写入了资源。这次写入基于 1 秒时读到的值，当时 A 尚未写入。A 的更新因此丢失：现在的值是“B”。这次售出超过了库存。
             总计超卖 1 件。
@@ -310,17 +362,21 @@ fn no_violations() {
     assert_explanation(
         &run.finish(),
         expect![[r#"
-            At 0s, A acquired the lock with a 10 s lease.
+            At 0s, A acquired the lock with a lease of 10 s.
             At 1s, A wrote to the resource.
-            After A released it, B acquired the lock at 1.1s with a 10 s lease.
+            At 1s, A's lock was removed.
+            At 1.1s, B acquired the lock with a lease of 10 s.
             At 2s, B wrote to the resource.
+            At 2s, B's lock was removed.
             No property was violated: the lock was acquired 2 times, with no conflicting critical sections.
         "#]],
         expect![[r#"
             0 秒时，A 获得锁，租约 10 秒。
             1 秒时，A 写入了资源。
-            A 释放之后，B 在 1.1 秒时获得锁，租约 10 秒。
+            1 秒时，A 的锁被删除。
+            1.1 秒时，B 获得锁，租约 10 秒。
             2 秒时，B 写入了资源。
+            2 秒时，B 的锁被删除。
             未发现违例：成功获取锁 2 次，临界区没有冲突。
         "#]],
     );

@@ -45,13 +45,22 @@ fn defects(name: &str, definition: &str) -> impl Iterator<Item = RootCause> + us
     })
 }
 
+/// Removes the scripts that no line calls, which the parser would reject.
+fn without_unused_scripts(definition: &str) -> String {
+    let is_used = |block: &&str| {
+        let heading = block.strip_prefix("script ").and_then(|rest| rest.split_once(':'));
+        heading.is_none_or(|(name, _)| definition.contains(&format!("@{name}")))
+    };
+    definition.split("\n\n").filter(is_used).collect::<Vec<_>>().join("\n\n")
+}
+
 /// Applies to each lock the first of `edits` that matches it.
 fn assert_found(locks: &[&str], kind: CauseKind, edits: &[(&str, &str)]) {
     let missed = locks.iter().filter_map(|name| {
         let original = &*locks::find(name).expect("a built-in lock").source;
         let (from, to) =
             edits.iter().find(|(from, _)| original.contains(from)).unwrap_or_else(|| panic!("no edit for {name}"));
-        let mutant = original.replace(from, to);
+        let mutant = without_unused_scripts(&original.replace(from, to));
         let (line, _) =
             (1..).zip(original.lines().zip(mutant.lines())).find(|(_, (old, new))| old != new).expect("a change");
         let is_found = defects(name, &mutant).any(|cause| cause.kind == kind && cause.lines.contains(&line));
@@ -116,7 +125,7 @@ fn wrong_unit() {
 
 #[test]
 fn shared_token() {
-    assert_found(&SOUND, CauseKind::SharedToken, &[("{token}", "LOCKED")]);
+    assert_found(&SOUND, CauseKind::SharedToken, &[("{token}", "\"locked\"")]);
 }
 
 #[test]
@@ -144,5 +153,5 @@ fn mistakes_in_sql() {
     assert_found(&lock, CauseKind::NoOwnerCheck, &[(" AND locked_by = '{token}'", "")]);
     assert_found(&lock, CauseKind::WrongTtl, &[("{ttl_ms} ms", "{ttl_ms}000 ms")]);
     assert_found(&lock, CauseKind::FalseSuccess, &[("1: next, 0: retry", "*: ignore")]);
-    assert_found(&lock, CauseKind::SharedToken, &[("{token}", "LOCKED")]);
+    assert_found(&lock, CauseKind::SharedToken, &[("'{token}'", "'locked'")]);
 }
