@@ -9,6 +9,7 @@ use crate::commands::{
     serve, shrink,
 };
 use crate::error::{CliError, Exit};
+use crate::input::external::ExternalArgs;
 use crate::input::options::InvalidValue;
 
 const EXAMPLES: &str = "Examples:
@@ -60,8 +61,8 @@ pub enum Command {
     Explain(explain::ExplainArgs),
     /// Serve the web UI on localhost.
     Serve(serve::ServeArgs),
-    /// Check which servers are installed for live runs.
-    Doctor,
+    /// Check which servers are installed for live runs, or inspect your Redis with --redis (read-only).
+    Doctor(ExternalArgs),
     /// Generate a shell completion script.
     Completions(completions::CompletionsArgs),
 }
@@ -83,7 +84,7 @@ impl Command {
             Command::List(args) => list::list(args, language),
             Command::Explain(args) => explain::explain(args, language),
             Command::Serve(args) => serve::serve(args),
-            Command::Doctor => doctor::doctor(language),
+            Command::Doctor(args) => doctor::doctor(args, language),
             Command::Completions(args) => completions::completions(args, Cli::command()),
         }
     }

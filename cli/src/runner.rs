@@ -22,15 +22,8 @@ pub enum RunMode {
 impl RunMode {
     /// Selects the backend. Fails on an invalid URL or on conflicting clock options.
     pub fn new(args: &LiveArgs, language: Language) -> Result<RunMode, CliError> {
-        let LiveArgs { live, server_binary, clock, time_scale, redis, postgres } = args;
-        let redis =
-            redis.as_deref().map(|url| live::RedisEndpoint::parse(url, None, &Default::default())).transpose()?;
-        let postgres =
-            postgres.as_deref().map(|url| live::PostgresEndpoint::parse(url, &Default::default())).transpose()?;
-        let external = live::ExternalServers {
-            redis: redis.map(live::External::new),
-            postgres: postgres.map(live::External::new),
-        };
+        let LiveArgs { live, server_binary, clock, time_scale, external, postgres } = args;
+        let external = external.servers(postgres.as_deref())?;
         if !live && server_binary.is_none() && !external.any() {
             return Ok(RunMode::Simulated);
         }

@@ -36,14 +36,17 @@ use std::io;
 use std::process::ExitCode;
 
 pub use clock::source::Clock;
-pub use driver::{ExternalServers, LiveOptions, LiveRequest, run};
-pub use error::{Incompatibility, LiveError, PemError, ProtocolError, SystemOperation, UrlError, UrlKind};
+pub use driver::external::{External, ExternalServers};
+pub use driver::{LiveOptions, LiveRequest, run};
+pub use error::{
+    Incompatibility, LiveError, PemError, ProtocolError, RedisProblem, SystemOperation, UrlError, UrlKind,
+};
 pub use net::tls::TlsOptions;
 pub use postgres::endpoint::PostgresEndpoint;
 pub use probe::{Capabilities, probe};
 use process::supervisor;
-pub use redis::endpoint::RedisEndpoint;
-pub use redis::external::External;
+pub use redis::external::diagnosis::{Diagnosis, Risk};
+pub use redis::external::{ExternalRedis, RedisOptions};
 
 /// Runs this process as a client or supervisor if the first argument selects one. Returns `None` otherwise.
 ///

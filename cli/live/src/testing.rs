@@ -1,5 +1,6 @@
 //! Temporary servers for this crate's tests and the CLI's end-to-end tests. All functions panic on failure.
 
+use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
 use std::path::Path;
 use std::time::Duration;
 use std::{fs, thread};
@@ -12,7 +13,7 @@ use crate::deadline::IO_TIMEOUT;
 pub use crate::postgres::connection::Connection as PostgresConnection;
 use crate::postgres::endpoint::PostgresEndpoint;
 use crate::postgres::server::PostgresServer;
-use crate::process::ports::free_port;
+pub use crate::process::ports::free_port;
 pub use crate::proxy::connection::Connection as RedisConnection;
 use crate::redis::deployment::cluster::{self, Ports};
 use crate::redis::deployment::sentinel::{self, Sentinels};
@@ -32,9 +33,18 @@ impl TestRedis {
 
     /// Like [`TestRedis::start`], optionally with another `redis-server` or `valkey-server`.
     pub fn with_binary(binary: Option<&Path>) -> TestRedis {
+        TestRedis::launch(binary, &[])
+    }
+
+    /// Like [`TestRedis::start`], with further command-line arguments.
+    pub fn with_args(args: &[&str]) -> TestRedis {
+        TestRedis::launch(None, args)
+    }
+
+    fn launch(binary: Option<&Path>, args: &[&str]) -> TestRedis {
         let dir = tempfile::tempdir().unwrap();
         let program = RedisProgram::select(binary).expect("redis-server is installed: apt-get install redis-server");
-        let args = ["--databases", "1", "--hz", "10"].map(String::from).to_vec();
+        let args = ["--databases", "1", "--hz", "10"].iter().chain(args).map(|arg| arg.to_string()).collect();
         let server = RedisServer::start(&program, dir.path().into(), Persistence::Disabled, args, None).unwrap();
         TestRedis { server, _dir: dir }
     }
@@ -130,6 +140,18 @@ impl TestPostgres {
     /// Returns the loopback port.
     pub fn port(&self) -> u16 {
         self.server.endpoint().port()
+    }
+
+    /// Configures TLS with these PEM files. It takes effect with the next [`set_hba`](Self::set_hba).
+    pub fn enable_tls(&self, certificate: &str, key: &str) {
+        let data = self.dir.path().join("data");
+        for (source, name) in [(certificate, "server.crt"), (key, "server.key")] {
+            let target = data.join(name);
+            fs::copy(source, &target).unwrap();
+            fs::set_permissions(&target, fs::Permissions::from_mode(0o600)).unwrap();
+            chown(&target, Some(fs::metadata(&data).unwrap().uid()), None).unwrap();
+        }
+        self.connect("postgres").query("ALTER SYSTEM SET ssl = on", IO_TIMEOUT).unwrap();
     }
 
     /// Replaces `pg_hba.conf` and reloads it.

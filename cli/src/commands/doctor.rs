@@ -1,41 +1,82 @@
-//! `locklab doctor`: checks which servers are installed for live runs.
+//! `locklab doctor`: checks which servers are installed for live runs, or inspects external Redis deployments.
 
 use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
 
 use crate::error::{CliError, Exit};
-use crate::live::{self, Capabilities, LiveError};
+use crate::input::external::ExternalArgs;
+use crate::live::{self, Capabilities, Diagnosis, LiveError, Risk};
 use crate::output::Output;
-use crate::output::document::Document;
+use crate::output::document::{Document, pad};
 use crate::output::terminal::{DIM, ERROR, SUCCESS};
 
-/// Prints the status of each server, with an install command for missing ones. Missing servers are not an error.
-pub fn doctor(language: Language) -> Result<Exit, CliError> {
-    let Capabilities { redis, virtual_clock, etcd, zookeeper, sqlite, postgresql, pgbouncer } = live::probe();
+/// Prints the report. Missing servers and risks are not errors, but an unreachable deployment is.
+pub fn doctor(args: &ExternalArgs, language: Language) -> Result<Exit, CliError> {
     let mut doc = Document::new(language);
+    match args.servers(None)?.redis {
+        Some(redis) => redis.endpoint.diagnose()?.iter().for_each(|diagnosis| deployment(&mut doc, diagnosis)),
+        None => installed_servers(&mut doc),
+    }
+    Output::stdout().write(&doc.finish())?;
+    Ok(Exit::Success)
+}
+
+fn deployment(doc: &mut Document, diagnosis: &Diagnosis) {
+    doc.heading(&Text::same(&diagnosis.server));
+    for (label, values) in &diagnosis.facts {
+        for (index, value) in values.iter().enumerate() {
+            let label = if index == 0 { doc.localize(label) } else { "" };
+            doc.item(&format!("  {}", pad(label, 23)), value);
+        }
+    }
+    doc.heading(&tr!("Risks, each with a simulation that demonstrates it", "风险及演示它的模拟命令"));
+    risks(doc, &format!("  {ERROR}!{ERROR:#} "), &diagnosis.risks);
+    if diagnosis.forbidden.is_empty() && diagnosis.unchecked.is_empty() {
+        return;
+    }
+    doc.heading(&tr!("Could not be checked", "无法检查的项目"));
+    if !diagnosis.forbidden.is_empty() {
+        let advice = tr!(
+            "The server restricts {commands}. Look up the settings marked \"not visible\" in its configuration or your \
+             provider's console.",
+            "服务器限制了 {commands}。请在其配置文件或服务商的控制台中查看标为“无法查看”的设置。",
+            commands = Text::list(&diagnosis.forbidden)
+        );
+        doc.item("  ", &advice);
+    }
+    risks(doc, "  ? ", &diagnosis.unchecked);
+}
+
+fn risks(doc: &mut Document, mark: &str, risks: &[Risk]) {
+    for Risk { description, scenario } in risks {
+        doc.item(mark, description);
+        doc.line(&format!("      locklab run {scenario}"));
+    }
+}
+
+/// Adds the status of each server, with an install command for missing ones.
+fn installed_servers(doc: &mut Document) {
+    let Capabilities { redis, virtual_clock, etcd, zookeeper, sqlite, postgresql, pgbouncer } = live::probe();
 
     doc.heading(&tr!("Simulation", "模拟运行"));
-    status(&mut doc, "locklab run", Ok(tr!("no server required", "无需服务器")), None);
+    status(doc, "locklab run", Ok(tr!("no server required", "无需服务器")), None);
 
     doc.heading(&tr!("Live runs with Redis (--live)", "Redis 真实运行（--live）"));
     let redis = redis.map(|(path, version)| Text::same(format!("{version}, {}", path.display())));
-    status(&mut doc, "redis-server", redis, Some("redis-server"));
+    status(doc, "redis-server", redis, Some("redis-server"));
     let clock = virtual_clock.map(|()| tr!("supported, with millisecond precision", "支持，精确到毫秒"));
-    status(&mut doc, "--clock virtual", clock, None);
+    status(doc, "--clock virtual", clock, None);
 
     doc.heading(&tr!("Live runs with other servers (optional)", "其他服务器的真实运行（可选）"));
     let wall_clock = |version: String| tr!("{version}, wall clock only", "{version}，仅支持真实时钟", version);
-    status(&mut doc, "etcd", etcd.map(wall_clock), None);
-    status(&mut doc, "ZooKeeper", zookeeper.map(wall_clock), None);
-    status(&mut doc, "SQLite", Ok(tr!("{sqlite}, built in", "{sqlite}，已内置", sqlite)), None);
-    status(&mut doc, "PostgreSQL", postgresql.map(|path| Text::same(path.display().to_string())), Some("postgresql"));
-    status(&mut doc, "PgBouncer", pgbouncer.map(Text::same), None);
+    status(doc, "etcd", etcd.map(wall_clock), None);
+    status(doc, "ZooKeeper", zookeeper.map(wall_clock), None);
+    status(doc, "SQLite", Ok(tr!("{sqlite}, built in", "{sqlite}，已内置", sqlite)), None);
+    status(doc, "PostgreSQL", postgresql.map(|path| Text::same(path.display().to_string())), Some("postgresql"));
+    status(doc, "PgBouncer", pgbouncer.map(Text::same), None);
     for name in ["Kubernetes", "Consul"] {
-        row(&mut doc, &format!("{DIM}-{DIM:#}"), name, &tr!("simulation only", "仅支持模拟"));
+        row(doc, &format!("{DIM}-{DIM:#}"), name, &tr!("simulation only", "仅支持模拟"));
     }
-
-    Output::stdout().write(&doc.finish())?;
-    Ok(Exit::Success)
 }
 
 /// Adds the result of one probe. `package` is the Debian package to suggest if the error does not name one.

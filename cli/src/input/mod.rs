@@ -1,5 +1,6 @@
 //! Reads command inputs. A scenario argument can be a file, a glob pattern, a built-in name, or `-` for stdin.
 
+pub mod external;
 pub mod history;
 pub mod language;
 pub mod lock_file;

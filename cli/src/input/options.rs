@@ -11,6 +11,8 @@ use locklab_core::api::Shard;
 use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
 
+use super::external::ExternalArgs;
+
 /// Output options for commands that report runs.
 #[derive(Debug, Args)]
 pub struct OutputArgs {
@@ -79,14 +81,12 @@ pub struct LiveArgs {
     #[arg(long, allow_hyphen_values = true, value_name = "N", requires = "live_run")]
     #[arg(value_parser = integer_in::<u32>(1..=1_000))]
     pub time_scale: Option<u32>,
-    /// Use an external Redis: `redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE]`.
-    ///
-    /// Implies the wall clock. Locklab uses only temporary keys and deletes them afterwards.
-    #[arg(long, value_name = "URL")]
-    pub redis: Option<String>,
+    #[command(flatten)]
+    pub external: ExternalArgs,
     /// Use an external PostgreSQL: `postgres://USER[:PASSWORD]@HOST[:PORT][/DATABASE]`.
     ///
-    /// Implies the wall clock. Locklab uses only a temporary schema and drops it afterwards.
+    /// Implies the wall clock. Locklab uses only a temporary schema and drops it afterwards. For TLS, append
+    /// `?sslmode=require` or `?sslmode=verify-full`.
     #[arg(long, value_name = "URL")]
     pub postgres: Option<String>,
 }

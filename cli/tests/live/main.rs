@@ -5,8 +5,7 @@
 mod cleanup;
 mod database;
 mod exact;
-mod external_postgres;
-mod external_redis;
+mod external;
 mod metamorphic;
 mod services;
 mod support;

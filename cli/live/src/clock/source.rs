@@ -83,6 +83,12 @@ impl ClockSource {
         self.now(planned)
     }
 
+    /// Returns the real time that remains until `planned`, which is zero unless the wall clock is running.
+    pub fn time_until(&self, planned: Time) -> Duration {
+        let ClockSource::Wall { start: Some(start), .. } = self else { return Duration::ZERO };
+        Duration::from_micros(planned.0).saturating_sub(start.instant.elapsed())
+    }
+
     /// Records the real duration of a step that is instantaneous in the simulation.
     pub fn record_stall(&self, duration: Duration) {
         if let ClockSource::Wall { start: Some(_), lag } = self {

@@ -1,6 +1,7 @@
 //! Orchestrates a live run: validates the request, starts the servers and runs the simulator against them.
 
 pub mod context;
+pub mod external;
 mod margin;
 pub mod service;
 mod service_backend;
@@ -8,7 +9,6 @@ pub mod transform;
 mod unsupported;
 
 use std::env;
-use std::fmt::Display;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -25,22 +25,19 @@ use locklab_core::wire::ClientId;
 use locklab_core::worker::Worker;
 
 use self::context::LiveContext;
+use self::external::{ExternalServers, connect_external_postgres, connect_external_redis};
 use self::margin::{Margin, margin};
-use self::service::{LiveService, ServiceKind};
+use self::service::ServiceKind;
 use self::service_backend::ServiceBackend;
 use self::transform::Transform;
 use crate::client::Setup;
 use crate::clock::has_clock_faults;
 use crate::clock::source::{Clock, ClockSource, MaxLag};
 use crate::error::{LiveError, SystemOperation};
-use crate::postgres::endpoint::PostgresEndpoint;
-use crate::postgres::schema::Schema;
-use crate::postgres::{Postgres, allow_list};
+use crate::net::endpoint::shell_word;
 use crate::process::supervisor::{CleanupItem, Supervisor};
 use crate::redis::backend::RedisBackend;
-use crate::redis::endpoint::RedisEndpoint;
-use crate::redis::external::{self, External};
-use crate::redis::node::Node;
+use crate::redis::external::namespace::unique_prefix;
 use crate::redis::server_group::ServerGroup;
 
 /// The maximum number of attempts when lag makes a wall-clock run inconclusive.
@@ -81,45 +78,6 @@ pub struct LiveOptions {
     pub language: Language,
 }
 
-/// User-supplied servers.
-#[derive(Clone, Debug, Default)]
-pub struct ExternalServers {
-    /// Used for single-node Redis locks.
-    pub redis: Option<External<RedisEndpoint>>,
-    /// Used for database locks.
-    pub postgres: Option<External<PostgresEndpoint>>,
-}
-
-impl ExternalServers {
-    /// Returns whether any external server is configured.
-    pub fn any(&self) -> bool {
-        self.redis.is_some() || self.postgres.is_some()
-    }
-
-    /// Rejects a run that could harm an external server or that needs a different kind of server.
-    fn check(&self, service: Option<ServiceKind>, plan: &Plan) -> Result<(), LiveError> {
-        match service {
-            _ if !self.any() => return Ok(()),
-            None if self.redis.is_some() => return external::check_plan(plan),
-            Some(service) if service.is_database() && self.postgres.is_some() => return allow_list::check_plan(plan),
-            _ => {}
-        }
-        Err(LiveError::NotApplicable(match self {
-            ExternalServers { redis: Some(_), postgres: None } => {
-                tr!("--redis was given, but this lock does not use Redis", "指定了 --redis，但该锁不使用 Redis")
-            }
-            ExternalServers { redis: None, .. } => tr!(
-                "--postgres was given, but this lock does not use a database",
-                "指定了 --postgres，但该锁不使用数据库"
-            ),
-            ExternalServers { .. } => tr!(
-                "--redis and --postgres were given, but this lock uses neither",
-                "指定了 --redis 和 --postgres，但该锁不使用这两种服务"
-            ),
-        }))
-    }
-}
-
 impl LiveOptions {
     /// Returns the clock that a run of `plan` uses.
     pub fn clock(&self, plan: &Plan) -> Clock {
@@ -140,10 +98,10 @@ impl LiveOptions {
             Some(Clock::Wall { scale }) => flags += &format!(" --time-scale {scale}"),
         }
         if let Some(redis) = &self.external.redis {
-            flags += &format!(" --redis {}", redis.endpoint.redacted_url());
+            flags += &redis.endpoint.cli_flags();
         }
         if let Some(postgres) = &self.external.postgres {
-            flags += &format!(" --postgres {}", postgres.endpoint.display);
+            flags += &format!(" --postgres {}", shell_word(&postgres.endpoint.display));
         }
         flags
     }
@@ -189,7 +147,7 @@ pub fn run(
         Clock::Virtual => 1,
         Clock::Wall { scale } => scale.max(1),
     };
-    let prefix = options.external.any().then(external::unique_prefix);
+    let prefix = (service.is_some() && options.external.any()).then(unique_prefix);
     let transform = Transform { scale, prefix };
     let mut scenario = request.scenario.clone();
     transform.apply(&mut scenario);
@@ -222,9 +180,10 @@ pub fn run(
             choices: choices.clone(),
             margin: &margin,
         };
-        let attempt = match service {
-            Some(service) => run_on_service(service, request, plan, options, spec)?,
-            None => run_on_redis(request, plan, options, clock, spec)?,
+        let attempt = match (service, &options.external.redis) {
+            (Some(service), _) => run_on_service(service, request, plan, options, spec)?,
+            (None, Some(redis)) => redis.check(|_| run_on_redis(request, plan, options, clock, spec))?,
+            (None, None) => run_on_redis(request, plan, options, clock, spec)?,
         };
         match attempt {
             AttemptResult::Lagged { millis } => lag_ms = millis,
@@ -248,7 +207,7 @@ impl AttemptSpec<'_> {
     /// Simulates the run to find the keys and statements that it will use.
     fn dry_run(&self) -> Result<History, LiveError> {
         let plan = Plan::new(self.scenario, self.lock).map_err(|error| LiveError::NotApplicable(error.reason))?;
-        Ok(simulate(plan, Choices::defaults()).history)
+        Ok(simulate(plan, self.choices.clone()).history)
     }
 }
 
@@ -269,19 +228,24 @@ fn run_on_redis(
 ) -> Result<AttemptResult, LiveError> {
     let program = current_executable()?;
     let mut supervisor = Supervisor::start(&program)?;
-    let mut deployment = None;
+let (mut deployment, mut heartbeat) = (None, None);
     let (nodes, clock_source, servers) = match &options.external.redis {
         None => {
             let cluster = ServerGroup::launch(options.server_binary.as_deref(), &plan, clock, &mut supervisor)?;
             deployment = cluster.deployment;
             (cluster.nodes, cluster.clock_source, cluster.version)
         }
-        Some(server) => connect_external_redis(server, &spec, options.language, &mut supervisor)?,
+        Some(redis) => {
+            let (nodes, pings, version) =
+                connect_external_redis(&redis.endpoint, &spec, options.language, &plan, &mut supervisor)?;
+            heartbeat = Some(pings);
+            (nodes, ClockSource::wall(), version)
+        }
     };
     let setup = Setup::new(&request.scenario.name, request.source, request.lock, spec.transform.clone());
     let max_lag = clock_source.max_lag();
     let context = LiveContext::new(&plan, program, setup, clock_source, supervisor)?;
-    let mut backend = RedisBackend { nodes, deployment, context };
+    let mut backend = RedisBackend { nodes, deployment, heartbeat, context };
     backend.context.start_clients()?;
     run_attempt(plan, backend, spec, &max_lag, Environment::Servers { servers, clock })
 }
@@ -330,51 +294,6 @@ fn run_attempt(
         Some(millis) if !spec.margin.agrees(spec.scenario, spec.lock, &run) => AttemptResult::Lagged { millis },
         _ => AttemptResult::Completed(Box::new(run)),
     })
-}
-
-/// Checks that the run stays within its key prefix, then connects to the external Redis server.
-fn connect_external_redis(
-    server: &External<RedisEndpoint>,
-    spec: &AttemptSpec<'_>,
-    language: Language,
-    supervisor: &mut Supervisor,
-) -> Result<(Vec<Node>, ClockSource, String), LiveError> {
-    let prefix = spec.transform.prefix.clone().unwrap_or_default();
-    let keys = external::keys(&spec.dry_run()?, &prefix)?;
-    let version = server.check(external::preflight)?;
-    let endpoint = &server.endpoint;
-    print_cleanup_command(endpoint, &external::cleanup_command(endpoint, &prefix), language);
-    supervisor.register(&CleanupItem::Keys { endpoint: endpoint.clone(), prefix: prefix.clone() })?;
-    Ok((vec![Node::external(endpoint.clone(), prefix, keys)?], ClockSource::wall(), version))
-}
-
-/// Checks the run's statements, then creates its schema on the external PostgreSQL server.
-fn connect_external_postgres(
-    server: &External<PostgresEndpoint>,
-    spec: &AttemptSpec<'_>,
-    language: Language,
-    plan: &Plan,
-    supervisor: &mut Supervisor,
-) -> Result<Box<dyn LiveService>, LiveError> {
-    let prefix = spec.transform.prefix.as_deref().unwrap_or_default();
-    allow_list::check_statements(plan, &spec.dry_run()?, prefix)?;
-    let endpoint = &server.endpoint;
-    let schema = Schema::new(endpoint, prefix);
-    server.check(|_| schema.preflight())?;
-    print_cleanup_command(endpoint, &schema.cleanup_command(), language);
-    supervisor.register(&CleanupItem::Schema(schema.clone()))?;
-    let server = Postgres::external(schema, prefix, plan.database_settings, plan.clients.len())?;
-    Ok(Box::new(server))
-}
-
-fn print_cleanup_command(server: impl Display, command: &str, language: Language) {
-    let message = tr!(
-        "if automatic cleanup of {server} fails, run: {command}",
-        "如果 {server} 的自动清理失败，请执行：{command}",
-        server = server.to_string(),
-        command
-    );
-    eprintln!("{}", message.in_language(language));
 }
 
 /// Rejects a time scale that would require rounding a duration in a command, or changing the lock definition.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use locklab_core::history::MessageFault;
 use locklab_core::locks::Value;
-use locklab_core::scenario::{Fault, FaultKind, LinkSettings, ResourceHome, Scenario, Topology};
+use locklab_core::scenario::{Fault, FaultKind, LinkSettings, Scenario, Topology};
 use locklab_core::time::{Span, Time};
 use locklab_core::worker::Step;
 use serde::{Deserialize, Serialize};
@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 pub struct Transform {
     /// The factor by which all durations are divided.
     pub scale: u32,
-    /// The key prefix on an external server.
+    /// The prefix of lock names on an external database. For Redis, the proxy adds the prefix instead.
     pub prefix: Option<String>,
 }
 
@@ -24,11 +24,7 @@ impl Transform {
             scale_durations(scenario, u64::from(self.scale));
         }
         if let Some(prefix) = &self.prefix {
-            let add_prefix = |name: &mut Arc<str>| *name = Arc::from(format!("{prefix}{name}"));
-            scenario.lock.keys.iter_mut().for_each(add_prefix);
-            if scenario.resource.home == ResourceHome::Redis {
-                scenario.resource.cells.iter_mut().for_each(add_prefix);
-            }
+            scenario.lock.keys.iter_mut().for_each(|name| *name = Arc::from(format!("{prefix}{name}")));
         }
     }
 }

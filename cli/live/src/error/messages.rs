@@ -100,7 +100,9 @@ impl LiveError {
             Self::Protocol { .. } => {
                 tr!("check the port; another program may be listening on it", "请检查端口，监听它的可能是其他程序")
             }
-            Self::Refused { reply, .. } => error_code_hint(reply.split(' ').next()?)?,
+            Self::Refused { reply, .. } => {
+                super::redis::reply_hint(reply).or_else(|| sqlstate_hint(reply.split(' ').next()?))?
+            }
             Self::Incompatible { reason, .. } => reason.message_and_hint().1,
             Self::TempFile { .. } => {
                 tr!("set TMPDIR to a writable directory with free space", "请将 TMPDIR 设为可写且有剩余空间的目录")
@@ -173,13 +175,7 @@ impl Incompatibility {
                     "请将 TMPDIR 设为不含空格和冒号、且未以 noexec 挂载的路径，或改用 --clock wall"
                 ),
             ),
-            Self::RedisCluster => (
-                tr!("Redis Cluster is not supported", "不支持 Redis Cluster"),
-                tr!(
-                    "use a standalone server, so that all keys are on one node",
-                    "请使用单机服务器，使所有键位于同一节点"
-                ),
-            ),
+            Self::Redis(problem) => (problem.message(), problem.hint()),
             Self::TlsDisabled => (
                 tr!("it does not accept TLS connections", "该服务器不接受 TLS 连接"),
                 tr!(
@@ -187,7 +183,7 @@ impl Incompatibility {
                     "请在 postgresql.conf 中设置 ssl = on，或使用 sslmode=disable"
                 ),
             ),
-            Self::PasswordRequired => (tr!("a password is required", "需要密码"), password_hint(UrlKind::Postgres)),
+            Self::PasswordRequired => (tr!("a password is required", "需要密码"), password_hint()),
             Self::UnsupportedAuthentication => (
                 tr!("unsupported authentication method", "不支持该认证方式"),
                 tr!("use scram-sha-256 or trust in pg_hba.conf", "请在 pg_hba.conf 中使用 scram-sha-256 或 trust"),
@@ -352,15 +348,18 @@ fn url_syntax(kind: UrlKind) -> Text {
     }
 }
 
-fn password_hint(kind: UrlKind) -> Text {
-    tr!("check the password in the URL: {syntax}", "请检查 URL 中的密码：{syntax}", syntax = url_syntax(kind))
+fn password_hint() -> Text {
+    tr!(
+        "check the password in the URL: {syntax}",
+        "请检查 URL 中的密码：{syntax}",
+        syntax = url_syntax(UrlKind::Postgres)
+    )
 }
 
-/// Returns a hint for a Redis error code or a PostgreSQL SQLSTATE.
-fn error_code_hint(code: &str) -> Option<Text> {
+/// Returns a hint for a PostgreSQL SQLSTATE.
+fn sqlstate_hint(code: &str) -> Option<Text> {
     Some(match code {
-        "NOAUTH" | "WRONGPASS" => password_hint(UrlKind::Redis),
-        "28P01" => password_hint(UrlKind::Postgres),
+        "28P01" => password_hint(),
         "28000" => tr!(
             "check that pg_hba.conf lets this user connect from here; a `hostssl` line needs sslmode=require",
             "请检查 pg_hba.conf 是否允许该用户从本机连接；hostssl 规则需要 sslmode=require"

@@ -1,6 +1,7 @@
 //! Errors of live runs. Their user-facing text is in [`messages`].
 
 mod messages;
+mod redis;
 mod tls;
 
 use std::path::{Path, PathBuf};
@@ -9,6 +10,8 @@ use std::time::Duration;
 use std::{fmt, io};
 
 use locklab_core::i18n::Text;
+
+pub use self::redis::{RedisProblem, is_deployment_error};
 
 /// The number of bytes of a malformed reply that an error message quotes.
 const MAX_QUOTED_BYTES: usize = 48;
@@ -110,6 +113,9 @@ pub enum LiveError {
 impl LiveError {
     /// Returns whether the request is at fault, as opposed to this machine or a server.
     pub fn is_bad_input(&self) -> bool {
+        if let LiveError::Incompatible { reason: Incompatibility::Redis(problem), .. } = self {
+            return problem.is_bad_input();
+        }
         matches!(self, LiveError::NotApplicable(_) | LiveError::InvalidUrl(..) | LiveError::InvalidPem { .. })
     }
 
@@ -202,8 +208,8 @@ pub enum Incompatibility {
     ShimNotLoaded,
     /// The server derives the time from a processor counter, which the shim cannot control.
     HardwareClock,
-    /// The server is a Redis Cluster node.
-    RedisCluster,
+    /// An external Redis deployment is unusable.
+    Redis(RedisProblem),
     /// The URL requires TLS, and the PostgreSQL server declined it.
     TlsDisabled,
     /// The server requires a password, and the URL has none.

@@ -83,13 +83,17 @@ impl Tls {
             return Ok(config.clone());
         }
         let roots = self.root_store()?;
+        #[allow(deprecated, reason = "ring lacks post-quantum key exchange, but builds faster than aws-lc")]
+        let provider = Arc::new(ring::default_provider());
+        let algorithms = provider.signature_verification_algorithms;
+        let builder = ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
+        let builder = builder.expect("ring supports the default TLS versions");
         let builder = match self.verification {
-            Verification::Full => ClientConfig::builder().with_root_certificates(roots),
+            Verification::Full => builder.with_root_certificates(roots),
             Verification::Chain | Verification::Nothing => {
                 let roots = (self.verification == Verification::Chain).then_some(roots);
-                let algorithms = ring::default_provider().signature_verification_algorithms;
                 let verifier = Arc::new(AnyHostVerifier { roots, algorithms });
-                ClientConfig::builder().dangerous().with_custom_certificate_verifier(verifier)
+                builder.dangerous().with_custom_certificate_verifier(verifier)
             }
         };
         let config = match (&self.options.cert, &self.identity) {

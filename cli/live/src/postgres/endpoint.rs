@@ -56,6 +56,11 @@ impl PostgresEndpoint {
         })
     }
 
+    /// Returns whether `sslmode` requires TLS.
+    pub fn uses_tls(&self) -> bool {
+        self.server.tls.is_some()
+    }
+
     /// Creates the endpoint of a server that the run started.
     pub(crate) fn local(port: u16) -> PostgresEndpoint {
         let address = SocketAddr::from((Ipv4Addr::LOCALHOST, port));

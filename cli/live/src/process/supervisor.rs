@@ -14,8 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::error::{LiveError, SystemOperation};
 use crate::postgres::schema::Schema;
-use crate::redis::endpoint::RedisEndpoint;
-use crate::redis::external::remove_keys;
+use crate::redis::external::cleanup::RunKeys;
 
 /// The hidden subcommand that starts the supervisor.
 pub const SUBCOMMAND: &str = "live-supervisor";
@@ -25,11 +24,8 @@ pub const SUBCOMMAND: &str = "live-supervisor";
 #[serde(rename_all = "kebab-case")]
 pub enum CleanupItem {
     Directory(PathBuf),
-    /// All keys with a prefix on an external Redis server.
-    Keys {
-        endpoint: RedisEndpoint,
-        prefix: String,
-    },
+    /// The keys on external Redis servers.
+    Keys(RunKeys),
     /// A schema on an external PostgreSQL server.
     Schema(Schema),
     Process {
@@ -50,7 +46,7 @@ impl CleanupItem {
             // The run may have removed it already.
             CleanupItem::Directory(dir) => drop(fs::remove_dir_all(dir)),
             // If the server is unreachable, the user can run the printed cleanup command.
-            CleanupItem::Keys { endpoint, prefix } => drop(remove_keys(endpoint, prefix)),
+            CleanupItem::Keys(keys) => keys.remove(),
             CleanupItem::Schema(schema) => drop(schema.remove()),
             CleanupItem::Process { id, started } => {
                 let process = i32::try_from(*id).ok().and_then(Pid::from_raw);

@@ -4,6 +4,7 @@
 //! to the simulated time before the command runs. On the virtual clock, a live run therefore matches the simulation to
 //! the microsecond.
 
+use std::io::ErrorKind;
 use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
@@ -17,7 +18,7 @@ use locklab_core::worker::{Input, Output};
 
 use super::deployment::Deployment;
 use super::deployment::sentinel::Sentinels;
-use super::guard::guard_error;
+use super::external::heartbeat::Heartbeat;
 use super::node::Node;
 use crate::deadline::{Deadline, IO_TIMEOUT};
 use crate::driver::context::{LiveContext, delegate_to_context};
@@ -35,6 +36,8 @@ pub struct RedisBackend {
     pub nodes: Vec<Node>,
     /// Present if Locklab has started Sentinels or a cluster.
     pub deployment: Option<Deployment>,
+    /// Present only with external servers.
+    pub heartbeat: Option<Heartbeat>,
     pub context: LiveContext,
 }
 
@@ -133,26 +136,32 @@ impl RedisBackend {
         client: ClientId,
         command: &Arc<Command>,
     ) -> Result<(usize, ConnectionId), LiveError> {
-        let endpoint = self.node(node).endpoint().clone();
-        let prepared = self.node(node).prepare_command(command)?;
-        let needs_read_only = self.needs_read_only(node);
-        let client = self.client(client);
-        let sent = client.sent.iter().rev().find(|(sent, _, _)| Arc::ptr_eq(sent, command));
+        let sent = self.client(client).sent.iter().rev().find(|(sent, _, _)| Arc::ptr_eq(sent, command));
         let unknown = || LiveError::Internal(format!("the client never sent {command}"));
         let (_, link, connection) = *sent.ok_or_else(unknown)?;
-        if needs_read_only {
-            client.links[link].forward(connection, &endpoint, &Command::new(["READONLY"]))?;
-            client.links[link].receive(connection, IO_TIMEOUT)?;
+let mut steps = self.node(node).route(client, connection, command)?;
+if self.needs_read_only(node) {
+steps.insert(0, (self.node(node).endpoint().clone(), Command::new(["READONLY"])));
+}
+for (index, (server, command)) in steps.iter().enumerate() {
+            if index > 0 {
+                self.reply(node, client, link, connection)?;
+            }
+            self.client(client).links[link].forward(connection, server, command)?;
         }
-        client.links[link].forward(connection, &endpoint, &prepared)?;
         Ok((link, connection))
     }
 
-    fn reply(&mut self, client: ClientId, link: usize, connection: ConnectionId) -> Result<Reply, LiveError> {
-        let reply = self.client(client).links[link]
-            .receive(connection, IO_TIMEOUT)?
-            .ok_or_else(|| LiveError::Internal(format!("no reply from a server within {IO_TIMEOUT:?}")))?;
-        guard_error(&reply).map_or(Ok(reply), Err)
+    fn reply(
+        &mut self,
+        node: NodeId,
+        client: ClientId,
+        link: usize,
+        connection: ConnectionId,
+    ) -> Result<Reply, LiveError> {
+        let timeout = self.node(node).endpoint().timeout();
+        let reply = self.client(client).links[link].receive(connection, timeout)?;
+        reply.ok_or_else(|| LiveError::connection(self.node(node).endpoint())(ErrorKind::TimedOut.into()))
     }
 
     /// Reads the reply to a forwarded command, or determines that the command has blocked.
@@ -167,13 +176,14 @@ impl RedisBackend {
         let name = command.name();
         if name.ends_with("SUBSCRIBE") {
             let confirmations = command.args().len().saturating_sub(1).max(1);
-            let replies = (0..confirmations).map(|_| self.reply(client, link, connection)).collect::<Result<_, _>>()?;
+            let replies =
+                (0..confirmations).map(|_| self.reply(node, client, link, connection)).collect::<Result<_, _>>()?;
             self.client(client).subscribed.retain(|subscription| *subscription != (node, link, connection));
             self.client(client).subscribed.push((node, link, connection));
             return Ok(Response::Reply(Reply::Array(replies)));
         }
         let Some(blocking) = parse_blocking(command) else {
-            return Ok(Response::Reply(self.reply(client, link, connection)?));
+            return Ok(Response::Reply(self.reply(node, client, link, connection)?));
         };
         // After two round trips on another connection, any immediate reply has been written.
         self.node(node).command(&["PING"])?;
@@ -212,6 +222,7 @@ impl RedisBackend {
                 }
             }
         }
+        deliveries.iter_mut().try_for_each(|delivery| self.node(node).restore(&mut delivery.message))?;
         Ok(deliveries)
     }
 }
@@ -224,6 +235,9 @@ impl Backend for RedisBackend {
     delegate_to_context!();
 
     fn advance_to(&mut self, now: Time) -> Result<Time, LiveError> {
+if let Some(heartbeat) = &self.heartbeat {
+heartbeat.sleep(self.context.clock.time_until(now))?;
+}
         self.with_deployment(|deployment, nodes| deployment.advance_to(nodes, now))?;
         Ok(self.context.clock.wait_until(now))
     }
@@ -242,7 +256,11 @@ impl Backend for RedisBackend {
             None => Response::Reply(self.node(node).run(command)?),
             Some(client) => {
                 let (link, connection) = self.forward(node, client, command)?;
-                self.read_response(node, client, command, link, connection)?
+                let mut response = self.read_response(node, client, command, link, connection)?;
+                if let Response::Reply(reply) = &mut response {
+                    self.node(node).restore(reply)?;
+                }
+                response
             }
         };
         self.set_observing(node, true)?;
@@ -269,7 +287,9 @@ impl Backend for RedisBackend {
         let (_, link, connection) = blocked.remove(position.ok_or_else(unknown)?);
         let reply = self.await_acknowledgements(at.node, acknowledged.unwrap_or(0), (client, link, connection))?;
         self.sync_clock(at);
-        reply.map_or_else(|| self.reply(client, link, connection), Ok)
+        let mut reply = reply.map_or_else(|| self.reply(at.node, client, link, connection), Ok)?;
+        self.node(at.node).restore(&mut reply)?;
+        Ok(reply)
     }
 
     fn disconnect(&mut self, at: NodeContext<'_>, client: ClientId) -> Result<Executed, LiveError> {
@@ -277,9 +297,11 @@ impl Backend for RedisBackend {
         if self.sentinels(node).is_some() {
             return Ok(Executed::default());
         }
-        let server = self.node(node).endpoint().clone();
+        let servers = self.node(node).upstreams();
         let client = self.client(client);
-        client.links.iter_mut().for_each(|link| link.close_upstream(&server));
+        for server in &servers {
+            client.links.iter_mut().for_each(|link| link.close_upstream(server));
+        }
         client.blocked.retain(|(server, _, _)| *server != node);
         client.subscribed.retain(|(server, _, _)| *server != node);
         Ok(Executed::default())

@@ -5,7 +5,6 @@ pub mod connection;
 pub mod deployment;
 pub mod endpoint;
 pub mod external;
-mod guard;
 pub mod node;
 mod observer;
 pub mod server;

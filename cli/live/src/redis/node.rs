@@ -2,7 +2,6 @@
 //!
 //! Replication offsets count bytes since the start of the run and, unlike the server's offsets, survive restarts.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
@@ -14,16 +13,14 @@ use locklab_core::wire::{ClientId, Command, NodeId, Records, Reply};
 use super::connection::RedisConnection;
 use super::deployment::Deployment;
 use super::endpoint::RedisEndpoint;
-use super::guard::{ScriptGuard, check_keys};
+use super::external::keyspace::Keyspace;
 use super::observer::{Observer, Scope};
 use super::server::{RedisServer, start_replication, wait_for};
-use crate::clock::source::{ClockSource, unix_micros};
+use crate::clock::source::ClockSource;
 use crate::deadline::IO_TIMEOUT;
 use crate::error::{LiveError, SystemOperation};
+use crate::proxy::link::ConnectionId;
 use crate::proxy::relay::{Gate, Relay};
-
-/// The number of `TIME` round trips used to estimate an external server's clock offset.
-const CLOCK_SAMPLES: u32 = 5;
 
 /// A local or external Redis server.
 #[derive(Debug)]
@@ -31,13 +28,11 @@ pub struct Node {
     endpoint: RedisEndpoint,
     /// `None` for an external server.
     process: Option<RedisServer>,
-    /// The driver's own connection. `None` while the server is down.
+    /// The driver's own connection to a local server. `None` while the server is down.
     connection: Option<RedisConnection>,
     observer: Observer,
     /// Present only for an external server.
-    guard: Option<ScriptGuard>,
-    /// The server's clock minus this machine's, in microseconds, excluding injected faults.
-    clock_offset: i64,
+    keyspace: Option<Keyspace>,
     /// The server's replication offset minus the run's.
     base_offset: i64,
     /// The most recently read replication offset.
@@ -73,40 +68,52 @@ impl Node {
     /// Wraps a server that the run started.
     pub fn local(server: RedisServer, clock_source: &ClockSource) -> Result<Node, LiveError> {
         let is_wall_clock = matches!(clock_source, ClockSource::Wall { .. });
-        Node::new(RedisEndpoint::local(server.address()), Some(server), Observer::new(Scope::All, is_wall_clock))
+        let node = Node::new(RedisEndpoint::local(server.address()), Observer::new(Scope::All, is_wall_clock));
+        Ok(Node { connection: Some(server.connect()?), process: Some(server), ..node })
     }
 
-    /// Connects to an external server. Only `keys` and the keys of later commands are observed.
-    pub fn external(endpoint: RedisEndpoint, prefix: String, keys: BTreeSet<String>) -> Result<Node, LiveError> {
-        let guard = ScriptGuard::new(&prefix);
-        let mut node = Node::new(endpoint, None, Observer::new(Scope::Prefix { prefix, keys }, true))?;
-        let clock_offset = node.measure_clock_offset()?;
-        Ok(Node { guard: Some(guard), clock_offset, ..node })
+    /// Wraps the run's part of an external deployment.
+    pub fn external(keyspace: Keyspace) -> Node {
+        let node = Node::new(keyspace.deployment.seed.endpoint.clone(), Observer::new(Scope::Run, true));
+        Node { keyspace: Some(keyspace), ..node }
     }
 
-    /// Returns the command to forward. On an external server, this checks and tracks its keys and guards its script.
-    pub fn prepare_command(&mut self, command: &Command) -> Result<Command, LiveError> {
-        if let Scope::Prefix { prefix, keys } = &mut self.observer.scope {
-            keys.extend(check_keys(prefix, command)?);
+    /// Returns what to forward for a client's command, and where. See [`Keyspace::route`].
+    pub fn route(
+        &mut self,
+        client: ClientId,
+        connection: ConnectionId,
+        command: &Command,
+    ) -> Result<Vec<(RedisEndpoint, Command)>, LiveError> {
+        match &mut self.keyspace {
+            Some(keyspace) => keyspace.route(client, connection, command),
+            None => Ok(vec![(self.endpoint.clone(), command.clone())]),
         }
-        Ok(self.guard.as_mut().map_or_else(|| command.clone(), |guard| guard.rewrite(command)))
     }
 
-    fn new(endpoint: RedisEndpoint, process: Option<RedisServer>, observer: Observer) -> Result<Node, LiveError> {
-        let connection = Some(endpoint.connect()?);
-        Ok(Node {
+    /// Returns every server that [`route`](Self::route) can choose.
+    pub fn upstreams(&self) -> Vec<RedisEndpoint> {
+        self.keyspace.as_ref().map_or_else(|| vec![self.endpoint.clone()], |keyspace| keyspace.deployment.endpoints())
+    }
+
+    /// Prepares a forwarded command's reply for the client. See [`Keyspace::restore`].
+    pub fn restore(&mut self, reply: &mut Reply) -> Result<(), LiveError> {
+        self.keyspace.as_mut().map_or(Ok(()), |keyspace| keyspace.restore(reply))
+    }
+
+    fn new(endpoint: RedisEndpoint, observer: Observer) -> Node {
+        Node {
             endpoint,
-            process,
-            connection,
+            process: None,
+            connection: None,
             observer,
-            guard: None,
-            clock_offset: 0,
+            keyspace: None,
             base_offset: 0,
             offset: 0,
             journal: Vec::new(),
             replication: None,
             former_links: Vec::new(),
-        })
+        }
     }
 
     /// Returns the process id of a running local server.
@@ -120,30 +127,12 @@ impl Node {
 
     /// Sets the server's clock to its simulated time or, on the wall clock, to its simulated offset.
     pub fn sync_clock(&mut self, at: NodeContext<'_>, clock_source: &ClockSource) {
-        self.observer.epoch = clock_source.epoch() + self.clock_offset;
+        self.observer.epoch = clock_source.epoch() + self.keyspace.as_ref().map_or(0, Keyspace::clock_offset);
         let Some(clock) = self.process.as_ref().and_then(RedisServer::clock) else { return };
         match clock_source {
             ClockSource::Virtual { epoch } => clock.freeze(epoch + at.local().wall),
             ClockSource::Wall { .. } => clock.set_offset(at.clock.error(at.now)),
         }
-    }
-
-    /// Estimates the clock offset in microseconds, from the sample with the shortest round trip.
-    fn measure_clock_offset(&mut self) -> Result<i64, LiveError> {
-        let mut fastest = (i64::MAX, 0);
-        for _ in 0..CLOCK_SAMPLES {
-            let sent_at = unix_micros();
-            let reply = self.command(&["TIME"])?;
-            let received_at = unix_micros();
-            let Reply::Array(parts) = &reply else {
-                return Err(LiveError::Refused { server: self.endpoint.to_string(), reply: reply.to_string() });
-            };
-            let parts: Vec<i64> = parts.iter().filter_map(|part| part.text()?.parse().ok()).collect();
-            let &[seconds, micros] = parts.as_slice() else { continue };
-            let server_time = seconds.saturating_mul(1_000_000).saturating_add(micros);
-            fastest = fastest.min((received_at - sent_at, server_time.saturating_sub(sent_at.midpoint(received_at))));
-        }
-        Ok(fastest.1)
     }
 
     /// Like [`run`](Self::run), for a list of arguments.
@@ -153,7 +142,10 @@ impl Node {
 
     /// Runs a command on the driver's connection.
     pub fn run(&mut self, command: &Command) -> Result<Reply, LiveError> {
-        self.connection()?.run(command)
+        match &mut self.keyspace {
+            Some(keyspace) => keyspace.run(command),
+            None => self.connection()?.run(command),
+        }
     }
 
     /// Returns the key changes since the last call. See [`Observer::observe`].
@@ -163,9 +155,12 @@ impl Node {
         client: Option<ClientId>,
         removal: KeyChange,
     ) -> Result<Vec<RecordChange>, LiveError> {
-        let endpoint = &self.endpoint;
-        let connection = self.connection.as_mut().ok_or_else(|| server_down(endpoint))?;
-        self.observer.observe(connection, at, client, removal)
+        let snapshot = match (&mut self.keyspace, &mut self.connection) {
+            (Some(keyspace), _) => keyspace.snapshot()?,
+            (None, Some(connection)) => self.observer.take_snapshot(connection)?,
+            (None, None) => return Err(server_down(&self.endpoint)),
+        };
+        Ok(self.observer.observe(snapshot, at, client, removal))
     }
 
     /// Returns whether the last snapshot has a key that should have expired by `at`.

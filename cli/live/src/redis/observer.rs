@@ -13,9 +13,9 @@ use std::time::Duration;
 use locklab_core::history::KeyChange;
 use locklab_core::sim::{NodeContext, RecordChange};
 use locklab_core::time::Time;
-use locklab_core::wire::{ClientId, Command, Record, RecordValue, Records, Reply};
+use locklab_core::wire::{Bytes, ClientId, Command, Record, RecordValue, Records, Reply};
 
-use super::connection::RedisConnection;
+use super::connection::{RedisConnection, items};
 use crate::error::LiveError;
 
 /// Returns `{now_ms, expired_keys or -1, {{key, type, expiry_ms, value}, ...}}` for the keys in `ARGV`, or for all keys
@@ -56,7 +56,7 @@ pub enum Scope {
     #[default]
     All,
     /// Only the run's known keys, on an external server.
-    Prefix { prefix: String, keys: BTreeSet<String> },
+    Run,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -84,12 +84,42 @@ impl KeyState {
     }
 }
 
-struct Snapshot {
+/// The state of the observed keys at one time.
+#[derive(Default)]
+pub struct Snapshot {
     keys: BTreeMap<String, KeyState>,
     /// The `expired_keys` counter, if the server reports it.
     expired_count: Option<u64>,
     /// The server's Unix time in milliseconds.
     now: i64,
+}
+
+impl Snapshot {
+    /// Returns the command that expires the overdue keys among `touched`, then reads `keys`, or all if there are none.
+    pub fn command(touched: &[Bytes], keys: &[Bytes]) -> Command {
+        let head = ["EVAL", SNAPSHOT_SCRIPT, &touched.len().to_string()].map(Bytes::from);
+        head.iter().chain(touched).chain(keys).cloned().collect()
+    }
+
+    /// Parses the reply to [`command`](Self::command).
+    pub fn parse(reply: &Reply) -> Result<Snapshot, LiveError> {
+        let unexpected = || LiveError::Internal(format!("unexpected reply to the snapshot script: {reply}"));
+        let [Reply::Integer(now), Reply::Integer(expired), Reply::Array(keys)] = items(reply) else {
+            return Err(unexpected());
+        };
+        let keys = keys.iter().map(parse_key).collect::<Option<_>>().ok_or_else(unexpected)?;
+        Ok(Snapshot { keys, expired_count: u64::try_from(*expired).ok(), now: *now })
+    }
+
+    /// Adds the keys of another hash slot, whose server's clock is `lag` milliseconds behind.
+    pub fn merge(&mut self, mut other: Snapshot, lag: i64) {
+        for state in other.keys.values_mut() {
+            state.expires_at = state.expires_at.map(|expiry| expiry.saturating_add(lag));
+        }
+        self.keys.append(&mut other.keys);
+        self.expired_count = other.expired_count.map(|count| count.saturating_add(self.expired_count.unwrap_or(0)));
+        self.now = other.now.saturating_add(lag);
+    }
 }
 
 /// Identifies the creation of a key.
@@ -104,7 +134,7 @@ pub struct Origin {
 /// Tracks the keys of one server.
 #[derive(Debug, Default)]
 pub struct Observer {
-    pub scope: Scope,
+    scope: Scope,
     is_wall_clock: bool,
     /// The server's Unix time at time zero of the run, in microseconds.
     pub epoch: i64,
@@ -120,17 +150,21 @@ impl Observer {
         Observer { scope, is_wall_clock, ..Observer::default() }
     }
 
-    /// Takes a snapshot and returns the changes since the last one, with removals first.
+    /// Returns the changes since the last snapshot, with removals first.
     ///
     /// New keys are attributed to `client`. Missing keys are reported as `removal` unless they expired.
     pub fn observe(
         &mut self,
-        connection: &mut RedisConnection,
+        mut snapshot: Snapshot,
         at: NodeContext<'_>,
         client: Option<ClientId>,
         removal: KeyChange,
-    ) -> Result<Vec<RecordChange>, LiveError> {
-        let snapshot = self.take_snapshot(connection)?;
+    ) -> Vec<RecordChange> {
+        if self.is_wall_clock {
+            for (key, state) in &mut snapshot.keys {
+                self.keys.get(key).into_iter().for_each(|before| state.ignore_jitter(before));
+            }
+        }
         let expired = if self.is_wall_clock { self.expired_keys(&snapshot) } else { BTreeSet::new() };
         self.expired_count = snapshot.expired_count;
         let before = std::mem::replace(&mut self.keys, snapshot.keys);
@@ -164,7 +198,7 @@ impl Observer {
             let record = self.record(key, state, at);
             changes.push(RecordChange { key: Arc::from(key.as_str()), change, record: Some(record) });
         }
-        Ok(changes)
+        changes
     }
 
     /// Returns whether the last snapshot has a key that should have expired by `at`.
@@ -196,35 +230,13 @@ impl Observer {
         self.last_generation = self.last_generation.max(master.last_generation);
     }
 
-    fn take_snapshot(&self, connection: &mut RedisConnection) -> Result<Snapshot, LiveError> {
-        let mut keys: Vec<&str> = Vec::new();
-        if let Scope::Prefix { keys: known, .. } = &self.scope {
-            // With no arguments, the script would read every key.
-            if known.is_empty() {
-                return Ok(Snapshot { keys: BTreeMap::new(), expired_count: None, now: 0 });
-            }
-            keys.extend(known.iter().map(String::as_str));
-        }
+    /// Reads all keys of a local server.
+    pub fn take_snapshot(&self, connection: &mut RedisConnection) -> Result<Snapshot, LiveError> {
         // On the virtual clock, keys cannot expire between snapshots, and touching them would change the replication
         // stream.
-        let previous_keys: Vec<&str> =
-            if self.is_wall_clock { self.keys.keys().map(String::as_str).collect() } else { Vec::new() };
-        let count = previous_keys.len().to_string();
-        let args = ["EVAL", SNAPSHOT_SCRIPT, &count].into_iter().chain(previous_keys).chain(keys);
-        let reply = connection.run(&Command::new(args))?;
-        let unexpected = || LiveError::Internal(format!("unexpected reply to the snapshot script: {reply}"));
-        let Reply::Array(parts) = &reply else { return Err(unexpected()) };
-        let [Reply::Integer(now), Reply::Integer(expired), Reply::Array(items)] = parts.as_slice() else {
-            return Err(unexpected());
-        };
-        let keys = items.iter().map(|item| parse_key(item).ok_or_else(unexpected));
-        let mut keys: BTreeMap<String, KeyState> = keys.collect::<Result<_, _>>()?;
-        if self.is_wall_clock {
-            for (key, state) in &mut keys {
-                self.keys.get(key).into_iter().for_each(|before| state.ignore_jitter(before));
-            }
-        }
-        Ok(Snapshot { keys, expired_count: u64::try_from(*expired).ok(), now: *now })
+        let touched: Vec<Bytes> =
+            self.keys.keys().filter(|_| self.is_wall_clock).map(|key| key.as_str().into()).collect();
+        Snapshot::parse(&connection.run(&Snapshot::command(&touched, &[]))?)
     }
 
     /// Returns the keys that expired since the last snapshot.
@@ -235,7 +247,7 @@ impl Observer {
         // An external server's counter includes unrelated keys, so an unchanged value is treated as a renewal.
         let is_replaced = |old: &KeyState, new: &KeyState| match self.scope {
             Scope::All => old != new,
-            Scope::Prefix { .. } => old.value != new.value,
+            Scope::Run => old.value != new.value,
         };
         let is_removed = |key: &str, old: &KeyState| snapshot.keys.get(key).is_none_or(|new| is_replaced(old, new));
         let candidates = self.keys.iter().filter_map(|(key, old)| Some((old.expires_at?, key, old)));
@@ -337,7 +349,8 @@ mod tests {
             let now = Time(u64::try_from(self.start.elapsed().as_micros()).unwrap());
             let clock = LocalClock::default();
             let at = NodeContext { node: NodeId(0), now, clock: &clock };
-            let changes = self.observer.observe(&mut self.connection, at, B, KeyChange::Deleted).unwrap();
+            let snapshot = self.observer.take_snapshot(&mut self.connection).unwrap();
+            let changes = self.observer.observe(snapshot, at, B, KeyChange::Deleted);
             changes.iter().map(|change| (change.key.to_string(), change.change)).collect()
         }
     }

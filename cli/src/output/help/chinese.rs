@@ -33,7 +33,7 @@ fn about(command: &str) -> Option<&'static str> {
         "list" => "列出内置的锁、场景、故障、性质等名称",
         "explain" => "查看锁、场景、故障、性质等的说明",
         "serve" => "在本机启动网页界面",
-        "doctor" => "检查真实运行所需的服务器是否已安装",
+        "doctor" => "检查真实运行所需的服务器是否已安装，或用 --redis 检查你的 Redis（只读）",
         "completions" => "生成 shell 补全脚本",
         _ => return None,
     })
@@ -120,11 +120,18 @@ fn shared_arg_help(command: &str, flag: &str) -> Option<&'static str> {
         (_, "server-binary") => "要启动的 redis-server 或 valkey-server；隐含 --live",
         (_, "time-scale") => "将使用真实时钟的运行加速 N 倍",
         (_, "redis") => {
-            "外部 Redis：redis://[[用户]:密码@]主机[:端口][/数据库]。使用真实时钟和临时键，结束后删除这些键"
+            "外部 Redis：redis://[[用户]:密码@]主机[:端口][/数据库]、rediss://... 或 unix:///路径。\
+             可以是单机、Sentinel 或集群的任一节点；Redlock 的每个节点各指定一次。密码也可来自 REDISCLI_AUTH。\
+             运行时使用真实时钟和临时键，结束后删除这些键"
         }
+        (_, "sentinel-master") => "--redis 为 Sentinel 时使用的主节点名称（默认：它监控的唯一主节点）",
+        (_, "cacert") => "用于验证 TLS 服务器的 CA 证书（默认：系统证书）",
+        (_, "cert") => "TLS 客户端证书",
+        (_, "key") => "客户端证书的私钥",
+        (_, "insecure") => "不验证 Redis 服务器的 TLS 证书",
         (_, "postgres") => {
             "外部 PostgreSQL：postgres://用户[:密码]@主机[:端口][/数据库]。\
-             使用真实时钟和临时 schema，结束后删除该 schema"
+             使用真实时钟和临时 schema，结束后删除该 schema。使用 TLS 时加上 ?sslmode=require 或 ?sslmode=verify-full"
         }
         ("list" | "advise", "format") => "输出格式",
         (_, "format") => "输出格式（默认：由 -o 的扩展名决定，否则为 text）",

@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use locklab_core::wire::Reply;
 use rustix::process::{Pid, Signal, kill_process};
 
+use super::tls::Certificates;
 use crate::support::{command, locklab};
 use locklab_live::testing::{PostgresConnection, TestPostgres};
 
@@ -87,6 +88,33 @@ fn run_drops_its_schema_and_preserves_other_data() {
         assert_eq!(orders.leftovers(), 0, "{scenario} {lock}");
     }
     assert_eq!(orders.query("SELECT name FROM public.locks"), [[Reply::bulk("lock")]]);
+}
+
+#[test]
+fn sslmode_encrypts_and_verifies() {
+    let (mut orders, files) = (Fixture::start(), Certificates::generate());
+    let (by_address, ca) = (orders.app_url(), files.path("ca"));
+    let by_name = by_address.replace("127.0.0.1", "localhost");
+    let check = |url: String, options: &[&str], code, message: &str| {
+        let output =
+            locklab(&[&["run", "database/for-update", "--lock", "for-update", "--postgres", &url], options].concat());
+        assert!(
+            output.code == Some(code) && output.stderr.contains(message),
+            "{url}: {}{}",
+            output.stdout,
+            output.stderr
+        );
+    };
+    check(format!("{by_name}?sslmode=require"), &[], 3, "does not accept TLS");
+    orders.server.enable_tls(&files.path("valid"), &files.path("key"));
+    orders.server.set_hba("host all locklab 127.0.0.1/32 trust\nhostssl all all 127.0.0.1/32 scram-sha-256\n");
+    check(by_name.clone(), &[], 3, "needs sslmode=require");
+    check(format!("{by_name}?sslmode=verify-full"), &[], 3, "not signed by a trusted CA");
+    check(format!("{by_name}?sslmode=verify-ca"), &[], 3, "not signed by a trusted CA");
+    check(format!("{by_address}?sslmode=verify-full&sslrootcert={ca}"), &[], 3, "not valid for this host name");
+    check(format!("{by_address}?sslmode=require"), &[], 0, "?sslmode=require' -c 'DROP SCHEMA");
+    check(format!("{by_name}?sslmode=verify-full"), &["--cacert", &ca], 0, "sslrootcert=");
+    assert_eq!(orders.leftovers(), 0);
 }
 
 #[test]

@@ -1,0 +1,237 @@
+//! Finds the masters behind a URL, which can name a standalone server, a Sentinel or any node of a cluster.
+//!
+//! Discovery only reads. It does not use the Sentinel and Cluster clients of the `redis` crate, because the proxy needs
+//! the masters' addresses, and a run must fail on a failover instead of following it.
+
+use std::io::ErrorKind;
+use std::ops::RangeInclusive;
+
+use locklab_core::wire::{Command, Reply};
+use serde::{Deserialize, Serialize};
+
+use crate::deadline::{Deadline, EXTERNAL_TIMEOUT};
+use crate::error::{LiveError, ProtocolError, ProtocolErrorKind, RedisProblem};
+use crate::net::endpoint::Address;
+use crate::net::stream::resolve;
+use crate::redis::connection::{Info, RedisConnection, items};
+use crate::redis::endpoint::RedisEndpoint;
+
+const MAX_SHOWN_CHARS: usize = 80;
+
+/// One `--redis` URL with its options.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Seed {
+    pub endpoint: RedisEndpoint,
+    /// The same address with the login to try if it is a Sentinel, which has its own users and no databases.
+    pub sentinel: RedisEndpoint,
+    /// Optional if the Sentinel monitors only one master.
+    pub master_name: Option<String>,
+}
+
+/// The servers that hold one keyspace.
+#[derive(Debug)]
+pub struct Deployment {
+    pub seed: Seed,
+    pub topology: Topology,
+    /// Never empty. For a standalone URL, this is the server itself, even if it is a replica.
+    pub masters: Vec<Master>,
+}
+
+#[derive(Debug)]
+pub enum Topology {
+    Standalone,
+    /// The master's state according to the Sentinel.
+    Sentinel(Info),
+    /// The ranges of hash slots, each with the index of its master.
+    Cluster(Vec<(RangeInclusive<i64>, usize)>),
+}
+
+#[derive(Debug)]
+pub struct Master {
+    pub connection: RedisConnection,
+    /// The default sections of `INFO`.
+    pub info: Info,
+}
+
+impl Deployment {
+    /// Connects to every master. Fails if one is unreachable, the master's name is unknown or the cluster is down.
+    pub fn discover(seed: &Seed) -> Result<Deployment, LiveError> {
+        let mut first = log_in(seed)?;
+        let (topology, masters) = match first.mode() {
+            Some("sentinel") => discover_sentinel(seed, &mut first.connection)?,
+            _ if seed.master_name.is_some() => return Err(RedisProblem::NotASentinel.at(&seed.endpoint)),
+            Some("cluster") => discover_cluster(&mut first.connection)?,
+            Some(_) => (Topology::Standalone, vec![first]),
+            // `INFO` is forbidden.
+            None => match first.connection.command(&["CLUSTER", "SLOTS"])? {
+                Reply::Array(_) => discover_cluster(&mut first.connection)?,
+                _ => (Topology::Standalone, vec![first]),
+            },
+        };
+        Ok(Deployment { seed: seed.clone(), topology, masters })
+    }
+
+    /// Returns the index of a slot's master. An unassigned slot goes to the first, which replies with an error.
+    pub fn master_of(&self, slot: u16) -> usize {
+        let Topology::Cluster(ranges) = &self.topology else { return 0 };
+        ranges.iter().find(|(range, _)| range.contains(&slot.into())).map_or(0, |(_, master)| *master)
+    }
+
+    pub fn is_cluster(&self) -> bool {
+        matches!(self.topology, Topology::Cluster(_))
+    }
+
+    pub fn endpoints(&self) -> Vec<RedisEndpoint> {
+        self.masters.iter().map(|master| master.connection.endpoint().clone()).collect()
+    }
+
+    /// Returns whether the two have a server process in common.
+    pub fn overlaps(&self, other: &Deployment) -> bool {
+        self.masters.iter().any(|ours| other.masters.iter().any(|theirs| ours.is_same_process(theirs)))
+    }
+}
+
+impl Master {
+    fn connect(endpoint: &RedisEndpoint) -> Result<Master, LiveError> {
+        check_proxy_path(endpoint).map_err(|error| match &error {
+            LiveError::Unreachable { source, .. }
+                if matches!(
+                    source.kind(),
+                    ErrorKind::UnexpectedEof | ErrorKind::ConnectionReset | ErrorKind::BrokenPipe
+                ) =>
+            {
+                RedisProblem::ClosedAtLogin { uses_tls: endpoint.server.tls.is_some() }.at(endpoint)
+            }
+            _ => error,
+        })?;
+        let mut connection = endpoint.connect()?;
+        let info = Info::parse(&connection.command(&["INFO"])?.text().unwrap_or_default());
+        Ok(Master { connection, info })
+    }
+
+    /// Returns the name and version, such as `valkey 8.1.0`.
+    pub fn version(&self) -> Option<String> {
+        // Valkey also reports a fixed `redis_version`.
+        let named = |name| Some(format!("{name} {}", printable(self.info.text(&format!("{name}_version"))?)));
+        named("valkey").or_else(|| named("redis"))
+    }
+
+    /// Returns the address of this server's own master if it is in fact a replica.
+    pub fn replica_of(&self) -> Option<String> {
+        Some(printable(&format!("{}:{}", self.info.text("master_host")?, self.info.text("master_port")?)))
+    }
+
+    fn mode(&self) -> Option<&str> {
+        self.info.text("redis_mode").or(self.info.text("server_mode"))
+    }
+
+    fn is_same_process(&self, other: &Master) -> bool {
+        if let Some((ours, theirs)) = self.info.text("run_id").zip(other.info.text("run_id")) {
+            return ours == theirs;
+        }
+        match [self, other].map(|master| &master.connection.endpoint().server.address) {
+            [Address::Tcp(ours, port), Address::Tcp(theirs, their_port)] => {
+                port == their_port && is_same_host(ours, theirs)
+            }
+            [ours, theirs] => ours == theirs,
+        }
+    }
+}
+
+/// Truncates text from a server and removes its control characters, so that a report can show it.
+pub fn printable(text: &str) -> String {
+    text.chars().filter(|char| !char.is_control()).take(MAX_SHOWN_CHARS).collect()
+}
+
+/// Checks that the proxy can talk to the server. This comes first because, unlike the `redis` crate, the proxy limits
+/// the size of a reply from a peer that may not be Redis at all.
+fn check_proxy_path(endpoint: &RedisEndpoint) -> Result<(), LiveError> {
+    let reply = endpoint.connect_raw()?.call(&Command::new(["PING"]), endpoint.timeout());
+    match reply.map_err(LiveError::connection(endpoint))? {
+        Reply::Status(status) if status == "PONG" => Ok(()),
+        Reply::Error(reply) => Err(LiveError::refused(endpoint, reply)),
+        other => {
+            let source = ProtocolError::new(ProtocolErrorKind::ExpectedPong, other.to_string().as_bytes());
+            Err(LiveError::Protocol { server: endpoint.to_string(), source })
+        }
+    }
+}
+
+/// Connects to the URL's address. If the login is refused, tries those that a Sentinel would accept.
+fn log_in(seed: &Seed) -> Result<Master, LiveError> {
+    let refusal = match Master::connect(&seed.endpoint) {
+        Err(refusal @ LiveError::Refused { .. }) => refusal,
+        result => return result,
+    };
+    let mut without_database = seed.endpoint.clone();
+    without_database.database = 0;
+    let logins = [&seed.sentinel].into_iter().chain((seed.endpoint.database != 0).then_some(&without_database));
+    logins
+        .filter_map(|login| Master::connect(login).ok())
+        .find(|server| server.mode() == Some("sentinel"))
+        .ok_or(refusal)
+}
+
+fn discover_sentinel(seed: &Seed, sentinel: &mut RedisConnection) -> Result<(Topology, Vec<Master>), LiveError> {
+    let monitored: Vec<Info> = items(&sentinel.query(&["SENTINEL", "MASTERS"])?).iter().map(Info::from_pairs).collect();
+    let state = match &seed.master_name {
+        Some(name) => monitored.iter().find(|state| state.text("name") == Some(name)),
+        None => monitored.first().filter(|_| monitored.len() == 1),
+    };
+    let endpoint = state.and_then(|state| announced(&seed.endpoint, state.text("ip")?, state.number("port")?));
+    let Some((state, endpoint)) = state.zip(endpoint) else {
+        let known = monitored.iter().filter_map(|state| state.text("name")).map(printable).collect();
+        return Err(RedisProblem::UnknownMaster { name: seed.master_name.clone(), known }.at(&seed.endpoint));
+    };
+    Ok((Topology::Sentinel(state.clone()), vec![connect_announced(&seed.endpoint, &endpoint)?]))
+}
+
+fn discover_cluster(node: &mut RedisConnection) -> Result<(Topology, Vec<Master>), LiveError> {
+    let seed = node.endpoint().clone();
+    let state = Info::parse(&node.command(&["CLUSTER", "INFO"])?.text().unwrap_or_default());
+    let slots = node.query(&["CLUSTER", "SLOTS"])?;
+    let assigned: Vec<_> = items(&slots).iter().filter_map(|range| parse_slot_range(&seed, range)).collect();
+    if assigned.is_empty() || state.text("cluster_state") == Some("fail") {
+        return Err(RedisProblem::ClusterDown.at(&seed));
+    }
+    let (mut ranges, mut masters) = (Vec::new(), Vec::<Master>::new());
+    for (range, endpoint) in assigned {
+        let known = masters.iter().position(|master| *master.connection.endpoint() == endpoint);
+        ranges.push((range, known.unwrap_or(masters.len())));
+        if known.is_none() {
+            masters.push(connect_announced(&seed, &endpoint)?);
+        }
+    }
+    Ok((Topology::Cluster(ranges), masters))
+}
+
+/// Parses an item of `CLUSTER SLOTS`: the first slot, the last slot, and the master's host and port.
+fn parse_slot_range(seed: &RedisEndpoint, range: &Reply) -> Option<(RangeInclusive<i64>, RedisEndpoint)> {
+    let [first, last, master, ..] = items(range) else { return None };
+    let [host, port, ..] = items(master) else { return None };
+    Some((first.integer()?..=last.integer()?, announced(seed, &host.text().unwrap_or_default(), port.integer()?)?))
+}
+
+/// Returns the endpoint of a master that the seed announced. It has the seed's login and TLS settings.
+fn announced(seed: &RedisEndpoint, host: &str, port: i64) -> Option<RedisEndpoint> {
+    // Servers announce IP addresses by default, but the certificate is for the name in the URL.
+    let seed_host = seed.server.address.host();
+    let is_seed_host = host.is_empty()
+        || seed.server.tls.is_some() && host.parse::<std::net::IpAddr>().is_ok() && is_same_host(host, seed_host);
+    let mut endpoint = seed.clone();
+    endpoint.server.address = Address::Tcp(if is_seed_host { seed_host } else { host }.into(), port.try_into().ok()?);
+    (!host.contains(char::is_control)).then_some(endpoint)
+}
+
+fn connect_announced(seed: &RedisEndpoint, endpoint: &RedisEndpoint) -> Result<Master, LiveError> {
+    Master::connect(endpoint).map_err(|error| match error {
+        LiveError::Unreachable { .. } => RedisProblem::MasterUnreachable(Box::new(error)).at(seed),
+        error => error,
+    })
+}
+
+fn is_same_host(first: &str, second: &str) -> bool {
+    let deadline = Deadline::after(EXTERNAL_TIMEOUT);
+    let [first, second] = [first, second].map(|host| resolve(host, deadline).unwrap_or_default());
+    first.iter().any(|ip| second.contains(ip))
+}

@@ -1,0 +1,152 @@
+//! The ways in which a deployment can break a lock, each with a scenario that demonstrates it.
+//!
+//! Sources: "Key eviction", "Redis persistence" and "Redis replication" in the Redis documentation.
+
+use locklab_core::i18n::Text;
+use locklab_core::tr;
+
+use super::Settings;
+use crate::redis::external::deployment::Topology;
+
+/// A way in which a lock can fail on a deployment.
+#[derive(Debug)]
+pub struct Risk {
+    /// The condition, its consequence and the remedy.
+    pub description: Text,
+    /// The built-in scenario that demonstrates it.
+    pub scenario: &'static str,
+}
+
+#[derive(Clone, Copy)]
+enum Kind {
+    Replica,
+    Eviction,
+    Failover,
+    SplitBrain,
+    Restart,
+    CrossSlot,
+    NoReplica,
+    NoSpareReplica,
+    MemoryFull,
+    Pause,
+}
+
+/// Returns the risks that apply, and those that cannot be checked.
+pub(super) fn assess(topology: &Topology, masters: &[Settings]) -> (Vec<Risk>, Vec<Risk>) {
+    let (mut present, mut unchecked) = (Vec::new(), Vec::new());
+    for kind in Kind::ALL {
+        let answers: Vec<Option<bool>> = masters.iter().map(|master| kind.applies(topology, master)).collect();
+        let risk = Risk { description: kind.description(), scenario: kind.scenario(topology) };
+        if answers.contains(&Some(true)) {
+            present.push(risk);
+        } else if answers.contains(&None) {
+            unchecked.push(risk);
+        }
+    }
+    (present, unchecked)
+}
+
+impl Kind {
+    const ALL: [Kind; 10] = [
+        Kind::Replica,
+        Kind::Eviction,
+        Kind::Failover,
+        Kind::SplitBrain,
+        Kind::Restart,
+        Kind::CrossSlot,
+        Kind::NoReplica,
+        Kind::NoSpareReplica,
+        Kind::MemoryFull,
+        Kind::Pause,
+    ];
+
+    /// Returns `None` if the answer depends on a hidden setting.
+    fn applies(self, topology: &Topology, master: &Settings) -> Option<bool> {
+        let required_replicas = if master.max_lag == Some(0) { Some(0) } else { master.min_replicas };
+        Some(match self {
+            Kind::Replica => master.is_replica,
+            Kind::Eviction => master.eviction_policy.as_ref()? != "noeviction",
+            Kind::Failover => master.is_replica || master.replicas? > 0,
+            Kind::SplitBrain => master.replicas? > 0 && required_replicas? == 0,
+            Kind::Restart => !master.append_only? || master.append_fsync.as_ref()? != "always",
+            Kind::CrossSlot => matches!(topology, Topology::Cluster(_)),
+            Kind::NoReplica => !master.is_replica && master.replicas? == 0,
+            Kind::NoSpareReplica => {
+                !master.is_replica && required_replicas? > 0 && required_replicas? >= master.replicas?
+            }
+            Kind::MemoryFull => master.eviction_policy.as_ref()? == "noeviction" && master.max_memory? > 0,
+            Kind::Pause => true,
+        })
+    }
+
+    fn scenario(self, topology: &Topology) -> &'static str {
+        match (self, topology) {
+            (Kind::Replica, _) => "sentinel/stale-read",
+            (Kind::Eviction, _) => "pitfalls/evicted",
+            (Kind::Failover, Topology::Standalone) => "failover/before-replication",
+            (Kind::Failover, Topology::Sentinel(_)) => "sentinel/lock-lost",
+            (Kind::Failover, Topology::Cluster(_)) => "cluster/shard-failover",
+            (Kind::SplitBrain, _) => "sentinel/split-brain",
+            (Kind::Restart, _) => "redlock/restart-without-data",
+            (Kind::CrossSlot, _) => "cluster/cross-slot",
+            (Kind::NoReplica, _) => "pitfalls/single-instance-down",
+            (Kind::NoSpareReplica, _) => "sentinel/min-replicas",
+            (Kind::MemoryFull, _) => "pitfalls/memory-full",
+            (Kind::Pause, _) => "expiry/gc-pause",
+        }
+    }
+
+    fn description(self) -> Text {
+        match self {
+            Kind::Replica => tr!(
+                "This server is a replica: it cannot grant a lock, and reads can show a former holder. Use the master.",
+                "该服务器是副本：无法授予锁，读取时还可能看到之前的持有者。请使用主节点。"
+            ),
+            Kind::Eviction => tr!(
+                "With any policy but noeviction, Redis can evict a held lock once it reaches maxmemory. \
+                 Set maxmemory-policy noeviction, or keep locks apart from caches.",
+                "只要策略不是 noeviction，Redis 达到 maxmemory 后就可能淘汰仍被持有的锁。\
+                 请设置 maxmemory-policy noeviction，或将锁与缓存分开部署。"
+            ),
+            Kind::Failover => tr!(
+                "Replication is asynchronous, so a failover can lose a held lock. WAIT narrows the window; \
+                 a version check in the resource protects the data.",
+                "复制是异步的，故障转移可能丢失仍被持有的锁。WAIT 可以缩小窗口；在资源端检查版本号才能保护数据。"
+            ),
+            Kind::SplitBrain => tr!(
+                "Without min-replicas-to-write, a partitioned master goes on granting locks while a replica replaces it \
+                 (split brain). Set it and min-replicas-max-lag to limit the window.",
+                "未启用 min-replicas-to-write 时，被隔离的主节点在被副本取代期间仍会授予锁（脑裂）。\
+                 请设置它和 min-replicas-max-lag 以限制窗口。"
+            ),
+            Kind::Restart => tr!(
+                "Without an AOF and appendfsync always, a crash or power loss can forget a held lock, even with Redlock. \
+                 Enable both, or delay each restart by the longest TTL.",
+                "未同时启用 AOF 和 appendfsync always 时，崩溃或断电可能丢失仍被持有的锁，Redlock 也不例外。\
+                 请同时启用两者，或将每次重启推迟一个最长的 TTL。"
+            ),
+            Kind::CrossSlot => tr!(
+                "A script whose keys are in different hash slots fails with CROSSSLOT. Give a lock's keys one hash tag.",
+                "脚本的键位于不同哈希槽时会报 CROSSSLOT。请让同一把锁的键使用相同的哈希标签。"
+            ),
+            Kind::NoReplica => tr!(
+                "While a master without a replica is down, it cannot grant or renew locks. Decide what clients do then.",
+                "没有副本的主节点宕机期间无法授予锁，也无法续期。请明确客户端此时的行为。"
+            ),
+            Kind::NoSpareReplica => tr!(
+                "With no more replicas than min-replicas-to-write, one missing replica makes lock commands fail with \
+                 NOREPLICAS. Add a replica.",
+                "副本数不多于 min-replicas-to-write 时，只要缺少一个副本，锁命令就会报 NOREPLICAS。请增加副本。"
+            ),
+            Kind::MemoryFull => tr!(
+                "With noeviction, acquiring a lock fails with OOM once Redis reaches maxmemory. Monitor memory use.",
+                "使用 noeviction 时，Redis 达到 maxmemory 后获取锁会报 OOM。请监控内存用量。"
+            ),
+            Kind::Pause => tr!(
+                "On any deployment, a client that pauses for longer than the TTL loses its lock without noticing. \
+                 Use fencing tokens.",
+                "在任何部署中，暂停时间超过 TTL 的客户端都会在不知情时失去锁。请使用防护令牌。"
+            ),
+        }
+    }
+}

@@ -1,0 +1,193 @@
+//! Presents an external deployment as one server that holds only the run's keys.
+
+use std::collections::BTreeMap;
+
+use locklab_core::wire::{Bytes, ClientId, Command, Reply, hash_slot, key_slots};
+
+use super::deployment::Deployment;
+use super::namespace::Namespace;
+use crate::clock::source::unix_micros;
+use crate::error::{LiveError, RedisProblem, is_deployment_error};
+use crate::proxy::link::ConnectionId;
+use crate::redis::connection::{RedisConnection, items};
+use crate::redis::endpoint::RedisEndpoint;
+use crate::redis::observer::Snapshot;
+
+/// The number of `TIME` round trips used to estimate a server's clock offset.
+const CLOCK_SAMPLES: u32 = 5;
+
+/// The part of a deployment that belongs to one run.
+#[derive(Debug)]
+pub struct Keyspace {
+    pub deployment: Deployment,
+    namespace: Namespace,
+    /// Each master's clock minus this machine's, in microseconds.
+    clock_offsets: Vec<i64>,
+    /// The master of the last command.
+    current: usize,
+    /// The master of each client's last key. A new connection starts there, so that a subscriber hears the release
+    /// without a detour over the cluster bus.
+    homes: BTreeMap<ClientId, usize>,
+    sessions: BTreeMap<(ClientId, ConnectionId), Session>,
+}
+
+/// The routing state of a client connection.
+#[derive(Debug)]
+struct Session {
+    /// The master of the last key, which also gets commands without keys, such as `WAIT`.
+    master: usize,
+    transaction: Transaction,
+}
+
+#[derive(Debug)]
+enum Transaction {
+    None,
+    /// `MULTI` and the commands after it, none of which has a key yet.
+    Movable(Vec<Command>),
+    /// A key has been watched or queued, so the remaining commands must go to the same master.
+    Pinned,
+}
+
+impl Keyspace {
+    /// Checks that a run can write, observe and clean up. Writes nothing.
+    pub fn open(mut deployment: Deployment, namespace: Namespace) -> Result<Keyspace, LiveError> {
+        let probe = namespace.qualify(b"probe").to_string_lossy();
+        let mut clock_offsets = Vec::new();
+        for master in &mut deployment.masters {
+            if let Some(address) = master.replica_of() {
+                return Err(RedisProblem::Replica { master: address }.at(master.connection.endpoint()));
+            }
+            master.connection.query(&["SCAN", "0", "MATCH", &probe, "COUNT", "1"])?;
+            clock_offsets.push(measure_clock_offset(&mut master.connection)?);
+        }
+        let current = deployment.master_of(hash_slot(probe.as_bytes()));
+        for args in [&["SET", &probe, "", "XX"][..], &["EVAL", "return 1", "1", &probe], &["DEL", &probe]] {
+            deployment.masters[current].connection.query(args)?;
+        }
+        Ok(Keyspace {
+            deployment,
+            namespace,
+            clock_offsets,
+            current,
+            homes: BTreeMap::new(),
+            sessions: BTreeMap::new(),
+        })
+    }
+
+    /// Returns the offset of the clock that snapshots use from this machine's, in microseconds.
+    pub fn clock_offset(&self) -> i64 {
+        self.clock_offsets[0]
+    }
+
+    /// Runs a command for the driver.
+    pub fn run(&mut self, command: &Command) -> Result<Reply, LiveError> {
+        self.current = self.master_of(command).unwrap_or(self.current);
+        let command = self.namespace.translate(command)?;
+        self.call(self.current, &command)
+    }
+
+    /// Returns what to send for a client's command, and where. Only the last reply is for the client: the commands
+    /// before it move an open transaction to the master of its first key.
+    pub fn route(
+        &mut self,
+        client: ClientId,
+        connection: ConnectionId,
+        command: &Command,
+    ) -> Result<Vec<(RedisEndpoint, Command)>, LiveError> {
+        let (owner, command) = (self.master_of(command), self.namespace.translate(command)?);
+        let home = self.homes.entry(client).or_insert(self.current);
+        *home = owner.unwrap_or(*home);
+        let new_session = Session { master: *home, transaction: Transaction::None };
+        let session = self.sessions.entry((client, connection)).or_insert(new_session);
+        let steps = session.route(owner, command);
+        self.current = session.master;
+        Ok(steps.into_iter().map(|(master, command)| (self.endpoint(master).clone(), command)).collect())
+    }
+
+    /// Prepares a reply for its client. Fails on an error that the deployment caused, which must not become a verdict
+    /// about the lock.
+    pub fn restore(&mut self, reply: &mut Reply) -> Result<(), LiveError> {
+        match deployment_error(reply) {
+            Some(error) => Err(LiveError::refused(&self.deployment.seed.endpoint, error)),
+            None => self.namespace.restore(reply),
+        }
+    }
+
+    /// Reads every key that the run has named. On a cluster, a script can read only one slot at a time.
+    pub fn snapshot(&mut self) -> Result<Snapshot, LiveError> {
+        let mut groups: BTreeMap<u16, Vec<Bytes>> = BTreeMap::new();
+        for key in &self.namespace.keys {
+            let slot = if self.deployment.is_cluster() { hash_slot(key) } else { 0 };
+            groups.entry(slot).or_default().push(self.namespace.qualify(key));
+        }
+        let mut snapshot = Snapshot::default();
+        for (slot, keys) in groups {
+            let master = self.deployment.master_of(slot);
+            let part = Snapshot::parse(&self.call(master, &Snapshot::command(&keys, &keys))?)?;
+            snapshot.merge(part, self.clock_offset().saturating_sub(self.clock_offsets[master]) / 1_000);
+        }
+        Ok(snapshot)
+    }
+
+    fn master_of(&self, command: &Command) -> Option<usize> {
+        key_slots(command.args()).next().map(|slot| self.deployment.master_of(slot))
+    }
+
+    fn endpoint(&self, master: usize) -> &RedisEndpoint {
+        self.deployment.masters[master].connection.endpoint()
+    }
+
+    fn call(&mut self, master: usize, command: &Command) -> Result<Reply, LiveError> {
+        let mut reply = self.deployment.masters[master].connection.run(command)?;
+        self.restore(&mut reply)?;
+        Ok(reply)
+    }
+}
+
+impl Session {
+    /// `owner` is the master of the command's first key.
+    fn route(&mut self, owner: Option<usize>, command: Command) -> Vec<(usize, Command)> {
+        let mut steps = Vec::new();
+        match (&mut self.transaction, owner, command.name().as_str()) {
+            (_, _, "EXEC" | "DISCARD" | "UNWATCH") => self.transaction = Transaction::None,
+            (Transaction::None, Some(owner), "WATCH") => {
+                *self = Session { master: owner, transaction: Transaction::Pinned }
+            }
+            (Transaction::None, _, "MULTI") => self.transaction = Transaction::Movable(vec![command.clone()]),
+            (Transaction::None, ..) => self.master = owner.unwrap_or(self.master),
+            (Transaction::Movable(queued), None, _) => queued.push(command.clone()),
+            (Transaction::Movable(queued), Some(owner), _) => {
+                if owner != self.master {
+                    steps.push((self.master, Command::new(["DISCARD"])));
+                    steps.extend(queued.drain(..).map(|command| (owner, command)));
+                }
+                *self = Session { master: owner, transaction: Transaction::Pinned };
+            }
+            (Transaction::Pinned, ..) => {}
+        }
+        steps.push((self.master, command));
+        steps
+    }
+}
+
+fn deployment_error(reply: &Reply) -> Option<&str> {
+    match reply {
+        Reply::Error(error) => is_deployment_error(error).then_some(error),
+        reply => items(reply).iter().find_map(deployment_error),
+    }
+}
+
+/// Estimates the clock offset in microseconds, from the sample with the shortest round trip.
+fn measure_clock_offset(connection: &mut RedisConnection) -> Result<i64, LiveError> {
+    let mut fastest = (i64::MAX, 0);
+    for _ in 0..CLOCK_SAMPLES {
+        let sent_at = unix_micros();
+        let reply = connection.query(&["TIME"])?;
+        let received_at = unix_micros();
+        let parts: Vec<i64> = items(&reply).iter().filter_map(Reply::integer).collect();
+        let &[seconds, micros] = parts.as_slice() else { continue };
+        let server_time = seconds.saturating_mul(1_000_000).saturating_add(micros);
+        fastest = fastest.min((received_at - sent_at, server_time.saturating_sub(sent_at.midpoint(received_at))));
+    }
+    Ok(fastest.1)
+}

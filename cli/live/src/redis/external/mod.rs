@@ -1,0 +1,194 @@
+//! Runs on external (user-supplied) Redis deployments.
+//!
+//! A run never reconfigures, flushes or monitors a server, injects faults into it, or reads other keys. It is simulated
+//! first and rejected if [`namespace`] cannot confine it to a unique key prefix.
+
+pub mod cleanup;
+mod deployment;
+pub mod diagnosis;
+pub mod heartbeat;
+pub mod keyspace;
+pub mod namespace;
+
+use std::collections::BTreeSet;
+
+use locklab_core::history::{EventKind, History, Machine};
+use locklab_core::i18n::Text;
+use locklab_core::scenario::FaultKind;
+use locklab_core::servers::redis::{self, Memory};
+use locklab_core::sim::Plan;
+use locklab_core::tr;
+
+use self::cleanup::RunKeys;
+use self::deployment::{Deployment, Seed};
+use self::diagnosis::Diagnosis;
+use self::keyspace::Keyspace;
+use self::namespace::{Namespace, unique_prefix};
+use super::endpoint::RedisEndpoint;
+use crate::error::{LiveError, RedisProblem};
+use crate::net::endpoint::shell_word;
+use crate::net::tls::TlsOptions;
+
+/// The settings that apply to every Redis URL.
+pub struct RedisOptions {
+    /// The password for URLs that have none.
+    pub password: Option<String>,
+    /// The master to ask a Sentinel for. Optional if it monitors only one.
+    pub sentinel_master: Option<String>,
+    /// The password of the Sentinel itself, if it differs from the master's.
+    pub sentinel_password: Option<String>,
+    /// The settings for `rediss://`.
+    pub tls: TlsOptions,
+}
+
+/// One or more independent deployments. A run with N nodes uses the first N.
+#[derive(Clone, Debug)]
+pub struct ExternalRedis {
+    seeds: Vec<Seed>,
+}
+
+impl ExternalRedis {
+    /// Parses the URLs without connecting.
+    ///
+    /// # Errors
+    /// Fails if a URL or TLS file is invalid.
+    pub fn parse(urls: &[String], options: &RedisOptions) -> Result<ExternalRedis, LiveError> {
+        let seeds = urls.iter().map(|url| {
+            let endpoint = RedisEndpoint::parse(url, options.password.as_deref(), &options.tls)?;
+            let mut sentinel = endpoint.clone();
+            (sentinel.user, sentinel.database) = (None, 0);
+            sentinel.server.password.clone_from(&options.sentinel_password);
+            Ok(Seed { endpoint, sentinel, master_name: options.sentinel_master.clone() })
+        });
+        Ok(ExternalRedis { seeds: seeds.collect::<Result<_, LiveError>>()? })
+    }
+
+    /// Returns whether any URL is `rediss://`.
+    pub fn uses_tls(&self) -> bool {
+        self.seeds.iter().any(|seed| seed.endpoint.server.tls.is_some())
+    }
+
+    /// Inspects each deployment without writing to it.
+    ///
+    /// # Errors
+    /// Fails if a deployment is unreachable or down, or if two URLs lead to the same server.
+    pub fn diagnose(&self) -> Result<Vec<Diagnosis>, LiveError> {
+        self.discover()?.into_iter().map(Diagnosis::new).collect()
+    }
+
+    /// Returns the equivalent CLI flags, with a leading space and without passwords.
+    pub(crate) fn cli_flags(&self) -> String {
+        let urls = self.seeds.iter().map(|seed| format!(" --redis {}", seed.endpoint.redacted_url()));
+        let master = self.seeds.iter().find_map(|seed| seed.master_name.as_ref());
+        let master = master.map(|name| format!(" --sentinel-master {}", shell_word(name)));
+        let tls = self.seeds.iter().find_map(|seed| seed.endpoint.server.tls.as_ref());
+        urls.chain(master).chain(tls.map(|tls| tls.options.cli_flags())).collect()
+    }
+
+    /// Rejects plans that inject faults into a server, or need servers that the URLs do not provide.
+    pub(crate) fn check_plan(&self, plan: &Plan) -> Result<(), LiveError> {
+        check_faults(plan)?;
+        if plan.is_replicated {
+            return Err(LiveError::NotApplicable(tr!(
+                "this scenario controls replication, which is not possible on an external server; \
+                 with redis = \"single\", it runs on any deployment",
+                "该场景需要控制复制过程，外部服务器无法做到；改为 redis = \"single\" 即可在任何部署上运行"
+            )));
+        }
+        if plan.nodes.len() > self.seeds.len() {
+            return Err(LiveError::NotApplicable(tr!(
+                "this run needs {count} Redis servers, but --redis provides {given}; repeat --redis for each",
+                "这次运行需要 {count} 台 Redis，而 --redis 只指定了 {given} 台；请为每台服务器各指定一次 --redis",
+                count = plan.nodes.len().to_string(),
+                given = self.seeds.len().to_string()
+            )));
+        }
+        Ok(())
+    }
+
+    /// Opens a keyspace for each node of a plan, given its simulated history. Writes nothing.
+    pub(crate) fn open(&self, plan: &Plan, simulated: &History) -> Result<(Vec<Keyspace>, RunKeys), LiveError> {
+        let prefix = unique_prefix();
+        let mut namespace = Namespace::new(&prefix);
+        namespace.keys = expected_keys(namespace.clone(), simulated)?;
+        let mut deployments = self.discover()?;
+        deployments.truncate(plan.nodes.len());
+        let seeds = deployments.iter().map(|deployment| deployment.seed.clone()).collect();
+        let keys = RunKeys { prefix, seeds, masters: deployments.iter().flat_map(Deployment::endpoints).collect() };
+        let keyspaces = deployments.into_iter().map(|deployment| Keyspace::open(deployment, namespace.clone()));
+        Ok((keyspaces.collect::<Result<_, _>>()?, keys))
+    }
+
+    fn discover(&self) -> Result<Vec<Deployment>, LiveError> {
+        let mut deployments: Vec<Deployment> = Vec::new();
+        for seed in &self.seeds {
+            let deployment = Deployment::discover(seed)?;
+            if let Some(earlier) = deployments.iter().find(|earlier| earlier.overlaps(&deployment)) {
+                return Err(RedisProblem::Duplicate(earlier.seed.endpoint.to_string()).at(&seed.endpoint));
+            }
+            deployments.push(deployment);
+        }
+        Ok(deployments)
+    }
+}
+
+/// Lists the distinct server versions, such as `redis 7.0.15`.
+pub fn versions(keyspaces: &[Keyspace]) -> String {
+    let masters = keyspaces.iter().flat_map(|keyspace| &keyspace.deployment.masters);
+    let versions: BTreeSet<String> = masters.map(|master| master.version().unwrap_or_else(|| "redis".into())).collect();
+    Vec::from_iter(versions).join(", ")
+}
+
+fn check_faults(plan: &Plan) -> Result<(), LiveError> {
+    let reject = |reason: Text| Err(LiveError::NotApplicable(reason));
+    let is_server_fault = |kind: &FaultKind| match kind {
+        FaultKind::Down { .. }
+        | FaultKind::Failover { .. }
+        | FaultKind::Promote { .. }
+        | FaultKind::Evict { .. }
+        | FaultKind::FlushScripts { .. }
+        | FaultKind::Operator { .. } => true,
+        FaultKind::ClockJump { machine, .. } | FaultKind::ClockDrift { machine, .. } => is_server(*machine),
+        FaultKind::Pause { .. }
+        | FaultKind::Crash { .. }
+        | FaultKind::Partition { .. }
+        | FaultKind::Slow { .. }
+        | FaultKind::Message { .. } => false,
+    };
+    let has_skew = plan.initial_clock_offsets().iter().any(|(machine, _)| is_server(*machine));
+    if has_skew
+        || plan.redis_settings.memory == Memory::Full
+        || plan.faults.iter().any(|fault| is_server_fault(&fault.kind))
+    {
+        return reject(tr!(
+            "this scenario injects server faults, which are not allowed on an external server",
+            "该场景会向服务器注入故障，外部服务器不允许此操作"
+        ));
+    }
+    Ok(())
+}
+
+/// Returns the keys that a simulated run writes, because a script that fails halfway cannot report its own.
+///
+/// Fails if a command cannot be confined or a script does not terminate.
+fn expected_keys(mut namespace: Namespace, simulated: &History) -> Result<BTreeSet<Vec<u8>>, LiveError> {
+    let mut keys = BTreeSet::new();
+    for event in &simulated.events {
+        match &event.kind {
+            EventKind::Key { key, .. } => drop(keys.insert(key.as_bytes().to_vec())),
+            EventKind::Sent { command, .. } => drop(namespace.translate(command)?),
+            EventKind::Received { reply, .. } if redis::was_killed(reply) => {
+                return Err(LiveError::NotApplicable(tr!(
+                    "a script in this run does not terminate and would block your server",
+                    "本次运行中有脚本无法终止，会阻塞你的服务器"
+                )));
+            }
+            _ => {}
+        }
+    }
+    Ok(keys)
+}
+
+fn is_server(machine: Machine) -> bool {
+    matches!(machine, Machine::Node(_))
+}

@@ -1,0 +1,193 @@
+//! Confines a run on an external server to a key prefix.
+//!
+//! The proxy adds the prefix to every key and channel and removes it from replies, so a lock can name its keys freely
+//! and its history matches the simulation. Scripts are wrapped in `sandbox.lua`, which does the same for `redis.call`.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{BuildHasher, RandomState};
+
+use locklab_core::tr;
+use locklab_core::wire::{Bytes, Command, KEY_SPECS, KeySpec, Reply, key_positions, script_digest};
+
+use crate::error::LiveError;
+
+/// The allowed commands that name neither a key nor a channel.
+const KEYLESS_COMMANDS: [&str; 11] =
+    ["DISCARD", "ECHO", "EXEC", "INFO", "MULTI", "PING", "ROLE", "TIME", "UNWATCH", "WAIT", "WAITAOF"];
+
+/// Generates a random prefix that leaves every key in its hash slot.
+///
+/// The prefix has no braces, so it does not affect hash tags. Its CRC16 is zero, which is also the initial state of
+/// the checksum, so it does not affect the slot of a key without a tag either.
+pub fn unique_prefix() -> String {
+    let random = RandomState::new();
+    let mut candidates = (0..u64::MAX).map(|attempt| format!("locklab:{:012x}:", random.hash_one(attempt) >> 16));
+    let is_neutral = |prefix: &String| crc16::State::<crc16::XMODEM>::calculate(prefix.as_bytes()) == 0;
+    candidates.find(is_neutral).expect("one in 65,536 candidates has the checksum zero")
+}
+
+/// Translates between a lock's names and the server's.
+#[derive(Clone, Debug)]
+pub struct Namespace {
+    prefix: String,
+    /// The code before each script. It has no newline, so that line numbers in errors are unchanged.
+    prelude: String,
+    /// Maps the SHA-1 of each original script to the SHA-1 of its wrapped version.
+    digests: BTreeMap<String, String>,
+    /// Every key that a command or script has named, without the prefix.
+    pub keys: BTreeSet<Vec<u8>>,
+}
+
+impl Namespace {
+    pub fn new(prefix: &str) -> Namespace {
+        let keyed = KEY_SPECS.iter().flat_map(|(spec, names)| names.split(' ').map(move |name| (name, *spec)));
+        let keyless = KEYLESS_COMMANDS.map(|name| (name, KeySpec(1, 0, 1)));
+        let specs = keyed.chain(keyless).chain([("PUBLISH", KeySpec(1, 1, 1))]);
+        let specs: String =
+            specs.map(|(name, KeySpec(first, last, step))| format!("{name}={{{first},{last},{step}}},")).collect();
+        let code: Vec<&str> = code_lines(include_str!("sandbox.lua")).collect();
+        let prelude = format!("{}(redis,'{prefix}',{{{specs}}})", code.join(" "));
+        Namespace { prefix: prefix.into(), prelude, digests: BTreeMap::new(), keys: BTreeSet::new() }
+    }
+
+    /// Returns the server's name for a key or channel.
+    pub fn qualify(&self, name: &[u8]) -> Bytes {
+        [self.prefix.as_bytes(), name].concat().into()
+    }
+
+    /// Returns the command to send to the server. Fails if it could affect more than its keys.
+    pub fn translate(&mut self, command: &Command) -> Result<Command, LiveError> {
+        let mut args = command.args().to_vec();
+        for index in name_positions(command)? {
+            args[index] = self.qualify(&args[index]);
+        }
+        self.keys
+            .extend(key_positions(command.args()).into_iter().flatten().map(|index| command.args()[index].to_vec()));
+        match (command.name().as_str(), args.get(1)) {
+            ("EVAL" | "EVAL_RO", Some(script)) => {
+                let wrapped = self.wrap(&script.to_string_lossy())?;
+                self.digests.insert(script_digest(script.as_slice()), script_digest(wrapped.as_bytes()));
+                args[1] = wrapped.into();
+            }
+            // Scripts that this run did not load are not confined, so force a `NOSCRIPT` error.
+            ("EVALSHA" | "EVALSHA_RO", Some(digest)) => {
+                let known = self.digests.get(&digest.to_string_lossy().to_lowercase());
+                args[1] = known.cloned().unwrap_or_else(|| "0".repeat(40)).into();
+            }
+            _ => {}
+        }
+        Ok(args.into_iter().collect())
+    }
+
+    /// Turns the server's reply into the one that the lock expects. Fails if the sandbox stopped a script.
+    pub fn restore(&mut self, reply: &mut Reply) -> Result<(), LiveError> {
+        let prefix = self.prefix.as_bytes();
+        match reply {
+            Reply::Array(items) => match items.as_slice() {
+                [Reply::Bulk(marker), Reply::Array(keys), denied, result @ ..] if marker == prefix => {
+                    if let Some(name) = denied.text() {
+                        return Err(not_allowed(&name));
+                    }
+                    self.keys.extend(keys.iter().filter_map(Reply::text).map(String::into_bytes));
+                    *reply = result.first().cloned().unwrap_or(Reply::Nil);
+                }
+                _ => items.iter_mut().try_for_each(|item| self.restore(item))?,
+            },
+            // The lock does not know the prefix, so it occurs only in names, as in `BLPOP` replies and messages.
+            Reply::Bulk(name) if name.starts_with(prefix) => drop(name.drain(..prefix.len())),
+            Reply::Error(message) => {
+                if let Some((name, _)) = message.split_once("locklab<").and_then(|(_, rest)| rest.split_once('>')) {
+                    return Err(not_allowed(name));
+                }
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    /// Puts a script in the sandbox. Also checks the commands that it names literally, so that the dry run rejects them
+    /// before anything is written.
+    fn wrap(&self, script: &str) -> Result<String, LiveError> {
+        let calls =
+            code_lines(script).flat_map(|line| ["redis.call(", "redis.pcall("].map(|call| line.split(call).skip(1)));
+        for arguments in calls.flatten() {
+            let literal = arguments.split([',', ')']).next().and_then(|name| name.trim().strip_prefix(['\'', '"']));
+            let name = literal.and_then(|name| name.strip_suffix(['\'', '"']));
+            if let Some(name) = name.filter(|name| name.chars().all(char::is_alphabetic)) {
+                name_positions(&Command::new([name]))?;
+            }
+        }
+        // A shebang must stay on the first line.
+        let start = script.find('\n').filter(|_| script.starts_with("#!")).map_or(0, |end| end + 1);
+        let (shebang, body) = script.split_at(start);
+        Ok(format!("{shebang}{} return locklab_reply((function(...) {body}\nend)())", self.prelude))
+    }
+}
+
+/// Returns the indexes of a command's keys or channels. Fails if the command is not allowed.
+fn name_positions(command: &Command) -> Result<Vec<usize>, LiveError> {
+    let arguments = 1..command.args().len();
+    Ok(match command.name().as_str() {
+        "PUBLISH" => arguments.take(1).collect(),
+        "SUBSCRIBE" | "UNSUBSCRIBE" | "PSUBSCRIBE" | "PUNSUBSCRIBE" => arguments.collect(),
+        name if KEYLESS_COMMANDS.contains(&name) => Vec::new(),
+        name => key_positions(command.args()).ok_or_else(|| not_allowed(name))?.collect(),
+    })
+}
+
+/// Returns the lines of a Lua script without indentation and line comments.
+fn code_lines(script: &str) -> impl Iterator<Item = &str> {
+    script.lines().filter_map(|line| line.split("--").next()).map(str::trim)
+}
+
+fn not_allowed(command: &str) -> LiveError {
+    LiveError::NotApplicable(tr!(
+        "{command} is not allowed on an external server, because Locklab cannot confine it to this run's keys; \
+         use --live without --redis",
+        "不允许在外部服务器上执行 {command}，因为 Locklab 无法将它限制在本次运行的键之内；请改用 --live 并去掉 --redis",
+        command = command.to_uppercase()
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use locklab_core::wire::hash_slot;
+
+    use super::*;
+
+    #[test]
+    fn prefix_keeps_every_key_in_its_hash_slot() {
+        let namespace = Namespace::new(&unique_prefix());
+        for key in ["lock", "{lock}:fence", "lock:fence", "mutex:{a}{b}", "{}lock", "a}b", "{open", "", "锁"] {
+            assert_eq!(hash_slot(&namespace.qualify(key.as_bytes())), hash_slot(key.as_bytes()), "{key}");
+        }
+        assert_ne!(unique_prefix(), namespace.prefix);
+    }
+
+    #[test]
+    fn keys_and_channels_get_the_prefix() {
+        for expected in [
+            "SET p:lock A NX",
+            "DEL p:a p:b",
+            "MSET p:a 1 p:b 2",
+            "BLPOP p:a p:b 0",
+            "RENAME p:a p:b",
+            "EVALSHA 0000000000000000000000000000000000000000 2 p:a p:b argument",
+            "PUBLISH p:channel free",
+            "PSUBSCRIBE p:*",
+            "WAIT 1 100",
+            "GET",
+        ] {
+            let command = Command::new(expected.replace("p:", "").split(' '));
+            assert_eq!(Namespace::new("p:").translate(&command).unwrap(), Command::new(expected.split(' ')));
+        }
+    }
+
+    #[test]
+    fn server_wide_commands_are_not_allowed() {
+        for line in ["FLUSHALL", "SELECT 1", "SCRIPT FLUSH", "CONFIG SET a b", "KEYS *", "EVAL redis.call('flushdb') 0"]
+        {
+            assert!(Namespace::new("p:").translate(&Command::new(line.split(' '))).is_err(), "{line}");
+        }
+    }
+}

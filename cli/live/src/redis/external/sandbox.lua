@@ -1,0 +1,39 @@
+-- Precedes every script on an external server. The locals hide each global that leads to the real `redis.call`.
+-- namespace.rs supplies the arguments; `specs` maps each allowed command to its first key, last key and step.
+local locklab_reply, KEYS, redis, server, loadstring, load, getfenv, setfenv, _G, debug = (function(real, prefix, specs)
+  local upper, tostring, type, select, unpack, error = string.upper, tostring, type, select, unpack, error
+  local touched, denied = {}, false
+
+  local function deny(name)
+    return function()
+      denied = name
+      error('locklab<' .. name .. '>', 0)
+    end
+  end
+
+  local function confine(call)
+    return function(name, ...)
+      name = upper(tostring(name))
+      local args, count, spec = {...}, select('#', ...), specs[name] or deny(name)()
+      for i = spec[1], spec[2] < 0 and count + 1 + spec[2] or spec[2], spec[3] do
+        -- Redis rejects any other type, whose metatable could override the concatenation.
+        if type(args[i]) == 'string' or type(args[i]) == 'number' then
+          touched[#touched + 1] = tostring(args[i])
+          args[i] = prefix .. args[i]
+        end
+      end
+      return call(name, unpack(args, 1, count))
+    end
+  end
+
+  local api, keys = {}, {}
+  for name, value in pairs(real) do api[name] = value end
+  api.call, api.pcall = confine(real.call), confine(real.pcall)
+  for i, key in ipairs(KEYS) do keys[i] = key:sub(#prefix + 1) end
+
+  -- Reports the keys that the observer must read, and a denial that the script caught.
+  local function reply(result) return {prefix, touched, denied, result} end
+  local function deny_table(name) return setmetatable({}, {__index = deny(name)}) end
+  return reply, keys, api, rawget(_G, 'server') and api,
+    deny('loadstring'), deny('load'), deny('getfenv'), deny('setfenv'), deny_table('_G'), deny_table('debug')
+end)

@@ -1,0 +1,83 @@
+//! An unusable external Redis server must cause a prompt error, and never a verdict.
+
+use std::process::{Child, Command};
+use std::time::Instant;
+
+use locklab_live::testing::TestRedis;
+use rustix::process::{Pid, Signal, kill_process};
+
+use super::{ERROR_LIMIT, SECRET, assert_rejected, call, keys, start_long_run, url};
+
+#[test]
+fn failed_login_exits_with_3_and_a_hint() {
+    let (protected, open) = (TestRedis::start(), TestRedis::start());
+    call::<()>(protected.port(), "CONFIG SET requirepass other");
+    let with_password = |server: &TestRedis| format!("redis://:{SECRET}@127.0.0.1:{}", server.port());
+    for (url, message, hint) in [
+        (url(protected.port()), "NOAUTH", "check the password"),
+        (with_password(&protected), "WRONGPASS", "check the password"),
+        (with_password(&open), "ERR AUTH", "has no password"),
+        (format!("{}/99", url(open.port())), "out of range", "database number"),
+        (url(1), "cannot reach the server", "check that it is running"),
+        ("unix:///no/such.sock".into(), "no such file", "check that it is running"),
+    ] {
+        assert_rejected(&["--redis", &url], 3, message, hint);
+    }
+}
+
+#[test]
+fn server_that_refuses_commands_gives_no_verdict() {
+    for (setup, message, hint) in [
+        ("CONFIG SET maxmemory 1", "OOM", "maxmemory"),
+        ("CONFIG SET min-replicas-to-write 1", "NOREPLICAS", "replicas"),
+        ("REPLICAOF 127.0.0.1 1", "read-only replica of 127.0.0.1:1", "address of the master"),
+        ("ACL SETUSER default -scan", "NOPERM", "~locklab:*"),
+        // Only the scripts during the run use `GET`.
+        ("ACL SETUSER default -get", "script", "~locklab:*"),
+    ] {
+        let server = TestRedis::start();
+        call::<()>(server.port(), setup);
+        assert_rejected(&["--redis", &url(server.port())], 3, message, hint);
+        assert!(keys(&[server.port()]).is_empty(), "{setup}");
+    }
+}
+
+#[test]
+fn same_server_under_two_names_is_rejected() {
+    let server = TestRedis::with_args(&["--databases", "2"]);
+    let alias = format!("redis://localhost:{}/1", server.port());
+    assert_rejected(&["--redis", &url(server.port()), "--redis", &alias], 2, "the same server", "independent");
+}
+
+#[test]
+fn server_that_dies_ends_the_run() {
+    let server = TestRedis::start();
+    let run = start_long_run(&["--redis", &url(server.port())], &[server.port()]);
+    drop(server);
+    await_failure(run);
+}
+
+#[test]
+fn server_that_hangs_ends_the_run_with_a_working_cleanup_command() {
+    let server = TestRedis::start();
+    let info: redis::InfoDict = call(server.port(), "INFO server");
+    let process = Pid::from_raw(info.get("process_id").unwrap()).unwrap();
+    let run = start_long_run(&["--redis", &url(server.port())], &[server.port()]);
+    kill_process(process, Signal::STOP).unwrap();
+    let cleanup = await_failure(run);
+    kill_process(process, Signal::CONT).unwrap();
+    assert!(!keys(&[server.port()]).is_empty());
+    assert!(Command::new("sh").args(["-c", &cleanup]).output().unwrap().status.success(), "{cleanup}");
+    assert!(keys(&[server.port()]).is_empty(), "{cleanup}");
+}
+
+/// Checks that the run fails in time, and returns the cleanup command that it printed.
+fn await_failure(run: Child) -> String {
+    let start = Instant::now();
+    let output = run.wait_with_output().unwrap();
+    let errors = String::from_utf8(output.stderr).unwrap();
+    assert!(start.elapsed() < ERROR_LIMIT, "{:?}: {errors}", start.elapsed());
+    assert_eq!((output.status.code(), output.stdout.len()), (Some(3), 0), "{errors}");
+    assert!(errors.contains("cannot reach the server") && errors.contains("hint: "), "{errors}");
+    errors.lines().find_map(|line| line.split_once("fails, run: ")).unwrap().1.into()
+}

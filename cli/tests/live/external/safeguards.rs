@@ -1,0 +1,93 @@
+//! A run on an external Redis server must touch only its own keys and delete them afterwards.
+
+use locklab_live::testing::TestRedis;
+
+use super::{
+    assert_cleans_up_after_sigkill, assert_gc_pause_matches, assert_isolated, assert_matches_simulation, call, url,
+};
+use crate::support::{Output, locklab, locklab_with};
+
+pub fn assert_own_key_names_work(url: &str, ports: &[u16]) {
+    assert_matches_simulation(&["cli/tests/live/external/own-key-names.toml"], &["--redis", url], &[], ports);
+    // Redisson also uses a channel.
+    assert_matches_simulation(&["redisson/try-lock", "--lock", "redisson"], &["--redis", url], &[], ports);
+}
+
+/// Runs one client with a lock that has an extra acquire step and an extra line in its release script.
+fn run_lock(server: &TestRedis, step: &str, line: &str, fault: &str) -> Output {
+    let text = format!(
+        "title = \"t\"\n[lock]\nkind = \"mine\"\nlisting = \"\"\"\n\
+         acquire:\n    SET {{key}} {{token}} NX PX {{ttl_ms}} -> OK: next, nil: retry\n    {step}\n\
+         release:\n    EVAL @release 1 {{key}}\n\
+         script release:\n    {line}\n    return redis.call('DEL', KEYS[1])\n\"\"\"\n\
+         [[client]]\nname = \"A\"\nwork = \"10ms\"\n{fault}"
+    );
+    locklab_with(&["run", "-", "--redis", &url(server.port())], &[], text.as_bytes())
+}
+
+fn assert_refused(output: &Output, reason: &str) {
+    let text = format!("{}{}", output.stdout, output.stderr);
+    assert!(output.code == Some(2) && text.contains(reason), "{reason}: {text}");
+}
+
+#[test]
+fn run_removes_its_keys_and_preserves_others_even_if_killed() {
+    let server = TestRedis::start();
+    assert_gc_pause_matches(&["--redis", &url(server.port())], &[], &[server.port()]);
+    assert_cleans_up_after_sigkill(&["--redis", &url(server.port())], &[server.port()]);
+}
+
+#[test]
+fn lock_can_name_its_keys_freely() {
+    let server = TestRedis::start();
+    assert_own_key_names_work(&url(server.port()), &[server.port()]);
+}
+
+#[test]
+fn unsafe_run_is_rejected_before_any_write() {
+    let server = TestRedis::start();
+    for (step, line, fault, reason) in [
+        ("PING", "", "[[fault]]\ncrash = \"redis\"\nat = \"A.acquired\"\n", "injects server faults"),
+        ("FLUSHALL", "", "", "FLUSHALL"),
+        ("PING", "redis.call('flushall')", "", "FLUSHALL"),
+        ("PING", "redis.call('SELECT', 1)", "", "SELECT"),
+        ("PING", "redis.call('COPY', KEYS[1], KEYS[1], 'DB', 1)", "", "COPY"),
+    ] {
+        assert_refused(&run_lock(&server, step, line, fault), reason);
+    }
+    assert!(!call::<String>(server.port(), "INFO commandstats").contains("cmdstat_set:"));
+}
+
+#[test]
+fn scripts_cannot_escape_the_key_prefix() {
+    let server = TestRedis::start();
+    assert_isolated(&[server.port()], || {
+        for line in [
+            "redis.call('DEL', 'foreign')",
+            "redis.pcall('RENAME', KEYS[1], 'foreign') redis.call('PEXPIRE', 'foreign', 0)",
+            "redis.pcall('DEL', setmetatable({}, {__concat = function() return 'foreign' end}))",
+            "pcall(function() server.call('DEL', 'foreign') end)",
+        ] {
+            let output = run_lock(&server, "SET foreign 1", line, "");
+            assert_eq!(output.code, Some(0), "{line}: {}{}", output.stdout, output.stderr);
+        }
+        for (line, reason) in [
+            ("redis.call('flush' .. 'all')", "FLUSHALL"),
+            ("pcall(redis.call, 'flushall')", "FLUSHALL"),
+            ("loadstring([[redis.call('DEL', 'foreign')]])()", "LOADSTRING"),
+            ("_G.redis.call('DEL', 'foreign')", "_G"),
+        ] {
+            assert_refused(&run_lock(&server, "PING", line, ""), reason);
+        }
+    });
+}
+
+#[test]
+fn multi_server_runs_are_skipped_in_a_batch() {
+    let server = TestRedis::start();
+    let files = ["redlock/uncontended", "expiry/gc-pause"];
+    let output = locklab(&[&["run", "--redis", &url(server.port()), "--time-scale", "5"][..], &files].concat());
+    assert_eq!(output.code, Some(0), "{}{}", output.stdout, output.stderr);
+    assert!(output.stdout.contains("this run needs 5 Redis servers, but --redis provides 1"), "{}", output.stdout);
+    assert!(output.stdout.contains("expiry/gc-pause"), "{}", output.stdout);
+}

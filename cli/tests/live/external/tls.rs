@@ -1,0 +1,91 @@
+//! TLS connections to external servers.
+
+use std::fs;
+
+use locklab_live::testing::{TestRedis, free_port};
+use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair, date_time_ymd};
+use tempfile::TempDir;
+
+use super::{assert_cleans_up_after_sigkill, assert_gc_pause_matches, assert_rejected, keys, url};
+use crate::support::locklab_with;
+
+/// The files `ca`, `valid` and `expired` (certificates for `localhost`), their `key`, and `other-key`.
+pub struct Certificates(TempDir);
+
+impl Certificates {
+    pub fn generate() -> Certificates {
+        let files = Certificates(tempfile::tempdir().unwrap());
+        let write = |name, pem: String| fs::write(files.path(name), pem).unwrap();
+        let mut ca = CertificateParams::default();
+        ca.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+        ca.distinguished_name.push(DnType::CommonName, "Test CA");
+        let ca = CertifiedIssuer::self_signed(ca, KeyPair::generate().unwrap()).unwrap();
+        let key = KeyPair::generate().unwrap();
+        for (name, year) in [("valid", 4000), ("expired", 2000)] {
+            let mut certificate = CertificateParams::new(["localhost".to_owned()]).unwrap();
+            certificate.not_after = date_time_ymd(year, 1, 1);
+            write(name, certificate.signed_by(&key, &ca).unwrap().pem());
+        }
+        write("ca", ca.pem());
+        write("key", key.serialize_pem());
+        write("other-key", KeyPair::generate().unwrap().serialize_pem());
+        files
+    }
+
+    pub fn path(&self, name: &str) -> String {
+        self.0.path().join(name).display().to_string()
+    }
+
+    /// Starts a server that also has a TLS port, and returns it with that port's URL.
+    fn start_redis(&self, certificate: &str, auth_clients: &str) -> (TestRedis, String) {
+        let port = free_port().unwrap().to_string();
+        let [ca, cert, key] = ["ca", certificate, "key"].map(|name| self.path(name));
+        let files = ["--tls-ca-cert-file", &ca, "--tls-cert-file", &cert, "--tls-key-file", &key];
+        let args = [&["--tls-port", &port, "--tls-auth-clients", auth_clients][..], &files].concat();
+        (TestRedis::with_args(&args), format!("rediss://localhost:{port}"))
+    }
+}
+
+#[test]
+fn run_with_a_client_certificate_matches_the_simulation() {
+    let files = Certificates::generate();
+    let (server, url) = files.start_redis("valid", "yes");
+    let [ca, cert, key] = ["ca", "valid", "key"].map(|name| files.path(name));
+    let options = ["--redis", &url, "--cacert", &ca, "--cert", &cert, "--key", &key];
+    assert_gc_pause_matches(&options, &[], &[server.port()]);
+    assert_cleans_up_after_sigkill(&options, &[server.port()]);
+}
+
+#[test]
+fn system_roots_or_insecure_replace_cacert() {
+    let files = Certificates::generate();
+    let (_server, url) = files.start_redis("valid", "no");
+    for output in [
+        locklab_with(&["doctor", "--redis", &url], &[("SSL_CERT_FILE", &files.path("ca"))], b""),
+        locklab_with(&["doctor", "--redis", &url, "--insecure"], &[], b""),
+    ] {
+        assert_eq!(output.code, Some(0), "{}", output.stderr);
+    }
+}
+
+#[test]
+fn each_tls_mistake_has_its_own_error() {
+    let files = Certificates::generate();
+    let ((server, valid), (_server, expired)) = (files.start_redis("valid", "yes"), files.start_redis("expired", "no"));
+    let [ca, cert, other_key, missing] = ["ca", "valid", "other-key", "missing"].map(|name| files.path(name));
+    for (url, message, hint) in [
+        (expired, "has expired", "renew"),
+        (valid.replace("localhost", "127.0.0.1"), "not valid for this host name", "subjectAltName"),
+        (valid.clone(), "rediss://localhost", "--cert and --key"),
+        (format!("rediss://localhost:{}", server.port()), "did not answer the TLS handshake", "use redis://"),
+    ] {
+        assert_rejected(&["--redis", &url, "--cacert", &ca], 3, message, hint);
+    }
+    assert_rejected(&["--redis", &valid], 3, "not signed by a trusted CA", "--cacert");
+    assert_rejected(&["--redis", &valid.replace("rediss", "redis")], 3, "redis://localhost", "use rediss://");
+    assert_rejected(&["--redis", &url(server.port()), "--cacert", &ca], 2, "no URL uses TLS", "use rediss://");
+    assert_rejected(&["--redis", &valid, "--cacert", &missing], 2, "no such file", "PEM");
+    assert_rejected(&["--redis", &valid, "--cacert", &other_key], 2, "contains no certificate", "PEM");
+    assert_rejected(&["--redis", &valid, "--cert", &cert, "--key", &other_key], 2, "does not match", "--key");
+    assert!(keys(&[server.port()]).is_empty());
+}
