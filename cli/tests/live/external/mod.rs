@@ -5,6 +5,7 @@ mod failures;
 mod postgres;
 mod safeguards;
 mod tls;
+mod topologies;
 
 use std::process::{Child, Stdio};
 use std::thread;
