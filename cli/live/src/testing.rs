@@ -197,4 +197,3 @@ impl Random {
         options[self.below(options.len())]
     }
 }
-

@@ -4,11 +4,12 @@ use std::cell::OnceCell;
 use std::fmt::Display;
 
 use locklab_core::i18n::Language;
+use locklab_core::scenario::FailoverMode;
 use locklab_core::sim::Plan;
 use locklab_core::tr;
 
-use super::AttemptSpec;
 use super::service::{LiveService, ServiceKind};
+use super::{AttemptSpec, LiveRequest, simulate};
 use crate::error::LiveError;
 use crate::postgres::endpoint::PostgresEndpoint;
 use crate::postgres::schema::Schema;
@@ -89,12 +90,16 @@ impl<T> External<T> {
 /// Checks the run's commands, then connects to the external Redis servers. Also returns their version.
 pub(super) fn connect_external_redis(
     servers: &ExternalRedis,
+    request: LiveRequest<'_>,
     spec: &AttemptSpec<'_>,
     language: Language,
     plan: &Plan,
     supervisor: &mut Supervisor,
 ) -> Result<(Vec<Node>, Heartbeat, String), LiveError> {
-    let (keyspaces, keys) = servers.open(plan, &spec.dry_run()?)?;
+    let original = request.plan(request.scenario)?;
+    let needs_cluster = original.replication.failover == FailoverMode::Cluster;
+    let simulated = simulate(original, spec.choices.clone()).history;
+    let (keyspaces, keys) = servers.open(plan, &simulated, needs_cluster)?;
     for (master, command) in keys.commands() {
         print_cleanup_command(master, &command, language);
     }

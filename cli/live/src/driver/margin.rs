@@ -84,7 +84,7 @@ fn find_tolerance(
     expected: &BTreeSet<&'static str>,
 ) -> Result<Result<Duration, &'static str>, LiveError> {
     let mut scaled = scenario.clone();
-    Transform { scale, prefix: None }.apply(&mut scaled);
+    Transform { scale, prefix: None, merges_nodes: false }.apply(&mut scaled);
     let first_difference = |actual: BTreeSet<&'static str>| expected.symmetric_difference(&actual).next().copied();
     let mut changed = first_difference(simulate_outcome(&scaled, lock, choices.clone())?);
     if changed.is_none() {

@@ -148,7 +148,7 @@ pub fn run(
         Clock::Wall { scale } => scale.max(1),
     };
     let prefix = (service.is_some() && options.external.any()).then(unique_prefix);
-    let transform = Transform { scale, prefix };
+    let transform = Transform { scale, prefix, merges_nodes: plan.is_replicated && options.external.any() };
     let mut scenario = request.scenario.clone();
     transform.apply(&mut scenario);
     if scale > 1 {
@@ -228,7 +228,7 @@ fn run_on_redis(
 ) -> Result<AttemptResult, LiveError> {
     let program = current_executable()?;
     let mut supervisor = Supervisor::start(&program)?;
-let (mut deployment, mut heartbeat) = (None, None);
+    let (mut deployment, mut heartbeat) = (None, None);
     let (nodes, clock_source, servers) = match &options.external.redis {
         None => {
             let cluster = ServerGroup::launch(options.server_binary.as_deref(), &plan, clock, &mut supervisor)?;
@@ -237,7 +237,7 @@ let (mut deployment, mut heartbeat) = (None, None);
         }
         Some(redis) => {
             let (nodes, pings, version) =
-                connect_external_redis(&redis.endpoint, &spec, options.language, &plan, &mut supervisor)?;
+                connect_external_redis(&redis.endpoint, request, &spec, options.language, &plan, &mut supervisor)?;
             heartbeat = Some(pings);
             (nodes, ClockSource::wall(), version)
         }

@@ -1,4 +1,4 @@
-//! Adapts a scenario to a live run by scaling its durations and prefixing its keys.
+//! Adapts a scenario to a live run by scaling its durations and fitting it to external servers.
 
 use std::sync::Arc;
 
@@ -16,12 +16,17 @@ pub struct Transform {
     pub scale: u32,
     /// The prefix of lock names on an external database. For Redis, the proxy adds the prefix instead.
     pub prefix: Option<String>,
+    /// Whether an external deployment, which the run sees as one server, replaces the masters and replicas.
+    pub merges_nodes: bool,
 }
 
 impl Transform {
     pub fn apply(&self, scenario: &mut Scenario) {
         if self.scale > 1 {
             scale_durations(scenario, u64::from(self.scale));
+        }
+        if self.merges_nodes {
+            scenario.servers.topology = Some(Topology::Single);
         }
         if let Some(prefix) = &self.prefix {
             scenario.lock.keys.iter_mut().for_each(|name| *name = Arc::from(format!("{prefix}{name}")));

@@ -139,11 +139,11 @@ impl RedisBackend {
         let sent = self.client(client).sent.iter().rev().find(|(sent, _, _)| Arc::ptr_eq(sent, command));
         let unknown = || LiveError::Internal(format!("the client never sent {command}"));
         let (_, link, connection) = *sent.ok_or_else(unknown)?;
-let mut steps = self.node(node).route(client, connection, command)?;
-if self.needs_read_only(node) {
-steps.insert(0, (self.node(node).endpoint().clone(), Command::new(["READONLY"])));
-}
-for (index, (server, command)) in steps.iter().enumerate() {
+        let mut steps = self.node(node).route(client, connection, command)?;
+        if self.needs_read_only(node) {
+            steps.insert(0, (self.node(node).endpoint().clone(), Command::new(["READONLY"])));
+        }
+        for (index, (server, command)) in steps.iter().enumerate() {
             if index > 0 {
                 self.reply(node, client, link, connection)?;
             }
@@ -235,9 +235,9 @@ impl Backend for RedisBackend {
     delegate_to_context!();
 
     fn advance_to(&mut self, now: Time) -> Result<Time, LiveError> {
-if let Some(heartbeat) = &self.heartbeat {
-heartbeat.sleep(self.context.clock.time_until(now))?;
-}
+        if let Some(heartbeat) = &self.heartbeat {
+            heartbeat.sleep(self.context.clock.time_until(now))?;
+        }
         self.with_deployment(|deployment, nodes| deployment.advance_to(nodes, now))?;
         Ok(self.context.clock.wait_until(now))
     }

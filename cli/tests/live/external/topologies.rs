@@ -8,7 +8,7 @@ use super::{
     SECRET, assert_cleans_up_after_sigkill, assert_gc_pause_matches, assert_matches_simulation, assert_rejected, call,
     try_call, url, wait_until,
 };
-use crate::support::{GC_PAUSE, locklab_with};
+use crate::support::{GC_PAUSE, locklab, locklab_with};
 
 #[test]
 fn unix_socket_works_with_a_restricted_acl_user() {
@@ -71,6 +71,15 @@ fn cluster_works_from_any_node() {
     let urls: Vec<String> = ports.iter().copied().map(url).collect();
     assert_gc_pause_matches(&["--redis", &urls[0]], &[], &ports);
     assert_own_key_names_work(&urls[1], &ports);
+    for (scenario, crosses_slots) in [("cluster/cross-slot", true), ("cluster/hash-tag", false)] {
+        let output = locklab(&["run", scenario, "--redis", &urls[2], "--time-scale", "5", "--format", "history"]);
+        assert_eq!(
+            (output.code, output.stdout.contains("CROSSSLOT Keys")),
+            (Some(0), crosses_slots),
+            "{}",
+            output.stderr
+        );
+    }
     assert_cleans_up_after_sigkill(&["--redis", &urls[2]], &ports);
     assert_rejected(&["--redis", &urls[0], "--redis", &urls[1]], 2, "the same server", "one --redis is enough");
     let risks =

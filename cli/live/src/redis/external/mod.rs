@@ -12,9 +12,9 @@ pub mod namespace;
 
 use std::collections::BTreeSet;
 
-use locklab_core::history::{EventKind, History, Machine};
+use locklab_core::history::{Event, EventKind, History, Machine};
 use locklab_core::i18n::Text;
-use locklab_core::scenario::FaultKind;
+use locklab_core::scenario::{Fault, FaultKind, Trigger};
 use locklab_core::servers::redis::{self, Memory};
 use locklab_core::sim::Plan;
 use locklab_core::tr;
@@ -89,11 +89,7 @@ impl ExternalRedis {
     pub(crate) fn check_plan(&self, plan: &Plan) -> Result<(), LiveError> {
         check_faults(plan)?;
         if plan.is_replicated {
-            return Err(LiveError::NotApplicable(tr!(
-                "this scenario controls replication, which is not possible on an external server; \
-                 with redis = \"single\", it runs on any deployment",
-                "该场景需要控制复制过程，外部服务器无法做到；改为 redis = \"single\" 即可在任何部署上运行"
-            )));
+            return if distinguishes_nodes(plan) { Err(controls_replication()) } else { Ok(()) };
         }
         if plan.nodes.len() > self.seeds.len() {
             return Err(LiveError::NotApplicable(tr!(
@@ -107,12 +103,29 @@ impl ExternalRedis {
     }
 
     /// Opens a keyspace for each node of a plan, given its simulated history. Writes nothing.
-    pub(crate) fn open(&self, plan: &Plan, simulated: &History) -> Result<(Vec<Keyspace>, RunKeys), LiveError> {
+    pub(crate) fn open(
+        &self,
+        plan: &Plan,
+        simulated: &History,
+        needs_cluster: bool,
+    ) -> Result<(Vec<Keyspace>, RunKeys), LiveError> {
+        let is_wait =
+            |event: &Event| matches!(&event.kind, EventKind::Sent { command, .. } if command.name() == "WAIT");
+        let has_replicas = simulated.header.nodes.len() > plan.nodes.len();
+        if plan.is_replicated || has_replicas && simulated.events.iter().any(is_wait) {
+            return Err(controls_replication());
+        }
         let prefix = unique_prefix();
         let mut namespace = Namespace::new(&prefix);
         namespace.keys = expected_keys(namespace.clone(), simulated)?;
         let mut deployments = self.discover()?;
         deployments.truncate(plan.nodes.len());
+        if needs_cluster && !deployments.iter().all(Deployment::is_cluster) {
+            return Err(LiveError::NotApplicable(tr!(
+                "this scenario needs a cluster, but --redis is not a cluster node",
+                "该场景需要集群，而 --redis 不是集群节点"
+            )));
+        }
         let seeds = deployments.iter().map(|deployment| deployment.seed.clone()).collect();
         let keys = RunKeys { prefix, seeds, masters: deployments.iter().flat_map(Deployment::endpoints).collect() };
         let keyspaces = deployments.into_iter().map(|deployment| Keyspace::open(deployment, namespace.clone()));
@@ -137,6 +150,26 @@ pub fn versions(keyspaces: &[Keyspace]) -> String {
     let masters = keyspaces.iter().flat_map(|keyspace| &keyspace.deployment.masters);
     let versions: BTreeSet<String> = masters.map(|master| master.version().unwrap_or_else(|| "redis".into())).collect();
     Vec::from_iter(versions).join(", ")
+}
+
+/// Returns whether a plan with replicas depends on individual nodes, so that they cannot be treated as one server.
+fn distinguishes_nodes(plan: &Plan) -> bool {
+    let concerns_client = |fault: &Fault| {
+        matches!(fault.kind, FaultKind::Pause { .. } | FaultKind::Crash { .. } | FaultKind::Message { .. })
+            && !matches!(fault.at.trigger, Trigger::Executed { .. })
+    };
+    plan.replication.reads_from_replica
+        || plan.replication.min_replicas_to_write > 0
+        || !plan.network.links.is_empty()
+        || !plan.faults.iter().all(concerns_client)
+}
+
+fn controls_replication() -> LiveError {
+    LiveError::NotApplicable(tr!(
+        "this run depends on individual masters or replicas, which Locklab cannot control on an external deployment; \
+         use --live without --redis",
+        "这次运行依赖特定的主节点或副本，而 Locklab 无法在外部部署中控制它们；请改用 --live 并去掉 --redis"
+    ))
 }
 
 fn check_faults(plan: &Plan) -> Result<(), LiveError> {
