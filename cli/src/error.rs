@@ -78,8 +78,11 @@ impl CliError {
 
     /// Prints the error to stderr and returns its exit code.
     pub fn print(&self, language: Language) -> ExitCode {
+        let arguments = std::env::args_os().filter_map(|argument| argument.into_string().ok());
+        let text =
+            arguments.fold(self.render(language), |text, argument| text.replace(&argument, &hide_password(&argument)));
         // There is nowhere to report a failure to write to stderr.
-        let _ = anstream::stderr().write_all(self.render(language).as_bytes());
+        let _ = anstream::stderr().write_all(text.as_bytes());
         ExitCode::from(self.exit_code())
     }
 
@@ -95,6 +98,17 @@ impl CliError {
                 failures.iter().map(|error| error.render(language)).collect::<Vec<_>>().join("\n")
             }
         }
+    }
+}
+
+/// Masks the password if an argument is a server URL. Errors quote a misplaced argument, such as a URL without `--redis`.
+pub fn hide_password(argument: &str) -> String {
+    let Some((scheme, rest)) = argument.split_once("://") else { return argument.into() };
+    let login = rest.rsplit_once('@').and_then(|(login, address)| Some((login.split_once(':')?.0, address)));
+    match (login, rest.split_once("pass=")) {
+        (Some((user, address)), _) if !user.contains("pass=") => format!("{scheme}://{user}:PASSWORD@{address}"),
+        (_, Some((start, _))) => format!("{scheme}://{start}pass=PASSWORD"),
+        _ => argument.into(),
     }
 }
 

@@ -114,6 +114,15 @@ fn hostile_redis_fails_quickly_with_one_error() {
 }
 
 #[test]
+fn misplaced_url_is_quoted_without_its_password() {
+    for url in ["redis://me:secret@localhost", "unix:///redis.sock?pass=secret"] {
+        for output in [locklab(&["doctor", url]), locklab(&["run", GC_PAUSE, "--live", url])] {
+            assert!(output.stderr.contains("PASSWORD") && !output.stderr.contains("secret"), "{}", output.stderr);
+        }
+    }
+}
+
+#[test]
 fn hostile_postgresql_fails_quickly_with_one_error() {
     assert_errors(
         on_postgres,

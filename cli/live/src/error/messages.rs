@@ -111,6 +111,10 @@ impl LiveError {
                 "percent-encode special characters in a password, such as %2F for /, %23 for # and %40 for @",
                 "密码中的特殊字符需要百分号编码，如 / 写作 %2F，# 写作 %23，@ 写作 %40"
             ),
+            Self::InvalidUrl(UrlKind::Redis, UrlError::WrongScheme(_) | UrlError::UnknownParameter(_)) => tr!(
+                "a Sentinel or cluster node takes an ordinary URL; see also --sentinel-master and --cacert",
+                "Sentinel 和集群节点也使用普通的 URL；另见 --sentinel-master 和 --cacert"
+            ),
             Self::InvalidPem { .. } => tr!(
                 "--cacert and --cert take X.509 v3 certificates, and --key the unencrypted key of --cert, all as PEM",
                 "--cacert 和 --cert 应为 X.509 v3 证书，--key 应为 --cert 对应的未加密私钥，均为 PEM 格式"
@@ -316,6 +320,7 @@ fn url_message(kind: UrlKind, error: &UrlError) -> Text {
         UrlError::Syntax(error) => Text::same(error.clone()),
         UrlError::Unescaped => tr!("unexpected text after the address", "地址之后有多余的内容"),
         UrlError::WrongScheme(scheme) => tr!("unsupported scheme {scheme}://", "不支持 {scheme}://", scheme),
+        UrlError::MissingScheme => tr!("missing scheme", "缺少协议名"),
         UrlError::MissingHost => tr!("missing host", "缺少主机"),
         UrlError::MissingUser => tr!("missing user", "缺少用户名"),
         UrlError::UnknownParameter(name) => tr!("unsupported parameter {name}", "不支持参数 {name}", name),

@@ -165,6 +165,8 @@ pub enum UrlError {
     Unescaped,
     /// The scheme does not match the kind of server.
     WrongScheme(String),
+    /// The text does not start with a scheme.
+    MissingScheme,
     /// The URL has no host.
     MissingHost,
     /// The PostgreSQL URL has no user.

@@ -59,7 +59,7 @@ fn certificate(error: &CertificateError) -> (Text, Text) {
             ),
         ),
         other => (
-            tr!("its certificate is invalid ({cause})", "其证书无效（{cause}）", cause = other.to_string()),
+            tr!("its certificate is invalid ({cause})", "其证书无效（{cause}）", cause = describe(other)),
             tr!(
                 "the server needs an X.509 v3 certificate that is not itself a CA; for a self-signed one, --insecure \
                  (Redis) and sslmode=require (PostgreSQL) skip verification",
@@ -68,4 +68,8 @@ fn certificate(error: &CertificateError) -> (Text, Text) {
             ),
         ),
     }
+}
+
+fn describe(error: &CertificateError) -> String {
+    if let CertificateError::Other(cause) = error { cause.to_string() } else { error.to_string() }
 }

@@ -76,6 +76,9 @@ impl fmt::Debug for Endpoint {
 
 /// Parses a URL. Rejects one in which an unescaped password spills into the parts that messages quote.
 pub fn parse_url(text: &str) -> Result<Url, UrlError> {
+    if !text.contains(":/") {
+        return Err(UrlError::MissingScheme);
+    }
     let url = Url::parse(text).map_err(|error| UrlError::Syntax(error.to_string()))?;
     if url.has_host() && url[Position::BeforePath..].contains('@') {
         return Err(UrlError::Unescaped);

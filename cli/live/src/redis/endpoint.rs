@@ -44,8 +44,8 @@ impl RedisEndpoint {
     pub fn parse(text: &str, password: Option<&str>, tls: &TlsOptions) -> Result<RedisEndpoint, LiveError> {
         let invalid = |error| LiveError::InvalidUrl(UrlKind::Redis, error);
         let url = parse_url(text).map_err(invalid)?;
-        let info = url
-            .clone()
+        let info = redis::parse_redis_url(text)
+            .ok_or_else(|| invalid(UrlError::WrongScheme(url.scheme().into())))?
             .into_connection_info()
             .map_err(|error| invalid(UrlError::Syntax(error.to_string().replace(" - InvalidClientConfig", ""))))?;
         let (address, tls) = match info.addr() {

@@ -11,7 +11,7 @@ use clap::{Command, CommandFactory, FromArgMatches};
 use locklab_core::i18n::Language;
 
 use crate::args::Cli;
-use crate::error::escape_controls;
+use crate::error::{escape_controls, hide_password};
 
 /// Parses the arguments. For `--help`, `--version` or a usage error, prints the text and returns the exit code.
 pub fn parse(language: Language) -> Result<Cli, ExitCode> {
@@ -36,11 +36,12 @@ fn try_parse(command: Command, args: impl Iterator<Item = OsString>) -> Result<C
     command.try_get_matches_from(args).and_then(|matches| Cli::from_arg_matches(&matches))
 }
 
-/// Recreates the error from escaped arguments, because `clap` echoes them and they may contain control characters.
+/// Recreates the error from sanitized arguments, because `clap` echoes their control characters and passwords.
 fn sanitize_error(command: Command, error: clap::Error) -> clap::Error {
     let args: Vec<String> = env::args_os().map(|argument| argument.to_string_lossy().into_owned()).collect();
-    if args.iter().all(|argument| escape_controls(argument) == *argument) {
+    let sanitize = |argument: &str| escape_controls(&hide_password(argument));
+    if args.iter().all(|argument| sanitize(argument) == *argument) {
         return error;
     }
-    try_parse(command, args.iter().map(|argument| escape_controls(argument).into())).err().unwrap_or(error)
+    try_parse(command, args.iter().map(|argument| sanitize(argument).into())).err().unwrap_or(error)
 }

@@ -8,7 +8,13 @@ use super::{
 use crate::support::{Output, locklab, locklab_with};
 
 pub fn assert_own_key_names_work(url: &str, ports: &[u16]) {
-    assert_matches_simulation(&["cli/tests/live/external/own-key-names.toml"], &["--redis", url], &[], ports);
+    let scenario = "cli/tests/live/external/own-key-names.toml";
+    assert_eq!(
+        locklab(&["run", scenario]).code,
+        Some(0),
+        "the lock is sound, so a missed key would change the verdict"
+    );
+    assert_matches_simulation(&[scenario], &["--redis", url], &[], ports);
     // Redisson also uses a channel.
     assert_matches_simulation(&["redisson/try-lock", "--lock", "redisson"], &["--redis", url], &[], ports);
 }
