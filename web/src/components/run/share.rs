@@ -47,7 +47,12 @@ impl ExportFormat {
             ExportFormat::Svg => {
                 svg(&run.scene, &Options { language, headline: Some(run.report.headline()), ..Options::default() })
             }
-            ExportFormat::Html => view::html(&run.history, &run.report, language),
+            ExportFormat::Html => view::html(
+                &run.history,
+                &run.report,
+                &locklab_core::explain::explain(&run.history, &run.report),
+                language,
+            ),
             ExportFormat::Json => run.history.to_jsonl(),
             ExportFormat::Toml => loaded.text.clone(),
         }
