@@ -291,6 +291,8 @@ pub fn fault_class(class: FaultClass, language: Language) -> &'static str {
         FaultClass::Restart => ("server restarts", "服务器重启"),
         FaultClass::RestartEmpty => ("restarts with data loss", "重启并丢失数据"),
         FaultClass::Partition => ("network partitions", "网络分区"),
+        FaultClass::SilentPartition => ("silent partitions", "静默分区"),
+        FaultClass::Reset => ("connection resets", "连接重置"),
     };
     match language {
         Language::English => english,
@@ -329,6 +331,8 @@ pub fn fault_name(class: FaultClass, language: Language) -> &'static str {
         FaultClass::Restart => ("Restart, keeping data", "重启并保留数据"),
         FaultClass::RestartEmpty => ("Restart, losing data", "重启并丢失数据"),
         FaultClass::Partition => ("Partition from Redis for 20 s", "与 Redis 断开 20 秒"),
+        FaultClass::SilentPartition => ("Drop all packets to Redis for 20 s", "与 Redis 之间丢包 20 秒"),
+        FaultClass::Reset => ("Reset the connections of", "重置连接"),
     };
     match language {
         Language::English => english,

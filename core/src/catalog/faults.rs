@@ -29,8 +29,8 @@ pub fn fault(key: &str) -> Option<&'static FaultInfo> {
 pub const ALL: &[FaultInfo] = &[
     FaultInfo {
         key: "pause",
-        english: "Pauses a client's whole process (as in a GC or VM pause), or only its task while its timers keep running.",
-        chinese: "暂停客户端的整个进程（如垃圾回收、虚拟机挂起），或只暂停业务线程而定时器继续运行。",
+        english: "Pauses a client's whole process (as in a GC or VM pause), only its task, or only its renewal timer.",
+        chinese: "暂停客户端的整个进程（如垃圾回收、虚拟机挂起），或只暂停业务线程，或只暂停续期定时器。",
         example: "pause = \"A\"\nat    = \"A.acquired + 2s\"\nfor   = \"15s\"",
     },
     FaultInfo {
@@ -53,9 +53,21 @@ pub const ALL: &[FaultInfo] = &[
     },
     FaultInfo {
         key: "partition",
-        english: "Blocks network traffic between two machines.",
-        chinese: "两台机器之间发生网络分区。",
+        english: "Blocks traffic between two machines. Connections fail immediately, or hang with silent = true.",
+        chinese: "两台机器之间发生网络分区。连接立即失败；silent = true 时则没有任何响应。",
         example: "partition = \"redis\"\nfrom      = \"A\"\nat        = \"A.acquired\"\nfor       = \"20s\"",
+    },
+    FaultInfo {
+        key: "reset",
+        english: "Resets a client's connections. It cannot tell whether a command in flight was executed.",
+        chinese: "重置客户端的连接。客户端无法得知进行中的命令是否已执行。",
+        example: "reset = \"A\"\nat    = \"A.acquire-executed\"",
+    },
+    FaultInfo {
+        key: "refuse_writes",
+        english: "Makes Redis reject all writes (NOREPLICAS) or those that need memory (OOM).",
+        chinese: "Redis 拒绝所有写入（NOREPLICAS）或需要内存的写入（OOM）。",
+        example: "refuse_writes = \"redis\"\nat            = \"A.acquired\"\nfor           = \"12s\"",
     },
     FaultInfo {
         key: "lose",

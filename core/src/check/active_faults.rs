@@ -14,6 +14,7 @@ enum Fault {
     Down(NodeId),
     Partition(Machine, Machine),
     Slow(NodeId),
+    WritesRefused(NodeId),
 }
 
 /// The faults that are currently active.
@@ -22,7 +23,7 @@ pub struct ActiveFaults {
     active: Vec<Fault>,
     /// The time of the most recent fault or recovery.
     pub last_change: Option<Time>,
-    /// The start of the current period in which some server is down or partitioned.
+    /// The start of the current period in which some server is down, partitioned or rejecting writes.
     pub unreachable_since: Option<Time>,
     /// The first server and the current master of each shard.
     masters: Arc<[(NodeId, NodeId)]>,
@@ -59,13 +60,18 @@ impl ActiveFaults {
                     );
                 }
             }
-            FaultEvent::Partitioned { from, to } => self.insert(Fault::Partition(*from, *to)),
+            FaultEvent::WritesRefused { node, error: Some(_) } => self.insert(Fault::WritesRefused(*node)),
+            FaultEvent::WritesRefused { node, error: None } => self.remove(Fault::WritesRefused(*node)),
+            FaultEvent::Partitioned { from, to, .. } => self.insert(Fault::Partition(*from, *to)),
             FaultEvent::Healed { from, to } => self.remove(Fault::Partition(*from, *to)),
             FaultEvent::Slowed { node, by } if *by == Span::ZERO => self.remove(Fault::Slow(*node)),
             FaultEvent::Slowed { node, .. } => self.insert(Fault::Slow(*node)),
             _ => {}
         }
-        let unreachable = self.active.iter().any(|fault| matches!(fault, Fault::Down(_) | Fault::Partition(..)));
+        let unreachable = self
+            .active
+            .iter()
+            .any(|fault| matches!(fault, Fault::Down(_) | Fault::WritesRefused(_) | Fault::Partition(..)));
         self.unreachable_since = unreachable.then(|| self.unreachable_since.unwrap_or(event.at));
     }
 

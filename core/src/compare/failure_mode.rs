@@ -30,6 +30,8 @@ pub enum FailureMode {
     /// The client is partitioned from the lock servers, but can still reach the resource.
     #[serde(rename = "cut-off")]
     Partition,
+/// The same, but packets are dropped without an error, so requests hang.
+SilentPartition,
     /// The master crashes and a lagging replica is promoted.
     Failover,
     /// A server restarts without its data.
@@ -56,7 +58,7 @@ pub enum FailureMode {
 
 impl FailureMode {
     /// All failure modes, in display order.
-    pub const ALL: [FailureMode; 20] = [
+    pub const ALL: [FailureMode; 21] = [
         FailureMode::CrashHolding,
         FailureMode::CrashBetween,
         FailureMode::LongWork,
@@ -65,7 +67,7 @@ impl FailureMode {
         FailureMode::LateRequest,
         FailureMode::LateRelease,
         FailureMode::LostReply,
-        FailureMode::Partition,
+        FailureMode::Partition,FailureMode::SilentPartition,
         FailureMode::Failover,
         FailureMode::RestartEmpty,
         FailureMode::ClockOne,
@@ -90,7 +92,7 @@ impl FailureMode {
             FailureMode::LateRequest => "late-request",
             FailureMode::LateRelease => "late-release",
             FailureMode::LostReply => "lost-reply",
-            FailureMode::Partition => "cut-off",
+            FailureMode::Partition => "cut-off",FailureMode::SilentPartition => "silent-partition",
             FailureMode::Failover => "failover",
             FailureMode::RestartEmpty => "restart-empty",
             FailureMode::ClockOne => "clock-one",

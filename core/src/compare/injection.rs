@@ -60,8 +60,8 @@ fn expand(baseline: &Baseline, durations: &[Span], clock_jump: Span) -> Result<V
             points_where(|point| matches!(point.activity, Activity::Sent | Activity::SentToResource)),
             vec![vec![message(MessageDirection::Request, MessageFault::Duplicated)]],
         ),
-        FailureMode::Partition => {
-            let partition = |duration| nodes.iter().map(|node| partition(*node, duration)).collect();
+        FailureMode::Partition | FailureMode::SilentPartition => {
+            let partition = |duration| nodes.iter().map(|node| partition(failure_mode, *node, duration)).collect();
             (everywhere, durations.iter().copied().map(Some).chain([None]).map(partition).collect())
         }
         FailureMode::Failover => {
@@ -128,7 +128,7 @@ fn check_applicable(failure_mode: FailureMode, baseline: &Baseline) -> Result<()
     let has_lock = plan.lock.guarantees.exclusion;
     let is_server_fault = matches!(
         failure_mode,
-        FailureMode::Partition
+        FailureMode::Partition | FailureMode::SilentPartition
             | FailureMode::Failover
             | FailureMode::RestartEmpty
             | FailureMode::ClockOne
@@ -194,8 +194,9 @@ fn message(direction: MessageDirection, fault: MessageFault) -> FaultKind {
     FaultKind::Message { client: FAULTY_CLIENT, direction, fault }
 }
 
-fn partition(node: NodeId, duration: Option<Span>) -> FaultKind {
-    FaultKind::Partition { from: Machine::Client(FAULTY_CLIENT), to: Machine::Node(node), duration }
+fn partition(failure_mode: FailureMode, node: NodeId, duration: Option<Span>) -> FaultKind {
+let (from, to) = (Machine::Client(FAULTY_CLIENT), Machine::Node(node));
+match failure_mode { FailureMode::SilentPartition => FaultKind::SilentPartition { from, to, duration }, _ => FaultKind::Partition { from, to, duration } }
 }
 
 fn jump(machine: Machine, by: i64) -> FaultKind {

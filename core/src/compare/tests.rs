@@ -18,7 +18,7 @@ fn expected_phrases(failure_mode: FailureMode) -> &'static [&'static str] {
         FailureMode::Pause | FailureMode::PauseAfterCheck => &["A was paused"],
         FailureMode::LateRequest | FailureMode::LateRelease => &["was delayed"],
         FailureMode::LostReply => &["was lost"],
-        FailureMode::Partition => &["a network partition separated"],
+        FailureMode::Partition => &["a network partition separated"],FailureMode::SilentPartition => &["began to drop all packets"],
         FailureMode::Failover => &["was promoted to master"],
         FailureMode::RestartEmpty => &["restarted without its data"],
         FailureMode::ClockOne | FailureMode::ClockMajority | FailureMode::ClockClient => &["clock jumped"],

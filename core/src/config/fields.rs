@@ -103,6 +103,16 @@ impl<'t> Fields<'t> {
         integer(self.value(key)?, bounds, diagnostics)
     }
 
+    /// Reads `true` or `false`.
+    pub(crate) fn boolean(&self, key: &str, diagnostics: &mut Diagnostics) -> Option<bool> {
+        let value = self.value(key)?;
+        let DeValue::Boolean(flag) = value.get_ref() else {
+            wrong_type(value.span(), ("a boolean", "布尔值"), value.get_ref(), diagnostics);
+            return None;
+        };
+        Some(*flag)
+    }
+
     /// Reads a string and looks it up in `names`.
     pub(crate) fn one_of<T: Copy>(&self, key: &str, names: &[(&str, T)], diagnostics: &mut Diagnostics) -> Option<T> {
         let string = self.string(key, diagnostics)?;

@@ -67,7 +67,49 @@ pub fn describe(explainer: &Explainer, position: usize, at: Time, fault: &FaultE
         FaultEvent::Promoted { node } => {
             tr!("At {at}, {node} was promoted to master.", "{at}时，{node} 被提升为主节点。", at, node = server(node))
         }
-        FaultEvent::Partitioned { from, to } => tr!(
+        FaultEvent::Partitioned { from, to, silent: true } => tr!(
+            "At {at}, the network began to drop all packets between {from} and {to}.",
+            "{at}时，{from} 与 {to} 之间的数据包被静默丢弃。",
+            at,
+            from = names::machine(header, *from),
+            to = names::machine(header, *to)
+        ),
+        FaultEvent::Reset { client, node: Some(node) } => tr!(
+            "At {at}, {client}'s connection to {node} was reset.",
+            "{at}时，{client} 到 {node} 的连接被重置。",
+            at,
+            client = names::client(header, *client),
+            node = server(node)
+        ),
+        FaultEvent::Reset { client, node: None } => tr!(
+            "At {at}, {client}'s connections were reset.",
+            "{at}时，{client} 的连接被重置。",
+            at,
+            client = names::client(header, *client)
+        ),
+        FaultEvent::RenewalStarved { client, active: true } => tr!(
+            "At {at}, {client}'s renewal timer stopped while its work continued.",
+            "{at}时，{client} 的续期定时器停止，工作仍在继续。",
+            at,
+            client = names::client(header, *client)
+        ),
+        FaultEvent::RenewalStarved { client, active: false } => tr!(
+            "At {at}, {client}'s renewal timer resumed.",
+            "{at}时，{client} 的续期定时器恢复。",
+            at,
+            client = names::client(header, *client)
+        ),
+        FaultEvent::WritesRefused { node, error: Some(error) } => tr!(
+            "At {at}, {node} began to reject writes with {code}.",
+            "{at}时，{node} 开始以 {code} 拒绝写入。",
+            at,
+            node = server(node),
+            code = error.code()
+        ),
+        FaultEvent::WritesRefused { node, error: None } => {
+            tr!("At {at}, {node} accepted writes again.", "{at}时，{node} 恢复接受写入。", at, node = server(node))
+        }
+        FaultEvent::Partitioned { from, to, .. } => tr!(
             "At {at}, a network partition separated {from} from {to}.",
             "{at}时，{from} 与 {to} 之间发生网络分区。",
             at,

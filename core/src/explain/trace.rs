@@ -291,7 +291,7 @@ fn index_calls(history: &History) -> (Vec<Call<'_>>, BTreeMap<usize, usize>) {
             EventKind::RequestFailed {
                 client,
                 request,
-                reason: LossReason::Disconnected | LossReason::TimedOut,
+                reason: LossReason::Disconnected | LossReason::TimedOut | LossReason::Cancelled,
                 ..
             } => {
                 if let Some(index) = requests.get(&(client, request)) {

@@ -85,7 +85,9 @@ pub fn scenario_durations(scenario: &Scenario) -> FaultDurations {
 
 fn fault_duration(kind: &FaultKind) -> Option<Span> {
     match kind {
-        FaultKind::Pause { duration, .. } | FaultKind::Partition { duration, .. } => *duration,
+        FaultKind::Pause { duration, .. }
+        | FaultKind::Partition { duration, .. }
+        | FaultKind::SilentPartition { duration, .. } => *duration,
         FaultKind::Failover { after, .. } => Some(*after),
         FaultKind::Down { restart, .. } => *restart,
         FaultKind::ClockJump { by, .. } => Some(Span(by.unsigned_abs())),
@@ -113,6 +115,8 @@ pub fn fault_class(fault: &Fault, keeps_data: bool) -> Option<FaultClass> {
             false => FaultClass::RestartEmpty,
         },
         FaultKind::Partition { .. } => FaultClass::Partition,
+        FaultKind::SilentPartition { .. } => FaultClass::SilentPartition,
+        FaultKind::Reset { .. } => FaultClass::Reset,
         FaultKind::Message { direction, fault, .. } => match (direction, fault) {
             (MessageDirection::Request, MessageFault::Lost) => FaultClass::LostRequest,
             (MessageDirection::Reply, MessageFault::Lost) => FaultClass::LostReply,
@@ -125,6 +129,8 @@ pub fn fault_class(fault: &Fault, keeps_data: bool) -> Option<FaultClass> {
         | FaultKind::Promote { .. }
         | FaultKind::ClockDrift { .. }
         | FaultKind::Slow { .. }
+        | FaultKind::StarveRenewal { .. }
+        | FaultKind::RefuseWrites { .. }
         | FaultKind::Evict { .. }
         | FaultKind::FlushScripts { .. }
         | FaultKind::Operator { .. } => return None,

@@ -155,6 +155,7 @@ fn with_duration(injected: &InjectedFault) -> FaultKind {
     match injected.kind.clone() {
         FaultKind::Pause { client, worker_only, .. } => FaultKind::Pause { client, worker_only, duration },
         FaultKind::Partition { from, to, .. } => FaultKind::Partition { from, to, duration },
+        FaultKind::SilentPartition { from, to, .. } => FaultKind::SilentPartition { from, to, duration },
         FaultKind::Failover { to, .. } => FaultKind::Failover { to, after: duration.unwrap_or(FOREVER) },
         // `data_kept` has no meaning without a restart.
         FaultKind::Down { node, data_kept: data_kept @ Some(_), .. } => {

@@ -141,6 +141,8 @@ pub enum LossReason {
     Disconnected,
     /// The client timed out and closed the connection.
     TimedOut,
+    /// The application cancelled the operation, and the client closed the connection.
+    Cancelled,
 }
 
 /// An event as observed by a client.

@@ -43,8 +43,19 @@ pub enum FaultEvent {
     Promoted { node: NodeId },
     /// A former master became a replica of `master`, whose data replaces its own.
     Demoted { node: NodeId, master: NodeId },
-    /// The network between two machines was partitioned.
-    Partitioned { from: Machine, to: Machine },
+    /// The network between two machines was partitioned. Unless it is `silent`, their connections were reset.
+    Partitioned {
+        from: Machine,
+        to: Machine,
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        silent: bool,
+    },
+    /// A client's connections to `node`, or to every server, were reset.
+    Reset { client: ClientId, node: Option<NodeId> },
+    /// A client's renewal timers stopped (`active`) or resumed, while its work continued.
+    RenewalStarved { client: ClientId, active: bool },
+    /// A server began to reject writes with `error`. `None` ends the fault.
+    WritesRefused { node: NodeId, error: Option<WriteError> },
     /// A partition healed.
     Healed { from: Machine, to: Machine },
     /// A fault affected a request to a server or to the resource.
@@ -75,4 +86,24 @@ pub enum MessageFault {
     Delayed(Span),
     /// The message is delivered twice.
     Duplicated,
+}
+
+/// The reason that a Redis server rejects writes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum WriteError {
+    /// `min-replicas-to-write` is not met. Every write fails, as it does with `READONLY` and `MISCONF`.
+    NoReplicas,
+    /// `maxmemory` is reached. Deleting a key and changing its expiry still work.
+    OutOfMemory,
+}
+
+impl WriteError {
+    /// Returns the first word of the error reply.
+    pub fn code(self) -> &'static str {
+        match self {
+            WriteError::NoReplicas => "NOREPLICAS",
+            WriteError::OutOfMemory => "OOM",
+        }
+    }
 }

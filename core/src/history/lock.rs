@@ -56,6 +56,8 @@ pub enum LockFailure {
     TimedOut,
     /// The connection was refused or reset.
     Disconnected,
+    /// The application cancelled the operation. Its commands may or may not have been executed.
+    Cancelled,
     /// The server replied with this error code. See also [`LockFailure::UNEXPECTED`].
     Error(Arc<str>),
 }

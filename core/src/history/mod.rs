@@ -20,7 +20,7 @@ pub use environment::{Environment, EnvironmentClock};
 pub use event::{
     ClientEvent, CodeLocation, EndReason, Event, EventKind, KeyChange, LeaveReason, LossReason, Phase, Section,
 };
-pub use fault::{FaultEvent, Machine, MessageFault};
+pub use fault::{FaultEvent, Machine, MessageFault, WriteError};
 pub use grant::{GrantEnd, GrantEvent, GrantId};
 pub use header::{ClientInfo, Guarantees, Guard, Header, LockInfo, NodeInfo, NodeRole, ResourceInfo, ResourceKind};
 pub use jsonl::{HistoryError, HistoryErrorKind};

@@ -51,6 +51,7 @@ impl Ids<'_> {
         match fault {
             FaultEvent::Paused { client, .. }
             | FaultEvent::Resumed { client }
+            | FaultEvent::RenewalStarved { client, .. }
             | FaultEvent::Crashed { client }
             | FaultEvent::Restarted { client } => self.client(*client),
             FaultEvent::Demoted { node, master } => self.node(*node).and(self.node(*master)),
@@ -59,10 +60,12 @@ impl Ids<'_> {
             | FaultEvent::FailureDetected { node }
             | FaultEvent::Promoted { node }
             | FaultEvent::Slowed { node, .. }
+            | FaultEvent::WritesRefused { node, .. }
             | FaultEvent::Evicted { node, .. }
             | FaultEvent::ScriptsFlushed { node }
             | FaultEvent::Operator { node, .. } => self.node(*node),
-            FaultEvent::Partitioned { from, to } | FaultEvent::Healed { from, to } => {
+            FaultEvent::Reset { client, node } => self.client(*client).and(node.map_or(Ok(()), |node| self.node(node))),
+            FaultEvent::Partitioned { from, to, .. } | FaultEvent::Healed { from, to } => {
                 self.machine(*from).and(self.machine(*to))
             }
             FaultEvent::Request { client, to, .. } | FaultEvent::Reply { client, to, .. } => {

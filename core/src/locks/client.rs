@@ -18,9 +18,22 @@ pub enum Input {
     Acquire {
         /// How long to keep trying. `None` retries forever; zero makes a single attempt.
         wait: Option<Span>,
+        /// The lease duration of this acquisition, instead of [`Params::ttl`](super::Params::ttl).
+        ttl: Option<Span>,
     },
     /// Release the lock.
     Release,
+    /// Renew the lease now, which also restarts the watchdog's interval. Ends with `Renewed`, `RenewFailed` or `Lost`.
+    Extend {
+        /// The new lease duration, instead of that of the acquisition.
+        ttl: Option<Span>,
+    },
+    /// Fail the acquire or release in progress immediately, without cleaning up.
+    Cancel,
+    /// Stop (`true`) or resume (`false`) the renewal timer. An overdue renewal starts when it resumes.
+    StarveRenewal(bool),
+    /// Another thread stored its owner token in the lock object, replacing this client's.
+    SharedToken(Arc<str>),
     /// Check with the service whether the lock is still held. The result is reported as a [`LockEvent`].
     Check,
     /// A server replied to a request.
@@ -39,6 +52,11 @@ pub enum Input {
     },
     /// The connection was refused or reset. The command may or may not have been executed.
     Disconnected {
+        /// The request that failed.
+        request: LockRequestId,
+    },
+    /// The Redis client's read timeout expired. The command may or may not have been executed.
+    TimedOut {
         /// The request that failed.
         request: LockRequestId,
     },
@@ -87,6 +105,23 @@ pub enum Output {
     },
 }
 
+/// A way of using a lock that not every client supports.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Capability {
+    /// A TTL in [`Input::Acquire`].
+    TtlPerAcquire,
+    /// [`Input::Extend`].
+    Extend,
+    /// [`Input::Cancel`].
+    Cancel,
+    /// [`Input::SharedToken`].
+    SharedToken,
+    /// A renewal timer, for [`Input::StarveRenewal`] to stop.
+Watchdog,
+/// Several threads in one process.
+    Threads,
+}
+
 /// A sans-I/O lock client.
 ///
 /// # Contract
@@ -95,11 +130,11 @@ pub enum Output {
 ///
 /// 1. After each `handle`, the driver calls `poll` until it returns [`Output::Wait`]. The only input allowed in between
 ///    is `Chosen`, which must immediately follow [`Output::Choose`].
-/// 2. `Acquire` and `Check` require that no other operation is in progress. `Check` and `Release` require an earlier
-///    successful acquire, although the lock may have been lost since. `Release` may overlap a renewal.
+/// 2. `Acquire`, `Check` and `Extend` require that no other operation is in progress. `Release` may overlap a renewal,
+///    and may follow a failed acquire. Inputs that need a [`Capability`] go only to clients that have it.
 /// 3. Each acquire ends with exactly one [`LockEvent`]: `Acquired`, `Reentered` or `AcquireFailed`. So does each
 ///    release: `Released`, `ReleasedNested` or `ReleaseFailed`.
-/// 4. Each request receives at most one `Reply` or `Disconnected`, and neither after its `Cancel`.
+/// 4. Each request receives at most one `Reply`, `Disconnected` or `TimedOut`, and none after its `Cancel`.
 /// 5. A fault triggered by an event is injected before the next `poll`, and polling continues when the client resumes.
 ///    Any amount of time may therefore pass between two outputs.
 /// 6. The client's only source of time is `now`, and its only source of randomness is [`Output::Choose`].
@@ -109,4 +144,14 @@ pub trait LockClient {
 
     /// Returns the next output.
     fn poll(&mut self) -> Output;
+
+    /// Returns the owner token of the latest acquisition, if the client has [`Capability::SharedToken`].
+    fn owner_token(&self) -> Option<Arc<str>> {
+        None
+    }
+
+    /// Returns whether the client has a capability.
+    fn supports(&self, capability: Capability) -> bool {
+        matches!(capability, Capability::Threads | Capability::Watchdog)
+    }
 }

@@ -102,7 +102,7 @@ proptest! {
                 Action::Application(_) if index >= random_count => continue,
                 Action::Application(0) if !checker.busy() => {
                     checker.acquiring = true;
-                    Input::Acquire { wait: Some(Span::from_secs(1)) }
+                    Input::Acquire { wait: Some(Span::from_secs(1)), ttl: None }
                 }
                 Action::Application(1) if !checker.busy() && checker.holds > 0 => {
                     checker.checking = true;

@@ -1,9 +1,11 @@
 //! Enum dispatch over all lock clients.
 
 use std::hash::Hasher;
+use std::sync::Arc;
 
 use super::{
-    Consul, Etcd, Input, Interpreter, Kubernetes, LockClient, MultiLock, Output, Redisson, Redlock, ZooKeeper,
+    Capability, Consul, Etcd, Input, Interpreter, Kubernetes, LockClient, MultiLock, Output, Redisson, Redlock,
+    ZooKeeper,
 };
 use crate::time::LocalTime;
 
@@ -52,6 +54,18 @@ macro_rules! clients {
             fn poll(&mut self) -> Output {
                 match self {
                     $(Client::$name(client) => client.poll(),)+
+                }
+            }
+
+            fn owner_token(&self) -> Option<Arc<str>> {
+                match self {
+                    $(Client::$name(client) => client.owner_token(),)+
+                }
+            }
+
+            fn supports(&self, capability: Capability) -> bool {
+                match self {
+                    $(Client::$name(client) => client.supports(capability),)+
                 }
             }
         }

@@ -15,6 +15,7 @@
 //!   needs to implement `single_service::Protocol`.
 
 mod client;
+mod connection;
 mod consul;
 #[cfg(test)]
 mod contract_tests;
@@ -37,7 +38,8 @@ mod tables;
 mod test_support;
 mod zookeeper;
 
-pub use client::{Input, LockClient, LockRequestId, Output};
+pub use client::{Capability, Input, LockClient, LockRequestId, Output};
+pub use connection::ConnectionPolicy;
 pub use consul::Consul;
 pub use dispatch::Client;
 pub use dsl::interpreter::{Interpreter, MAX_RENEWALS, RENEW_EVERY};

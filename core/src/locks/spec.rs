@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::dsl::{Definition, DefinitionError, MAX_PERMITS, Part};
-use super::{Client, HolderRule, Identity, Interpreter, MAX_RENEWALS, Params, RENEW_EVERY, TokenFormat, Value};
+use super::{Client,ConnectionPolicy, Redlock, HolderRule, Identity, Interpreter, MAX_RENEWALS, Params, RENEW_EVERY, TokenFormat, Value};
 use crate::history::{Guarantees, Mode};
 use crate::i18n::{Text, nearest};
 use crate::time::Span;
@@ -82,6 +82,8 @@ pub struct Defaults {
     pub timeout: Option<Span>,
     /// The format of the owner token.
     pub token: TokenFormat,
+    /// The behavior of the Redis client.
+    pub connection: ConnectionPolicy,
 }
 
 impl Default for Defaults {
@@ -92,6 +94,7 @@ impl Default for Defaults {
             jitter: Span::ZERO,
             timeout: None,
             token: TokenFormat::Unique,
+            connection: ConnectionPolicy::default(),
         }
     }
 }
@@ -162,7 +165,8 @@ impl LockSpec {
         let parameters = definition_parameters(&definition);
         let guarantees =
             Guarantees { exclusion: true, fencing: definition.issues_fencing_tokens(), max_overtakes: None };
-        Ok(LockSpec {
+        let is_quorum = definition.quorum;
+        let spec = LockSpec {
             name: name.into(),
             aliases: &[],
             category: LockCategory::Algorithm,
@@ -175,7 +179,8 @@ impl LockSpec {
             defaults: Defaults::default(),
             parameters,
             implementation: Implementation::Interpreted(Arc::new(definition)),
-        })
+        };
+        Ok(if is_quorum { super::redlock::on_quorum(spec) } else { spec })
     }
 
     /// Builds a client, using defaults for unset parameters. `params` must have passed [`check`](Self::check).
@@ -187,6 +192,9 @@ impl LockSpec {
             }
         }
         match &self.implementation {
+            Implementation::Interpreted(definition) if definition.quorum => {
+                Client::Redlock(Redlock::from_definition(definition.clone(), &params, identity))
+            }
             Implementation::Interpreted(definition) => {
                 let definition =
                     definition.shared.as_ref().filter(|_| identity.mode == Mode::Shared).unwrap_or(definition);
@@ -238,7 +246,7 @@ impl LockSpec {
 
     /// Returns the default parameters for locking `key` on `nodes`.
     pub fn default_params(&self, key: Arc<str>, nodes: Vec<crate::wire::NodeId>) -> Params {
-        let Defaults { ttl, retry, jitter, timeout, token } = self.defaults;
+        let Defaults { ttl, retry, jitter, timeout, token, connection: _ } = self.defaults;
         Params { key, ttl, retry, backoff: Span::ZERO, jitter, timeout, token, nodes, extra: Default::default() }
     }
 

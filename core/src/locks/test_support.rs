@@ -87,7 +87,7 @@ impl Harness {
     }
 
     pub fn acquire(&mut self, wait: Option<Span>) -> &mut Harness {
-        self.handle(Input::Acquire { wait })
+        self.handle(Input::Acquire { wait, ttl: None })
     }
 
     pub fn release(&mut self) -> &mut Harness {

@@ -9,16 +9,17 @@ use toml_edit::{Array, ArrayOfTables, DocumentMut, InlineTable, Item, Table, Tom
 pub fn with_fault(text: &str, keys: &[(&str, &str)]) -> Result<String, TomlError> {
     let mut document: DocumentMut = text.parse()?;
     let faults = document.entry("fault").or_insert_with(|| Item::ArrayOfTables(ArrayOfTables::new()));
+    let to_value = |text: &str| text.parse::<bool>().map_or_else(|_| Value::from(text), Value::from);
     match faults {
         Item::Value(Value::Array(faults)) => {
-            let keys = keys.iter().map(|(key, value)| ((*key).to_owned(), Value::from(*value)));
+            let keys = keys.iter().map(|(key, value)| ((*key).to_owned(), to_value(value)));
             faults.push(InlineTable::from_iter(keys));
         }
         Item::ArrayOfTables(faults) => {
             let mut fault = Table::new();
             fault.decor_mut().set_prefix("\n");
             keys.iter().for_each(|(key, value)| {
-                fault.insert(key, Item::Value(Value::from(*value)));
+                fault.insert(key, Item::Value(to_value(value)));
             });
             faults.push(fault);
         }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::Milestone;
-use crate::history::{Machine, MessageFault};
+use crate::history::{Machine, MessageFault, WriteError};
 use crate::time::Span;
 use crate::wire::{ClientId, Command, NodeId};
 
@@ -32,6 +32,14 @@ pub enum FaultKind {
     Promote { to: NodeId },
     /// Partitions two machines from each other.
     Partition { from: Machine, to: Machine, duration: Option<Span> },
+    /// Drops all packets between two machines without resetting their connections.
+    SilentPartition { from: Machine, to: Machine, duration: Option<Span> },
+    /// Resets a client's connections to `node`, or to every server. Messages in flight are lost.
+    Reset { client: ClientId, node: Option<NodeId> },
+    /// Stops a client's renewal timers while its work continues.
+    StarveRenewal { client: ClientId, duration: Option<Span> },
+    /// Makes a Redis server reject writes with `error`.
+    RefuseWrites { node: NodeId, error: WriteError, duration: Option<Span> },
     /// Drops, delays or duplicates the message that the trigger refers to, or else the client's next message.
     Message { client: ClientId, direction: MessageDirection, fault: MessageFault },
     /// Moves a wall clock by `by` microseconds.
@@ -52,17 +60,21 @@ impl FaultKind {
     /// Returns the machine that must be running for the fault to take effect, if any.
     pub fn target(&self) -> Option<Machine> {
         match self {
-            FaultKind::Pause { client, .. } | FaultKind::Crash { client, .. } | FaultKind::Message { client, .. } => {
-                Some(Machine::Client(*client))
-            }
+            FaultKind::Pause { client, .. }
+            | FaultKind::Crash { client, .. }
+            | FaultKind::Message { client, .. }
+            | FaultKind::Reset { client, .. }
+            | FaultKind::StarveRenewal { client, .. } => Some(Machine::Client(*client)),
             FaultKind::Down { node, .. }
             | FaultKind::Slow { node, .. }
+            | FaultKind::RefuseWrites { node, .. }
             | FaultKind::Evict { node, .. }
             | FaultKind::FlushScripts { node }
             | FaultKind::Operator { node, .. } => Some(Machine::Node(*node)),
             FaultKind::Failover { .. } => Some(Machine::Node(NodeId(0))),
             FaultKind::Promote { .. }
             | FaultKind::Partition { .. }
+            | FaultKind::SilentPartition { .. }
             | FaultKind::ClockJump { .. }
             | FaultKind::ClockDrift { .. } => None,
         }

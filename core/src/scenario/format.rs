@@ -45,6 +45,21 @@ impl Formatter<'_> {
                 let (from, to) = (self.machine(*from), self.machine(*to));
                 format!("partition = \"{from}\", from = \"{to}\"{}", span("for", *duration))
             }
+            FaultKind::SilentPartition { from, to, duration } => {
+                let (from, to) = (self.machine(*from), self.machine(*to));
+                format!("partition = \"{from}\", from = \"{to}\", silent = true{}", span("for", *duration))
+            }
+            FaultKind::Reset { client, node } => {
+                let on = node.map_or(String::new(), |node| format!(", on = \"{}\"", self.node(node)));
+                format!("reset = \"{}\"{on}", self.client(*client))
+            }
+            FaultKind::StarveRenewal { client, duration } => {
+                format!("pause = \"{}\"{}, stops = \"renewal\"", self.client(*client), span("for", *duration))
+            }
+            FaultKind::RefuseWrites { node, error, duration } => {
+                let (node, error) = (self.node(*node), error.code());
+                format!("refuse_writes = \"{node}\", error = \"{error}\"{}", span("for", *duration))
+            }
             FaultKind::Message { client, direction, fault } => {
                 let direction = match direction {
                     MessageDirection::Request => "request",

@@ -26,8 +26,8 @@ pub use parse::{MAX_LATENCY, fault_keys, file_keys};
 pub use replication::{FailoverMode, MAX_SHARDS, Replication};
 pub use set::{SetError, set, settings};
 pub use settings::{
-    ClientSettings, DatabaseSettings, LinkSettings, LockSettings, Memory, NetworkSettings, Persistence, ResourceHome,
-    ResourceSettings, ServerSettings, Topology,
+    ClientSettings, ConnectionSettings, DatabaseSettings, LinkSettings, LockSettings, Memory, NetworkSettings,
+    Persistence, ResourceHome, ResourceSettings, ServerSettings, Topology,
 };
 pub use verify::ExpectationDiff;
 

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use super::{FailoverMode, Replication};
 use crate::history::{CellId, Guard, Machine, Mode, ResourceKind};
-use crate::locks::{TokenFormat, Value};
 use crate::servers::redis::Version;
+use crate::locks::{ConnectionPolicy, LockSpec, TokenFormat, Value};
 use crate::time::{Span, Time};
 use crate::wire::{LockId, NodeId, slot_shard};
 use crate::worker::{Reaction, Step};
@@ -157,10 +157,59 @@ pub struct LockSettings {
     pub jitter: Span,
     /// The request timeout. Without one, a client waits until the connection closes.
     pub timeout: Option<Span>,
+    /// Overrides for the Redis client under the lock.
+    pub connection: ConnectionSettings,
     /// The way in which owner tokens are generated.
     pub token: TokenFormat,
     /// Lock-specific parameters.
     pub extra: BTreeMap<String, Value>,
+}
+
+impl LockSettings {
+    /// Returns the `timeout` for `lock`. A library with its own Redis client does not inherit another lock's default.
+    pub fn timeout_for(&self, lock: &LockSpec) -> Option<Span> {
+        self.timeout.filter(|_| self.connection.has_explicit_timeout || !lock.defaults.connection.is_active())
+    }
+
+    /// Returns the defaults of the Redis client under `lock`, with the scenario's overrides.
+    pub fn connection_policy(&self, lock: &LockSpec) -> ConnectionPolicy {
+        let (settings, defaults) = (self.connection, lock.defaults.connection);
+        let scaled = |span: Span| Span(span.0 / settings.time_scale.max(1));
+        // A default read timeout must not cut a longer `timeout` short.
+        let default_timeout = defaults.read_timeout.filter(|_| !settings.has_explicit_timeout);
+        ConnectionPolicy {
+            read_timeout: settings.read_timeout.unwrap_or(default_timeout).map(scaled),
+            reconnects: settings.reconnects.unwrap_or(defaults.reconnects),
+            resends: settings.resends.unwrap_or(defaults.resends),
+            reconnect_delay: scaled(settings.reconnect_delay.unwrap_or(defaults.reconnect_delay)),
+            max_reconnect_delay: settings.reconnect_delay.map_or(scaled(defaults.max_reconnect_delay), scaled),
+            ..defaults
+        }
+    }
+}
+
+/// Overrides for the fields of a [`ConnectionPolicy`]. `None` keeps the default of whichever lock runs.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct ConnectionSettings {
+    /// The read timeout. `Some(None)` waits forever.
+    pub read_timeout: Option<Option<Span>>,
+    /// The number of retries after a refused connection, up to 1,000.
+    pub reconnects: Option<u16>,
+    /// The number of retries after a reset or a read timeout, up to 1,000.
+    pub resends: Option<u16>,
+    /// A constant delay before each retry.
+    pub reconnect_delay: Option<Span>,
+    /// Whether the scenario sets [`LockSettings::timeout`].
+    pub has_explicit_timeout: bool,
+    /// If above 1, divides all durations of the policy, including its defaults.
+    pub time_scale: u64,
+}
+
+impl ConnectionSettings {
+    /// Returns whether the scenario overrides any field of the policy.
+    pub fn has_overrides(&self) -> bool {
+        self.read_timeout.is_some() || self.reconnect_delay.is_some() || self.reconnects.or(self.resends).is_some()
+    }
 }
 
 /// The protected resource.
@@ -197,6 +246,10 @@ pub enum ResourceHome {
 pub struct ClientSettings {
     /// The client's name.
     pub name: Arc<str>,
+    /// The process of which the client is a thread, or `None` if it has its own.
+    pub process: Option<Arc<str>>,
+    /// Whether the owner token is stored in a lock object that the threads of the process share.
+    pub shares_token: bool,
     /// The start time.
     pub starts: Time,
     /// The number of iterations of `steps`.

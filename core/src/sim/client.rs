@@ -1,19 +1,17 @@
-//! Drives the clients: inputs, outputs, timers, pauses and crashes.
+//! Drives the clients: inputs, outputs and timers.
 
 use std::sync::Arc;
 
 use super::Backend;
 use super::adversary::InjectionPoint;
-use super::queue::Rank;
-use super::server::DisconnectKind;
 use super::sink::Sink;
-use super::state::{ClientItem, Message, Paused, Pending, Recovery};
+use super::state::{ClientItem, Message, Paused, Pending};
 use super::world::World;
-use crate::history::{ClientEvent, EventKind, FaultEvent, LeaveReason, LossReason, Machine, Operation, Phase};
+use crate::history::{ClientEvent, EventKind, LossReason, Machine, Operation, Phase};
 use crate::resource::{ResourceRequest, operation_of_statement};
 use crate::scenario::Topology;
-use crate::time::{Span, Time};
-use crate::wire::{ClientId, Command, NodeId, Reply, RequestId};
+use crate::time::Time;
+use crate::wire::{ClientId, Command, Reply, RequestId};
 use crate::worker::{Input, Output};
 
 impl<B: Backend, S: Sink> World<B, S> {
@@ -47,6 +45,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             ClientItem::Reply { request, .. }
             | ClientItem::ResourceReply { request, .. }
             | ClientItem::Disconnected { request }
+            | ClientItem::Refused { request }
                 if !state.complete_request(request) =>
             {
                 return Ok(());
@@ -72,6 +71,8 @@ impl<B: Backend, S: Sink> World<B, S> {
                 Input::Push { from: node, message: Arc::unwrap_or_clone(message) }
             }
             ClientItem::Disconnected { request } => Input::Disconnected { request },
+            ClientItem::Refused { request } => Input::Refused { request },
+            ClientItem::Local(input) => Arc::unwrap_or_clone(input),
             ClientItem::DeferredReply { request, reply } => {
                 Input::Reply { request, reply: Arc::unwrap_or_clone(reply) }
             }
@@ -85,7 +86,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         self.drain(client, Some(input))
     }
 
-    fn drain(&mut self, client: ClientId, mut input: Option<Input>) -> Result<(), B::Error> {
+    pub(super) fn drain(&mut self, client: ClientId, mut input: Option<Input>) -> Result<(), B::Error> {
         loop {
             if !self.is_running(client) {
                 self.client(client).interrupted = true;
@@ -100,6 +101,7 @@ impl<B: Backend, S: Sink> World<B, S> {
                     if phase == Phase::Resource {
                         self.emit_resource_request(client, request, operation_of(&command));
                     }
+                    self.client(client).just_reset = 0;
                     self.inject_at(InjectionPoint::Sent(client))?;
                     self.send(client, node, Message { request, phase, command });
                 }
@@ -108,7 +110,8 @@ impl<B: Backend, S: Sink> World<B, S> {
                     self.inject_triggered()?;
                     self.send_to_resource(client, request, resource_request);
                 }
-                Ok(Output::Cancel { request }) => self.cancel(client, request)?,
+                Ok(Output::Cancel { request, reason }) => self.cancel(client, request, reason)?,
+                Ok(Output::ShareToken { lock, token }) => self.share_token(client, lock, token)?,
                 Ok(Output::Event(event)) => {
                     self.track_client_event(client, &event);
                     let point = self.adversary.is_some().then(|| InjectionPoint::after(client, &event));
@@ -131,14 +134,18 @@ impl<B: Backend, S: Sink> World<B, S> {
         self.emit(|| EventKind::Client { client, event: ClientEvent::ResourceRequest { request, operation, cell } });
     }
 
-    fn cancel(&mut self, client: ClientId, request: RequestId) -> Result<(), B::Error> {
+    fn cancel(&mut self, client: ClientId, request: RequestId, reason: LossReason) -> Result<(), B::Error> {
         let outstanding = self.client(client).outstanding.iter().find(|(id, _)| *id == request);
         let Some((_, node)) = outstanding.copied() else { return Ok(()) };
         self.client(client).complete_request(request);
+        self.drop_abandoned_messages(client);
         let Some(node) = node else { return Ok(()) };
-        self.emit(|| EventKind::RequestFailed { client, node, request, reason: LossReason::TimedOut });
-        // Cancelling a statement closes the connection, which ends the session and its lock waits.
-        if self.plan.topology == Topology::Database {
+        self.emit(|| EventKind::RequestFailed { client, node, request, reason });
+        // Closing the connection ends a database session, and keeps an abandoned BLPOP from taking an element.
+        let mut pops = self.nodes[usize::from(node.0)].blocked.iter().filter(|blocked| blocked.replicas.is_none());
+        let is_popping =
+            self.plan.topology.is_redis() && pops.any(|pop| (pop.client, pop.request) == (client, request));
+        if self.plan.topology == Topology::Database || is_popping {
             self.client(client).connected.retain(|connected| *connected != node);
             self.close_connection(client, node)?;
         }
@@ -195,142 +202,9 @@ impl<B: Backend, S: Sink> World<B, S> {
         self.set_timer(client, until);
     }
 
-    /// Starts or restarts a client process.
-    pub(super) fn start_client(&mut self, client: ClientId) -> Result<(), B::Error> {
-        let state = self.client(client);
-        if state.up {
-            return Ok(());
-        }
-        state.up = true;
-        state.incarnation += 1;
-        state.paused = Paused::No;
-        state.interrupted = false;
-        state.finished = false;
-        let (incarnation, holds) = (state.incarnation, state.holds);
-        self.discover_masters(client);
-        self.backend.spawn(client, incarnation, holds)?;
-        if incarnation > 1 {
-            self.emit(|| EventKind::Fault(FaultEvent::Restarted { client }));
-        }
-        self.feed_input(client, Input::Start)
-    }
-
-    /// Crashes a client. Returns `false` if it was not up.
-    pub(super) fn crash(&mut self, client: ClientId, restart: Option<Span>) -> Result<bool, B::Error> {
-        if !self.client(client).up {
-            return Ok(false);
-        }
-        self.emit(|| EventKind::Fault(FaultEvent::Crashed { client }));
-        let state = self.client(client);
-        state.up = false;
-        state.backlog.clear();
-        state.outstanding.clear();
-        state.connected.clear();
-        state.broken.clear();
-        state.wake_at = None;
-        for (lock, hold) in std::mem::take(&mut state.critical_sections) {
-            self.emit(|| EventKind::Client {
-                client,
-                event: ClientEvent::Left { lock, hold, reason: LeaveReason::Crashed },
-            });
-        }
-        self.backend.kill(client)?;
-        for node in 0..self.nodes.len() {
-            self.close_connection(client, NodeId(node as u8))?;
-        }
-        if let Some(restart) = restart {
-            self.queue.push(self.now + restart, Rank::FAULT, Pending::Recovery(Recovery::Restart(client)));
-        }
-        Ok(true)
-    }
-
-    /// Pauses a client's process, or only its worker. Returns `false` if it is down or already paused.
-    pub(super) fn pause(
-        &mut self,
-        client: ClientId,
-        worker_only: bool,
-        duration: Option<Span>,
-    ) -> Result<bool, B::Error> {
-        let state = self.client(client);
-        if !state.up || state.paused != Paused::No {
-            return Ok(false);
-        }
-        state.paused = if worker_only { Paused::Task } else { Paused::Process };
-        self.emit(|| EventKind::Fault(FaultEvent::Paused { client, worker_only, duration }));
-        if let Some(duration) = duration {
-            self.queue.push(self.now + duration, Rank::FAULT, Pending::Recovery(Recovery::Resume(client)));
-        }
-        if worker_only {
-            self.feed_input(client, Input::Suspend(true))?
-        } else {
-            self.backend.set_paused(client, true)?
-        }
-        Ok(true)
-    }
-
-    /// Resumes a client, which finishes its interrupted step before it handles the buffered inputs.
-    pub(super) fn resume(&mut self, client: ClientId) -> Result<(), B::Error> {
-        let state = self.client(client);
-        let paused = std::mem::replace(&mut state.paused, Paused::No);
-        if !state.up || paused == Paused::No {
-            return Ok(());
-        }
-        self.emit(|| EventKind::Fault(FaultEvent::Resumed { client }));
-        if paused == Paused::Task {
-            return self.feed_input(client, Input::Suspend(false));
-        }
-        self.backend.set_paused(client, false)?;
-        if std::mem::take(&mut self.client(client).interrupted) {
-            self.drain(client, None)?;
-        }
-        let incarnation = self.client(client).incarnation;
-        for item in std::mem::take(&mut self.client(client).backlog) {
-            // If the client is paused again, this buffers the remaining items.
-            self.deliver_to_client(client, incarnation, item)?;
-        }
-        Ok(())
-    }
-
-    /// Breaks the connection between a client and `peer`. Drops in-flight messages and fails outstanding requests.
-    pub(super) fn break_connection(&mut self, client: ClientId, peer: Machine) -> Result<(), B::Error> {
-        let target = match peer {
-            Machine::Node(node) => Some(node),
-            Machine::Resource | Machine::Client(_) => None,
-        };
-        self.queue.retain(|item| !is_in_flight(item, client, target));
-        let failed: Vec<RequestId> = self
-            .client(client)
-            .outstanding
-            .iter()
-            .filter(|(_, to)| *to == target)
-            .map(|(request, _)| *request)
-            .collect();
-        if let Some(node) = target {
-            let state = self.client(client);
-            let connection = state.connected.iter().position(|connected| *connected == node);
-            // Without an outstanding request, the client only detects the failure on its next command.
-            if connection.map(|position| state.connected.remove(position)).is_some()
-                && failed.is_empty()
-                && !state.broken.contains(&node)
-            {
-                state.broken.push(node);
-            }
-        }
-        for request in failed {
-            if let Some(node) = target {
-                self.emit(|| EventKind::RequestFailed { client, node, request, reason: LossReason::Disconnected });
-            }
-            self.schedule_for_client(client, self.now, ClientItem::Disconnected { request });
-        }
-        match target {
-            Some(node) => self.handle_disconnect(client, node, DisconnectKind::Partitioned),
-            None => Ok(()),
-        }
-    }
-
     fn send_to_resource(&mut self, client: ClientId, request: RequestId, resource_request: Arc<ResourceRequest>) {
         self.client(client).outstanding.push((request, None));
-        if self.is_partitioned(Machine::Client(client), Machine::Resource) {
+        if self.refuses_connections(client, Machine::Resource) {
             self.schedule_for_client(client, self.now, ClientItem::Disconnected { request });
             return;
         }
@@ -356,9 +230,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         let effect = resource_request.effect(client, request, outcome.clone());
         self.emit(|| EventKind::Effect(Arc::new(effect)));
         self.inject_triggered()?;
-        if self.client(client).incarnation != incarnation
-            || self.is_partitioned(Machine::Client(client), Machine::Resource)
-        {
+        if self.client(client).incarnation != incarnation || self.refuses_connections(client, Machine::Resource) {
             return Ok(());
         }
         let message_fault = self.client(client).reply_fault.take();
@@ -372,31 +244,6 @@ impl<B: Backend, S: Sink> World<B, S> {
 
 fn is_timer_of(item: &Pending, client: ClientId) -> bool {
     matches!(item, Pending::Client { client: owner, item: ClientItem::Timer { .. }, .. } if *owner == client)
-}
-
-/// Returns whether `item` is a message between `client` and `target`, where `None` is the resource.
-fn is_in_flight(item: &Pending, client: ClientId, target: Option<NodeId>) -> bool {
-    match item {
-        Pending::Request { client: from, node, .. } | Pending::CloseConnection { client: from, node } => {
-            *from == client && target == Some(*node)
-        }
-        Pending::ResourceRequest { client: from, .. } => *from == client && target.is_none(),
-        Pending::Client { client: to, item, .. } => {
-            *to == client
-                && match item {
-                    ClientItem::Reply { node, .. } | ClientItem::Push { node, .. } => target == Some(*node),
-                    ClientItem::ResourceReply { .. } => target.is_none(),
-                    ClientItem::Timer { .. } | ClientItem::Disconnected { .. } | ClientItem::DeferredReply { .. } => {
-                        false
-                    }
-                }
-        }
-        Pending::Replicate { .. }
-        | Pending::ServerDeadline(_)
-        | Pending::BlockTimeout { .. }
-        | Pending::Inject(_)
-        | Pending::Recovery(_) => false,
-    }
 }
 
 /// Classifies a command for a colocated resource.

@@ -4,14 +4,16 @@ use std::sync::Arc;
 
 use super::Backend;
 use super::queue::Rank;
+use super::server::DisconnectKind;
 use super::sink::Sink;
 use super::state::{Pending, Recovery};
 use super::world::World;
-use crate::history::{EventKind, FaultEvent, Machine};
+use crate::history::{EventKind, FaultEvent, Machine, WriteError};
 use crate::locks::ChangeCause;
 use crate::scenario::{FaultKind, MessageDirection};
+use crate::servers::redis::Memory;
 use crate::time::{LocalClock, Span, Time};
-use crate::wire::NodeId;
+use crate::wire::{Command, NodeId};
 
 impl<B: Backend, S: Sink> World<B, S> {
     /// Injects the fault with this index: the adversary's if there is one, otherwise the scenario's.
@@ -27,11 +29,14 @@ impl<B: Backend, S: Sink> World<B, S> {
         Ok(())
     }
 
-    /// Returns whether the fault would pause or permanently crash a client that has finished all its runs.
+    /// Returns whether the fault can no longer matter, because its target has finished all its runs.
     fn targets_finished_client(&self, kind: &FaultKind) -> bool {
         match kind {
-            FaultKind::Pause { client, .. } | FaultKind::Crash { client, restart: None } => {
-                self.clients[usize::from(client.0)].is_done()
+            FaultKind::Pause { client, .. }
+            | FaultKind::Crash { client, restart: None }
+            | FaultKind::StarveRenewal { client, .. }
+            | FaultKind::Reset { client, .. } => {
+                self.threads(*client).iter().all(|thread| self.clients[usize::from(thread.0)].is_done())
             }
             _ => false,
         }
@@ -57,12 +62,23 @@ impl<B: Backend, S: Sink> World<B, S> {
             }
             FaultKind::Failover { to, after } => self.fail_over(*to, *after)?,
             FaultKind::Promote { to } => return self.promote(*to),
-            FaultKind::Partition { from, to, duration } => {
+            FaultKind::Partition { from, to, duration } | FaultKind::SilentPartition { from, to, duration } => {
                 if self.is_partitioned(*from, *to) {
                     return Ok(false);
                 }
                 self.schedule_recovery(*duration, Recovery::Heal(*from, *to));
-                self.partition(*from, *to)?;
+                let silent = matches!(kind, FaultKind::SilentPartition { .. });
+                self.links(*from, *to).into_iter().try_for_each(|(from, to)| self.partition(from, to, silent))?;
+            }
+            FaultKind::Reset { client, node } => return self.reset(*client, *node),
+            FaultKind::StarveRenewal { client, .. } if !self.clients[usize::from(client.0)].up => return Ok(false),
+            FaultKind::StarveRenewal { client, duration } => {
+                self.replace_recovery(*duration, Recovery::EndStarvation(self.threads(*client)[0]));
+                return self.starve_renewal(*client, true);
+            }
+            FaultKind::RefuseWrites { node, error, duration } => {
+                self.replace_recovery(*duration, Recovery::AcceptWrites(*node));
+                return self.refuse_writes(*node, Some(*error));
             }
             FaultKind::Message { client, direction, fault } => {
                 let state = self.client(*client);
@@ -72,9 +88,10 @@ impl<B: Backend, S: Sink> World<B, S> {
                 }
             }
             FaultKind::ClockJump { machine, by } => {
-                let (machine, by) = (*machine, *by);
-                self.emit(|| EventKind::Fault(FaultEvent::ClockJumped { machine, by }));
-                self.set_clock(machine, |clock, _| clock.step(by))?;
+                for machine in self.colocated(*machine) {
+                    self.emit(|| EventKind::Fault(FaultEvent::ClockJumped { machine, by: *by }));
+                    self.set_clock(machine, |clock, _| clock.step(*by))?;
+                }
             }
             FaultKind::ClockDrift { machine, ppm, duration } => {
                 self.replace_recovery(*duration, Recovery::EndDrift(*machine));
@@ -124,9 +141,14 @@ impl<B: Backend, S: Sink> World<B, S> {
                 Ok(())
             }
             Recovery::Promote(node) => self.promote(node).map(drop),
-            Recovery::Heal(from, to) => self.heal(from, to),
             Recovery::Failover(step) => self.take_failover_step(step),
             Recovery::PollFailover => self.poll_failover(),
+            Recovery::Heal(from, to) => self.links(from, to).into_iter().try_for_each(|(from, to)| self.heal(from, to)),
+            Recovery::EndStarvation(client) => self.starve_renewal(client, false).map(drop),
+            Recovery::AcceptWrites(node) => self.refuse_writes(node, None).map(drop),
+            Recovery::EndSession(client, node) => {
+                self.break_connection(client, Machine::Node(node), DisconnectKind::Reset)
+            }
             Recovery::EndDrift(machine) => self.drift(machine, 0),
             Recovery::EndSlowdown(node) => {
                 self.slow(node, Span::ZERO);
@@ -163,8 +185,34 @@ impl<B: Backend, S: Sink> World<B, S> {
     }
 
     fn drift(&mut self, machine: Machine, ppm: i64) -> Result<(), B::Error> {
-        self.emit(|| EventKind::Fault(FaultEvent::ClockDrifted { machine, ppm }));
-        self.set_clock(machine, |clock, now| clock.set_drift(now, ppm))
+        self.colocated(machine).into_iter().try_for_each(|machine| {
+            self.emit(|| EventKind::Fault(FaultEvent::ClockDrifted { machine, ppm }));
+            self.set_clock(machine, |clock, now| clock.set_drift(now, ppm))
+        })
+    }
+
+    /// Returns the link between two machines, once for each thread of a client process.
+    fn links(&self, from: Machine, to: Machine) -> Vec<(Machine, Machine)> {
+        let targets = self.colocated(to);
+        self.colocated(from).into_iter().flat_map(|from| targets.iter().map(move |to| (from, *to))).collect()
+    }
+
+    /// Reconfigures a server to reject writes, or to accept them again. Returns `false` if it is down.
+    pub(super) fn refuse_writes(&mut self, node: NodeId, error: Option<WriteError>) -> Result<bool, B::Error> {
+        let state = self.node(node);
+        if !state.up || state.write_error == error {
+            return Ok(state.up);
+        }
+        state.write_error = error;
+        self.emit(|| EventKind::Fault(FaultEvent::WritesRefused { node, error }));
+        let settings = &self.plan.redis_settings;
+        let max_bytes = u8::from(error == Some(WriteError::OutOfMemory) || settings.memory == Memory::Full);
+        let min_replicas = if error == Some(WriteError::NoReplicas) { u8::MAX } else { settings.min_replicas_to_write };
+        for (name, value) in [("maxmemory", max_bytes), ("min-replicas-to-write", min_replicas)] {
+            let command = Arc::new(Command::new(["CONFIG", "SET", name, &value.to_string()]));
+            self.execute_as_operator(node, &command, false)?;
+        }
+        Ok(true)
     }
 
     fn slow(&mut self, node: NodeId, by: Span) {

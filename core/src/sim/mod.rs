@@ -7,6 +7,7 @@
 
 mod adversary;
 mod backend;
+mod capabilities;
 mod client;
 mod failover;
 mod fault;
@@ -15,7 +16,9 @@ mod ineffective;
 mod lock_spec;
 mod model;
 mod network;
+mod partition;
 mod plan;
+mod process;
 mod queue;
 mod replication;
 mod routing;

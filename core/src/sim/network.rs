@@ -23,12 +23,11 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
         let peer = Machine::Node(node);
         let broken = self.detect_broken_connection(client, node);
-        if broken
-            || self.is_partitioned(Machine::Client(client), peer)
-            || !self.nodes[usize::from(node.0)].is_available()
-        {
+        let is_refused = self.refuses_connections(client, peer);
+        if broken || is_refused || self.client(client).was_just_reset(node) {
             self.emit(|| EventKind::RequestFailed { client, node, request, reason: LossReason::Disconnected });
-            self.schedule_for_client(client, self.now, ClientItem::Disconnected { request });
+            let item = if is_refused { ClientItem::Refused { request } } else { ClientItem::Disconnected { request } };
+            self.schedule_for_client(client, self.now, item);
             return;
         }
         let message_fault = self.client(client).request_fault.take();
@@ -57,6 +56,9 @@ impl<B: Backend, S: Sink> World<B, S> {
     fn last_session_arrival(&self, client: ClientId, node: NodeId) -> Option<Time> {
         if self.plan.topology != Topology::Database {
             return None;
+        }
+        if self.is_silent(client, Machine::Node(node)) {
+            return Some(Time::NEVER);
         }
         let sent = self.queue.iter().filter_map(|(at, _, item)| match item {
             Pending::Request { client: sender, node: to, .. }
@@ -186,12 +188,14 @@ impl<B: Backend, S: Sink> World<B, S> {
     }
 
     /// Partitions two connected machines.
-    pub(super) fn partition(&mut self, from: Machine, to: Machine) -> Result<(), B::Error> {
-        self.emit(|| EventKind::Fault(FaultEvent::Partitioned { from, to }));
+    pub(super) fn partition(&mut self, from: Machine, to: Machine, silent: bool) -> Result<(), B::Error> {
+        self.emit(|| EventKind::Fault(FaultEvent::Partitioned { from, to, silent }));
         self.partitions.push((from, to));
         match (from, to) {
-            (Machine::Client(client), peer) | (peer, Machine::Client(client)) => self.break_connection(client, peer)?,
-            (Machine::Node(from), Machine::Node(to)) => self.set_server_link(from, to, false)?,
+            (Machine::Client(client), peer) | (peer, Machine::Client(client)) => match silent {
+                true => self.silence(client, peer),
+                false => self.break_connection(client, peer, DisconnectKind::Partitioned)?,
+            },(Machine::Node(from), Machine::Node(to)) => self.set_server_link(from, to, false)?,
             _ => {}
         }
         Ok(())
@@ -207,6 +211,10 @@ impl<B: Backend, S: Sink> World<B, S> {
         self.emit(|| EventKind::Fault(FaultEvent::Healed { from, to }));
         match (from, to) {
             (Machine::Node(from), Machine::Node(to)) => self.set_server_link(from, to, true),
+            _ => Ok(()),
+        }
+        match (from, to) {
+            (Machine::Client(client), peer) | (peer, Machine::Client(client)) => self.end_silence(client, peer),
             _ => Ok(()),
         }
     }

@@ -4,12 +4,15 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::shards::assign_shard;
+use super::process::Threads;
 use super::{FaultBudget, FaultClass};
 use crate::history::{
     CellId, ClientInfo, Environment, Guard, Header, LockInfo, Machine, NodeInfo, NodeRole, ResourceInfo, VERSION,
 };
 use crate::i18n::Text;
-use crate::locks::{self, Client, HolderRule, Identity, LockSpec, Params, ServerRequirement, Value};
+use crate::locks::{
+    self, Capability, Client, HolderRule, Identity, LockClient, LockSpec, Params, ServerRequirement, TokenFormat, Value,
+};
 use crate::resource::{DatabaseObserver, Observer, RedisObserver, Statements};
 use crate::scenario::{
     ClientSettings, Fault, FaultKind, LinkSettings, Memory, NetworkSettings, Replication, ResourceHome, Scenario,
@@ -84,8 +87,10 @@ pub struct Plan {
 /// The configuration of one client.
 #[derive(Clone, Debug)]
 pub struct ClientPlan {
-    /// The start time.
+    /// The start time of the client's process.
     pub starts: Time,
+    /// The clients in that process, including this one.
+    pub threads: Threads,
     /// The initial clock.
     pub clock: LocalClock,
     /// The resource cell that the client accesses.
@@ -114,6 +119,11 @@ impl Plan {
         steps.into_iter().any(|step| matches!(step, worker::Step::Lock { .. }))
     }
 
+    /// Returns whether any clients share a process.
+    pub fn has_threads(&self) -> bool {
+        self.clients.iter().any(|client| client.threads.len() > 1)
+    }
+
     /// Resolves `scenario` for a lock.
     ///
     /// # Errors
@@ -133,6 +143,7 @@ impl Plan {
         for params in &mut params {
             spec.check(params).map_err(|error| NotApplicable { reason: error.message() })?;
             assign_shard(spec, params, &topology);
+            super::capabilities::check(scenario, spec, params)?;
         }
         let holder_rules = vec![HolderRule::NoHolder; params.len()];
         let replica_lags = match &topology {
@@ -237,7 +248,9 @@ impl Plan {
     /// Returns twice the TTL, which outlasts any lease. Unless a search is given a fixed size, this is its longest
     /// message delay and the size of its large clock step, forwards or backwards.
     pub fn max_delay_and_clock_step(&self) -> Span {
-        Span(self.params.iter().map(|params| params.ttl.0).max().unwrap_or(0).saturating_mul(2))
+        let requested = self.clients.iter().flat_map(|client| &client.worker.steps).filter_map(|step| step.ttl());
+        let longest = self.params.iter().map(|params| params.ttl).chain(requested).max().unwrap_or_default();
+        Span(longest.0.saturating_mul(2))
     }
 
     /// Returns the settings of the link between two machines.
@@ -337,12 +350,15 @@ fn check_faults(scenario: &Scenario, spec: &LockSpec, topology: &Topology) -> Re
     let nodes = topology.names().len();
     let missing_node = |node: NodeId| usize::from(node.0) >= nodes;
     for fault in &scenario.faults {
-        let needs_redis = matches!(fault.kind, FaultKind::Evict { .. } | FaultKind::FlushScripts { .. });
+        let needs_redis = matches!(
+            fault.kind,
+            FaultKind::Evict { .. } | FaultKind::FlushScripts { .. } | FaultKind::RefuseWrites { .. }
+        );
         if needs_redis && !topology.is_redis() {
             return Err(NotApplicable {
                 reason: Text::new(
-                    "key eviction and script flush faults require Redis",
-                    "键驱逐和清空脚本缓存故障仅适用于 Redis",
+                    "`evict`, `flush_scripts` and `refuse_writes` require Redis",
+                    "`evict`、`flush_scripts` 和 `refuse_writes` 仅适用于 Redis",
                 ),
             });
         }
@@ -351,12 +367,18 @@ fn check_faults(scenario: &Scenario, spec: &LockSpec, topology: &Topology) -> Re
             | FaultKind::Failover { to: node, .. }
             | FaultKind::Promote { to: node }
             | FaultKind::Slow { node, .. }
+            | FaultKind::RefuseWrites { node, .. }
+            | FaultKind::Reset { node: Some(node), .. }
             | FaultKind::Evict { node, .. }
             | FaultKind::FlushScripts { node }
             | FaultKind::Operator { node, .. } => vec![Machine::Node(*node)],
-            FaultKind::Partition { from, to, .. } => vec![*from, *to],
+            FaultKind::Partition { from, to, .. } | FaultKind::SilentPartition { from, to, .. } => vec![*from, *to],
             FaultKind::ClockJump { machine, .. } | FaultKind::ClockDrift { machine, .. } => vec![*machine],
-            FaultKind::Pause { .. } | FaultKind::Crash { .. } | FaultKind::Message { .. } => Vec::new(),
+            FaultKind::Pause { .. }
+            | FaultKind::Crash { .. }
+            | FaultKind::Message { .. }
+            | FaultKind::Reset { node: None, .. }
+            | FaultKind::StarveRenewal { .. } => Vec::new(),
         };
         if machines.iter().any(|machine| matches!(machine, Machine::Node(node) if missing_node(*node))) {
             return Err(NotApplicable {
@@ -422,7 +444,7 @@ fn params(scenario: &Scenario, spec: &LockSpec, topology: &Topology) -> Vec<Para
             retry: lock.retry,
             backoff: lock.backoff,
             jitter: lock.jitter,
-            timeout: lock.timeout,
+            timeout: lock.timeout_for(spec),
             token: lock.token,
             nodes: nodes.clone(),
             extra: known.clone(),
@@ -430,10 +452,19 @@ fn params(scenario: &Scenario, spec: &LockSpec, topology: &Topology) -> Vec<Para
         .collect()
 }
 
+/// Returns the clients in the same process as `client`, including itself.
+fn threads(scenario: &Scenario, client: ClientId) -> Threads {
+    let process = scenario.clients.get(usize::from(client.0)).and_then(|client| client.process.as_ref());
+    let clients = (0..).map(ClientId).zip(&scenario.clients);
+    let threads = clients.filter(|(id, other)| *id == client || process.is_some() && other.process.as_ref() == process);
+    threads.map(|(id, _)| id).collect()
+}
+
 fn clock(scenario: &Scenario, machine: Machine) -> LocalClock {
     let mut clock = LocalClock::default();
     for (owner, offset, ppm) in &scenario.servers.clocks {
-        if *owner == machine {
+        let is_same_process = matches!((*owner, machine), (Machine::Client(one), Machine::Client(other)) if threads(scenario, one).contains(&other));
+        if *owner == machine || is_same_process {
             clock.step(*offset);
             clock.set_drift(Time::START, *ppm);
         }
@@ -451,6 +482,8 @@ fn header(scenario: &Scenario, spec: &LockSpec, topology: &Topology, names: &[Ar
         _ => NodeRole::Master,
     };
     let ttl = spec.has_lease.then_some(scenario.lock.ttl);
+    let requested = scenario.clients.iter().flat_map(|client| &client.steps).filter_map(|step| step.ttl());
+    let longest_ttl = requested.fold(scenario.lock.ttl, Span::max);
     Header {
         version: VERSION,
         scenario: scenario.name.to_string(),
@@ -460,7 +493,7 @@ fn header(scenario: &Scenario, spec: &LockSpec, topology: &Topology, names: &[Ar
         definition: spec.source.to_string(),
         ttl,
         guarantees: spec.guarantees,
-        within: scenario.within.unwrap_or(Span(scenario.lock.ttl.0.saturating_mul(3))),
+        within: scenario.within.unwrap_or(Span(longest_ttl.0.saturating_mul(3))),
         clients: scenario.clients.iter().map(client_info).collect(),
         nodes: names
             .iter()
@@ -494,6 +527,8 @@ fn client_plan(
 ) -> ClientPlan {
     let first_lock_params = client.locks.first().and_then(|(lock, _)| params.get(usize::from(lock.0)));
     let cell_name = scenario.resource.cells[usize::from(client.cell.0)].clone();
+    let threads = threads(scenario, ClientId(id as u16));
+    let starts = threads.iter().map(|id| scenario.clients[usize::from(id.0)].starts).fold(client.starts, Time::min);
     let plan = worker::Plan {
         name: client.name.clone(),
         labels: client.steps.iter().map(|step| Arc::from(step.to_string())).collect(),
@@ -504,6 +539,11 @@ fn client_plan(
         wait: client.wait,
         retry: scenario.lock.retry,
         timeout: scenario.lock.timeout,
+        connection: scenario.lock.connection_policy(spec),
+        ttl: scenario.lock.ttl,
+        process: client.process.clone(),
+        start_delay: client.starts.since(starts),
+        shares_token: client.shares_token,
         cell: (client.cell, cell_name),
         kind: scenario.resource.kind,
         amount: client.amount,
@@ -523,15 +563,19 @@ fn client_plan(
     let clock = clock(scenario, Machine::Client(ClientId(id as u16)));
     let plan = Arc::new(plan);
     let initial_worker = Arc::new(worker(spec, params, plan.clone(), 1, 0));
-    ClientPlan { starts: client.starts, clock, cell: client.cell, worker: plan, initial_worker }
+    ClientPlan { starts, threads, clock, cell: client.cell, worker: plan, initial_worker }
 }
 
 fn worker(spec: &LockSpec, params: &[Params], plan: Arc<worker::Plan>, incarnation: u32, holds: u32) -> Worker<Client> {
     // A restarted client must not reuse its earlier owner tokens.
     let acquisitions = (incarnation - 1) * TOKENS_PER_INCARNATION;
     let locks = plan.locks.iter().map(|(lock, mode)| {
-        let identity = Identity { name: plan.name.clone(), acquisitions, mode: *mode };
-        spec.build(&params[usize::from(lock.0)], identity)
+        let params = &params[usize::from(lock.0)];
+        let build = |name: &Arc<str>| spec.build(params, Identity { name: name.clone(), acquisitions, mode: *mode });
+        let client = build(&plan.name);
+        // A per-client token stands for a host name or process id, which threads have in common.
+        let names_process = params.token == TokenFormat::PerClient && client.supports(Capability::SharedToken);
+        plan.process.as_ref().filter(|_| names_process).map_or(client, build)
     });
     let locks = locks.collect();
     Worker::new(plan, locks, holds)

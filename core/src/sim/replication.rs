@@ -2,6 +2,7 @@
 
 use super::Backend;
 use super::queue::Rank;
+use super::server::DisconnectKind;
 use super::sink::Sink;
 use super::state::Pending;
 use super::world::World;
@@ -184,7 +185,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         for client in (0..self.clients.len() as u16).map(ClientId) {
             let is_blocked = self.node(node).blocked.iter().any(|blocked| blocked.client == client);
             if is_blocked || self.plan.replication.failover == FailoverMode::Sentinel {
-                self.break_connection(client, Machine::Node(node))?;
+                self.break_connection(client, Machine::Node(node), DisconnectKind::Reset)?;
             }
         }
         Ok(())

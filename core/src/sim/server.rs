@@ -22,6 +22,8 @@ pub(super) enum DisconnectKind {
     Closed,
     /// The network drops all traffic, and the server is not notified.
     Partitioned,
+    /// It was reset, and the server is notified.
+    Reset,
 }
 
 impl<B: Backend, S: Sink> World<B, S> {
@@ -69,6 +71,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
         self.apply_changes(node, changes, ChangeCause::Command(Some(client)));
         self.update_offset(node, offset);
+        self.client(client).just_reset = 0;
         self.inject_at(InjectionPoint::Executed(client, node))?;
         if let Some(reply) = reply {
             if is_moved && self.plan.replication.is_cluster() {
@@ -76,7 +79,9 @@ impl<B: Backend, S: Sink> World<B, S> {
             }
             self.send_reply(client, incarnation, node, request, phase, reply);
         }
-        if let Some((replicas, timeout)) = blocks {
+        if let Some((replicas, timeout)) = blocks
+            && !self.client(client).was_just_reset(node)
+        {
             self.block(node, Blocked { client, incarnation, request, phase, command, replicas }, timeout);
             self.complete_waits(node)?;
         }
@@ -417,12 +422,12 @@ impl<B: Backend, S: Sink> World<B, S> {
             observer.on_disconnect(client);
         }
         let executed = self.with_backend(node, |backend, at| match kind {
-            DisconnectKind::Closed => backend.disconnect(at, client),
+            DisconnectKind::Closed | DisconnectKind::Reset => backend.disconnect(at, client),
             DisconnectKind::Partitioned => backend.partition(at, client),
         })?;
         let cause = match kind {
             DisconnectKind::Closed => ChangeCause::Command(Some(client)),
-            DisconnectKind::Partitioned => ChangeCause::DataLoss,
+            DisconnectKind::Partitioned | DisconnectKind::Reset => ChangeCause::DataLoss,
         };
         self.apply_changes(node, executed.changes, cause);
         self.deliver(node, executed.deliveries);
@@ -431,6 +436,7 @@ impl<B: Backend, S: Sink> World<B, S> {
 
     /// Kills a server and resets its connections. Unless its data is kept, its records vanish immediately.
     pub(super) fn stop_server(&mut self, node: NodeId, data_kept: bool) -> Result<(), B::Error> {
+        self.refuse_writes(node, None)?;
         self.emit(|| EventKind::Fault(FaultEvent::Down { node }));
         self.node(node).up = false;
         self.node(node).blocked.clear();
@@ -439,7 +445,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         let changes = self.with_backend(node, |backend, at: NodeContext<'_>| backend.stop_server(at))?;
         self.apply_changes(node, changes, ChangeCause::DataLoss);
         for client in 0..self.clients.len() {
-            self.break_connection(ClientId(client as u16), Machine::Node(node))?;
+            self.break_connection(ClientId(client as u16), Machine::Node(node), DisconnectKind::Partitioned)?;
         }
         self.on_topology_change()?;
         if data_kept {

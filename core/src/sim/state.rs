@@ -7,10 +7,11 @@ use smallvec::SmallVec;
 use super::plan::NodePlan;
 use super::routing::Routes;
 use super::{FailoverStep, Plan};
-use crate::history::{Machine, MessageFault, Outcome, Phase};
+use crate::history::{Machine, MessageFault, Outcome, Phase, WriteError};
 use crate::resource::ResourceRequest;
 use crate::time::{LocalClock, Span, Time};
 use crate::wire::{ClientId, Command, LockId, NodeId, Reply, RequestId, SharedRecords};
+use crate::worker::Input;
 
 /// A scheduled event.
 #[derive(Clone, Debug)]
@@ -62,6 +63,11 @@ pub(super) enum ClientItem {
     Disconnected {
         request: RequestId,
     },
+    Refused {
+        request: RequestId,
+    },
+    /// An input from within the process, which refers to no request.
+    Local(Arc<Input>),
     /// A reply whose arrival was already reported when the client was paused.
     DeferredReply {
         request: RequestId,
@@ -96,6 +102,18 @@ pub(super) enum Recovery {
     Heal(Machine, Machine),
     EndDrift(Machine),
     EndSlowdown(NodeId),
+    EndStarvation(ClientId),
+    AcceptWrites(NodeId),
+    /// A database gives up on the session of a silently partitioned client.
+    EndSession(ClientId, NodeId),
+}
+
+/// A client's link on which all packets are dropped.
+#[derive(Clone, Copy, Debug, Hash)]
+pub(super) struct SilentLink {
+    pub peer: Machine,
+    /// Whether the peer has lost the connection. The client finds out when the partition heals.
+    pub is_broken: bool,
 }
 
 /// The part of a client that is paused.
@@ -135,6 +153,9 @@ pub(super) struct ClientState {
     pub connected: Vec<NodeId>,
     /// The database connections that broke while idle. The next statement on each fails.
     pub broken: Vec<NodeId>,
+    pub silent_links: Vec<SilentLink>,
+    /// One bit for each node whose connection broke at the current injection point.
+    pub just_reset: u64,
     /// Whether the client has finished its current run.
     pub finished: bool,
     /// The critical sections that the client is in, as lock id and hold number.
@@ -164,6 +185,8 @@ impl ClientState {
             has_queued_timer: false,
             connected: Vec::new(),
             broken: Vec::new(),
+            silent_links: Vec::new(),
+            just_reset: 0,
             finished: false,
             critical_sections: SmallVec::new(),
             holds: 0,
@@ -180,6 +203,11 @@ impl ClientState {
     /// Returns whether the client is paused, crashed or done.
     pub fn is_inactive(&self) -> bool {
         self.paused == Paused::Process || self.is_done() || (!self.up && self.incarnation > 0)
+    }
+
+    /// Returns whether the connection to `node` broke at the current injection point.
+    pub fn was_just_reset(&self, node: NodeId) -> bool {
+        self.just_reset & (1 << node.0) != 0
     }
 
     /// Removes an outstanding request. Returns `false` if it was not outstanding.
@@ -212,6 +240,8 @@ pub(super) struct NodeState {
     pub boot: u32,
     /// The extra delay before each command is executed.
     pub slowdown: Span,
+    /// The error with which a fault makes the server reject writes.
+    pub write_error: Option<WriteError>,
     /// The replication offset that a replica has applied.
     pub applied_offset: u64,
     /// The replication offset up to which the stream has been sent to a replica.
@@ -249,6 +279,7 @@ impl NodeState {
             quarantined: false,
             boot: 0,
             slowdown: Span::ZERO,
+            write_error: None,
             applied_offset: 0,
             sent_offset: 0,
             lag,

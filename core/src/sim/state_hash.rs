@@ -159,13 +159,15 @@ impl<S: Sink> World<Model, S> {
             has_queued_timer: _, // Only avoids a scan of the queue.
             connected,
             broken,
-            finished: _, // Implied by the worker's state.
+            silent_links,
+            just_reset: _, // Cleared before each use.
+            finished: _,   // Implied by the worker's state.
             critical_sections,
             holds,
             request_fault,
             reply_fault,
         } = client;
-        (connected, broken, up, paused, interrupted, incarnation).hash(hasher);
+        (connected, broken, silent_links, up, paused, interrupted, incarnation).hash(hasher);
         if matches!(self.plan.topology, Topology::Replicated { .. }) {
             routes.hash(hasher);
         }
@@ -193,6 +195,7 @@ impl<S: Sink> World<Model, S> {
             quarantined,
             boot: _, // Compared with each in-flight message in `hash_pending`.
             slowdown,
+            write_error,
             applied_offset,
             sent_offset,
             lag: _,    // Constant during a search.
@@ -208,7 +211,7 @@ impl<S: Sink> World<Model, S> {
             deadline: _,    // Implied by the queue.
         } = node;
         let master_offset = self.nodes[usize::from(master.unwrap_or(id).0)].offset;
-        (up, quarantined, slowdown, is_isolated, master.is_some()).hash(hasher);
+        (up, quarantined, slowdown, write_error, is_isolated, master.is_some()).hash(hasher);
         self.hash_clock(clock, hasher);
         if let Some(master) = master {
             (master, needs_full_sync).hash(hasher);
@@ -299,7 +302,10 @@ impl<S: Sink> World<Model, S> {
                 (self.backend.request_age(client, *request), outcome).hash(hasher)
             }
             ClientItem::Push { node, message } => (*node, message).hash(hasher),
-            ClientItem::Disconnected { request } => self.backend.request_age(client, *request).hash(hasher),
+            ClientItem::Local(input) => input.hash(hasher),
+            ClientItem::Disconnected { request } | ClientItem::Refused { request } => {
+                self.backend.request_age(client, *request).hash(hasher)
+            }
             ClientItem::DeferredReply { request, reply } => {
                 (self.backend.request_age(client, *request), reply).hash(hasher)
             }

@@ -115,7 +115,10 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
         for (index, client) in plan.clients.iter().enumerate() {
             let client_id = ClientId(index as u16);
-            self.queue.push(client.starts, Rank::client(client_id), Pending::Recovery(Recovery::Restart(client_id)));
+            if client.threads[0] == client_id {
+                let start = Pending::Recovery(Recovery::Restart(client_id));
+                self.queue.push(client.starts, Rank::client(client_id), start);
+            }
         }
         Ok(())
     }
@@ -223,6 +226,10 @@ impl<B: Backend, S: Sink> World<B, S> {
     }
 
     pub(super) fn dispatch(&mut self, item: Pending) -> Result<(), B::Error> {
+        if let Some(client) = self.silenced_client(&item) {
+            self.queue.push(Time::NEVER, Rank::client(client), item);
+            return Ok(());
+        }
         match item {
             Pending::Client { client, incarnation, item } => self.deliver_to_client(client, incarnation, item),
             Pending::Request { client, incarnation, node, boot, message, delay_elapsed } => {

@@ -292,6 +292,9 @@ impl Snapshot {
             | FaultEvent::ClockJumped { .. }
             | FaultEvent::ClockDrifted { .. }
             | FaultEvent::Slowed { .. }
+            | FaultEvent::Reset { .. }
+            | FaultEvent::RenewalStarved { .. }
+            | FaultEvent::WritesRefused { .. }
             | FaultEvent::Evicted { .. }
             | FaultEvent::ScriptsFlushed { .. }
             | FaultEvent::Operator { .. } => {}

@@ -284,7 +284,7 @@ pub fn failover() -> History {
     builder.end_lease(550, master, 1, GrantEnd::Lost);
     builder.acquire(600, B, replica, 2);
     builder.effect(600, B, Operation::Write, "B");
-    builder.fault(700, FaultEvent::Partitioned { from: Machine::Client(A), to: Machine::Node(replica) });
+    builder.fault(700, FaultEvent::Partitioned { from: Machine::Client(A), to: Machine::Node(replica), silent: false });
     builder.release(700, B, replica, Some(2));
     builder.effect(5_000, A, Operation::Write, "A");
     builder.fault(6_000, FaultEvent::Healed { from: Machine::Client(A), to: Machine::Node(replica) });

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use crate::choices::ChoiceKind;
-use crate::history::{ClientEvent, CodeLocation, Outcome, Phase};
+use crate::history::{ClientEvent, CodeLocation, LossReason, Outcome, Phase};
 use crate::resource::ResourceRequest;
-use crate::wire::{Command, NodeId, Reply, RequestId};
+use crate::wire::{Command, LockId, NodeId, Reply, RequestId};
 
 /// An input to a worker.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -33,10 +33,24 @@ pub enum Input {
         /// The message.
         message: Reply,
     },
-    /// A request failed because its connection was refused or reset.
+    /// A request failed because its connection was reset. It may have been executed.
     Disconnected {
         /// The request id.
         request: RequestId,
+    },
+    /// A request was not sent, because the connection was refused.
+    Refused {
+        /// The request id.
+        request: RequestId,
+    },
+    /// Stop (`true`) or resume (`false`) the renewal timers. The steps keep running.
+    StarveRenewal(bool),
+    /// Another thread of the process produced an [`Output::ShareToken`].
+    SharedToken {
+        /// The lock.
+        lock: LockId,
+        /// The owner token.
+        token: Arc<str>,
     },
     /// Suspend (`true`) or resume (`false`) the steps. Lock clients and their watchdogs keep running.
     Suspend(bool),
@@ -75,6 +89,15 @@ pub enum Output {
     Cancel {
         /// The request id.
         request: RequestId,
+        /// A timeout or a cancellation.
+        reason: LossReason,
+    },
+    /// Store an owner token in the lock object that the threads of the process share.
+    ShareToken {
+        /// The lock.
+        lock: LockId,
+        /// The owner token.
+        token: Arc<str>,
     },
     /// Record an event in the history.
     Event(ClientEvent),

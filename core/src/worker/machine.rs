@@ -3,11 +3,12 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use super::slot::{RESOURCE_SLOT, Slot, request_id, split_request};
+use super::connection::{Connection, Failure};
+use super::slot::{Cancellation, RESOURCE_SLOT, Slot, request_id, split_request};
 use super::{Input, Output, Plan, Reaction, Step};
-use crate::history::{ClientEvent, LeaveReason, LockEvent};
+use crate::history::{ClientEvent, LeaveReason, LockEvent, LossReason};
 use crate::locks::{self, LockClient};
-use crate::time::{LocalTime, Span};
+use crate::time::{LocalTime, Span, add_span};
 use crate::wire::{Reply, RequestId};
 
 /// The worker's progress within the current step.
@@ -19,8 +20,8 @@ pub(super) enum State {
     Ready,
     /// Ready to execute the announced step. A fault can be injected in between.
     Announced,
-    /// Waiting for a lock client to acquire, release or check the lock.
-    AwaitingLock { slot: usize },
+    /// Waiting for a lock client to complete an operation, at most until the local monotonic time `cancel_at`.
+    AwaitingLock { slot: usize, cancel_at: Option<i64> },
     /// Waiting for a local monotonic time: the end of work, of a retry delay or of the interval between runs.
     Sleeping { at: i64, then: AfterSleep },
     /// Waiting for the resource to reply.
@@ -76,8 +77,13 @@ impl<L: LockClient> Worker<L> {
     pub fn new(plan: Arc<Plan>, locks: Vec<L>, holds: u32) -> Worker<L> {
         assert_eq!(plan.locks.len(), locks.len(), "a worker has one lock client for each slot");
         assert!(locks.len() <= RESOURCE_SLOT, "a worker has at most 15 locks");
-        let slots =
-            plan.locks.iter().zip(locks).map(|((lock, mode), client)| Slot::new(*lock, *mode, client)).collect();
+        let connection = plan.connection.is_active().then(|| Box::new(Connection::new(plan.connection, plan.ttl)));
+        let slots = plan
+            .locks
+            .iter()
+            .zip(locks)
+            .map(|((lock, mode), client)| Slot::new(*lock, *mode, client, connection.clone()))
+            .collect();
         Worker {
             plan,
             slots,
@@ -104,19 +110,28 @@ impl<L: LockClient> Worker<L> {
     /// Handles one input at the client's local time.
     pub fn handle(&mut self, now: LocalTime, input: Input) {
         match input {
+            Input::Start if self.plan.start_delay > Span::ZERO => {
+                let at = add_span(now.monotonic, self.plan.start_delay);
+                self.state = State::Sleeping { at, then: AfterSleep::NextRun };
+            }
             Input::Start => self.start_run(now),
             Input::Reply { request, reply } => match split_request(request) {
                 (RESOURCE_SLOT, _) => self.on_colocated_reply(request, &reply),
-                (slot, request) => self.forward_to_lock(slot, now, locks::Input::Reply { request, reply }),
+                (slot, request) => self.slots[slot].on_reply(now, request, reply),
             },
-            Input::Disconnected { request } => match split_request(request) {
-                (RESOURCE_SLOT, _) => self.on_resource_failure(now, request),
-                (slot, request) => self.forward_to_lock(slot, now, locks::Input::Disconnected { request }),
-            },
+            Input::Disconnected { request } => self.on_failure(now, request, Failure::Reset),
+            Input::Refused { request } => self.on_failure(now, request, Failure::Refused),
+            Input::StarveRenewal(starved) => {
+                self.slots.iter_mut().for_each(|slot| slot.handle(now, locks::Input::StarveRenewal(starved)));
+            }
+            Input::SharedToken { lock, token } => {
+                let shared = self.slots.iter_mut().filter(|slot| self.plan.shares_token && slot.lock == lock);
+                shared.for_each(|slot| slot.handle(now, locks::Input::SharedToken(token.clone())));
+            }
             Input::ResourceReply { request, outcome } => self.on_resource_reply(request, outcome),
             Input::Push { from, message } => {
                 for slot in 0..self.slots.len() {
-                    self.forward_to_lock(slot, now, locks::Input::Push { from, message: message.clone() });
+                    self.slots[slot].handle(now, locks::Input::Push { from, message: message.clone() });
                 }
             }
             Input::Suspend(suspended) => {
@@ -126,15 +141,22 @@ impl<L: LockClient> Worker<L> {
             Input::Timer => {
                 for slot in 0..self.slots.len() {
                     if self.slots[slot].until.is_some_and(|until| until <= now.monotonic) {
-                        self.forward_to_lock(slot, now, locks::Input::Timer);
+                        self.slots[slot].handle(now, locks::Input::Timer);
                     }
                 }
                 self.on_timer(now);
             }
             Input::Chosen(index) => {
                 let slot = self.choosing.take().expect("Input::Chosen follows Output::Choose");
-                self.forward_to_lock(slot, now, locks::Input::Chosen(index));
+                self.slots[slot].handle(now, locks::Input::Chosen(index));
             }
+        }
+    }
+
+    fn on_failure(&mut self, now: LocalTime, request: RequestId, failure: Failure) {
+        match split_request(request) {
+            (RESOURCE_SLOT, _) => self.on_resource_failure(now, request),
+            (slot, request) => self.slots[slot].on_failure(now, request, failure),
         }
     }
 
@@ -158,13 +180,18 @@ impl<L: LockClient> Worker<L> {
         }
     }
 
-    /// Polls a lock client, returning `None` once it waits. A lock event precedes the worker events that it causes.
+    /// Polls a lock client, returning `None` if nothing results. A lock event precedes the worker events that it causes.
     fn drain(&mut self, slot: usize, now: LocalTime) -> Option<Output> {
-        match self.slots[slot].client.poll() {
+        let cancellation = self.slots[slot].cancellation;
+        match self.slots[slot].poll(now) {
+            locks::Output::Send { .. } if cancellation == Some(Cancellation::BeforeSending) => None,
             locks::Output::Send { to, request, phase, code, command } => {
                 Some(Output::Send { to, request: request_id(slot, request), phase, code, command })
             }
-            locks::Output::Cancel { request } => Some(Output::Cancel { request: request_id(slot, request) }),
+            locks::Output::Cancel { request } => {
+                let reason = if cancellation.is_some() { LossReason::Cancelled } else { LossReason::TimedOut };
+                Some(Output::Cancel { request: request_id(slot, request), reason })
+            }
             locks::Output::Event(event) => {
                 self.on_lock_event(slot, &event, now);
                 let lock = self.slots[slot].lock;
@@ -177,16 +204,23 @@ impl<L: LockClient> Worker<L> {
             locks::Output::Wait { until } => {
                 self.slots[slot].until = until;
                 self.slots[slot].drained = true;
+                self.slots[slot].cancellation = None;
                 None
             }
         }
     }
 
     fn on_lock_event(&mut self, slot: usize, event: &LockEvent, now: LocalTime) {
-        let is_awaited = self.state == State::AwaitingLock { slot };
+        let is_awaited = matches!(self.state, State::AwaitingLock { slot: awaited, .. } if awaited == slot);
+        let is_extending = is_awaited && !self.aborting && matches!(self.current_step(), Step::Extend { .. });
         match event {
             LockEvent::Acquired { token, .. } => {
                 self.slots[slot].token = token.clone();
+                if self.plan.shares_token
+                    && let Some(token) = self.slots[slot].client.owner_token()
+                {
+                    self.outputs.push_back(Output::ShareToken { lock: self.slots[slot].lock, token });
+                }
                 self.enter(slot);
                 self.next_step();
             }
@@ -207,6 +241,10 @@ impl<L: LockClient> Worker<L> {
                 self.leave(slot, LeaveReason::Aborted);
                 self.abort();
             }
+            LockEvent::RenewFailed { .. } if is_extending && self.plan.when_lost != Reaction::Continue => self.abort(),
+            LockEvent::Renewed { .. } | LockEvent::RenewFailed { .. } | LockEvent::Lost if is_extending => {
+                self.next_step()
+            }
             LockEvent::Released | LockEvent::ReleasedNested { .. } | LockEvent::ReleaseFailed { .. } => {
                 self.slots[slot].depth = self.slots[slot].depth.saturating_sub(1);
                 self.next_step();
@@ -223,10 +261,13 @@ impl<L: LockClient> Worker<L> {
 
     /// A client that fails open enters the critical section without the lock.
     fn on_acquire_failed(&mut self, slot: usize) {
-        if self.plan.when_refused == Reaction::Continue && self.slots[slot].hold.is_none() {
-            self.enter(slot);
-            self.slots[slot].without_lock = true;
+        if self.slots[slot].hold.is_some() {
+            return;
         }
+        if self.plan.when_refused == Reaction::Continue {
+            self.enter(slot);
+        }
+        self.slots[slot].without_lock = matches!(self.plan.when_refused, Reaction::Continue | Reaction::Unlock);
     }
 
     fn enter(&mut self, slot: usize) {
@@ -244,9 +285,9 @@ impl<L: LockClient> Worker<L> {
     }
 
     fn leave(&mut self, slot: usize, reason: LeaveReason) {
+        self.slots[slot].without_lock = false;
         let Some(hold) = self.slots[slot].hold.take() else { return };
         self.slots[slot].depth = 0;
-        self.slots[slot].without_lock = false;
         let lock = self.slots[slot].lock;
         self.outputs.push_back(Output::Event(ClientEvent::Left { lock, hold, reason }));
     }
@@ -266,12 +307,15 @@ impl<L: LockClient> Worker<L> {
             return;
         }
         match step {
-            Step::Lock { slot } => self.lock_step(slot, now, locks::Input::Acquire { wait: self.plan.wait }),
-            Step::Check { slot } => self.lock_step(slot, now, locks::Input::Check),
-            Step::Unlock { slot } if self.slots[usize::from(slot)].hold.is_some() => {
-                self.release(usize::from(slot), now)
+            Step::Lock { slot, ttl, cancel } => {
+                self.call_lock(slot.into(), now, locks::Input::Acquire { wait: self.plan.wait, ttl }, cancel)
             }
-            // The lock was lost or never acquired, so there is nothing to release.
+            Step::Check { slot } => self.call_lock(slot.into(), now, locks::Input::Check, None),
+            Step::Extend { slot, ttl } => self.call_lock(slot.into(), now, locks::Input::Extend { ttl }, None),
+            Step::Unlock { slot, cancel } if self.slots[usize::from(slot)].hold.is_some() => {
+                self.release(slot.into(), now, cancel)
+            }
+            // The lock was lost or already released, so there is nothing to release.
             Step::Unlock { .. } => self.next_step(),
             Step::Work(span) => {
                 self.state =
@@ -281,28 +325,26 @@ impl<L: LockClient> Worker<L> {
         }
     }
 
-    fn lock_step(&mut self, slot: u8, now: LocalTime, input: locks::Input) {
-        let slot = usize::from(slot);
-        self.state = State::AwaitingLock { slot };
-        self.forward_to_lock(slot, now, input);
+    /// Starts a lock operation, which is cancelled unless it completes within `cancel`.
+    fn call_lock(&mut self, slot: usize, now: LocalTime, input: locks::Input, cancel: Option<Span>) {
+        self.state = State::AwaitingLock { slot, cancel_at: cancel.map(|after| add_span(now.monotonic, after)) };
+        self.slots[slot].handle(now, input);
+        if cancel == Some(Span::ZERO) {
+            self.slots[slot].cancel(now, Cancellation::BeforeSending);
+        }
     }
 
-    fn release(&mut self, slot: usize, now: LocalTime) {
-        if self.slots[slot].without_lock {
-            self.leave(slot, LeaveReason::Releasing);
-            return self.next_step();
-        }
+    fn release(&mut self, slot: usize, now: LocalTime, cancel: Option<Span>) {
         if self.slots[slot].depth <= 1 {
             self.leave(slot, LeaveReason::Releasing);
         }
-        self.state = State::AwaitingLock { slot };
-        self.forward_to_lock(slot, now, locks::Input::Release);
+        self.call_lock(slot, now, locks::Input::Release, cancel);
     }
 
     /// While aborting, releases the held locks in reverse slot order and then finishes.
     fn unlock_or_finish(&mut self, now: LocalTime) {
-        match self.slots.iter().rposition(|slot| slot.hold.is_some()) {
-            Some(slot) => self.release(slot, now),
+        match self.slots.iter().rposition(|slot| slot.hold.is_some() || slot.without_lock) {
+            Some(slot) => self.release(slot, now, None),
             None => self.finish(now),
         }
     }
@@ -351,7 +393,7 @@ impl<L: LockClient> Worker<L> {
     pub(super) fn react(&mut self, reaction: Reaction, now: LocalTime) {
         self.state = State::Ready;
         match reaction {
-            Reaction::Stop => self.abort(),
+            Reaction::Stop | Reaction::Unlock => self.abort(),
             Reaction::Continue => self.next_step(),
             Reaction::Retry => {
                 let at = now.monotonic.saturating_add(self.plan.retry.0 as i64);
@@ -377,8 +419,11 @@ impl<L: LockClient> Worker<L> {
                 AfterSleep::SameStep => self.state = State::Ready,
                 AfterSleep::NextRun => self.start_run(now),
             },
+            State::AwaitingLock { slot, cancel_at: Some(at) } if at <= now.monotonic => {
+                self.slots[slot].cancel(now, Cancellation::InFlight)
+            }
             State::AwaitingResource { request, deadline: Some(deadline) } if deadline <= now.monotonic => {
-                self.outputs.push_back(Output::Cancel { request });
+                self.outputs.push_back(Output::Cancel { request, reason: LossReason::TimedOut });
                 self.on_resource_failure(now, request);
             }
             _ => {}
@@ -395,15 +440,14 @@ impl<L: LockClient> Worker<L> {
 
     fn next_timer(&self) -> Option<i64> {
         let worker_deadline = match self.state {
-            State::AwaitingResource { deadline, .. } if !self.suspended => deadline,
+            State::AwaitingResource { deadline, .. } | State::AwaitingLock { cancel_at: deadline, .. }
+                if !self.suspended =>
+            {
+                deadline
+            }
             _ => self.busy_until(),
         };
         self.slots.iter().filter_map(|slot| slot.until).chain(worker_deadline).min()
-    }
-
-    fn forward_to_lock(&mut self, slot: usize, now: LocalTime, input: locks::Input) {
-        self.slots[slot].client.handle(now, input);
-        self.slots[slot].drained = false;
     }
 
     /// Returns the hold number (0 if none) and fencing token of the innermost critical section.

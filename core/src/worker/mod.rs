@@ -2,6 +2,7 @@
 //!
 //! [`Worker`] is a sans-I/O state machine, so simulated and live runs use the same code.
 
+mod connection;
 mod io;
 mod machine;
 mod plan;

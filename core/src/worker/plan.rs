@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::Step;
 use crate::history::{CellId, Mode, ResourceKind};
+use crate::locks::ConnectionPolicy;
 use crate::resource::Statements;
 use crate::time::Span;
 use crate::wire::{LockId, NodeId};
@@ -29,6 +30,16 @@ pub struct Plan {
     pub retry: Span,
     /// The timeout for resource requests, or `None` to wait forever.
     pub timeout: Option<Span>,
+    /// The behavior of the Redis client under the locks.
+    pub connection: ConnectionPolicy,
+    /// The default lease duration.
+    pub ttl: Span,
+    /// The name of the process of which the client is a thread.
+    pub process: Option<Arc<str>>,
+    /// The time from the start of the process to the first run.
+    pub start_delay: Span,
+    /// Whether the owner token is stored in a lock object that the threads of the process share.
+    pub shares_token: bool,
     /// The id and name of the resource cell to access.
     pub cell: (CellId, Arc<str>),
     /// The kind of resource.
@@ -66,6 +77,8 @@ pub enum Reaction {
     /// Skip the remaining steps and release any held locks.
     #[default]
     Stop,
+    /// Like `Stop`, but also unlock the lock whose acquire failed, as an unconditional `finally` block does.
+    Unlock,
     /// Ignore the failure and continue with the next step.
     Continue,
     /// Retry the failed step. A rejected write is retried from the preceding read.

@@ -138,7 +138,7 @@ impl<L: LockClient> Worker<L> {
             }
             Outcome::SoldOut => self.abort(),
             Outcome::Rejected { .. } => match self.plan.when_rejected {
-                Reaction::Stop => self.abort(),
+                Reaction::Stop | Reaction::Unlock => self.abort(),
                 Reaction::Continue => self.next_step(),
                 Reaction::Retry => self.retry_write(),
             },
@@ -182,7 +182,7 @@ fn operation(step: Step) -> Operation {
         Step::Read => Operation::Read,
         Step::Write => Operation::Write,
         Step::Call => Operation::Call,
-        Step::Atomic | Step::Lock { .. } | Step::Unlock { .. } | Step::Check { .. } | Step::Work(_) => {
+        Step::Atomic | Step::Lock { .. } | Step::Unlock { .. } | Step::Check { .. } | Step::Extend { .. } | Step::Work(_) => {
             Operation::Atomic
         }
     }

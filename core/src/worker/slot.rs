@@ -1,18 +1,24 @@
 //! Per-lock worker state, and the request ids that multiplex several lock clients.
 
+use super::connection::{Connection, Failure};
 use crate::history::{Mode, Token};
-use crate::locks::LockRequestId;
-use crate::wire::{LockId, RequestId};
+use crate::locks::{Input, LockClient, LockRequestId, Output};
+use crate::time::LocalTime;
+use crate::wire::{LockId, Reply, RequestId};
 
 /// One of a worker's locks.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Slot<L> {
     pub lock: LockId,
     pub mode: Mode,
     pub client: L,
+    /// `None` if the Redis client neither times out nor retries.
+    pub connection: Option<Box<Connection>>,
+    /// Set until the outputs of a cancelled operation have been drained.
+    pub cancellation: Option<Cancellation>,
     /// The number of the current critical section, or `None` outside of one.
     pub hold: Option<u32>,
-    /// Whether the worker entered after a failed acquire, and so has nothing to release.
+    /// Whether the worker will unlock although its acquire failed.
     pub without_lock: bool,
     /// The reentrancy depth.
     pub depth: u32,
@@ -22,10 +28,51 @@ pub(super) struct Slot<L> {
     pub until: Option<i64>,
 }
 
-impl<L> Slot<L> {
-    pub fn new(lock: LockId, mode: Mode, client: L) -> Slot<L> {
-        let (hold, without_lock, depth, token, until) = (None, false, 0, None, None);
-        Slot { lock, mode, client, hold, without_lock, depth, token, drained: true, until }
+/// The point at which the application cancelled an operation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Cancellation {
+    BeforeSending,
+    InFlight,
+}
+
+impl<L: LockClient> Slot<L> {
+    pub fn new(lock: LockId, mode: Mode, client: L, connection: Option<Box<Connection>>) -> Slot<L> {
+        let (hold, without_lock, depth, token, until, cancellation) = (None, false, 0, None, None, None);
+        Slot { lock, mode, client, connection, cancellation, hold, without_lock, depth, token, drained: true, until }
+    }
+
+    pub fn handle(&mut self, now: LocalTime, input: Input) {
+        if let (Some(connection), Input::Timer) = (&mut self.connection, &input) {
+            connection.on_timer(now.monotonic);
+        }
+        self.client.handle(now, input);
+        self.drained = false;
+    }
+
+    pub fn on_reply(&mut self, now: LocalTime, sent: LockRequestId, reply: Reply) {
+        if let Some(request) = self.connection.as_mut().map_or(Some(sent), |connection| connection.on_reply(sent)) {
+            self.handle(now, Input::Reply { request, reply });
+        }
+    }
+
+    pub fn on_failure(&mut self, now: LocalTime, request: LockRequestId, failure: Failure) {
+        match &mut self.connection {
+            Some(connection) => connection.on_failure(now.monotonic, request, failure),
+            None => self.client.handle(now, Input::Disconnected { request }),
+        }
+        self.drained = false;
+    }
+
+    pub fn cancel(&mut self, now: LocalTime, cancellation: Cancellation) {
+        self.cancellation = Some(cancellation);
+        self.handle(now, Input::Cancel);
+    }
+
+    pub fn poll(&mut self, now: LocalTime) -> Output {
+        match &mut self.connection {
+            Some(connection) => connection.poll(now, &mut self.client),
+            None => self.client.poll(),
+        }
     }
 }
 

@@ -14,7 +14,10 @@ impl Worker<Client> {
     pub fn request_age(&self, request: RequestId) -> u32 {
         match split_request(request) {
             (RESOURCE_SLOT, id) => self.next_request.wrapping_sub(id.0),
-            (slot, id) => self.slots.get(slot).map_or(0, |slot| slot.client.requests_sent().wrapping_sub(id.0)),
+            (slot, id) => self.slots.get(slot).map_or(0, |slot| {
+                let transmissions = slot.connection.as_ref().map(|connection| connection.requests_sent());
+                transmissions.unwrap_or_else(|| slot.client.requests_sent()).wrapping_sub(id.0)
+            }),
         }
     }
 
@@ -37,15 +40,31 @@ impl Worker<Client> {
             choosing,
         } = self;
         // The lock id and mode of a slot are constant.
-        for Slot { lock: _, mode: _, client, hold, without_lock, depth, token, drained, until } in slots {
-            (hold.map(|number| holds - number), without_lock, depth, token, drained).hash(hasher);
+        for Slot {
+            lock: _,
+            mode: _,
+            client,
+            connection,
+            cancellation,
+            hold,
+            without_lock,
+            depth,
+            token,
+            drained,
+            until,
+        } in slots
+        {
+            (hold.map(|number| holds - number), without_lock, depth, token, drained, cancellation).hash(hasher);
             until.map(|until| until - now.monotonic).hash(hasher);
             client.hash_state(now, hasher);
+            if let Some(connection) = connection {
+                connection.hash_state(now.monotonic, client.requests_sent(), hasher);
+            }
         }
         std::mem::discriminant(state).hash(hasher);
         match *state {
             State::Idle | State::Ready | State::Announced => {}
-            State::AwaitingLock { slot } => slot.hash(hasher),
+            State::AwaitingLock { slot, cancel_at } => (slot, cancel_at.map(|at| at - now.monotonic)).hash(hasher),
             State::Sleeping { at, then } => (at - now.monotonic, then).hash(hasher),
             State::AwaitingResource { request, deadline } => {
                 (self.request_age(request), deadline.map(|deadline| deadline - now.monotonic)).hash(hasher);

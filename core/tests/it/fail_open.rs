@@ -1,4 +1,4 @@
-//! A client that fails open enters the critical section without the lock and sends no release.
+//! A client that fails open enters the critical section without the lock and still unlocks.
 
 use locklab_core::check::{Property, Report, Verdict, check, happened};
 use locklab_core::history::History;
@@ -37,7 +37,7 @@ fn failing_open_enters_the_critical_section_without_a_lease() {
     assert_eq!(report.totals.overlap, Span::from_secs(1));
     assert_eq!(report.totals.overrun, Span::from_secs(1));
     assert_eq!((report.totals.grants, report.totals.false_success), (1, 0), "B's acquire never reported success");
-    assert_eq!(happened(&history, "B.release-executed"), Ok(false));
+    assert_eq!(happened(&history, "B.release-executed"), Ok(true));
     assert_eq!(happened(&history, "B.finished"), Ok(true));
 }
 

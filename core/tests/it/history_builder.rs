@@ -222,7 +222,7 @@ impl HistoryBuilder {
     }
 
     pub fn partitioned(&mut self, client: ClientId) -> &mut HistoryBuilder {
-        self.fault(FaultEvent::Partitioned { from: Machine::Client(client), to: Machine::Node(REDIS) })
+        self.fault(FaultEvent::Partitioned { from: Machine::Client(client), to: Machine::Node(REDIS), silent: false })
     }
 
     /// Changes all grants and critical sections so far to shared mode.

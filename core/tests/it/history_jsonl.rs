@@ -233,5 +233,6 @@ fn undeclared_ids_are_rejected() {
     assert_rejected(EventKind::Fault(FaultEvent::Partitioned {
         from: Machine::Client(ClientId(9)),
         to: Machine::Resource,
+        silent: false,
     }));
 }

@@ -42,7 +42,7 @@ fn failure_modes(fault: &FaultKind) -> &'static [FailureMode] {
         }
         FaultKind::Down { .. } => &[FailureMode::RestartEmpty, FailureMode::OneDown, FailureMode::MajorityDown],
         FaultKind::Failover { .. } | FaultKind::Promote { .. } => &[FailureMode::Failover],
-        FaultKind::Partition { .. } => &[FailureMode::Partition],
+        FaultKind::Partition { .. } => &[FailureMode::Partition],FaultKind::SilentPartition { .. } => &[FailureMode::SilentPartition],
         FaultKind::ClockJump { machine: Machine::Client(_), .. } => &[FailureMode::ClockClient],
         FaultKind::ClockJump { .. } => &[FailureMode::ClockOne],
         FaultKind::Evict { .. } => &[FailureMode::Eviction],

@@ -223,7 +223,17 @@ fn matches_event(kind: &FaultKind, event: &FaultEvent) -> bool {
         (FaultKind::ClockJump { machine, by }, FaultEvent::ClockJumped { machine: target, by: offset }) => {
             machine == target && by == offset
         }
-        (FaultKind::Partition { from, to, .. }, FaultEvent::Partitioned { from: one, to: other }) => {
+        (FaultKind::Reset { client, .. }, FaultEvent::Reset { client: target, .. })
+        | (FaultKind::StarveRenewal { client, .. }, FaultEvent::RenewalStarved { client: target, active: true }) => {
+            client == target
+        }
+        (FaultKind::RefuseWrites { node, .. }, FaultEvent::WritesRefused { node: target, error: Some(_) }) => {
+            node == target
+        }
+        (
+            FaultKind::Partition { from, to, .. } | FaultKind::SilentPartition { from, to, .. },
+            FaultEvent::Partitioned { from: one, to: other, .. },
+        ) => {
             let pair = |one: Machine, other: Machine| (one.min(other), one.max(other));
             pair(*from, *to) == pair(*one, *other)
         }
@@ -240,6 +250,9 @@ fn duration_field(kind: &FaultKind) -> Option<(&'static str, Span)> {
     match kind {
         FaultKind::Pause { duration, .. }
         | FaultKind::Partition { duration, .. }
+        | FaultKind::SilentPartition { duration, .. }
+        | FaultKind::StarveRenewal { duration, .. }
+        | FaultKind::RefuseWrites { duration, .. }
         | FaultKind::Slow { duration, .. } => duration.map(|duration| ("for", duration)),
         FaultKind::Crash { restart, .. } | FaultKind::Down { restart, .. } => {
             restart.map(|restart| ("restart_after", restart))

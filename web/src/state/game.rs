@@ -196,6 +196,10 @@ fn fault_fields<'k>(class: FaultClass, target: &'k str, at: &'k str) -> Vec<(&'s
         FaultClass::Restart => vec![("crash", target), ("restart_after", "10ms"), ("data", "kept")],
         FaultClass::RestartEmpty => vec![("crash", target), ("restart_after", "10ms"), ("data", "lost")],
         FaultClass::Partition => vec![("partition", target), ("from", "redis"), ("for", "20s")],
+        FaultClass::SilentPartition => {
+            vec![("partition", target), ("from", "redis"), ("for", "20s"), ("silent", "true")]
+        }
+        FaultClass::Reset => vec![("reset", target)],
         FaultClass::LostRequest => vec![("lose", "request"), ("of", target)],
         FaultClass::LostReply => vec![("lose", "reply"), ("of", target)],
         FaultClass::Duplicate => vec![("duplicate", "request"), ("of", target)],

@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 use locklab_core::history::{Event, EventKind};
 use locklab_core::locks::Client as LockClient;
 use locklab_core::time::{LocalTime, Time};
-use locklab_core::wire::{ClientId, NodeId, RequestId};
+use locklab_core::wire::{ClientId, LockId, NodeId, RequestId};
 use locklab_core::worker::{Input, Output, Worker};
 
 use super::pool::ConnectionPool;
@@ -86,6 +86,12 @@ impl Client {
                 Input::ResourceReply { request, outcome }
             }
             ClientInput::Push { from, port } => Input::Push { from: NodeId(from), message: self.pool.message(port)? },
+            ClientInput::StarveRenewal(starved) => Input::StarveRenewal(starved),
+            ClientInput::SharedToken { lock, token } => Input::SharedToken { lock: LockId(lock), token: token.into() },
+            ClientInput::Refused(request) => {
+                self.pool.close(RequestId(request));
+                Input::Refused { request: RequestId(request) }
+            }
             ClientInput::Disconnected(request) => {
                 let request = RequestId(request);
                 self.pool.close(request);
@@ -109,9 +115,10 @@ impl Client {
                 request: request.0,
                 port: self.pool.send(self.resource, request, &encode_request(&resource_request))?,
             },
-            Output::Cancel { request } => {
+            Output::ShareToken { lock, token } => ClientOutput::ShareToken { lock: lock.0, token: token.to_string() },
+            Output::Cancel { request, reason } => {
                 self.pool.close(request);
-                ClientOutput::Cancel(request.0)
+                ClientOutput::Cancel(request.0, reason)
             }
             Output::Event(event) => {
                 ClientOutput::Event(encode_event(now, EventKind::Client { client: self.id, event }))

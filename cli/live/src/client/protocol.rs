@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 
 use locklab_core::choices::ChoiceKind;
+use locklab_core::history::LossReason;
 use locklab_core::locks::{self, LockSpec};
 use serde::{Deserialize, Serialize};
 
@@ -68,7 +69,7 @@ impl Setup {
 }
 
 /// A worker input without its payload, which the process reads from its own sockets.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ClientInput {
     Start,
@@ -83,6 +84,15 @@ pub enum ClientInput {
     },
     /// The connection of this request has been closed.
     Disconnected(u32),
+    /// The connection for this request was refused.
+    Refused(u32),
+    /// Stops (`true`) or resumes the renewal timers.
+    StarveRenewal(bool),
+    /// Another thread stored an owner token in the shared lock object.
+    SharedToken {
+        lock: u8,
+        token: String,
+    },
     /// Suspends (`true`) or resumes the client's work.
     Suspend(bool),
     Timer,
@@ -99,7 +109,9 @@ pub enum ClientOutput {
     /// A request was sent to the resource.
     ResourceRequest { request: u32, port: u16 },
     /// This request was canceled and its connection closed.
-    Cancel(u32),
+    Cancel(u32, LossReason),
+    /// An owner token was stored in the shared lock object.
+    ShareToken { lock: u8, token: String },
     /// A serialized client event for the history.
     Event(String),
     /// Requests an index in `0..count`.

@@ -56,6 +56,7 @@ fn scale_durations(scenario: &mut Scenario, scale: u64) {
     let lock = &mut scenario.lock;
     [&mut lock.ttl, &mut lock.retry, &mut lock.backoff, &mut lock.jitter].into_iter().for_each(span);
     lock.timeout.as_mut().map(span);
+    lock.connection.time_scale = scale;
     for value in lock.extra.values_mut() {
         if let Value::Span(length) = value {
             span(length);
@@ -65,11 +66,7 @@ fn scale_durations(scenario: &mut Scenario, scale: u64) {
         time(&mut client.starts);
         span(&mut client.every);
         client.wait.as_mut().map(span);
-        for step in &mut client.steps {
-            if let Step::Work(length) = step {
-                span(length);
-            }
-        }
+        client.steps.iter_mut().flat_map(Step::durations_mut).for_each(span);
     }
     link(&mut scenario.network.default);
     scenario.network.links.iter_mut().for_each(|(_, _, setting)| link(setting));
@@ -84,6 +81,9 @@ fn scale_fault(fault: &mut Fault, scale: u64) {
         | FaultKind::Crash { restart: duration, .. }
         | FaultKind::Down { restart: duration, .. }
         | FaultKind::Partition { duration, .. }
+        | FaultKind::SilentPartition { duration, .. }
+        | FaultKind::StarveRenewal { duration, .. }
+        | FaultKind::RefuseWrites { duration, .. }
         | FaultKind::ClockDrift { duration, .. } => {
             duration.as_mut().map(span);
         }
@@ -96,6 +96,7 @@ fn scale_fault(fault: &mut Fault, scale: u64) {
         FaultKind::Message { fault: MessageFault::Delayed(by), .. } => span(by),
         FaultKind::Message { .. }
         | FaultKind::Promote { .. }
+        | FaultKind::Reset { .. }
         | FaultKind::Evict { .. }
         | FaultKind::FlushScripts { .. }
         | FaultKind::Operator { .. } => {}

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use locklab_core::history::{Event, EventKind};
-use locklab_core::wire::{Command, NodeId, RequestId};
+use locklab_core::wire::{Command, LockId, NodeId, RequestId};
 use locklab_core::worker::{Input, Output};
 
 use super::link::{ConnectionId, Link};
@@ -73,6 +73,12 @@ impl LiveClient {
                 self.links[link].deliver(connection, &message);
                 ClientInput::Push { from: from.0, port: connection.0 }
             }
+            Input::StarveRenewal(starved) => ClientInput::StarveRenewal(starved),
+            Input::SharedToken { lock, token } => ClientInput::SharedToken { lock: lock.0, token: token.to_string() },
+            Input::Refused { request } => {
+                self.close_request(request)?;
+                ClientInput::Refused(request.0)
+            }
             Input::Disconnected { request } => {
                 self.close_request(request)?;
                 ClientInput::Disconnected(request.0)
@@ -114,13 +120,14 @@ impl LiveClient {
                     resource_request: Arc::new(decode_request(&command).ok_or_else(malformed)?),
                 }
             }
-            ClientOutput::Cancel(request) => {
+            ClientOutput::ShareToken { lock, token } => Output::ShareToken { lock: LockId(lock), token: token.into() },
+            ClientOutput::Cancel(request, reason) => {
                 let request = RequestId(request);
                 // The client may cancel a request before it learns that the connection was reset.
                 if self.pending.contains_key(&request) {
                     self.close_request(request)?;
                 }
-                Output::Cancel { request }
+                Output::Cancel { request, reason }
             }
             ClientOutput::Event(json) => {
                 let EventKind::Client { event, .. } = parse_event(&json)? else { return Err(invalid_event(&json)) };

@@ -142,6 +142,9 @@ kinds! {
     NoTimeout: "no-timeout", Usage, "A request is never answered", "请求始终没有得到回复",
         "Set a request timeout well below the TTL, and retry.",
         "设置远小于 TTL 的请求超时，并进行重试。";
+    RenewalStarved: "renewal-starved", Usage, "The renewal timer does not get to run", "续期定时器得不到运行",
+        "Give the watchdog its own thread, and stop the work when the lease ends by the local clock.",
+        "让看门狗使用独立的线程，并在本地时钟显示租约到期时停止工作。";
     OpaqueToken: "opaque-token", Usage, "An owner token is used for fencing", "把持有者令牌当作防护令牌",
         "Use a lock that issues increasing fencing tokens.",
         "改用能颁发递增防护令牌的锁。";

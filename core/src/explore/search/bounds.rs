@@ -112,10 +112,10 @@ pub(super) fn bounds(plan: &Plan, faults: FaultModel, truncation: ProfileTruncat
 }
 
 fn fault_bounds(plan: &Plan, budget: FaultBudget, durations: FaultDurations) -> Vec<Bound> {
-    use FaultClass::{ClockStep, Crash, Delay, Failover, Partition, Pause, Restart, RestartEmpty};
+    use FaultClass::{ClockStep, Crash, Delay, Failover, Partition, Pause, Restart, RestartEmpty, SilentPartition};
     let allows = |class| budget.count(class) > 0;
     let varies = |class| allows(class) && durations.bounds(class).is_none();
-    let end_varies = [Pause, Failover, Restart, RestartEmpty, Partition].into_iter().any(varies);
+    let end_varies = [Pause, Failover, Restart, RestartEmpty, Partition, SilentPartition].into_iter().any(varies);
     let general = [
         Some(Bound::Faults(budget)),
         Some(Bound::FaultStarts),
@@ -123,7 +123,7 @@ fn fault_bounds(plan: &Plan, budget: FaultBudget, durations: FaultDurations) -> 
         end_varies.then_some(Bound::PermanentFaults),
         allows(Pause).then_some(Bound::ProcessPauses),
         allows(Crash).then_some(Bound::PermanentCrashes),
-        allows(Partition).then_some(Bound::ClientPartitions),
+        (allows(Partition) || allows(SilentPartition)).then_some(Bound::ClientPartitions),
         varies(ClockStep).then_some(Bound::ClockSteps(plan.max_delay_and_clock_step())),
         varies(Delay).then_some(Bound::MaxDelay(plan.max_delay_and_clock_step())),
     ];

@@ -32,6 +32,8 @@ pub enum ErrorKind {
     MissingSection { section: &'static str },
     /// `renew every` without a valid interval.
     InvalidInterval { found: String },
+    /// `acquire, on a quorum` in a definition that cannot run on one.
+    InvalidQuorum,
     /// An unknown command.
     UnknownCommand { found: String, nearest: Option<&'static str> },
     /// A command name that is not uppercase.
@@ -136,6 +138,10 @@ impl ErrorKind {
             ErrorKind::MissingSection { section } => {
                 tr!("missing section `{section}:` (it may be empty)", "缺少小节 `{section}:`（可以为空）", section)
             }
+            ErrorKind::InvalidQuorum => tr!(
+                "a lock on a quorum needs Redis commands in `acquire` and `release`, and cannot use `shared`, `counting entries` or a renewal modifier",
+                "多数派锁的 `acquire` 和 `release` 必须包含 Redis 命令，且不能使用 `shared`、`counting entries` 或续期修饰语"
+            ),
             ErrorKind::InvalidInterval { found } => tr!(
                 "invalid renewal interval \"{found}\"; use `renew every {{ttl}}/3:` or `renew every 2s:`",
                 "无效的续期间隔 \"{found}\"；请写 `renew every {{ttl}}/3:` 或 `renew every 2s:`",

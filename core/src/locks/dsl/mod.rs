@@ -13,8 +13,8 @@
 //!     return 0
 //! ```
 //!
-//! See `docs/lock-definitions.md` for the full grammar. A definition talks to one server and has no arithmetic or
-//! subscriptions. Locks that need more implement [`LockClient`](super::LockClient) in Rust.
+//! See `docs/lock-definitions.md` for the full grammar. A definition has no arithmetic or subscriptions. Locks that
+//! need them implement [`LockClient`](super::LockClient) in Rust.
 
 mod commands;
 mod error;
@@ -31,7 +31,7 @@ pub use template::{Part, Template, Unit};
 
 use std::sync::Arc;
 
-use super::Value;
+use super::{Capability, Value};
 use crate::history::Section;
 use crate::time::Span;
 
@@ -42,12 +42,16 @@ pub struct Definition {
     pub text: Arc<str>,
     /// All command lines, grouped by section.
     pub lines: Vec<Line>,
-    /// The renewal interval, if there is a `renew` section.
+    /// The renewal interval, if there is a `renew every` section.
     pub renewal: Option<RenewalInterval>,
     /// The behavior of the renewal timer.
     pub renewal_mode: RenewalMode,
     /// Whether the client keeps a local hold count, so that only the outermost release runs the `release` section.
     pub reentrant: bool,
+    /// Whether an unlock without a successful acquire fails in the client, instead of running the `release` section.
+    pub release_needs_hold: bool,
+    /// Whether every section runs on each of several independent nodes and needs a majority of them.
+    pub quorum: bool,
     /// The declared parameters and their defaults, in source order.
     pub parameters: Vec<(String, Value)>,
     /// The names of the variables assigned with `name = COMMAND`.
@@ -71,8 +75,8 @@ struct LineRange {
 /// The interval between renewals.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum RenewalInterval {
-    /// `renew every {ttl}/3`: the TTL divided by a number from 2 to 1,000.
-    TtlDivisor(u32),
+    /// `renew every {ttl}/3` or `{ttl}*2/3`: a proper fraction of the TTL, as numerator and denominator (up to 1,000).
+    TtlFraction(u32, u32),
     /// `renew every 2s`: a fixed interval of at least 1 ms.
     Fixed(Span),
 }
@@ -222,6 +226,18 @@ impl Definition {
     pub fn has_lease(&self) -> bool {
         let uses_ttl = |part: &Part| matches!(part, Part::TtlMillis | Part::TtlSeconds | Part::UntilMillis);
         self.uses(Section::Acquire, uses_ttl) || self.uses(Section::Renew, uses_ttl)
+    }
+
+    /// Returns whether a client of this definition has a capability.
+    pub(super) fn supports(&self, capability: Capability) -> bool {
+        match capability {
+            Capability::TtlPerAcquire => self.has_lease(),
+            Capability::Extend => !self.section(Section::Renew).is_empty(),
+            Capability::Watchdog => self.renewal.is_some(),
+Capability::Cancel | Capability::SharedToken => true,
+            // Threads that share a hold count also need a local mutex, which is not modelled.
+            Capability::Threads => !self.reentrant,
+        }
     }
 
     /// Returns whether any command uses `{ttl_s}`.

@@ -53,6 +53,7 @@ struct Declarations<'a> {
     renewal: Option<RenewalInterval>,
     renewal_mode: RenewalMode,
     reentrant: bool,
+    release_needs_hold: bool,
 }
 
 /// Parses a definition or returns its errors in source order, omitting those caused by an earlier error.
@@ -87,8 +88,8 @@ fn parse_with_recovery(text: &str, mode: Mode, errors: &mut Vec<DefinitionError>
         errors.extend(missing.map(|(_, section)| start.error("", ErrorKind::MissingSection { section })));
         return None;
     }
-    let Declarations { commands, holder: holder_block, parameters, scripts, renewal, renewal_mode, reentrant } =
-        declared;
+    let Declarations { commands, holder: holder_block, parameters, scripts, renewal, renewal_mode, reentrant, release_needs_hold } = declared;
+    let quorum_header = commands.iter().flatten().find(|block| block.title == QUORUM_ACQUIRE).map(|block| block.header);
 
     let script_sources = scripts.iter().map(|(_, name, source)| (name.clone(), source.clone())).collect();
     // If a declaration failed to parse, suppress errors about undefined names. A `renew` header declares none.
@@ -170,19 +171,22 @@ fn parse_with_recovery(text: &str, mode: Mode, errors: &mut Vec<DefinitionError>
     }
     let Scope { parameters, scripts, variables } = parser.into_scope();
     let text = text.into();
-    Some(Definition {
+    let quorum = quorum_header.is_some();
+    let definition = Definition {
         text,
         lines,
         renewal,
         renewal_mode,
         reentrant,
+        release_needs_hold,
+        quorum,
         parameters,
         variables,
-        scripts,
-        holder,
-        shared,
-        sections,
-    })
+        scripts, holder, shared, sections, };
+    if let Some(header) = quorum_header.filter(|_| errors.is_empty() && (mode == Mode::Shared || !can_run_on_quorum(&definition))) {
+        errors.push(header.error(header.text.trim_start(), ErrorKind::InvalidQuorum));
+    }
+    Some(definition)
 }
 
 /// Selects the sections for `mode`. Readers use the ordinary section where there is no `shared` one, but never the
@@ -198,6 +202,13 @@ fn blocks_for(mode: Mode, mut blocks: Vec<Block<'_>>) -> Vec<Block<'_>> {
 
 fn keyword(title: &str) -> &str {
     title.split([' ', ',']).next().unwrap_or_default()
+}
+
+fn can_run_on_quorum(definition: &Definition) -> bool {
+    [Section::Acquire, Section::Release].into_iter().all(|section| !definition.section(section).is_empty())
+        && !definition.is_sql()
+        && !definition.reentrant && definition.shared.is_none()
+        && definition.renewal_mode == RenewalMode::UntilRelease
 }
 
 impl<'a> Declarations<'a> {
@@ -230,9 +241,10 @@ impl<'a> Declarations<'a> {
                 if self.commands[section_index(section)].is_some() {
                     return Err(duplicate());
                 }
-                let renewal = (section == Section::Renew).then(|| parse_renew_header(&block));
-                let is_empty_renewal = renewal.is_some() && block.body.is_empty();
+                let renewal = (section == Section::Renew && title != MANUAL_RENEW).then(|| parse_renew_header(&block));
+                let is_empty_renewal = section == Section::Renew && block.body.is_empty();
                 self.reentrant |= title == REENTRANT_RELEASE;
+                self.release_needs_hold |= matches!(title, REENTRANT_RELEASE | GUARDED_RELEASE);
                 self.commands[section_index(section)] = Some(block);
                 if let Some((interval, renewal_mode)) = renewal.transpose()? {
                     (self.renewal, self.renewal_mode) = (Some(interval), renewal_mode);
@@ -321,9 +333,20 @@ fn is_script(title: &str) -> bool {
 /// The `release` header of a reentrant lock.
 const REENTRANT_RELEASE: &str = "release, counting entries";
 
+/// The `release` header of a client that sends nothing after a failed acquire.
+const GUARDED_RELEASE: &str = "release, if acquired";
+
+/// The `acquire` header of a lock on a majority of independent nodes.
+const QUORUM_ACQUIRE: &str = "acquire, on a quorum";
+
+/// The `renew` header of a lock without a watchdog.
+const MANUAL_RENEW: &str = "renew on request";
+
 fn section(block: &Block) -> Result<Section, DefinitionError> {
-    if block.title == REENTRANT_RELEASE {
-        return Ok(Section::Release);
+    match block.title {
+        REENTRANT_RELEASE | GUARDED_RELEASE => return Ok(Section::Release),
+        QUORUM_ACQUIRE => return Ok(Section::Acquire),
+        _ => {}
     }
     let mut words = block.title.split_whitespace();
     let section = match (words.next(), words.next()) {
@@ -353,15 +376,22 @@ fn parse_renew_header(block: &Block) -> Result<(RenewalInterval, RenewalMode), D
             Some((interval, "while the lease lasts")) => (interval, RenewalMode::UntilExpiry),
             _ => (interval, RenewalMode::UntilRelease),
         };
-    if let Some(divisor) = interval.strip_prefix("{ttl}/") {
-        let divisor = divisor.parse().ok().filter(|divisor| (2..=1_000).contains(divisor)).ok_or_else(invalid)?;
-        return Ok((RenewalInterval::TtlDivisor(divisor), renewal_mode));
+    if let Some(fraction) = interval.strip_prefix("{ttl}") {
+        return Ok((parse_fraction(fraction).ok_or_else(invalid)?, renewal_mode));
     }
     let span: Span = interval.parse().map_err(|_| invalid())?;
     if span < Span::from_millis(1) {
         return Err(invalid());
     }
     Ok((RenewalInterval::Fixed(span), renewal_mode))
+}
+
+/// Parses the `/3` or `*2/3` after `{ttl}`.
+fn parse_fraction(text: &str) -> Option<RenewalInterval> {
+    let (factor, divisor) = text.split_once('/')?;
+    let factor: u32 = if factor.is_empty() { 1 } else { factor.strip_prefix('*')?.parse().ok()? };
+    let divisor: u32 = divisor.parse().ok()?;
+    ((1..divisor).contains(&factor) && divisor <= 1_000).then_some(RenewalInterval::TtlFraction(factor, divisor))
 }
 
 /// Returns the valid parameters and appends an error for each invalid one.

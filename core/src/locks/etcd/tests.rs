@@ -165,7 +165,7 @@ fn waiter_leaves_the_queue_at_its_deadline() {
     let last_log_lines = |wait: u64| {
         let mut harness = new_harness(&[]);
         harness
-            .handle(Input::Acquire { wait: Some(Span::from_millis(wait)) })
+            .handle(Input::Acquire { wait: Some(Span::from_millis(wait)), ttl: None })
             .reply_to("lease grant", array(&["7", "10"]));
         harness.reply_to("txn", enqueue_reply("5", "3"));
         if wait > 0 {

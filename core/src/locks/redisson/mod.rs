@@ -25,7 +25,7 @@ pub(super) use spec::specs;
 use state::{Attempt, PendingRequest, State, Watchdog};
 
 use super::outbox::Outbox;
-use super::{Identity, Input, LockClient, LockRequestId, Output, Params};
+use super::{Capability, Identity, Input, LockClient, LockRequestId, Output, Params};
 use crate::history::{LockEvent, LockFailure, Token};
 use crate::time::{LocalTime, Span, add_span, span_between};
 use crate::wire::Reply;
@@ -52,8 +52,9 @@ pub struct Redisson {
     watchdog: Watchdog,
     /// The number of holds registered with the watchdog.
     registered: u32,
-    /// Overrides the lease time for a multi-lock's child.
+    /// Overrides the lease time for one acquisition, or for a multi-lock's child.
     lease_ms: Option<i64>,
+    renewal_starved: bool,
     outbox: Outbox,
 }
 
@@ -88,6 +89,7 @@ impl Redisson {
             watchdog: Watchdog::Off,
             registered: 0,
             lease_ms: None,
+            renewal_starved: false,
             outbox: Outbox::default(),
         }
     }
@@ -104,11 +106,12 @@ impl Redisson {
             watchdog,
             registered,
             lease_ms,
+            renewal_starved,
             outbox,
         } = self;
         state.hash_state(now.monotonic, outbox.requests_sent(), hasher);
         watchdog.hash_state(now.monotonic, outbox.requests_sent(), hasher);
-        (holds, is_subscribed, notified, registered, lease_ms).hash(hasher);
+        (holds, is_subscribed, notified, registered, lease_ms, renewal_starved).hash(hasher);
         // The owner ID changes on a restart. The rest of the configuration is constant.
         config.identity.acquisitions.hash(hasher);
         if config.unlock_latch {
@@ -127,9 +130,12 @@ impl Redisson {
         self.lease_ms = millis;
     }
 
-    fn acquire(&mut self, now: LocalTime, wait: Option<Span>) {
+    fn acquire(&mut self, now: LocalTime, wait: Option<Span>, ttl: Option<Span>) {
         assert!(self.state.is_idle(), "LockClient rule 2: `Acquire` while another operation is in progress");
         self.emit(LockEvent::Acquiring);
+        if !matches!(self.config.flavor, Flavor::MultiLockChild | Flavor::RedLockChild) {
+            self.lease_ms = ttl.map(config::millis);
+        }
         let deadline = wait.map(|wait| add_span(now.monotonic, wait));
         self.start_attempt(now, Attempt { deadline, started_at: now.monotonic, spin_count: 0, sync_failures: 0 });
     }
@@ -274,7 +280,6 @@ impl Redisson {
         if let State::Checking(sent) = std::mem::take(&mut self.state) {
             self.outbox.cancel(sent.request);
         }
-        assert!(self.holds > 0, "LockClient rule 2: `Release` requires an earlier acquire");
         self.emit(LockEvent::Releasing);
         self.releases += 1;
         self.state = State::Releasing(self.send(now, Operation::Release));
@@ -285,7 +290,7 @@ impl Redisson {
             self.state = State::Releasing(self.send(now, Operation::Release));
             return;
         }
-        self.holds -= 1;
+        self.holds = self.holds.saturating_sub(1);
         self.unregister_hold(response);
         self.emit(match response {
             // The event reflects the local hold count, which may differ from the server's.
@@ -294,6 +299,26 @@ impl Redisson {
             Response::Reply(Reply::Nil) => LockEvent::ReleaseFailed { reason: LockFailure::NotHolder },
             _ => LockEvent::ReleaseFailed { reason: failure_reason(response) },
         });
+    }
+
+    fn cancel(&mut self, now: LocalTime) {
+        let state = std::mem::take(&mut self.state);
+        if let Some(sent) = state.pending_request() {
+            self.outbox.cancel(sent.request);
+        }
+        let reason = LockFailure::Cancelled;
+        match state {
+            State::Idle | State::Checking(_) => {}
+            State::Releasing(_) => {
+                self.holds = self.holds.saturating_sub(1);
+                self.unregister_hold(Response::Disconnected);
+                self.emit(LockEvent::ReleaseFailed { reason });
+            }
+            _ => {
+                self.unsubscribe(now);
+                self.emit(LockEvent::AcquireFailed { reason });
+            }
+        }
     }
 
     /// Unregisters a hold from the watchdog, and stops the watchdog when none remain.
@@ -328,7 +353,7 @@ impl Redisson {
                 self.watchdog = next;
                 // Do not report a renewal that completes during a release.
                 if !matches!(self.state, State::Releasing(_)) {
-                    let valid_for = Some(self.valid_for(fired_at, now));
+                    let valid_for = Some(self.config.params.ttl - span_between(fired_at, now.monotonic));
                     self.emit(LockEvent::Renewed { valid_for });
                 }
                 return;
@@ -401,7 +426,7 @@ impl Redisson {
             }
         }
         match self.watchdog {
-            Watchdog::Due(at) if at <= now.monotonic => self.renew(now),
+            Watchdog::Due(at) if at <= now.monotonic && !self.renewal_starved => self.renew(now),
             Watchdog::Running { sent, fired_at } => {
                 if let Some(request) = self.timed_out(now, Some(&sent)) {
                     self.outbox.cancel(request);
@@ -414,7 +439,9 @@ impl Redisson {
 
     fn send(&mut self, now: LocalTime, operation: Operation) -> PendingRequest {
         let other_thread = operation == Operation::Release && self.config.unlocks_from_other_thread;
-        let context = RequestContext { now, lease_ms: self.lease_ms, other_thread, release_number: self.releases };
+        // The watchdog always renews with its own timeout.
+        let lease_ms = self.lease_ms.filter(|_| operation != Operation::Renew);
+        let context = RequestContext { now, lease_ms, other_thread, release_number: self.releases };
         let (code, command) = self.config.command(operation, &context).expect("the pseudocode defines this operation");
         let request = self.outbox.send(self.config.node(), operation.phase(), code, command);
         PendingRequest { request, sent_at: now.monotonic }
@@ -447,7 +474,7 @@ impl Redisson {
         };
         let watchdog = match &self.watchdog {
             Watchdog::Off | Watchdog::Stale => None,
-            Watchdog::Due(at) => Some(*at),
+            Watchdog::Due(at) => (!self.renewal_starved).then_some(*at),
             Watchdog::Running { sent, .. } => self.timeout_at(sent),
         };
         foreground.into_iter().chain(watchdog).min()
@@ -457,11 +484,15 @@ impl Redisson {
 impl LockClient for Redisson {
     fn handle(&mut self, now: LocalTime, input: Input) {
         match input {
-            Input::Acquire { wait } => self.acquire(now, wait),
+            Input::Acquire { wait, ttl } => self.acquire(now, wait, ttl),
+            Input::Cancel => self.cancel(now),
+            Input::StarveRenewal(starved) => self.renewal_starved = starved,
+            Input::Extend { .. } | Input::SharedToken(_) => unreachable!("LockClient rule 2: missing capability"),
             Input::Release => self.release(now),
             Input::Check => self.check(now),
             Input::Reply { request, reply } => self.on_response(now, request, Response::Reply(&reply)),
             Input::Disconnected { request } => self.on_response(now, request, Response::Disconnected),
+            Input::TimedOut { request } => self.on_response(now, request, Response::Timeout),
             Input::Push { message, .. } => self.on_push(now, &message),
             Input::Timer => self.on_timer(now),
             // This client makes no random choices.
@@ -472,6 +503,9 @@ impl LockClient for Redisson {
     fn poll(&mut self) -> Output {
         self.outbox.pop().unwrap_or_else(|| Output::Wait { until: self.next_deadline() })
     }
+
+    fn supports(&self, capability: Capability) -> bool {
+        match capability { Capability::TtlPerAcquire | Capability::Cancel | Capability::Threads => true, Capability::Watchdog => self.config.lease.is_none(), Capability::Extend | Capability::SharedToken => false }}
 }
 
 impl Hash for Redisson {

@@ -88,6 +88,8 @@ struct Round {
     started_at: i64,
     /// The provisional lease time with which the children are acquired.
     lease_ms: Option<i64>,
+    /// Whether another client held one of the children.
+    contended: bool,
 }
 
 /// The action to take after rolling back a failed round.
@@ -214,17 +216,25 @@ impl MultiLock {
             None if self.policy.negative_wait_bug => -1,
             _ => (until - now.monotonic) / 1_000,
         };
-        let lease_ms = self.policy.lease.map(|_| 2 * wait_ms);
+        let lease_ms = self.policy.lease.map(|lease| if wait_ms == 0 { millis(lease) } else { 2 * wait_ms });
         for child in &mut self.children {
             child.acquired = false;
             child.client.override_lease(lease_ms);
         }
-        self.acquire_child(now, Round { deadline, until, started_at: now.monotonic, lease_ms }, 0);
+        self.acquire_child(now, Round { deadline, until, started_at: now.monotonic, lease_ms, contended: false }, 0);
     }
 
     fn acquire_child(&mut self, now: LocalTime, round: Round, child: usize) {
         let acquired = self.children.iter().filter(|child| child.acquired).count();
         let possible = acquired + self.children.len() - child;
+        // Redisson stops at a failure once it has just enough children. Otherwise it checks the time after each child.
+        let has_failed = child > 0 && !self.children[child - 1].acquired;
+        if has_failed && acquired == self.policy.needed {
+            return self.apply_lease(now, round);
+        }
+        if round.until > round.started_at && round.until <= now.monotonic {
+            return self.fail_round(now, round);
+        }
         if acquired >= self.policy.needed && child == self.children.len() {
             return self.apply_lease(now, round);
         }
@@ -235,7 +245,7 @@ impl MultiLock {
         let share = Span((remaining.micros() / self.children.len() as u64).max(1_000));
         let wait = if self.policy.shares_wait { share } else { remaining };
         self.state = State::Acquiring { round, child };
-        self.drive_child(now, child, Input::Acquire { wait: Some(wait) });
+        self.drive_child(now, child, Input::Acquire { wait: Some(wait), ttl: None });
     }
 
     /// Replaces the provisional leases with the requested lease time, once enough children are acquired.
@@ -294,8 +304,8 @@ impl MultiLock {
                 self.state = State::BackingOff { round, at };
                 return;
             }
-            AfterRollback::Retry | AfterRollback::DeadlinePassed => LockFailure::Held,
-            AfterRollback::TimedOut => LockFailure::TimedOut,
+            AfterRollback::Retry | AfterRollback::DeadlinePassed if round.contended => LockFailure::Held,
+            AfterRollback::Retry | AfterRollback::DeadlinePassed | AfterRollback::TimedOut => LockFailure::TimedOut,
         };
         self.state = State::Idle;
         self.emit(LockEvent::AcquireFailed { reason });
@@ -303,8 +313,10 @@ impl MultiLock {
 
     fn release(&mut self, now: LocalTime) {
         self.state = State::Idle;
-        assert!(self.holds > 0, "LockClient rule 2: `Release` requires an earlier acquire");
         self.emit(LockEvent::Releasing);
+        if self.holds == 0 {
+            return self.emit(LockEvent::ReleaseFailed { reason: LockFailure::NotHolder });
+        }
         let held = |child: &Child| child.client.holds > 0;
         self.release_children(now, held, |outstanding| State::Releasing { outstanding, failures: 0 });
     }
@@ -366,8 +378,9 @@ impl MultiLock {
                     self.acquire_child(now, round, child + 1);
                 }
             }
-            LockEvent::AcquireFailed { .. } => {
-                if let State::Acquiring { round, .. } = self.state {
+            LockEvent::AcquireFailed { reason } => {
+                if let State::Acquiring { mut round, .. } = self.state {
+                    round.contended |= reason == LockFailure::Held;
                     self.acquire_child(now, round, child + 1);
                 }
             }
@@ -441,13 +454,15 @@ impl MultiLock {
         }
         match self.state {
             State::BackingOff { round, at } if at <= now.monotonic => self.start_round(now, round.deadline),
-            State::SettingLease { round, at: Some(at) } if at <= now.monotonic => {
-                let timed_out = std::mem::take(&mut self.pending);
-                self.outputs.extend(timed_out.into_iter().map(|request| Output::Cancel { request }));
-                self.roll_back(now, round, AfterRollback::TimedOut);
-            }
+            State::SettingLease { at: Some(at), .. } if at <= now.monotonic => self.on_lease_timeout(now),
             _ => {}
         }
+    }
+
+    fn on_lease_timeout(&mut self, now: LocalTime) {
+        let State::SettingLease { round, .. } = self.state else { return };
+        self.outputs.extend(self.pending.drain(..).map(|request| Output::Cancel { request }));
+        self.roll_back(now, round, AfterRollback::TimedOut);
     }
 
     fn emit(&mut self, event: LockEvent) {
@@ -466,7 +481,13 @@ pub(super) const DEFAULT_CHILDREN: i64 = 3;
 impl LockClient for MultiLock {
     fn handle(&mut self, now: LocalTime, input: Input) {
         match input {
-            Input::Acquire { wait } => self.acquire(now, wait),
+            Input::Acquire { wait, ttl: _ } => self.acquire(now, wait),
+            Input::StarveRenewal(_) => {
+                (0..self.children.len()).for_each(|child| self.drive_child(now, child, input.clone()))
+            }
+            Input::Extend { .. } | Input::Cancel | Input::SharedToken(_) => {
+                unreachable!("LockClient rule 2: missing capability")
+            }
             Input::Release => self.release(now),
             Input::Check => self.check(now),
             Input::Reply { request, reply } => {
@@ -475,6 +496,11 @@ impl LockClient for MultiLock {
             Input::Disconnected { request } => {
                 self.on_response(now, request, |request| Input::Disconnected { request })
             }
+            Input::TimedOut { request } if self.pending.contains(&request) => {
+                self.pending.retain(|pending| *pending != request);
+                self.on_lease_timeout(now);
+            }
+            Input::TimedOut { request } => self.on_response(now, request, |request| Input::TimedOut { request }),
             Input::Push { from, message } => {
                 for child in 0..self.children.len() {
                     if self.children[child].config.node() == from {
@@ -523,8 +549,14 @@ impl State {
 
 impl Round {
     fn relative(self, now: i64) -> Round {
-        let Round { deadline, until, started_at, lease_ms } = self;
+        let Round { deadline, until, started_at, lease_ms, contended } = self;
         let deadline = deadline.map(|deadline| deadline.saturating_sub(now));
-        Round { deadline, until: until.saturating_sub(now), started_at: started_at.saturating_sub(now), lease_ms }
+        Round {
+            deadline,
+            until: until.saturating_sub(now),
+            started_at: started_at.saturating_sub(now),
+            lease_ms,
+            contended,
+        }
     }
 }

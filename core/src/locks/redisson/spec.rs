@@ -7,8 +7,8 @@ use crate::i18n::Text;
 use crate::locks::explanation::explanation;
 use crate::locks::holder::{EntryPattern, EntryRule, Layout, Pattern, Piece};
 use crate::locks::{
-    Client, Defaults, HolderRule, Identity, Implementation, LockCategory, LockSpec, MAX_TTL, Parameter, Params, Range,
-    ServerRequirement, TokenFormat, Value,
+    Client, ConnectionPolicy, Defaults, HolderRule, Identity, Implementation, LockCategory, LockSpec, MAX_TTL,
+    Parameter, Params, Range, ServerRequirement, TokenFormat, Value,
 };
 use crate::time::Span;
 use crate::wire::tagged_key;
@@ -175,7 +175,8 @@ fn defaults() -> Defaults {
         ttl: Span::from_secs(30),
         retry: Span::from_millis(1),
         jitter: Span::ZERO,
-        timeout: Some(Span::from_secs(3)),
+        timeout: None,
+        connection: ConnectionPolicy::REDISSON,
         token: TokenFormat::PerClient,
     }
 }

@@ -19,7 +19,8 @@ fn new_harness(lock: &str, extra: &[(&str, Value)]) -> Harness {
         other => unreachable!("{other:?} is not a request"),
     };
     let extra = extra.iter().map(|(name, value)| ((*name).to_owned(), value.clone())).collect();
-    Harness::with_client(client(lock, 5, |params| params.extra = extra), format_request)
+    let timeout = Some(Span::from_secs(3));
+    Harness::with_client(client(lock, 5, |params| (params.extra, params.timeout) = (extra, timeout)), format_request)
 }
 
 impl Harness {
@@ -143,7 +144,11 @@ fn zero_or_missing_ttl_does_not_cause_a_busy_loop() {
 #[test]
 fn waiter_leaves_the_queue_at_its_deadline() {
     let mut harness = new_harness("redisson-fair", &[]);
-    harness.handle(Input::Acquire { wait: Some(Span::from_secs(2)) }).replies(&[HELD, subscribe_reply(), HELD]);
+    harness.handle(Input::Acquire { wait: Some(Span::from_secs(2)), ttl: None }).replies(&[
+        HELD,
+        subscribe_reply(),
+        HELD,
+    ]);
     harness.fire_next_timer().replies(&[Reply::Nil, Reply::Integer(1)]).assert_and_clear_log(expect![[r#"
         0s Acquiring
         0s to 0: EVAL 3 lock redisson_lock_queue:{lock} redisson_lock_timeout:{lock} 30000 A:1 300000 0
@@ -155,7 +160,7 @@ fn waiter_leaves_the_queue_at_its_deadline() {
     "#]]);
     assert_eq!(harness.until, None);
     let mut no_wait = new_harness("redisson", &[]);
-    no_wait.handle(Input::Acquire { wait: Some(Span::ZERO) }).reply(HELD);
+    no_wait.handle(Input::Acquire { wait: Some(Span::ZERO), ttl: None }).reply(HELD);
     assert!(
         no_wait.log.ends_with("AcquireFailed { reason: Held }\n"),
         "expected one attempt and no subscription: {}",
@@ -278,7 +283,7 @@ fn script_result_becomes_the_fencing_token() {
 #[test]
 fn multi_lock_acquires_in_order_and_rolls_back_on_failure() {
     let mut harness = new_harness("redisson-multi", &[]);
-    harness.handle(Input::Acquire { wait: Some(Span::from_secs(1)) }).replies(&[
+    harness.handle(Input::Acquire { wait: Some(Span::from_secs(1)), ttl: None }).replies(&[
         Reply::Nil,
         HELD,
         subscribe_reply(),
@@ -320,7 +325,11 @@ fn multi_lock_uses_a_provisional_lease_of_twice_the_wait_time() {
 fn failed_reentry_preserves_the_outer_hold() {
     let mut harness = new_harness("redisson-multi", &[("children", Value::Integer(2))]);
     harness.acquire(None).replies(&[Reply::Nil, Reply::Nil]);
-    harness.handle(Input::Acquire { wait: Some(Span::ZERO) }).replies(&[Reply::Nil, HELD, Reply::Integer(0)]);
+    harness.handle(Input::Acquire { wait: Some(Span::ZERO), ttl: None }).replies(&[
+        Reply::Nil,
+        HELD,
+        Reply::Integer(0),
+    ]);
     assert!(harness.log.ends_with("AcquireFailed { reason: Held }\n"), "{}", harness.log);
     harness.log.clear();
     harness.release().replies(&[Reply::Integer(1), Reply::Integer(1)]);

@@ -2,13 +2,21 @@
 
 use std::sync::Arc;
 
+use super::state::Lease;
 use crate::history::{CodeLocation, LockFailure, Phase, Section};
+use crate::locks::dsl::interpreter::program::{Program, Response};
 use crate::locks::{Identity, Params};
 use crate::time::{LocalTime, Span};
 use crate::wire::{Command, NodeId, Reply};
 
 /// The pseudocode shown to users. [`Operation::source_line`] refers to its line numbers.
 pub(super) const PSEUDOCODE: &str = include_str!("redlock.txt");
+
+/// Creates the key unless it exists.
+const ACQUIRE_SCRIPT: &str = "return redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2])\n";
+
+/// node-redlock's default `retryCount`.
+const RELEASE_RETRIES: u8 = 10;
 
 /// Deletes the key if it contains the client's token.
 pub(super) const RELEASE_SCRIPT: &str = "if redis.call('GET', KEYS[1]) == ARGV[1] then
@@ -83,6 +91,17 @@ pub(super) enum QuorumBasis {
     Responding,
 }
 
+/// The condition that ends a round.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum DecidedBy {
+    /// All nodes have responded.
+    All,
+    /// A quorum is reached or impossible.
+    Quorum,
+    /// A majority has voted the same way. A tie between an even number of nodes never ends.
+    Majority,
+}
+
 /// The policy for releasing the keys of a failed attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum CleanUp {
@@ -99,7 +118,8 @@ pub(super) enum CleanUp {
 /// The settings for automatic renewal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct RenewalConfig {
-    pub interval: Span,
+    /// The interval, as a percentage of the TTL.
+    pub percent: i64,
     /// Whether a renewal recreates missing keys.
     pub recreates_missing_keys: bool,
     pub on_failure: OnFailure,
@@ -121,38 +141,41 @@ pub(super) enum OnFailure {
 pub(super) struct Config {
     pub identity: Identity,
     pub params: Params,
+    /// The lock definition that replaces the built-in commands.
+    pub program: Option<Program>,
+    pub acquires_with_script: bool,
     /// Whether requests go to all nodes at once rather than sequentially.
     pub parallel: bool,
     /// Whether each attempt starts at a randomly chosen node.
     pub starts_at_random_node: bool,
     /// Whether the client checks the remaining validity after collecting the replies.
     pub checks_validity: bool,
-    /// The allowance for clock drift, which is subtracted from the validity time.
-    pub drift: Span,
-    /// The minimum remaining validity for an acquire to succeed.
-    pub min_validity: Span,
+    /// The allowance for clock drift, as a percentage of the TTL plus a constant.
+    drift: (i64, Span),
+    /// The minimum remaining validity for an acquire to succeed, as a percentage of the TTL.
+    min_validity_percent: i64,
     /// Whether validity is measured on the wall clock, which can jump.
     pub uses_wall_clock: bool,
     /// Whether validity is measured from the first attempt rather than the successful one.
     pub from_first_attempt: bool,
     pub quorum_basis: QuorumBasis,
-    /// Whether a round ends as soon as its outcome is certain.
-    pub decides_early: bool,
+    pub decided_by: DecidedBy,
     /// Whether an error from any node fails the attempt, even with a quorum.
     pub error_is_fatal: bool,
     pub clean_up: CleanUp,
     /// Whether a release without a quorum is a failure.
     pub release_needs_quorum: bool,
+    /// The number of times that a release without a quorum is repeated.
+    pub release_retries: u8,
     pub renewal: Option<RenewalConfig>,
 }
 
 impl Config {
     pub fn new(params: &Params, identity: Identity) -> Config {
         let keyword = |name: &str| params.keyword(name).unwrap_or_default();
-        let percent = |name: &str, default: i64| percent_of(params.ttl, params.integer(name).unwrap_or(default));
         let drift_base = params.span("drift_base").unwrap_or(Span::from_millis(2));
         let renewal = RenewalConfig {
-            interval: percent("renew_percent", 33),
+            percent: params.integer("renew_percent").unwrap_or(33),
             recreates_missing_keys: keyword("renew") == "recreate",
             on_failure: match keyword("not_renewed") {
                 "lost" => OnFailure::ReportLost,
@@ -161,11 +184,13 @@ impl Config {
             },
         };
         Config {
+            program: None,
+            acquires_with_script: keyword("acquire_with") == "script",
             parallel: keyword("sends") != "sequential",
             starts_at_random_node: keyword("order") == "rotated",
             checks_validity: params.flag("checked").unwrap_or(true),
-            drift: params.span("drift").unwrap_or(percent_of(params.ttl, 1) + drift_base),
-            min_validity: percent("least_percent", 0),
+            drift: params.span("drift").map_or((1, drift_base), |drift| (0, drift)),
+            min_validity_percent: params.integer("least_percent").unwrap_or(0),
             uses_wall_clock: keyword("clock") == "wall",
             from_first_attempt: keyword("counted_from") == "first-try",
             quorum_basis: if keyword("quorum") == "answering" {
@@ -173,7 +198,11 @@ impl Config {
             } else {
                 QuorumBasis::Configured
             },
-            decides_early: keyword("decided_by") == "quorum",
+            decided_by: match keyword("decided_by") {
+                "quorum" => DecidedBy::Quorum,
+                "majority" => DecidedBy::Majority,
+                _ => DecidedBy::All,
+            },
             error_is_fatal: keyword("errors") == "fatal",
             clean_up: match keyword("clean_up") {
                 "granted" => CleanUp::Granted,
@@ -182,9 +211,27 @@ impl Config {
                 _ => CleanUp::Everywhere,
             },
             release_needs_quorum: keyword("release") != "ignored",
+            release_retries: if keyword("release") == "retried" { RELEASE_RETRIES } else { 0 },
             renewal: matches!(keyword("renew"), "extend" | "recreate").then_some(renewal),
             params: params.clone(),
             identity,
+        }
+    }
+
+    /// Returns the allowance for clock drift, which is subtracted from the validity time.
+    pub fn drift(&self, ttl: Span) -> Span {
+        percent_of(ttl, self.drift.0) + self.drift.1
+    }
+
+    pub fn min_validity(&self, ttl: Span) -> Span {
+        percent_of(ttl, self.min_validity_percent)
+    }
+
+    /// Returns the watchdog's interval, or `None` if there is no watchdog.
+    pub fn renew_every(&self, ttl: Span) -> Option<Span> {
+        match &self.program {
+            Some(program) => program.renew_every(ttl),
+            None => self.renewal.map(|renewal| percent_of(ttl, renewal.percent).max(Span(1))),
         }
     }
 
@@ -214,14 +261,21 @@ impl Config {
         self.identity.token(self.params.token, number)
     }
 
-    pub fn command(&self, operation: Operation, number: u32) -> Arc<Command> {
-        let (key, token, ttl) = (&*self.params.key, &*self.token(number), &*self.params.ttl.as_millis().to_string());
+    fn lease_token(&self, lease: &Lease) -> String {
+        lease.shared_token.as_deref().map_or_else(|| self.token(lease.number), str::to_owned)
+    }
+
+    pub fn command(&self, operation: Operation, lease: &Lease) -> Arc<Command> {
+        let (key, token, ttl) = (&*self.params.key, &*self.lease_token(lease), &*lease.ttl.as_millis().to_string());
         let extend = if self.renewal.is_some_and(|renewal| renewal.recreates_missing_keys) {
             RECREATE_SCRIPT
         } else {
             EXTEND_SCRIPT
         };
         Arc::new(match operation {
+            Operation::Acquire if self.acquires_with_script => {
+                Command::new(["EVAL", ACQUIRE_SCRIPT, "1", key, token, ttl])
+            }
             Operation::Acquire => Command::new(["SET", key, token, "NX", "PX", ttl]),
             Operation::Release => Command::new(["EVAL", RELEASE_SCRIPT, "1", key, token]),
             Operation::Check => Command::new(["GET", key]),
@@ -230,14 +284,19 @@ impl Config {
     }
 
     /// Classifies a node's reply.
-    pub fn vote(&self, operation: Operation, number: u32, reply: &Reply) -> Vote {
+    pub fn vote(&self, operation: Operation, lease: &Lease, response: Response) -> Vote {
+        let reply = match response {
+            Response::Reply(reply) => reply,
+            Response::Timeout => return Vote::Unknown(LockFailure::TimedOut),
+            Response::Disconnected => return Vote::Unknown(LockFailure::Disconnected),
+        };
         if let Some(code) = reply.error_code() {
             return Vote::Unknown(LockFailure::Error(code.into()));
         }
         let succeeded = match (operation, reply) {
             (Operation::Acquire, Reply::Status(text)) => **text == *"OK",
             (Operation::Release | Operation::Renew, Reply::Integer(number)) => *number == 1,
-            (Operation::Check, reply) => reply.text().is_some_and(|text| text == self.token(number)),
+            (Operation::Check, reply) => reply.text().is_some_and(|text| text == self.lease_token(lease)),
             (Operation::Acquire | Operation::Release | Operation::Renew, _) => false,
         };
         if succeeded { Vote::For } else { Vote::Against }

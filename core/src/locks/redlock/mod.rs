@@ -5,11 +5,12 @@
 //! client releases the key on all nodes, since a node may have set it even though its reply was lost.
 //!
 //! Real libraries deviate from this algorithm. The parameters in `spec.rs` model those deviations, and each library's
-//! preset selects them.
+//! preset selects them. A lock definition with `acquire, on a quorum` replaces the commands.
 //!
 //! Source: "Distributed Locks with Redis" in the Redis documentation.
 
 mod config;
+mod definition;
 mod renewal;
 mod round;
 mod spec;
@@ -18,15 +19,17 @@ mod state;
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
-use config::{CleanUp, Config, OnFailure, Operation, RenewalConfig, Vote};
-use round::{PendingRequest, QuorumRound};
-pub(super) use spec::spec;
-use state::{Attempt, Hold, Renewal, State};
+use config::{CleanUp, Config, OnFailure, Operation, RenewalConfig};
+use round::QuorumRound;
+pub(super) use spec::{on_quorum, spec};
+use state::{Attempt, Hold, Lease, Renewal, State};
 
+use super::dsl::interpreter::program::{Program, Response};
+use super::dsl::{Definition, Outcome};
 use super::outbox::Outbox;
-use super::{Identity, Input, LockClient, LockRequestId, Output, Params};
+use super::{Capability, Identity, Input, LockClient, LockRequestId, Output, Params};
 use crate::choices::ChoiceKind;
-use crate::history::{LockEvent, LockFailure, Token};
+use crate::history::{LockEvent, LockFailure, Section, Token};
 use crate::time::{LocalTime, Span, add_span, span_between};
 use crate::wire::NodeId;
 
@@ -38,6 +41,9 @@ pub struct Redlock {
     state: State,
     /// A stack with the innermost hold last. Redlock is not reentrant: a nested acquire competes with the outer hold.
     holds: Vec<Hold>,
+    /// The owner token that another thread stored since this client last acquired the lock.
+    shared_token: Option<Arc<str>>,
+    renewal_starved: bool,
     outbox: Outbox,
 }
 
@@ -48,9 +54,21 @@ impl Redlock {
         Redlock::idle(Arc::new(Config::new(params, identity)), acquisitions)
     }
 
-    /// Returns whether validity is measured on the client's wall clock. Redlock never reads a server's clock.
+    /// Creates an idle client that runs a lock definition on each node.
+    pub fn from_definition(definition: Arc<Definition>, params: &Params, identity: Identity) -> Redlock {
+        let mut config = Config::new(params, identity.clone());
+        let acquisitions = identity.acquisitions;
+        config.program = Some(Program::new(definition, params.clone(), identity));
+        Redlock::idle(Arc::new(config), acquisitions)
+    }
+
+    /// Returns whether validity is measured on the wall clock, or the lock definition may read one.
     pub fn depends_on_wall_clock(&self) -> bool {
-        self.config.uses_wall_clock
+        self.config.uses_wall_clock || self.config.program.as_ref().is_some_and(Program::depends_on_wall_clock)
+    }
+
+    fn definition(&self) -> Option<&Definition> {
+        self.config.program.as_ref().map(|program| &*program.definition)
     }
 
     /// Returns the state after a crash and restart. Only the acquisition counter survives, to keep tokens unique.
@@ -59,15 +77,23 @@ impl Redlock {
     }
 
     fn idle(config: Arc<Config>, acquisitions: u32) -> Redlock {
-        Redlock { config, acquisitions, state: State::Idle, holds: Vec::new(), outbox: Outbox::default() }
+        Redlock {
+            config,
+            acquisitions,
+            state: State::Idle,
+            holds: Vec::new(),
+            shared_token: None,
+            renewal_starved: false,
+            outbox: Outbox::default(),
+        }
     }
 
     /// Hashes the state relative to `now`. See [`Client::hash_state`](super::Client::hash_state).
     pub fn hash_state(&self, now: LocalTime, hasher: &mut impl Hasher) {
         // The configuration is constant, so it is not hashed.
-        let Redlock { config, acquisitions, state, holds, outbox } = self;
+        let Redlock { config, acquisitions, state, holds, shared_token, renewal_starved, outbox } = self;
         let clock = config.clock(now);
-        acquisitions.hash(hasher);
+        (acquisitions, shared_token, renewal_starved).hash(hasher);
         state.hash_state(now.monotonic, clock, outbox.requests_sent(), hasher);
         holds.len().hash(hasher);
         for hold in holds {
@@ -81,13 +107,13 @@ impl Redlock {
         self.outbox.requests_sent()
     }
 
-    fn acquire(&mut self, now: LocalTime, wait: Option<Span>) {
+    fn acquire(&mut self, now: LocalTime, wait: Option<Span>, ttl: Option<Span>) {
         assert!(self.state.is_idle(), "LockClient rule 2: `Acquire` while another operation is in progress");
         self.acquisitions += 1;
         let deadline = wait.map(|wait| add_span(now.monotonic, wait));
         self.emit(LockEvent::Acquiring);
-        let delay = self.config.params.retry;
-        self.start_attempt(now, Attempt { number: self.acquisitions, deadline, started_at: None, delay });
+        let (delay, ttl) = (self.config.params.retry, ttl.unwrap_or(self.config.params.ttl));
+        self.start_attempt(now, Attempt { number: self.acquisitions, ttl, deadline, started_at: None, delay });
     }
 
     fn start_attempt(&mut self, now: LocalTime, attempt: Attempt) {
@@ -100,38 +126,47 @@ impl Redlock {
 
     fn start_acquire_round(&mut self, now: LocalTime, mut attempt: Attempt, first: usize) {
         attempt.started_at.get_or_insert(self.config.clock(now));
-        let round = self.start_round(now, Operation::Acquire, attempt.number, self.config.nodes_from(first));
+        let round = self.start_round(now, Operation::Acquire, attempt.lease(), self.config.nodes_from(first));
         self.state = State::Acquiring(attempt, round);
     }
 
     /// Decides an attempt after its round is complete, by checking the quorum and the remaining validity.
-    fn finish_attempt(&mut self, now: LocalTime, attempt: Attempt, round: QuorumRound) {
+    fn finish_attempt(&mut self, now: LocalTime, mut attempt: Attempt, round: QuorumRound) {
         if !round.has_quorum(&self.config) {
-            return self.roll_back(now, attempt, round.failure_reason(&self.config), round.granted);
+            if matches!(round.outcome, Some(Outcome::Refused | Outcome::ReleaseThenRefused)) {
+                attempt.deadline = Some(now.monotonic);
+            }
+            return self.roll_back(now, attempt, round.failure_reason(&self.config), round);
         }
         let started_at = attempt.started_at.expect("the start time is set before the round begins");
-        let validity = self.validity(started_at, now);
+        let validity = self.validity(attempt.ttl, started_at, now);
         if self.config.checks_validity {
             self.emit(LockEvent::ValidityChecked);
-            if validity == Span::ZERO || validity < self.config.min_validity {
-                return self.roll_back(now, attempt, LockFailure::Expired, round.granted);
+            if validity == Span::ZERO || validity < self.config.min_validity(attempt.ttl) {
+                return self.roll_back(now, attempt, LockFailure::Expired, round);
             }
         }
         if let Some(reason) = round.first_error.filter(|_| self.config.error_is_fatal) {
             // Models a library that throws an exception without releasing the keys.
             return self.emit(LockEvent::AcquireFailed { reason });
         }
-        self.holds.push(self.new_hold(now, attempt.number, validity));
-        let token = Some(Token::Opaque(self.config.token(attempt.number).into()));
+        let token = Some(self.token(&round.lease));
+        self.holds.push(self.new_hold(now, round.lease, validity));
+        self.shared_token = None;
         self.emit(LockEvent::Acquired { token, valid_for: Some(validity) });
     }
 
-    fn new_hold(&self, now: LocalTime, number: u32, validity: Span) -> Hold {
-        let renewal = self
-            .config
-            .renewal
-            .map_or(Renewal::Off, |settings| Renewal::Due(add_span(now.monotonic, settings.interval.max(Span(1)))));
-        Hold { number, expires_at: self.loss_deadline(now, validity), renewal }
+    /// Returns the highest fencing token that a node issued, or else the owner token.
+    fn token(&self, lease: &Lease) -> Token {
+        let saved = lease.variables.iter().map(|(_, variables)| variables.as_deref().map(Vec::as_slice));
+        let fence = saved.filter_map(|variables| self.config.program.as_ref()?.fence(variables)).max();
+        fence.map_or_else(|| Token::Opaque(self.config.token(lease.number).into()), Token::Fencing)
+    }
+
+    fn new_hold(&self, now: LocalTime, lease: Lease, validity: Span) -> Hold {
+        let interval = self.config.renew_every(lease.ttl);
+        let renewal = interval.map_or(Renewal::Off, |interval| Renewal::Due(add_span(now.monotonic, interval)));
+        Hold { lease, lost: false, expires_at: self.loss_deadline(now, validity), renewal }
     }
 
     /// Returns when to report the lock as lost, if the renewal policy tracks expiry.
@@ -141,21 +176,21 @@ impl Redlock {
     }
 
     /// Returns the remaining validity of a lease whose first command was sent at `started_at`.
-    fn validity(&self, started_at: i64, now: LocalTime) -> Span {
-        let until = add_span(started_at, self.config.params.ttl - self.config.drift);
+    fn validity(&self, ttl: Span, started_at: i64, now: LocalTime) -> Span {
+        let until = add_span(started_at, ttl - self.config.drift(ttl));
         span_between(self.config.clock(now), until)
     }
 
-    fn roll_back(&mut self, now: LocalTime, attempt: Attempt, reason: LockFailure, granted: Vec<NodeId>) {
+    fn roll_back(&mut self, now: LocalTime, attempt: Attempt, reason: LockFailure, round: QuorumRound) {
         let nodes = match self.config.clean_up {
             CleanUp::Everywhere => self.config.nodes_from(0),
-            CleanUp::Granted => granted,
+            CleanUp::Granted => round.granted,
             CleanUp::AfterLastAttempt | CleanUp::Never => Vec::new(),
         };
         if nodes.is_empty() {
             return self.schedule_retry(now, attempt, reason);
         }
-        let round = self.start_round(now, Operation::Release, attempt.number, nodes);
+        let round = self.start_round(now, Operation::Release, round.lease, nodes);
         self.state = State::RollingBack(attempt, reason, round);
     }
 
@@ -184,7 +219,7 @@ impl Redlock {
         if self.config.clean_up != CleanUp::AfterLastAttempt {
             return self.emit(LockEvent::AcquireFailed { reason });
         }
-        let round = self.start_round(now, Operation::Release, attempt.number, self.config.nodes_from(0));
+        let round = self.start_round(now, Operation::Release, attempt.lease(), self.config.nodes_from(0));
         self.state = State::Aborting(reason, round);
     }
 
@@ -192,15 +227,30 @@ impl Redlock {
         if let State::Checking(round) = std::mem::take(&mut self.state) {
             self.cancel(&round);
         }
-        // Dropping the hold abandons any in-flight renewal, whose replies are then ignored.
-        let hold = self.holds.pop();
-        let hold = hold.expect("LockClient rule 2: `Release` requires an earlier acquire");
         self.emit(LockEvent::Releasing);
-        let round = self.start_round(now, Operation::Release, hold.number, self.config.nodes_from(0));
-        self.state = State::Releasing(round);
+        let needs_hold = self.definition().is_some_and(|definition| definition.release_needs_hold);
+        // Dropping the hold abandons any in-flight renewal, whose replies are then ignored.
+        let lease = match (self.holds.pop(), self.shared_token.clone()) {
+            (Some(hold), _) => hold.lease,
+            (None, None) if needs_hold => {
+                return self.emit(LockEvent::ReleaseFailed { reason: LockFailure::NotHolder });
+            }
+            (None, shared_token) => Lease { shared_token, ..Lease::new(self.acquisitions, self.config.params.ttl) },
+        };
+        self.start_release(now, 0, lease);
     }
 
-    fn finish_release(&mut self, round: &QuorumRound) {
+    fn start_release(&mut self, now: LocalTime, retries: u8, lease: Lease) {
+        let round = self.start_round(now, Operation::Release, lease, self.config.nodes_from(0));
+        self.state = State::Releasing(retries, round);
+    }
+
+    fn finish_release(&mut self, now: LocalTime, retries: u8, round: QuorumRound) {
+        if retries < self.config.release_retries && !round.has_quorum(&self.config) {
+            let mean_delay = self.config.params.retry + Span(self.config.params.jitter.0 / 2);
+            self.state = State::RetryingRelease(retries + 1, round.lease, add_span(now.monotonic, mean_delay));
+            return;
+        }
         self.emit(if round.has_quorum(&self.config) || !self.config.release_needs_quorum {
             LockEvent::Released
         } else {
@@ -210,50 +260,64 @@ impl Redlock {
 
     fn check(&mut self, now: LocalTime) {
         assert!(self.state.is_idle(), "LockClient rule 2: `Check` while another operation is in progress");
-        let Some(number) = self.holds.last().map(|hold| hold.number) else {
+        let Some(Hold { lease, lost, .. }) = self.holds.last().cloned() else {
             return self.emit(LockEvent::OwnershipChecked { is_owner: false });
         };
-        let round = self.start_round(now, Operation::Check, number, self.config.nodes_from(0));
+        if self.definition().is_some_and(|definition| definition.section(Section::Check).is_empty()) {
+            return self.emit(LockEvent::OwnershipChecked { is_owner: !lost });
+        }
+        let round = self.start_round(now, Operation::Check, lease, self.config.nodes_from(0));
         self.state = State::Checking(round);
     }
 
-    fn start_round(&mut self, now: LocalTime, operation: Operation, number: u32, nodes: Vec<NodeId>) -> QuorumRound {
-        let mut round = QuorumRound::new(&self.config, operation, number, nodes);
-        self.send_requests(now, &mut round);
+    fn start_round(
+        &mut self,
+        now: LocalTime,
+        operation: Operation,
+        mut lease: Lease,
+        nodes: Vec<NodeId>,
+    ) -> QuorumRound {
+        let reads_clock = self.config.program.as_ref().is_some_and(|program| program.reads_clock);
+        if reads_clock && matches!(operation, Operation::Acquire | Operation::Renew) {
+            lease.until_ms = now.wall_millis() + lease.ttl.as_millis().cast_signed();
+        }
+        let mut round = QuorumRound::new(&self.config, operation, lease, nodes);
+        round.send_requests(&self.config, &mut self.outbox, now);
         round
     }
 
-    /// Sends the round's command to all nodes, or to the next node in sequential mode.
-    fn send_requests(&mut self, now: LocalTime, round: &mut QuorumRound) {
-        while round.sent_count < round.nodes.len() && (self.config.parallel || round.pending.is_empty()) {
-            let node = round.nodes[round.sent_count];
-            round.sent_count += 1;
-            let (phase, code, command) =
-                (round.operation.phase(), round.operation.source_line(), round.command.clone());
-            let request = self.outbox.send(node, phase, code, command);
-            round.pending.push(PendingRequest { request, node, sent_at: now.monotonic });
+    fn cancel_operation(&mut self) {
+        let state = std::mem::take(&mut self.state);
+        if let Some(round) = state.round() {
+            self.cancel(round);
         }
+        let reason = LockFailure::Cancelled;
+        match state {
+            State::Idle | State::Checking(_) => {}
+            State::Releasing(..) | State::RetryingRelease(..) => self.emit(LockEvent::ReleaseFailed { reason }),
+            _ => self.emit(LockEvent::AcquireFailed { reason }),
+        }
+    }
+
+    fn adopt_token(&mut self, token: Arc<str>) {
+        self.holds.iter_mut().for_each(|hold| hold.lease.shared_token = Some(token.clone()));
+        self.shared_token = Some(token);
     }
 
     fn cancel(&mut self, round: &QuorumRound) {
         round.pending.iter().for_each(|pending| self.outbox.cancel(pending.request));
     }
 
-    fn on_response(
-        &mut self,
-        now: LocalTime,
-        request: LockRequestId,
-        vote: impl FnOnce(&Config, &QuorumRound) -> Vote,
-    ) {
+    fn on_response(&mut self, now: LocalTime, request: LockRequestId, response: Response) {
         let is_waiting = |round: Option<&QuorumRound>| round.is_some_and(|round| round.is_pending(request));
         if is_waiting(self.state.round()) {
             if let Some(round) = self.state.round_mut() {
-                record_vote(&self.config, round, request, vote);
+                round.on_response(&self.config, &mut self.outbox, now, request, response);
             }
             self.advance(now);
         } else if let Some(index) = self.holds.iter().position(|hold| is_waiting(hold.renewal.round())) {
             if let Some(round) = self.holds[index].renewal.round_mut() {
-                record_vote(&self.config, round, request, vote);
+                round.on_response(&self.config, &mut self.outbox, now, request, response);
             }
             self.advance_renewal(now, index);
         }
@@ -272,13 +336,15 @@ impl Redlock {
             State::Acquiring(attempt, round) => self.finish_attempt(now, attempt, round),
             State::RollingBack(attempt, reason, _) => self.schedule_retry(now, attempt, reason),
             State::Aborting(reason, _) => self.emit(LockEvent::AcquireFailed { reason }),
-            State::Releasing(round) => self.finish_release(&round),
+            State::Releasing(retries, round) => self.finish_release(now, retries, round),
             State::Checking(round) => {
                 self.emit(LockEvent::OwnershipChecked { is_owner: round.has_quorum(&self.config) })
             }
-            idle @ (State::Idle | State::ChoosingFirstNode(_) | State::ChoosingJitter(..) | State::BackingOff(..)) => {
-                self.state = idle
-            }
+            idle @ (State::Idle
+            | State::ChoosingFirstNode(_)
+            | State::ChoosingJitter(..)
+            | State::BackingOff(..)
+            | State::RetryingRelease(..)) => self.state = idle,
         }
     }
 
@@ -287,23 +353,23 @@ impl Redlock {
         if round.is_complete(&self.config) {
             return true;
         }
-        self.send_requests(now, round);
+        round.send_requests(&self.config, &mut self.outbox, now);
         false
     }
 
     fn on_timer(&mut self, now: LocalTime) {
         if let Some(round) = self.state.round_mut() {
-            if let Some(timeout) = self.config.params.timeout {
-                let cancelled = round.expire_requests(now.monotonic, timeout);
-                if !cancelled.is_empty() {
-                    cancelled.into_iter().for_each(|request| self.outbox.cancel(request));
-                    self.advance(now);
-                }
+            if round.expire_requests(&self.config, &mut self.outbox, now) {
+                self.advance(now);
             }
-        } else if matches!(&self.state, State::BackingOff(_, at) if *at <= now.monotonic)
-            && let State::BackingOff(attempt, _) = std::mem::take(&mut self.state)
-        {
-            self.start_attempt(now, attempt);
+        } else {
+            match std::mem::take(&mut self.state) {
+                State::BackingOff(attempt, at) if at <= now.monotonic => self.start_attempt(now, attempt),
+                State::RetryingRelease(retries, lease, at) if at <= now.monotonic => {
+                    self.start_release(now, retries, lease)
+                }
+                state => self.state = state,
+            }
         }
         (0..self.holds.len()).for_each(|index| self.on_renewal_timer(now, index));
     }
@@ -322,7 +388,7 @@ impl Redlock {
 
     fn foreground_deadline(&self) -> Option<i64> {
         match &self.state {
-            State::BackingOff(_, at) => Some(*at),
+            State::BackingOff(_, at) | State::RetryingRelease(_, _, at) => Some(*at),
             state => state.round().and_then(|round| round.timeout_at(self.config.params.timeout)),
         }
     }
@@ -333,30 +399,19 @@ impl Redlock {
     }
 }
 
-fn record_vote(
-    config: &Config,
-    round: &mut QuorumRound,
-    request: LockRequestId,
-    vote: impl FnOnce(&Config, &QuorumRound) -> Vote,
-) {
-    if let Some(node) = round.complete(request) {
-        let vote = vote(config, round);
-        round.add_vote(node, vote);
-    }
-}
-
 impl LockClient for Redlock {
     fn handle(&mut self, now: LocalTime, input: Input) {
         match input {
-            Input::Acquire { wait } => self.acquire(now, wait),
+            Input::Acquire { wait, ttl } => self.acquire(now, wait, ttl),
+            Input::Extend { ttl } => self.extend(now, ttl),
+            Input::Cancel => self.cancel_operation(),
+            Input::StarveRenewal(starved) => self.renewal_starved = starved,
+            Input::SharedToken(token) => self.adopt_token(token),
             Input::Release => self.release(now),
             Input::Check => self.check(now),
-            Input::Reply { request, reply } => {
-                self.on_response(now, request, |config, round| config.vote(round.operation, round.number, &reply));
-            }
-            Input::Disconnected { request } => {
-                self.on_response(now, request, |_, _| Vote::Unknown(LockFailure::Disconnected))
-            }
+            Input::Reply { request, reply } => self.on_response(now, request, Response::Reply(&reply)),
+            Input::Disconnected { request } => self.on_response(now, request, Response::Disconnected),
+            Input::TimedOut { request } => self.on_response(now, request, Response::Timeout),
             Input::Timer => self.on_timer(now),
             Input::Chosen(index) => self.on_choice(now, index),
             // Redlock does not subscribe.
@@ -366,6 +421,14 @@ impl LockClient for Redlock {
 
     fn poll(&mut self) -> Output {
         self.outbox.pop().unwrap_or_else(|| Output::Wait { until: self.next_deadline() })
+    }
+
+    fn owner_token(&self) -> Option<Arc<str>> {
+        Some(self.config.token(self.acquisitions).into())
+    }
+
+    fn supports(&self, capability: Capability) -> bool {
+        match self.definition() { Some(definition) => definition.supports(capability), None => capability != Capability::Watchdog || self.config.renewal.is_some() }
     }
 }
 

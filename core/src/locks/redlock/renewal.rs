@@ -3,8 +3,9 @@
 use super::Redlock;
 use super::config::{OnFailure, Operation};
 use super::round::QuorumRound;
-use super::state::{Renewal, RenewalStart};
+use super::state::{Lease, Renewal, RenewalStart};
 use crate::history::{LockEvent, LockFailure};
+use crate::locks::dsl::Outcome;
 use crate::time::{LocalTime, Span, add_span};
 
 impl Redlock {
@@ -14,12 +15,9 @@ impl Redlock {
             return self.mark_lost(index);
         }
         match &mut hold.renewal {
-            Renewal::Due(at) if *at <= now.monotonic => self.start_renewal(now, index),
+            Renewal::Due(at) if *at <= now.monotonic && !self.renewal_starved => self.start_renewal(now, index, None),
             Renewal::Running(_, round) => {
-                let Some(timeout) = self.config.params.timeout else { return };
-                let cancelled = round.expire_requests(now.monotonic, timeout);
-                if !cancelled.is_empty() {
-                    cancelled.into_iter().for_each(|request| self.outbox.cancel(request));
+                if round.expire_requests(&self.config, &mut self.outbox, now) {
                     self.advance_renewal(now, index);
                 }
             }
@@ -30,14 +28,23 @@ impl Redlock {
     pub(super) fn renewal_deadline(&self, renewal: &Renewal) -> Option<i64> {
         match renewal {
             Renewal::Off => None,
-            Renewal::Due(at) => Some(*at),
+            Renewal::Due(at) => (!self.renewal_starved).then_some(*at),
             Renewal::Running(_, round) => round.timeout_at(self.config.params.timeout),
         }
     }
 
-    fn start_renewal(&mut self, now: LocalTime, index: usize) {
-        let number = self.holds[index].number;
-        let round = self.start_round(now, Operation::Renew, number, self.config.nodes_from(0));
+    /// Renews the innermost hold now. The replies to a renewal that is already in flight are ignored.
+    pub(super) fn extend(&mut self, now: LocalTime, ttl: Option<Span>) {
+        match self.holds.len().checked_sub(1) {
+            Some(index) => self.start_renewal(now, index, ttl),
+            None => self.emit(LockEvent::RenewFailed { reason: LockFailure::NotHolder }),
+        }
+    }
+
+    fn start_renewal(&mut self, now: LocalTime, index: usize, ttl: Option<Span>) {
+        let lease = &self.holds[index].lease;
+        let lease = Lease { ttl: ttl.unwrap_or(lease.ttl), ..lease.clone() };
+        let round = self.start_round(now, Operation::Renew, lease, self.config.nodes_from(0));
         let start = RenewalStart { fired_at: now.monotonic, started_at: self.config.clock(now) };
         self.holds[index].renewal = Renewal::Running(start, round);
     }
@@ -55,11 +62,12 @@ impl Redlock {
 
     /// A renewal succeeds only if it reaches a quorum before the new lease would expire.
     fn finish_renewal(&mut self, now: LocalTime, index: usize, start: RenewalStart, round: &QuorumRound) {
-        let validity = self.validity(start.started_at, now);
+        let validity = self.validity(round.lease.ttl, start.started_at, now);
         let reason = match round.has_quorum(&self.config) {
             false => round.failure_reason(&self.config),
             true if self.config.checks_validity && validity == Span::ZERO => LockFailure::Expired,
             true => {
+                self.holds[index].lease.until_ms = round.lease.until_ms;
                 self.holds[index].expires_at = self.loss_deadline(now, validity);
                 self.schedule_renewal(now, index, start);
                 return self.emit(LockEvent::Renewed { valid_for: Some(validity) });
@@ -70,6 +78,8 @@ impl Redlock {
             (Some(OnFailure::ReportLost), _) | (Some(OnFailure::RetryUntilExpiry), LockFailure::NotHolder) => {
                 self.mark_lost(index)
             }
+            (_, LockFailure::NotHolder) if round.outcome == Some(Outcome::Lost) => self.mark_lost(index),
+            _ if round.outcome == Some(Outcome::Stop) => self.emit(LockEvent::RenewFailed { reason }),
             _ => {
                 self.schedule_renewal(now, index, start);
                 self.emit(LockEvent::RenewFailed { reason });
@@ -79,14 +89,15 @@ impl Redlock {
 
     /// Schedules the next renewal one interval after the previous one started. Renewals never overlap.
     fn schedule_renewal(&mut self, now: LocalTime, index: usize, start: RenewalStart) {
-        let Some(settings) = self.config.renewal else { return };
-        let at = add_span(start.fired_at, settings.interval.max(Span(1))).max(now.monotonic);
+        let Some(interval) = self.config.renew_every(self.holds[index].lease.ttl) else { return };
+        let at = add_span(start.fired_at, interval).max(now.monotonic);
         self.holds[index].renewal = Renewal::Due(at);
     }
 
     fn mark_lost(&mut self, index: usize) {
         let hold = &mut self.holds[index];
         hold.expires_at = None;
+        hold.lost = true;
         if let Renewal::Running(_, round) = std::mem::replace(&mut hold.renewal, Renewal::Off) {
             self.cancel(&round);
         }

@@ -3,18 +3,23 @@
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
-use super::config::{Config, Operation, QuorumBasis, Vote};
+use super::config::{Config, DecidedBy, Operation, QuorumBasis, Vote};
+use super::definition::Cursor;
+use super::state::Lease;
 use crate::history::LockFailure;
 use crate::locks::LockRequestId;
-use crate::time::{Span, add_span};
+use crate::locks::dsl::Outcome;
+use crate::locks::dsl::interpreter::program::Response;
+use crate::locks::outbox::Outbox;
+use crate::time::{LocalTime, Span, add_span};
 use crate::wire::{Command, NodeId};
 
 /// One request to each of a set of nodes, and the votes received so far.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct QuorumRound {
     pub operation: Operation,
-    /// The acquisition's sequence number.
-    pub number: u32,
+    pub lease: Lease,
+    /// The command for every node, unless a lock definition supplies the commands.
     pub command: Arc<Command>,
     /// The target nodes, in sending order.
     pub nodes: Vec<NodeId>,
@@ -26,24 +31,27 @@ pub(super) struct QuorumRound {
     /// The number of nodes that returned an error or did not reply.
     unknown: usize,
     pub first_error: Option<LockFailure>,
+    /// What a lock definition asks for if the round fails.
+    pub outcome: Option<Outcome>,
 }
 
 /// A request in flight.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct PendingRequest {
     pub request: LockRequestId,
     pub node: NodeId,
     /// When the request was sent, on the client's monotonic clock.
     pub sent_at: i64,
+    pub cursor: Cursor,
 }
 
 impl QuorumRound {
-    pub fn new(config: &Config, operation: Operation, number: u32, nodes: Vec<NodeId>) -> QuorumRound {
-        let command = config.command(operation, number);
+    pub fn new(config: &Config, operation: Operation, lease: Lease, nodes: Vec<NodeId>) -> QuorumRound {
+        let command = config.command(operation, &lease);
         let (pending, granted) = (Vec::new(), Vec::new());
         QuorumRound {
             operation,
-            number,
+            lease,
             command,
             nodes,
             sent_count: 0,
@@ -52,6 +60,7 @@ impl QuorumRound {
             against: 0,
             unknown: 0,
             first_error: None,
+            outcome: None,
         }
     }
 
@@ -59,26 +68,62 @@ impl QuorumRound {
         self.pending.iter().any(|pending| pending.request == request)
     }
 
-    /// Removes a pending request and returns its node.
-    pub fn complete(&mut self, request: LockRequestId) -> Option<NodeId> {
-        let index = self.pending.iter().position(|pending| pending.request == request);
-        index.map(|index| self.pending.remove(index).node)
-    }
-
-    /// Counts timed-out requests as unknown votes and returns their IDs.
-    pub fn expire_requests(&mut self, now: i64, timeout: Span) -> Vec<LockRequestId> {
-        let has_timed_out = |pending: &PendingRequest| add_span(pending.sent_at, timeout) <= now;
-        let requests: Vec<LockRequestId> =
-            self.pending.iter().filter(|pending| has_timed_out(pending)).map(|pending| pending.request).collect();
-        for request in &requests {
-            if let Some(node) = self.complete(*request) {
-                self.add_vote(node, Vote::Unknown(LockFailure::TimedOut));
-            }
+    /// Starts the operation on all nodes, or on the next node in sequential mode.
+    pub fn send_requests(&mut self, config: &Config, outbox: &mut Outbox, now: LocalTime) {
+        while self.sent_count < self.nodes.len() && (config.parallel || self.pending.is_empty()) {
+            let node = self.nodes[self.sent_count];
+            self.sent_count += 1;
+            let cursor = config.program.as_ref().map(|program| Cursor {
+                line: program.definition.section(self.operation.source_line().section).start,
+                variables: self.lease.variables.iter().find(|saved| saved.0 == node).and_then(|saved| saved.1.clone()),
+            });
+            self.send(config, outbox, now, node, cursor.unwrap_or_default());
         }
-        requests
     }
 
-    pub fn add_vote(&mut self, node: NodeId, vote: Vote) {
+    fn send(&mut self, config: &Config, outbox: &mut Outbox, now: LocalTime, node: NodeId, cursor: Cursor) {
+        let (code, command) = match &config.program {
+            Some(program) => cursor.command(program, &self.lease, now),
+            None => (self.operation.source_line(), self.command.clone()),
+        };
+        let request = outbox.send(node, self.operation.phase(), code, command);
+        self.pending.push(PendingRequest { request, node, sent_at: now.monotonic, cursor });
+    }
+
+    /// Counts a response as its node's vote, or sends that node the next line of the lock definition.
+    pub fn on_response(
+        &mut self,
+        config: &Config,
+        outbox: &mut Outbox,
+        now: LocalTime,
+        request: LockRequestId,
+        response: Response,
+    ) {
+        let Some(index) = self.pending.iter().position(|pending| pending.request == request) else { return };
+        let mut pending = self.pending.remove(index);
+        let vote = match &config.program {
+            Some(program) => super::definition::advance(program, self, &mut pending, response, now),
+            None => Some(config.vote(self.operation, &self.lease, response)),
+        };
+        match vote {
+            Some(vote) => self.add_vote(pending.node, vote),
+            None => self.send(config, outbox, now, pending.node, pending.cursor),
+        }
+    }
+
+    /// Cancels the requests that have timed out. Returns whether there were any.
+    pub fn expire_requests(&mut self, config: &Config, outbox: &mut Outbox, now: LocalTime) -> bool {
+        let has_timed_out =
+            |pending: &&PendingRequest| config.params.timeout_at(pending.sent_at).is_some_and(|at| at <= now.monotonic);
+        let requests: Vec<_> = self.pending.iter().filter(has_timed_out).map(|pending| pending.request).collect();
+        for request in &requests {
+            outbox.cancel(*request);
+            self.on_response(config, outbox, now, *request, Response::Timeout);
+        }
+        !requests.is_empty()
+    }
+
+    fn add_vote(&mut self, node: NodeId, vote: Vote) {
         match vote {
             Vote::For => self.granted.push(node),
             Vote::Against => self.against += 1,
@@ -93,7 +138,15 @@ impl QuorumRound {
     pub fn is_complete(&self, config: &Config) -> bool {
         let all_responded = self.pending.is_empty() && self.sent_count == self.nodes.len();
         let possible = config.node_count() - self.against - self.unknown;
-        all_responded || config.decides_early && (self.has_quorum(config) || possible < config.quorum())
+        match config.decided_by {
+            DecidedBy::All => all_responded,
+            DecidedBy::Majority if self.nodes.len() == config.node_count() => {
+                self.has_quorum(config) || self.against + self.unknown >= config.quorum()
+            }
+            DecidedBy::Quorum | DecidedBy::Majority => {
+                all_responded || self.has_quorum(config) || possible < config.quorum()
+            }
+        }
     }
 
     pub fn has_quorum(&self, config: &Config) -> bool {
@@ -122,9 +175,10 @@ impl QuorumRound {
 
     pub fn hash_state(&self, now: i64, requests: u32, hasher: &mut impl Hasher) {
         let QuorumRound {
-            command: _, // Derived from the operation and `number`.
+            command: _, // Derived from the operation and the lease.
             operation,
-            number,
+            lease,
+            outcome,
             nodes,
             sent_count,
             pending,
@@ -133,11 +187,11 @@ impl QuorumRound {
             unknown,
             first_error,
         } = self;
-        (operation, number, nodes, sent_count).hash(hasher);
+        (operation, lease, outcome, nodes, sent_count).hash(hasher);
         (granted, against, unknown, first_error).hash(hasher);
         pending.len().hash(hasher);
-        for PendingRequest { request, node, sent_at } in pending {
-            (requests - request.0, node, sent_at - now).hash(hasher);
+        for PendingRequest { request, node, sent_at, cursor } in pending {
+            (requests - request.0, node, sent_at - now, cursor).hash(hasher);
         }
     }
 }

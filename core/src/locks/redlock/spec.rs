@@ -33,8 +33,25 @@ pub(in crate::locks) fn spec() -> LockSpec {
     }
 }
 
+/// Adapts the spec of a lock definition to run on a quorum, with Redlock's servers, defaults and parameters.
+pub(in crate::locks) fn on_quorum(mut definition: LockSpec) -> LockSpec {
+    /// The parameters for which the definition's own sections take over.
+    const REPLACED: [&str; 4] = ["acquire_with", "renew", "renew_percent", "not_renewed"];
+    let LockSpec { requires, defaults, mut parameters, .. } = spec();
+    parameters
+        .retain(|Parameter { name, .. }| !REPLACED.contains(&name.as_str()) && definition.parameter(name).is_err());
+    definition.parameters.retain(|parameter| parameter.name != crate::locks::MAX_RENEWALS);
+    definition.parameters.extend(parameters);
+    LockSpec { requires, defaults, ..definition }
+}
+
 fn parameters() -> Vec<Parameter> {
     vec![
+        keyword(
+            "acquire_with",
+            &["set", "script"],
+            Text::new("Send SET NX directly, or in a script.", "直接发送 SET NX，或在脚本中执行。"),
+        ),
         keyword(
             "sends",
             &["parallel", "sequential"],
@@ -61,10 +78,10 @@ fn parameters() -> Vec<Parameter> {
         ),
         keyword(
             "decided_by",
-            &["all", "quorum"],
+            &["all", "quorum", "majority"],
             Text::new(
-                "Wait for all nodes to reply or time out, or stop as soon as a quorum is reached or impossible.",
-                "等待所有节点回复或超时，或在确定能否达到多数派后立即结束。",
+                "Wait for all nodes, until a quorum is reached or impossible, or until a majority agrees (a tie hangs).",
+                "等待所有节点、等到能确定是否达到多数派，或等到多数节点结果一致（平票时永不返回）。",
             ),
         ),
         keyword(
@@ -131,10 +148,10 @@ fn parameters() -> Vec<Parameter> {
         ),
         keyword(
             "release",
-            &["counted", "ignored"],
+            &["counted", "ignored", "retried"],
             Text::new(
-                "Report a failure if no quorum confirms a release (for example, after expiry), or ignore the replies.",
-                "释放未获多数派确认时（例如锁已过期）报告失败，或忽略回复。",
+                "If no quorum confirms a release: report a failure, ignore it, or retry 10 times first.",
+                "释放未获多数派确认时（例如锁已过期）报告失败、忽略，或先重试 10 次。",
             ),
         ),
         keyword(

@@ -1,10 +1,13 @@
 //! The mutable state of a Redlock client. Times are microseconds on the client's monotonic clock unless noted.
 
 use std::hash::{Hash, Hasher};
+use std::sync::Arc;
 
 use super::round::QuorumRound;
 use crate::history::LockFailure;
+use crate::locks::dsl::interpreter::program::Variables;
 use crate::time::Span;
+use crate::wire::NodeId;
 
 /// The state of the foreground operation.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -22,8 +25,31 @@ pub(super) enum State {
     BackingOff(Attempt, i64),
     /// Releasing the keys of all attempts after the last one failed (`clean_up = at-the-end`).
     Aborting(LockFailure, QuorumRound),
-    Releasing(QuorumRound),
+    /// Releasing the lock, after the given number of retries.
+    Releasing(u8, QuorumRound),
+    /// Waiting to start this retry of a release at the given time (`release = retried`).
+    RetryingRelease(u8, Lease, i64),
     Checking(QuorumRound),
+}
+
+/// The values that determine the commands of one acquisition.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Lease {
+    /// The sequence number, which determines the owner token.
+    pub number: u32,
+    pub ttl: Span,
+    /// Another thread's owner token, which replaces this acquisition's.
+    pub shared_token: Option<Arc<str>>,
+    /// The value of `{until_ms}`, or 0 unless a lock definition reads the clock.
+    pub until_ms: i64,
+    /// The replies that a lock definition saved on each node.
+    pub variables: Vec<(NodeId, Variables)>,
+}
+
+impl Lease {
+    pub fn new(number: u32, ttl: Span) -> Lease {
+        Lease { number, ttl, shared_token: None, until_ms: 0, variables: Vec::new() }
+    }
 }
 
 /// An attempt to acquire the lock.
@@ -31,6 +57,7 @@ pub(super) enum State {
 pub(super) struct Attempt {
     /// The acquisition's sequence number, which determines its owner token.
     pub number: u32,
+    pub ttl: Span,
     /// The latest time at which a retry may start.
     pub deadline: Option<i64>,
     /// The start of the validity period, on the configured clock. Cleared between attempts, unless
@@ -43,8 +70,9 @@ pub(super) struct Attempt {
 /// The client's local record of a lock that it acquired.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Hold {
-    /// The acquisition's sequence number.
-    pub number: u32,
+    pub lease: Lease,
+    /// Whether a renewal has reported the lock as lost.
+    pub lost: bool,
     /// When to report the lock as lost, if the renewal policy tracks expiry.
     pub expires_at: Option<i64>,
     pub renewal: Renewal,
@@ -80,9 +108,13 @@ impl State {
             State::Acquiring(_, round)
             | State::RollingBack(_, _, round)
             | State::Aborting(_, round)
-            | State::Releasing(round)
+            | State::Releasing(_, round)
             | State::Checking(round) => Some(round),
-            State::Idle | State::ChoosingFirstNode(_) | State::ChoosingJitter(..) | State::BackingOff(..) => None,
+            State::Idle
+            | State::ChoosingFirstNode(_)
+            | State::ChoosingJitter(..)
+            | State::BackingOff(..)
+            | State::RetryingRelease(..) => None,
         }
     }
 
@@ -91,9 +123,13 @@ impl State {
             State::Acquiring(_, round)
             | State::RollingBack(_, _, round)
             | State::Aborting(_, round)
-            | State::Releasing(round)
+            | State::Releasing(_, round)
             | State::Checking(round) => Some(round),
-            State::Idle | State::ChoosingFirstNode(_) | State::ChoosingJitter(..) | State::BackingOff(..) => None,
+            State::Idle
+            | State::ChoosingFirstNode(_)
+            | State::ChoosingJitter(..)
+            | State::BackingOff(..)
+            | State::RetryingRelease(..) => None,
         }
     }
 
@@ -104,7 +140,9 @@ impl State {
             round.hash_state(now, requests, hasher);
         }
         match self {
-            State::Idle | State::Releasing(_) | State::Checking(_) => {}
+            State::Idle | State::Checking(_) => {}
+            State::Releasing(retries, _) => retries.hash(hasher),
+            State::RetryingRelease(retries, lease, at) => (retries, lease, at - now).hash(hasher),
             State::ChoosingFirstNode(attempt) | State::Acquiring(attempt, _) => attempt.hash_state(now, clock, hasher),
             State::RollingBack(attempt, reason, _) | State::ChoosingJitter(attempt, reason) => {
                 attempt.hash_state(now, clock, hasher);
@@ -120,9 +158,13 @@ impl State {
 }
 
 impl Attempt {
+    pub fn lease(&self) -> Lease {
+        Lease::new(self.number, self.ttl)
+    }
+
     fn hash_state(&self, now: i64, clock: i64, hasher: &mut impl Hasher) {
-        let Attempt { number, deadline, started_at, delay } = self;
-        number.hash(hasher);
+        let Attempt { number, ttl, deadline, started_at, delay } = self;
+        (number, ttl).hash(hasher);
         deadline.map(|deadline| deadline.saturating_sub(now)).hash(hasher);
         delay.hash(hasher);
         started_at.map(|started_at| started_at - clock).hash(hasher);
@@ -131,8 +173,8 @@ impl Attempt {
 
 impl Hold {
     pub fn hash_state(&self, now: i64, clock: i64, requests: u32, hasher: &mut impl Hasher) {
-        let Hold { number, expires_at, renewal } = self;
-        number.hash(hasher);
+        let Hold { lease, lost, expires_at, renewal } = self;
+        (lease, lost).hash(hasher);
         expires_at.map(|expires_at| expires_at.saturating_sub(now)).hash(hasher);
         std::mem::discriminant(renewal).hash(hasher);
         match renewal {

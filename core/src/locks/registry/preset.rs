@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::i18n::Text;
-use crate::locks::{Implementation, LockCategory, LockSpec, TokenFormat};
+use crate::locks::{ConnectionPolicy, Implementation, LockCategory, LockSpec, TokenFormat};
 use crate::time::Span;
 
 /// A library's lock, described by its differences from a built-in base lock.
@@ -19,6 +19,8 @@ pub struct Preset {
     pub(super) source: Option<&'static str>,
     /// Parameter overrides as `(name, value)` pairs in `--set` syntax.
     pub settings: &'static [(&'static str, &'static str)],
+    /// The defaults of the Redis client that the library uses, if they are modelled.
+    pub(super) connection: Option<ConnectionPolicy>,
     pub(super) summary: [&'static str; 2],
     pub(super) explanation: [&'static str; 2],
 }
@@ -46,6 +48,7 @@ impl Preset {
         let mut spec =
             self.source.map_or_else(|| base.clone(), |source| LockSpec { defaults: base.defaults, ..parse(source) });
         spec.name = self.name.into();
+        spec.defaults.connection = self.connection.unwrap_or_default();
         (spec.aliases, spec.category) = (self.aliases, LockCategory::Preset);
         (spec.summary, spec.explanation) = (self.summary.into(), self.explanation.into());
         for (name, value) in self.settings {

@@ -32,6 +32,7 @@ pub struct ServiceClient<P: Protocol> {
     pub(super) state: State,
     pub(super) hold: Option<Hold>,
     acquisitions: u32,
+    renewal_starved: bool,
 }
 
 impl<P: Protocol> ServiceClient<P> {
@@ -55,6 +56,7 @@ impl<P: Protocol> ServiceClient<P> {
             state: State::Idle,
             hold: None,
             acquisitions,
+            renewal_starved: false,
         }
     }
 
@@ -67,8 +69,9 @@ impl<P: Protocol> ServiceClient<P> {
             state,
             hold,
             acquisitions,
+            renewal_starved,
         } = self;
-        acquisitions.hash(hasher);
+        (acquisitions, renewal_starved).hash(hasher);
         pending.hash_state(now, hasher);
         protocol_state.hash_state(now, hasher);
         state.hash_state(now.monotonic, hasher);
@@ -142,7 +145,8 @@ impl<P: Protocol> ServiceClient<P> {
 
     fn release(&mut self, now: LocalTime) {
         let Some(hold) = &mut self.hold else {
-            unreachable!("LockClient rule 2: `Release` requires an earlier acquire")
+            self.pending.emit(LockEvent::Releasing);
+            return self.pending.emit(LockEvent::ReleaseFailed { reason: LockFailure::NotHolder });
         };
         self.pending.cancel_where(|operation| operation.phase() == Phase::Check);
         self.pending.emit(LockEvent::Releasing);
@@ -202,7 +206,9 @@ impl<P: Protocol> ServiceClient<P> {
         while let Some(operation) = self.pending.pop_timed_out(now) {
             self.on_response(now, operation, &Response::NoReply(LockFailure::TimedOut));
         }
-        P::on_renewal_timer(self, now);
+        if !self.renewal_starved {
+            P::on_renewal_timer(self, now);
+        }
         match self.state {
             State::Acquiring(attempt) if attempt.deadline_passed(now.monotonic) && self.pending.is_watching() => {
                 self.fail_acquire(now, LockFailure::Held);
@@ -230,20 +236,29 @@ impl<P: Protocol> ServiceClient<P> {
             State::BackingOff(_, _, at) => Some(*at),
             _ => None,
         };
-        [self.pending.timeout_at(), foreground, P::renewal_deadline(self)].into_iter().flatten().min()
+        let renewal = P::renewal_deadline(self).filter(|_| !self.renewal_starved);
+        [self.pending.timeout_at(), foreground, renewal].into_iter().flatten().min()
     }
 }
 
 impl<P: Protocol> LockClient for ServiceClient<P> {
     fn handle(&mut self, now: LocalTime, input: Input) {
         let (request, response) = match input {
-            Input::Acquire { wait } => return self.acquire(now, wait),
+            Input::Acquire { wait, ttl: _ } => return self.acquire(now, wait),
+            Input::StarveRenewal(starved) => {
+                self.renewal_starved = starved;
+                return;
+            }
+            Input::Extend { .. } | Input::Cancel | Input::SharedToken(_) => {
+                unreachable!("LockClient rule 2: missing capability")
+            }
             Input::Release => return self.release(now),
             Input::Check => return self.check(now),
             Input::Timer => return self.on_timer(now),
             Input::Chosen(index) => return self.on_choice(now, index),
             Input::Reply { request, reply } => (request, Response::Reply(reply)),
             Input::Disconnected { request } => (request, Response::NoReply(LockFailure::Disconnected)),
+            Input::TimedOut { request } => (request, Response::NoReply(LockFailure::TimedOut)),
             // Watch notifications arrive as replies, not as pushed messages.
             Input::Push { .. } => return,
         };

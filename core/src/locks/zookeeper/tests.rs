@@ -166,7 +166,9 @@ fn nested_acquire_sends_no_requests() {
 #[test]
 fn waiter_leaves_the_queue_at_its_deadline() {
     let mut harness = new_harness("lost");
-    harness.handle(Input::Acquire { wait: Some(Span::from_millis(500)) }).reply_to("connect", Reply::bulk("1"));
+    harness
+        .handle(Input::Acquire { wait: Some(Span::from_millis(500)), ttl: None })
+        .reply_to("connect", Reply::bulk("1"));
     harness
         .reply_to("create", create_reply())
         .reply_to("ls", array(&[CLIENT_ZNODE, PREDECESSOR]))

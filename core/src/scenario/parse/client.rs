@@ -16,9 +16,11 @@ use crate::tr;
 use crate::wire::LockId;
 use crate::worker::Reaction;
 
-pub(super) const KEYS: [&str; 16] = [
+pub(super) const KEYS: [&str; 18] = [
     "name",
     "count",
+    "process",
+    "shares_token",
     "starts",
     "runs",
     "every",
@@ -107,8 +109,11 @@ fn client(fields: &Fields, context: &Context, diagnostics: &mut Diagnostics) -> 
     }
     let mode = fields.one_of("mode", &MODES, diagnostics).unwrap_or_default();
     let steps = steps::steps(fields, context.lock, mode, diagnostics);
+    let refusals = [REACTIONS[0], REACTIONS[1], REACTIONS[2], ("unlock", Reaction::Unlock)];
+    let when_refused = fields.one_of("when_refused", &refusals, diagnostics).unwrap_or_default();
+    let (process, shares_token) = process(fields, diagnostics);
     let mut reaction = |key, default| fields.one_of(key, &REACTIONS, diagnostics).unwrap_or(default);
-    let when_refused = reaction("when_refused", Reaction::Stop);
+
     let when_lost = reaction("when_lost", Reaction::Continue);
     let when_rejected = reaction("when_rejected", Reaction::Stop);
     let when_unanswered = reaction("when_unanswered", Reaction::Stop);
@@ -135,6 +140,8 @@ fn client(fields: &Fields, context: &Context, diagnostics: &mut Diagnostics) -> 
     let locks = slots.into_iter().map(|(lock, mode)| (lock.unwrap_or(default_lock), mode)).collect();
     Some(ClientSettings {
         name: Arc::from(""),
+        process,
+        shares_token,
         starts,
         runs: runs as u32,
         every,
@@ -149,6 +156,27 @@ fn client(fields: &Fields, context: &Context, diagnostics: &mut Diagnostics) -> 
         attempts,
         when_unanswered,
     })
+}
+
+/// Parses `process` and `shares_token`.
+fn process(fields: &Fields, diagnostics: &mut Diagnostics) -> (Option<Arc<str>>, bool) {
+    let name = fields.string("process", diagnostics);
+    if let Some(name) = name.as_ref().filter(|name| !super::is_valid_name(name.text)) {
+        let given = excerpt(name.text);
+        diagnostics
+            .add(name.at.clone(), tr!("invalid name \"{given}\"", "名称 \"{given}\" 无效", given))
+            .allowed(Text::new(super::NAME_RULE.0, super::NAME_RULE.1));
+    }
+    let shares_token = fields.boolean("shares_token", diagnostics).unwrap_or(false);
+    if shares_token && fields.value("process").is_none() {
+        diagnostics
+            .add(
+                fields.key_range("shares_token"),
+                tr!("`shares_token` requires `process`", "`shares_token` 需要与 `process` 一起使用"),
+            )
+            .hint(tr!("give the threads the same `process = \"app\"`", "为各线程写上相同的 `process = \"app\"`"));
+    }
+    (name.map(|name| Arc::from(name.text)), shares_token)
 }
 
 fn cell(fields: &Fields, resource: &ResourceSettings, diagnostics: &mut Diagnostics) -> u8 {

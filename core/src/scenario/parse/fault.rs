@@ -8,7 +8,7 @@ use toml::de::DeTable;
 use super::names::Names;
 use super::{clock, network, trigger};
 use crate::config::{Diagnostics, Fields, SpannedStr, YEAR, unknown_key, unknown_name};
-use crate::history::MessageFault;
+use crate::history::{MessageFault, WriteError};
 use crate::i18n::Text;
 use crate::scenario::{Fault, FaultKind, FaultTime, MessageDirection, Topology, Trigger};
 use crate::time::Span;
@@ -22,12 +22,14 @@ struct FaultSyntax {
     parse: fn(&Parser, &SpannedStr, &mut Diagnostics) -> Option<Vec<FaultKind>>,
 }
 
-const SYNTAXES: [FaultSyntax; 13] = [
+const SYNTAXES: [FaultSyntax; 15] = [
     FaultSyntax { key: "pause", options: &["for", "stops"], parse: pause },
     FaultSyntax { key: "crash", options: &["restart_after", "data"], parse: crash },
     FaultSyntax { key: "failover", options: &["after"], parse: failover },
     FaultSyntax { key: "promote", options: &[], parse: promote },
-    FaultSyntax { key: "partition", options: &["from", "for"], parse: partition },
+    FaultSyntax { key: "partition", options: &["from", "for", "silent"], parse: partition },
+    FaultSyntax { key: "reset", options: &["on"], parse: reset },
+    FaultSyntax { key: "refuse_writes", options: &["error", "for"], parse: refuse_writes },
     FaultSyntax { key: "lose", options: &["of"], parse: lose },
     FaultSyntax { key: "delay", options: &["of", "by"], parse: delay },
     FaultSyntax { key: "duplicate", options: &["of"], parse: duplicate },
@@ -174,15 +176,30 @@ impl Parser<'_> {
 
 fn pause(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
     let duration = parser.duration(diagnostics);
-    let worker_only =
-        parser.fields.one_of("stops", &[("process", false), ("work", true)], diagnostics).unwrap_or(false);
+    let stops = parser.fields.one_of("stops", &["process", "work", "renewal"].map(|part| (part, part)), diagnostics);
     if parser.names.find_node(input.text).is_some() {
         diagnostics
             .add(input.at.clone(), Text::new("only clients can be paused", "只能暂停客户端"))
             .hint(tr!("use `slow`, `crash` or `partition`", "请用 `slow`、`crash` 或 `partition`"));
         return None;
     }
-    Some(vec![FaultKind::Pause { client: parser.names.client(input, diagnostics)?, worker_only, duration }])
+    let client = parser.names.client(input, diagnostics)?;
+    Some(vec![match stops {
+        Some("renewal") => FaultKind::StarveRenewal { client, duration },
+        _ => FaultKind::Pause { client, worker_only: stops == Some("work"), duration },
+    }])
+}
+
+fn reset(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
+    let node = parser.fields.string("on", diagnostics).and_then(|on| parser.names.node(&on, diagnostics));
+    Some(vec![FaultKind::Reset { client: parser.names.client(input, diagnostics)?, node }])
+}
+
+fn refuse_writes(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
+    let errors = [WriteError::NoReplicas, WriteError::OutOfMemory].map(|error| (error.code(), error));
+    let error = parser.fields.one_of("error", &errors, diagnostics).unwrap_or(WriteError::NoReplicas);
+    let duration = parser.duration(diagnostics);
+    Some(vec![FaultKind::RefuseWrites { node: parser.names.node(input, diagnostics)?, error, duration }])
 }
 
 fn crash(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
@@ -210,6 +227,7 @@ fn promote(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -
 
 fn partition(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
     let duration = parser.duration(diagnostics);
+    let silent = parser.fields.boolean("silent", diagnostics).unwrap_or(false);
     let from = parser.names.machine(input, diagnostics);
     let Some(others) = parser.fields.strings("from", diagnostics) else {
         if parser.fields.value("from").is_none() {
@@ -222,7 +240,11 @@ fn partition(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics)
     for other in &others {
         let Some(to) = parser.names.machine(other, diagnostics) else { continue };
         if network::validate_link(from, to, other, diagnostics) {
-            faults.push(FaultKind::Partition { from, to, duration });
+            faults.push(if silent {
+                FaultKind::SilentPartition { from, to, duration }
+            } else {
+                FaultKind::Partition { from, to, duration }
+            });
         }
     }
     Some(faults)

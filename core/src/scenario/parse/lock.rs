@@ -12,13 +12,28 @@ use crate::config::{
 };
 use crate::i18n::Text;
 use crate::locks::{LockSpec, TokenFormat, Value};
-use crate::scenario::LockSettings;
+use crate::scenario::{ConnectionSettings, LockSettings};
 use crate::time::Span;
 use crate::tr;
 
 /// The keys common to all locks.
-pub(super) const KEYS: [&str; 11] =
-    ["kind", "listing", "key", "keys", "ttl", "retry", "backoff", "jitter", "timeout", "wait", "token"];
+pub(super) const KEYS: [&str; 15] = [
+    "kind",
+    "listing",
+    "key",
+    "keys",
+    "ttl",
+    "retry",
+    "backoff",
+    "jitter",
+    "timeout",
+    "wait",
+    "token",
+    "read_timeout",
+    "reconnects",
+    "resends",
+    "reconnect_delay",
+];
 
 /// The minimum TTL, retry delay and timeout.
 const MIN_DURATION: Span = Span::from_millis(1);
@@ -80,6 +95,7 @@ pub(super) fn lock(
     let timeout = fields.span("timeout", MIN_DURATION..=MAX_DELAY, diagnostics).or(defaults.timeout);
     let token = fields.one_of("token", &TOKEN_FORMATS, diagnostics).unwrap_or(defaults.token);
     let wait = wait(fields, diagnostics);
+    let connection = connection(fields, diagnostics);
     let mut extra = BTreeMap::new();
     for (key, value) in table.iter().filter(|(key, _)| !KEYS.contains(&key.get_ref().as_ref())) {
         extra.extend(extra_value(value, diagnostics).map(|value| (key.get_ref().to_string(), value)));
@@ -94,11 +110,28 @@ pub(super) fn lock(
         backoff,
         jitter,
         timeout,
+        connection,
         token,
         extra,
     };
     let ranges = table.keys().map(|key| (key.get_ref().to_string(), key.span())).collect();
     Some(ParsedLock { settings, spec, key_scheme, wait, ranges })
+}
+
+fn connection(fields: &Fields, diagnostics: &mut Diagnostics) -> ConnectionSettings {
+    let read_timeout = fields.string("read_timeout", diagnostics).map(|input| match input.text {
+        "for-ever" => None,
+        _ => span(&input, MIN_DURATION..=MAX_DELAY, diagnostics),
+    });
+    let mut count = |key| fields.integer(key, 0..=1_000, diagnostics).map(|count| count as u16);
+    ConnectionSettings {
+        read_timeout,
+        reconnects: count("reconnects"),
+        resends: count("resends"),
+        reconnect_delay: fields.span("reconnect_delay", Span::ZERO..=MAX_DELAY, diagnostics),
+        has_explicit_timeout: fields.value("timeout").is_some(),
+        time_scale: 1,
+    }
 }
 
 /// Parses `wait`, the acquisition timeout. `"for-ever"` yields `None`.

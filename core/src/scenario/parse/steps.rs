@@ -5,6 +5,7 @@ use super::lock::{KeyScheme, ParsedLock};
 use crate::config::{Diagnostics, Fields, SpannedStr, YEAR, excerpt, span};
 use crate::history::Mode;
 use crate::i18n::{Text, nearest};
+use crate::locks::MAX_TTL;
 use crate::time::{Span, SpanError};
 use crate::tr;
 use crate::wire::LockId;
@@ -14,7 +15,7 @@ const MAX_STEPS: usize = 100;
 
 const MAX_LOCKS: usize = 15;
 
-const KEYWORDS: [&str; 7] = ["lock", "unlock", "check", "read", "write", "atomic", "call"];
+const KEYWORDS: [&str; 8] = ["lock", "unlock", "extend", "check", "read", "write", "atomic", "call"];
 
 /// A client's steps.
 pub(super) struct Steps {
@@ -67,8 +68,7 @@ fn shorthand(fields: &Fields, lock: Option<&ParsedLock>, mode: Mode, diagnostics
             ));
         return None;
     }
-    let slot = 0;
-    let steps = vec![Step::Lock { slot }, Step::Read, Step::Work(span), Step::Write, Step::Unlock { slot }];
+    let steps = vec![Step::lock(0), Step::Read, Step::Work(span), Step::Write, Step::unlock(0)];
     Some(Steps { steps, slots: vec![(None, mode)] })
 }
 
@@ -124,9 +124,7 @@ impl Parser<'_> {
             None => (input.text, None),
         };
         let step = match verb {
-            "lock" => return self.slot(input, argument, diagnostics).map(|slot| Step::Lock { slot }),
-            "unlock" => return self.slot(input, argument, diagnostics).map(|slot| Step::Unlock { slot }),
-            "check" => return self.slot(input, argument, diagnostics).map(|slot| Step::Check { slot }),
+            "lock" | "unlock" | "extend" | "check" => return self.lock_step(input, verb, argument, diagnostics),
             "read" => Step::Read,
             "write" => Step::Write,
             "atomic" => Step::Atomic,
@@ -145,6 +143,50 @@ impl Parser<'_> {
             return None;
         }
         Some(step)
+    }
+
+    /// Parses a step that uses a lock. Its options, such as `ttl=5s`, follow the key and the mode.
+    fn lock_step(
+        &mut self,
+        input: &SpannedStr,
+        verb: &str,
+        argument: Option<&str>,
+        diagnostics: &mut Diagnostics,
+    ) -> Option<Step> {
+        let is_key = |word: &str| self.lock.is_some_and(|lock| lock.settings.keys.iter().any(|key| **key == *word));
+        let is_option = |word: &&str| (word.contains('=') || word.parse::<Span>().is_ok()) && !is_key(word);
+        let (options, target): (Vec<&str>, Vec<&str>) = argument.unwrap_or("").split_whitespace().partition(is_option);
+        let (mut ttl, mut cancel) = (None, None);
+        for option in options {
+            let (name, text) = option.split_once('=').unwrap_or_default();
+            let value = SpannedStr { text, at: input.at.clone() };
+            match (verb, name) {
+                ("lock" | "extend", "ttl") if ttl.is_none() => {
+                    ttl = Some(span(&value, Span::from_millis(1)..=MAX_TTL, diagnostics)?)
+                }
+                ("lock" | "unlock", "cancel") if cancel.is_none() => {
+                    cancel = Some(span(&value, Span::ZERO..=YEAR, diagnostics)?)
+                }
+                _ => {
+                    let given = excerpt(option);
+                    let message = tr!("invalid option \"{given}\"", "选项 \"{given}\" 无效", given);
+                    diagnostics.add(input.at.clone(), message).allowed(Text::list([
+                        "lock ttl=5s cancel=1s",
+                        "extend ttl=5s",
+                        "unlock cancel=1s",
+                    ]));
+                    return None;
+                }
+            }
+        }
+        let target = target.join(" ");
+        let slot = self.slot(input, Some(target.as_str()).filter(|target| !target.is_empty()), diagnostics)?;
+        Some(match verb {
+            "lock" => Step::Lock { slot, ttl, cancel },
+            "unlock" => Step::Unlock { slot, cancel },
+            "extend" => Step::Extend { slot, ttl },
+            _ => Step::Check { slot },
+        })
     }
 
     /// Resolves the argument of `lock`, `lock shared`, `lock NAME` or `lock NAME shared` to a slot.
@@ -197,12 +239,26 @@ impl Parser<'_> {
     /// Reports a step whose prerequisite is missing from the preceding steps.
     fn check_order(&self, step: Step, input: &SpannedStr, diagnostics: &mut Diagnostics) {
         let held = |slot: u8| {
-            let locks = self.steps.iter().filter(|step| **step == Step::Lock { slot }).count();
-            let unlocks = self.steps.iter().filter(|step| **step == Step::Unlock { slot }).count();
+            let locks = self
+                .steps
+                .iter()
+                .filter(|step| matches!(step, Step::Lock { slot: other, .. } if *other == slot))
+                .count();
+            let unlocks = self
+                .steps
+                .iter()
+                .filter(|step| matches!(step, Step::Unlock { slot: other, .. } if *other == slot))
+                .count();
             locks > unlocks
         };
         let (en, zh, hint_en, hint_zh) = match step {
-            Step::Unlock { slot } if !held(slot) => (
+            Step::Extend { slot, .. } if !held(slot) => (
+                "\"extend\" without a matching \"lock\"",
+                "\"extend\" 没有对应的 \"lock\"",
+                "put \"lock\" before it",
+                "在它之前写 \"lock\"",
+            ),
+            Step::Unlock { slot, .. } if !held(slot) => (
                 "\"unlock\" without a matching \"lock\"",
                 "\"unlock\" 没有对应的 \"lock\"",
                 "put \"lock\" before it",

@@ -28,11 +28,15 @@ pub enum FaultClass {
     RestartEmpty,
     /// A client is partitioned from one server.
     Partition,
+    /// All packets between a client and one server are dropped, without a reset.
+    SilentPartition,
+    /// A client's connection to one server is reset.
+    Reset,
 }
 
 impl FaultClass {
     /// Every class with its name, in declaration order.
-    pub const ALL: [(&'static str, FaultClass); 11] = [
+    pub const ALL: [(&'static str, FaultClass); 13] = [
         ("pause", FaultClass::Pause),
         ("crash", FaultClass::Crash),
         ("clock-step", FaultClass::ClockStep),
@@ -44,6 +48,8 @@ impl FaultClass {
         ("restart", FaultClass::Restart),
         ("restart-empty", FaultClass::RestartEmpty),
         ("partition", FaultClass::Partition),
+        ("silent-partition", FaultClass::SilentPartition),
+        ("reset", FaultClass::Reset),
     ];
 
     /// Returns the name used on the command line, such as `clock-step`.

@@ -130,15 +130,24 @@ impl<B: Backend, S: Sink> World<B, S> {
         if self.allows(FaultClass::Crash) {
             offer(FaultClass::Crash, FaultKind::Crash { client, restart: None });
         }
-        if self.allows(FaultClass::Partition) {
-            for node in (0..self.nodes.len()).map(|node| Machine::Node(NodeId(node as u8))) {
-                let from = Machine::Client(client);
-                if !self.is_partitioned(from, node) {
-                    offer(FaultClass::Partition, FaultKind::Partition { from, to: node, duration: None });
-                }
+        self.offer_link_faults(client, offer);
+        self.offer_clock_steps(Machine::Client(client), offer);
+    }
+
+    fn offer_link_faults(&self, client: ClientId, offer: &mut Offer<'_>) {
+        let classes = [FaultClass::Partition, FaultClass::SilentPartition, FaultClass::Reset];
+        for class in classes.into_iter().filter(|class| self.allows(*class)) {
+            for node in (0..self.nodes.len()).map(|node| NodeId(node as u8)) {
+                let (from, to) = (Machine::Client(client), Machine::Node(node));
+                let kind = match class {
+                    _ if self.is_partitioned(from, to) => continue,
+                    FaultClass::Partition => FaultKind::Partition { from, to, duration: None },
+                    FaultClass::SilentPartition => FaultKind::SilentPartition { from, to, duration: None },
+                    _ => FaultKind::Reset { client, node: Some(node) },
+                };
+                offer(class, kind);
             }
         }
-        self.offer_clock_steps(Machine::Client(client), offer);
     }
 
     fn offer_message_faults(&self, client: ClientId, offer: &mut Offer<'_>) {

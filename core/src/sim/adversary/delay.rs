@@ -53,6 +53,16 @@ impl<B: Backend, S: Sink> World<B, S> {
         Time::NEVER
     }
 
+    /// Returns the client's requests for which the adversary has yet to choose an arrival time.
+    pub(in crate::sim) fn delayed_requests(&self, client: ClientId) -> Vec<RequestId> {
+        let active = self.adversary.iter().flat_map(|adversary| &adversary.active);
+        let requests = active.filter_map(|active| match active.end {
+            FaultEnd::Arrival(delayed) if delayed.client == client => Some(delayed.request),
+            _ => None,
+        });
+        requests.collect()
+    }
+
     /// Schedules a parked message to arrive `at` the given time, and records the resulting delay in its fault.
     ///
     /// Database connections are FIFO, so this also releases the messages queued after it, up to the next delayed one.
@@ -63,11 +73,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         {
             *fault = MessageFault::Delayed(by);
         }
-        let next = adversary.active.iter().filter_map(|active| match active.end {
-            FaultEnd::Arrival(other) if other.client == delayed.client => Some(other.request),
-            _ => None,
-        });
-        let next = next.filter(|request| *request > delayed.request).min();
+        let next = self.delayed_requests(delayed.client).into_iter().filter(|request| *request > delayed.request).min();
         let has_sessions = self.plan.topology == Topology::Database;
         let is_queued_after =
             |request: RequestId| has_sessions && request > delayed.request && next.is_none_or(|next| request < next);

@@ -91,7 +91,7 @@ pub(super) struct Adversary {
     pub budget: FaultBudget,
     pub durations: FaultDurations,
     pub profile: TimingProfile,
-    /// Whether the initial budget contains any of [`DELIVERY_FAULTS`], in which case no step is local.
+    /// Whether the initial budget has any of [`DELIVERY_FAULTS`], or clients share a process. No step is local then.
     pub affects_delivery: bool,
     pub injected: Arc<Vec<InjectedFault>>,
     /// The faults whose end time has not been chosen yet.
@@ -177,7 +177,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             budget,
             durations,
             profile,
-            affects_delivery: DELIVERY_FAULTS.iter().any(|class| budget.count(*class) > 0),
+            affects_delivery: DELIVERY_FAULTS.iter().any(|class| budget.count(*class) > 0) || self.plan.has_threads(),
             injected: Arc::default(),
             active: SmallVec::new(),
             last_event_at: match durations.bounds(FaultClass::Pause) {
@@ -337,7 +337,9 @@ impl<B: Backend, S: Sink> World<B, S> {
                 data_kept.map(|data_kept| Recovery::Up { node: *node, data_kept })
             }
             FaultKind::Failover { to, .. } => Some(Recovery::Promote(*to)),
-            FaultKind::Partition { from, to, .. } => Some(Recovery::Heal(*from, *to)),
+            FaultKind::Partition { from, to, .. } | FaultKind::SilentPartition { from, to, .. } => {
+                Some(Recovery::Heal(*from, *to))
+            }
             _ => None,
         };
         let start_lower_bound = self.start_lower_bound(&fault);

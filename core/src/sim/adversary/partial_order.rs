@@ -32,8 +32,15 @@ pub(in crate::sim) struct LocalCandidate {
 }
 
 /// The fault classes that affect message delivery. With any of them, the order of sends matters and no step is local.
-pub(in crate::sim) const DELIVERY_FAULTS: [FaultClass; 5] =
-    [FaultClass::Restart, FaultClass::RestartEmpty, FaultClass::Failover, FaultClass::Partition, FaultClass::Delay];
+pub(in crate::sim) const DELIVERY_FAULTS: [FaultClass; 7] = [
+    FaultClass::Restart,
+    FaultClass::RestartEmpty,
+    FaultClass::Failover,
+    FaultClass::Partition,
+    FaultClass::SilentPartition,
+    FaultClass::Reset,
+    FaultClass::Delay,
+];
 
 impl<B: Backend, S: Sink> World<B, S> {
     /// Returns whether the last search step was local, so that it commutes with the steps of other machines.

@@ -40,6 +40,8 @@ pub(super) enum BarKey {
     Record(NodeId, u8),
     Down(NodeId),
     Slow(NodeId),
+    WritesRefused(NodeId),
+    RenewalStarved(ClientId),
     Partition(Machine, Machine),
     Clock(Machine),
 }

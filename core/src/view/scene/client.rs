@@ -256,7 +256,8 @@ impl Builder<'_> {
                 self.add_note(owner, point, Prominence::Low, tr!("{name} releases the lock", "{name} 已释放锁", name))
             }
             LockEvent::ReleaseFailed { reason } => {
-                let unknown = matches!(reason, LockFailure::TimedOut | LockFailure::Disconnected);
+                let unknown =
+                    matches!(reason, LockFailure::TimedOut | LockFailure::Disconnected | LockFailure::Cancelled);
                 let reason = messages::lock_failure(reason);
                 let description = match unknown {
                     true => tr!(

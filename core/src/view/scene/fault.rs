@@ -35,7 +35,7 @@ impl Builder<'_> {
                 kind = MarkKind::Recovery;
             }
             FaultEvent::Crashed { client } => {
-                for key in [BarKey::Paused(*client), BarKey::Work(*client)] {
+                for key in [BarKey::Paused(*client), BarKey::Work(*client), BarKey::RenewalStarved(*client)] {
                     self.close(key, point);
                 }
                 for lock in 0..self.history.header.locks.len() as u8 {
@@ -85,7 +85,7 @@ impl Builder<'_> {
                 self.promote(point, *node);
                 kind = MarkKind::Promoted;
             }
-            FaultEvent::Partitioned { from, to } => {
+            FaultEvent::Partitioned { from, to, .. } => {
                 let key = BarKey::Partition(*from.min(to), *from.max(to));
                 self.open(
                     key,
@@ -103,30 +103,34 @@ impl Builder<'_> {
                 kind = MarkKind::Recovery;
             }
             FaultEvent::Slowed { node, by } => {
-                self.close(BarKey::Slow(*node), point);
-                if *by == Span::ZERO {
-                    kind = MarkKind::Recovery;
-                } else {
-                    self.open(
-                        BarKey::Slow(*node),
-                        LaneOwner::Faults,
-                        0,
-                        BarKind::Slow,
-                        Tone::Fault,
-                        point,
-                        label.clone(),
-                        description.clone(),
-                    );
-                }
+                kind = self.set_degraded(BarKey::Slow(*node), *by > Span::ZERO, point, fault)
+            }
+            FaultEvent::WritesRefused { node, error } => {
+                kind = self.set_degraded(BarKey::WritesRefused(*node), error.is_some(), point, fault)
+            }
+            FaultEvent::RenewalStarved { client, active } => {
+                kind = self.set_degraded(BarKey::RenewalStarved(*client), *active, point, fault)
             }
             FaultEvent::ClockJumped { .. } | FaultEvent::ClockDrifted { .. } => kind = MarkKind::ClockFault,
             FaultEvent::Request { .. }
             | FaultEvent::Reply { .. }
+            | FaultEvent::Reset { .. }
             | FaultEvent::Evicted { .. }
             | FaultEvent::ScriptsFlushed { .. }
             | FaultEvent::Operator { .. } => {}
         }
         self.add_mark(LaneOwner::Faults, point, kind, Tone::Fault, Prominence::High, label, description)
+    }
+
+    /// Starts or ends the bar of a fault under which a machine keeps running. Returns the kind of its mark.
+    fn set_degraded(&mut self, key: BarKey, is_active: bool, point: Point, fault: &FaultEvent) -> MarkKind {
+        self.close(key, point);
+        if !is_active {
+            return MarkKind::Recovery;
+        }
+        let (label, description) = (fault_label(self.names, fault), messages::fault(self.names, fault));
+        self.open(key, LaneOwner::Faults, 0, BarKind::Slow, Tone::Fault, point, label, description);
+        MarkKind::Fault
     }
 
     pub(super) fn on_clock_change(&mut self, point: Point, machine: Machine, error: i64) -> Element {
@@ -192,7 +196,29 @@ fn fault_label(names: Names<'_>, fault: &FaultEvent) -> Text {
             let node = names.node(*node);
             tr!("{node} promoted", "{node} 升主", node)
         }
-        FaultEvent::Partitioned { from, to } => {
+        FaultEvent::Partitioned { from, to, silent: true } => tr!(
+            "silent partition {from} | {to}",
+            "静默分区 {from} | {to}",
+            from = names.machine(*from),
+            to = names.machine(*to)
+        ),
+        FaultEvent::Reset { client, .. } => tr!("{client} reset", "{client} 连接重置", client = names.client(*client)),
+        FaultEvent::RenewalStarved { client, active: true } => {
+            tr!("{client} renewal stops", "{client} 续期停止", client = names.client(*client))
+        }
+        FaultEvent::RenewalStarved { client, active: false } => {
+            tr!("{client} renewal resumes", "{client} 续期恢复", client = names.client(*client))
+        }
+        FaultEvent::WritesRefused { node, error: Some(error) } => tr!(
+            "{node} rejects writes ({code})",
+            "{node} 拒绝写入（{code}）",
+            node = names.node(*node),
+            code = error.code()
+        ),
+        FaultEvent::WritesRefused { node, error: None } => {
+            tr!("{node} recovers", "{node} 恢复", node = names.node(*node))
+        }
+        FaultEvent::Partitioned { from, to, .. } => {
             let (from, to) = (names.machine(*from), names.machine(*to));
             tr!("partition {from} | {to}", "分区 {from} | {to}", from, to)
         }

@@ -157,6 +157,7 @@ pub(in crate::view) fn loss(reason: LossReason) -> Text {
     match reason {
         LossReason::RequestLost => Text::new("request lost", "请求丢失"),
         LossReason::ReplyLost => Text::new("reply lost", "回复丢失"),
+        LossReason::Cancelled => Text::new("cancelled", "已取消"),
         LossReason::Disconnected => Text::new("connection lost", "连接中断"),
         LossReason::TimedOut => Text::new("timed out", "等待回复超时"),
     }
@@ -327,7 +328,39 @@ pub(super) fn fault(names: Names<'_>, fault: &FaultEvent) -> Text {
             let node = names.node(*node);
             tr!("{node} is promoted to master", "{node} 成为主节点", node)
         }
-        FaultEvent::Partitioned { from, to } => {
+        FaultEvent::Partitioned { from, to, silent: true } => tr!(
+            "all packets between {from} and {to} are dropped",
+            "{from} 与 {to} 之间的数据包被静默丢弃",
+            from = names.machine(*from),
+            to = names.machine(*to)
+        ),
+        FaultEvent::Reset { client, node: Some(node) } => tr!(
+            "{client}'s connection to {node} is reset",
+            "{client} 到 {node} 的连接被重置",
+            client = names.client(*client),
+            node = names.node(*node)
+        ),
+        FaultEvent::Reset { client, node: None } => {
+            tr!("{client}'s connections are reset", "{client} 的连接被重置", client = names.client(*client))
+        }
+        FaultEvent::RenewalStarved { client, active: true } => tr!(
+            "{client}'s renewal timer stops; its work continues",
+            "{client} 的续期定时器停止，工作仍在继续",
+            client = names.client(*client)
+        ),
+        FaultEvent::RenewalStarved { client, active: false } => {
+            tr!("{client}'s renewal timer resumes", "{client} 的续期定时器恢复", client = names.client(*client))
+        }
+        FaultEvent::WritesRefused { node, error: Some(error) } => tr!(
+            "{node} rejects writes with {code}",
+            "{node} 开始以 {code} 拒绝写入",
+            node = names.node(*node),
+            code = error.code()
+        ),
+        FaultEvent::WritesRefused { node, error: None } => {
+            tr!("{node} accepts writes again", "{node} 恢复接受写入", node = names.node(*node))
+        }
+        FaultEvent::Partitioned { from, to, .. } => {
             let (from, to) = (names.machine(*from), names.machine(*to));
             tr!("{from} is partitioned from {to}", "{from} 与 {to} 之间发生网络分区", from, to)
         }

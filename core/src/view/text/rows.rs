@@ -118,7 +118,11 @@ fn exchange_rows(scene: &Scene, element: Element, exchange: &Exchange, rows: &mu
         match late {
             None => rows.push(row(exchange.sent, ArrowKind::Lost, description)),
             Some((failed_at, reason)) => {
-                let kind = if reason == LossReason::TimedOut { ArrowKind::InFlight } else { ArrowKind::Lost };
+                let kind = if matches!(reason, LossReason::TimedOut | LossReason::Cancelled) {
+                    ArrowKind::InFlight
+                } else {
+                    ArrowKind::Lost
+                };
                 rows.push(row(exchange.sent, kind, describe_send(exchange, name, scene)));
                 rows.push(plain(failed_at, description, style));
             }

@@ -178,13 +178,13 @@ fn check_faults(plan: &Plan) -> Result<(), LiveError> {
         FaultKind::Down { .. }
         | FaultKind::Failover { .. }
         | FaultKind::Promote { .. }
-        | FaultKind::Evict { .. }
+        | FaultKind::Evict { .. } | FaultKind::RefuseWrites { .. }
         | FaultKind::FlushScripts { .. }
         | FaultKind::Operator { .. } => true,
         FaultKind::ClockJump { machine, .. } | FaultKind::ClockDrift { machine, .. } => is_server(*machine),
         FaultKind::Pause { .. }
         | FaultKind::Crash { .. }
-        | FaultKind::Partition { .. }
+        | FaultKind::Partition { .. } | FaultKind::SilentPartition { .. } | FaultKind::Reset { .. } | FaultKind::StarveRenewal { .. }
         | FaultKind::Slow { .. }
         | FaultKind::Message { .. } => false,
     };

@@ -4,7 +4,8 @@
 //! background. A release does not wait for an in-flight renewal. That renewal's reply is ignored, unless the
 //! definition's timer is `re-arming itself`.
 
-mod program;
+pub(in crate::locks) mod program;
+mod renewal;
 mod state;
 
 use std::hash::{Hash, Hasher};
@@ -13,13 +14,12 @@ use std::sync::Arc;
 use program::{Program, Response};
 use state::{Acquisition, AfterRollback, Attempt, Hold, PendingRequest, Renewal, State};
 
-use super::{Definition, FENCE, Line, Outcome, Part, RenewalMode};
+use super::{Definition, Line, Outcome, RenewalMode};
 use crate::choices::ChoiceKind;
 use crate::history::{CodeLocation, LockEvent, LockFailure, Phase, Section, Token};
 use crate::locks::outbox::Outbox;
-use crate::locks::{Identity, Input, LockClient, LockRequestId, Output, Params};
+use crate::locks::{Capability, Identity, Input, LockClient, LockRequestId, Output, Params};
 use crate::time::{LocalTime, Span, add_span, span_between};
-use crate::wire::Reply;
 
 /// The name of the parameter that overrides the renewal interval.
 pub const RENEW_EVERY: &str = "renew_every";
@@ -40,6 +40,9 @@ pub struct Interpreter {
     /// A stack with the innermost hold last. Unless the definition is reentrant, a nested acquire competes with the
     /// outer hold. Released holds whose timers are still running stay at the bottom.
     holds: Vec<Hold>,
+    /// The owner token that another thread stored since this client last acquired the lock.
+    shared_token: Option<Arc<str>>,
+    renewal_starved: bool,
     outbox: Outbox,
 }
 
@@ -53,7 +56,7 @@ impl Interpreter {
 
     /// Returns whether the definition may depend on a client's or a server's wall-clock time.
     pub fn depends_on_wall_clock(&self) -> bool {
-        self.program.reads_clock || self.program.definition.may_use_server_time()
+        self.program.depends_on_wall_clock()
     }
 
     /// Returns the state after a crash and restart. Only the acquisition counter survives, to keep tokens unique.
@@ -63,7 +66,16 @@ impl Interpreter {
 
     fn idle(program: Arc<Program>, acquisitions: u32) -> Interpreter {
         let (state, holds, outbox) = (State::Idle, Vec::new(), Outbox::default());
-        Interpreter { program, acquisitions, wall_ms: 0, state, holds, outbox }
+        Interpreter {
+            program,
+            acquisitions,
+            wall_ms: 0,
+            state,
+            holds,
+            shared_token: None,
+            renewal_starved: false,
+            outbox,
+        }
     }
 
     /// Hashes the state relative to `now`. See [`Client::hash_state`](crate::locks::Client::hash_state).
@@ -74,9 +86,11 @@ impl Interpreter {
             acquisitions,
             state,
             holds,
+            shared_token,
+            renewal_starved,
             outbox,
         } = self;
-        acquisitions.hash(hasher);
+        (acquisitions, shared_token, renewal_starved).hash(hasher);
         state.hash_state(now.monotonic, outbox.requests_sent(), hasher);
         holds.len().hash(hasher);
         for hold in holds {
@@ -90,15 +104,19 @@ impl Interpreter {
         self.outbox.requests_sent()
     }
 
-    fn acquire(&mut self, now: i64, wait: Option<Span>) {
+    fn acquire(&mut self, now: i64, wait: Option<Span>, ttl: Option<Span>) {
         assert!(self.state.is_idle(), "LockClient rule 2: `Acquire` while another operation is in progress");
-        let acquisition = match self.reentrant_hold() {
+        let ttl = ttl.unwrap_or(self.program.params.ttl);
+        let mut acquisition = match self.reentrant_hold() {
             Some(hold) => hold.acquisition.clone(),
             None => {
                 self.acquisitions += 1;
-                Acquisition::new(self.acquisitions, &self.program)
+                Acquisition::new(self.acquisitions, ttl, &self.program)
             }
         };
+        if acquisition.ttl != ttl {
+            acquisition.set_ttl(ttl, &self.program);
+        }
         let deadline = wait.map(|wait| add_span(now, wait));
         self.emit(LockEvent::Acquiring);
         self.start_attempt(now, Attempt { acquisition, deadline, started_at: now, delay: self.program.params.retry });
@@ -113,7 +131,7 @@ impl Interpreter {
     fn start_attempt(&mut self, now: i64, mut attempt: Attempt) {
         attempt.started_at = now;
         if self.program.reads_clock {
-            attempt.acquisition.expires_at = self.wall_ms + self.program.params.ttl.as_millis().cast_signed();
+            attempt.acquisition.expires_at = self.wall_ms + attempt.acquisition.ttl.as_millis().cast_signed();
         }
         let first = self.program.definition.section(Section::Acquire).start;
         self.run_acquire_line(now, attempt, first);
@@ -134,33 +152,30 @@ impl Interpreter {
             let count = hold.depth;
             return self.emit(LockEvent::Reentered { count });
         }
-        let renewal = self.program.renew_every.map_or(Renewal::Off, |interval| Renewal::Due(add_span(now, interval)));
+        let ttl = attempt.acquisition.ttl;
+        let renewal =
+            self.program.renew_every(ttl).map_or(Renewal::Off, |interval| Renewal::Due(add_span(now, interval)));
         let token = self.token(&attempt.acquisition);
-        let valid_for = self.valid_for(attempt.started_at, now);
+        let valid_for = self.valid_for(ttl, attempt.started_at, now);
         let hold = Hold {
             acquisition: attempt.acquisition,
             lost: false,
             released: false,
             renewal,
+            extension: None,
             renewal_count: 0,
             depth: 1,
         };
         self.holds.push(hold);
+        self.shared_token = None;
         self.emit(LockEvent::Acquired { token, valid_for });
     }
 
     fn on_acquire_response(&mut self, now: i64, mut attempt: Attempt, sent: PendingRequest, response: Response) {
         let line = &self.program.definition.lines[usize::from(sent.line)];
-        let (mut outcome, mut reason) = self.outcome(line, response, &attempt.acquisition);
-        if let (Some(index), Response::Reply(reply), Outcome::Next | Outcome::Done | Outcome::Ignore) =
-            (line.binding, response, outcome)
-        {
-            let is_fence = self.program.definition.variables[usize::from(index)] == FENCE;
-            if is_fence && reply.integer().is_none_or(|number| number < 0) {
-                (outcome, reason) = (Outcome::ReleaseThenRefused, LockFailure::Error(LockFailure::UNEXPECTED.into()));
-            } else {
-                attempt.acquisition.save_reply(index, reply.clone());
-            }
+        let (outcome, reason) = self.outcome(line, response, &attempt.acquisition);
+        if matches!(outcome, Outcome::Next | Outcome::Done | Outcome::Ignore) {
+            attempt.acquisition.save_response(line.binding, response);
         }
         match outcome {
             Outcome::Next | Outcome::Ignore => self.run_acquire_line(now, attempt, sent.line + 1),
@@ -233,8 +248,8 @@ impl Interpreter {
             self.emit(LockEvent::Releasing);
             return self.emit(LockEvent::ReleasedNested { count });
         }
-        let hold = self.holds.pop().expect("LockClient rule 2: `Release` requires an earlier acquire");
         self.emit(LockEvent::Releasing);
+        let Some(hold) = self.holds.pop_if(|hold| !hold.released) else { return self.release_without_hold(now) };
         let first = self.program.definition.section(Section::Release).start;
         let acquisition = hold.acquisition.clone();
         if self.program.definition.renewal_mode == RenewalMode::ReArming
@@ -243,6 +258,38 @@ impl Interpreter {
             self.holds.insert(0, Hold { released: true, ..hold });
         }
         self.run_release_line(now, acquisition, first);
+    }
+
+    /// Runs the `release` section with the token of the failed acquire, as an unconditional `finally` block does.
+    fn release_without_hold(&mut self, now: i64) {
+        if self.program.definition.release_needs_hold && self.shared_token.is_none() {
+            return self.emit(LockEvent::ReleaseFailed { reason: LockFailure::NotHolder });
+        }
+        let mut acquisition = Acquisition::new(self.acquisitions, self.program.params.ttl, &self.program);
+        acquisition.set_shared_token(self.shared_token.clone(), &self.program);
+        self.run_release_line(now, acquisition, self.program.definition.section(Section::Release).start);
+    }
+
+    fn cancel(&mut self) {
+        let state = std::mem::take(&mut self.state);
+        if let Some(sent) = state.pending_request() {
+            self.outbox.cancel(sent.request);
+        }
+        let reason = LockFailure::Cancelled;
+        match state {
+            State::Idle | State::Checking(_) => {}
+            State::Releasing(..) => self.emit(LockEvent::ReleaseFailed { reason }),
+            State::Acquiring(..) | State::ChoosingJitter(..) | State::BackingOff(..) | State::RollingBack(..) => {
+                self.emit(LockEvent::AcquireFailed { reason })
+            }
+        }
+    }
+
+    fn adopt_token(&mut self, token: Arc<str>) {
+        for hold in &mut self.holds {
+            hold.acquisition.set_shared_token(Some(token.clone()), &self.program);
+        }
+        self.shared_token = Some(token);
     }
 
     fn run_release_line(&mut self, now: i64, acquisition: Acquisition, line: u16) {
@@ -312,84 +359,6 @@ impl Interpreter {
         }
     }
 
-    fn renew(&mut self, now: i64, hold: usize, due: i64) {
-        if self.program.definition.renewal_mode == RenewalMode::UntilExpiry && self.program.lease_expired(now, due) {
-            self.holds[hold].renewal = Renewal::Off;
-            return self.emit(LockEvent::RenewFailed { reason: LockFailure::Expired });
-        }
-        if self.program.reads_clock && self.program.definition.uses(Section::Renew, |part| *part == Part::UntilMillis) {
-            self.holds[hold].acquisition.expires_at = self.wall_ms + self.program.params.ttl.as_millis().cast_signed();
-        }
-        let first = self.program.definition.section(Section::Renew).start;
-        self.run_renew_line(now, hold, first, now, false);
-    }
-
-    fn run_renew_line(&mut self, now: i64, hold: usize, line: u16, fired_at: i64, ignored: bool) {
-        if line != self.program.definition.section(Section::Renew).end {
-            let acquisition = self.holds[hold].acquisition.clone();
-            let pending_request = self.send(now, line, Phase::Renew, &acquisition);
-            self.holds[hold].renewal = Renewal::Running { pending_request, fired_at, ignored };
-            return;
-        }
-        self.finish_renewal(now, hold, fired_at, ignored);
-    }
-
-    fn finish_renewal(&mut self, now: i64, hold: usize, fired_at: i64, ignored: bool) {
-        self.schedule_renewal(now, hold, fired_at);
-        if let Some(max) = self.program.max_renewals {
-            let hold = &mut self.holds[hold];
-            hold.renewal_count += 1;
-            if hold.renewal_count >= max {
-                hold.renewal = Renewal::Off;
-            }
-        }
-        if !ignored && !self.holds[hold].released {
-            let valid_for = self.valid_for(fired_at, now);
-            self.emit(LockEvent::Renewed { valid_for });
-        }
-    }
-
-    /// Schedules the next renewal one interval after the previous one started. Renewals never overlap.
-    fn schedule_renewal(&mut self, now: i64, hold: usize, fired_at: i64) {
-        let interval = self.program.renew_every.expect("a running renewal has an interval");
-        self.holds[hold].renewal = Renewal::Due(add_span(fired_at, interval).max(now));
-    }
-
-    fn on_renew_response(&mut self, now: i64, hold: usize, response: Response) {
-        let running = std::mem::replace(&mut self.holds[hold].renewal, Renewal::Off);
-        let Renewal::Running { pending_request, fired_at, ignored } = running else { return };
-        let line = &self.program.definition.lines[usize::from(pending_request.line)];
-        let (outcome, reason) = self.outcome(line, response, &self.holds[hold].acquisition);
-        let notify = !self.holds[hold].released;
-        match outcome {
-            Outcome::Next | Outcome::Ignore => {
-                let binding = line.binding;
-                self.holds[hold].acquisition.save_response(binding, response);
-                self.run_renew_line(
-                    now,
-                    hold,
-                    pending_request.line + 1,
-                    fired_at,
-                    ignored || outcome == Outcome::Ignore,
-                );
-            }
-            Outcome::Done => self.finish_renewal(now, hold, fired_at, ignored),
-            // The hold was already released, so emit nothing. `handle` removes it now that its timer is off.
-            Outcome::Lost | Outcome::Stop if !notify => {}
-            Outcome::Lost => {
-                self.holds[hold].lost = true;
-                self.emit(LockEvent::Lost);
-            }
-            Outcome::Stop => self.emit(LockEvent::RenewFailed { reason }),
-            _ => {
-                self.schedule_renewal(now, hold, fired_at);
-                if notify {
-                    self.emit(LockEvent::RenewFailed { reason });
-                }
-            }
-        }
-    }
-
     fn on_response(&mut self, now: i64, request: LockRequestId, response: Response) {
         if self.state.pending_request().is_some_and(|sent| sent.request == request) {
             return self.on_foreground_response(now, response);
@@ -428,7 +397,7 @@ impl Interpreter {
         }
         for hold in 0..self.holds.len() {
             match &self.holds[hold].renewal {
-                Renewal::Due(at) if *at <= now => self.renew(now, hold, *at),
+                Renewal::Due(at) if *at <= now && !self.renewal_starved => self.renew(now, hold, *at),
                 Renewal::Running { pending_request, .. } if self.has_timed_out(now, pending_request) => {
                     self.outbox.cancel(pending_request.request);
                     self.on_renew_response(now, hold, Response::Timeout);
@@ -462,17 +431,15 @@ impl Interpreter {
     }
 
     fn token(&self, acquisition: &Acquisition) -> Option<Token> {
-        let fence = self.program.definition.variables.iter().position(|name| name == FENCE);
-        if let Some(index) = fence {
-            let number = acquisition.variables().and_then(|variables| variables.get(index)).and_then(Reply::integer);
-            return number.and_then(|number| u64::try_from(number).ok()).map(Token::Fencing);
+        if self.program.definition.issues_fencing_tokens() {
+            return self.program.fence(acquisition.variables()).map(Token::Fencing);
         }
         self.program.has_token.then(|| Token::Opaque(self.program.token(acquisition.number).into()))
     }
 
     /// Returns the remaining lease time, conservatively measured from when the command was sent.
-    fn valid_for(&self, sent_at: i64, now: i64) -> Option<Span> {
-        self.program.lease.map(|lease| lease - span_between(sent_at, now))
+    fn valid_for(&self, ttl: Span, sent_at: i64, now: i64) -> Option<Span> {
+        self.program.has_lease.then(|| ttl - span_between(sent_at, now))
     }
 
     fn has_timed_out(&self, now: i64, sent: &PendingRequest) -> bool {
@@ -490,7 +457,7 @@ impl Interpreter {
         };
         let renewals = self.holds.iter().filter_map(|hold| match &hold.renewal {
             Renewal::Off => None,
-            Renewal::Due(at) => Some(*at),
+            Renewal::Due(at) => (!self.renewal_starved).then_some(*at),
             Renewal::Running { pending_request, .. } => self.timeout_at(pending_request),
         });
         foreground.into_iter().chain(renewals).min()
@@ -504,11 +471,16 @@ impl LockClient for Interpreter {
         }
         let now = now.monotonic;
         match input {
-            Input::Acquire { wait } => self.acquire(now, wait),
+            Input::Acquire { wait, ttl } => self.acquire(now, wait, ttl),
+            Input::Extend { ttl } => self.extend(now, ttl),
+            Input::Cancel => self.cancel(),
+            Input::StarveRenewal(starved) => self.renewal_starved = starved,
+            Input::SharedToken(token) => self.adopt_token(token),
             Input::Release => self.release(now),
             Input::Check => self.check(now),
             Input::Reply { request, reply } => self.on_response(now, request, Response::Reply(&reply)),
             Input::Disconnected { request } => self.on_response(now, request, Response::Disconnected),
+            Input::TimedOut { request } => self.on_response(now, request, Response::Timeout),
             Input::Timer => self.on_timer(now),
             Input::Chosen(jitter) => self.on_choice(now, jitter),
             // Lock definitions cannot subscribe.
@@ -519,6 +491,14 @@ impl LockClient for Interpreter {
 
     fn poll(&mut self) -> Output {
         self.outbox.pop().unwrap_or_else(|| Output::Wait { until: self.next_deadline() })
+    }
+
+    fn owner_token(&self) -> Option<Arc<str>> {
+        Some(self.program.token(self.acquisitions).into())
+    }
+
+    fn supports(&self, capability: Capability) -> bool {
+        self.program.definition.supports(capability)
     }
 }
 

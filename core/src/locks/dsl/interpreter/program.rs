@@ -3,14 +3,14 @@
 use std::sync::Arc;
 
 use crate::history::{LockFailure, Section};
-use crate::locks::dsl::{Case, Definition, Line, Outcome, Part, Pattern, RenewalInterval, Template, Unit};
+use crate::locks::dsl::{Case, Definition, FENCE, Line, Outcome, Part, Pattern, RenewalInterval, Template, Unit};
 use crate::locks::{Identity, Params, Value};
 use crate::time::{Span, span_between};
 use crate::wire::{Bytes, Command, NodeId, Reply, tagged_key};
 
 /// A lock definition bound to one client's parameters. Immutable.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Program {
+pub(in crate::locks) struct Program {
     pub definition: Arc<Definition>,
     pub identity: Identity,
     pub params: Params,
@@ -20,9 +20,8 @@ pub(super) struct Program {
     constant_args: Vec<Vec<Option<Bytes>>>,
     /// Whether the `acquire` section uses `{token}`.
     pub has_token: bool,
-    /// The lease duration, if the lock expires.
-    pub lease: Option<Span>,
-    pub renew_every: Option<Span>,
+    /// Whether the lock expires.
+    pub has_lease: bool,
     /// The maximum number of renewals per acquisition.
     pub max_renewals: Option<u32>,
     /// Whether the definition uses the client's wall clock.
@@ -31,7 +30,7 @@ pub(super) struct Program {
 
 /// The result of a request.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Response<'a> {
+pub(in crate::locks) enum Response<'a> {
     Reply(&'a Reply),
     Timeout,
     Disconnected,
@@ -39,9 +38,12 @@ pub(super) enum Response<'a> {
 
 /// The values of the placeholders that vary between acquisitions.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Bindings<'a> {
+pub(in crate::locks) struct Bindings<'a> {
     /// The acquisition's sequence number, which determines its owner token.
     pub number: u32,
+    /// Another thread's owner token, which replaces that of the acquisition.
+    pub shared_token: Option<&'a str>,
+    pub ttl: Span,
     pub variables: Option<&'a [Reply]>,
     /// The client's wall clock in milliseconds.
     pub now_ms: i64,
@@ -50,20 +52,26 @@ pub(super) struct Bindings<'a> {
 }
 
 /// The replies saved with `name = COMMAND`, by variable index.
-pub(super) type Variables = Option<Arc<Vec<Reply>>>;
+pub(in crate::locks) type Variables = Option<Arc<Vec<Reply>>>;
+
+impl Response<'_> {
+    /// Saves the reply if the line assigns it to the variable at `index`.
+    pub fn save(self, index: Option<u8>, variables: &mut Variables) {
+        let (Some(index), Response::Reply(reply)) = (index.map(usize::from), self) else { return };
+        let variables = Arc::make_mut(variables.get_or_insert_default());
+        if variables.len() <= index {
+            variables.resize(index + 1, Reply::Nil);
+        }
+        variables[index] = reply.clone();
+    }
+}
 
 impl Program {
     pub fn new(definition: Arc<Definition>, params: Params, identity: Identity) -> Program {
         let resolve = |(name, default): &(String, Value)| params.extra.get(name).unwrap_or(default).clone();
         let values = definition.parameters.iter().map(resolve).collect();
         let has_token = definition.uses(Section::Acquire, |divisor| *divisor == Part::Token);
-        let lease = definition.has_lease().then_some(params.ttl);
-        let renew_every = definition.renewal.map(|declared| match (params.span(super::RENEW_EVERY), declared) {
-            (Some(interval), _) => interval,
-            (_, RenewalInterval::Fixed(interval)) => interval,
-            (_, RenewalInterval::TtlDivisor(divisor)) => whole_millis(Span(params.ttl.micros() / u64::from(divisor))),
-        });
-        let renew_every = renew_every.map(|interval| interval.max(Span(1)));
+        let has_lease = definition.has_lease();
         let max_renewals = params.integer(super::MAX_RENEWALS).map(|max| u32::try_from(max).unwrap_or(u32::MAX));
         let reads_clock = definition.reads_clock();
         let constant_args = Vec::new();
@@ -74,8 +82,7 @@ impl Program {
             values,
             constant_args,
             has_token,
-            lease,
-            renew_every,
+            has_lease,
             max_renewals,
             reads_clock,
         };
@@ -84,7 +91,9 @@ impl Program {
     }
 
     fn constant_args(&self, line: &Line) -> Vec<Option<Bytes>> {
-        let varies = |part: &Part| part.is_clock() || matches!(part, Part::Token | Part::Variable(_));
+        let varies = |part: &Part| {
+            part.is_clock() || matches!(part, Part::Token | Part::TtlMillis | Part::TtlSeconds | Part::Variable(_))
+        };
         let constant = |argument: &Template| {
             (!argument.parts().iter().any(varies)).then(|| Bytes::from(self.render(argument, Bindings::default())))
         };
@@ -92,8 +101,33 @@ impl Program {
     }
 
     /// Returns whether a renewal scheduled for `due` is so late that the lease has expired by the client's clock.
-    pub fn lease_expired(&self, now: i64, due: i64) -> bool {
-        self.lease.zip(self.renew_every).is_some_and(|(lease, interval)| span_between(due, now) + interval >= lease)
+    pub fn lease_expired(&self, now: i64, due: i64, ttl: Span) -> bool {
+        self.has_lease && self.renew_every(ttl).is_some_and(|interval| span_between(due, now) + interval >= ttl)
+    }
+
+    /// Returns the watchdog's interval for a lease of `ttl`, or `None` if there is no watchdog.
+    pub fn renew_every(&self, ttl: Span) -> Option<Span> {
+        let declared = match self.definition.renewal? {
+            RenewalInterval::Fixed(interval) => interval,
+            RenewalInterval::TtlFraction(factor, divisor) => {
+                whole_millis(Span(ttl.micros() * u64::from(factor) / u64::from(divisor)))
+            }
+        };
+        Some(self.params.span(super::RENEW_EVERY).unwrap_or(declared).max(Span(1)))
+    }
+
+    /// See [`Client::depends_on_wall_clock`](crate::locks::Client::depends_on_wall_clock). 
+pub fn depends_on_wall_clock(&self) -> bool { self.reads_clock || self.definition.may_use_server_time() }
+
+/// Returns the fencing token among the saved replies, if there is one.
+    pub fn fence(&self, variables: Option<&[Reply]>) -> Option<u64> {
+        let index = self.definition.variables.iter().position(|name| name == FENCE)?;
+        u64::try_from(variables?.get(index)?.integer()?).ok()
+    }
+
+    /// Returns the value of `{token}`.
+    pub fn bound_token(&self, bindings: Bindings) -> String {
+        bindings.shared_token.map_or_else(|| self.token(bindings.number), str::to_owned)
     }
 
     /// Returns the node that receives all commands.
@@ -107,15 +141,15 @@ impl Program {
     }
 
     /// Pre-renders the command of each line. An entry is `None` if it depends on the clock or on a saved reply.
-    pub fn commands(&self, number: u32) -> Arc<[Option<Arc<Command>>]> {
-        let token = self.token(number).into();
+    pub fn commands(&self, bindings: Bindings) -> Arc<[Option<Arc<Command>>]> {
+        let token = self.bound_token(bindings).into();
         let prerender = |(index, line): (usize, &Line)| {
             let is_dynamic = line
                 .args
                 .iter()
                 .flat_map(Template::parts)
                 .any(|part| part.is_clock() || matches!(part, Part::Variable(_)));
-            (!is_dynamic).then(|| Arc::new(self.command(index, Bindings { number, ..Bindings::default() }, &token)))
+            (!is_dynamic).then(|| Arc::new(self.command(index, bindings, &token)))
         };
         self.definition.lines.iter().enumerate().map(prerender).collect()
     }
@@ -151,6 +185,14 @@ impl Program {
             }
             None => default_outcome(line.section, &reason),
         };
+        if let (Some(index), Response::Reply(reply), Outcome::Next | Outcome::Done | Outcome::Ignore) =
+            (line.binding, response, outcome)
+            && line.section == Section::Acquire
+            && self.definition.variables[usize::from(index)] == FENCE
+            && reply.integer().is_none_or(|number| number < 0)
+        {
+            return (Outcome::ReleaseThenRefused, LockFailure::Error(LockFailure::UNEXPECTED.into()));
+        }
         (outcome, reason)
     }
 
@@ -187,10 +229,10 @@ impl Program {
                 Part::ScriptHash(_, hash) => text.push_str(hash),
                 Part::KeyTag => text.push_str(&tagged_key(&self.params.key)),
                 Part::Key => text.push_str(&self.params.key),
-                Part::Token => text.push_str(&self.token(bindings.number)),
+                Part::Token => text.push_str(&self.bound_token(bindings)),
                 Part::Client => text.push_str(&self.identity.name),
-                Part::TtlMillis => text.push_str(&self.params.ttl.as_millis().to_string()),
-                Part::TtlSeconds => text.push_str(&whole_seconds(self.params.ttl).to_string()),
+                Part::TtlMillis => text.push_str(&bindings.ttl.as_millis().to_string()),
+                Part::TtlSeconds => text.push_str(&whole_seconds(bindings.ttl).to_string()),
                 Part::NowMillis => text.push_str(&bindings.now_ms.to_string()),
                 Part::UntilMillis => text.push_str(&bindings.expires_at.to_string()),
                 Part::Variable(index) => {

@@ -64,6 +64,8 @@ pub(super) struct Hold {
     /// Whether the lock was released while a re-arming renewal was in flight, leaving its timer running.
     pub released: bool,
     pub renewal: Renewal,
+    /// The requested TTL, while the running renewal is an `extend` step.
+    pub extension: Option<Span>,
     /// The number of renewals. Counted only if `max_renewals` is set.
     pub renewal_count: u32,
     /// The reentrancy depth. Always 1 for a non-reentrant lock.
@@ -85,6 +87,9 @@ pub(super) enum Renewal {
 #[derive(Clone, Debug)]
 pub(super) struct Acquisition {
     pub number: u32,
+    pub ttl: Span,
+    /// Another thread's owner token, which replaces this acquisition's.
+    shared_token: Option<Arc<str>>,
     /// The value of `{until_ms}` in wall-clock milliseconds, or 0 if the definition never reads the clock.
     pub expires_at: i64,
     variables: Variables,
@@ -93,8 +98,19 @@ pub(super) struct Acquisition {
 }
 
 impl Acquisition {
-    pub fn new(number: u32, program: &Program) -> Acquisition {
-        Acquisition { number, expires_at: 0, variables: None, commands: program.commands(number) }
+    pub fn new(number: u32, ttl: Span, program: &Program) -> Acquisition {
+        let commands = program.commands(Bindings { number, ttl, ..Bindings::default() });
+        Acquisition { number, ttl, shared_token: None, expires_at: 0, variables: None, commands }
+    }
+
+    pub fn set_ttl(&mut self, ttl: Span, program: &Program) {
+        self.ttl = ttl;
+        self.commands = program.commands(self.bindings(0));
+    }
+
+    pub fn set_shared_token(&mut self, token: Option<Arc<str>>, program: &Program) {
+        self.shared_token = token;
+        self.commands = program.commands(self.bindings(0));
     }
 
     pub fn variables(&self) -> Option<&[Reply]> {
@@ -102,37 +118,40 @@ impl Acquisition {
     }
 
     pub fn bindings(&self, now_ms: i64) -> Bindings<'_> {
-        Bindings { number: self.number, variables: self.variables(), now_ms, expires_at: self.expires_at }
-    }
-
-    pub fn save_reply(&mut self, index: u8, reply: Reply) {
-        let variables = Arc::make_mut(self.variables.get_or_insert_default());
-        let index = usize::from(index);
-        if variables.len() <= index {
-            variables.resize(index + 1, Reply::Nil);
+        Bindings {
+            number: self.number,
+            shared_token: self.shared_token.as_deref(),
+            ttl: self.ttl,
+            variables: self.variables(),
+            now_ms,
+            expires_at: self.expires_at,
         }
-        variables[index] = reply;
     }
 
     /// Saves the reply if the line assigns it to a variable.
     pub fn save_response(&mut self, index: Option<u8>, response: Response) {
-        if let (Some(index), Response::Reply(reply)) = (index, response) {
-            self.save_reply(index, reply.clone());
-        }
+        response.save(index, &mut self.variables);
     }
 
     pub fn command(&self, line: u16, program: &Program, now_ms: i64) -> Arc<Command> {
         let line = usize::from(line);
         match &self.commands[line] {
             Some(command) => command.clone(),
-            None => Arc::new(program.command(line, self.bindings(now_ms), &program.token(self.number).into())),
+            None => {
+                let bindings = self.bindings(now_ms);
+                Arc::new(program.command(line, bindings, &program.bound_token(bindings).into()))
+            }
         }
     }
 }
 
 impl PartialEq for Acquisition {
     fn eq(&self, other: &Acquisition) -> bool {
-        self.number == other.number && self.expires_at == other.expires_at && self.variables == other.variables
+        self.number == other.number
+            && self.ttl == other.ttl
+            && self.shared_token == other.shared_token
+            && self.expires_at == other.expires_at
+            && self.variables == other.variables
     }
 }
 
@@ -141,13 +160,15 @@ impl Eq for Acquisition {}
 impl Hash for Acquisition {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         let Acquisition {
-            commands: _, // Derived from `number`.
+            commands: _, // Derived from the other fields.
             number,
+            ttl,
+            shared_token,
             expires_at,
             variables,
         } = self;
         // The expiry is hashed as an absolute time, because the server stores it as one.
-        (number, expires_at).hash(hasher);
+        (number, ttl, shared_token, expires_at).hash(hasher);
         variables.hash(hasher);
     }
 }
@@ -224,9 +245,9 @@ impl PendingRequest {
 
 impl Hold {
     pub fn hash_state(&self, now: i64, requests: u32, hasher: &mut impl Hasher) {
-        let Hold { acquisition, lost, released, renewal, renewal_count, depth } = self;
+        let Hold { acquisition, lost, released, renewal, extension, renewal_count, depth } = self;
         acquisition.hash(hasher);
-        (lost, released, renewal_count, depth).hash(hasher);
+        (lost, released, extension, renewal_count, depth).hash(hasher);
         std::mem::discriminant(renewal).hash(hasher);
         match renewal {
             Renewal::Off => {}

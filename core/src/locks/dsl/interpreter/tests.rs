@@ -285,7 +285,7 @@ fn wait_releases_and_retries_if_too_few_replicas_acknowledge() {
 #[test]
 fn acquire_fails_if_the_next_retry_would_miss_the_deadline() {
     let mut harness = new_harness("token-lua");
-    harness.handle(Input::Acquire { wait: Some(Span::from_millis(150)) });
+    harness.handle(Input::Acquire { wait: Some(Span::from_millis(150)), ttl: None });
     harness.reply(Reply::Nil).advance_to(100).reply(Reply::Nil).assert_log(expect![[r#"
         0s Acquiring
         0s #0 Acquire line 2: SET lock A-1 NX PX 10000
@@ -350,7 +350,7 @@ fn watchdog_stops_silently_after_max_renewals() {
 #[test]
 fn nested_acquire_competes_with_the_outer_hold() {
     let mut harness = new_harness("watchdog");
-    harness.acquire(None).reply(ok()).handle(Input::Acquire { wait: Some(Span::ZERO) }).reply(Reply::Nil);
+    harness.acquire(None).reply(ok()).handle(Input::Acquire { wait: Some(Span::ZERO), ttl: None }).reply(Reply::Nil);
     harness.advance_to(3_333).reply(int(1)).release().reply(int(1)).assert_log(expect![[r#"
         0s Acquiring
         0s #0 Acquire line 2: SET lock A-1 NX PX 10000
@@ -474,7 +474,7 @@ fn retries_reuse_the_cached_command() {
     let mut client = new_harness("token-lua").client;
     let at = |micros| LocalTime { wall: micros, monotonic: micros };
     let mut sent = Vec::new();
-    client.handle(at(0), Input::Acquire { wait: None });
+    client.handle(at(0), Input::Acquire { wait: None, ttl: None });
     for step in 1..4 {
         while let output = client.poll()
             && !matches!(output, Output::Wait { .. })

@@ -1,0 +1,73 @@
+//! Runs the sections of a lock definition on each node of a quorum.
+//!
+//! Every node executes a section independently, with its own variables, and votes in favor if the section succeeds.
+
+use std::sync::Arc;
+
+use super::config::Vote;
+use super::round::{PendingRequest, QuorumRound};
+use super::state::Lease;
+use crate::history::{CodeLocation, LockFailure};
+use crate::locks::dsl::Outcome;
+use crate::locks::dsl::interpreter::program::{Bindings, Program, Response, Variables};
+use crate::time::LocalTime;
+use crate::wire::Command;
+
+/// A node's progress through a section.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) struct Cursor {
+    /// An index into the definition's lines.
+    pub line: u16,
+    pub variables: Variables,
+}
+
+impl Cursor {
+    /// Renders the current line.
+    pub fn command(&self, program: &Program, lease: &Lease, now: LocalTime) -> (CodeLocation, Arc<Command>) {
+        let (index, bindings) = (usize::from(self.line), self.bindings(lease, now));
+        let line = &program.definition.lines[index];
+        let command = program.command(index, bindings, &program.bound_token(bindings).into());
+        (CodeLocation { section: line.section, line: line.number }, Arc::new(command))
+    }
+
+    fn bindings<'a>(&'a self, lease: &'a Lease, now: LocalTime) -> Bindings<'a> {
+        Bindings {
+            number: lease.number,
+            shared_token: lease.shared_token.as_deref(),
+            ttl: lease.ttl,
+            variables: self.variables.as_deref().map(Vec::as_slice),
+            now_ms: now.wall_millis(),
+            expires_at: lease.until_ms,
+        }
+    }
+}
+
+/// Applies a node's response. Returns its vote, or `None` after moving its cursor to the next line.
+pub(super) fn advance(
+    program: &Program,
+    round: &mut QuorumRound,
+    pending: &mut PendingRequest,
+    response: Response,
+    now: LocalTime,
+) -> Option<Vote> {
+    let cursor = &mut pending.cursor;
+    let line = &program.definition.lines[usize::from(cursor.line)];
+    let (outcome, reason) = program.outcome(line, response, cursor.bindings(&round.lease, now));
+    if !matches!(outcome, Outcome::Next | Outcome::Ignore | Outcome::Done) {
+        let is_rejection = matches!(reason, LockFailure::Held | LockFailure::NotHolder);
+        // An unreachable node is outvoted, so it does not decide whether the client gives up.
+        if is_rejection || outcome == Outcome::Stop {
+            round.outcome = round.outcome.max(Some(outcome));
+        }
+        return Some(if is_rejection { Vote::Against } else { Vote::Unknown(reason) });
+    }
+    response.save(line.binding, &mut cursor.variables);
+    cursor.line += 1;
+    if outcome != Outcome::Done && cursor.line < program.definition.section(line.section).end {
+        return None;
+    }
+    if cursor.variables.is_some() {
+        round.lease.variables.push((pending.node, cursor.variables.take()));
+    }
+    Some(Vote::For)
+}

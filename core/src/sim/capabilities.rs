@@ -1,0 +1,64 @@
+//! Rejects a scenario whose clients use a lock in a way that its model does not support.
+
+use super::NotApplicable;
+use crate::i18n::Text;
+use crate::locks::{Capability, Identity, LockClient, LockSpec, Params, ServerRequirement};
+use crate::scenario::{ClientSettings, FaultKind, Scenario};
+use crate::tr;
+use crate::worker::Step;
+
+/// Checks the connection settings, and the steps and settings of every client.
+pub(super) fn check(scenario: &Scenario, lock: &LockSpec, params: &Params) -> Result<(), NotApplicable> {
+    let reject = |feature: Text| {
+        let reason =
+            tr!("lock {lock} does not support {feature}", "锁 {lock} 不支持 {feature}", lock = lock.name, feature);
+        Err(NotApplicable { reason })
+    };
+    let uses_redis = matches!(lock.requires, ServerRequirement::Redis | ServerRequirement::IndependentRedis { .. });
+    if scenario.lock.connection.has_overrides() && !uses_redis {
+        return reject(tr!(
+            "`read_timeout`, `reconnects`, `resends` or `reconnect_delay`; use `timeout`",
+            "`read_timeout`、`reconnects`、`resends` 和 `reconnect_delay`；请使用 `timeout`"
+        ));
+    }
+    let starves = scenario.faults.iter().any(|fault| matches!(fault.kind, FaultKind::StarveRenewal { .. }));
+let mut needed = scenario.clients.iter().flat_map(needed_by).chain(starves.then_some(Capability::Watchdog));
+    if let Some(missing) = needed.find(|needed| !lock.build(params, Identity::new("")).supports(*needed)) {
+        return reject(describe(missing));
+    }
+    for ttl in scenario.clients.iter().flat_map(|client| &client.steps).filter_map(|step| step.ttl()) {
+        lock.check(&Params { ttl, ..params.clone() }).map_err(|error| NotApplicable { reason: error.message() })?;
+    }
+    Ok(())
+}
+
+fn needed_by(client: &ClientSettings) -> impl Iterator<Item = Capability> {
+    let any = |predicate: fn(&Step) -> bool| client.steps.iter().any(predicate);
+    let needed = [
+        any(|step| matches!(step, Step::Lock { ttl: Some(_), .. })).then_some(Capability::TtlPerAcquire),
+        any(|step| matches!(step, Step::Extend { .. })).then_some(Capability::Extend),
+        any(|step| step.cancel().is_some()).then_some(Capability::Cancel),
+        client.shares_token.then_some(Capability::SharedToken),
+        client.process.is_some().then_some(Capability::Threads),
+    ];
+    needed.into_iter().flatten()
+}
+
+fn describe(capability: Capability) -> Text {
+    match capability {
+        Capability::TtlPerAcquire => tr!("`ttl=` in a `lock` step", "`lock` 步骤的 `ttl=` 选项"),
+        Capability::Extend => tr!(
+            "the `extend` step; use redis-py, redlock or a lock definition with a `renew on request:` section",
+            "`extend` 步骤；请使用 redis-py、redlock 或带 `renew on request:` 小节的锁定义"
+        ),
+        Capability::Cancel => tr!("`cancel=`; use `wait` or `timeout`", "`cancel=`；请使用 `wait` 或 `timeout`"),
+        Capability::SharedToken => tr!(
+            "`shares_token`, because it identifies the owner by thread or session",
+            "`shares_token`，因为它按线程或会话识别持有者"
+        ),
+        Capability::Watchdog => tr!("`stops = \"renewal\"`, because it has no watchdog", "`stops = \"renewal\"`，因为它没有看门狗"),
+Capability::Threads => {
+            tr!("`process`, because its local mutex is not modelled", "`process`，因为其进程内互斥锁未建模")
+        }
+    }
+}
