@@ -195,7 +195,8 @@ impl<B: Backend, S: Sink> World<B, S> {
             (Machine::Client(client), peer) | (peer, Machine::Client(client)) => match silent {
                 true => self.silence(client, peer),
                 false => self.break_connection(client, peer, DisconnectKind::Partitioned)?,
-            },(Machine::Node(from), Machine::Node(to)) => self.set_server_link(from, to, false)?,
+            },
+            (Machine::Node(from), Machine::Node(to)) => self.set_server_link(from, to, false)?,
             _ => {}
         }
         Ok(())
@@ -211,9 +212,6 @@ impl<B: Backend, S: Sink> World<B, S> {
         self.emit(|| EventKind::Fault(FaultEvent::Healed { from, to }));
         match (from, to) {
             (Machine::Node(from), Machine::Node(to)) => self.set_server_link(from, to, true),
-            _ => Ok(()),
-        }
-        match (from, to) {
             (Machine::Client(client), peer) | (peer, Machine::Client(client)) => self.end_silence(client, peer),
             _ => Ok(()),
         }

@@ -84,7 +84,7 @@ pub(super) fn assign_shard(spec: &LockSpec, params: &mut Params, topology: &Topo
 fn first_slot(spec: &LockSpec, params: &Params) -> Option<u16> {
     let now = LocalTime::default();
     let mut client = spec.build(params, Identity { name: "A".into(), acquisitions: 0, mode: Mode::Exclusive });
-    client.handle(now, Input::Acquire { wait: None });
+    client.handle(now, Input::Acquire { ttl: None, wait: None });
     let mut next_input = None;
     for _ in 0..MAX_PROBED_OUTPUTS {
         match client.poll() {

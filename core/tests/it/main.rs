@@ -1,6 +1,7 @@
 //! The integration tests of the core, in one binary.
 
 mod advice;
+mod applications;
 mod cases;
 mod checks;
 mod compare;

@@ -101,8 +101,18 @@ fn compare(text: &str, lock: &str, faults: &str) -> [usize; 3] {
 
 #[test]
 fn reductions_change_no_answer_on_one_node() {
-    const FAULTS: [&str; 8] =
-        ["none", "pause=1", "crash=1", "clock-step=1", "lost-reply=1", "duplicate=1", "partition=1", "restart-empty=1"];
+    const FAULTS: [&str; 8] = [
+        "none",
+        "pause=1",
+        "crash=1",
+        "clock-step=1",
+        "lost-reply=1",
+        "duplicate=1",
+        "partition=1",
+        "silent-partition=1",
+        "reset=1",
+        "restart-empty=1",
+    ];
     let (mut full_states, mut reduced_states, mut violated) = (0, 0, 0);
     // Redisson publishes its release, so one client's step can wake another.
     for (lock, latency, faults) in [

@@ -191,3 +191,9 @@ fn merged_states_are_equivalent_with_several_servers() {
     let independent = "[servers]\nredis = \"independent\"\nnodes = 3";
     assert_sound(independent, &["redlock", "redlock-py"], &["pause=1", "clock-step=1", "restart-empty=1"], MAX_STATES);
 }
+
+#[test]
+fn connection_state_is_hashed() {
+    let faults = ["silent-partition=1", "reset=1"];
+    assert_sound("", &["watchdog", "bsm-redislock", "redisson"], &faults, MAX_STATES_EVERY_LOCK);
+}
