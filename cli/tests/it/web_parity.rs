@@ -48,7 +48,7 @@ fn run_reports_match() {
     assert_eq!(json!(run.digest), expected["digest"]);
     assert_eq!(json!(run.replay_code), expected["replay"]);
     assert_eq!(json!(run.report.run_verdict), expected["conclusion"]);
-    assert_eq!(json!(run.explanation), expected["cause"]);
+    assert_eq!(json!(run.explanation.texts()), expected["cause"]);
     for (index, (property, verdict)) in run.report.verdicts.iter().enumerate() {
         assert_eq!(property.name(), expected["verdicts"][index]["property"]);
         assert_eq!(verdict.name(), expected["verdicts"][index]["verdict"]);

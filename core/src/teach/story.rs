@@ -18,6 +18,10 @@ pub struct Stop {
     pub scenario: &'static str,
     /// The lock that fails.
     pub lock: &'static str,
+    /// The property that the stop is about. It holds with the fix.
+    pub violates: Property,
+    /// A title for the failing run, if the scenario's title describes the fix.
+    pub title: Option<Text>,
     /// What goes wrong.
     pub problem: Text,
     /// The remedy, or `None` if no lock has one.
@@ -29,8 +33,6 @@ pub struct Stop {
 pub struct Fix {
     /// The lock.
     pub lock: &'static str,
-    /// A property that is violated only without the fix.
-    pub restores: Property,
     /// The label of the button that applies the fix.
     pub action: Text,
     /// What the fix achieves, and what it does not.
@@ -46,13 +48,14 @@ pub static STORY: LazyLock<[Stop; 9]> = LazyLock::new(|| {
             lesson: "01-setnx",
             scenario: "crash/holder-dies",
             lock: "setnx-del",
+            violates: Property::NoDeadlock,
+            title: None,
             problem: Text::new(
                 "A crashes before DEL. Its key has no TTL, so B waits forever.",
                 "A 在 DEL 之前崩溃。键没有 TTL，B 将永远等待。",
             ),
             fix: Some(Fix {
                 lock: "setnx-expire",
-                restores: Property::NoDeadlock,
                 action: Text::new("Fix: add a TTL", "修复：加上 TTL"),
                 result: Text::new(
                     "Same crash, but the key now expires and B acquires the lock.",
@@ -66,13 +69,14 @@ pub static STORY: LazyLock<[Stop; 9]> = LazyLock::new(|| {
             lesson: "02-two-commands",
             scenario: "crash/between-setnx-and-expire",
             lock: "setnx-expire",
+            violates: Property::NoDeadlock,
+            title: None,
             problem: Text::new(
                 "A crashes after SETNX and before EXPIRE, so the key never gets its TTL.",
                 "A 在 SETNX 之后、EXPIRE 之前崩溃，键始终没有 TTL。",
             ),
             fix: Some(Fix {
                 lock: "set-nx-ex",
-                restores: Property::NoDeadlock,
                 action: Text::new("Fix: one atomic SET", "修复：一条原子 SET"),
                 result: Text::new(
                     "Same crash, but SET NX EX creates the key and its TTL in one command.",
@@ -86,6 +90,8 @@ pub static STORY: LazyLock<[Stop; 9]> = LazyLock::new(|| {
             lesson: "03-whose-lock",
             scenario: "release/frees-the-successor",
             lock: "set-nx-ex",
+            violates: Property::NoForeignRelease,
+            title: None,
             problem: Text::new(
                 "A outlasts its lease. Its DEL does not check the owner, so it deletes B's lock \
                  and lets C in.",
@@ -93,7 +99,6 @@ pub static STORY: LazyLock<[Stop; 9]> = LazyLock::new(|| {
             ),
             fix: Some(Fix {
                 lock: "token-lua",
-                restores: Property::NoForeignRelease,
                 action: Text::new("Fix: check the owner", "修复：检查持有者"),
                 result: Text::new(
                     "A no longer deletes B's lock. It still outlasts its lease, which is the next problem.",
@@ -107,6 +112,8 @@ pub static STORY: LazyLock<[Stop; 9]> = LazyLock::new(|| {
             lesson: "07-the-watchdog",
             scenario: "renewal/long-work",
             lock: "token-lua",
+            violates: Property::MutualExclusion,
+            title: Some(Text::new("Work outlasts the lease", "工作时长超过租约")),
             problem: Text::new(
                 "The release is safe now, but 35 s of work outlasts a 10 s lease, and B enters \
                  while A is working.",
@@ -114,7 +121,6 @@ pub static STORY: LazyLock<[Stop; 9]> = LazyLock::new(|| {
             ),
             fix: Some(Fix {
                 lock: "watchdog",
-                restores: Property::MutualExclusion,
                 action: Text::new("Fix: renew the lease", "修复：自动续期"),
                 result: Text::new(
                     "Same work, but a watchdog renews the lease, and B waits until A finishes.",
@@ -128,6 +134,8 @@ pub static STORY: LazyLock<[Stop; 9]> = LazyLock::new(|| {
             lesson: "08-the-watchdog-sleeps",
             scenario: "renewal/cut-off",
             lock: "watchdog",
+            violates: Property::NoStaleWrite,
+            title: None,
             problem: Text::new(
                 "A cannot reach Redis to renew, but it can still write. No lock can stop that \
                  write; only the resource can.",
@@ -135,7 +143,6 @@ pub static STORY: LazyLock<[Stop; 9]> = LazyLock::new(|| {
             ),
             fix: Some(Fix {
                 lock: "fenced",
-                restores: Property::NoStaleWrite,
                 action: Text::new("Add fencing", "加上防护令牌"),
                 result: Text::new(
                     "Same partition, and A and B still overlap. But the resource rejects A's stale write.",
@@ -149,6 +156,8 @@ pub static STORY: LazyLock<[Stop; 9]> = LazyLock::new(|| {
             lesson: "05-a-lease-is-not-a-mutex",
             scenario: "expiry/gc-pause",
             lock: "token-lua",
+            violates: Property::NoStaleWrite,
+            title: None,
             problem: Text::new(
                 "A is paused for 15 s during a 10 s lease, then overwrites B's update. No lock \
                  that expires can prevent this.",
@@ -156,7 +165,6 @@ pub static STORY: LazyLock<[Stop; 9]> = LazyLock::new(|| {
             ),
             fix: Some(Fix {
                 lock: "fenced",
-                restores: Property::NoStaleWrite,
                 action: Text::new("Add fencing", "加上防护令牌"),
                 result: Text::new(
                     "Same pause, and A and B still overlap. But the resource rejects A's stale write.",
@@ -170,21 +178,15 @@ pub static STORY: LazyLock<[Stop; 9]> = LazyLock::new(|| {
             lesson: "11-failover",
             scenario: "failover/before-replication",
             lock: "token-lua",
+            violates: Property::MutualExclusion,
+            title: None,
             problem: Text::new(
-                "The master crashes before it replicates A's key, so the new master grants the \
-                 lock to B as well.",
-                "主节点在复制 A 的键之前崩溃，新的主节点又把锁授予了 B。",
+                "The master crashes before it replicates A's key, so the new master grants the lock to B too. No lock \
+                 on one master is immune, and WAIT only lowers the risk. Redlock does without replicas.",
+                "主节点在复制 A 的键之前崩溃，新的主节点又把锁授予了 B。\
+                 单个主节点上的锁都无法幸免，WAIT 只能降低风险。Redlock 则不使用副本。",
             ),
-            fix: Some(Fix {
-                lock: "wait",
-                restores: Property::MutualExclusion,
-                action: Text::new("Fix: WAIT for a replica", "修复：用 WAIT 等待副本"),
-                result: Text::new(
-                    "Same failover, and no overlap. The price is availability: with no replica left, \
-                 no client can acquire the lock.",
-                    "同样的故障转移，不再重叠。代价是可用性：没有副本之后，谁也无法获得锁。",
-                ),
-            }),
+            fix: None,
         },
         Stop {
             name: Text::same("Redlock"),
@@ -192,6 +194,8 @@ pub static STORY: LazyLock<[Stop; 9]> = LazyLock::new(|| {
             lesson: "14-redlock-clocks",
             scenario: "redlock/clock-jump-on-one-node",
             lock: "redlock",
+            violates: Property::MutualExclusion,
+            title: None,
             problem: Text::new(
                 "A holds 3 of 5 nodes. One node's clock jumps, its key expires early, and B also \
                  gets 3 of 5. No lock that trusts these clocks can rule this out; the resource needs its own check.",
@@ -206,13 +210,14 @@ pub static STORY: LazyLock<[Stop; 9]> = LazyLock::new(|| {
             lesson: "09-fencing",
             scenario: "fencing/token-33-and-34",
             lock: "token-lua",
+            violates: Property::NoStaleWrite,
+            title: Some(Text::new("The resource accepts a stale write", "资源接受了过期写入")),
             problem: Text::new(
                 "Any lease can end too early, and the resource cannot tell that A's write is stale.",
                 "任何租约都可能提前结束，而资源无法分辨 A 的写入已经过期。",
             ),
             fix: Some(Fix {
                 lock: "fenced",
-                restores: Property::NoStaleWrite,
                 action: Text::new("Fix: fencing tokens", "修复：防护令牌"),
                 result: Text::new(
                     "The resource has seen B's token 34, so it rejects A's 33. The lock fails, but \

@@ -79,6 +79,8 @@ pub struct NodeSnapshot {
     pub is_master: bool,
     /// Its shard; see [`Header::shard_of`].
     pub shard: NodeId,
+    /// Whether it follows a master. A replaced master is neither until it learns of the failover.
+    pub is_replica: bool,
     /// Whether it is down.
     pub is_down: bool,
     /// The stored records, by key. See [`Snapshot::remaining`] for their TTLs.
@@ -117,6 +119,7 @@ impl Snapshot {
         let node = |id: usize, role: NodeRole| NodeSnapshot {
             shard: header.shard_of(NodeId(id as u8)),
             is_master: role == NodeRole::Master,
+            is_replica: role == NodeRole::Replica,
             ..NodeSnapshot::default()
         };
         Snapshot {
@@ -259,6 +262,7 @@ impl Snapshot {
                 let Some(client) = self.client(*client) else { return };
                 *client = ClientSnapshot {
                     belief: Belief::Crashed,
+                    location: client.location,
                     clock_offset: client.clock_offset,
                     ..ClientSnapshot::default()
                 };
@@ -272,11 +276,15 @@ impl Snapshot {
             FaultEvent::Up { node, .. } => {
                 self.nodes.get_mut(usize::from(node.0)).into_iter().for_each(|node| node.is_down = false);
             }
+            FaultEvent::Demoted { node, .. } => {
+                self.nodes.get_mut(usize::from(node.0)).into_iter().for_each(|node| node.is_replica = true);
+            }
             FaultEvent::Promoted { node } => {
                 let shard = self.nodes.get(usize::from(node.0)).map(|node| node.shard);
                 for (index, other) in self.nodes.iter_mut().enumerate().filter(|(_, other)| Some(other.shard) == shard)
                 {
                     other.is_master = index == usize::from(node.0);
+                    other.is_replica &= !other.is_master;
                 }
             }
             FaultEvent::Partitioned { from, to, .. } => {
@@ -287,7 +295,6 @@ impl Snapshot {
             }
             FaultEvent::Request { .. }
             | FaultEvent::FailureDetected { .. }
-            | FaultEvent::Demoted { .. }
             | FaultEvent::Reply { .. }
             | FaultEvent::ClockJumped { .. }
             | FaultEvent::ClockDrifted { .. }

@@ -147,8 +147,10 @@ pub(super) fn record_value(record: &Record) -> String {
         RecordValue::Fields(fields) => {
             fields.iter().map(|(field, value)| format!("{field}={value}")).collect::<Vec<_>>().join(" ")
         }
+        RecordValue::Scores(members) => {
+            members.iter().map(|(member, score)| format!("{member}={score}")).collect::<Vec<_>>().join(" ")
+        }
         RecordValue::List(items) => items.join(" "),
-RecordValue::Scores(members) => members.iter().map(|(member, score)| format!("{member}={score}")).collect::<Vec<_>>().join(" "),
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::text::Style;
 use super::text::rows::rows;
-use super::{BarKind, Element, LaneOwner, Point, Scene, Tone};
+use super::{BarKind, Element, LaneOwner, Point, Prominence, Scene, Tone};
 use crate::i18n::Text;
 
 /// A playback step, which corresponds to one row of the text timeline.
@@ -25,28 +25,32 @@ pub fn steps(scene: &Scene) -> Vec<Step> {
     let mut events = 0;
     let step = |row: super::text::rows::Row| {
         events = events.max(row.last_event as usize + 1).min(scene.times.len());
-        while is_server_effect(scene, events) {
+        let is_violation = row.style == Style::Violation;
+        while is_side_effect(scene, events, is_violation) {
             events += 1;
         }
         let element = scene.owners.get(row.at.event as usize).copied();
-        let is_violation = row.style == Style::Violation;
         Step { at: row.at, events, element, description: row.description, is_violation }
     };
     rows(scene).into_iter().map(step).collect()
 }
 
-/// Returns whether `event` only updates a server's state at the instant of the previous event.
+/// Returns whether `event` only updates the state at the instant of the previous event.
 ///
 /// One change can take several events, such as the end of a lease and the removal of its key. A step includes them all,
-/// so that the state agrees with its description.
-fn is_server_effect(scene: &Scene, event: usize) -> bool {
+/// so that the state agrees with its description. A violation also includes a client that starts to wait.
+fn is_side_effect(scene: &Scene, event: usize, is_violation: bool) -> bool {
     let is_effect = match scene.owners.get(event) {
         Some(Element::Mark(index)) => {
             let mark = &scene.marks[*index as usize];
             let owner = scene.lanes[usize::from(mark.lane.0)].owner;
             matches!(owner, LaneOwner::Node(_) | LaneOwner::Lock(_)) && mark.tone != Tone::Fault
+                || is_violation && mark.prominence == Prominence::Low
         }
-        Some(Element::Bar(index)) => matches!(scene.bars[*index as usize].kind, BarKind::Lease | BarKind::ClockOffset),
+        Some(Element::Bar(index)) => {
+            let kind = scene.bars[*index as usize].kind;
+            matches!(kind, BarKind::Lease | BarKind::ClockOffset) || is_violation && kind == BarKind::Waiting
+        }
         Some(Element::Exchange(_) | Element::Fold(_)) | None => false,
     };
     is_effect && scene.times[..event].last() == scene.times.get(event)

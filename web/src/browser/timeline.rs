@@ -113,10 +113,11 @@ pub fn position_tooltip(tooltip: &HtmlElement, x: i64, y: i64) {
     let _ = tooltip.class_list().add_1("positioned");
 }
 
-/// Aligns the time slider with the plot (in pixels of `timeline`) and marks the visible range (in track units).
-pub fn align_slider(timeline: &Element, left: i64, width: i64, (from, length): (i64, i64)) {
+/// Aligns the time slider with the plot (in pixels of the timeline's `total` width) and marks the visible range
+/// (in track units).
+pub fn align_slider(total: u32, left: i64, width: i64, (from, length): (i64, i64)) {
     let slider = document().query_selector(".time-slider").ok().flatten();
-    let share = |pixels: i64| format!("{}%", pixels as f64 * 100.0 / f64::from(timeline.client_width().max(1)));
+    let share = |pixels: i64| format!("{}%", pixels as f64 * 100.0 / f64::from(total.max(1)));
     let Some(slider) = slider.and_then(|slider| slider.dyn_into::<HtmlElement>().ok()) else { return };
     let percent = |units: i64| format!("{}%", units as f64 * 100.0 / f64::from(TRACK_LENGTH));
     // The content security policy forbids `style` attributes but allows this API. Setting the variables on the card

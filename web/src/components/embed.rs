@@ -10,7 +10,7 @@ use crate::state::{Action, State};
 pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
     let (language, loaded) = (state.language, state.loaded.clone());
     let messages = messages(language);
-    let title = loaded.scenario.title.in_language(language);
+    let title = loaded.title().in_language(language);
     let full_page_url = format!("./#{}", state.permalink().unwrap_or_default());
     html! {
         <main class="embed">

@@ -20,6 +20,9 @@ const MIN_ZOOM: u32 = 70;
 /// A timeline is enlarged only while this many pixels remain for its layout.
 const MIN_ENLARGED_WIDTH: u32 = 820;
 
+/// The approximate height of the heading of a compared run, in pixels.
+const HEADING_HEIGHT: u32 = 48;
+
 #[derive(PartialEq, Properties)]
 pub struct PlaybackProperties {
     pub state: State,
@@ -36,10 +39,13 @@ pub fn Playback(properties: &PlaybackProperties) -> Html {
     let frame = use_node_ref();
     let size = use_size(&frame, (runs.clone(), language));
     // Only the run view has a frame of fixed height, which compared runs share.
-    let space = size.filter(|_| state.view == View::Run).map(|(width, height)| (width, height / runs.len() as u32));
+    let heading = if is_comparison { HEADING_HEIGHT } else { 0 };
+    let space = size
+        .filter(|_| state.view == View::Run)
+        .map(|(width, height)| (width, (height / runs.len() as u32).saturating_sub(heading)));
     let axis = if until.is_some() { AxisMode::Linear } else { AxisMode::Adaptive };
     let zoom = *use_memo((state.loaded.clone(), space, language, axis), |(loaded, ..)| {
-        let options = Options { language, axis, ..Options::default() };
+        let options = Options { language, axis, captions: !is_comparison, ..Options::default() };
         loaded.run().ok().zip(space).map_or(100, |(run, space)| fitting_zoom(&run.scene, &options, space))
     });
     use_effect_with((frame.clone(), zoom), |(frame, zoom)| {

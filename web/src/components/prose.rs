@@ -1,5 +1,6 @@
 //! Renders lesson Markdown as virtual DOM nodes. Raw HTML is displayed as text, and links as their labels.
 
+use locklab_core::i18n::{Language, Text};
 use pulldown_cmark::{Event, OffsetIter, Parser, Tag};
 use yew::{Html, html};
 
@@ -14,6 +15,29 @@ pub fn prose(source: &str) -> Html {
 pub fn inline(source: &str) -> Html {
     // Headings only have inline content, so a quiz answer such as "2." is not parsed as a list.
     render(&format!("# {}", source.replace('\n', " ")))
+}
+
+/// Renders plain text in which backticks mark code. Unlike Markdown, it leaves `*` and `_` in commands alone.
+pub fn with_code(text: &str) -> Html {
+    let part = |(index, part): (usize, &str)| {
+        if index % 2 == 1 {
+            html! { <code>{ part }</code> }
+        } else {
+            typeset(part).into()
+        }
+    };
+    text.split('`').enumerate().map(part).collect()
+}
+
+/// Renders labelled paragraphs, such as a root cause and its fix.
+pub fn definitions(items: Vec<(Text, Text)>, language: Language, render: impl Fn(&Text) -> Html) -> Html {
+    html! {
+        <dl class="definitions">
+            { for items.iter().map(|(label, text)| html! {
+                <><dt>{ label.in_language(language) }</dt><dd>{ render(text) }</dd></>
+            }) }
+        </dl>
+    }
 }
 
 /// Replaces the space between a number and its time unit with a non-breaking space.

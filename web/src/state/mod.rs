@@ -45,7 +45,7 @@ use std::rc::Rc;
 use locklab_core::api::{Error, ReplayWarning};
 use locklab_core::i18n::Language;
 use locklab_core::replay::Override;
-use locklab_core::teach::story::Stop;
+use locklab_core::teach::story::{Fix, Stop};
 use locklab_core::time::Time;
 use locklab_core::view::svg::Theme;
 use locklab_core::view::{AxisMode, Element, LaneOwner};
@@ -168,6 +168,8 @@ pub enum Action {
     SelectScenario(&'static str),
     /// Runs a stop of the main story, without its fix.
     SelectStop(&'static Stop),
+    /// Runs the current scenario with the fix of its stop.
+    ApplyFix(&'static Fix),
     /// Shows a side panel.
     ShowPanel(Panel),
     /// Sets the scale of the time axis.
@@ -272,6 +274,7 @@ impl State {
             Action::TogglePicker => State { picker_open: !self.picker_open, ..state },
             Action::SelectScenario(name) => State { picker_open: false, ..state }.load(RunSource::built_in(name)),
             Action::SelectStop(stop) => state.select_stop(stop),
+            Action::ApplyFix(fix) => state.apply_fix(fix),
             Action::ShowPanel(panel) => State { panel, ..state },
             Action::SetAxis(axis) => State { axis, viewport: Viewport::default(), ..state }.close_tooltips(),
             Action::SelectLock(lock) => {

@@ -70,16 +70,27 @@ impl LoadedRun {
         }
         if let Some(Topology::Independent { nodes }) = &servers.topology {
             let stops = NODE_STOPS.into_iter().map(ParameterValue::Count);
-            let mut node_count =
-                parameter("servers.nodes", tr!("Nodes", "节点数"), ParameterValue::Count(*nodes), stops);
-            // Omit counts that would remove a node that the scenario refers to.
-            node_count.stops.retain(|stop| *stop == node_count.value || self.accepts(&node_count.key, *stop));
-            parameters.push(node_count);
+            parameters.push(parameter("servers.nodes", tr!("Nodes", "节点数"), ParameterValue::Count(*nodes), stops));
         }
         if parameters.iter().all(|parameter| parameter.key != LATENCY_KEY) {
             parameters.extend(stated(LATENCY_KEY, &network.default.latency.to_string(), &settings));
         }
+        for parameter in &mut parameters {
+            if parameter.key.starts_with("lock.") || parameter.key.starts_with("servers.") {
+                self.keep_valid_stops(parameter);
+            }
+        }
         parameters
+    }
+
+    /// Removes the stops outside the range that other settings allow, such as too few nodes for the faults.
+    fn keep_valid_stops(&self, parameter: &mut Parameter) {
+        let is_valid = |stop: &ParameterValue| self.accepts(&parameter.key, stop);
+        let (below, rest) = parameter.stops.split_at(parameter.position());
+        // Each test parses the scenario, and usually both ends are valid.
+        let first = if below.first().is_none_or(is_valid) { 0 } else { below.partition_point(|stop| !is_valid(stop)) };
+        let kept = if rest.last().is_none_or(is_valid) { rest.len() } else { rest.partition_point(is_valid).max(1) };
+        parameter.stops = [&below[first..], &rest[..kept]].concat();
     }
 
     /// Returns the run's source with an override added.

@@ -6,6 +6,7 @@ use std::rc::Rc;
 
 use locklab_core::api::{CheckedRun, Error, Outcome, PreparedRun, Timing};
 use locklab_core::check::Report;
+use locklab_core::explain::Explanation;
 use locklab_core::history::{EndReason, EventKind, History};
 use locklab_core::i18n::Text;
 use locklab_core::replay::Checksum;
@@ -42,8 +43,8 @@ pub struct Run {
     pub history: Rc<History>,
     /// The verdicts and metrics.
     pub report: Report,
-    /// The sentences that explain the verdict.
-    pub explanation: Vec<Text>,
+    /// The root causes, and the events that led to the verdict.
+    pub explanation: Explanation,
     /// The lanes and elements of the timeline.
     pub scene: Scene,
     /// The playback steps. Never empty.
@@ -164,7 +165,7 @@ impl Run {
                 .is_some_and(|event| event.kind == EventKind::End(EndReason::EventLimit)),
             history,
             report,
-            explanation: explanation.texts(),
+            explanation,
             scene,
         }
     }

@@ -76,7 +76,7 @@ impl State {
     pub fn title(&self) -> String {
         let language = self.language;
         let subject = match self.view {
-            View::Run | View::Embed => Some(self.loaded.scenario.title.in_language(language).to_owned()),
+            View::Run | View::Embed => Some(self.loaded.title().in_language(language).to_owned()),
             View::Lessons => self.lessons.current(language).map(|content| content.lesson.title.clone()),
             View::Game => self.game.level().map(|level| level.title().in_language(language).to_owned()),
             View::Search | View::Matrix => None,

@@ -11,18 +11,13 @@ fn every_stop_fails_and_its_fix_helps_under_the_same_faults() {
         let state = State::new(Language::English).apply(Action::SelectStop(stop));
         let report = &state.loaded.run().expect("the lock is applicable").report;
         assert_eq!(state.loaded.stop(), Some(stop));
-        assert!(report.violated().count() > 0, "{}", stop.scenario);
+        assert!(report.verdict(stop.violates).is_violated(), "{}", stop.scenario);
         assert_eq!(render(state.clone()).contains("apply-fix"), stop.fix.is_some());
         let Some(fix) = &stop.fix else { continue };
-        assert!(report.verdict(fix.restores).is_violated(), "{}", stop.scenario);
 
-        let fixed = state.apply(Action::SelectLock(fix.lock.to_owned()));
+        let fixed = state.apply(Action::ApplyFix(fix));
         let report = &fixed.loaded.run().expect("the fix is applicable").report;
-        assert!(
-            !matches!(report.verdict(fix.restores), Verdict::Unknown) && !report.verdict(fix.restores).is_violated(),
-            "{}",
-            stop.scenario
-        );
+        assert_eq!(*report.verdict(stop.violates), Verdict::Holds, "{}", stop.scenario);
         assert!(report.ineffective_faults.is_empty(), "{}", stop.scenario);
         let linked = State::new(Language::Chinese).apply(Action::Navigate(fixed.route().expect("a route")));
         assert!(render(linked).contains(fix.result.chinese()));

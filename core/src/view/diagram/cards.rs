@@ -7,7 +7,7 @@ use crate::time::Span;
 use crate::tr;
 use crate::view::scene::{Names, clock_offset, value};
 use crate::view::state::{highest_token, record_value};
-use crate::view::{Belief, ClientSnapshot, NodeSnapshot, Tone};
+use crate::view::{Belief, ClientSnapshot, LaneOwner, NodeSnapshot, Tone};
 use crate::wire::{ClientId, NodeId, Record};
 
 /// The maximum number of keys or resource cells on a card.
@@ -39,7 +39,11 @@ pub(super) enum Row {
 impl Diagram<'_> {
     /// Returns the cards of the servers, the clients and the resource.
     pub(super) fn tiers(&self) -> [Vec<Card>; 3] {
-        let nodes = self.snapshot.nodes.iter().enumerate().map(|(id, node)| self.node_card(NodeId(id as u8), node));
+        let nodes = (0..=u8::MAX).map(NodeId).zip(&self.snapshot.nodes);
+        // Like the timeline, omit the idle shards of a cluster.
+        let is_used = |id| self.scene.lane_of(LaneOwner::Node(id)).is_some_and(|lane| self.scene.is_used(lane));
+        let shards: Vec<NodeId> = nodes.clone().filter(|(id, _)| is_used(*id)).map(|(_, node)| node.shard).collect();
+        let nodes = nodes.filter(|(_, node)| shards.contains(&node.shard)).map(|(id, node)| self.node_card(id, node));
         let clients =
             self.snapshot.clients.iter().enumerate().map(|(id, client)| self.client_card(ClientId(id as u16), client));
         [nodes.collect(), clients.collect(), vec![self.resource_card()]]
@@ -50,7 +54,7 @@ impl Diagram<'_> {
         records.sort_by_key(|(key, _)| !self.is_lock_key(key));
         let keys = records.into_iter().map(|(key, record)| self.key_row(node, key, record)).collect();
         let mut rows = fixed_rows(keys, self.max_records);
-        if node.records.is_empty() {
+        if node.records.is_empty() && !self.is_sentinel(id) {
             rows[0] = Row::Note(Tone::Plain, vec![tr!("no keys", "没有键")]);
         }
         rows.push(self.node_status(id, node));
@@ -77,9 +81,16 @@ impl Diagram<'_> {
                 }
                 Some(_) => vec![tr!("replica", "副本")],
                 None if node.is_master && has_replicas => vec![tr!("master", "主节点")],
+                None if has_replicas && !self.is_sentinel(id) => {
+                    vec![tr!("former master", "原主节点"), tr!("replaced", "原主节点")]
+                }
                 None => Vec::new(),
             },
         )
+    }
+
+    fn is_sentinel(&self, id: NodeId) -> bool {
+        self.header.nodes[usize::from(id.0)].role == NodeRole::Sentinel
     }
 
     fn is_lock_key(&self, key: &str) -> bool {
@@ -132,7 +143,7 @@ impl Diagram<'_> {
         };
         let has_lease = self.snapshot.leases.values().any(|lease| lease.holder == id);
         let lease = match (is_inside, has_lease) {
-            (true, false) if self.header.guarantees.exclusion => {
+            (true, false) if self.header.guarantees.exclusion && self.header.untracked().is_none() => {
                 Row::Note(Tone::Violation, vec![tr!("no lease", "没有租约")])
             }
             _ if client.clock_offset != 0 => clock_row(client.clock_offset),

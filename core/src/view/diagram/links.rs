@@ -1,7 +1,7 @@
 //! The lines between machines: connections, replication, partitions and messages.
 
 use super::Diagram;
-use crate::history::{Machine, NodeRole};
+use crate::history::Machine;
 use crate::i18n::Text;
 use crate::tr;
 use crate::view::scene::Names;
@@ -74,11 +74,12 @@ impl Diagram<'_> {
 
     /// Returns the node that `id` replicates, if it is a replica.
     pub(super) fn master_of(&self, id: NodeId) -> Option<NodeId> {
-        let index = usize::from(id.0);
-        if self.snapshot.nodes[index].is_master || self.header.nodes[index].role == NodeRole::Independent {
-            return None;
-        }
-        self.snapshot.nodes.iter().position(|node| node.is_master).map(|master| NodeId(master as u8))
+        let replica = self.snapshot.nodes.get(usize::from(id.0)).filter(|node| node.is_replica)?;
+        self.snapshot
+            .nodes
+            .iter()
+            .position(|node| node.is_master && node.shard == replica.shard)
+            .map(|master| NodeId(master as u8))
     }
 
     /// Returns the request or reply of `exchange` if it has been sent and arrives later.

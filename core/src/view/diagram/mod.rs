@@ -45,6 +45,9 @@ impl Diagram<'_> {
 
     /// States who holds the lock according to the lock service, or each client's share of a quorum.
     fn heading(&self) -> Text {
+        if self.header.untracked().is_some() {
+            return tr!("The holder is unknown", "无法确定持有者");
+        }
         let names = Names(self.header);
         let votes = self.votes();
         if !votes.is_empty() {

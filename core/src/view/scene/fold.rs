@@ -193,6 +193,9 @@ fn summarize(scene: &Scene, names: Names<'_>, client: usize, folded: &[Item], bl
         .find_map(|request| request.effects.last())
         .map_or_else(Text::default, |effect| tr!("; finally, {effect}", "；最后，{effect}", effect));
     let (verb, label) = match first.target {
+        ExchangeTarget::Service(Phase::Renew) if first.is_lost() => {
+            (tr!("renews", "续期"), tr!("{count} failed renewals", "续期失败 {count} 次", count))
+        }
         ExchangeTarget::Service(Phase::Renew) => {
             (tr!("renews", "续期"), tr!("{count} renewals", "续期 {count} 次", count))
         }

@@ -78,12 +78,12 @@ impl Renderer<'_> {
 
     fn bar_labels(&mut self, bar: &Bar, bounds: LaneBounds, range: (i64, i64), in_section: bool) {
         let (priority, class) = match bar.kind {
-            BarKind::Paused | BarKind::Down => (Priority::Hatched, "in-bar"),
+            BarKind::Paused | BarKind::Down | BarKind::Crashed => (Priority::Pill, "in-bar"),
             BarKind::Section => (Priority::High, "on-bar"),
             BarKind::Lease | BarKind::Record => (Priority::High, "in-bar"),
             BarKind::Work if in_section => (Priority::Low, "on-bar"),
             BarKind::Work => (Priority::Low, "plain"),
-            BarKind::Crashed | BarKind::ClockOffset => (Priority::Low, "fault"),
+            BarKind::ClockOffset => (Priority::Low, "fault"),
             // A fault's mark has the same label.
             BarKind::Waiting | BarKind::Partition | BarKind::Slow => return,
         };

@@ -143,7 +143,7 @@ impl Renderer<'_> {
                 continue;
             }
             let label = at.localize(self.options.language);
-            let half = text_width(&label, LABEL_FONT_SIZE) / 2;
+            let half = (text_width(&label, LABEL_FONT_SIZE) + 1) / 2;
             let is_clipped = self.options.zoom.is_none() && (x - half < 0 || x + half > edge);
             if x - half < free_from || is_clipped {
                 continue;

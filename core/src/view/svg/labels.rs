@@ -9,8 +9,8 @@ use super::layout::{LABEL_FONT_SIZE, LABEL_HEIGHT};
 /// The order in which labels choose their positions.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Priority {
-    /// The label of a hatched bar. It has a background, so it is the only one that may be placed on hatching.
-    Hatched,
+    /// The label of a fault's bar. It has a background, so only it may be placed on hatching.
+    Pill,
     High,
     Normal,
     Low,
@@ -26,7 +26,7 @@ pub(super) struct Label {
 }
 
 /// The distances at which a label is tried beside its anchor, in pixels. The larger ones clear a neighboring arrow.
-const GAPS: [i64; 3] = [7, 13, 20];
+const GAPS: [i64; 3] = [7, 10, 14, 20];
 
 /// The padding on each side of a label with a background, in pixels.
 const PILL_PADDING: i64 = 6;
@@ -54,8 +54,7 @@ impl Renderer<'_> {
         range: (i64, i64),
         rows: &[i64],
     ) {
-        let width =
-            text_width(text, LABEL_FONT_SIZE) + if priority == Priority::Hatched { 2 * PILL_PADDING } else { 0 };
+        let width = text_width(text, LABEL_FONT_SIZE) + if priority == Priority::Pill { 2 * PILL_PADDING } else { 0 };
         let (from, until) = self.clamp_to_viewport(range.0, range.1);
         let lefts = (from + 7..until - width).step_by(8);
         let positions = rows.iter().flat_map(|top| lefts.clone().map(move |left| (left, *top)));
@@ -84,14 +83,14 @@ impl Renderer<'_> {
         labels.sort_by_key(|label| label.priority);
         self.out.open("g", &[("class", &"labels")]);
         for Label { priority, class, text, candidates } in labels {
-            if priority > Priority::Hatched {
+            if priority > Priority::Pill {
                 self.hatching.drain(..).for_each(|rect| self.obstacles.add(rect));
             }
             let Some(rect) = self.obstacles.reserve_first(candidates) else { continue };
             // Keep a space between neighbors on a row.
             self.obstacles.add(Rect { left: rect.left - 4, right: rect.right + 4, ..rect });
             let mut x = rect.left;
-            if priority == Priority::Hatched {
+            if priority == Priority::Pill {
                 let (y, width, height) = (rect.top - 1, rect.right - x, LABEL_HEIGHT + 2);
                 self.out.leaf(
                     "rect",

@@ -87,7 +87,7 @@ pub(super) fn plot(scene: &Scene, options: &Options) -> (i64, i64) {
 pub(super) fn layout(scene: &Scene, options: &Options, axis: &Axis) -> Layout {
     let (left, width) = plot(scene, options);
     let captions_top = if options.headline.is_some() { 32 } else { 4 };
-    let caption_rows = captions::rows_needed(scene, options, axis, left);
+    let caption_rows = if options.captions { captions::rows_needed(scene, options, axis, left) } else { 0 };
     let owner = |lane: LaneId| scene.lanes[usize::from(lane.0)].owner;
     let is_shown = |lane: &LaneId| matches!(owner(*lane), LaneOwner::Client(_)) || scene.is_used(*lane);
     let shown: Vec<LaneId> = (0..scene.lanes.len() as u16).map(LaneId).filter(is_shown).collect();

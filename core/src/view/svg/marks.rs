@@ -28,7 +28,8 @@ impl Renderer<'_> {
         }
         let Some(bounds) = self.layout.bounds(mark.lane) else { return };
         let x = self.x(mark.at);
-        if !self.is_visible(x, x) || self.dense && self.is_merged(kind_name(mark.kind), (mark.lane, mark.lane), x, 4) {
+        let may_merge = self.dense || mark.kind == MarkKind::Recovery;
+        if !self.is_visible(x, x) || may_merge && self.is_merged(kind_name(mark.kind), (mark.lane, mark.lane), x, 4) {
             return;
         }
         let class = tone_class(mark.tone);
@@ -39,9 +40,9 @@ impl Renderer<'_> {
         self.out.close();
         // The bar of the critical section says the same.
         if matches!(mark.kind, MarkKind::Entered | MarkKind::Left) {
-            return;
+            return self.obstacles.add(Rect::around(x, top - 4, 4));
         }
-        self.obstacles.add(Rect::around(x, y, 7));
+        self.obstacles.add(Rect { left: x - 9, right: x + 9, ..Rect::around(x, y, 7) });
         let mut rows = bounds.label_rows();
         match mark.lane {
             LaneId(0) => rows.insert(0, bounds.middle_row()),
@@ -58,7 +59,7 @@ impl Renderer<'_> {
         match kind {
             MarkKind::Note | MarkKind::End => self.out.leaf("circle", &[("cx", &x), ("cy", &y), ("r", &3)]),
             MarkKind::Entered => path("", format!("M{x},{} l-5,-7 h10 Z", top + 1)),
-            MarkKind::Left => path("", format!("M{x},{} l-4,6 h8 Z", bottom - 1)),
+            MarkKind::Left => path("", format!("M{x},{} l-5,7 h10 Z", top - 6)),
             MarkKind::Failed => path("line", cross(x, y, 8)),
             MarkKind::Renewed => path("line", format!("M{},{} l3,4 l6,-8", x - 4, y + 1)),
             MarkKind::Expired => path("line", format!("M{x},{top} V{bottom}")),
@@ -87,7 +88,7 @@ impl Renderer<'_> {
             let tone = self.lane_class(fold.client);
             self.group(Element::Fold(index as u32), &format!("fold {tone}"), fold.from, fold.until);
             self.rule(from, until, bounds.bars_end + 2);
-            self.label_within(Priority::Normal, &tone, self.localize(&fold.label), (from, until), &bounds.label_rows());
+            self.label_within(Priority::Low, &tone, self.localize(&fold.label), (from, until), &bounds.label_rows());
             self.out.close();
         }
         self.out.close();

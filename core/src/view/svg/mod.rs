@@ -72,6 +72,8 @@ pub struct Options {
     pub zoom: Option<Zoom>,
     /// The source of tooltips.
     pub hover: Hover,
+    /// Whether to name the violations above the lanes.
+    pub captions: bool,
     /// The symbols in the legend, or `None` for those that the scene uses.
     pub legend: Option<Symbols>,
     /// The differences from another run to mark.
@@ -90,6 +92,7 @@ impl Default for Options {
             prefix: String::new(),
             zoom: None,
             hover: Hover::Title,
+            captions: true,
             legend: None,
             differences: Vec::new(),
         }

@@ -209,9 +209,13 @@ fn a_run_can_be_downloaded_linked_and_embedded() -> anyhow::Result<()> {
             URL.createObjectURL = (blob) => { blob.text().then((text) => saved.push(text)); return old(blob); };";
         page.execute(spy, vec![]).await?;
         page.click(".share-button").await?;
-        for (format, prefix) in
-            [("svg", "<svg"), ("html", "<!doctype html>"), ("jsonl", "{\"version\""), ("toml", "title")]
-        {
+        for (format, prefix) in [
+            ("svg", "<svg"),
+            ("html", "<!doctype html>"),
+            ("mmd", "sequenceDiagram"),
+            ("jsonl", "{\"version\""),
+            ("toml", "title"),
+        ] {
             page.click(&format!("button[data-format={format}]")).await?;
             let newest = "return new Promise((done) => setTimeout(() => done(saved.at(-1)), 200))";
             let text: String = page.execute(newest, vec![]).await?.convert()?;

@@ -2,7 +2,7 @@
 
 use anyhow::ensure;
 use locklab_core::teach::story::STORY;
-use locklab_e2e::{Appearance, Language, Page, Scheme, Size, visit};
+use locklab_e2e::{Appearance, By, ElementQueryable, Language, Page, Scheme, Size, visit};
 use serde_json::json;
 
 /// Returns the selectors whose element is missing, outside the window or clipped by an ancestor.
@@ -79,5 +79,17 @@ fn the_timeline_stays_in_view_beside_every_panel() -> anyhow::Result<()> {
         page.click(".stretch").await?;
         assert!(page.text_of(".timeline .legend").await?.contains("not to scale"));
         ensure_one_screen(page, Size::Desktop, "spread out").await
+    })
+}
+
+#[test]
+fn clicking_a_sentence_moves_the_cursor() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
+        page.click("button.why").await?;
+        page.click(".cause li:nth-child(1) .sentence").await?;
+        assert_eq!(page.text_of("output.at").await?, "0s");
+        page.query(By::XPath("//ol/li/button[contains(., 'was paused')]")).first().await?.click().await?;
+        assert_eq!(page.text_of(".step-description").await?, "A is paused for 15s");
+        ensure_in_viewport(page, &ON_EVERY_SCREEN, "after a click").await
     })
 }

@@ -94,7 +94,7 @@ pub fn LevelView(properties: &LevelProperties) -> Html {
             </section>
             <div class="state-panels">
                 <Code {language} loaded={loaded.clone()} {cursor} />
-                <Explanation {language} {loaded} />
+                <Explanation {language} {loaded} dispatch={dispatch.clone()} />
             </div>
         </>
     }

@@ -137,7 +137,7 @@ fn lesson_run(properties: &LessonViewProperties) -> Html {
                 { prose(&section.text) }
                 <p><a href={format!("#{}", state.permalink().unwrap_or_default())}>{ messages.open_timeline }</a></p>
             </section>
-            <Explanation {language} {loaded} show_key_point=false />
+            <Explanation {language} {loaded} dispatch={dispatch.clone()} show_key_point=false />
             // Repeated here so that the user need not scroll back up.
             if !is_variation {
                 <p>

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use locklab_core::api::compare::CompareCell;
 use locklab_core::compare::{CellResult, CellVerdict, FailureMode, Mechanism};
-use locklab_core::i18n::{Language, Localize};
+use locklab_core::i18n::Language;
 use locklab_core::tr;
 use yew::{Callback, Html, Properties, component, html};
 
@@ -93,7 +93,9 @@ fn cell(properties: &RowProperties, column: usize, failure_mode: FailureMode, en
                         <small>{ run_counts(result) }</small>
                     }
                     if let Some(threshold) = result.threshold {
-                        <small class="cell-threshold">{ format!("≤ {}", threshold.safe.localize(*language)) }</small>
+                        <small class="cell-threshold">
+                            { tr!("ok ≤ {span}", "≤ {span}安全", span = threshold.safe).in_language(*language) }
+                        </small>
                     }
                 </span>
                 <span class="visually-hidden">{ format!("{}, {}: {}", labels[0], labels[1], labels[2]) }</span>

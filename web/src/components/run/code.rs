@@ -10,7 +10,7 @@ use super::editor::highlight_token;
 use crate::browser;
 use crate::components::chip::chip;
 use crate::messages::messages;
-use crate::state::{Cursor, LoadedRun, tokenize_lock};
+use crate::state::{Cursor, LoadedRun, TokenKind, tokenize_lock};
 
 #[derive(PartialEq, Properties)]
 pub struct CodeProperties {
@@ -36,7 +36,8 @@ pub fn Code(properties: &CodeProperties) -> Html {
         let clients = snapshot.clients.iter().zip(&header.clients).enumerate();
         clients.filter(move |(_, (client, _))| client.location.is_some_and(|code| usize::from(code.line) == number))
     };
-    let tokens = tokenize_lock(&header.definition);
+    let definition: String = header.definition.lines().map(compact).collect();
+    let tokens = tokenize_lock(&definition);
     let lines = tokens.split_inclusive(|(_, token)| token.ends_with('\n'));
     html! {
         <section class="card code">
@@ -48,7 +49,7 @@ pub fn Code(properties: &CodeProperties) -> Html {
                     let current = (!markers.is_empty()).then_some("current-line");
                     html! {
                         <li id={format!("line-{number}")} class={classes!(current)}>
-                            <code>{ for line.iter().copied().map(highlight_token) }</code>
+                            <code>{ for line.iter().copied().map(token) }</code>
                             <span class="marks">{ for markers }</span>
                         </li>
                     }
@@ -56,6 +57,24 @@ pub fn Code(properties: &CodeProperties) -> Html {
             </ol>
             <p class="muted small summary">{ loaded.summary.in_language(*language) }</p>
         </section>
+    }
+}
+
+/// Fits a line to a narrow panel: halves its indentation and removes the padding before its replies.
+fn compact(line: &str) -> String {
+    let indent = line.len() - line.trim_start_matches(' ').len();
+    let line = &line[indent / 2..];
+    match line.split_once(" -> ") {
+        Some((command, replies)) => format!("{} -> {replies}\n", command.trim_end()),
+        None => format!("{line}\n"),
+    }
+}
+
+/// Renders a token. The replies of a command wrap as one piece.
+fn token((kind, text): (TokenKind, &str)) -> Html {
+    match text.starts_with("->") {
+        true => html! { <span class="replies">{ text.trim_end() }</span> },
+        false => highlight_token((kind, text)),
     }
 }
 

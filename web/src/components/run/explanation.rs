@@ -1,13 +1,15 @@
-//! The causal explanation of a run and the scenario's key point.
+//! The root causes of a run, what happened, and the key point. Clicking a sentence moves the cursor to its event.
 
 use std::rc::Rc;
 
-use locklab_core::i18n::Language;
-use yew::{Html, Properties, component, html};
+use locklab_core::explain::RootCause;
+use locklab_core::i18n::{Language, Text};
+use yew::{Callback, Html, Properties, component, html};
 
-use crate::components::prose::typeset;
+use crate::browser;
+use crate::components::prose::{definitions, with_code};
 use crate::messages::messages;
-use crate::state::LoadedRun;
+use crate::state::{Action, LoadedRun, Move};
 
 #[derive(PartialEq, Properties)]
 pub struct ExplanationProperties {
@@ -16,31 +18,35 @@ pub struct ExplanationProperties {
     /// Whether to show the key point. Lessons show their own at a later stage.
     #[prop_or(true)]
     pub show_key_point: bool,
+    pub dispatch: Callback<Action>,
 }
 
 #[component]
 pub fn Explanation(properties: &ExplanationProperties) -> Html {
-    let ExplanationProperties { language, loaded, show_key_point } = properties;
+    let ExplanationProperties { language, loaded, show_key_point, dispatch } = properties;
     let Ok(run) = loaded.run() else { return Html::default() };
     let messages = messages(*language);
     let key_point =
         Some(loaded.scenario.lesson.in_language(*language)).filter(|text| *show_key_point && !text.is_empty());
-    if run.explanation.is_empty() && key_point.is_none() {
-        return Html::default();
-    }
+    let sentence = |text: &Text, event: usize| {
+        let onclick = dispatch.reform(move |_| {
+            browser::dom::reveal(".timelines");
+            Action::MoveCursor(Move::Event(event))
+        });
+        html! { <button type="button" class="sentence" {onclick}>{ with_code(text.in_language(*language)) }</button> }
+    };
+    let root_cause = |cause: &RootCause| definitions(cause.labelled(), *language, |text| sentence(text, cause.event));
     html! {
         <section class="card explanation">
-            if !run.explanation.is_empty() {
-                <h3>{ messages.explanation }</h3>
-                <ol class="cause">
-                    { for run.explanation.iter().map(|sentence| html! {
-                        <li>{ typeset(sentence.in_language(*language)) }</li>
-                    }) }
-                </ol>
-            }
+            { for run.explanation.causes.iter().map(root_cause) }
+            <h3>{ messages.what_happened }</h3>
+            <p class="muted small">{ messages.sentence_hint }</p>
+            <ol class="cause">
+                { for run.explanation.steps.iter().map(|step| html! { <li>{ sentence(&step.text, step.event) }</li> }) }
+            </ol>
             if let Some(key_point) = key_point {
                 <h3>{ messages.key_point }</h3>
-                <p class="key-point">{ typeset(key_point) }</p>
+                <p class="key-point">{ with_code(key_point) }</p>
             }
         </section>
     }

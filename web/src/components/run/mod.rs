@@ -67,7 +67,7 @@ fn stage(state: &State, dispatch: &Callback<Action>) -> Html {
     html! {
         <section class="card stage">
             <div class="intro">
-                <h2>{ loaded.scenario.title.in_language(language) }</h2>
+                <h2>{ loaded.title().in_language(language) }</h2>
                 if loaded.is_imported() {
                     { import_info(language, loaded, state.undo_tree.undo_options().0, dispatch) }
                 } else {

@@ -41,7 +41,7 @@ pub fn side_panel(state: &State, dispatch: &Callback<Action>) -> Html {
                 <Code {language} loaded={loaded.clone()} cursor={cursor.clone()} />
             </div>
             <div class="panel" hidden={shown != Panel::Explanation}>
-                <Explanation {language} loaded={loaded.clone()} />
+                <Explanation {language} loaded={loaded.clone()} dispatch={dispatch.clone()} />
                 <PropertyList {language} loaded={loaded.clone()} />
                 <Metrics {language} loaded={loaded.clone()} />
                 <Steps {language} loaded={loaded.clone()} cursor={cursor.clone()} dispatch={dispatch.clone()} />

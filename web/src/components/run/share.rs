@@ -27,16 +27,19 @@ enum ExportFormat {
     Html,
     Json,
     Toml,
+    Mermaid,
 }
 
 impl ExportFormat {
-    const ALL: [ExportFormat; 4] = [ExportFormat::Svg, ExportFormat::Html, ExportFormat::Json, ExportFormat::Toml];
+    const ALL: [ExportFormat; 5] =
+        [ExportFormat::Svg, ExportFormat::Html, ExportFormat::Mermaid, ExportFormat::Json, ExportFormat::Toml];
 
     /// Returns the label, file extension and MIME type.
     fn metadata(self) -> (&'static str, &'static str, &'static str) {
         match self {
             ExportFormat::Svg => ("SVG", "svg", "image/svg+xml"),
             ExportFormat::Html => ("HTML", "html", "text/html"),
+            ExportFormat::Mermaid => ("Mermaid", "mmd", "text/vnd.mermaid"),
             ExportFormat::Json => ("JSON", "jsonl", "application/jsonl"),
             ExportFormat::Toml => ("TOML", "toml", "application/toml"),
         }
@@ -47,12 +50,8 @@ impl ExportFormat {
             ExportFormat::Svg => {
                 svg(&run.scene, &Options { language, headline: Some(run.report.headline()), ..Options::default() })
             }
-            ExportFormat::Html => view::html(
-                &run.history,
-                &run.report,
-                &locklab_core::explain::explain(&run.history, &run.report),
-                language,
-            ),
+            ExportFormat::Html => view::html(&run.history, &run.report, &run.explanation, language),
+            ExportFormat::Mermaid => view::mermaid::render(&run.scene, language),
             ExportFormat::Json => run.history.to_jsonl(),
             ExportFormat::Toml => loaded.text.clone(),
         }
@@ -78,7 +77,7 @@ pub fn Share(properties: &ShareProperties) -> Html {
         let (language, is_embed_copied, loaded) = (*language, is_embed_copied.clone(), loaded.clone());
         Callback::from(move |_| {
             let Ok(run) = loaded.run() else { return };
-            let title = loaded.scenario.title.in_language(language);
+            let title = loaded.title().in_language(language);
             let heights = EMBED_LAYOUTS.map(|(width, controls_height)| {
                 controls_height + height_of(&run.scene, &Options { language, width, ..Options::default() })
             });

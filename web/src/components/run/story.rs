@@ -51,13 +51,11 @@ pub fn narration(loaded: &LoadedRun, language: Language, dispatch: &Callback<Act
 }
 
 /// Renders the button that applies the fix, then leads to the next stop, and finally to the comparison.
-fn onward_button(stop: &Stop, loaded: &LoadedRun, language: Language, dispatch: &Callback<Action>) -> Html {
+fn onward_button(stop: &'static Stop, loaded: &LoadedRun, language: Language, dispatch: &Callback<Action>) -> Html {
     let messages = messages(language);
     let next = STORY.iter().skip_while(|other| *other != stop).nth(1);
     let (class, label, action) = match (stop.fix.as_ref().filter(|fix| fix.lock != loaded.lock), next) {
-        (Some(fix), _) => {
-            ("primary apply-fix", fix.action.in_language(language).to_owned(), Action::SelectLock(fix.lock.to_owned()))
-        }
+        (Some(fix), _) => ("primary apply-fix", fix.action.in_language(language).to_owned(), Action::ApplyFix(fix)),
         (None, Some(next)) => (
             "primary next-stop",
             format!("{} {} →", messages.next_stop, next.name.in_language(language)),

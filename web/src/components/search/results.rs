@@ -4,9 +4,10 @@ use std::rc::Rc;
 
 use locklab_core::api::explore::{ExploreReport, SearchVerdict};
 use locklab_core::check::Property;
-use locklab_core::i18n::Language;
+use locklab_core::i18n::{Language, Text};
 use yew::{Html, Properties, classes, component, html, use_memo};
 
+use crate::components::prose::{definitions, with_code};
 use crate::components::run::verdict_style;
 use crate::messages::messages;
 use crate::state::LoadedRun;
@@ -84,12 +85,14 @@ fn property_row(report: &ExploreReport, verdict: SearchVerdict, language: Langua
 
 fn explanation(report: &ExploreReport, counterexample: &LoadedRun, language: Language) -> Html {
     let Ok(run) = counterexample.run() else { return Html::default() };
+    let render = |text: &Text| with_code(text.in_language(language));
     let href = format!("#{}", counterexample.replay_code().unwrap_or_default());
     html! {
         <section class="card explanation">
             <h3>{ report.counterexample_heading().in_language(language) }</h3>
+            { for run.explanation.causes.iter().map(|cause| definitions(cause.labelled(), language, render)) }
             <ol class="cause">
-                { for run.explanation.iter().map(|sentence| html! { <li>{ sentence.in_language(language) }</li> }) }
+                { for run.explanation.steps.iter().map(|step| html! { <li>{ render(&step.text) }</li> }) }
             </ol>
             <p class="buttons">
                 <a class="primary open-counterexample" {href}>{ messages(language).open_counterexample }</a>

@@ -54,6 +54,8 @@ impl Drawing {
             hover: Hover::Page,
             zoom: None,
             headline: None,
+            // Compared runs share a legend, and list their violations in their headings.
+            captions: legend.is_none(),
             legend: *legend,
             differences: differing.to_vec(),
         };

@@ -113,6 +113,7 @@ fn use_dom_updates(container: &yew::NodeRef, drawing: &Rc<Option<Drawing>>, prop
     let TimelineProperties { loaded, cursor, until, viewport, .. } = properties;
     let (container, drawing, loaded, until, index) =
         (container.clone(), drawing.clone(), loaded.clone(), *until, properties.index);
+    let width = properties.width;
     let drawing_id = Rc::as_ptr(&drawing);
     let pinned = properties.selection.filter(|_| properties.is_pinned);
     yew::use_effect_with((drawing_id, pinned), {
@@ -130,12 +131,7 @@ fn use_dom_updates(container: &yew::NodeRef, drawing: &Rc<Option<Drawing>>, prop
         move |(_, viewport)| {
             let (Some(container), Some(drawing)) = (container.cast::<web_sys::Element>(), &*drawing) else { return };
             browser::timeline::pan(&container, drawing.pan_offset(*viewport));
-            browser::timeline::align_slider(
-                &container,
-                drawing.left,
-                drawing.plot_width,
-                (viewport.from, viewport.length),
-            );
+            browser::timeline::align_slider(width, drawing.left, drawing.plot_width, (viewport.from, viewport.length));
         }
     });
     yew::use_effect_with((drawing_id, cursor.clone()), move |(_, cursor)| {
