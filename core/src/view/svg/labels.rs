@@ -26,7 +26,7 @@ pub(super) struct Label {
 }
 
 /// The distances at which a label is tried beside its anchor, in pixels. The larger ones clear a neighboring arrow.
-const GAPS: [i64; 3] = [7, 10, 14, 20];
+const GAPS: [i64; 4] = [7, 10, 14, 20];
 
 /// The padding on each side of a label with a background, in pixels.
 const PILL_PADDING: i64 = 6;
