@@ -66,7 +66,10 @@ enum Stage {
     /// The release is in progress.
     Releasing {
         shortened: bool,
+        renewing: bool,
     },
+    /// The holder believes that it has lost the lease, so it need not send a release.
+    Disowned,
     /// The holder is done, and the lease may be left to expire.
     Expiring {
         renewal_sent: bool,
@@ -76,6 +79,7 @@ enum Stage {
     Leaked,
 }
 
+const RELEASING: Stage = Stage::Releasing { shortened: false, renewing: false };
 const EXPIRING: Stage = Stage::Expiring { renewal_sent: false };
 const REFUSED_BY_OWN_KEY: Stage = Stage::Acquiring { answered: true, resent: true };
 
@@ -134,9 +138,23 @@ impl Monitor {
                 let is_still_inside = sections.any(|section| section.lock == lock && section.hold != hold);
                 if let Some(lease) = state.valid_lease(holder, lock).filter(|_| !is_still_inside) {
                     let is_releasing = reason == LeaveReason::Releasing;
-                    let stage = if is_releasing { Stage::Releasing { shortened: false } } else { EXPIRING };
+                    let is_disowned = self.unused.extract_if(.., |known| known.is(lock, lease.grant)).count() > 0;
+                    let stage = if is_disowned {
+                        Stage::Disowned
+                    } else if is_releasing {
+                        RELEASING
+                    } else {
+                        EXPIRING
+                    };
                     self.unused.push(UnusedLease::new(lock, lease.grant, holder, state.now, stage));
                 }
+            }
+            ClientEvent::Lock { lock, event: LockEvent::Lost }
+                if self.unused.iter().all(|lease| (lease.holder, lease.lock) != (holder, lock)) =>
+            {
+                let lease = state.valid_lease(holder, lock);
+                self.unused
+                    .extend(lease.map(|lease| UnusedLease::new(lock, lease.grant, holder, state.now, Stage::Disowned)));
             }
             ClientEvent::Lock { lock, ref event } => {
                 self.leases_of(holder).filter(|lease| lease.lock == lock).for_each(|lease| lease.on_result(event));
@@ -161,8 +179,8 @@ impl Monitor {
                     match &mut lease.stage {
                         // An acquire that refreshes the lease has recognized it.
                         Stage::Acquiring { resent, .. } => *resent = false,
-                        Stage::Releasing { shortened } => *shortened |= !is_extended,
-                        Stage::Expiring { .. } | Stage::Suspect(_) | Stage::Leaked => {}
+                        Stage::Releasing { shortened, .. } => *shortened |= !is_extended,
+                        Stage::Expiring { .. } | Stage::Disowned | Stage::Suspect(_) | Stage::Leaked => {}
                     }
                 }
                 self.report(state, |lease| {
@@ -196,7 +214,9 @@ impl PropertyMonitor for Monitor {
         match &event.kind {
             EventKind::Sent { client, phase, command, .. } => {
                 let fan_out = self.fan_out;
-                self.leases_of(*client).for_each(|lease| lease.on_sent(*phase, command, fan_out));
+                self.leases_of(*client)
+                    .filter(|lease| before.section(*client, lease.lock).is_none())
+                    .for_each(|lease| lease.on_sent(*phase, command, fan_out));
             }
             EventKind::RequestFailed { client, reason: LossReason::Disconnected | LossReason::TimedOut, .. } => {
                 self.leases_of(*client).for_each(|lease| lease.repeats = lease.repeats.saturating_sub(1));
@@ -225,7 +245,13 @@ impl PropertyMonitor for Monitor {
                 self.confirm_suspects(before);
                 self.close(before, |lease| before.lease(lease.lock, lease.grant)?.expires_at);
             }
-            EventKind::End(EndReason::TimeLimit) => self.confirm_suspects(before),
+            EventKind::End(EndReason::TimeLimit) => {
+                self.confirm_suspects(before);
+                // Renewal may go on until a release returns, but this one never did.
+                self.report(before, |lease| {
+                    matches!(lease.stage, Stage::Releasing { renewing: true, .. }).then_some(Manner::RenewedAfterWork)
+                });
+            }
             _ => {}
         }
     }
@@ -267,6 +293,10 @@ impl UnusedLease {
         let is_repeat = is_alike && self.repeats == 0;
         match (phase, self.stage) {
             (_, Stage::Leaked) => {}
+            (Phase::Release, Stage::Disowned) => (self.stage, self.undelivered) = (RELEASING, 1),
+            (Phase::Renew, Stage::Releasing { shortened, .. }) => {
+                self.stage = Stage::Releasing { shortened, renewing: true }
+            }
             (Phase::Release, _) => self.undelivered = MAX_UNDELIVERED.min(self.undelivered + 1),
             (Phase::Renew, Stage::Suspect(_)) if self.undelivered == 0 => {}
             (Phase::Renew, Stage::Expiring { .. } | Stage::Suspect(_)) => {
@@ -289,7 +319,7 @@ impl UnusedLease {
             | (Stage::Releasing { .. }, ReleaseFailed { reason: LockFailure::TimedOut | LockFailure::Disconnected | LockFailure::Cancelled }) => {
                 EXPIRING
             }
-            (Stage::Releasing { shortened }, Released | ReleasedNested { .. } | ReleaseFailed { .. }) => {
+            (Stage::Releasing { shortened, .. }, Released | ReleasedNested { .. } | ReleaseFailed { .. }) => {
                 if shortened {
                     EXPIRING
                 } else {

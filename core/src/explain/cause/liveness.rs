@@ -227,7 +227,7 @@ fn obstacle<'a>(
     let is_refused = |call: &Call| call.reply.map_or(call.executed == NEVER, |reply| reply.is_transient_error());
     let failed: Vec<Call> = calls().filter(is_over).take(nodes).filter(is_refused).collect();
     let unreachable: BTreeSet<String> = failed.iter().map(|call| names::node(trace.header, call.node)).collect();
-    if unreachable.len() * 2 >= nodes || last.is_none() {
+    if unreachable.len() * 2 >= nodes || (last.is_none() && longest.is_none()) {
         let servers: Vec<String> = unreachable.into_iter().collect();
         let servers = if servers.is_empty() {
             tr!("the lock service", "锁服务")

@@ -107,6 +107,16 @@ fn a_lock_that_expired_on_the_replica_did_reach_it() {
 }
 
 #[test]
+fn an_undelivered_release_leaks_only_if_renewal_goes_on() {
+    let leaks = |scenario| {
+        let lost = r#"fault=[{ lose = "request", at = "A.release-sent" }]"#;
+        built_in(scenario, &[lost, "until=60s"]).report.verdict(Property::NoLeak).is_violated()
+    };
+    assert!(leaks("etcd/uncontended"));
+    assert!(!leaks("basics/uncontended"));
+}
+
+#[test]
 fn a_release_in_flight_is_not_an_orphan() {
     assert_eq!(built_in("basics/contended", &["network.latency=5ms"]).report.totals.orphan, []);
 }

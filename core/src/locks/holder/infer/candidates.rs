@@ -45,6 +45,10 @@ impl<'a> Sample<'a> {
         // The first write usually takes the lock, and later ones add metadata. The self-check rejects the exceptions,
         // such as a counter, provided that some client was refused.
         let refuses = trials.iter().flat_map(|trial| &trial.history.events).any(is_refusal);
+        if !refuses && entries.iter().any(|(_, entry)| !outlasts(*entry, &history.events)) {
+            // If every client gets in, a counter changes hands just as a lease would, but no release removes it.
+            entries.retain(|(_, entry)| !outlasts(*entry, &history.events));
+        }
         entries.sort_by_cached_key(|(command, entry)| {
             let texts = [entry.key, entry.name.unwrap_or_default(), entry.value];
             let is_anonymous = !texts.iter().any(|text| names.iter().any(|name| text.contains(&**name)));
