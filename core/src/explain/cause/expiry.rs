@@ -21,12 +21,14 @@ pub fn expired<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> {
     let hold = holds.find(|hold| hold.requested < lease.end && hold.left >= lease.end);
     let section = hold.map_or(NEVER..NEVER, |hold| hold.entered..hold.left);
     let own_term = lease.terms.iter().rfind(|term| term.by == Some(lease.holder))?;
-    let is_short = requested_ttl(trace, lease.holder, own_term.position).is_some_and(|ttl| trace.span(own_term.position..lease.end) < ttl);
+    let is_short = requested_ttl(trace, lease.holder, own_term.position)
+        .is_some_and(|ttl| trace.span(own_term.position..lease.end) < ttl);
     let finding = wrong_unit(trace, lease)
         .filter(|_| is_short)
         .or_else(|| cut_short(trace, lease))
         .or_else(|| blocked_inside(trace, lease, section.start))
-        .or_else(|| renewal_starved(trace, lease)).or_else(|| renewal_stopped(trace, lease, section.end))
+        .or_else(|| renewal_starved(trace, lease))
+        .or_else(|| renewal_stopped(trace, lease, section.end))
         .or_else(|| renewal_failed(trace, lease, own_term.position))
         .unwrap_or_else(|| used_up(trace, lease, own_term.position, section));
     let set_by = trace.origin(own_term.position).filter(|call| call.client == lease.holder && finding.calls.is_empty());
@@ -104,7 +106,8 @@ fn cut_short<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> {
     let (own, last) = (lease.terms.iter().rfind(|term| term.by == Some(lease.holder))?, lease.last_term());
     let (name, at) = (trace.name(lease.holder), trace.time(lease.end));
     let was_moved = at + TOLERANCE < own.expires_at.unwrap_or(Time::NEVER);
-    let shortfall = requested_ttl(trace, lease.holder, own.position).unwrap_or(Span::ZERO) - trace.span(own.position..lease.end);
+    let shortfall =
+        requested_ttl(trace, lease.holder, own.position).unwrap_or(Span::ZERO) - trace.span(own.position..lease.end);
     if was_moved && last.by.is_some_and(|by| by != lease.holder) {
         return command::interference(trace, lease, last.position);
     }
@@ -174,25 +177,30 @@ pub fn state_before(trace: &Trace, position: usize) -> RunState {
 
 /// Detects a lease that expired while its holder's renewal timer was stopped.
 fn renewal_starved<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> {
-let (position, active) = trace.faults(0..lease.end).rev().find_map(|(position, fault)| match *fault {
-FaultEvent::RenewalStarved { client, active } if client == lease.holder => Some((position, active)),
-FaultEvent::Crashed { client } if client == lease.holder => Some((position, false)),
-_ => None,
-})?;
-let claim = tr!("{name}'s renewal timer did not run after {since}, so its lease expired at {at}.", "{name} 的续期定时器在 {since}之后没有运行，租约在 {at}到期。",
-name = trace.name(lease.holder), since = trace.time(position), at = trace.time(lease.end));
-active.then(|| CauseKind::RenewalStarved.at(lease.end, claim))
+    let (position, active) = trace.faults(0..lease.end).rev().find_map(|(position, fault)| match *fault {
+        FaultEvent::RenewalStarved { client, active } if client == lease.holder => Some((position, active)),
+        FaultEvent::Crashed { client } if client == lease.holder => Some((position, false)),
+        _ => None,
+    })?;
+    let claim = tr!(
+        "{name}'s renewal timer did not run after {since}, so its lease expired at {at}.",
+        "{name} 的续期定时器在 {since}之后没有运行，租约在 {at}到期。",
+        name = trace.name(lease.holder),
+        since = trace.time(position),
+        at = trace.time(lease.end)
+    );
+    active.then(|| CauseKind::RenewalStarved.at(lease.end, claim))
 }
 
 /// Returns the TTL that a client asked for in its last `lock` or `extend` step before `position`.
 fn requested_ttl(trace: &Trace, of: ClientId, position: usize) -> Option<Span> {
-trace.events(0..position).fold(trace.header.ttl, |current, (_, kind)| match kind {
-EventKind::Client { client, event: ClientEvent::Step { step } } if *client == of => {
-let option = step.split(' ').find_map(|word| word.strip_prefix("ttl=")?.parse().ok());
-option.or(if step.starts_with("lock") { trace.header.ttl } else { current })
-}
-_ => current,
-})
+    trace.events(0..position).fold(trace.header.ttl, |current, (_, kind)| match kind {
+        EventKind::Client { client, event: ClientEvent::Step { step } } if *client == of => {
+            let option = step.split(' ').find_map(|word| word.strip_prefix("ttl=")?.parse().ok());
+            option.or(if step.starts_with("lock") { trace.header.ttl } else { current })
+        }
+        _ => current,
+    })
 }
 
 /// Detects a holder that saw a renewal fail, and then neither tried again nor reported the loss although it could have.
@@ -261,7 +269,8 @@ fn used_up<'a>(trace: &Trace<'a>, lease: &Lease, since: usize, section: Range<us
     let paused_before = paused_time(trace, holder, since..lease.end);
     // The lease of a session or a quorum starts before the grant.
     let has_head_start = since == lease.start && (trace.is_quorum() || trace.creator(lease).is_none());
-    let head_start = requested_ttl(trace, holder, since).filter(|_| has_head_start).map_or(Span::ZERO, |ttl| ttl - length);
+    let head_start =
+        requested_ttl(trace, holder, since).filter(|_| has_head_start).map_or(Span::ZERO, |ttl| ttl - length);
     let acquiring = trace.span(since..section.start) - paused_time(trace, holder, since..section.start);
     let delayed = head_start + acquiring + delay_time(trace, holder, section.start.max(since)..section.end);
     let is_enough = |lost: Span| lost + TOLERANCE >= overrun || lost.0 > length.0 / 2;
@@ -311,9 +320,8 @@ fn describe_pause(trace: &Trace, of: ClientId, end: usize) -> Text {
     let start = trace.faults(0..end).rfind(is_start);
     let (name, position) = (trace.name(of), start.map_or(0, |(position, _)| position));
     let subject = match start {
-        Some((_, FaultEvent::Paused { worker_only: false, .. })) | None => tr!("{name}", "{name} ", name),
-        Some((_, FaultEvent::Paused { .. })) => tr!("{name}'s work", "{name} 的工作", name),
-        Some(_) => tr!("{name}'s renewal timer", "{name} 的续期定时器", name),
+        Some((_, FaultEvent::Paused { worker_only: true, .. })) => tr!("{name}'s work", "{name} 的工作", name),
+        _ => tr!("{name}", "{name} ", name),
     };
     match trace.faults(position..NEVER).find(|(_, fault)| pause_change(fault) == Some((of, false))) {
         Some((resumed, _)) => tr!(

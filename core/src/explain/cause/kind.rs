@@ -53,8 +53,8 @@ macro_rules! kinds {
 
 kinds! {
     Overwrite: "acquire-overwrites", Defect, "The acquire takes a lock that is held", "获取操作抢占了他人持有的锁",
-        "Grant the lock only if it is free, and test that in the same atomic step, as SET with NX does.",
-        "只在锁空闲时才授予，并在同一个原子操作中完成判断，例如带 NX 的 SET。";
+        "Grant the lock only if it is free, and test that in the same atomic step, as SET with NX does. A semaphore must declare its permits.",
+        "只在锁空闲时才授予，并在同一个原子操作中完成判断，例如带 NX 的 SET。信号量需要声明许可数。";
     FalseSuccess: "success-without-lease", Defect, "Success is reported without a lease", "没有租约却返回成功",
         "Check every reply, and report success only if the lock service has stored a lease for this client.",
         "检查每一个回复，只有锁服务确实为本客户端保存了租约时才返回成功。";
