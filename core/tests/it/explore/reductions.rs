@@ -101,7 +101,7 @@ fn compare(text: &str, lock: &str, faults: &str) -> [usize; 3] {
 
 #[test]
 fn reductions_change_no_answer_on_one_node() {
-    const FAULTS: [&str; 8] = [
+    const FAULTS: [&str; 10] = [
         "none",
         "pause=1",
         "crash=1",
