@@ -16,13 +16,17 @@ fn start_run(dir: &Path) -> Child {
     let mut command = command(&["run", GC_PAUSE, "--lock", "token-lua", "--clock", "wall", "--live"]);
     command.env("TMPDIR", dir).process_group(0).stdout(Stdio::null()).stderr(Stdio::null());
     let run = command.spawn().unwrap();
-    wait_until("the server's log is written", || {
-        let logs = glob::glob(&dir.join("locklab-*/node-0/log").display().to_string()).unwrap();
-        logs.flatten().any(|log| fs::read_to_string(log).is_ok_and(|log| log.contains("Ready to accept connections")))
-    });
+    wait_for_log(dir, "node-0/log", "Ready to accept connections");
     // Give the clients time to start.
     thread::sleep(Duration::from_millis(300));
     run
+}
+
+fn wait_for_log(dir: &Path, log: &str, line: &str) {
+    wait_until(&format!("{log} contains {line}"), || {
+        let logs = glob::glob(&dir.join("locklab-*").join(log).display().to_string()).unwrap();
+        logs.flatten().any(|log| fs::read_to_string(log).is_ok_and(|log| log.contains(line)))
+    });
 }
 
 pub fn wait_until(description: &str, condition: impl Fn() -> bool) {
@@ -46,6 +50,21 @@ fn killed_run_cleans_up() {
     kill_process(id, Signal::KILL).unwrap();
     run.wait().unwrap();
     assert_nothing_left(dir.path(), id);
+}
+
+#[test]
+fn run_killed_during_a_failover_cleans_up() {
+    for (scenario, log, line) in
+        [("sentinel/lock-lost", "sentinel-0.log", "+sdown"), ("cluster/shard-failover", "node-3/log", "election")]
+    {
+        let dir = tempfile::tempdir().unwrap();
+        let mut command = command(&["run", scenario, "--live"]);
+        let mut run = command.env("TMPDIR", dir.path()).process_group(0).stdout(Stdio::null()).spawn().unwrap();
+        wait_for_log(dir.path(), log, line);
+        run.kill().unwrap();
+        run.wait().unwrap();
+        assert_nothing_left(dir.path(), Pid::from_child(&run));
+    }
 }
 
 #[test]

@@ -6,6 +6,7 @@ use locklab_core::scenario::Scenario;
 use serde_json::Value;
 
 use crate::support::{GC_PAUSE, locklab, locklab_with, workspace};
+use crate::topology;
 
 /// The number of built-in runs that real Redis supports. Guards against a filter that silently skips them.
 const MIN_COMPARED_RUNS: usize = 228;
@@ -62,7 +63,7 @@ pub fn compare_all(binary: &str) -> (usize, Vec<String>) {
         let text = fs::read_to_string(&file).unwrap();
         let scenario = Scenario::parse(&file, &text).unwrap_or_else(|errors| panic!("{file}: {errors}"));
         for lock in scenario.expectations.iter().map(|expectation| &*expectation.lock) {
-            if !runs_on_redis(&scenario, lock) {
+            if !runs_on_redis(&scenario, lock) || topology::fails_over(&scenario) {
                 continue;
             }
             let run = ["run", &file, "--lock", lock];
@@ -86,7 +87,7 @@ pub fn compare_all(binary: &str) -> (usize, Vec<String>) {
     }
     assert!(differences.is_empty(), "{differences}");
     assert!(compared >= MIN_COMPARED_RUNS, "only {compared} runs were compared");
-    (compared, skipped)
+    (compared + topology::compare_failovers(binary), skipped)
 }
 
 #[test]

@@ -9,5 +9,6 @@ mod external;
 mod metamorphic;
 mod services;
 mod support;
+mod topology;
 mod versions;
 mod wall_clock;

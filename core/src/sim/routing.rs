@@ -11,7 +11,7 @@ use super::world::World;
 use crate::history::{EventKind, Machine, Phase};
 use crate::scenario::{FailoverMode, MAX_SHARDS};
 use crate::servers::redis::is_read_only;
-use crate::wire::{ClientId, Command, NodeId, RequestId, key_slots, slot_shard};
+use crate::wire::{ClientId, Command, NodeId, RequestId, hash_slot, hash_tag, key_slots, slot_shard};
 
 /// A client's knowledge of the servers.
 #[derive(Clone, Copy, Debug, Default, Hash)]
@@ -41,9 +41,14 @@ impl<B: Backend, S: Sink> World<B, S> {
         replicas.find(|replica| self.reaches(client, *replica)).unwrap_or(master)
     }
 
-    /// Returns the shard of a command's first key.
+    /// Returns the shard of a command's first key. A channel with a hash tag counts as a key, so that a subscriber is
+    /// on the server where a script publishes to it.
     pub(super) fn key_shard(&self, command: &Command) -> Option<usize> {
-        key_slots(command.args()).next().map(|slot| slot_shard(slot, self.shards.len()))
+        let tag = || hash_tag(command.args().get(1).filter(|_| command.name().ends_with("SUBSCRIBE"))?);
+        key_slots(command.args())
+            .next()
+            .or_else(|| tag().map(hash_slot))
+            .map(|slot| slot_shard(slot, self.shards.len()))
     }
 
     /// Looks up all masters for a client process that has just started.

@@ -25,4 +25,5 @@ mod scenario_file;
 mod scenario_fuzz;
 mod scenario_library;
 mod support;
+mod topology;
 mod unsupported;

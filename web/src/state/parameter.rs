@@ -203,6 +203,7 @@ fn name(table: &str, field: &str, settings: &[(String, String)]) -> Text {
         ("delay", _) => tr!("Delay", "消息延迟"),
         ("failover", _) => tr!("Failover time", "切换耗时"),
         (_, "for") => tr!("Fault duration", "故障时长"),
+        ("servers", "down_after") => tr!("Detection time", "故障判定时间"),
         ("servers", "lag") => tr!("Replica lag", "复制延迟"),
         ("network", "latency") => tr!("Latency", "网络延迟"),
         ("lock", "retry") => tr!("Retry", "重试间隔"),

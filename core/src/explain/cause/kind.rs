@@ -82,6 +82,12 @@ kinds! {
     IneffectiveRelease: "ineffective-release", Defect, "The release leaves the lock in place", "释放操作没有解除锁",
         "Release with the same key, owner and session as the acquire, and handle a release that fails.",
         "释放时使用与获取时相同的键、持有者标识和会话，并处理释放失败的情况。";
+    CrossSlot: "cross-slot", Defect, "A command's keys are in different hash slots", "命令的键位于不同的哈希槽",
+        "Give all keys of the command the same hash tag. In a lock definition, build related keys from {key_tag}.",
+        "让该命令的所有键使用相同的哈希标签。在锁定义中，请用 {key_tag} 构造相关的键。";
+    ReplicaRead: "replica-read", Usage, "The lock is read from a replica", "从副本读取锁的状态",
+        "Send all of the lock's commands to the master, or check and change the lock in one script.",
+        "把锁的所有命令都发往主节点，或在同一个脚本中检查并修改锁。";
     RepeatedCommand: "not-idempotent", Defect, "A repeated command takes effect twice", "重复的命令生效了两次",
         "Make the command idempotent, for example with a request id, or do not send it again.",
         "让命令具有幂等性（例如带上请求 ID），或者不要重发。";
@@ -166,6 +172,9 @@ kinds! {
     Failover: "failover", Inherent, "A failover loses the lock's state", "故障转移丢失了锁的状态",
         "Asynchronous replication can lose any write, and WAIT only narrows the window. Keep the lock and its fencing counter in a consensus store, or check versions at the resource.",
         "异步复制可能丢失任何写入，WAIT 只能缩小窗口。请把锁及其防护计数器放在共识存储中，或在资源端校验版本。";
+    SplitBrain: "split-brain", Inherent, "A replaced master still grants the lock", "已被取代的主节点仍在授予锁",
+        "Set min-replicas-to-write, or confirm each acquire with WAIT. Both only narrow the window, so also check versions at the resource.",
+        "请设置 min-replicas-to-write，或在每次获取后用 WAIT 确认。两者都只能缩小窗口，因此还应在资源端校验版本。";
     Restart: "server-restart", Inherent, "A server crash loses the lock's state", "服务器宕机丢失了锁的状态",
         "Persist every write, or keep a restarted server out of service until the earlier holders have finished.",
         "持久化每一次写入，或让重启的服务器等到原持有者结束后再提供服务。";

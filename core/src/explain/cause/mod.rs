@@ -12,6 +12,7 @@ pub use kind::{CauseClass, CauseKind};
 
 mod liveness;
 mod loss;
+mod routing;
 mod safety;
 
 use std::collections::BTreeSet;
@@ -113,7 +114,10 @@ pub(super) fn find(trace: &Trace, report: &Report) -> Vec<RootCause> {
     for (property, verdict) in &report.verdicts {
         let known = found.len();
         let violations = verdict.violations().iter().take(MAX_TRACED);
-        found.extend(violations.filter_map(|violation| Some((*property, diagnose(trace, report, violation)?))));
+        found
+            .extend(violations.filter_map(|violation| {
+                Some((*property, routing::refine(trace, diagnose(trace, report, violation)?)))
+            }));
         if let Some(first) = verdict.violations().first().filter(|_| found.len() == known) {
             found.push((*property, undetermined(first)));
         }

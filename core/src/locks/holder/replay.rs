@@ -22,6 +22,7 @@ pub(super) fn with_grants(history: &History, epoch: i64, rule: &HolderRule) -> V
     let mut replay = Replay {
         rule,
         epoch,
+        header: &history.header,
         names: client_names(&history.header),
         nodes: history.header.nodes.iter().map(|node| (node.role != NodeRole::Replica, SharedRecords::new())).collect(),
         tracker: GrantTracker::default(),
@@ -47,6 +48,7 @@ pub(super) fn client_names(header: &Header) -> Vec<Arc<str>> {
 }
 
 struct Replay<'a> {
+    header: &'a Header,
     rule: &'a HolderRule,
     epoch: i64,
     names: Vec<Arc<str>>,
@@ -71,7 +73,9 @@ impl Replay<'_> {
             }
             EventKind::Fault(FaultEvent::Promoted { node }) => {
                 for (index, (serves_clients, _)) in self.nodes.iter_mut().enumerate() {
-                    *serves_clients = index == usize::from(node.0);
+                    if self.header.shard_of(NodeId(index as u8)) == self.header.shard_of(*node) {
+                        *serves_clients = index == usize::from(node.0);
+                    }
                 }
             }
             _ => {}

@@ -502,8 +502,10 @@ impl LockClient for MultiLock {
             }
             Input::TimedOut { request } => self.on_response(now, request, |request| Input::TimedOut { request }),
             Input::Push { from, message } => {
+                // Behind one address, a message can come from any shard or from a promoted replica.
+                let has_one_node = self.children.windows(2).all(|pair| pair[0].config.node() == pair[1].config.node());
                 for child in 0..self.children.len() {
-                    if self.children[child].config.node() == from {
+                    if has_one_node || self.children[child].config.node() == from {
                         self.drive_child(now, child, Input::Push { from, message: Reply::clone(&message) });
                     }
                 }

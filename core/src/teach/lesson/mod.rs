@@ -29,6 +29,7 @@ pub const COURSE: &[&str] = &[
     "16-the-database",
     "17-two-locks",
     "18-do-you-need-a-lock",
+    "19-sentinel-and-cluster",
 ];
 
 /// A lesson in one language.
