@@ -96,7 +96,7 @@ impl Plan {
             runs.extend(shared_runs);
             // For a client that uses both modes, the entries themselves must tell which is which.
             if modes.contains(&None) {
-                runs.iter().try_for_each(|run| rule.clone().check(run)).map_err(advice)?;
+                runs.iter().try_for_each(|run| rule.check(run)).map_err(advice)?;
             }
         }
         let clock = if self.lock.reads_clock() { self.client_clock() } else { ExpiryClock::Server };

@@ -142,3 +142,16 @@ fn a_recorded_run_is_enough_if_the_tokens_are_opaque() {
     locks::add_grants(&mut history, 0, &rule);
     assert_eq!(history.events, expected.events);
 }
+
+#[test]
+fn a_counter_is_not_mistaken_for_the_lease_of_a_lock_that_excludes_nobody() {
+    let lock = "acquire:\n  SETNX a:{key} {token} -> *: ignore\n  fence = INCR {key}\nrelease:\n  DEL a:{key}\n";
+    let history = run(&scenario(lock, ""));
+    assert_eq!((&*grants(&history), check(&history).totals.false_success), ("A 0-3000 Removed", 2));
+}
+
+#[test]
+fn holders_of_a_semaphore_may_renew_the_ttl_that_they_share() {
+    let lock = format!("{}renew every 2s:\n    PEXPIRE {{key}} {{ttl_ms}}\n", definition("semaphore"));
+    assert_sound(&scenario(&lock, ""), "A 0-3000 Removed, B 1000-4000 Removed, C 3000-6000 Removed");
+}

@@ -99,8 +99,13 @@ impl EntryRule {
     ///
     /// # Errors
     /// Returns the first observation that the rule cannot account for.
-    pub fn check(self, trial: &Trial) -> Result<(), Mismatch> {
-        self_check::check(&trial.history.header, &with_grants(&trial.history, trial.epoch, &HolderRule::Entries(self)))
+    pub fn check(&self, trial: &Trial) -> Result<(), Mismatch> {
+        let names = client_names(&trial.history.header);
+        let is_lease_key = |key: &str| {
+            self.layouts.iter().any(|layout| layout.lease.key.matches(key, &names, &mut Default::default()))
+        };
+        let events = with_grants(&trial.history, trial.epoch, &HolderRule::Entries(self.clone()));
+        self_check::check(&trial.history.header, &events, &is_lease_key)
     }
 }
 

@@ -55,8 +55,9 @@ impl Mismatch {
 }
 
 /// Checks the events of a trial, including the derived grants.
-pub(super) fn check(header: &Header, events: &[Event]) -> Result<(), Mismatch> {
+pub(super) fn check(header: &Header, events: &[Event], is_lease_key: &dyn Fn(&str) -> bool) -> Result<(), Mismatch> {
     let mut check = SelfCheck {
+        is_lease_key,
         permits: header.locks.first().and_then(|lock| lock.permits).unwrap_or(1) as usize,
         clients: vec![Client::default(); header.clients.len()],
         leases: BTreeMap::new(),
@@ -66,6 +67,7 @@ pub(super) fn check(header: &Header, events: &[Event]) -> Result<(), Mismatch> {
 }
 
 struct SelfCheck<'a> {
+    is_lease_key: &'a dyn Fn(&str) -> bool,
     permits: usize,
     clients: Vec<Client>,
     leases: BTreeMap<GrantId, (ClientId, Mode)>,
@@ -78,6 +80,8 @@ struct Client {
     stage: Stage,
     /// Whether it changed any data other than a TTL.
     wrote: bool,
+    /// Whether it did more than update a key that holds no leases, such as a fencing counter.
+    may_have_lease: bool,
     /// Whether it was granted a lease, which may have expired since.
     granted: bool,
     /// The stage of the client whose lease it removed.
@@ -99,12 +103,15 @@ impl<'a> SelfCheck<'a> {
     fn step(&mut self, event: &'a EventKind) -> Result<(), Mismatch> {
         match event {
             EventKind::Key { node, key, record, by, .. } => {
+                let is_side_update =
+                    record.is_some() && self.values.contains_key(&(*node, &**key)) && !(self.is_lease_key)(key);
                 let changed = match record {
                     Some(record) => self.values.insert((*node, &**key), &record.value) != Some(&record.value),
                     None => self.values.remove(&(*node, &**key)).is_some(),
                 };
                 if let Some(by) = by {
                     self.client(*by).wrote |= changed;
+                    self.client(*by).may_have_lease |= changed && !is_side_update;
                 }
             }
             EventKind::Grant { event: GrantEvent::Granted { grant, holder, mode, .. }, .. } => {
@@ -156,16 +163,17 @@ impl<'a> SelfCheck<'a> {
     }
 
     fn check_admission(&mut self, id: ClientId, mode: Mode) -> Result<(), Mismatch> {
-        let Client { wrote, granted, displaced, .. } = *self.client(id);
+        let Client { wrote, may_have_lease, granted, displaced, .. } = *self.client(id);
+        let has_room = mode == Mode::Shared || self.count(Stage::Inside) < self.permits;
         let own: Vec<Mode> = self.leases.values().filter(|(holder, _)| *holder == id).map(|(_, mode)| *mode).collect();
         if own.is_empty() {
             // Without having written anything, the client has ignored a refusal, or the lock stores nothing.
             let is_handed_over = self.count(Stage::Inside) == 0 && self.count(Stage::Released) > 0;
+            let wrote = if has_room { wrote } else { may_have_lease };
             let is_explained = !wrote && (!is_handed_over || self.values.is_empty());
             return require(is_explained, Mismatch::HolderWithoutLease);
         }
         require(own == [mode] || !granted, Mismatch::LeaseWithoutHolder)?;
-        let has_room = mode == Mode::Shared || self.count(Stage::Inside) < self.permits;
         require(!(has_room && displaced == Some(Stage::Inside)), Mismatch::HolderWithoutLease)?;
         let is_outlived = |stage| displaced == Some(stage) || self.has_lease(stage);
         require(!is_outlived(Stage::Released) && !is_outlived(Stage::Crashed), Mismatch::UnseenExpiry)
