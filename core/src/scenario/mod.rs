@@ -33,6 +33,7 @@ pub use verify::ExpectationDiff;
 
 use std::sync::Arc;
 
+use crate::history::Mode;
 use crate::i18n::Text;
 use crate::time::{Span, Time};
 
@@ -72,4 +73,11 @@ pub struct Scenario {
     pub faults: Vec<Fault>,
     /// The expected results, at most one per lock. Empty if the file has no `[expect]` table.
     pub expectations: Vec<Expectation>,
+}
+
+impl Scenario {
+    /// Returns the first client that takes a lock in shared mode.
+    pub fn first_reader(&self) -> Option<&ClientSettings> {
+        self.clients.iter().find(|client| client.locks.iter().any(|(_, mode)| *mode == Mode::Shared))
+    }
 }

@@ -37,7 +37,7 @@ impl Plan {
 
     /// Sets the holder rules. The header records the reason for each lock whose holders cannot be determined.
     pub(super) fn with_holder_rules(mut self, scenario: &Scenario) -> Result<Plan, NotApplicable> {
-        self.check_modes()?;
+        self.check_modes(scenario)?;
         for index in 0..self.params.len() {
             let rule = match (self.lock.holder_rule(&self.params[index]), self.lock.implementation.clone()) {
                 (None, Implementation::Interpreted(definition)) => self.infer_rule(scenario, &definition, index),
@@ -51,9 +51,8 @@ impl Plan {
         Ok(self)
     }
 
-    fn check_modes(&self) -> Result<(), NotApplicable> {
-        let is_reader = |client: &&ClientPlan| client.worker.locks.iter().any(|(_, mode)| *mode == Mode::Shared);
-        let Some(reader) = self.clients.iter().find(is_reader) else { return Ok(()) };
+    fn check_modes(&self, scenario: &Scenario) -> Result<(), NotApplicable> {
+        let Some(reader) = scenario.first_reader() else { return Ok(()) };
         if self.params.iter().all(|params| self.lock.has_shared_mode(params)) {
             return Ok(());
         }
@@ -61,7 +60,7 @@ impl Plan {
             reason: tr!(
                 "client {client} uses the mode \"shared\", but lock {lock} is always exclusive; use redisson-read-write or a lock definition with a `shared acquire:` section",
                 "客户端 {client} 使用 \"shared\" 模式，但锁 {lock} 只有独占模式；请改用 redisson-read-write，或带 `shared acquire:` 小节的锁定义",
-                client = reader.worker.name,
+                client = reader.name,
                 lock = self.lock.name
             ),
         })

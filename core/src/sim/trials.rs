@@ -11,7 +11,7 @@ use super::{Model, Plan, Progress, Recorder, World};
 use crate::choices::Choices;
 use crate::history::{ClientEvent, Event, EventKind, History, Mode};
 use crate::i18n::Text;
-use crate::locks::Trial;
+use crate::locks::{TokenFormat, Trial};
 use crate::scenario::{ClientSettings, Fault, FaultKind, FaultTime, Memory, Scenario, Trigger};
 use crate::time::{Span, Time};
 use crate::tr;
@@ -41,6 +41,8 @@ pub(super) struct Trials<'a> {
     permits: usize,
     /// The time that an uncontended acquire takes. It is zero unless a command blocks, like `WAIT`.
     latency: Span,
+    /// Whether the tokens in the scenario name a process. The rule must then work without knowing any names.
+    hides_names: bool,
 }
 
 impl<'a> Trials<'a> {
@@ -50,7 +52,15 @@ impl<'a> Trials<'a> {
         (base.servers.clocks, base.servers.memory) = (Vec::new(), Memory::Enough);
         base.lock.keys = vec![plan.params[lock].key.clone()];
         (base.lock.retry, base.lock.backoff, base.lock.jitter) = (Span(1), Span::ZERO, Span::ZERO);
-        Trials { plan, base, latency: Span::ZERO, permits: plan.header.locks[lock].permits.unwrap_or(1) as usize }
+        let has_threads = scenario.clients.iter().any(|client| client.process.is_some());
+        let hides_names = has_threads && scenario.lock.token == TokenFormat::PerClient;
+        Trials {
+            plan,
+            base,
+            hides_names,
+            latency: Span::ZERO,
+            permits: plan.header.locks[lock].permits.unwrap_or(1) as usize,
+        }
     }
 
     /// Runs all trials with holders in `mode`, or says why the lock cannot run at all.
@@ -202,6 +212,9 @@ impl<'a> Trials<'a> {
         plan.nodes.iter_mut().for_each(|node| node.lag = Span::ZERO);
         plan.scripting = self.plan.scripting.clone();
         plan.until = scenario.clients.last().map(|last| last.starts + Span(scenario.lock.ttl.0 * 3));
+        if self.hides_names {
+            plan.header.clients.iter_mut().for_each(|client| client.name.insert_str(0, "hidden "));
+        }
         let plan = Arc::new(plan);
         let Ok(mut world) =
             World::new(plan.clone(), Model::new(plan.clone()), Recorder::default(), Choices::defaults());

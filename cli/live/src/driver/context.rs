@@ -31,6 +31,8 @@ pub struct LiveContext {
     resource: Resource,
     /// Whether the lock sends its clients' time to Redis, so that their clocks need the server's epoch.
     sends_time: bool,
+    /// How far an external Redis's clock is ahead of this machine's, in microseconds.
+    pub server_clock_offset: i64,
     pub clock: ClockSource,
     pub supervisor: Supervisor,
 }
@@ -48,7 +50,17 @@ impl LiveContext {
         let info = &plan.header.resource;
         let resource = Resource::new(info.kind, info.guard, info.initial, info.cells.len());
         let sends_time = plan.topology.is_redis() && plan.lock.reads_clock();
-        Ok(LiveContext { program, sends_time, setup, names: plan.names.clone(), clients, resource, clock, supervisor })
+        Ok(LiveContext {
+            program,
+            sends_time,
+            server_clock_offset: 0,
+            setup,
+            names: plan.names.clone(),
+            clients,
+            resource,
+            clock,
+            supervisor,
+        })
     }
 
     /// Starts all client processes and waits until they are ready. Call this before the clock starts.
@@ -61,6 +73,11 @@ impl LiveContext {
             self.client(client).process()?.await_ready()?;
         }
         Ok(())
+    }
+
+    /// Returns the Unix time at time zero of the run by the servers' clock, in microseconds.
+    pub fn epoch(&self) -> i64 {
+        self.clock.epoch() + self.server_clock_offset
     }
 
     pub fn client_ids(&self) -> impl Iterator<Item = ClientId> + use<> {
@@ -108,7 +125,7 @@ impl LiveContext {
     /// Passes an optional input to a client and returns its next output.
     pub fn drive(&mut self, client: ClientId, now: LocalTime, input: Option<Input>) -> Result<Output, LiveError> {
         let start = Instant::now();
-        let now = if self.sends_time { LocalTime { wall: now.wall + self.clock.epoch(), ..now } } else { now };
+        let now = if self.sends_time { LocalTime { wall: now.wall + self.epoch(), ..now } } else { now };
         let client = self.client(client);
         if let Some(input) = input {
             let notification = client.deliver_input(input)?;
@@ -131,7 +148,7 @@ impl LiveContext {
 macro_rules! delegate_to_context {
     () => {
         fn epoch(&self) -> i64 {
-            self.context.clock.epoch()
+            self.context.epoch()
         }
 
         fn spawn(&mut self, client: ClientId, incarnation: u32, holds: u32) -> Result<(), LiveError> {

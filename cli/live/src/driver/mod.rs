@@ -246,6 +246,7 @@ fn run_on_redis(
     let max_lag = clock_source.max_lag();
     let context = LiveContext::new(&plan, program, setup, clock_source, supervisor)?;
     let mut backend = RedisBackend { nodes, deployment, heartbeat, context };
+    backend.context.server_clock_offset = backend.nodes[0].clock_offset();
     backend.context.start_clients()?;
     run_attempt(plan, backend, spec, &max_lag, Environment::Servers { servers, clock })
 }

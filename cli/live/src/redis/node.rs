@@ -125,9 +125,14 @@ impl Node {
         &self.endpoint
     }
 
+    /// Returns how far an external server's clock is ahead of this machine's, in microseconds.
+    pub fn clock_offset(&self) -> i64 {
+        self.keyspace.as_ref().map_or(0, Keyspace::clock_offset)
+    }
+
     /// Sets the server's clock to its simulated time or, on the wall clock, to its simulated offset.
     pub fn sync_clock(&mut self, at: NodeContext<'_>, clock_source: &ClockSource) {
-        self.observer.epoch = clock_source.epoch() + self.keyspace.as_ref().map_or(0, Keyspace::clock_offset);
+        self.observer.epoch = clock_source.epoch() + self.clock_offset();
         let Some(clock) = self.process.as_ref().and_then(RedisServer::clock) else { return };
         match clock_source {
             ClockSource::Virtual { epoch } => clock.freeze(epoch + at.local().wall),

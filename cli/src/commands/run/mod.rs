@@ -52,7 +52,10 @@ pub fn run(args: &RunArgs, language: Language) -> Result<Exit, CliError> {
     let exit = reporter.finish()?;
     mode.require_executed_run(executed)?;
     // Without `[expect]`, success means that no violation was found, which requires at least one run.
-    if executed == 0 && cases.iter().any(|case| case.loaded.scenario.expectations.is_empty()) {
+    // Asking for readers from locks that have no shared mode is an input error in any case.
+    let mut scenarios = cases.iter().map(|case| &case.loaded.scenario);
+    if executed == 0 && scenarios.any(|scenario| scenario.expectations.is_empty() || scenario.first_reader().is_some())
+    {
         return Err(nothing_tested());
     }
     server.map_or(Ok(exit), |server| server.open(last_code.as_ref(), language))

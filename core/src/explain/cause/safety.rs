@@ -33,6 +33,21 @@ pub fn overlap<'a>(trace: &Trace<'a>, report: &Report, violation: &Violation) ->
         name = trace.name(last.client),
         others
     );
+    let leases_coexist = lease.is_some_and(|lease| lease.end > last.entered) && first.mode == last.mode;
+    let claim = match trace.header.locks.get(usize::from(last.lock.0)).and_then(|lock| lock.permits) {
+        Some(permits) if leases_coexist => tr!(
+            "{claim} The holders came to exceed the {permits} permits.",
+            "{claim}持有者的数量因此超过了 {permits} 个许可。",
+            claim,
+            permits
+        ),
+        None if leases_coexist => tr!(
+            "{claim} (If this is a semaphore, declare `permits = N` in its `holder:` section.)",
+            "{claim}（如果这是信号量，请在 `holder:` 小节中声明 `permits = N`。）",
+            claim
+        ),
+        _ => claim,
+    };
     let attempt = trace.last_attempt(last.client, Phase::Acquire, last.requested..last.entered);
     let race = lease.and_then(|lease| command::race(trace, lease, *attempt.iter().find(|call| call.wrote)?));
     let lost = || loss::server_fault(trace, first.client, first.requested..last.entered).filter(|_| lease.is_none());

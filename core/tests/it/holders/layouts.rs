@@ -155,3 +155,11 @@ fn holders_of_a_semaphore_may_renew_the_ttl_that_they_share() {
     let lock = format!("{}renew every 2s:\n    PEXPIRE {{key}} {{ttl_ms}}\n", definition("semaphore"));
     assert_sound(&scenario(&lock, ""), "A 0-3000 Removed, B 1000-4000 Removed, C 3000-6000 Removed");
 }
+
+#[test]
+fn a_token_that_names_a_process_belongs_to_the_thread_that_wrote_it() {
+    let text = scenario(definition("semaphore"), "").replace("retry = '1s'", "retry = '1s'\ntoken = 'per-client'");
+    let text =
+        text.replace("name = 'A'", "name = 'A'\nprocess = 'P'").replace("name = 'C'", "name = 'C'\nprocess = 'P'");
+    assert_sound(&text, "A 0-3000 Removed, B 1000-4000 Removed, C 3000-6000 Removed");
+}

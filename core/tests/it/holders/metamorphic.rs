@@ -68,3 +68,12 @@ fn a_prefix_does_not_change_the_grants_of_a_built_in_definition() {
         }
     }
 }
+
+#[test]
+fn storage_does_not_change_the_grants_on_a_quorum() {
+    let servers = format!("[servers]\nredis = 'independent'\nnodes = 3\n{}", FAULTS[1]);
+    for storage in &STORAGES {
+        let lock = storage.rewrite("token-lua").replace("acquire:", "acquire, on a quorum:");
+        assert_eq!(outcome(&lock, &servers).1, "A 0-401 Expired, B 550-800 Removed", "{}", storage.name);
+    }
+}

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::{DeclaredLayout, Trial};
-use crate::history::{ClientEvent, Event, EventKind, LockEvent};
+use crate::history::{ClientEvent, Event, EventKind, LockEvent, NodeRole};
 use crate::locks::holder::entry::Entry;
 use crate::locks::holder::pattern::{digits, split_decimal};
 use crate::locks::holder::replay::client_names;
@@ -18,6 +18,7 @@ pub(super) struct Sample<'a> {
     entries: Vec<Entry<'a>>,
     lock_key: &'a str,
     permits: u32,
+    is_quorum: bool,
     names: Vec<Arc<str>>,
     /// The Unix time of the acquire, in microseconds.
     now: i64,
@@ -57,7 +58,8 @@ impl<'a> Sample<'a> {
         });
         let entries = entries.into_iter().map(|(_, entry)| entry).take(MAX_ENTRIES).collect();
         let now = epoch + acquire.last().map_or(0, |event| event.at.0.cast_signed());
-        Some(Sample { entries, lock_key: &lock.key, permits: lock.permits.unwrap_or(1), names, now })
+        let is_quorum = history.header.nodes.iter().any(|node| node.role == NodeRole::Independent);
+        Some(Sample { entries, is_quorum, lock_key: &lock.key, permits: lock.permits.unwrap_or(1), names, now })
     }
 
     /// Returns the candidates that agree with the declaration.
@@ -79,7 +81,11 @@ impl<'a> Sample<'a> {
     fn leases(&self, entry: Entry<'_>) -> Vec<EntryPattern> {
         let named = Pattern(vec![Piece::Any, Piece::Owner, Piece::Any]);
         // The lease belongs to the last writer, to the client that it names, to its creator, or to whoever set a flag.
-        let values = [Some(Pattern::any()), Some(named), None, Some(Pattern::literal(entry.value))];
+        let mut values = [Some(Pattern::any()), Some(named), None, Some(Pattern::literal(entry.value))];
+        if self.is_quorum {
+            // The nodes must agree on the token, but not on the rest of the value, such as the time of the write.
+            values.swap(0, 1);
+        }
         let with_values = |place: EntryPattern| values.clone().map(|value| EntryPattern { value, ..place.clone() });
         self.places(entry).into_iter().flat_map(with_values).collect()
     }
