@@ -154,8 +154,6 @@ fn crash_without_ttl() {
         expect![[r#"
             Root cause: A crashed at 1s, and the lock has no TTL to free it.
             Fix: Give the lock a TTL in the command that creates it, as SET with NX and PX does, and keep one on every later write.
-            Root cause: B could not acquire the lock because the lock service could not be reached or refused requests.
-            Fix: Add failover or more nodes, and retry for longer than an outage lasts.
             At 0s, A acquired the lock with no TTL.
             At 1s, A crashed without releasing the lock, which has no TTL.
             The lock is held forever: A will never release it, and it has no TTL.
@@ -164,8 +162,6 @@ fn crash_without_ttl() {
         expect![[r#"
             根本原因：A 在 1 秒崩溃，而锁没有 TTL，不会自动解除。
             修复方法：在创建锁的命令中同时设置 TTL（例如带 NX 和 PX 的 SET），之后的写入也要保留 TTL。
-            根本原因：锁服务不可达或拒绝请求，B 因此无法获取锁。
-            修复方法：增加故障转移或更多节点，并让重试时间超过故障的持续时间。
             0 秒时，A 获得锁，没有 TTL。
             1 秒时，A 未释放锁就崩溃了，而锁没有 TTL。
             锁被永久占用：A 不会再释放它，而它没有 TTL。
