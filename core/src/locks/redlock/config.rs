@@ -151,9 +151,9 @@ pub(super) struct Config {
     /// Whether the client checks the remaining validity after collecting the replies.
     pub checks_validity: bool,
     /// The allowance for clock drift, as a percentage of the TTL plus a constant.
-    drift: (i64, Span),
+    pub(super) drift: (i64, Span),
     /// The minimum remaining validity for an acquire to succeed, as a percentage of the TTL.
-    min_validity_percent: i64,
+    pub(super) min_validity_percent: i64,
     /// Whether validity is measured on the wall clock, which can jump.
     pub uses_wall_clock: bool,
     /// Whether validity is measured from the first attempt rather than the successful one.
