@@ -2,7 +2,7 @@
 
 use super::text::Style;
 use super::text::rows::rows;
-use super::{BarKind, Element, LaneOwner, Point, Prominence, Scene, Tone};
+use super::{BarKind, Element, LaneOwner, MarkKind, Point, Prominence, Scene, Tone};
 use crate::i18n::Text;
 
 /// A playback step, which corresponds to one row of the text timeline.
@@ -38,14 +38,14 @@ pub fn steps(scene: &Scene) -> Vec<Step> {
 /// Returns whether `event` only updates the state at the instant of the previous event.
 ///
 /// One change can take several events, such as the end of a lease and the removal of its key. A step includes them all,
-/// so that the state agrees with its description. A violation also includes a client that starts to wait.
+/// so that the state agrees with its description. A violation also includes a client that starts to wait or enters.
 fn is_side_effect(scene: &Scene, event: usize, is_violation: bool) -> bool {
     let is_effect = match scene.owners.get(event) {
         Some(Element::Mark(index)) => {
             let mark = &scene.marks[*index as usize];
             let owner = scene.lanes[usize::from(mark.lane.0)].owner;
             matches!(owner, LaneOwner::Node(_) | LaneOwner::Lock(_)) && mark.tone != Tone::Fault
-                || is_violation && mark.prominence == Prominence::Low
+                || is_violation && (mark.prominence == Prominence::Low || mark.kind == MarkKind::Entered)
         }
         Some(Element::Bar(index)) => {
             let kind = scene.bars[*index as usize].kind;
