@@ -5,8 +5,8 @@ use locklab_core::i18n::Language;
 use locklab_core::tr;
 
 use crate::commands::{
-    advise, check_history, compare, completions, doctor, envelope, explain, explore, list, merge, replay, risk, run,
-    serve, shrink,
+    advise, check_history, compare, completions, doctor, envelope, explain, explore, init, list, merge, replay, review,
+    risk, run, serve, shrink,
 };
 use crate::error::{CliError, Exit};
 use crate::input::external::ExternalArgs;
@@ -16,6 +16,7 @@ const EXAMPLES: &str = "Examples:
   locklab run expiry/gc-pause                   See how a GC pause causes a lost update
   locklab list scenarios                        List the built-in scenarios
   locklab explain token-lua                     Learn how a lock works and when it fails
+  locklab review --exec 'python3 adapter.py'    Find the defects of your own lock code
   locklab explore expiry/gc-pause --lock FILE   Model-check your own lock";
 
 /// Simulate and model-check distributed locks.
@@ -34,6 +35,10 @@ pub struct Cli {
 pub enum Command {
     /// Run scenarios and report safety violations.
     Run(run::RunArgs),
+    /// Find the defects of a lock: a built-in one, a lock definition or your own code.
+    Review(review::ReviewArgs),
+    /// Write a starter adapter or lock definition for review.
+    Init(init::InitArgs),
     /// Reproduce a run from its replay code.
     Replay(replay::ReplayArgs),
     /// Compare how locks and their alternatives tolerate each fault.
@@ -72,6 +77,8 @@ impl Command {
     pub fn execute(&self, language: Language) -> Result<Exit, CliError> {
         match self {
             Command::Run(args) => run::run(args, language),
+            Command::Review(args) => review::review(args, language),
+            Command::Init(args) => init::init(args, language),
             Command::Replay(args) => replay::replay(args, language),
             Command::Compare(args) => compare::compare(args, language),
             Command::Advise(args) => advise::advise(args, language),

@@ -4,7 +4,7 @@ use locklab_core::choices::Choices;
 use locklab_core::sim::Run;
 use locklab_core::tr;
 pub use locklab_live::{
-    Capabilities, Clock, Diagnosis, LiveError, LiveOptions, LiveRequest, Risk, probe, run_helper_process,
+    Adapter, Capabilities, Clock, Diagnosis, LiveError, LiveOptions, LiveRequest, Risk, probe, run_helper_process,
 };
 
 use crate::error::CliError;

@@ -4,6 +4,7 @@ use locklab_core::api::{LoadedScenario, PreparedRun, RunResult, Timing};
 use locklab_core::i18n::Language;
 use locklab_core::locks::LockSpec;
 use locklab_core::replay::ChoiceSpec;
+use locklab_core::scenario::Topology;
 use locklab_core::tr;
 
 use crate::error::CliError;
@@ -11,12 +12,14 @@ use crate::input::options::{ClockKind, LiveArgs};
 use crate::live::{self, LiveError};
 
 /// The backend that executes runs.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub enum RunMode {
     /// Server models, in this process.
     Simulated,
     /// Real servers, with one process per client.
     Live(Box<live::LiveOptions>),
+    /// Real servers, with the user's program in place of the lock.
+    Program { adapter: Box<live::Adapter>, nodes: Option<u8>, scale: u32 },
 }
 
 impl RunMode {
@@ -48,8 +51,27 @@ impl RunMode {
         })))
     }
 
+    /// Selects the user's program. `nodes` replaces the servers of each scenario.
+    pub fn program(command: &str, nodes: Option<u8>, args: &LiveArgs) -> Result<RunMode, CliError> {
+        if args.clock == Some(ClockKind::Virtual) {
+            return Err(CliError::input(tr!("--exec requires the wall clock", "--exec 需要使用真实时钟"))
+                .hint(tr!("remove --clock virtual", "请去掉 --clock virtual")));
+        }
+        let adapter = Box::new(live::Adapter::new(command, args.server_binary.clone()));
+        Ok(RunMode::Program { adapter, nodes, scale: args.time_scale.unwrap_or(1) })
+    }
+
     /// Executes and checks one run. Returns [`CliError::Server`] if a server cannot be reached or started.
     pub fn run(&self, loaded: &LoadedScenario, lock: &LockSpec, choices: ChoiceSpec) -> Result<RunResult, CliError> {
+        if let RunMode::Program { adapter, nodes, scale } = self {
+            let mut scenario = loaded.scenario.clone();
+            scenario.servers.topology =
+                nodes.map(|nodes| Topology::Independent { nodes }).or(scenario.servers.topology);
+            return match adapter.run_scenario(&scenario, *scale, &choices.choices()) {
+                Err(LiveError::NotApplicable(reason)) => Ok(loaded.program_result(Err(reason))),
+                run => Ok(loaded.program_result(Ok(run?.history))),
+            };
+        }
         let RunMode::Live(options) = self else { return Ok(loaded.run(lock, choices)?) };
         let prepared = match PreparedRun::new(loaded, lock, choices.clone()) {
             Ok(prepared) => prepared,
@@ -75,7 +97,7 @@ impl RunMode {
 
     /// Fails if live mode skipped every run, so that the command does not succeed without testing anything.
     pub fn require_executed_run(&self, executed: usize) -> Result<(), CliError> {
-        if executed == 0 && matches!(self, RunMode::Live(_)) {
+        if executed == 0 && !matches!(self, RunMode::Simulated) {
             return Err(nothing_tested());
         }
         Ok(())
@@ -84,7 +106,7 @@ impl RunMode {
     /// Returns the flags that select this backend in `locklab replay`, each preceded by a space.
     pub fn replay_flags(&self) -> String {
         match self {
-            RunMode::Simulated => String::new(),
+            RunMode::Simulated | RunMode::Program { .. } => String::new(),
             RunMode::Live(options) => options.cli_flags(),
         }
     }

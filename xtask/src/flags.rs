@@ -36,6 +36,14 @@ xflags::xflags! {
         /// Retake the screenshots in `docs/pictures`.
         cmd screenshots {}
 
+        /// Review the lock libraries in `examples` and update docs/libraries.md. Needs Python, Node, Maven and Go.
+        cmd libraries {
+            /// Review only these, and reuse the earlier reports of the others.
+            repeated name: String
+            /// Use the `locklab` in this directory instead of a release build.
+            optional --bin-dir directory: PathBuf
+        }
+
         /// Fuzz the parsers for longer than the tests do.
         cmd fuzz {
             /// One of scenario, lock_definition, replay_code, redis_commands, history (default: all).

@@ -2,6 +2,7 @@
 
 mod dist;
 mod flags;
+mod libraries;
 mod setup;
 mod tasks;
 mod test;
@@ -21,6 +22,7 @@ fn main() -> anyhow::Result<()> {
         XtaskCmd::Dist(_) => dist::build(shell),
         XtaskCmd::Serve(flags) => web::serve(shell, flags.port),
         XtaskCmd::Screenshots(_) => tasks::screenshots(shell),
+        XtaskCmd::Libraries(flags) => libraries::run(shell, &flags),
         XtaskCmd::Fuzz(flags) => tasks::fuzz(shell, &flags),
         XtaskCmd::Bench(flags) => tasks::bench(shell, &flags),
     }

@@ -53,16 +53,16 @@ impl Executor {
 
     /// Runs a job until it finishes or is stopped. `unit` names its unit of work in the progress line.
     pub fn run(&self, job: &mut impl Job, unit: &Text) {
-        let (progress, spinner_unit) = match job.total_work() {
-            Some(total) => (ProgressLine::with_total(total, unit, self.language), None),
-            None => (ProgressLine::new(self.language), Some(unit)),
-        };
-        let usage = Mutex::new(Usage { progress, work: 0, task_bytes: 0 });
+        let mut usage = Mutex::new(Usage { progress: ProgressLine::new(self.language), work: 0, task_bytes: 0 });
         loop {
             let batch = job.next_batch();
             if batch.is_empty() {
                 return;
             }
+            // A job may learn its size only after its first batches.
+            let Usage { progress, work, .. } = usage.get_mut().expect("a task panicked");
+            let total = job.total_work().inspect(|total| progress.set_total(*work, *total, unit));
+            let spinner_unit = total.is_none().then_some(unit);
             let execute = |task| self.execute(job, task, &usage, spinner_unit);
             // Tasks vary widely in cost, so each is scheduled separately. `collect` preserves their order.
             let outputs: Vec<_> = self.pool.install(|| batch.into_par_iter().with_max_len(1).map(execute).collect());

@@ -6,8 +6,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::flag;
 
-/// A flag that SIGINT and SIGTERM set, so that a job can stop and report partial results.
-#[derive(Clone, Debug)]
+/// A flag that SIGINT and SIGTERM set, so that a job can stop and report partial results. The default flag
+/// has no handlers, so a signal ends the process.
+#[derive(Clone, Debug, Default)]
 pub struct Interrupt(Arc<AtomicBool>);
 
 impl Interrupt {

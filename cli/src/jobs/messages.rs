@@ -6,6 +6,9 @@ use locklab_core::i18n::Text;
 use locklab_core::tr;
 
 pub fn progress(work: u64, unit: &Text, elapsed: Duration, limit: Duration) -> Text {
+    if limit == Duration::MAX {
+        return tr!("{work} {unit}", "{work} {unit}", work, unit);
+    }
     tr!(
         "{work} {unit} ({rate}/s), at most {seconds} s left",
         "{work} {unit}（每秒 {rate}），最多还需 {seconds} 秒",

@@ -61,8 +61,12 @@ impl Document {
 
     /// Appends the timeline of a run.
     pub fn timeline(&mut self, run: &CheckedRun) {
-        let scene = view::scene(&run.history, Highlight::from_report(&run.report, &run.history.header));
-        for line in view::timeline(&scene, self.language, terminal::width()).lines {
+        self.scene(&view::scene(&run.history, Highlight::from_report(&run.report, &run.history.header)));
+    }
+
+    /// Appends a scene as a timeline.
+    pub fn scene(&mut self, scene: &view::Scene) {
+        for line in view::timeline(scene, self.language, terminal::width()).lines {
             for fragment in line.fragments {
                 let style = terminal::style(fragment.style);
                 self.text.push_str(&format!("{style}{}{style:#}", fragment.text));

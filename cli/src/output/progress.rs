@@ -22,19 +22,20 @@ const UPDATE_INTERVAL: Duration = Duration::from_millis(250);
 impl ProgressLine {
     /// Creates a spinner for work of unknown size.
     pub fn new(language: Language) -> ProgressLine {
-        ProgressLine::with_template(None, "{spinner} {wide_msg}", language)
+        ProgressLine::with_template("{spinner} {wide_msg}", language)
     }
 
     /// Creates a spinner with a fixed message and the elapsed time.
     pub fn with_timer(message: &Text, language: Language) -> ProgressLine {
-        let line = ProgressLine::with_template(None, "{spinner} {elapsed} {wide_msg}", language);
+        let line = ProgressLine::with_template("{spinner} {elapsed} {wide_msg}", language);
         line.bar.set_message(message.in_language(language).to_owned());
         line.bar.enable_steady_tick(UPDATE_INTERVAL);
         line
     }
 
-    /// Creates a progress bar with rate and ETA for `count` items. `unit` names the items, such as "runs".
-    pub fn with_total(count: u64, unit: &Text, language: Language) -> ProgressLine {
+    /// Shows a progress bar with rate and ETA, at `done` of `count` items. `unit` names them, such as "runs".
+    pub fn set_total(&self, done: u64, count: u64, unit: &Text) {
+        let language = self.language;
         let unit = unit.in_language(language);
         let template = match language {
             Language::English => {
@@ -44,19 +45,18 @@ impl ProgressLine {
                 format!("{{bar:24}} {{human_pos}}/{{human_len}} {unit}，每秒 {{rate}}，还需 {{eta}}{{wide_msg}}")
             }
         };
-        ProgressLine::with_template(Some(count), &template, language)
+        self.bar.set_style(style(&template));
+        self.bar.set_length(count);
+        self.bar.set_position(done);
+        self.bar.set_message("");
     }
 
-    fn with_template(count: Option<u64>, template: &str, language: Language) -> ProgressLine {
+    fn with_template(template: &str, language: Language) -> ProgressLine {
         let target = match std::io::stderr().is_terminal() {
             true => ProgressDrawTarget::stderr_with_hz(8),
             false => ProgressDrawTarget::hidden(),
         };
-        let rate = |state: &ProgressState, out: &mut dyn Write| {
-            let _ = write!(out, "{:.0}", state.per_sec());
-        };
-        let style = ProgressStyle::with_template(template).expect("the template is valid").with_key("rate", rate);
-        let bar = ProgressBar::with_draw_target(count, target).with_style(style);
+        let bar = ProgressBar::with_draw_target(None, target).with_style(style(template));
         ProgressLine { language, bar, start: Instant::now(), last_update: Duration::ZERO }
     }
 
@@ -86,4 +86,11 @@ impl Drop for ProgressLine {
     fn drop(&mut self) {
         self.bar.finish_and_clear();
     }
+}
+
+fn style(template: &str) -> ProgressStyle {
+    let rate = |state: &ProgressState, out: &mut dyn Write| {
+        let _ = write!(out, "{:.0}", state.per_sec());
+    };
+    ProgressStyle::with_template(template).expect("the template is valid").with_key("rate", rate)
 }

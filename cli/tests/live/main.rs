@@ -7,6 +7,7 @@ mod database;
 mod exact;
 mod external;
 mod metamorphic;
+mod review;
 mod services;
 mod support;
 mod topology;

@@ -28,6 +28,7 @@ mod kubernetes;
 mod messages;
 mod outbox;
 mod params;
+mod program;
 mod redisson;
 mod redlock;
 mod registry;

@@ -3,7 +3,10 @@
 use std::sync::Arc;
 
 use super::dsl::{Definition, DefinitionError, MAX_PERMITS, Part};
-use super::{Client,ConnectionPolicy, Redlock, HolderRule, Identity, Interpreter, MAX_RENEWALS, Params, RENEW_EVERY, TokenFormat, Value};
+use super::{
+    Client, ConnectionPolicy, HolderRule, Identity, Interpreter, MAX_RENEWALS, Params, RENEW_EVERY, Redlock,
+    TokenFormat, Value,
+};
 use crate::history::{Guarantees, Mode};
 use crate::i18n::{Text, nearest};
 use crate::time::Span;
@@ -291,13 +294,13 @@ impl LockSpec {
     }
 
     /// Returns whether the lock may send the command called `name`. A lock written in Rust may send any command that
-    /// its pseudocode names.
+    /// its pseudocode names, and a real program any command at all.
     pub fn may_send(&self, name: &str) -> bool {
         if let Implementation::Interpreted(definition) = &self.implementation {
             return definition.may_send(name);
         }
         let mut words = self.source.split(|char: char| !char.is_ascii_alphanumeric() && char != '-' && char != '_');
-        words.any(|word| word.eq_ignore_ascii_case(name))
+        self.source.is_empty() || words.any(|word| word.eq_ignore_ascii_case(name))
     }
 
     /// Returns the default lock-delay (Consul), or zero if the lock has none.

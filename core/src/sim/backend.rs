@@ -7,6 +7,7 @@
 use std::sync::Arc;
 
 use super::FailoverStep;
+use super::ProgramView;
 use crate::history::{KeyChange, Outcome};
 use crate::resource::ResourceRequest;
 pub use crate::servers::Delivery;
@@ -46,6 +47,21 @@ pub trait Backend {
     /// if it is not busy or the backend cannot determine this.
     fn busy_until(&self, _client: ClientId) -> Option<i64> {
         None
+    }
+
+    /// Returns whether the clients are real programs, which also act without an input.
+    fn runs_programs(&self) -> bool {
+        false
+    }
+
+    /// Waits until a running client's program has an output, and returns that client and the time. Returns `None` at
+    /// `until`. There is one view per client.
+    fn wait_for_programs(
+        &mut self,
+        _until: Time,
+        _views: &[ProgramView],
+    ) -> Result<Option<(ClientId, Time)>, Self::Error> {
+        Ok(None)
     }
 
     /// Executes a command on a server.

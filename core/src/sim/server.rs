@@ -72,7 +72,13 @@ impl<B: Backend, S: Sink> World<B, S> {
         self.apply_changes(node, changes, ChangeCause::Command(Some(client)));
         self.update_offset(node, offset);
         self.client(client).just_reset = 0;
+        let is_connected = |world: &Self| {
+            world.clients[usize::from(client.0)].up && !world.refuses_connections(client, Machine::Node(node))
+        };
+        let was_connected = blocks.is_some() && self.plan.topology.is_redis() && is_connected(self);
         self.inject_at(InjectionPoint::Executed(client, node))?;
+        // Redis forgets a blocked command if the fault has just closed its connection.
+        let blocks = blocks.filter(|_| !was_connected || is_connected(self));
         if let Some(reply) = reply {
             if is_moved && self.plan.replication.is_cluster() {
                 self.client(client).redirected.push((request, command.clone()));

@@ -129,6 +129,11 @@ impl<B: Backend, S: Sink> World<B, S> {
     ///
     /// Propagates backend errors.
     pub fn step(&mut self) -> Result<Progress, B::Error> {
+        if self.backend.runs_programs()
+            && let Some(progress) = self.step_programs()?
+        {
+            return Ok(progress);
+        }
         let Some(next) = self.queue.next_time().or_else(|| self.next_expiry_if_active()) else {
             return Ok(Progress::Finished(EndReason::Idle));
         };

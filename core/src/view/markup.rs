@@ -4,7 +4,7 @@ use std::fmt::{Display, Write};
 
 /// An SVG or HTML document being written.
 #[derive(Default)]
-pub(in crate::view) struct Markup {
+pub(crate) struct Markup {
     text: String,
     open: Vec<&'static str>,
     /// The innermost collapsible group, buffered while it has at most one child.

@@ -33,6 +33,8 @@ pub use axis::{Axis, AxisMode};
 pub use diagram::Diagram;
 pub use difference::{Difference, differences};
 pub use html::html;
+pub(crate) use html::open_page;
+pub(crate) use markup::Markup;
 pub use markup::escape;
 pub use scene::{
     Bar, BarKind, Element, Exchange, ExchangeTarget, Fan, Fold, Highlight, Lane, LaneId, LaneOwner, Mark, MarkKind,

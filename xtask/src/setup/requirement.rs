@@ -51,6 +51,11 @@ pub const LINTERS: &[Requirement] = &[
 /// Required by the `live` suite.
 pub const SERVERS: &[Requirement] = &[
     Requirement {
+        name: "Python 3",
+        source: Source::Debian(&["python3"]),
+        is_installed: |shell| succeeds(cmd!(shell, "python3 --version")),
+    },
+    Requirement {
         name: "redis-server 7.0+",
         source: Source::Debian(&["redis-server"]),
         is_installed: |shell| succeeds(cmd!(shell, "redis-server --version")),

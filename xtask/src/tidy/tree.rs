@@ -7,7 +7,7 @@ use std::path::Path;
 use anyhow::Context;
 
 /// Generated files and tool metadata.
-const IGNORED: [&str; 4] = ["target", ".git", "node_modules", "web/dist"];
+const IGNORED: [&str; 6] = [".venv", "__pycache__", "target", ".git", "node_modules", "web/dist"];
 
 /// The workspace's text files, keyed by `/`-separated relative path.
 pub struct Tree {
@@ -63,7 +63,7 @@ fn walk(folder: &Path, prefix: &str, tree: &mut Tree) -> anyhow::Result<()> {
         let entry = entry?;
         let path = format!("{prefix}{}", entry.file_name().to_string_lossy());
         let kind = entry.file_type()?;
-        if IGNORED.contains(&path.as_str()) {
+        if IGNORED.iter().any(|ignored| Path::new(&path).ends_with(ignored)) {
             continue;
         }
         if kind.is_dir() {

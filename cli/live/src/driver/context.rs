@@ -10,7 +10,10 @@ use locklab_core::sim::Plan;
 use locklab_core::time::LocalTime;
 use locklab_core::wire::ClientId;
 use locklab_core::worker::{Input, Output};
+use rustix::process::Signal;
 
+use crate::adapter::client::AdapterClient;
+use crate::adapter::group::AdapterGroup;
 use crate::client::{RemoteClient, Setup};
 use crate::clock::source::ClockSource;
 use crate::error::LiveError;
@@ -27,6 +30,8 @@ pub struct LiveContext {
     setup: Setup,
     /// The client names, indexed by id.
     names: Vec<Arc<str>>,
+    /// Present if the user's program takes the place of Locklab's own client processes.
+    pub adapters: Option<AdapterGroup>,
     pub clients: Vec<LiveClient>,
     resource: Resource,
     /// Whether the lock sends its clients' time to Redis, so that their clocks need the server's epoch.
@@ -51,6 +56,7 @@ impl LiveContext {
         let resource = Resource::new(info.kind, info.guard, info.initial, info.cells.len());
         let sends_time = plan.topology.is_redis() && plan.lock.reads_clock();
         Ok(LiveContext {
+            adapters: None,
             program,
             sends_time,
             server_clock_offset: 0,
@@ -98,8 +104,17 @@ impl LiveContext {
         &mut self.clients[usize::from(client.0)]
     }
 
+    /// Returns a client's running adapter, if it has one, and its links.
+    pub fn adapter(&mut self, client: ClientId) -> Option<(&mut AdapterClient, &mut LiveClient)> {
+        Some((self.adapters.as_mut()?.client(client)?, &mut self.clients[usize::from(client.0)]))
+    }
+
     /// Starts an incarnation of a client.
     pub fn spawn(&mut self, client: ClientId, incarnation: u32, holds: u32) -> Result<(), LiveError> {
+        if let Some(adapters) = &mut self.adapters {
+            let index = usize::from(client.0);
+            return adapters.start(index, holds, &self.clients[index], &mut self.supervisor);
+        }
         // The first incarnations were started in advance.
         if incarnation == 1 && self.client(client).process.is_some() {
             return Ok(());
@@ -110,6 +125,7 @@ impl LiveContext {
 
     /// Kills a client process and closes its connections.
     pub fn kill(&mut self, client: ClientId) {
+        self.adapters.iter_mut().for_each(|adapters| adapters.kill(client));
         let client = self.client(client);
         client.process = None;
         client.pending.clear();
@@ -119,11 +135,18 @@ impl LiveContext {
 
     /// Pauses or resumes a client process.
     pub fn set_paused(&mut self, client: ClientId, paused: bool) -> Result<(), LiveError> {
+        if let Some((adapter, _)) = self.adapter(client) {
+            adapter.process.signal(if paused { Signal::STOP } else { Signal::CONT });
+            return Ok(());
+        }
         self.client(client).process()?.set_paused(paused)
     }
 
     /// Passes an optional input to a client and returns its next output.
     pub fn drive(&mut self, client: ClientId, now: LocalTime, input: Option<Input>) -> Result<Output, LiveError> {
+        if let Some((adapter, proxy)) = self.adapter(client) {
+            return Ok(adapter.drive(proxy, now, input));
+        }
         let start = Instant::now();
         let now = if self.sends_time { LocalTime { wall: now.wall + self.epoch(), ..now } } else { now };
         let client = self.client(client);

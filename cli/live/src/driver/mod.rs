@@ -277,7 +277,7 @@ fn run_on_service(
     run_attempt(plan, backend, spec, &max_lag, Environment::Servers { servers: name, clock })
 }
 
-fn current_executable() -> Result<PathBuf, LiveError> {
+pub fn current_executable() -> Result<PathBuf, LiveError> {
     env::current_exe().map_err(LiveError::system(SystemOperation::FindExecutable))
 }
 

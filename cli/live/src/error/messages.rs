@@ -74,6 +74,13 @@ impl LiveError {
                 lag_ms,
                 tolerance_ms
             ),
+            Self::Late { lag_ms, tolerance_ms } => tr!(
+                "this machine is too busy: it lagged by {lag_ms} ms, but this TTL tolerates only {tolerance_ms} ms",
+                "本机负载过高：滞后 {lag_ms} 毫秒，而该 TTL 只能容忍 {tolerance_ms} 毫秒",
+                lag_ms,
+                tolerance_ms
+            ),
+            Self::Adapter { problem, log } => problem.message(log),
             Self::Internal(cause) => tr!("the live run failed: {cause}", "真实运行失败：{cause}", cause),
         }
     }
@@ -104,6 +111,10 @@ impl LiveError {
                 super::redis::reply_hint(reply).or_else(|| sqlstate_hint(reply.split(' ').next()?))?
             }
             Self::Incompatible { reason, .. } => reason.message_and_hint().1,
+            Self::Late { .. } => {
+                tr!("use a longer TTL, or retry when the machine is idle", "请使用更长的 TTL，或在机器空闲时重试")
+            }
+            Self::Adapter { problem, .. } => problem.hint(),
             Self::TempFile { .. } => {
                 tr!("set TMPDIR to a writable directory with free space", "请将 TMPDIR 设为可写且有剩余空间的目录")
             }

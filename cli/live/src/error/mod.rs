@@ -1,5 +1,7 @@
 //! Errors of live runs. Their user-facing text is in [`messages`].
 
+mod adapter;
+pub use adapter::AdapterProblem;
 mod messages;
 mod redis;
 mod tls;
@@ -106,6 +108,20 @@ pub enum LiveError {
         /// Whether the run could use the virtual clock instead.
         supports_virtual_clock: bool,
     },
+    /// The driver was late in every attempt to run a real program.
+    Late {
+        /// The maximum lag of the last attempt.
+        lag_ms: u64,
+        /// The lag that the TTL allows.
+        tolerance_ms: u64,
+    },
+    /// A user's adapter broke the protocol.
+    Adapter {
+        /// What it did.
+        problem: AdapterProblem,
+        /// The last lines of its other output.
+        log: String,
+    },
     /// The driver or one of its processes reached an unexpected state.
     Internal(String),
 }
@@ -116,7 +132,13 @@ impl LiveError {
         if let LiveError::Incompatible { reason: Incompatibility::Redis(problem), .. } = self {
             return problem.is_bad_input();
         }
-        matches!(self, LiveError::NotApplicable(_) | LiveError::InvalidUrl(..) | LiveError::InvalidPem { .. })
+        matches!(
+            self,
+            LiveError::NotApplicable(_)
+                | LiveError::Adapter { .. }
+                | LiveError::InvalidUrl(..)
+                | LiveError::InvalidPem { .. }
+        )
     }
 
     pub(crate) fn system(operation: SystemOperation) -> impl FnOnce(io::Error) -> LiveError {

@@ -3,6 +3,7 @@
 pub mod ports;
 pub mod server;
 pub mod supervisor;
+pub mod tree;
 
 use std::fs;
 use std::path::Path;

@@ -9,9 +9,10 @@ use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, Command, Stdio};
 
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::{Signal, kill_process};
 use serde::{Deserialize, Serialize};
 
+use super::tree;
 use crate::error::{LiveError, SystemOperation};
 use crate::postgres::schema::Schema;
 use crate::redis::external::cleanup::RunKeys;
@@ -33,6 +34,11 @@ pub enum CleanupItem {
         /// The start time in clock ticks, which guards against pid reuse.
         started: Option<u64>,
     },
+    /// A [reaper](tree) and all its descendants.
+    Tree {
+        id: u32,
+        started: Option<u64>,
+    },
 }
 
 impl CleanupItem {
@@ -41,15 +47,22 @@ impl CleanupItem {
         CleanupItem::Process { id, started: start_time(id) }
     }
 
+    /// Identifies a running reaper.
+    pub fn tree(id: u32) -> CleanupItem {
+        CleanupItem::Tree { id, started: start_time(id) }
+    }
+
     fn remove(&self) {
         match self {
+            CleanupItem::Tree { id, started } if start_time(*id) == *started => tree::kill_tree(*id),
+            CleanupItem::Tree { .. } => {}
             // The run may have removed it already.
             CleanupItem::Directory(dir) => drop(fs::remove_dir_all(dir)),
             // If the server is unreachable, the user can run the printed cleanup command.
             CleanupItem::Keys(keys) => keys.remove(),
             CleanupItem::Schema(schema) => drop(schema.remove()),
             CleanupItem::Process { id, started } => {
-                let process = i32::try_from(*id).ok().and_then(Pid::from_raw);
+                let process = tree::pid(*id);
                 if let Some(process) = process.filter(|_| start_time(*id) == *started) {
                     // The process may have just exited.
                     let _ = kill_process(process, Signal::KILL);
@@ -111,10 +124,7 @@ pub fn supervise(pipe: impl io::Read) {
 
 /// Returns a process's start time in clock ticks since boot, or `None` if `/proc` has no entry for it.
 fn start_time(id: u32) -> Option<u64> {
-    let stat = fs::read_to_string(format!("/proc/{id}/stat")).ok()?;
-    // The second field is the parenthesized program name, which can contain spaces and parentheses.
-    let (_, fields) = stat.rsplit_once(')')?;
-    fields.split_whitespace().nth(19)?.parse().ok()
+    tree::stat(id)?.get(19)?.parse().ok()
 }
 
 #[cfg(test)]

@@ -7,3 +7,4 @@ pub mod mesh;
 pub mod relay;
 pub mod resource;
 pub mod resp;
+pub mod sessions;

@@ -11,7 +11,9 @@ use std::time::Duration;
 
 use locklab_core::history::{KeyChange, Outcome};
 use locklab_core::resource::ResourceRequest;
-use locklab_core::sim::{Backend, Call, Delivery, Executed, FailoverStep, NodeContext, RecordChange, Response};
+use locklab_core::sim::{
+    Backend, Call, Delivery, Executed, FailoverStep, NodeContext, ProgramView, RecordChange, Response,
+};
 use locklab_core::time::{LocalTime, Span, Time};
 use locklab_core::wire::{ClientId, Command, NodeId, Records, Reply, RequestId};
 use locklab_core::worker::{Input, Output};
@@ -234,6 +236,15 @@ impl Backend for RedisBackend {
 
     delegate_to_context!();
 
+    fn runs_programs(&self) -> bool {
+        self.context.adapters.is_some()
+    }
+
+    fn wait_for_programs(&mut self, until: Time, views: &[ProgramView]) -> Result<Option<(ClientId, Time)>, LiveError> {
+        let LiveContext { adapters, clients, clock, .. } = &mut self.context;
+        adapters.as_mut().map_or(Ok(None), |adapters| adapters.wait(until, views, clients, clock))
+    }
+
     fn advance_to(&mut self, now: Time) -> Result<Time, LiveError> {
         if let Some(heartbeat) = &self.heartbeat {
             heartbeat.sleep(self.context.clock.time_until(now))?;
@@ -293,6 +304,9 @@ impl Backend for RedisBackend {
     }
 
     fn disconnect(&mut self, at: NodeContext<'_>, client: ClientId) -> Result<Executed, LiveError> {
+        if let Some((adapter, proxy)) = self.context.adapter(client) {
+            adapter.sessions.reset(proxy, at.node);
+        }
         let node = at.node;
         if self.sentinels(node).is_some() {
             return Ok(Executed::default());

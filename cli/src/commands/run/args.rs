@@ -27,6 +27,12 @@ pub struct RunArgs {
     pub runs: u32,
     #[command(flatten)]
     pub live: LiveArgs,
+    /// Run real code in place of the scenario's lock: the shell command that starts your adapter (see locklab init).
+    #[arg(long, value_name = "COMMAND", group = "live_run", conflicts_with_all = ["locks", "redis", "postgres", "open"])]
+    pub exec: Option<String>,
+    /// The number of independent Redis nodes for --exec [default: from the scenario].
+    #[arg(long, allow_hyphen_values = true, value_name = "N", requires = "exec", value_parser = integer_in::<u8>(1..=15))]
+    pub nodes: Option<u8>,
     /// Open the last run in the web UI, and serve it until interrupted.
     #[arg(long)]
     pub open: bool,

@@ -22,7 +22,10 @@ use crate::runner::{RunMode, nothing_tested};
 pub fn run(args: &RunArgs, language: Language) -> Result<Exit, CliError> {
     let output = Output::new(&args.output)?;
     let server = args.open.then(|| PageServer::bind(PageServer::FREE_LOCAL_PORT)).transpose()?;
-    let mode = RunMode::new(&args.live, language)?;
+    let mode = match &args.exec {
+        Some(command) => RunMode::program(command, args.nodes, &args.live)?,
+        None => RunMode::new(&args.live, language)?,
+    };
     let (cases, batch) = load_cases(args)?;
     let mut reporter = Reporter::new(output, &args.output, batch, mode.replay_flags(), language)?;
     let mut server_errors = ServerErrors::default();
@@ -74,7 +77,8 @@ fn load_cases(args: &RunArgs) -> Result<(Vec<Case>, Batch), CliError> {
     let embedded = collect_all(sources.into_iter().map(|source| lock_file::embed_each(source, &args.locks)))?;
     let cases = collect_all(embedded.iter().flatten().map(|(source, lock_names)| {
         let loaded = LoadedScenario::new(source, overrides.clone(), lock_names)?;
-        Ok(Case { locks: loaded.locks(lock_names)?, loaded })
+        let locks = if args.exec.is_some() { vec![LockSpec::program(1, false)] } else { loaded.locks(lock_names)? };
+        Ok(Case { locks, loaded })
     }))?;
     let locks = cases.iter().flat_map(|case| &case.locks);
     let batch = Batch {

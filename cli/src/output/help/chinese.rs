@@ -6,6 +6,7 @@ const EXAMPLES: &str = "示例：
   locklab run expiry/gc-pause                   查看 GC 暂停如何导致丢失更新
   locklab list scenarios                        列出内置场景
   locklab explain token-lua                     了解一把锁的原理和失效条件
+  locklab review --exec 'python3 adapter.py'    查找你自己的锁代码中的缺陷
   locklab explore expiry/gc-pause --lock FILE   对自定义锁进行模型检查";
 
 /// The key of a positional argument. Each command has at most one.
@@ -21,6 +22,8 @@ fn about(command: &str) -> Option<&'static str> {
     Some(match command {
         "locklab" => "对分布式锁进行模拟和模型检查",
         "run" => "运行场景并报告安全性违例",
+        "review" => "查找锁的缺陷：内置锁、锁定义或你自己的代码",
+        "init" => "生成用于评审的适配器或锁定义模板",
         "replay" => "根据重放码复现一次运行",
         "compare" => "对比各种锁及替代方案对每种故障的容忍能力",
         "advise" => "根据使用场景推荐锁或替代方案",
@@ -47,6 +50,24 @@ fn arg_help(command: &str, flag: &str) -> Option<&'static str> {
         ("run", "runs") => "每项运行重复 N 次；与 --seed 同用时种子逐次加一",
         ("run", "open") => "在网页界面中打开最后一次运行，并持续提供服务直到中断",
         ("replay", POSITIONAL) => "报告末尾的重放码（L1-...）",
+
+        ("run", "exec") => "用真实代码代替场景中的锁：启动适配器的 shell 命令（见 locklab init）",
+        ("run", "nodes") => "--exec 使用的独立 Redis 节点数（默认：由场景决定）",
+        ("review", POSITIONAL) => "在模拟器中评审的内置锁或 .lock 文件",
+        ("review", "exec") => "改为评审真实代码：启动适配器的 shell 命令（见 locklab init）",
+        ("review", "ttl") => "租约时长（默认：锁自身的默认值；使用 --exec 时为 2s）",
+        ("review", "work") => "临界区的耗时（默认：TTL 的四分之一）",
+        ("review", "nodes") => "多数派锁的独立 Redis 节点数",
+        ("review", "replicas") => "每项试验中的副本数，用于使用 WAIT 的锁",
+        ("review", "set") => "设置模拟锁的参数，如 timeout=1s（可重复）",
+        ("review", "accept") => "不因这些 ID 对应的问题而失败",
+        ("review", "only") => "只运行这些试验，如 release-1/pause、release-1 或 pause",
+        ("review", "server-binary") => "--exec 启动的 redis-server 或 valkey-server（默认：在 PATH 中查找）",
+        ("review", "threads") => "同时运行的试验数（默认：每个 CPU 一项；使用 --exec 时为 12）",
+        ("review", "output") => "写入此文件而不是标准输出（可重复，以输出多种格式）",
+        ("review", "verbose") => "同时显示固有局限和已接受缺陷的时间线",
+        ("init", POSITIONAL) => "适配器的语言；definition 表示 .lock 文件",
+        ("init", "dir") => "写入的目录；不会覆盖已有文件",
 
         ("compare", POSITIONAL) => "在此场景中对比各锁，而不使用标准故障模式",
         ("compare", "all") => "显示所有方案与所有故障模式的完整矩阵",

@@ -7,7 +7,7 @@ use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 use super::{Options, messages};
 
 /// Converts a run to a test case. The class name is the scenario and the test name is the lock.
-pub fn test_case(result: &RunResult, options: &Options) -> TestCase {
+pub(super) fn test_case(result: &RunResult, options: &Options) -> TestCase {
     let join = |texts: &[Text], separator| {
         let parts: Vec<&str> = texts.iter().map(|text| text.in_language(options.language)).collect();
         strip_noncharacters(&parts.join(separator))
@@ -40,7 +40,7 @@ pub fn render(cases: Vec<TestCase>) -> String {
 }
 
 /// Removes the two noncharacters that XML forbids. `quick_junit` removes only control characters.
-fn strip_noncharacters(text: &str) -> String {
+pub fn strip_noncharacters(text: &str) -> String {
     text.replace(['\u{fffe}', '\u{ffff}'], "")
 }
 

@@ -5,7 +5,7 @@ mod full;
 pub use full::cause_and_timeline;
 
 mod json;
-mod junit;
+pub mod junit;
 
 mod messages;
 pub use messages::property_list;

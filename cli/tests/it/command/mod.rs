@@ -9,6 +9,7 @@ mod explore;
 mod readme;
 mod replay;
 mod report;
+mod review;
 mod risk;
 mod shards;
 mod shrink;

@@ -1,7 +1,8 @@
 //! Loads a scenario, applies overrides and selects the locks to run.
 
-use super::{Outcome, PreparedRun, RunResult, ScenarioSource, Timing};
+use super::{CheckedRun, ExpectationResult, Outcome, PreparedRun, RunResult, ScenarioSource, Timing};
 use crate::api::Error;
+use crate::history::History;
 use crate::i18n::Text;
 use crate::locks::{self, LockSpec};
 use crate::replay::{ChoiceSpec, Override};
@@ -114,6 +115,41 @@ impl LoadedScenario {
             Ok(prepared) => Ok(prepared.finish(prepared.simulate(sim::MAX_STEPS)?, Timing::Deterministic)),
             Err(error) => Ok(self.not_applicable(lock, error.reason)),
         }
+    }
+
+    /// Checks the history of a real program that took the place of the scenario's lock, or reports why there is none.
+    ///
+    /// As for any substituted lock, only a plain `[expect]` table applies. There is no replay code.
+    pub fn program_result(&self, history: Result<History, Text>) -> RunResult {
+        let outcome = match history {
+            Ok(history) => {
+                let document: toml_edit::DocumentMut = self.text.parse().unwrap_or_default();
+                let is_plain =
+                    document.get("expect").is_some_and(|table| table.get("broken").or(table.get("happens")).is_some());
+                let plain =
+                    self.scenario.expectations.iter().find(|expectation| expectation.lock == self.scenario.lock.kind);
+                let mut run = CheckedRun { timing: Timing::WallClock, ..CheckedRun::new(history) };
+                run.expectation = self.compare_with(plain.filter(|_| is_plain && self.overrides.is_empty()), &run);
+                Outcome::Checked(Box::new(run))
+            }
+            Err(reason) => Outcome::NotApplicable { reason, expected_to_run: false },
+        };
+        self.result(&LockSpec::program(1, false), outcome)
+    }
+
+    pub(super) fn compare_with(&self, expectation: Option<&Expectation>, run: &CheckedRun) -> ExpectationResult {
+        if self.scenario.expectations.is_empty() {
+            return ExpectationResult::Absent;
+        }
+        let Some(mut expectation) = expectation.cloned() else {
+            return ExpectationResult::Skipped;
+        };
+        if run.timing == Timing::WallClock {
+            // Expected metrics are exact values, which real timing cannot reproduce.
+            expectation.totals.clear();
+        }
+        let differences = expectation.compare(&run.report, &run.history).differences;
+        if differences.is_empty() { ExpectationResult::Met } else { ExpectationResult::Unmet(differences) }
     }
 
     /// Returns the result for a lock that is incompatible with this scenario.

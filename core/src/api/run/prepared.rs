@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{CheckedRun, ExpectationResult, LoadedScenario, Outcome, RunResult, Timing, counterfactual};
+use super::{CheckedRun, LoadedScenario, Outcome, RunResult, Timing, counterfactual};
 use crate::history::History;
 use crate::i18n::Text;
 use crate::locks::LockSpec;
@@ -47,7 +47,7 @@ impl<'a> PreparedRun<'a> {
     pub fn finish(&self, history: History, timing: Timing) -> RunResult {
         let mut run = CheckedRun { timing, ..CheckedRun::new(history) };
         counterfactual::add_conditions(&mut run, self.loaded, &self.plan, &self.choices);
-        run.expectation = self.compare_with_expectation(&run);
+        run.expectation = self.loaded.compare_with(self.loaded.expectation(self.lock), &run);
         run.replay_code = Some(ReplayCode {
             scenario: self.loaded.source.reference(),
             lock: self.lock.name.to_string(),
@@ -61,21 +61,6 @@ impl<'a> PreparedRun<'a> {
     /// Returns the result for a run that the backend does not support. This does not count as a failure.
     pub fn skip(&self, reason: Text) -> RunResult {
         self.loaded.result(self.lock, Outcome::NotApplicable { reason, expected_to_run: false })
-    }
-
-    fn compare_with_expectation(&self, run: &CheckedRun) -> ExpectationResult {
-        if self.loaded.scenario.expectations.is_empty() {
-            return ExpectationResult::Absent;
-        }
-        let Some(mut expectation) = self.loaded.expectation(self.lock).cloned() else {
-            return ExpectationResult::Skipped;
-        };
-        if run.timing == Timing::WallClock {
-            // Expected metrics are exact values, which real timing cannot reproduce.
-            expectation.totals.clear();
-        }
-        let differences = expectation.compare(&run.report, &run.history).differences;
-        if differences.is_empty() { ExpectationResult::Met } else { ExpectationResult::Unmet(differences) }
     }
 
     /// Wall-clock histories never repeat, so their replay codes use the checksum of the equivalent simulation, or a

@@ -24,20 +24,7 @@ pub fn html(history: &History, report: &Report, explanation: &Explanation, langu
     let narrow = Options { width: 380, prefix: "narrow-".into(), ..wide.clone() };
     let localize = |text: &Text| text.in_language(language).to_owned();
     let title = localize(&scene.title);
-    let mut page = Markup::default();
-    page.raw("<!doctype html>\n");
-    page.open("html", &[("lang", &language.tag())]);
-    page.open("head", &[]);
-    page.raw("<meta charset=\"utf-8\">\n<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n");
-    page.raw("<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'\">\n");
-    page.text("title", &[], &format!("{title} ({})", scene.lock));
-    page.raw("<style>\n");
-    page.raw(STYLE);
-    page.raw(include_str!("page.css"));
-    page.raw("</style>\n");
-    page.close();
-    page.open("body", &[]);
-    page.open("main", &[]);
+    let mut page = open_page(&format!("{title} ({})", scene.lock), "", language);
     page.text("h1", &[], &title);
     let subtitle = format!(
         "{} · {} · {}",
@@ -64,6 +51,26 @@ pub fn html(history: &History, report: &Report, explanation: &Explanation, langu
     page.raw(include_str!("page.js"));
     page.raw("</script>\n");
     page.finish()
+}
+
+/// Starts a self-contained document, up to its open `main` element. `style` is added to the common style sheet.
+pub(crate) fn open_page(title: &str, style: &str, language: Language) -> Markup {
+    let mut page = Markup::default();
+    page.raw("<!doctype html>\n");
+    page.open("html", &[("lang", &language.tag())]);
+    page.open("head", &[]);
+    page.raw("<meta charset=\"utf-8\">\n<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n");
+    page.raw("<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'\">\n");
+    page.text("title", &[], title);
+    page.raw("<style>\n");
+    page.raw(STYLE);
+    page.raw(include_str!("page.css"));
+    page.raw(style);
+    page.raw("</style>\n");
+    page.close();
+    page.open("body", &[]);
+    page.open("main", &[]);
+    page
 }
 
 fn verdict(page: &mut Markup, history: &History, report: &Report, language: Language) {

@@ -1,0 +1,68 @@
+//! Learns from three short runs how a program stores its lock, and whether it issues fencing tokens.
+
+use std::thread;
+
+use locklab_core::history::{ClientEvent, EventKind, LockEvent};
+use locklab_core::i18n::Text;
+use locklab_core::locks::{HolderRule, Trial, infer_holder_rule};
+use locklab_core::scenario::Scenario;
+use locklab_core::sim::Plan;
+
+use crate::error::LiveError;
+
+const HOLDER: &str = "title = 'calibration'\nuntil = '4s'\n[lock]\nkind = 'token-lua'\nttl = '2s'\nwait = '4s'\n\
+    [[client]]\nname = 'A'\nwork = '500ms'\n";
+const WAITER: &str = "[[client]]\nname = 'B'\nstarts = '200ms'\nwork = '200ms'\nwhen_refused = 'retry'\n";
+const CRASH: &str = "[[fault]]\ncrash = 'A'\nat = 'A.acquired + 100ms'\n";
+
+/// What the checker must know about a program.
+#[derive(Clone, Debug)]
+pub struct Calibration {
+    /// The holder rule, or the reason why there is none.
+    rule: Result<HolderRule, Text>,
+    pub issues_fencing_tokens: bool,
+}
+
+impl Calibration {
+    /// The calibration of the calibration runs themselves.
+    pub const NONE: Calibration = Calibration { rule: Ok(HolderRule::NoHolder), issues_fencing_tokens: false };
+
+    /// Runs a lone client, a handover and a takeover after a crash, with the key and the servers of `scenario`.
+    pub fn measure(
+        scenario: &Scenario,
+        run: impl Fn(&Scenario) -> Result<Trial, LiveError> + Sync,
+    ) -> Result<Calibration, LiveError> {
+        let trial = |parts: usize| {
+            let text = [HOLDER, WAITER, CRASH][..parts].concat();
+            let mut trial = Scenario::parse("calibration", &text).expect("the calibration scenarios are valid");
+            trial.lock.keys.clone_from(&scenario.lock.keys);
+            trial.servers.topology.clone_from(&scenario.servers.topology);
+            run(&trial)
+        };
+        let trials = thread::scope(|scope| {
+            let threads = [1, 2, 3].map(|parts| scope.spawn(move || trial(parts)));
+            threads
+                .into_iter()
+                .map(|thread| thread.join().expect("a calibration run panicked"))
+                .collect::<Result<Vec<_>, _>>()
+        })?;
+        let issues_fencing_tokens = trials[0].history.events.iter().any(|event| {
+            let EventKind::Client { event: ClientEvent::Lock { event, .. }, .. } = &event.kind else { return false };
+            matches!(event, LockEvent::Acquired { token: Some(_), .. })
+        });
+        Ok(Calibration { rule: infer_holder_rule(&trials), issues_fencing_tokens })
+    }
+
+    /// Makes a plan track the program's holders, or marks them as unknown.
+    pub fn apply(&self, plan: &mut Plan) {
+        match &self.rule {
+            Ok(rule) => plan.holder_rules[0] = rule.clone(),
+            Err(reason) => plan.header.locks[0].untracked = Some(reason.clone()),
+        }
+        if let HolderRule::Entries(rule) = &mut plan.holder_rules[0] {
+            // If the program stores the start of its lease, the lease ends one TTL of this run later.
+            let stores_start = rule.layouts.iter_mut().filter(|layout| layout.expiry_offset != 0);
+            stores_start.for_each(|layout| layout.expiry_offset = plan.params[0].ttl.0.cast_signed());
+        }
+    }
+}

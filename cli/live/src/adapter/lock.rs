@@ -1,0 +1,143 @@
+//! Presents an adapter to the ordinary worker as a lock client, and tells which call a Redis command belongs to.
+
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::rc::Rc;
+use std::sync::Arc;
+
+use locklab_core::history::{LockEvent, LockFailure, Phase, Token};
+use locklab_core::locks::{Input, LockClient, Output};
+use locklab_core::time::{LocalTime, Span};
+use locklab_core::wire::Command;
+
+use super::protocol::{self, Answer, Message};
+
+/// The `wait_ms` that stands for an unlimited wait.
+const LONGEST_WAIT: Span = Span::from_secs(3_600);
+
+/// The calls of one adapter. The worker and the driver each have a clone.
+#[derive(Clone, Debug)]
+pub struct AdapterLock(Rc<RefCell<Calls>>);
+
+#[derive(Debug, Default)]
+struct Calls {
+    name: Arc<str>,
+    ttl: Span,
+    /// The request that has yet to be written.
+    request: Option<String>,
+    /// The call in progress.
+    pending: Option<Phase>,
+    /// The latest call.
+    latest: Option<Phase>,
+    is_held: bool,
+    is_lost: bool,
+    /// How a request of the call in progress went unanswered, if one did.
+    transport_failure: Option<LockFailure>,
+    events: VecDeque<LockEvent>,
+    /// The phase of each distinct command since the acquire began, and the addresses that it was sent to.
+    commands: BTreeMap<Arc<Command>, (Phase, BTreeSet<usize>)>,
+}
+
+impl AdapterLock {
+    pub fn new(name: Arc<str>, ttl: Span) -> AdapterLock {
+        AdapterLock(Rc::new(RefCell::new(Calls { name, ttl, ..Calls::default() })))
+    }
+
+    /// Returns the request to send to the adapter, if the worker has made a call.
+    pub fn take_request(&self) -> Option<String> {
+        self.0.borrow_mut().request.take()
+    }
+
+    /// Notes that a request got no reply. If the current call ends in an error, that is taken to be the reason.
+    pub fn request_failed(&self, failure: LockFailure) {
+        self.0.borrow_mut().transport_failure = Some(failure);
+    }
+
+    /// Turns a message from the adapter into the lock's next event.
+    pub fn receive(&self, message: Message) {
+        let calls = &mut *self.0.borrow_mut();
+        match message {
+            Message::Ready => {}
+            Message::Lost if calls.is_lost => {}
+            Message::Lost => {
+                calls.is_lost = true;
+                calls.events.extend(calls.is_held.then_some(LockEvent::Lost));
+            }
+            Message::Answer(answer) => calls.finish(answer),
+        }
+    }
+
+    /// Returns the purpose of a command that has just arrived at an address.
+    ///
+    /// That is normally the call in progress, or renewal while the lock is held. But a library can return before it
+    /// has reached every node, and its watchdog can overlap the release.
+    pub fn phase_of(&self, command: &Arc<Command>, address: usize) -> Phase {
+        let calls = &mut *self.0.borrow_mut();
+        let current = if calls.is_held { Phase::Renew } else { calls.latest.unwrap_or(Phase::Acquire) };
+        let name = command.name();
+        let phase = match calls.commands.get(command) {
+            _ if name.ends_with("SUBSCRIBE") => Phase::Acquire,
+            Some((Phase::Acquire, addresses))
+                if calls.pending.is_none() && calls.is_held && !addresses.contains(&address) =>
+            {
+                Phase::Acquire
+            }
+            // A plain read or a transaction's frame can be part of both a renewal and a release.
+            Some((Phase::Renew, _)) if calls.pending.is_none() || command.args().len() > 2 => Phase::Renew,
+            _ => current,
+        };
+        let known = calls.commands.entry(command.clone()).or_insert((phase, BTreeSet::new()));
+        known.0 = phase;
+        known.1.insert(address);
+        phase
+    }
+}
+
+impl Calls {
+    fn start(&mut self, phase: Phase, event: LockEvent, request: String) {
+        (self.pending, self.latest, self.request) = (Some(phase), Some(phase), Some(request));
+        (self.is_held, self.is_lost, self.transport_failure) = (false, false, None);
+        self.events.push_back(event);
+    }
+
+    fn finish(&mut self, answer: Answer) {
+        let is_acquire = self.pending.take() == Some(Phase::Acquire);
+        self.is_held = is_acquire && matches!(answer, Answer::Succeeded { .. });
+        let failure = |error: String| self.transport_failure.clone().unwrap_or(LockFailure::Error(error.into()));
+        self.events.push_back(match (is_acquire, answer) {
+            (true, Answer::Succeeded { fence }) => {
+                LockEvent::Acquired { token: fence.map(Token::Fencing), valid_for: None }
+            }
+            (true, Answer::Failed) => LockEvent::AcquireFailed { reason: LockFailure::Held },
+            (true, Answer::Error(error)) => LockEvent::AcquireFailed { reason: failure(error) },
+            (false, Answer::Succeeded { .. }) => LockEvent::Released,
+            (false, Answer::Failed) => LockEvent::ReleaseFailed { reason: LockFailure::NotHolder },
+            (false, Answer::Error(error)) => LockEvent::ReleaseFailed { reason: failure(error) },
+        });
+        // A library can report the loss before its acquire returns.
+        self.events.extend((self.is_held && self.is_lost).then_some(LockEvent::Lost));
+    }
+}
+
+impl LockClient for AdapterLock {
+    fn handle(&mut self, _now: LocalTime, input: Input) {
+        let calls = &mut *self.0.borrow_mut();
+        match input {
+            Input::Acquire { wait, ttl } => {
+                let request = protocol::acquire(&calls.name, ttl.unwrap_or(calls.ttl), wait.unwrap_or(LONGEST_WAIT));
+                calls.commands.clear();
+                calls.start(Phase::Acquire, LockEvent::Acquiring, request);
+            }
+            Input::Release => calls.start(Phase::Release, LockEvent::Releasing, protocol::release()),
+            Input::Check => {
+                calls.events.push_back(LockEvent::OwnershipChecked { is_owner: calls.is_held && !calls.is_lost })
+            }
+            // The program has its own sockets and timers, and scenarios with other calls are rejected.
+            _ => {}
+        }
+    }
+
+    fn poll(&mut self) -> Output {
+        self.0.borrow_mut().events.pop_front().map_or(Output::Wait { until: None }, Output::Event)
+    }
+}

@@ -1,0 +1,101 @@
+//! Resolves a scenario for a real program, and rejects what the adapter protocol cannot express.
+
+use locklab_core::history::{Machine, MessageFault};
+use locklab_core::i18n::Text;
+use locklab_core::locks::LockSpec;
+use locklab_core::scenario::{FaultKind, ResourceHome, Scenario, Topology};
+use locklab_core::sim::{self, Plan};
+use locklab_core::time::{Span, Time};
+use locklab_core::tr;
+use locklab_core::worker::Step;
+
+use super::calibration::Calibration;
+use crate::error::LiveError;
+
+/// Returns the number of independent nodes that a program locks on.
+pub fn node_count(scenario: &Scenario) -> u8 {
+    match scenario.servers.topology {
+        Some(Topology::Independent { nodes }) => nodes,
+        _ => 1,
+    }
+}
+
+/// Builds the plan in which a program replaces the scenario's lock.
+pub fn plan(scenario: &Scenario, calibration: &Calibration) -> Result<Plan, LiveError> {
+    let lock = LockSpec::program(node_count(scenario), calibration.issues_fencing_tokens);
+    let mut plan = Plan::new(scenario, &lock).map_err(|error| LiveError::NotApplicable(error.reason))?;
+    if let Some(feature) = unsupported(scenario, &plan) {
+        return Err(LiveError::NotApplicable(tr!(
+            "--exec does not support {feature}",
+            "--exec 不支持{feature}",
+            feature
+        )));
+    }
+    calibration.apply(&mut plan);
+    plan.until = plan.until.or_else(|| Some(time_limit(&plan)));
+    Ok(plan)
+}
+
+fn unsupported(scenario: &Scenario, plan: &Plan) -> Option<Text> {
+    let has_other_calls = |steps: &[Step]| {
+        let calls =
+            steps.iter().filter(|step| matches!(step, Step::Lock { .. } | Step::Unlock { .. } | Step::Extend { .. }));
+        calls.zip([Step::lock(0), Step::unlock(0)].iter().cycle()).any(|(call, expected)| call != expected)
+    };
+    let reaches_inside = |kind: &FaultKind| match kind {
+        FaultKind::ClockJump { machine, .. } | FaultKind::ClockDrift { machine, .. } => {
+            matches!(machine, Machine::Client(_))
+        }
+        other => matches!(other, FaultKind::StarveRenewal { .. }),
+    };
+    let features = [
+        (plan.params.len() > 1, tr!("several locks", "多把锁")),
+        (plan.has_threads(), tr!("several clients in one process", "同一进程中的多个客户端")),
+        (plan.replication.is_automatic(), tr!("Sentinel or Cluster", "哨兵或集群")),
+        (
+            scenario.resource.home != ResourceHome::Dedicated,
+            tr!("a resource on the lock's server", "位于锁服务器上的资源"),
+        ),
+        (
+            scenario.clients.iter().any(|client| has_other_calls(&client.steps)),
+            tr!("lock calls other than alternating `lock` and `unlock`", "除交替的 `lock` 和 `unlock` 之外的锁调用"),
+        ),
+        (
+            plan.faults.iter().any(|fault| reaches_inside(&fault.kind))
+                || plan.clients.iter().any(|client| client.clock.drift_ppm() != 0),
+            tr!(
+                "faults in a client's timers or clock, other than a fixed offset",
+                "客户端定时器或时钟的故障（固定偏移除外）"
+            ),
+        ),
+    ];
+    features.into_iter().find_map(|(is_used, feature)| is_used.then_some(feature))
+}
+
+/// Returns a time by which all clients could have worked one after another, all faults have ended and a waiter has run
+/// out of patience. A program can wait for ever, and only this limit ends such a run.
+fn time_limit(plan: &Plan) -> Time {
+    let work = plan.clients.iter().map(|client| {
+        let steps = client.worker.steps.iter().map(|step| if let Step::Work(span) = step { span.0 } else { 0 });
+        steps.sum::<u64>().max(client.worker.every.0).saturating_mul(client.worker.runs.into())
+    });
+    let faults = plan.faults.iter().map(|fault| fault.at.delay.0 + fault_duration(&fault.kind).map_or(0, Span::micros));
+    let start = plan.clients.iter().map(|client| client.starts).max().unwrap_or(Time::START);
+    start + Span(work.chain(faults).fold(0, u64::saturating_add)) + sim::idle_limit(plan.header.within)
+}
+
+fn fault_duration(kind: &FaultKind) -> Option<Span> {
+    match *kind {
+        FaultKind::Pause { duration, .. }
+        | FaultKind::Crash { restart: duration, .. }
+        | FaultKind::Down { restart: duration, .. }
+        | FaultKind::Partition { duration, .. }
+        | FaultKind::SilentPartition { duration, .. }
+        | FaultKind::RefuseWrites { duration, .. }
+        | FaultKind::Slow { duration, .. } => duration,
+        FaultKind::Failover { after: span, .. } | FaultKind::Message { fault: MessageFault::Delayed(span), .. } => {
+            Some(span)
+        }
+        _ => None,
+    }
+}

@@ -1,0 +1,185 @@
+//! One running adapter: its pipes, its log and its signals.
+
+use std::collections::VecDeque;
+use std::ffi::OsString;
+use std::io::{self, BufRead, BufReader, PipeReader, Read, Write};
+use std::os::fd::{AsFd, BorrowedFd};
+use std::os::unix::process::CommandExt;
+use std::process::{Child, ChildStdin, Command, Stdio};
+
+use rustix::process::{Pid, Signal, kill_process_group};
+
+use super::protocol::{self, Answer, Message, excerpt};
+use crate::driver::current_executable;
+use crate::error::{AdapterProblem, LiveError, SystemOperation};
+use crate::process::supervisor::{CleanupItem, Supervisor};
+use crate::process::tree::{self, EXITED, STARTED};
+
+const MAX_OUTPUT_MEGABYTES: u64 = 4;
+const LOG_LINES: usize = 12;
+
+/// An adapter process. It and all its descendants are killed on drop.
+#[derive(Debug)]
+pub struct AdapterProcess {
+    reaper: Child,
+    group: Option<Pid>,
+    stdin: ChildStdin,
+    stdout: Lines,
+    stderr: Lines,
+    log: VecDeque<String>,
+    /// Whether a request has not been answered yet.
+    is_busy: bool,
+}
+
+impl AdapterProcess {
+    /// Starts a shell command in the current directory.
+    pub fn start(
+        command: &str,
+        environment: Vec<(&str, OsString)>,
+        supervisor: &mut Supervisor,
+    ) -> Result<AdapterProcess, LiveError> {
+        let mut helper = Command::new(current_executable()?);
+        helper.args([tree::SUBCOMMAND, command]).envs(environment).process_group(0).stdin(Stdio::piped());
+        let mut spawn = || {
+            let ((stdout, output), (stderr, errors)) = (io::pipe()?, io::pipe()?);
+            Ok((Lines::new(stdout)?, Lines::new(stderr)?, helper.stdout(output).stderr(errors).spawn()?))
+        };
+        let (stdout, stderr, mut reaper) =
+            spawn().map_err(LiveError::system(SystemOperation::Spawn(tree::SUBCOMMAND)))?;
+        let stdin = reaper.stdin.take().expect("stdin is piped");
+        supervisor.register(&CleanupItem::tree(reaper.id()))?;
+        let mut process =
+            AdapterProcess { reaper, group: None, stdin, stdout, stderr, log: VecDeque::new(), is_busy: false };
+        process.write_line("");
+        Ok(process)
+    }
+
+    /// Sends a request.
+    pub fn send(&mut self, request: &str) {
+        self.is_busy = true;
+        self.write_line(request);
+    }
+
+    fn write_line(&mut self, line: &str) {
+        // If the adapter has exited, `receive` reports it.
+        let _ = self.stdin.write_all(format!("{line}\n").as_bytes());
+    }
+
+    /// Returns the next message without blocking, and logs all other output.
+    pub fn receive(&mut self) -> Result<Option<Message>, LiveError> {
+        while let Some(line) = self.stdout.next_line() {
+            if let Some(status) = line.strip_prefix(EXITED) {
+                return Err(self.error(AdapterProblem::Exited(excerpt(status))));
+            }
+            if let Some(id) = line.strip_prefix(STARTED).filter(|_| self.group.is_none()) {
+                self.group = id.parse().ok().and_then(tree::pid);
+                continue;
+            }
+            match protocol::parse(&line) {
+                Ok(Some(Message::Answer(_))) if !std::mem::take(&mut self.is_busy) => self.append_to_log(&line),
+                Ok(Some(message)) => {
+                    if let Message::Answer(Answer::Error(error)) = &message {
+                        self.append_to_log(error);
+                    }
+                    return Ok(Some(message));
+                }
+                Err(line) if self.is_busy => return Err(self.error(AdapterProblem::InvalidAnswer(line))),
+                Ok(None) | Err(_) => self.append_to_log(&line),
+            }
+        }
+        self.read_stderr();
+        if self.stdout.is_exhausted() || self.stderr.is_exhausted() {
+            return Err(self.error(AdapterProblem::Flood(MAX_OUTPUT_MEGABYTES)));
+        }
+        if self.stdout.is_closed {
+            return Err(self.error(AdapterProblem::Exited("EOF".into())));
+        }
+        Ok(None)
+    }
+
+    fn read_stderr(&mut self) {
+        while let Some(line) = self.stderr.next_line() {
+            self.append_to_log(&line);
+        }
+    }
+
+    fn append_to_log(&mut self, line: &str) {
+        if !line.is_empty() {
+            self.log.push_back(excerpt(line));
+            self.log.drain(..self.log.len().saturating_sub(LOG_LINES));
+        }
+    }
+
+    /// Returns the last lines that were not messages, and the errors that calls ended in.
+    pub fn log(&self) -> impl Iterator<Item = &str> {
+        self.log.iter().map(String::as_str)
+    }
+
+    /// Attaches the end of the adapter's output to a problem.
+    pub fn error(&mut self, problem: AdapterProblem) -> LiveError {
+        self.read_stderr();
+        for unfinished in [self.stdout.take_line(), self.stderr.take_line()] {
+            self.append_to_log(&unfinished);
+        }
+        LiveError::Adapter { problem, log: self.log().collect::<Vec<_>>().join("\n") }
+    }
+
+    pub fn descriptors(&self) -> [BorrowedFd<'_>; 2] {
+        [&self.stdout, &self.stderr].map(|lines| lines.reader.get_ref().get_ref().as_fd())
+    }
+
+    /// Returns the innermost process, which is the adapter itself if shells and launchers started it.
+    pub fn innermost(&self) -> Option<u32> {
+        tree::descendants(self.reaper.id()).pop()
+    }
+
+    /// Sends a signal to the adapter's process group.
+    pub fn signal(&self, signal: Signal) {
+        if let Some(group) = self.group {
+            // If the adapter has exited, `receive` reports it.
+            let _ = kill_process_group(group, signal);
+        }
+    }
+}
+
+impl Drop for AdapterProcess {
+    fn drop(&mut self) {
+        // The reaper exits after its last descendant, including any that it has only just started.
+        while matches!(self.reaper.try_wait(), Ok(None)) {
+            match self.group.take() {
+                Some(group) => _ = kill_process_group(group, Signal::KILL),
+                None if cfg!(target_os = "linux") => tree::kill_tree(self.reaper.id()),
+                None => _ = self.reaper.kill(),
+            }
+            std::thread::sleep(std::time::Duration::from_millis(5));
+        }
+    }
+}
+
+/// Reads lines from a pipe without blocking, up to the output limit.
+#[derive(Debug)]
+struct Lines {
+    reader: BufReader<io::Take<PipeReader>>,
+    line: Vec<u8>,
+    is_closed: bool,
+}
+
+impl Lines {
+    fn new(pipe: PipeReader) -> io::Result<Lines> {
+        rustix::io::ioctl_fionbio(&pipe, true)?;
+        Ok(Lines { reader: BufReader::new(pipe.take(MAX_OUTPUT_MEGABYTES << 20)), line: Vec::new(), is_closed: false })
+    }
+
+    fn next_line(&mut self) -> Option<String> {
+        self.is_closed = self.reader.read_until(b'\n', &mut self.line).ok()? == 0;
+        self.line.ends_with(b"\n").then(|| self.take_line())
+    }
+
+    fn take_line(&mut self) -> String {
+        String::from_utf8_lossy(&std::mem::take(&mut self.line)).trim_end().to_owned()
+    }
+
+    fn is_exhausted(&self) -> bool {
+        self.reader.get_ref().limit() == 0
+    }
+}

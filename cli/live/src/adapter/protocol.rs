@@ -1,0 +1,78 @@
+//! The JSON lines that an adapter reads and prints. See `docs/adapters.md`.
+
+use locklab_core::time::Span;
+use serde_json::{Value, json};
+
+/// The number of characters that are kept of an error or an invalid line.
+const MAX_CHARS: usize = 200;
+
+/// A line from an adapter.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Message {
+    Ready,
+    Answer(Answer),
+    /// The lock reports that it is no longer held.
+    Lost,
+}
+
+/// The result of an acquire or release.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Answer {
+    Succeeded { fence: Option<u64> },
+    Failed,
+    Error(String),
+}
+
+pub fn acquire(name: &str, ttl: Span, wait: Span) -> String {
+    format!(r#"{{"op":"acquire","name":{},"ttl_ms":{},"wait_ms":{}}}"#, json!(name), ttl.as_millis(), wait.as_millis())
+}
+
+pub fn release() -> String {
+    json!({ "op": "release" }).to_string()
+}
+
+/// Parses a line. Returns `None` for other output, and an excerpt if `ok` or `fence` has the wrong type.
+pub fn parse(line: &str) -> Result<Option<Message>, String> {
+    let Ok(fields @ Value::Object(_)) = serde_json::from_str(line) else { return Ok(None) };
+    let error = fields["error"].as_str();
+    let answer = match (fields.get("ok"), &fields["fence"], error) {
+        _ if fields["ready"] == true => return Ok(Some(Message::Ready)),
+        _ if fields["event"] == "lost" => return Ok(Some(Message::Lost)),
+        (Some(Value::Bool(true)), fence, _) if fence.is_null() || fence.is_u64() => {
+            Answer::Succeeded { fence: fence.as_u64() }
+        }
+        (Some(Value::Bool(false)), _, None | Some("")) => Answer::Failed,
+        (None | Some(Value::Bool(false) | Value::Null), _, Some(error)) => Answer::Error(excerpt(error)),
+        (None, _, None) => return Ok(None),
+        (Some(_), _, _) => return Err(excerpt(line)),
+    };
+    Ok(Some(Message::Answer(answer)))
+}
+
+/// Shortens untrusted text to one line without control characters.
+pub fn excerpt(text: &str) -> String {
+    text.chars().take(MAX_CHARS).map(|char| if char.is_control() { ' ' } else { char }).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn unknown_fields_and_other_output_are_ignored() {
+        let answer = |answer| Ok(Some(Message::Answer(answer)));
+        assert_eq!(parse(r#"{"ok":true,"fence":7,"token":"x"}"#), answer(Answer::Succeeded { fence: Some(7) }));
+        assert_eq!(parse(r#"{"ok":false,"error":""}"#), answer(Answer::Failed));
+        assert_eq!(parse(r#"{"ok":false,"error":"a\nb"}"#), answer(Answer::Error("a b".into())));
+        for line in ["", "starting", "[1]", "{", r#"{"level":"info"}"#, r#"{"event":"renewed"}"#] {
+            assert_eq!(parse(line), Ok(None), "{line}");
+        }
+    }
+
+    #[test]
+    fn mistyped_answers_are_rejected() {
+        for line in [r#"{"ok":1}"#, r#"{"ok":null}"#, r#"{"ok":true,"fence":"7"}"#, r#"{"ok":true,"fence":-1}"#] {
+            assert_eq!(parse(line), Err(line.to_owned()));
+        }
+    }
+}

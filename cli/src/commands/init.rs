@@ -1,0 +1,81 @@
+//! `locklab init`: writes a working starter for `locklab review`. The adapters are those of `examples/`.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use clap::{Args, ValueEnum};
+use locklab_core::i18n::Language;
+use locklab_core::tr;
+
+use crate::error::{CliError, Exit, describe_io_error};
+use crate::output::Output;
+use crate::output::document::Document;
+
+/// Arguments of `locklab init`.
+#[derive(Debug, Args)]
+pub struct InitArgs {
+    /// The language of the adapter, or definition for a .lock file.
+    #[arg(value_enum)]
+    kind: Starter,
+    /// The directory to write to. Existing files are never overwritten.
+    #[arg(long, value_name = "DIR", default_value = ".")]
+    dir: PathBuf,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum Starter {
+    Python,
+    Node,
+    Java,
+    Go,
+    Definition,
+}
+
+macro_rules! example {
+    ($dir:literal: $($file:literal),+) => {
+        &[$(($file, include_str!(concat!("../../../examples/", $dir, "/", $file)))),+]
+    };
+}
+
+impl Starter {
+    /// Returns the name and content of each file, starting with the one to edit.
+    fn files(self) -> &'static [(&'static str, &'static str)] {
+        match self {
+            Starter::Python => example!("redis-py": "adapter.py", "requirements.txt", "review.sh"),
+            Starter::Node => example!("node-redlock": "adapter.mjs", "package.json", "review.sh"),
+            Starter::Java => example!("redisson": "Adapter.java", "pom.xml", "review.sh"),
+            Starter::Go => example!("redsync": "adapter.go", "go.mod", "go.sum", "review.sh"),
+            Starter::Definition => example!("definition": "my.lock"),
+        }
+    }
+}
+
+/// Writes the starter's files and prints the next step.
+pub fn init(args: &InitArgs, language: Language) -> Result<Exit, CliError> {
+    let path = |name: &str| args.dir.strip_prefix(".").unwrap_or(&args.dir).join(name).display().to_string();
+    let files = args.kind.files();
+    let paths: Vec<String> = files.iter().map(|(name, _)| path(name)).collect();
+    if let Some(path) = paths.iter().find(|path| Path::new(path).symlink_metadata().is_ok()) {
+        return Err(CliError::input(tr!("{path} already exists", "{path} 已存在", path))
+            .hint(tr!("choose another directory, such as --dir lock-review", "请选择其他目录，如 --dir lock-review")));
+    }
+    for (path, (_, content)) in paths.iter().zip(files) {
+        fs::create_dir_all(&args.dir).and_then(|()| fs::write(path, content)).map_err(|error| {
+            let reason = describe_io_error(&error);
+            CliError::input(tr!("cannot write to {path}: {reason}", "无法写入 {path}：{reason}", path, reason))
+        })?;
+    }
+    let mut doc = Document::new(language);
+    doc.paragraph(&tr!(
+        "Wrote {paths}. Put your own lock into {main}, or try the starter as it is:",
+        "已生成 {paths}。请在 {main} 中换成你自己的锁，也可以直接试运行：",
+        paths,
+        main = paths[0]
+    ));
+    doc.code(&match args.kind {
+        Starter::Definition => format!("locklab review {}", paths[0]),
+        Starter::Python | Starter::Node | Starter::Java | Starter::Go => format!("sh {}", path("review.sh")),
+    });
+    Output::stdout().write(&doc.finish())?;
+    Ok(Exit::Success)
+}

@@ -1,0 +1,77 @@
+//! `locklab review`: finds the defects of one lock, simulated or real.
+
+mod args;
+pub use args::ReviewArgs;
+mod junit;
+mod text;
+
+use std::path::Path;
+use std::sync::Arc;
+
+use locklab_core::api::review::{ReviewJob, ReviewReport, ReviewRequest, ReviewVerdict, Subject};
+use locklab_core::api::{self, Job};
+use locklab_core::i18n::Language;
+use locklab_core::tr;
+
+use self::args::ReviewFormat;
+use crate::error::{CliError, Exit};
+use crate::input::lock_file;
+use crate::jobs::Executor;
+use crate::jobs::interrupt::Interrupt;
+use crate::live::Adapter;
+use crate::output::{Output, format};
+
+/// A real trial mostly sleeps, so many can share a CPU.
+const REAL_TRIALS_AT_ONCE: u16 = 12;
+
+/// Reviews the lock and writes the report to each output.
+pub fn review(args: &ReviewArgs, language: Language) -> Result<Exit, CliError> {
+    let request = request(args)?;
+    let mut paths: Vec<Option<&Path>> = args.output.iter().map(|path| Some(path.as_path())).collect();
+    paths.resize(paths.len().max(1), None);
+    let formats: Vec<_> = paths.iter().map(|path| format::resolve(args.format, *path)).collect::<Result<_, _>>()?;
+    // Fail early on a bad path, but leave no temporary file behind if the review is killed.
+    let is_regular = |path: &&&Path| path.is_file() || path.is_dir() || !path.exists();
+    paths.iter().flatten().filter(is_regular).try_for_each(|path| Output::create(Some(path)).map(drop))?;
+
+    let report = execute(args, &request, language)?;
+    for (path, format) in paths.into_iter().zip(formats) {
+        let mut output = Output::create(path)?;
+        output.write(&match format {
+            ReviewFormat::Text => text::render(&report, args.verbose || !args.only.is_empty(), language),
+            ReviewFormat::Md => report.markdown(language),
+            ReviewFormat::Html => report.html(language),
+            ReviewFormat::Junit => junit::render(&report, language),
+            ReviewFormat::Json => report.to_json(),
+        })?;
+        output.finish()?;
+    }
+    Ok(if report.verdict == ReviewVerdict::NoDefects { Exit::Success } else { Exit::Failure })
+}
+
+fn request(args: &ReviewArgs) -> Result<ReviewRequest, CliError> {
+    let subject = match args.lock.clone() {
+        Some(name) if lock_file::is_file(&name) => {
+            Subject::Definition { text: lock_file::read(&name)?.source.to_string(), name }
+        }
+        Some(name) => Subject::BuiltIn(name),
+        None => Subject::Program(args.exec.clone().expect("clap requires a lock or --exec")),
+    };
+    let &ReviewArgs { ttl, work, nodes, replicas, .. } = args;
+    let (overrides, only, accepted) = (api::parse_overrides(&args.overrides)?, args.only.clone(), args.accept.clone());
+    Ok(ReviewRequest { subject, ttl, work, nodes, replicas, overrides, only, accepted })
+}
+
+fn execute(args: &ReviewArgs, request: &ReviewRequest, language: Language) -> Result<ReviewReport, CliError> {
+    let unit = tr!("trials", "项试验");
+    let Some(command) = &args.exec else {
+        let mut job = ReviewJob::new(request)?;
+        Executor::new(args.threads, Interrupt::install(), language).run(&mut job, &unit);
+        return Ok(job.report()?);
+    };
+    let adapter = Arc::new(Adapter::new(command, args.server_binary.clone()));
+    let mut job = ReviewJob::for_program(request, adapter.clone())?;
+    // Ctrl-C also kills the servers, so it ends the command at once. The supervisors clean up.
+    Executor::new(args.threads.or(Some(REAL_TRIALS_AT_ONCE)), Interrupt::default(), language).run(&mut job, &unit);
+    adapter.failure().map_or_else(|| Ok(job.report()?), |error| Err(error.clone().into()))
+}

@@ -1,0 +1,88 @@
+//! Reviews of real programs, and adapters that break the protocol.
+
+use std::fs;
+use std::path::Path;
+use std::process::Stdio;
+
+use locklab_core::api::review::{FindingClass, ReviewReport, TrialStatus};
+use rustix::process::{Pid, Signal, kill_process};
+
+use crate::cleanup::wait_until;
+use crate::support::{GC_PAUSE, command, locklab};
+
+const READY: &str = r#"echo '{"ready":true}'"#;
+
+fn classic(lock: &str) -> String {
+    format!("python3 -B examples/classic/adapter.py {lock}")
+}
+
+fn review(args: &[&str]) -> (Option<i32>, ReviewReport) {
+    let output = locklab(&[&["review", "--format", "json"], args].concat());
+    (output.code, ReviewReport::from_json(&output.stdout).expect(&output.stderr))
+}
+
+#[test]
+fn sound_program_has_no_defect_and_the_trials_of_its_model() {
+    let (code, real) = review(&["--exec", &classic("v5")]);
+    let defects: Vec<_> = real.findings_of(FindingClass::Defect).map(|finding| &finding.cause).collect();
+    assert_eq!(code, Some(0), "{defects:?} {:?}", real.incomplete);
+    let (_, model) = review(&["v5", "--ttl", "2s"]);
+    for simulated in model.trials.iter().filter(|trial| !trial.id.starts_with("search/")) {
+        let trial = real.trials.iter().find(|trial| trial.id == simulated.id).expect(&simulated.id);
+        assert_eq!(trial.status, TrialStatus::Checked, "{}", trial.id);
+        if trial.id.starts_with("holding/") {
+            assert_eq!(trial.findings, simulated.findings, "{}", trial.id);
+        }
+    }
+}
+
+#[test]
+fn broken_program_shows_its_textbook_defect_repeatedly() {
+    let (code, report) = review(&["--exec", &classic("get-then-del"), "--only", "pause"]);
+    let first = &report.findings[0];
+    assert_eq!((code, first.id.as_str(), first.trial.as_str()), (Some(1), "check-then-act", "release-1/pause"));
+    assert!(first.repeats.is_some_and(|repeats| repeats.seen >= 2));
+}
+
+#[test]
+fn scenario_runs_on_a_program_with_its_fencing_tokens() {
+    for (lock, is_corrupted) in [("v4", true), ("fenced", false)] {
+        let output = locklab(&["run", GC_PAUSE, "--exec", &classic(lock), "--time-scale", "4"]);
+        assert!(output.stdout.contains("[mutual-exclusion]"), "{}{}", output.stdout, output.stderr);
+        assert_eq!(output.stdout.starts_with("Data corrupted"), is_corrupted, "{}", output.stdout);
+    }
+}
+
+#[test]
+fn broken_adapter_gets_an_error_and_no_verdict() {
+    let answering = |answer| format!("{READY}; while read line; do echo '{answer}'; done");
+    for (adapter, expected) in [
+        ("./no-such-adapter".to_owned(), "no-such-adapter"),
+        (format!("{READY}; exit 7"), "exited (exit status: 7)"),
+        (format!("{READY}; sleep 100"), "did not answer"),
+        ("cat /dev/zero".to_owned(), "more than 4 MB"),
+        (answering(r#"{"ok":true}"#), "no command reached"),
+        (answering(r#"{"ok":"yes"}"#), "invalid answer"),
+    ] {
+        let output = locklab(&["review", "--exec", &format!("echo last words >&2; {adapter}")]);
+        assert_eq!((output.code, output.stdout.as_str()), (Some(2), ""), "{adapter}");
+        assert!(output.stderr.contains(expected) && output.stderr.contains("last words"), "{}", output.stderr);
+    }
+}
+
+#[test]
+fn daemon_of_an_adapter_does_not_outlive_the_review() {
+    for (signal, rest) in [(None, "sleep 1"), (Some(Signal::INT), "sleep 100"), (Some(Signal::KILL), "sleep 100")] {
+        let dir = tempfile::tempdir().unwrap();
+        let file = dir.path().join("ids");
+        let adapter = format!("(setsid sleep 100 & echo $! $$ >>{}); {rest}", file.display());
+        let mut review = command(&["review", "--exec", &adapter]).stderr(Stdio::null()).spawn().unwrap();
+        let ids = || fs::read_to_string(&file).unwrap_or_default();
+        wait_until("the daemon runs", || !ids().is_empty());
+        signal.into_iter().for_each(|signal| kill_process(Pid::from_child(&review), signal).unwrap());
+        assert!(!review.wait().unwrap().success());
+        wait_until("all processes are gone", || {
+            ids().split_whitespace().all(|id| !Path::new("/proc").join(id).exists())
+        });
+    }
+}

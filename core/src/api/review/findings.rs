@@ -1,0 +1,175 @@
+//! Assembles the report from the runs of a finished review.
+
+use std::collections::BTreeSet;
+
+use super::evidence::{Candidate, Entry, Witness, candidates};
+use super::report::VERSION;
+use super::sweep::HOLDER_CRASH;
+use super::thresholds::entering;
+use super::{
+    Fencing, Finding, FindingClass, ReviewJob, ReviewReport, ReviewVerdict, Subject, Thresholds, TrialError,
+    TrialReport, TrialStatus, messages,
+};
+use crate::check::{Property, RunVerdict};
+use crate::history::{ClientEvent, EventKind, History, LockEvent};
+use crate::i18n::Text;
+
+impl ReviewJob {
+    pub(super) fn assemble(&self) -> ReviewReport {
+        let (mut notes, mut incomplete) = (Vec::new(), self.gaps());
+        let findings = self.findings(&mut notes, &mut incomplete);
+        let is_unused = |id: &&String| findings.iter().all(|finding| finding.id != **id);
+        notes.extend(self.request.accepted.iter().filter(is_unused).map(|id| messages::unused_acceptance(id)));
+        if !self.request.only.is_empty() {
+            notes.push(messages::only(&self.request.only));
+        }
+        let verdict = match findings.iter().any(Finding::is_new_defect) {
+            true => ReviewVerdict::Defects,
+            false if incomplete.is_empty() => ReviewVerdict::NoDefects,
+            false => ReviewVerdict::Incomplete,
+        };
+        let header = self.entries.iter().find_map(Entry::history).map(|history| &history.header);
+        let crash = self.entries.iter().find(|entry| entry.trial.id == HOLDER_CRASH).and_then(Entry::history);
+        let is_corrupted = |witness: &Witness| witness.run.report.run_verdict == RunVerdict::DataCorrupted;
+        let (Subject::BuiltIn(subject) | Subject::Definition { name: subject, .. } | Subject::Program(subject)) =
+            &self.request.subject;
+        ReviewReport {
+            version: VERSION,
+            subject: subject.clone(),
+            verdict,
+            environment: header.map(|header| header.environment.clone()).unwrap_or_default(),
+            settings: self.settings,
+            incomplete,
+            thresholds: self.baseline().and_then(|baseline| Thresholds::measure(&baseline, crash)),
+            fencing: match self.entries.iter().flat_map(Entry::witnesses).any(is_corrupted) {
+                _ if header.is_some_and(|header| header.guarantees.fencing) => Fencing::Provided,
+                true => Fencing::Needed,
+                false => Fencing::NotShown,
+            },
+            findings,
+            notes,
+            trials: self.entries.iter().filter(|entry| entry.is_selected).map(trial_report).collect(),
+        }
+    }
+
+    /// Returns the confirmed causes, and reports the defects that could not be confirmed.
+    fn findings(&self, notes: &mut Vec<Text>, incomplete: &mut Vec<Text>) -> Vec<Finding> {
+        let mut findings: Vec<Finding> = Vec::new();
+        for group in candidates(&self.entries) {
+            let first = group[0];
+            // Defects come first, and replace an inherent limit with the same cause.
+            if findings.iter().any(|finding| finding.id == first.observation.id) {
+                continue;
+            }
+            match group.iter().find(|candidate| self.runner.is_simulated() || candidate.is_confirmed()) {
+                Some(candidate) => findings.push(self.finding(candidate)),
+                None if first.observation.class == FindingClass::Defect => {
+                    let note = messages::unconfirmed(&first.observation.title, &first.entry.trial.id, first.repeats());
+                    let is_dismissed = first.entry.runs.iter().all(Result::is_ok);
+                    if is_dismissed { notes.push(note) } else { incomplete.push(note) }
+                }
+                None => {}
+            }
+        }
+        findings.sort_by_key(|finding| (finding.class, finding.accepted, severity_rank(finding)));
+        findings
+    }
+
+    fn finding(&self, candidate: &Candidate<'_>) -> Finding {
+        let Candidate { entry, witness, observation, .. } = candidate;
+        let corrupting = witness.run.report.corrupting_properties(&witness.run.history);
+        Finding {
+            id: observation.id.to_owned(),
+            class: observation.class,
+            accepted: self.request.accepted.iter().any(|id| id == observation.id),
+            title: observation.title.clone(),
+            cause: observation.cause.clone(),
+            fix: observation.fix.clone(),
+            properties: observation.properties.clone(),
+            corrupts_data: observation.properties.iter().any(|property| corrupting.contains(property)),
+            trial: entry.trial.id.clone(),
+            repeats: (!self.runner.is_simulated()).then(|| candidate.repeats()),
+            reproduce: self.request.command(&entry.trial.id),
+            replay_code: witness.run.replay_code.clone(),
+            scenario: witness.scenario.clone(),
+            log: witness.log.clone(),
+            history: witness.run.history.clone(),
+        }
+    }
+
+    /// Returns the reasons why the absence of defects would prove nothing.
+    fn gaps(&self) -> Vec<Text> {
+        let baseline = self.baseline();
+        let nothing_checked =
+            self.entries.iter().all(|entry| !entry.is_selected || entry.runs.iter().all(Result::is_err));
+        let failures = self.entries.iter().filter_map(|entry| match entry.runs.first()? {
+            Err(TrialError::Inconclusive(reason)) => Some((entry.trial.id.as_str(), reason)),
+            Err(TrialError::NotTried(reason)) if baseline.is_none() || nothing_checked => {
+                Some((entry.trial.id.as_str(), reason))
+            }
+            _ => None,
+        });
+        let mut gaps = messages::by_reason(failures);
+        if let Some(baseline) = baseline {
+            gaps.extend(baseline.alone.header.untracked().cloned());
+            if baseline.contended.events.iter().filter_map(entering).count() < 2 {
+                gaps.push(messages::no_handover());
+            }
+        }
+        gaps
+    }
+}
+
+/// Orders findings: those that need neither a fault nor long work, then a lock that stays blocked for ever, then
+/// unsafe ones, then delays.
+fn severity_rank(finding: &Finding) -> usize {
+    let violates = |property| finding.properties.contains(&property);
+    let tiers = [
+        matches!(finding.trial.as_str(), "no-fault/alone" | "no-fault/contended"),
+        violates(Property::NoDeadlock),
+        violates(Property::NoForeignRelease),
+        violates(Property::MutualExclusion),
+        violates(Property::NoOverrun),
+    ];
+    tiers.into_iter().take_while(|applies| !applies).count()
+}
+
+fn trial_report(entry: &Entry) -> TrialReport {
+    let (status, note) = match entry.runs.first() {
+        Some(Ok(run)) => (TrialStatus::Checked, run.note.clone()),
+        Some(Err(TrialError::NotTried(reason))) => (TrialStatus::NotTried, Some(reason.clone())),
+        Some(Err(TrialError::Inconclusive(reason))) => (TrialStatus::Inconclusive, Some(reason.clone())),
+        Some(Err(TrialError::Fatal(_))) | None => (TrialStatus::Inconclusive, None),
+    };
+    let violated: BTreeSet<Property> = entry.witnesses().flat_map(|witness| witness.run.report.violated()).collect();
+    let causes = entry.witnesses().flat_map(|witness| &witness.observations);
+    let causes: BTreeSet<&str> = causes.map(|observation| observation.id).collect();
+    TrialReport {
+        id: entry.trial.id.clone(),
+        title: entry.trial.title.clone(),
+        status,
+        calls: entry.history().filter(|_| note.is_none()).map(calls).unwrap_or_default(),
+        note,
+        violated: violated.into_iter().collect(),
+        findings: causes.into_iter().map(str::to_owned).collect(),
+    }
+}
+
+/// Lists what the application learned from its lock calls. Consecutive equal results appear once.
+fn calls(history: &History) -> Vec<String> {
+    let results = history.events.iter().filter_map(|event| {
+        let EventKind::Client { client, event: ClientEvent::Lock { event, .. } } = &event.kind else { return None };
+        let result = match event {
+            LockEvent::Acquired { .. } => "acquired",
+            LockEvent::AcquireFailed { .. } => "refused",
+            LockEvent::Lost => "lost",
+            LockEvent::Released => "released",
+            LockEvent::ReleaseFailed { .. } => "release-failed",
+            _ => return None,
+        };
+        Some(format!("{}.{result}", history.header.clients[usize::from(client.0)].name))
+    });
+    let mut calls: Vec<String> = results.collect();
+    calls.dedup();
+    calls
+}

@@ -1,0 +1,148 @@
+//! Reviews one lock: sweeps it with single faults and reports each root cause once. See `docs/review.md`.
+//!
+//! ```text
+//! baseline trials --> their commands --> one trial per command and fault --> repeats --> report
+//! ```
+//!
+//! Every trial is an ordinary scenario. The simulator runs it for a built-in lock or a definition, and the caller's
+//! [`Program`] runs it for real code. Only simulated locks are also searched, and only real runs are repeated.
+
+mod evidence;
+mod export;
+mod findings;
+mod messages;
+mod observation;
+mod point;
+mod report;
+mod request;
+mod runner;
+mod sweep;
+mod thresholds;
+mod trial;
+
+pub use report::{Fencing, Finding, FindingClass, Repeats, ReviewReport, ReviewVerdict, TrialReport, TrialStatus};
+pub use request::{ReviewRequest, Settings, Subject};
+pub use runner::{Program, ProgramRun, TrialError};
+pub use thresholds::Thresholds;
+
+use std::sync::Arc;
+
+use self::evidence::{Entry, TrialRun};
+use self::runner::Runner;
+use self::sweep::Baseline;
+use super::{Checkpoint, Error, Job, Step};
+
+/// A review. Its unit of work is one run of a trial.
+pub struct ReviewJob {
+    request: ReviewRequest,
+    settings: Settings,
+    runner: Runner,
+    /// The baseline trials, followed by the selected trials of the sweep.
+    entries: Vec<Entry>,
+    is_planned: bool,
+    scheduled: u64,
+    error: Option<Error>,
+}
+
+/// The result of running one trial once.
+pub struct TrialOutput(usize, Result<TrialRun, TrialError>);
+
+impl ReviewJob {
+    /// Prepares the review of a built-in lock or a definition.
+    ///
+    /// # Errors
+    /// Fails if the lock or a setting is invalid, or if the subject is a program.
+    pub fn new(request: &ReviewRequest) -> Result<ReviewJob, Error> {
+        let lock = request.lock()?.ok_or_else(messages::program_not_supplied)?;
+        ReviewJob::with_runner(request, request.settings(Some(&lock))?, Runner::Simulator(Box::new(lock)))
+    }
+
+    /// Prepares the review of a real program.
+    ///
+    /// # Errors
+    /// Fails if a setting is invalid.
+    pub fn for_program(request: &ReviewRequest, program: Arc<dyn Program>) -> Result<ReviewJob, Error> {
+        ReviewJob::with_runner(request, request.settings(None)?, Runner::Program(program))
+    }
+
+    fn with_runner(request: &ReviewRequest, settings: Settings, runner: Runner) -> Result<ReviewJob, Error> {
+        let entries: Vec<Entry> =
+            sweep::baseline(settings).into_iter().map(|trial| Entry::new(trial, request)).collect();
+        runner.validate(&entries[1].trial, &request.overrides)?;
+        Ok(ReviewJob {
+            request: request.clone(),
+            settings,
+            runner,
+            entries,
+            is_planned: false,
+            scheduled: 0,
+            error: None,
+        })
+    }
+
+    fn baseline(&self) -> Option<Baseline<'_>> {
+        let history = |index: usize| self.entries[index].history();
+        Some(Baseline { alone: history(0)?, contended: history(1)?, long_work: history(2)? })
+    }
+
+    fn plan(&mut self) {
+        let Some(baseline) = self.baseline() else { return };
+        let mut trials = sweep::sweep(self.settings, &baseline, self.runner.is_redis());
+        if self.runner.is_simulated() {
+            trials.extend(sweep::searches(self.settings));
+        }
+        let all = self.entries.iter().map(|entry| &entry.trial).chain(&trials);
+        let ids: Vec<&str> = all.map(|trial| trial.id.as_str()).collect();
+        let is_unknown = |filter: &&String| !ids.iter().any(|id| request::matches_filter(id, filter));
+        self.error = self.request.only.iter().find(is_unknown).map(|filter| messages::unknown_trial(filter, &ids));
+        let entries = trials.into_iter().map(|trial| Entry::new(trial, &self.request));
+        self.entries.extend(entries.filter(|entry| entry.is_selected));
+    }
+}
+
+impl Job for ReviewJob {
+    type Task = usize;
+    type Output = TrialOutput;
+    type Report = ReviewReport;
+
+    fn next_batch(&mut self) -> Vec<usize> {
+        if self.error.is_none() && self.scheduled > 0 && !std::mem::replace(&mut self.is_planned, true) {
+            self.plan();
+        }
+        if self.error.is_some() {
+            return Vec::new();
+        }
+        let mut batch: Vec<usize> =
+            (0..self.entries.len()).filter(|index| self.entries[*index].runs.is_empty()).collect();
+        if batch.is_empty() && !self.runner.is_simulated() {
+            batch = evidence::repeats(&self.entries);
+        }
+        self.scheduled += batch.len() as u64;
+        batch
+    }
+
+    fn execute(&self, index: usize, checkpoint: Checkpoint<'_>) -> TrialOutput {
+        if checkpoint(Step::new(0)).is_some() {
+            return TrialOutput(index, Err(TrialError::Inconclusive(messages::stopped())));
+        }
+        let result = self.runner.run(&self.entries[index].trial, &self.request.overrides, checkpoint);
+        checkpoint(Step::new(1));
+        TrialOutput(index, result)
+    }
+
+    fn record(&mut self, TrialOutput(index, result): TrialOutput) {
+        if let Err(TrialError::Fatal(error)) = &result {
+            self.error.get_or_insert_with(|| error.clone());
+        }
+        self.entries[index].runs.push(result);
+    }
+
+    fn report(&self) -> Result<ReviewReport, Error> {
+        self.error.clone().map_or_else(|| Ok(self.assemble()), Err)
+    }
+
+    /// The total is known once the sweep is planned, and grows when findings are repeated.
+    fn total_work(&self) -> Option<u64> {
+        self.is_planned.then_some(self.scheduled)
+    }
+}

@@ -1,0 +1,208 @@
+//! Finds and classifies the causes in one trial.
+//!
+//! Most are the root causes of the checker's violations. The others are expectations that hold only for a particular
+//! kind of trial, such as "with one node of three down, a lone client gets the lock".
+
+use super::FindingClass;
+use super::thresholds::{entering, first_lease, leases, whole_millis};
+use super::trial::{Trial, TrialKind};
+use crate::api::CheckedRun;
+use crate::check::Property;
+use crate::explain::{CauseClass, CauseKind, RootCause};
+use crate::history::{ClientEvent, Event, EventKind, History, LockEvent, LockFailure, LossReason};
+use crate::i18n::Text;
+use crate::time::{Span, Time};
+use crate::tr;
+use crate::wire::ClientId;
+
+/// A cause that one trial shows.
+#[derive(Clone, Debug)]
+pub(super) struct Observation {
+    pub id: &'static str,
+    pub class: FindingClass,
+    pub title: Text,
+    pub cause: Text,
+    pub fix: Text,
+    pub properties: Vec<Property>,
+}
+
+/// Returns the causes in a run of `trial`.
+pub(super) fn observe(trial: &Trial, run: &CheckedRun, is_redis: bool) -> Vec<Observation> {
+    let history = &run.history;
+    let unmet = match trial.kind {
+        TrialKind::OwnWorkload => vec![wrong_lease(trial, history).filter(|_| is_redis)],
+        TrialKind::FaultFree => vec![wait_timeout(history), false_loss(trial, history)],
+        TrialKind::FailedNode | TrialKind::SilentNode => vec![blocked_by_one_node(trial, history)],
+        TrialKind::Fault | TrialKind::Search(_) => Vec::new(),
+    };
+    let unmet: Vec<Observation> = unmet.into_iter().flatten().collect();
+    // An unmet expectation says more precisely why an acquire stalled.
+    let causes = run.explanation.causes.iter().filter(|cause| unmet.is_empty() || cause.kind != CauseKind::Stalled);
+    let causes: Vec<Observation> = causes.map(|cause| classify(trial, cause)).collect();
+    [causes, unmet].concat()
+}
+
+fn classify(trial: &Trial, cause: &RootCause) -> Observation {
+    let class = match cause.class {
+        CauseClass::Defect => FindingClass::Defect,
+        _ if trial.kind == TrialKind::OwnWorkload => FindingClass::Defect,
+        // The review itself chose this usage, for example work that takes longer than the TTL.
+        CauseClass::Inherent | CauseClass::Usage => FindingClass::Inherent,
+    };
+    let RootCause { mut kind, mut summary, mut fix, properties, .. } = cause.clone();
+    if kind == CauseKind::NoExpiry && trial.sets_ttl_later {
+        // A history does not show the command that a real program never got to send.
+        (kind, fix) = (CauseKind::SeparateExpiry, CauseKind::SeparateExpiry.fix());
+        summary = tr!(
+            "The acquire sets the TTL only after it has created the lock. {summary}",
+            "获取操作先创建锁，之后才设置 TTL。{summary}",
+            summary
+        );
+    }
+    Observation { id: kind.id(), class, title: kind.title(), cause: summary, fix, properties }
+}
+
+fn defect(id: &'static str, title: Text, cause: Text, fix: Text) -> Option<Observation> {
+    Some(Observation { id, class: FindingClass::Defect, title, cause, fix, properties: Vec::new() })
+}
+
+/// The server must grant about the requested lease. Some libraries round it up or add a second.
+fn wrong_lease(trial: &Trial, history: &History) -> Option<Observation> {
+    let (requested, granted) = (trial.settings.ttl, first_lease(history)?.duration()?);
+    if (trial.settings.percent(80)..=trial.settings.percent(110) + Span::from_secs(1)).contains(&granted) {
+        return None;
+    }
+    defect(
+        CauseKind::WrongTtl.id(),
+        tr!("The lease differs from the requested TTL", "租约与请求的 TTL 不符"),
+        tr!(
+            "A asked for a lease of {requested}, but the server granted {granted}.",
+            "A 请求了 {requested}的租约，但服务器授予的是 {granted}。",
+            requested,
+            granted
+        ),
+        tr!(
+            "Check the unit and the rounding of the TTL. If the lease is fixed on purpose, pass its length to --ttl.",
+            "请检查 TTL 的单位和取整方式。如果租约是有意固定的，请通过 --ttl 指定其时长。"
+        ),
+    )
+}
+
+/// Without a fault, a waiter must not fail because its own connection timed out.
+fn wait_timeout(history: &History) -> Option<Observation> {
+    let (position, waiter, timed_out) =
+        history.events.iter().enumerate().find_map(|(position, event)| match event.kind {
+            EventKind::RequestFailed { client, request, reason: LossReason::TimedOut, .. } => {
+                Some((position, client, request))
+            }
+            _ => None,
+        })?;
+    let (before, after) = history.events.split_at(position);
+    let LockEvent::AcquireFailed { reason: LockFailure::Error(_) | LockFailure::TimedOut } =
+        after.iter().find_map(|event| lock_event(event, waiter))?
+    else {
+        return None;
+    };
+    let (sent_at, command) = before.iter().rev().find_map(|event| match &event.kind {
+        EventKind::Sent { client, request, command, .. } if (*client, *request) == (waiter, timed_out) => {
+            Some((event.at, command.name()))
+        }
+        _ => None,
+    })?;
+    let is_blocked = |event: &Event| matches!(event.kind, EventKind::Executed { client, request, reply: None, .. } if (client, request) == (Some(waiter), Some(timed_out)));
+    before.iter().find(|event| is_blocked(event))?;
+    defect(
+        "wait-exceeds-socket-timeout",
+        tr!("Waiting for the lock fails with a timeout error", "等待锁时因超时而报错"),
+        tr!(
+            "{client}'s {command} was still blocked after {waited}. The client closed the connection and its acquire failed with an error, although the server was healthy.",
+            "{client} 的 {command} 在 {waited}后仍处于阻塞状态。客户端关闭了连接，获取锁报错，而服务器一切正常。",
+            client = name(history, waiter),
+            command,
+            waited = whole_millis(after[0].at.since(sent_at))
+        ),
+        tr!(
+            "Block for less than the client's socket timeout and then try again, or raise that timeout above the longest wait.",
+            "每次阻塞的时间应短于客户端的套接字超时，之后再重试；或将该超时调到大于最长等待时间。"
+        ),
+    )
+}
+
+/// Without a fault, a holder must not be told that it lost a lease of which more than half is left.
+fn false_loss(trial: &Trial, history: &History) -> Option<Observation> {
+    let (client, at, remaining) = (0..history.header.clients.len() as u16).map(ClientId).find_map(|client| {
+        let (event, lease) =
+            leases(history, client).find(|(event, _)| lock_event(event, client) == Some(&LockEvent::Lost))?;
+        let remaining = lease?.expires_at?.max(event.at).since(event.at);
+        (remaining > trial.settings.percent(50)).then_some((client, event.at, whole_millis(remaining)))
+    })?;
+    defect(
+        "valid-lock-reported-lost",
+        tr!("A valid lock is reported as lost", "有效的锁被报告为已丢失"),
+        tr!(
+            "At {at}, {client} was told that it had lost the lock, but its lease on the server was valid for another {remaining}.",
+            "{at}时，{client} 被告知锁已丢失，但它在服务器上的租约还有 {remaining}才到期。",
+            at,
+            client = name(history, client),
+            remaining
+        ),
+        tr!(
+            "Check how the client computes the end of its lease. It must count from the attempt that succeeded, not from the first attempt.",
+            "请检查客户端如何计算租约的到期时间：应从成功的那次尝试算起，而不是从第一次尝试算起。"
+        ),
+    )
+}
+
+/// With a healthy majority, a lone client must get the free lock within one TTL ("Distributed Locks with Redis",
+/// liveness property B and step 2 of the algorithm).
+fn blocked_by_one_node(trial: &Trial, history: &History) -> Option<Observation> {
+    let elapsed = |event: &Event| whole_millis(event.at.since(Time::START));
+    let has_failed = |event: &&Event| matches!(lock_event(event, ClientId(0)), Some(LockEvent::AcquireFailed { .. }));
+    let entered = history.events.iter().find(|event| entering(event).is_some());
+    let result = match (entered.map(elapsed), history.events.iter().find(has_failed).map(elapsed)) {
+        (Some(time), _) if time < trial.settings.ttl => return None,
+        (Some(time), _) => tr!("took {time}, longer than the TTL", "耗时 {time}，超过了 TTL", time),
+        (None, Some(time)) => tr!("failed after {time}", "在 {time}后失败", time),
+        (None, None) => tr!("had not returned when the run ended", "直到运行结束仍未返回"),
+    };
+    let cause = tr!(
+        "The lock was free and {healthy} of {nodes} nodes were healthy, but A's acquire {result}.",
+        "锁处于空闲状态，{nodes} 个节点中有 {healthy} 个正常，但 A 的获取操作{result}。",
+        healthy = u32::from(trial.settings.nodes - 1),
+        nodes = u32::from(trial.settings.nodes),
+        result
+    );
+    if trial.kind == TrialKind::FailedNode {
+        let fix = tr!(
+            "Count a connection error as one missing vote and go on to the other nodes, without waiting to reconnect.",
+            "将连接错误计为少一票，并继续请求其他节点，不要等待重连。"
+        );
+        return defect(
+            "failed-node-blocks-quorum",
+            tr!("One failed node blocks the acquire", "单个节点故障导致无法获取锁"),
+            cause,
+            fix,
+        );
+    }
+    let fix = tr!(
+        "Give each node a timeout far below the TTL, and check that the Redis client applies it to reads.",
+        "为每个节点设置远小于 TTL 的超时，并确认 Redis 客户端在读取回复时也应用该超时。"
+    );
+    defect(
+        "silent-node-blocks-quorum",
+        tr!("One unresponsive node blocks the acquire", "单个节点无响应导致无法获取锁"),
+        cause,
+        fix,
+    )
+}
+
+fn lock_event(event: &Event, of: ClientId) -> Option<&LockEvent> {
+    match &event.kind {
+        EventKind::Client { client, event: ClientEvent::Lock { event, .. } } if *client == of => Some(event),
+        _ => None,
+    }
+}
+
+fn name(history: &History, client: ClientId) -> &str {
+    &history.header.clients[usize::from(client.0)].name
+}

@@ -1,0 +1,151 @@
+//! The inputs of a review.
+
+use serde::{Deserialize, Serialize};
+
+use super::messages;
+use crate::api::Error;
+use crate::locks::{self, LockSpec, ServerRequirement};
+use crate::replay::Override;
+use crate::scenario::parse_custom_lock;
+use crate::time::Span;
+
+/// The default TTL of a real program. Some libraries take whole seconds, and 1 s leaves little room for jitter.
+const PROGRAM_TTL: Span = Span::from_secs(2);
+const MIN_PROGRAM_TTL: Span = Span::from_millis(500);
+const MIN_TTL: Span = Span::from_millis(100);
+const MAX_DURATION: Span = Span::from_secs(3_600);
+
+/// The lock to review.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Subject {
+    /// The built-in lock with this name or alias.
+    BuiltIn(String),
+    /// A lock definition.
+    Definition {
+        /// The path of its file, for errors and reproduction commands.
+        name: String,
+        /// The definition.
+        text: String,
+    },
+    /// A real program, with the command to show in the report. The job never starts it: the caller must supply a
+    /// [`Program`](super::Program).
+    Program(String),
+}
+
+/// A request to review one lock.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReviewRequest {
+    /// The lock.
+    pub subject: Subject,
+    /// The lease duration, at most 1 h. Defaults to the lock's own, or to 2 s for a program.
+    pub ttl: Option<Span>,
+    /// The duration of the critical section, at most 1 h. Defaults to a quarter of the TTL.
+    pub work: Option<Span>,
+    /// The number of independent Redis nodes. Defaults to what the lock requires.
+    pub nodes: Option<u8>,
+    /// The number of replicas in every trial. Failover trials always have at least one.
+    pub replicas: Option<u8>,
+    /// Overrides that apply to every trial, such as lock parameters.
+    pub overrides: Vec<Override>,
+    /// If not empty, selects trials by their id (`acquire-1/pause`) or by either half of it.
+    pub only: Vec<String>,
+    /// The ids of known findings that do not fail the review.
+    pub accepted: Vec<String>,
+}
+
+/// The workload and topology of a review, with the defaults applied.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Settings {
+    /// The requested lease duration.
+    pub ttl: Span,
+    /// The duration of the critical section.
+    pub work: Span,
+    /// The number of independent servers.
+    pub nodes: u8,
+    /// The number of replicas.
+    pub replicas: u8,
+}
+
+impl ReviewRequest {
+    /// Creates a request with the default options.
+    pub fn new(subject: Subject) -> ReviewRequest {
+        let (overrides, only, accepted) = Default::default();
+        ReviewRequest { subject, ttl: None, work: None, nodes: None, replicas: None, overrides, only, accepted }
+    }
+
+    /// Returns the lock to simulate, or `None` for a program.
+    pub(super) fn lock(&self) -> Result<Option<LockSpec>, Error> {
+        Ok(match &self.subject {
+            Subject::BuiltIn(name) => match locks::find(name) {
+                Ok(lock) => Some(lock.clone()),
+                Err(unknown) => return Err(Error::Invalid { message: unknown.message(), hint: unknown.hint() }),
+            },
+            Subject::Definition { name, text } => {
+                let file = name.rsplit('/').next().unwrap_or(name);
+                Some(parse_custom_lock(name, file.trim_end_matches(".lock"), text)?)
+            }
+            Subject::Program(_) => None,
+        })
+    }
+
+    /// Applies the defaults and validates the result.
+    pub(super) fn settings(&self, lock: Option<&LockSpec>) -> Result<Settings, Error> {
+        let ttl = self.ttl.unwrap_or(lock.map_or(PROGRAM_TTL, |lock| lock.defaults.ttl));
+        let work = self.work.unwrap_or(Span(ttl.0 / 4));
+        let min_ttl = if lock.is_some() { MIN_TTL } else { MIN_PROGRAM_TTL };
+        for (option, value, min) in [("--ttl", ttl, min_ttl), ("--work", work, Span::from_millis(1))] {
+            if !(min..=MAX_DURATION).contains(&value) {
+                return Err(messages::out_of_range(option, value, min, MAX_DURATION));
+            }
+        }
+        let nodes = match lock.map(|lock| lock.requires) {
+            Some(ServerRequirement::IndependentRedis { nodes }) => self.nodes.unwrap_or(nodes),
+            Some(ServerRequirement::Redis) | None => self.nodes.unwrap_or(1),
+            Some(_) if self.nodes.or(self.replicas).is_some() => return Err(messages::topology_requires_redis()),
+            Some(_) => 1,
+        };
+        // A lock that waits for a replica cannot be acquired without one.
+        let waits = lock.is_some_and(|lock| lock.source.lines().any(|line| line.trim_start().starts_with("WAIT ")));
+        let replicas = self.replicas.unwrap_or(u8::from(waits && nodes == 1));
+        if nodes > 1 && replicas > 0 {
+            return Err(messages::nodes_with_replicas());
+        }
+        Ok(Settings { ttl, work, nodes, replicas })
+    }
+
+    /// Returns whether the trial with this id is part of the review.
+    pub(super) fn selects(&self, id: &str) -> bool {
+        self.only.is_empty() || self.only.iter().any(|filter| matches_filter(id, filter))
+    }
+
+    /// Returns the shell command that repeats one trial.
+    pub(super) fn command(&self, trial: &str) -> String {
+        let mut words = vec![match &self.subject {
+            Subject::BuiltIn(name) | Subject::Definition { name, .. } => quote(name),
+            Subject::Program(command) => format!("--exec {}", quote(command)),
+        }];
+        words.extend(self.ttl.map(|ttl| format!("--ttl {ttl}")));
+        words.extend(self.work.map(|work| format!("--work {work}")));
+        words.extend(self.nodes.map(|nodes| format!("--nodes {nodes}")));
+        words.extend(self.replicas.map(|replicas| format!("--replicas {replicas}")));
+        let set = |Override { key, value }: &Override| format!("--set {}", quote(&format!("{key}={value}")));
+        words.extend(self.overrides.iter().map(set));
+        format!("locklab review {} --only {trial}", words.join(" "))
+    }
+}
+
+impl Settings {
+    /// Returns a percentage of the TTL, in whole milliseconds.
+    pub(super) fn percent(&self, percent: u64) -> Span {
+        Span::from_millis(self.ttl.as_millis() * percent / 100)
+    }
+}
+
+/// Returns whether `filter` is a trial's id or one half of it.
+pub(super) fn matches_filter(id: &str, filter: &str) -> bool {
+    id == filter || id.split('/').any(|half| half == filter)
+}
+
+fn quote(word: &str) -> String {
+    shlex::try_quote(word).map_or_else(|_| word.to_owned(), String::from)
+}

@@ -1,0 +1,163 @@
+//! Runs one trial: in the simulator, as a search, or on a real program.
+
+use std::sync::Arc;
+
+use super::evidence::{TrialRun, Witness};
+use super::messages;
+use super::trial::{Trial, TrialKind};
+use crate::api::explore::{ExploreJob, ExploreRequest};
+use crate::api::{
+    self, CheckedRun, Checkpoint, Error, Job, Outcome, RunResult, RunSpec, ScenarioSource, Step, StopReason, run_job,
+};
+use crate::explore::parse_budget;
+use crate::history::{EndReason, EventKind, History};
+use crate::i18n::Text;
+use crate::locks::{LockSpec, ServerRequirement};
+use crate::replay::Override;
+use crate::scenario::Scenario;
+use crate::sim::Plan;
+
+/// The size at which a search is cut off. The report says so.
+const MAX_STATES: u64 = 50_000;
+
+/// Real lock code that can run a scenario in place of the scenario's own lock.
+pub trait Program: Send + Sync {
+    /// Runs a scenario once. Several runs can be in progress at a time.
+    ///
+    /// # Errors
+    /// Fails if the run gives no trustworthy history.
+    fn run(&self, scenario: &Scenario) -> Result<ProgramRun, TrialError>;
+}
+
+/// A completed run of a [`Program`].
+#[derive(Clone, Debug)]
+pub struct ProgramRun {
+    /// The recorded events.
+    pub history: History,
+    /// The end of the program's other output.
+    pub log: String,
+}
+
+/// The reason that a trial gave no verdict.
+#[derive(Clone, Debug)]
+pub enum TrialError {
+    /// The fault cannot be injected into this lock or runtime.
+    NotTried(Text),
+    /// The trial applies, but did not finish or cannot be trusted.
+    Inconclusive(Text),
+    /// The review cannot continue.
+    Fatal(Error),
+}
+
+impl From<Error> for TrialError {
+    fn from(error: Error) -> TrialError {
+        TrialError::Fatal(error)
+    }
+}
+
+pub(super) enum Runner {
+    Simulator(Box<LockSpec>),
+    Program(Arc<dyn Program>),
+}
+
+impl Runner {
+    pub fn is_simulated(&self) -> bool {
+        matches!(self, Runner::Simulator(_))
+    }
+
+    pub fn is_redis(&self) -> bool {
+        let Runner::Simulator(lock) = self else { return true };
+        matches!(lock.requires, ServerRequirement::Redis | ServerRequirement::IndependentRedis { .. })
+    }
+
+    /// Checks that the lock accepts the settings of a fault-free trial.
+    pub fn validate(&self, trial: &Trial, overrides: &[Override]) -> Result<(), Error> {
+        if let Runner::Simulator(lock) = self {
+            if lock.requires == ServerRequirement::Redis && trial.settings.nodes > 1 {
+                return Err(messages::not_a_quorum_lock(&lock.name));
+            }
+            let params =
+                crate::locks::Params { ttl: trial.settings.ttl, ..lock.default_params("lock".into(), Vec::new()) };
+            lock.check(&params).map_err(|error| Error::Invalid { message: error.message(), hint: error.hint() })?;
+        }
+        let (loaded, lock) = self.spec(trial, overrides)?.load()?;
+        Ok(Plan::new(&loaded.scenario, &lock).map(drop)?)
+    }
+
+    pub fn run(
+        &self,
+        trial: &Trial,
+        overrides: &[Override],
+        checkpoint: Checkpoint<'_>,
+    ) -> Result<TrialRun, TrialError> {
+        let spec = self.spec(trial, overrides)?;
+        // The settings are valid, so an error here means that the fault does not fit the lock's servers.
+        let (loaded, _) = spec.load().map_err(|error| TrialError::NotTried(messages::first_error(error)))?;
+        let (run, log) = match (self, trial.kind) {
+            (Runner::Simulator(_), TrialKind::Search(budget)) => return self.search(trial, spec, budget, checkpoint),
+            (Runner::Simulator(_), _) => (checked(api::run(&spec)?)?, String::new()),
+            (Runner::Program(program), _) => {
+                let ProgramRun { history, log } = program.run(&loaded.scenario)?;
+                (CheckedRun::new(history), log)
+            }
+        };
+        if !run.report.ineffective_faults.is_empty() {
+            return Err(TrialError::NotTried(messages::ineffective_fault()));
+        }
+        if run.history.events.last().is_some_and(|event| event.kind == EventKind::End(EndReason::EventLimit)) {
+            return Err(TrialError::Inconclusive(messages::event_limit()));
+        }
+        let witness = Witness { log, ..Witness::new(trial, run, loaded.text(), self.is_redis()) };
+        Ok(TrialRun { witnesses: vec![witness], note: None })
+    }
+
+    fn spec(&self, trial: &Trial, overrides: &[Override]) -> Result<RunSpec, Error> {
+        let source = |lock, is_quorum| ScenarioSource::new(&trial.id, &trial.scenario(lock, is_quorum));
+        let scenario = match self {
+            Runner::Simulator(lock) => {
+                source(&lock.name, matches!(lock.requires, ServerRequirement::IndependentRedis { .. }))
+                    .with_lock(lock)?
+            }
+            // The program takes the place of these locks.
+            Runner::Program(_) if trial.settings.nodes > 1 => source("redlock", true),
+            Runner::Program(_) => source("token-lua", false),
+        };
+        Ok(RunSpec { overrides: overrides.to_vec(), ..RunSpec::new(scenario) })
+    }
+
+    fn search(
+        &self,
+        trial: &Trial,
+        spec: RunSpec,
+        budget: &str,
+        checkpoint: Checkpoint<'_>,
+    ) -> Result<TrialRun, TrialError> {
+        let faults = Some(parse_budget(budget).map_err(Error::from)?);
+        let request = ExploreRequest { faults, ..ExploreRequest::new(spec) };
+        let mut job = ExploreJob::new(&request).map_err(|error| TrialError::NotTried(messages::first_error(error)))?;
+        let mut states = 0;
+        run_job(&mut job, &mut |step| {
+            states += step.work;
+            checkpoint(Step::new(0)).or((states >= MAX_STATES).then_some(StopReason::Memory))
+        });
+        let report = job.report()?;
+        if report.stopped.is_some() && states < MAX_STATES {
+            return Err(TrialError::Inconclusive(messages::stopped()));
+        }
+        let mut witnesses = Vec::new();
+        for (_, counterexample) in report.counterexamples() {
+            let run = checked(counterexample.replay(&request.spec.scenario)?)?;
+            let overrides = counterexample.replay_code.overrides.clone();
+            let (loaded, _) = RunSpec { overrides, ..request.spec.clone() }.load()?;
+            witnesses.push(Witness::new(trial, run, loaded.text(), self.is_redis()));
+        }
+        Ok(TrialRun { witnesses, note: Some(messages::search_extent(report.states, report.stopped.is_none())) })
+    }
+}
+
+fn checked(result: RunResult) -> Result<CheckedRun, TrialError> {
+    match result.outcome {
+        Outcome::Checked(run) => Ok(*run),
+        Outcome::NotApplicable { reason, .. } => Err(TrialError::NotTried(reason)),
+    }
+}

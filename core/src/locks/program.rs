@@ -1,0 +1,29 @@
+//! The stand-in for a lock that a real program implements.
+
+use super::{HolderRule, Implementation, LockSpec, ServerRequirement, find};
+use crate::history::Guarantees;
+
+impl LockSpec {
+    /// Describes a program that locks on `nodes` Redis servers and may issue fencing tokens.
+    ///
+    /// It has no source and cannot be simulated: the live driver supplies both the client and the holder rule.
+    pub fn program(nodes: u8, fencing: bool) -> LockSpec {
+        LockSpec {
+            name: "program".into(),
+            aliases: &[],
+            source: "".into(),
+            requires: if nodes > 1 { ServerRequirement::IndependentRedis { nodes } } else { ServerRequirement::Redis },
+            guarantees: Guarantees { exclusion: true, fencing, max_overtakes: None },
+            has_lease: true,
+            implementation: Implementation::Native {
+                build: |params, identity| placeholder().build(params, identity),
+                holder_rule: |_| HolderRule::NoHolder,
+            },
+            ..placeholder().clone()
+        }
+    }
+}
+
+fn placeholder() -> &'static LockSpec {
+    find("none").expect("the lock `none` is built in")
+}

@@ -1,0 +1,43 @@
+// A Locklab adapter for redlock's using(). To test another lock, change acquire() and release().
+
+import { createInterface } from "node:readline";
+import Redis from "ioredis";
+import Redlock, { ExecutionError } from "redlock";
+
+// Create the clients as your application does: their timeouts and retries affect the findings.
+const clients = process.env.REDIS_URLS.split(",").map((url) => new Redis(url).on("error", () => {}));
+const redlock = new Redlock(clients);
+const send = (message) => console.log(JSON.stringify(message));
+
+let leave; // Ends the callback of using().
+let finished; // Settles when using() has released the lock.
+
+// Resolves to false if the lock is still taken after wait_ms.
+function acquire({ name, ttl_ms, wait_ms }) {
+  const retryCount = Math.ceil(wait_ms / redlock.settings.retryDelay);
+  return new Promise((resolve, reject) => {
+    finished = redlock.using([name], ttl_ms, { retryCount }, (signal) => {
+      signal.addEventListener("abort", () => send({ event: "lost" }));
+      resolve(true);
+      return new Promise((resolve) => (leave = resolve));
+    });
+    finished.catch((error) => (error instanceof ExecutionError ? resolve(false) : reject(error)));
+  });
+}
+
+async function release() {
+  leave();
+  await finished;
+  return true;
+}
+
+send({ ready: true });
+for await (const line of createInterface({ input: process.stdin })) {
+  const request = JSON.parse(line);
+  try {
+    send({ ok: await (request.op === "acquire" ? acquire(request) : release()) });
+  } catch (error) {
+    send({ error: String(error) });
+  }
+}
+process.exit();

@@ -1,0 +1,44 @@
+"""A Locklab adapter for redis-py's Lock. To test another lock, change acquire() and release()."""
+
+import json
+import os
+import sys
+from urllib.parse import urlparse
+
+import redis
+
+# Create the client as your application does: its timeouts and retries affect the findings.
+url = urlparse(os.environ["REDIS_URL"])
+client = redis.Redis(host=url.hostname, port=url.port)
+
+
+def acquire(name, ttl_ms, wait_ms):
+    """Returns the lock, or None if it is still taken after wait_ms."""
+    lock = client.lock(name, timeout=ttl_ms / 1000)
+    return lock if lock.acquire(blocking_timeout=wait_ms / 1000) else None
+
+
+def release(lock):
+    """Returns False if the lock was no longer held."""
+    try:
+        lock.release()
+        return True
+    except redis.exceptions.LockNotOwnedError:
+        return False
+
+
+def send(**message):
+    print(json.dumps(message), flush=True)
+
+
+send(ready=True)
+for line in sys.stdin:
+    request = json.loads(line)
+    try:
+        if request["op"] == "acquire":
+            held = acquire(request["name"], request["ttl_ms"], request["wait_ms"])
+            send(ok=held is not None)
+        else:
+            send(ok=release(held))
+    except Exception as error:
+        send(error=repr(error))

@@ -1,0 +1,163 @@
+//! `cargo xtask libraries`: reviews the real lock libraries in `examples` and generates the page with their findings.
+
+use std::env;
+use std::path::{Path, absolute};
+
+use anyhow::{Context, ensure};
+use serde_json::Value;
+use xshell::{Shell, cmd};
+
+use crate::flags::Libraries;
+use crate::workspace;
+
+/// One review.
+struct Library {
+    name: &'static str,
+    /// The folder in `examples`.
+    example: &'static str,
+    /// Further arguments of its `review.sh`.
+    arguments: &'static [&'static str],
+    /// The trials to run, unless they are all.
+    only: Option<&'static str>,
+    /// The file that pins the versions, and the packages to look up in it.
+    pins: (&'static str, &'static [&'static str]),
+}
+
+const LIBRARIES: [Library; 7] = [
+    Library::new("redis-py", "requirements.txt", &["redis"]),
+    Library::new("redlock-py", "requirements.txt", &["redlock-py", "redis"]),
+    Library::new("python-redis-lock", "requirements.txt", &["python-redis-lock", "redis"]),
+    Library::new("node-redlock", "package.json", &["redlock", "ioredis"]),
+    REDISSON,
+    Library { name: "redisson-red-lock", arguments: &["--nodes", "3"], only: Some("node-1,node-3"), ..REDISSON },
+    Library::new("redsync", "go.mod", &["github.com/go-redsync/redsync/v4", "github.com/redis/go-redis/v9"]),
+];
+
+const REDISSON: Library = Library::new("redisson", "pom.xml", &["redisson"]);
+
+/// The fixed text of the page in one language.
+struct Page {
+    path: &'static str,
+    language: &'static str,
+    introduction: &'static str,
+    /// The labels for the versions, the servers, the number of trials, the trigger, the repeats and the limits.
+    labels: [&'static str; 6],
+    no_defects: &'static str,
+}
+
+const PAGES: [Page; 2] = [
+    Page {
+        path: "docs/libraries.md",
+        language: "en",
+        introduction: "# Findings in real libraries\n\n\
+            `cargo xtask libraries` generates this page by running [`locklab review`](review.md) on the\n\
+            [example adapters](../examples/README.md). These are observations of the pinned versions, with a 2 s TTL and\n\
+            the client settings in each adapter. Other settings can give other results, and a library's authors may\n\
+            consider a behavior intended.\n",
+        labels: ["Versions: ", "Servers: ", "Trials: ", "Trigger: ", "Runs that showed it: ", "Limits of any lease: "],
+        no_defects: "No defects found.",
+    },
+    Page {
+        path: "docs/zh/libraries.md",
+        language: "zh",
+        introduction: "# 真实锁库的评审结果\n\n\
+            本页由 `cargo xtask libraries` 生成：对[示例适配器](../../examples/README.zh.md)运行 [`locklab review`](review.md)。\n\
+            这些是针对固定版本的观察结果，TTL 为 2 秒，客户端配置见各适配器。其他配置可能得到不同的结果，库的作者也可能认为某些行为是有意为之。\n",
+        labels: ["版本：", "服务器：", "试验数：", "触发条件：", "出现次数：", "任何租约都有的局限："],
+        no_defects: "未发现缺陷。",
+    },
+];
+
+/// Reviews the selected libraries, and any that have no report yet, and rewrites the page in both languages.
+pub fn run(shell: &Shell, flags: &Libraries) -> anyhow::Result<()> {
+    let known = LIBRARIES.map(|library| library.name);
+    for name in &flags.name {
+        ensure!(known.contains(&name.as_str()), "unknown library `{name}`; expected one of: {}", known.join(", "));
+    }
+    let bin_dir = match &flags.bin_dir {
+        Some(directory) => absolute(directory)?,
+        None => {
+            cmd!(shell, "cargo build --release --package locklab").run()?;
+            workspace::target()?.join("release")
+        }
+    };
+    let path = env::var_os("PATH").unwrap_or_default();
+    let _path = shell.push_env("PATH", env::join_paths([bin_dir].into_iter().chain(env::split_paths(&path)))?);
+    let directory = shell.create_dir(workspace::target()?.join("libraries"))?;
+    let mut pages = PAGES.map(|page| page.introduction.to_owned());
+    for library in &LIBRARIES {
+        let file = directory.join(format!("{}.json", library.name));
+        if flags.name.is_empty() || flags.name.iter().any(|name| name == library.name) || !file.exists() {
+            library.review(shell, &file)?;
+        }
+        let report: Value = serde_json::from_str(&shell.read_file(&file)?)?;
+        ensure!(items(&report["incomplete"]).is_empty(), "{} is incomplete: {}", library.name, report["incomplete"]);
+        for (text, page) in pages.iter_mut().zip(&PAGES) {
+            *text += &library.section(&library.versions(shell)?, &report, page);
+        }
+    }
+    Ok(PAGES.iter().zip(pages).try_for_each(|(page, text)| shell.write_file(page.path, text))?)
+}
+
+impl Library {
+    const fn new(name: &'static str, file: &'static str, packages: &'static [&'static str]) -> Library {
+        Library { name, example: name, arguments: &[], only: None, pins: (file, packages) }
+    }
+
+    fn review(&self, shell: &Shell, report: &Path) -> anyhow::Result<()> {
+        let Library { name, example, arguments, .. } = *self;
+        let only = self.only.map(|trials| format!("--only={trials}"));
+        shell.remove_path(report)?;
+        // A review that finds a defect exits with 1.
+        cmd!(shell, "sh examples/{example}/review.sh {arguments...} {only...} -o {report}").ignore_status().run()?;
+        ensure!(report.exists(), "the review of {name} failed; see examples/README.md for the tools that it needs");
+        Ok(())
+    }
+
+    /// Returns each package with the first version number that follows its name in the manifest.
+    fn versions(&self, shell: &Shell) -> anyhow::Result<String> {
+        let (file, packages) = self.pins;
+        let manifest = shell.read_file(format!("examples/{}/{file}", self.example))?;
+        let pinned = |package: &&str| {
+            let words = manifest.split(|char: char| char.is_whitespace() || "=\"<>".contains(char));
+            let mut words = words.skip_while(|word| word != package).map(|word| word.trim_start_matches('v'));
+            let version = words.find(|word| word.starts_with(|char: char| char.is_ascii_digit()));
+            Ok(format!("`{package}` {}", version.with_context(|| format!("{file} does not pin {package}"))?))
+        };
+        Ok(packages.iter().map(pinned).collect::<anyhow::Result<Vec<_>>>()?.join(", "))
+    }
+
+    fn section(&self, versions: &str, report: &Value, page: &Page) -> String {
+        let [version_label, servers, trials, trigger, repeats, limits] = page.labels;
+        let text = |value: &Value| value.get(page.language).unwrap_or(value).as_str().unwrap_or_default().to_owned();
+        let (defects, inherent): (Vec<_>, Vec<_>) =
+            items(&report["findings"]).iter().partition(|finding| finding["class"] == "defect");
+        let inherent: Vec<String> = inherent.iter().map(|finding| format!("`{}`", text(&finding["id"]))).collect();
+        let mut section = format!(
+            "\n## {}\n\n- {version_label}{versions}\n- {servers}{} × {}\n- {trials}{}\n- {limits}{}\n",
+            self.name,
+            report["settings"]["nodes"],
+            text(&report["environment"]).split(',').next().unwrap_or_default(),
+            items(&report["trials"]).iter().filter(|trial| trial["status"] == "checked").count(),
+            inherent.join(", ")
+        );
+        section.extend(items(&report["notes"]).iter().map(|note| format!("- {}\n", text(note))));
+        section.extend(defects.is_empty().then(|| format!("\n{}\n", page.no_defects)));
+        for finding in defects {
+            let [title, id, cause, trial] = ["title", "id", "cause", "trial"].map(|key| text(&finding[key]));
+            let arguments = [self.arguments, &["--only", &trial]].concat().join(" ");
+            section += &format!(
+                "\n**{title}** (`{id}`)\n\n{cause}\n\n- {trigger}{}\n- {repeats}{}/{}\n- `examples/{}/review.sh {arguments}`\n",
+                text(&finding["history"]["header"]["title"]),
+                finding["repeats"]["seen"],
+                finding["repeats"]["runs"],
+                self.example
+            );
+        }
+        section
+    }
+}
+
+fn items(array: &Value) -> &[Value] {
+    array.as_array().map_or(&[], Vec::as_slice)
+}
