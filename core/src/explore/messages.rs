@@ -68,6 +68,15 @@ impl Bound {
             Bound::ClientPartitions => {
                 tr!("Partitions: only between a client and a server", "网络分区：仅发生在客户端与服务器之间")
             }
+            Bound::ClientAndMasterPartitions => tr!(
+                "Partitions: each cuts one link, from a client to a server, or from a master to another server or the Sentinels",
+                "网络分区：每次切断一条链路，位于客户端与服务器之间，或主节点与另一个服务器或 Sentinel 之间"
+            ),
+            Bound::AutomaticFailover(down_after) => tr!(
+                "Failover: a failure is detected after exactly {down_after}, and the replica with the most data is promoted",
+                "故障转移：恰好在 {down_after}后判定故障，并提升数据最多的副本",
+                down_after
+            ),
             Bound::ClockSteps(size) => tr!(
                 "Clock jumps: to each pending lease expiry, to 1 ms before or after it, or by {size} in either direction",
                 "时钟跳变：跳到每个租约的到期时间或其前后 1 毫秒，或向前、向后跳 {size}",

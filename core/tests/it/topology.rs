@@ -121,3 +121,38 @@ fn invalid_settings_are_rejected() {
         assert!(errors.contains(expected), "{errors}");
     }
 }
+
+#[test]
+fn any_two_overlapping_faults_end_with_one_master_that_serves() {
+    let sentinel = [
+        "crash = 'redis'",
+        "crash = 'replica-1'",
+        "crash = 'sentinels'",
+        "partition = 'redis', from = 'sentinels'",
+        "partition = 'replica-1', from = ['redis', 'sentinels']",
+    ];
+    let cluster = [
+        "crash = 'master-2'",
+        "crash = 'replica-2'",
+        "crash = 'master-1'",
+        "partition = 'master-2', from = ['master-1', 'master-3']",
+        "partition = 'replica-2', from = ['master-1', 'master-2', 'master-3']",
+    ];
+    let fault = |kind: &str, at: &str| {
+        let duration = if kind.starts_with("crash") { "restart_after" } else { "for" };
+        format!("{{ {kind}, at = '{at}', {duration} = '5s' }}")
+    };
+    for (servers, kinds) in [(SENTINEL, sentinel), (CLUSTER, cluster)] {
+        let servers = format!("{servers}, replicas = 2, min_replicas_to_write = 1");
+        let pairs = kinds.into_iter().flat_map(|first| kinds.map(|second| (first, second)));
+        for (first, second) in pairs.filter(|(first, second)| first != second) {
+            // Before the detection, during the election and after the promotion.
+            for at in ["2s", "3.5s", "4.5s"] {
+                let faults = format!("{}, {}", fault(first, "1s"), fault(second, at));
+                let steps = outline(&servers, &faults);
+                let count = |step: &str| steps.matches(step).count();
+                assert_eq!((count("promoted"), count("entered")), (count("demoted"), 1), "{faults}: {steps}");
+            }
+        }
+    }
+}

@@ -44,6 +44,10 @@ pub enum Bound {
     PermanentCrashes,
     /// Partitions separate a client from a server.
     ClientPartitions,
+    /// Partitions separate a client from a server, or a master from another server or the Sentinels.
+    ClientAndMasterPartitions,
+    /// Sentinel or Cluster fails over after this detection time.
+    AutomaticFailover(Span),
     /// Clocks jump to lease expiries, or by this amount.
     ClockSteps(Span),
     /// Messages are delayed by at most this amount.
@@ -115,7 +119,11 @@ fn fault_bounds(plan: &Plan, budget: FaultBudget, durations: FaultDurations) -> 
     use FaultClass::{ClockStep, Crash, Delay, Failover, Partition, Pause, Restart, RestartEmpty, SilentPartition};
     let allows = |class| budget.count(class) > 0;
     let varies = |class| allows(class) && durations.bounds(class).is_none();
-    let end_varies = [Pause, Failover, Restart, RestartEmpty, Partition, SilentPartition].into_iter().any(varies);
+    let is_automatic = plan.is_replicated && plan.replication.is_automatic();
+    let end_varies = [Pause, Restart, RestartEmpty, Partition, SilentPartition].into_iter().any(varies)
+        || (varies(Failover) && !is_automatic);
+    let partitions =
+        if is_automatic && allows(Partition) { Bound::ClientAndMasterPartitions } else { Bound::ClientPartitions };
     let general = [
         Some(Bound::Faults(budget)),
         Some(Bound::FaultStarts),
@@ -123,7 +131,8 @@ fn fault_bounds(plan: &Plan, budget: FaultBudget, durations: FaultDurations) -> 
         end_varies.then_some(Bound::PermanentFaults),
         allows(Pause).then_some(Bound::ProcessPauses),
         allows(Crash).then_some(Bound::PermanentCrashes),
-        (allows(Partition) || allows(SilentPartition)).then_some(Bound::ClientPartitions),
+        (allows(Partition) || allows(SilentPartition)).then_some(partitions),
+        is_automatic.then_some(Bound::AutomaticFailover(plan.replication.down_after)),
         varies(ClockStep).then_some(Bound::ClockSteps(plan.max_delay_and_clock_step())),
         varies(Delay).then_some(Bound::MaxDelay(plan.max_delay_and_clock_step())),
     ];

@@ -8,8 +8,8 @@
 //!
 //! The [`FaultBudget`] limits the number of faults of each [`FaultClass`] in one run. A pause stops the whole process,
 //! a crashed client never restarts, and a partition separates one client from one server or, with Sentinel and
-//! Cluster, a master from one other machine. Message delays and clock
-//! steps are limited by [`Plan::max_delay_and_clock_step`](super::Plan::max_delay_and_clock_step).
+//! Cluster, a master from one other machine. Message delays and clock steps are limited by
+//! [`Plan::max_delay_and_clock_step`](super::Plan::max_delay_and_clock_step).
 //!
 //! # Start times
 //!

@@ -160,7 +160,7 @@ impl Deployment {
         self.mesh.set_link(address(from), address(to), is_up);
     }
 
-    /// Sets whether a node serves reads while its cluster is down. The observer needs that, but clients must not get it.
+    /// Sets whether a node serves reads while its cluster is down, which only the observer may rely on.
     pub fn set_observing(&self, node: &mut Node, is_observing: bool) -> Result<(), LiveError> {
         if self.replication.is_cluster() {
             let value = if is_observing { "yes" } else { "no" };
