@@ -348,6 +348,8 @@ pub fn topic(name: &str, language: Language) -> &str {
         "release" => ("Releasing another client's lock", "误删他人的锁"),
         "expiry" => ("Lease expiry", "租约提前到期"),
         "renewal" => ("Renewal and watchdogs", "续期与看门狗"),
+        "application" => ("Application behavior", "应用行为"),
+        "connection" => ("Connections and timeouts", "连接与超时"),
         "sentinel" => ("Redis Sentinel", "Redis Sentinel（哨兵）"),
         "cluster" => ("Redis Cluster", "Redis Cluster（集群）"),
         "failover" => ("Failover and replicas", "故障转移与副本"),

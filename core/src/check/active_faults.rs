@@ -40,6 +40,14 @@ impl ActiveFaults {
         self.active.is_empty()
     }
 
+    /// Returns whether `node` is down, rejects writes or is partitioned from `client`.
+    pub fn is_unreachable(&self, client: ClientId, node: NodeId) -> bool {
+        let (from, to) = (Machine::Client(client), Machine::Node(node));
+        let faults =
+            [Fault::Down(node), Fault::WritesRefused(node), Fault::Partition(from, to), Fault::Partition(to, from)];
+        faults.iter().any(|fault| self.active.contains(fault))
+    }
+
     pub fn step(&mut self, event: &Event) {
         let EventKind::Fault(fault) = &event.kind else { return };
         self.last_change = Some(event.at);

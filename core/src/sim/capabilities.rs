@@ -3,7 +3,7 @@
 use super::NotApplicable;
 use crate::i18n::Text;
 use crate::locks::{Capability, Identity, LockClient, LockSpec, Params, ServerRequirement};
-use crate::scenario::{ClientSettings, FaultKind, Scenario};
+use crate::scenario::{ClientSettings, FaultKind, Scenario, Topology};
 use crate::tr;
 use crate::worker::Step;
 
@@ -21,8 +21,16 @@ pub(super) fn check(scenario: &Scenario, lock: &LockSpec, params: &Params) -> Re
             "`read_timeout`、`reconnects`、`resends` 和 `reconnect_delay`；请使用 `timeout`"
         ));
     }
+    let is_custom = scenario.lock.definition.is_some() && scenario.lock.kind == lock.name;
+    let has_several_nodes = matches!(scenario.servers.topology, Some(Topology::Independent { nodes: 2.. }));
+    if is_custom && has_several_nodes && lock.requires == ServerRequirement::Redis {
+        return reject(tr!(
+            "`redis = \"independent\"` unless its definition has the header `acquire, on a quorum:`",
+            "`redis = \"independent\"`，除非锁定义使用 `acquire, on a quorum:`"
+        ));
+    }
     let starves = scenario.faults.iter().any(|fault| matches!(fault.kind, FaultKind::StarveRenewal { .. }));
-let mut needed = scenario.clients.iter().flat_map(needed_by).chain(starves.then_some(Capability::Watchdog));
+    let mut needed = scenario.clients.iter().flat_map(needed_by).chain(starves.then_some(Capability::Watchdog));
     if let Some(missing) = needed.find(|needed| !lock.build(params, Identity::new("")).supports(*needed)) {
         return reject(describe(missing));
     }
@@ -56,8 +64,10 @@ fn describe(capability: Capability) -> Text {
             "`shares_token`, because it identifies the owner by thread or session",
             "`shares_token`，因为它按线程或会话识别持有者"
         ),
-        Capability::Watchdog => tr!("`stops = \"renewal\"`, because it has no watchdog", "`stops = \"renewal\"`，因为它没有看门狗"),
-Capability::Threads => {
+        Capability::Watchdog => {
+            tr!("`stops = \"renewal\"`, because it has no watchdog", "`stops = \"renewal\"`，因为它没有看门狗")
+        }
+        Capability::Threads => {
             tr!("`process`, because its local mutex is not modelled", "`process`，因为其进程内互斥锁未建模")
         }
     }

@@ -179,7 +179,7 @@ fn every_lock_finishes_or_rejects_each_behavior() {
     for lock in locks::all_specs() {
         for behavior in behaviors {
             let clients = format!("{ALONE}, {{ name = 'B', starts = '1.5s', runs = 2, every = '5s', {behavior} }}");
-            match try_run(&format!("kind = '{}'\n[network]\nlatency = '2ms'", lock.name), &clients, "") {
+            match try_run(&format!("kind = '{}'\nwait = '3s'\n[network]\nlatency = '2ms'", lock.name), &clients, "") {
                 Ok(history) => {
                     let is_end = |kind: &&EventKind| {
                         matches!(kind, EventKind::Client { event: ClientEvent::Finished { .. }, .. })

@@ -1,14 +1,14 @@
 //! `available`: while servers are unreachable, some client still acquires the lock in time.
 
-use std::hash::Hasher;
+use std::hash::{Hash, Hasher};
 
 use crate::check::monitor::{PropertyMonitor, Status};
 use crate::check::state::RunState;
 use crate::check::wait_bound::WaitBound;
 use crate::check::{Property, Violation};
-use crate::history::{ClientEvent, Event, EventKind, Header, LockEvent};
+use crate::history::{ClientEvent, Event, EventKind, Header, LockEvent, LockFailure, NodeRole};
 use crate::time::Time;
-use crate::wire::LockId;
+use crate::wire::{ClientId, LockId, NodeId};
 
 /// Violated if a client tries to acquire while a server is down or partitioned, and the critical section then stays
 /// empty for the header's time limit.
@@ -17,15 +17,27 @@ use crate::wire::LockId;
 /// enters. Giving up does not stop it: a run that becomes quiescent with no client served is a violation, and a run cut
 /// short before the limit is unknown. A failover ends the old master's fault.
 ///
-/// Exercised once a client tries to acquire while a server is unreachable.
+/// Exercised once a client tries to acquire while a server is unreachable. The exception is a run that ends before the
+/// limit, after a client that could reach a quorum ran out of its own wait time or TTL: with more, it might succeed.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Monitor {
     bound: WaitBound,
+    independent_nodes: u8,
+    /// Whether the latest acquire ran out of time although a quorum was reachable.
+    ran_out_of_time: bool,
+    is_untested: bool,
 }
 
 impl Monitor {
     pub fn new(header: &Header) -> Monitor {
-        Monitor { bound: WaitBound::new(Property::Available, header) }
+        let independent_nodes = header.nodes.iter().filter(|node| node.role == NodeRole::Independent).count() as u8;
+        let bound = WaitBound::new(Property::Available, header);
+        Monitor { bound, independent_nodes, ran_out_of_time: false, is_untested: false }
+    }
+
+    fn reaches_quorum(&self, state: &RunState, client: ClientId) -> bool {
+        let reachable = (0..self.independent_nodes).filter(|node| !state.faults.is_unreachable(client, NodeId(*node)));
+        reachable.count() > usize::from(self.independent_nodes / 2)
     }
 
     fn on_attempt(&mut self, state: &RunState, lock: LockId) {
@@ -52,9 +64,20 @@ impl PropertyMonitor for Monitor {
     fn step(&mut self, before: &RunState, event: &Event) {
         match &event.kind {
             EventKind::Client { event: ClientEvent::Lock { lock, event: LockEvent::Acquiring }, .. } => {
+                self.ran_out_of_time = false;
                 self.on_attempt(before, *lock);
             }
+            EventKind::Client {
+                client,
+                event: ClientEvent::Lock { event: LockEvent::AcquireFailed { reason }, .. },
+            } => {
+                self.ran_out_of_time = matches!(reason, LockFailure::TimedOut | LockFailure::Expired)
+                    && self.reaches_quorum(before, *client);
+            }
             EventKind::Client { event: ClientEvent::Entered { lock, .. }, .. } => self.bound.end(*lock),
+            EventKind::End(_) if self.ran_out_of_time && before.clients.iter().all(|client| client.exited) => {
+                self.is_untested = self.bound.stalls().next().is_some();
+            }
             EventKind::End(reason) if before.faults.unreachable_since.is_some() => {
                 let stalls = self.bound.stalls().collect();
                 self.bound.finish(before, stalls, *reason);
@@ -64,7 +87,10 @@ impl PropertyMonitor for Monitor {
     }
 
     fn status(&self) -> Status {
-        self.bound.status()
+        match self.bound.status() {
+            Status::Holds if self.is_untested => Status::NotExercised,
+            status => status,
+        }
     }
 
     fn violations(&self) -> Vec<Violation> {
@@ -72,6 +98,7 @@ impl PropertyMonitor for Monitor {
     }
 
     fn hash_state<H: Hasher>(&self, state: &RunState, hasher: &mut H) {
+        (self.ran_out_of_time, self.is_untested).hash(hasher);
         self.bound.hash_state(state, self.bound.stalls(), hasher);
     }
 }

@@ -39,6 +39,13 @@ pub fn interference<'a>(trace: &Trace<'a>, lease: &Lease, position: usize) -> Op
         );
         return Some(CauseKind::Overwrite.at(position, claim).citing(preceding_read(trace, call)).citing([call]));
     }
+    let earlier = trace.lock_events(call.client, 0..call.sent).rfind(|(_, event)| **event != LockEvent::Releasing);
+    let operation = match earlier {
+        Some((_, LockEvent::AcquireFailed { .. })) => {
+            tr!("{operation} after a failed acquire", "获取失败后执行的{operation}", operation)
+        }
+        _ => operation,
+    };
     let claim = tr!(
         "{name}'s {operation} {changed} {holder}'s lock, because no owner check stopped it.",
         "由于没有有效的持有者校验，{name} 的{operation}操作{changed} {holder} 的锁。",
@@ -126,7 +133,7 @@ pub fn shared_token<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>) -> Opt
             RecordValue::Text(text) => vec![text],
             RecordValue::Fields(fields) => fields.keys().chain(fields.values()).collect(),
             RecordValue::List(items) => items.iter().collect(),
-RecordValue::Scores(members) => members.iter().map(|(member, _)| member).collect(),
+            RecordValue::Scores(members) => members.iter().map(|(member, _)| member).collect(),
         },
         _ => Vec::new(),
     });

@@ -27,6 +27,7 @@ pub fn expired<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> {
         .filter(|_| is_short)
         .or_else(|| cut_short(trace, lease))
         .or_else(|| blocked_inside(trace, lease, section.start))
+        .or_else(|| shortened(trace, lease, section.end))
         .or_else(|| renewal_starved(trace, lease))
         .or_else(|| renewal_stopped(trace, lease, section.end))
         .or_else(|| renewal_failed(trace, lease, own_term.position))
@@ -175,6 +176,32 @@ pub fn state_before(trace: &Trace, position: usize) -> RunState {
     state
 }
 
+/// Detects a step that requested a shorter TTL, replacing an expiry that would have covered the critical section.
+fn shortened<'a>(trace: &Trace<'a>, lease: &Lease, left: usize) -> Option<Finding<'a>> {
+    let index = lease.terms.iter().rposition(|term| term.expires_at.is_some_and(|at| at > trace.time(left)))?;
+    let (before, term) = (&lease.terms[index], lease.terms.get(index + 1)?);
+    let ttl = requested_ttl(trace, lease.holder, term.position)?;
+    let is_shorter = term.by == Some(lease.holder) && ttl < requested_ttl(trace, lease.holder, before.position)?;
+    let claim = tr!(
+        "{name} replaced its own lease with a shorter one of {ttl}, so the lock expired at {at}.",
+        "{name} 把自己的租约换成了更短的 {ttl}，锁因此在 {at}到期。",
+        name = trace.name(lease.holder),
+        ttl,
+        at = trace.time(lease.end)
+    );
+    is_shorter.then(|| CauseKind::ShortenedLease.at(term.position, claim).citing(trace.origin(term.position)))
+}
+
+/// Returns whether a renewal belongs to an `extend` step, whose timing is up to the application.
+fn is_manual(trace: &Trace, renewal: &Call) -> bool {
+    trace.events(0..renewal.sent).fold(false, |current, (_, kind)| match kind {
+        EventKind::Client { client, event: ClientEvent::Step { step } } if *client == renewal.client => {
+            step.starts_with("extend")
+        }
+        _ => current,
+    })
+}
+
 /// Detects a lease that expired while its holder's renewal timer was stopped.
 fn renewal_starved<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> {
     let (position, active) = trace.faults(0..lease.end).rev().find_map(|(position, fault)| match *fault {
@@ -264,7 +291,7 @@ fn renewal_failed<'a>(trace: &Trace<'a>, lease: &Lease, since: usize) -> Option<
 fn used_up<'a>(trace: &Trace<'a>, lease: &Lease, since: usize, section: Range<usize>) -> Finding<'a> {
     let (holder, name, at) = (lease.holder, trace.name(lease.holder), trace.time(lease.end));
     let (length, overrun) = (trace.length(lease.last_term()).unwrap_or(Span::ZERO), trace.span(lease.end..section.end));
-    let late_renewal = trace.calls(holder, Phase::Renew, lease.end..section.end).next();
+    let late_renewal = trace.calls(holder, Phase::Renew, lease.end..section.end).find(|call| !is_manual(trace, call));
     let paused = paused_time(trace, holder, since..section.end);
     let paused_before = paused_time(trace, holder, since..lease.end);
     // The lease of a session or a quorum starts before the grant.

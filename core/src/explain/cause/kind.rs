@@ -151,6 +151,9 @@ kinds! {
     RenewalStarved: "renewal-starved", Usage, "The renewal timer does not get to run", "续期定时器得不到运行",
         "Give the watchdog its own thread, and stop the work when the lease ends by the local clock.",
         "让看门狗使用独立的线程，并在本地时钟显示租约到期时停止工作。";
+    ShortenedLease: "shortened-lease", Usage, "The holder shortens its own lease", "持有者缩短了自己的租约",
+        "A key has one TTL: never request less in a nested acquire or an extension than the remaining work needs.",
+        "一个键只有一个 TTL：嵌套获取或续期时，请求的时长不得短于剩余工作所需。";
     OpaqueToken: "opaque-token", Usage, "An owner token is used for fencing", "把持有者令牌当作防护令牌",
         "Use a lock that issues increasing fencing tokens.",
         "改用能颁发递增防护令牌的锁。";

@@ -261,6 +261,14 @@ impl Config {
         self.identity.token(self.params.token, number)
     }
 
+    /// Returns the line of the pseudocode that sends [`Config::command`].
+    pub fn source_line(&self, operation: Operation) -> CodeLocation {
+        match operation {
+            Operation::Acquire if self.acquires_with_script => CodeLocation { section: Section::Acquire, line: 39 },
+            _ => operation.source_line(),
+        }
+    }
+
     fn lease_token(&self, lease: &Lease) -> String {
         lease.shared_token.as_deref().map_or_else(|| self.token(lease.number), str::to_owned)
     }

@@ -84,7 +84,7 @@ impl QuorumRound {
     fn send(&mut self, config: &Config, outbox: &mut Outbox, now: LocalTime, node: NodeId, cursor: Cursor) {
         let (code, command) = match &config.program {
             Some(program) => cursor.command(program, &self.lease, now),
-            None => (self.operation.source_line(), self.command.clone()),
+            None => (config.source_line(self.operation), self.command.clone()),
         };
         let request = outbox.send(node, self.operation.phase(), code, command);
         self.pending.push(PendingRequest { request, node, sent_at: now.monotonic, cursor });
