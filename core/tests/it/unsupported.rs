@@ -1,5 +1,11 @@
 //! A run or search that reaches a command which is not modelled gets no verdict.
 
+use locklab_core::api::compare::{CompareJob, CompareRequest, LockSelector};
+use locklab_core::api::explore::ExploreRequest;
+use locklab_core::api::risk::{RiskJob, RiskRequest};
+use locklab_core::api::swarm::SwarmJob;
+use locklab_core::api::{Job, RunSpec, ScenarioSource, run_job};
+use locklab_core::compare::FailureMode;
 use locklab_core::check::Property;
 use locklab_core::choices::Choices;
 use locklab_core::explore::{Answer, Progress, Search, parse_budget};
@@ -124,5 +130,40 @@ fn input_without_effect_is_rejected_at_its_line() {
         let text = format!("title = 'T'\nlock.kind = '{lock}'\n{line}\nclient = [{{ name = 'A', work = '3s' }}]");
         let error = Scenario::parse("file", &text).expect_err(line).to_string();
         assert!(error.contains(expected) && error.contains("file:3:"), "{error}");
+    }
+}
+
+#[test]
+fn every_job_ends_at_a_command_that_only_a_fault_reaches() {
+    fn assert_fails(mut job: impl Job) {
+        run_job(&mut job, &mut |_| None);
+        let error = job.report().map(drop).expect_err("no verdict").to_string();
+        assert!(error.contains("SCAN 0"), "{error}");
+    }
+    let lock = lock_with_script("if redis.call('DEL', KEYS[1]) == 0 then redis.pcall('SCAN', 0) end");
+    let source = ScenarioSource::built_in("compare/update").unwrap().with_lock(&lock).unwrap();
+    let spec = RunSpec { lock: Some("mine".into()), ..RunSpec::new(source) };
+    let request = ExploreRequest { faults: parse_budget("pause=1").ok(), ..ExploreRequest::new(spec.clone()) };
+    assert_fails(SwarmJob::new(&request, 200, 1).unwrap());
+    let model = "pause = { per_minute = 6, percentiles.max = '20s' }\nload.acquisitions_per_second = 1";
+    assert_fails(RiskJob::new(&RiskRequest { runs: 200, ..RiskRequest::new(spec, model.into()) }).unwrap());
+    let locks = vec![LockSelector::Custom { name: "mine".into(), definition: lock.source.to_string() }];
+    let request = CompareRequest { locks, against: vec![FailureMode::Pause], ..CompareRequest::default() };
+    assert_fails(CompareJob::new(&request).unwrap());
+}
+
+#[test]
+fn comments_and_names_are_not_taken_for_commands() {
+    let lock = lock_with_release("DEL {key} -> timeout: next, *: next # no time for EXPIRE");
+    assert!(lock.may_send("del") && !lock.may_send("EXPIRE"));
+    let reads_time = |lock| sim::Plan::new(&scenario("token-lua", ""), &lock).unwrap().wall_clocks_observable();
+    assert!(!reads_time(lock));
+    for (script, expected) in [
+        ("local time = 1 -- redis.call('TIME')", false),
+        ("--[[ redis.call('TIME') ]] return 1", false),
+        ("--[=[ it's ]] ]=] redis.call([[time]])", true),
+        (r"local text = '\'--' redis.call('pexpireat', KEYS[1], 1)", true),
+    ] {
+        assert_eq!(reads_time(lock_with_script(script)), expected, "{script}");
     }
 }

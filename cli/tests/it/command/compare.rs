@@ -47,7 +47,7 @@ fn all_formats_agree() {
 
     let markdown = compare("md");
     assert!(markdown.starts_with("| Fault | fenced +nothing | fenced +fencing |\n"), "{markdown}");
-    assert!(markdown.contains("| pause between check and write | **unsafe** | ok |"), "{markdown}");
+    assert!(markdown.contains("| pause between check and write (`pause-after-check`) | **unsafe** | ok |"), "{markdown}");
 
     let page = compare("html");
     for row in ["fenced-nothing", "fenced-fencing"] {
@@ -67,7 +67,7 @@ fn the_default_table_summarizes_the_classic_locks() {
 fn details_show_the_threshold_of_each_unsafe_cell() {
     let args = ["compare", "--locks", "token-lua,set-nx-ex,fenced+fencing", "--against", "pause,long-work"];
     let text = locklab(&args).stdout;
-    let counts = ["pauses of up to 1.6 s", "work of up to 3.1 s", "Threshold:"].map(|part| text.matches(part).count());
+    let counts = ["pauses of up to 1.6 s", "work of up to 3 s", "Threshold:"].map(|part| text.matches(part).count());
     assert_eq!(counts, [2, 2, 4], "{text}");
     let chinese = locklab(&[&args[..], &["--lang", "zh"]].concat()).stdout;
     assert!(chinese.contains("阈值：暂停不超过 1.6 秒时安全"), "{chinese}");
@@ -152,4 +152,13 @@ fn overrides_apply_to_a_scenario_comparison() {
     assert!(!longer.contains("violated"), "{longer}");
     let matrix = locklab(&["compare", "--set", "ttl=30s", "--lang", "en"]);
     assert_eq!(matrix.code, Some(2));
+}
+
+#[test]
+fn the_users_ttl_and_work_time_decide_a_cell() {
+    let cell = |ttl| locklab(&["compare", "--locks", "v5", "--against", "cut-off", "--work", "20s", "--ttl", ttl]);
+    assert!(cell("1m").stdout.contains("ok in all"));
+    assert!(cell("15s").stdout.contains("data corrupted in"));
+    let invalid = cell("0s");
+    assert!(invalid.code == Some(2) && invalid.stderr.contains("from 100ms to 1h"), "{}", invalid.stderr);
 }

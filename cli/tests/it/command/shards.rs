@@ -97,6 +97,19 @@ fn shuffle_and_duplicate(mut files: Vec<String>) -> Vec<String> {
     files
 }
 
+/// Parses a report without the parts that depend on how a search is sharded: its progress, and its choice among
+/// equally cheap counterexamples.
+fn verdicts(json: &str) -> serde_json::Value {
+    let mut report: serde_json::Value = serde_json::from_str(json).expect("it is JSON");
+    if let Some(search) = report.pointer_mut("/searches/0") {
+        ["states", "states_include_repeats", "reached"].iter().for_each(|key| search[key] = ().into());
+        for result in search["properties"].as_array_mut().expect("properties") {
+            result["counterexample"] = result["counterexample"]["cost"].clone();
+        }
+    }
+    report
+}
+
 #[test]
 fn shard_conflicts_with_format() {
     let output = locklab(&["explore", GC_PAUSE, "--shard", "1/2", "--format", "text"]);
@@ -105,13 +118,15 @@ fn shard_conflicts_with_format() {
 }
 
 #[test]
-fn merged_explore_shards_match_the_unsharded_output() {
+fn merged_explore_shards_give_the_unsharded_verdicts_and_admit_repeats() {
     let job = TestJob::explore();
     let expected = job.run_unsharded(&["--format", "json", "--threads", "1"]);
     assert_eq!(expected, job.run_unsharded(&["--format", "json", "--threads", "3"]));
     for count in [2, 5] {
-        let output = merge(&["--format", "json"], &shuffle_and_duplicate(job.shards(count)));
-        assert_eq!((output.code, output.stdout), (Some(1), expected.clone()), "{}", output.stderr);
+        let files = shuffle_and_duplicate(job.shards(count));
+assert!(merge(&[], &files).stdout.contains("states, including repeats across shards"));
+let output = merge(&["--format", "json"], &files);
+        assert_eq!((output.code, verdicts(&output.stdout)), (Some(1), verdicts(&expected)), "{}", output.stderr);
     }
 }
 
@@ -168,7 +183,7 @@ fn killed_shard_is_reported_and_can_be_rerun() {
         assert!(!file(2).exists(), "a killed shard should leave no partial file");
         assert!(shard(2).status().expect("locklab starts").success());
         let output = merge(&["--format", "json"], &[name(1), name(2), name(3)]);
-        assert_eq!(output.stdout, job.run_unsharded(&["--format", "json"]), "{}", output.stderr);
+        assert_eq!(verdicts(&output.stdout), verdicts(&job.run_unsharded(&["--format", "json"])), "{}", output.stderr);
     }
 }
 
@@ -201,7 +216,7 @@ fn rejects_mismatched_or_corrupt_files() {
     assert_rejected(&[two[0].clone(), two[1].clone(), corrupt], "is corrupt");
     let malformed = modified_copy("malformed.json", "\"cells\": [", "\"cells\": [null,");
     assert_rejected(&[two[0].clone(), malformed], "is not a valid shard file: missing or invalid field (line");
-    let old = modified_copy("old.json", "\"format\": 3", "\"format\": 1");
+    let old = modified_copy("old.json", "\"format\": 4", "\"format\": 1");
     assert_rejected(&[old], "format version 1");
 }
 
@@ -212,7 +227,7 @@ fn rejects_invalid_shard_numbers_and_formats() {
         assert!(output.stderr.contains(message), "{}", output.stderr);
     };
     assert_rejected(TestJob::explore().run(&["--shard", "3/2"]), "such as 3/8");
-    assert_rejected(TestJob::explore().run(&["--shard", "1/17"]), "N <= 16");
+    assert_rejected(TestJob::explore().run(&["--shard", "1/1001"]), "N <= 1,000");
     assert_rejected(TestJob::compare().run(&["--shard", "0/2"]), "such as 3/8");
     assert_rejected(locklab(&["compare", GC_PAUSE, "--shard", "1/2"]), "--shard");
     assert_rejected(

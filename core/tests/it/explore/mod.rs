@@ -3,6 +3,7 @@
 mod api;
 mod envelope;
 mod naive;
+mod parallel;
 mod reductions;
 mod risk;
 mod scenarios;
@@ -11,7 +12,7 @@ mod symmetry;
 mod timers;
 
 use locklab_core::check::{Property, check};
-use locklab_core::explore::{Answer, Progress, Search, parse_budget};
+use locklab_core::explore::{Answer, Bound, Progress, Search, parse_budget};
 use locklab_core::locks;
 use locklab_core::scenario::{self, Scenario, library};
 use locklab_core::time::Time;
@@ -65,6 +66,14 @@ fn finds_a_deadlock_with_a_very_long_cycle() {
     let search = search_in(text, "watchdog", "none", &[Property::NoDeadlock]);
     let Some((_, Answer::Violated(counterexample))) = search.answers().next() else { panic!("{}", summary(&search)) };
     assert!(counterexample.faults.is_empty() && counterexample.cost.time() < Time(70_000_000), "{}", summary(&search));
+}
+
+#[test]
+fn cutting_off_an_endless_run_is_reported() {
+    let caps = |text| search_in(text, "watchdog", "none", &[Property::MutualExclusion]).summary().caps;
+    assert_eq!(caps(SMALL), []);
+    let endless = library::find("pitfalls/re-entry").expect("built-in scenario").text;
+    assert_eq!(caps(endless), [Bound::EndlessRunsTruncated(4_096)]);
 }
 
 /// D holds the lock briefly twice, three seconds apart. B and C each try once and run the job if they succeed.
