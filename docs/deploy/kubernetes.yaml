@@ -18,7 +18,7 @@ metadata:
   name: locklab-shards
 spec:
   completionMode: Indexed
-  # The number of shards (at most 16 for explore). Must equal SHARDS below.
+  # The number of shards. Must equal SHARDS below.
   completions: 8
   parallelism: 8
   backoffLimit: 24

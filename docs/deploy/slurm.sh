@@ -13,7 +13,7 @@
 #SBATCH --requeue
 set -eu
 
-# The size of the full array, even when resubmitting only some tasks. At most 16 for explore.
+# The size of the full array, even when resubmitting only some tasks.
 shards=${SHARDS:-8}
 
 folder=$1

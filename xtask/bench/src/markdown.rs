@@ -11,6 +11,7 @@ use locklab_core::i18n::{Language, Localize, Text};
 use locklab_core::tr;
 
 use crate::growth::{CLIENTS, Cell, FAULTS, NODES};
+use crate::search::Throughput;
 use crate::{SearchResults, simulator};
 
 const OPEN: &str = "<!-- measured: ";
@@ -78,13 +79,31 @@ fn simulator_table(results: &simulator::Results, language: Language) -> String {
 fn search_table(results: &SearchResults, localize: &impl Fn(Text) -> String) -> String {
     let search = &results.search;
     let rows = [
-        (tr!("Locklab's search", "Locklab 的搜索"), &search.locklab),
-        (tr!("Locklab's model, searched by stateright", "Locklab 的模型，由 stateright 搜索"), &search.adapter),
+        (tr!("Locklab, 1 thread", "Locklab，1 个线程"), &search.locklab[0]),
+        (tr!("Locklab, 2 threads", "Locklab，2 个线程"), &search.locklab[1]),
+        (tr!("Locklab's model in stateright, 1 thread", "stateright 搜索同一模型，1 个线程"), &search.adapter[0]),
+        (tr!("Locklab's model in stateright, 2 threads", "stateright 搜索同一模型，2 个线程"), &search.adapter[1]),
         (tr!("a hand-written stateright model", "为 stateright 手写的同一把锁"), &search.handwritten),
     ];
-    let rows = rows.map(|(name, throughput)| {
-        let ratio = format!("{:.2}", throughput.per_second / search.locklab.per_second);
-        vec![localize(name), format_count(throughput.states as f64), format_count(throughput.per_second), ratio]
+    let larger = [
+        (tr!("two pauses, undivided", "两次暂停，不拆分"), &search.larger[0]),
+        (tr!("two pauses, 1 thread", "两次暂停，1 个线程"), &search.larger[1]),
+        (tr!("two pauses, 2 threads", "两次暂停，2 个线程"), &search.larger[2]),
+    ];
+    let memory = tr!(
+        "Memory use of the undivided search: {per_state} bytes per state at the end; {peak} at the peak, including the frontier.",
+        "不拆分时搜索的内存占用：结束时每个状态 {per_state} 字节；峰值 {peak}（含待搜索队列）。",
+        per_state = format!("{:.0}", search.bytes_per_state),
+        peak = format_size(search.peak_bytes)
+    );
+    format!("{}\n{}\n\n{}", throughput_table(&rows, localize), localize(memory), throughput_table(&larger, localize))
+}
+
+/// Renders throughputs with their ratios to the first.
+fn throughput_table(rows: &[(Text, &Throughput)], localize: &impl Fn(Text) -> String) -> String {
+    let rows = rows.iter().map(|(name, throughput)| {
+        let ratio = format!("{:.2}", throughput.per_second / rows[0].1.per_second);
+        vec![localize(name.clone()), format_count(throughput.states as f64), format_count(throughput.per_second), ratio]
     });
     let headings = [
         String::new(),
@@ -92,13 +111,7 @@ fn search_table(results: &SearchResults, localize: &impl Fn(Text) -> String) -> 
         localize(tr!("states/s", "每秒状态数")),
         localize(tr!("ratio", "倍数")),
     ];
-    let memory = tr!(
-        "Memory use of Locklab's search: {per_state} bytes per state at the end; {peak} at the peak, including the frontier.",
-        "Locklab 搜索的内存占用：结束时每个状态 {per_state} 字节；峰值 {peak}（含待搜索队列）。",
-        per_state = format!("{:.0}", search.bytes_per_state),
-        peak = format_size(search.peak_bytes)
-    );
-    format!("{}\n{}\n", table(&headings, rows), localize(memory))
+    table(&headings, rows)
 }
 
 fn counterexamples(results: &SearchResults, localize: &impl Fn(Text) -> String) -> String {

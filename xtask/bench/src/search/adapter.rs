@@ -51,9 +51,9 @@ impl Adapter {
         Ok(Adapter { plan, case })
     }
 
-    /// Searches exhaustively on one thread. Returns the number of distinct states and whether the property holds.
-    pub fn search(self) -> (u64, bool) {
-        let checker = self.checker().threads(1).spawn_bfs().join();
+    /// Searches exhaustively. Returns the number of distinct states and whether the property holds.
+    pub fn search(self, threads: usize) -> (u64, bool) {
+        let checker = self.checker().threads(threads).spawn_bfs().join();
         (checker.unique_state_count() as u64, checker.discoveries().is_empty())
     }
 }

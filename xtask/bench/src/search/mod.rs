@@ -1,7 +1,8 @@
-//! Measures single-threaded search throughput against stateright.
+//! Measures search throughput on one and two threads, against stateright and the undivided search.
 //!
 //! The workload is `token-lua` with two clients, one pause and one crash. The checked property holds, so no search
 //! stops early. Locklab's reductions are off, and stateright must find the same number of states in the same model.
+//! The gain from threads is measured on a larger search, with a second pause and with reductions.
 
 mod adapter;
 mod handwritten;
@@ -13,6 +14,7 @@ use locklab_core::i18n::Language;
 use locklab_core::locks::{self, LockSpec};
 use locklab_core::scenario::{Scenario, library};
 use locklab_core::sim::{FaultBudget, FaultDurations, Plan};
+use rayon::prelude::{IndexedParallelIterator, IntoParallelRefMutIterator, ParallelIterator};
 use serde::Serialize;
 
 use crate::stopwatch::Stopwatch;
@@ -37,23 +39,25 @@ pub struct Case {
 pub struct Throughput {
     /// The number of distinct states.
     pub states: u64,
-    /// States per CPU second.
+    /// States per second of wall-clock time.
     pub per_second: f64,
 }
 
 /// The results for all three implementations.
 #[derive(Clone, Debug, Serialize)]
 pub struct Results {
-    /// Locklab's search.
-    pub locklab: Throughput,
+    /// Locklab's search on one and on two threads.
+    pub locklab: [Throughput; 2],
     /// Memory per state at the end of Locklab's search.
     pub bytes_per_state: f64,
     /// Peak memory use, including the frontier.
     pub peak_bytes: usize,
-    /// Locklab's model, searched by stateright.
-    pub adapter: Throughput,
+    /// Locklab's model, searched by stateright on one and on two threads.
+    pub adapter: [Throughput; 2],
     /// The hand-written stateright model.
     pub handwritten: Throughput,
+    /// The larger search: undivided, and in lanes on one and on two threads.
+    pub larger: [Throughput; 3],
 }
 
 impl Case {
@@ -87,26 +91,42 @@ impl Case {
 /// Runs the benchmark.
 pub fn measure() -> anyhow::Result<Results> {
     let case = default_case()?;
-    let (mut peak_bytes, mut last_bytes) = (0, 0);
-    let locklab = measure_throughput(|| {
-        let mut search = case.unreduced_search()?;
-        while search.advance(64) == Progress::Running {
-            peak_bytes = peak_bytes.max(search.bytes());
-        }
-        last_bytes = search.bytes();
-        let holds = search.answers().all(|(_, answer)| answer == Answer::Holds);
-        Ok((search.states() as u64, holds))
-    })?;
-    let adapter = measure_throughput(|| Ok(Adapter::new(case.clone())?.search()))?;
-    let (ours, theirs) = (locklab.states, adapter.states);
-    ensure!(ours == theirs, "state counts differ: Locklab found {ours}, stateright {theirs}");
+    let (mut search, mut peak_bytes) = (case.unreduced_search()?, 0);
+    while search.advance(64) == Progress::Running {
+        peak_bytes = peak_bytes.max(search.bytes());
+    }
+    let ours = |threads| measure_throughput(|| in_lanes(case.unreduced_search()?, threads));
+    let theirs = |threads| measure_throughput(|| Ok(Adapter::new(case.clone())?.search(threads)));
+    let (locklab, adapter) = ([ours(1)?, ours(2)?], [theirs(1)?, theirs(2)?]);
+    let counts: Vec<u64> = locklab.iter().chain(&adapter).map(|throughput| throughput.states).collect();
+    ensure!(counts.iter().all(|count| *count == search.states() as u64), "state counts differ: {counts:?}");
+    let larger = Case { fault_budget: parse_budget("pause=2,crash=1")?, ..case };
+    let divided = |threads| measure_throughput(|| in_lanes(larger.search()?, threads));
     Ok(Results {
-        bytes_per_state: last_bytes as f64 / locklab.states as f64,
+        bytes_per_state: search.bytes() as f64 / search.states() as f64,
         peak_bytes,
         locklab,
         adapter,
         handwritten: measure_throughput(|| Ok(TokenLua { faults: (1, 1) }.search()))?,
+        larger: [measure_throughput(|| Ok(finish(larger.search()?)))?, divided(1)?, divided(2)?],
     })
+}
+
+/// Finishes a search on this thread. Returns the number of states and whether the property holds.
+fn finish(mut search: Search) -> (u64, bool) {
+    while search.advance(10_000) == Progress::Running {}
+    (search.states() as u64, search.answers().all(|(_, answer)| answer == Answer::Holds))
+}
+
+/// Like [`finish`], but schedules the search as `locklab explore --threads` does.
+fn in_lanes(mut search: Search, threads: usize) -> anyhow::Result<(u64, bool)> {
+    let pool = rayon::ThreadPoolBuilder::new().num_threads(threads).build()?;
+    while search.frontier_len() > 0 {
+        let mut lanes = search.start_round();
+        pool.install(|| lanes.par_iter_mut().with_max_len(1).for_each(|lane| search.run_lane(lane)));
+        lanes.into_iter().for_each(|lane| search.merge_lane(lane));
+    }
+    Ok(finish(search))
 }
 
 fn default_case() -> anyhow::Result<Case> {
@@ -117,11 +137,11 @@ fn default_case() -> anyhow::Result<Case> {
 fn measure_throughput(mut search: impl FnMut() -> anyhow::Result<(u64, bool)>) -> anyhow::Result<Throughput> {
     let stopwatch = Stopwatch::start();
     let (mut states, mut fastest) = (0, f64::INFINITY);
-    while stopwatch.cpu_seconds() < MIN_SECONDS {
+    while stopwatch.wall_seconds() < MIN_SECONDS {
         let round = Stopwatch::start();
         let (explored, holds) = search()?;
         ensure!(holds, "the search stopped early at a violation");
-        (states, fastest) = (explored, fastest.min(round.cpu_seconds()));
+        (states, fastest) = (explored, fastest.min(round.wall_seconds()));
     }
     Ok(Throughput { states, per_second: states as f64 / fastest })
 }
@@ -134,11 +154,10 @@ mod tests {
     fn stateright_finds_the_same_number_of_states() -> anyhow::Result<()> {
         for faults in ["none", "crash=1", "pause=1"] {
             let case = Case { fault_budget: parse_budget(faults).expect("valid fault budget"), ..default_case()? };
-            let mut search = case.unreduced_search()?;
-            while search.advance(10_000) == Progress::Running {}
-            let (states, holds) = Adapter::new(case)?.search();
-            assert!(holds);
-            assert_eq!(search.states() as u64, states, "{faults}");
+            let expected = Adapter::new(case.clone())?.search(1);
+            assert!(expected.1);
+            assert_eq!(finish(case.unreduced_search()?), expected, "{faults}");
+            assert_eq!(in_lanes(case.unreduced_search()?, 2)?, expected, "{faults}");
         }
         Ok(())
     }
