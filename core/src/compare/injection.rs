@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use super::baseline::Baseline;
 use super::injection_point::{Activity, ClientPhase, InjectionPoint};
-use super::outcome::FAULTY_CLIENT;
+use super::outcome::{FAULTY_CLIENT, HEALTHY_CLIENT};
 use super::setup::Setup;
 use super::{FailureMode, Inapplicable};
 use crate::history::{EventKind, Machine, MessageFault};
@@ -79,7 +79,9 @@ fn expand(baseline: &Baseline, durations: &[Span], clock_jump: Span) -> Result<V
             (everywhere, jumps.map(together).to_vec())
         }
         FailureMode::ClockClient => {
-            (everywhere, jumps.map(|by| vec![jump(Machine::Client(FAULTY_CLIENT), by)]).to_vec())
+            // A waiter whose clock is ahead can take a valid lease for expired.
+            let jumps = [(FAULTY_CLIENT, jumps[0]), (FAULTY_CLIENT, jumps[1]), (HEALTHY_CLIENT, jumps[0])];
+            (everywhere, jumps.map(|(client, by)| vec![jump(Machine::Client(client), by)]).to_vec())
         }
         FailureMode::OneDown => {
             (everywhere, nodes.iter().flat_map(|node| outages(slice::from_ref(node), setup)).collect())
@@ -168,9 +170,9 @@ pub(super) fn clock_jump(setup: &Setup) -> Span {
     Span::from_millis(setup.ttl.as_millis() * 4 / 3)
 }
 
-/// Returns the duration of a temporary outage. It exceeds the workloads' liveness bound.
-pub(super) fn outage(setup: &Setup) -> Span {
-    Span::from_millis(setup.blocking_time().as_millis() * 7 / 3)
+/// Returns the durations of temporary outages: one that only breaks connections, and one that outlasts the lease.
+pub(super) fn outage_durations(setup: &Setup) -> [Span; 2] {
+    [downtime(setup), durations(setup)[1]]
 }
 
 /// Returns the duration of a restart or a failover. The worst case is one that ends while A is still working.
@@ -211,10 +213,11 @@ fn restarts(nodes: &[NodeId], setup: &Setup) -> FaultSets {
     separately.chain((nodes.len() > 1).then_some(together)).collect()
 }
 
-/// Takes all of `nodes` down together, once temporarily and once permanently.
+/// Takes all of `nodes` down together, temporarily and permanently.
 fn outages(nodes: &[NodeId], setup: &Setup) -> FaultSets {
     let down = |node: &NodeId, restart| FaultKind::Down { node: *node, restart, data_kept: Some(true) };
-    [Some(outage(setup)), None].map(|restart| nodes.iter().map(|node| down(node, restart)).collect()).to_vec()
+    let [short, long] = outage_durations(setup);
+    [None, Some(short), Some(long)].map(|restart| nodes.iter().map(|node| down(node, restart)).collect()).to_vec()
 }
 
 fn majority(nodes: &[NodeId]) -> &[NodeId] {

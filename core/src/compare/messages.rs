@@ -1,7 +1,7 @@
 //! Localized messages for the comparison.
 
 use super::baseline::Baseline;
-use super::injection::{clock_jump, downtime, durations, outage};
+use super::injection::{clock_jump, downtime, durations, outage_durations};
 use super::setup::{Setup, Variant};
 use super::{
     CellResult, CellVerdict, FailureMode, Inapplicable, Mechanism, Protection, Threshold, Timing, UnknownMechanism,
@@ -314,6 +314,7 @@ pub(super) fn coverage(setup: &Setup, variants: &[Variant]) -> Text {
     let workloads = variants.chunk_by(|left, right| left.work == right.work).map(|variants| {
         let mut staggers: Vec<_> = variants.iter().map(|variant| variant.stagger).collect();
         staggers.sort();
+        staggers.dedup();
         match setup.cell.failure_mode {
             FailureMode::Duplicate => tr!("A works alone for {work}", "A 单独工作 {work}", work = variants[0].work),
             _ => tr!(
@@ -325,7 +326,16 @@ pub(super) fn coverage(setup: &Setup, variants: &[Variant]) -> Text {
         }
     });
     let (workloads, faults) = (Text::join_clauses(workloads), faults(setup));
-    tr!("{faults}; TTL {ttl}; {workloads}", "{faults}；TTL {ttl}；{workloads}", faults, ttl = setup.ttl, workloads)
+    let longer = variants.iter().filter_map(|variant| variant.timeout);
+    let timeouts: Vec<_> = [setup.timing.scale(500)].into_iter().chain(longer).collect();
+    tr!(
+        "{faults}; TTL {ttl}; request timeout {timeouts}; {workloads}",
+        "{faults}；TTL {ttl}；请求超时 {timeouts}；{workloads}",
+        faults,
+        ttl = setup.ttl,
+        timeouts,
+        workloads
+    )
 }
 
 fn faults(setup: &Setup) -> Text {
@@ -356,9 +366,15 @@ fn faults(setup: &Setup) -> Text {
             tr!("{jump} forward and backward", "向前、向后各跳变 {jump}", jump = clock_jump(setup))
         }
         FailureMode::OneDown => {
-            tr!("each server, for {outage} and permanently", "每台服务器，时长 {outage}及永久", outage = outage(setup))
+            tr!(
+                "each server, for {outage}, and permanently",
+                "每台服务器，时长 {outage}，以及永久",
+                outage = outage_durations(setup).to_vec()
+            )
         }
-        FailureMode::MajorityDown => tr!("for {outage} and permanently", "时长 {outage}及永久", outage = outage(setup)),
+        FailureMode::MajorityDown => {
+            tr!("for {outage}, and permanently", "时长 {outage}，以及永久", outage = outage_durations(setup).to_vec())
+        }
         FailureMode::Eviction | FailureMode::ForeignDelete => tr!("each key", "每个键"),
     };
     tr!(

@@ -34,7 +34,8 @@ impl Overhead {
         let cell = Cell { mechanism: *mechanism, failure_mode: FailureMode::Pause };
         let setup = Setup::new(cell, Timing::default()).ok()?;
         let work = setup.timing.short_work();
-        let staggered = |millis| setup.baseline(Variant { work, stagger: Span::from_millis(millis) }).ok();
+        let staggered =
+            |millis| setup.baseline(Variant { work, stagger: Span::from_millis(millis), timeout: None }).ok();
         let uncontended = staggered(9_000)?;
         // A polling client's wait depends on its phase.
         let contended = (0..8).map(|step| staggered(100 + 25 * step)).collect::<Option<Vec<_>>>()?;

@@ -42,6 +42,8 @@ pub(super) struct Variant {
     pub work: Span,
     /// The time from A's start to B's.
     pub stagger: Span,
+    /// A request timeout in place of the workload's, which is a sixth of the TTL.
+    pub timeout: Option<Span>,
 }
 
 /// The reason that a cell has no runs to report.
@@ -77,7 +79,9 @@ impl Setup {
         let mut work_times = match (self.cell.failure_mode, at_most(MAX_LEASES)) {
             (FailureMode::ReEntry, _) => return vec![self.contended(short)[0]],
             // B starts after the end, so that only the duplicated message can cause a second effect.
-            (FailureMode::Duplicate, _) => return vec![Variant { work: short, stagger: self.until(short) }],
+            (FailureMode::Duplicate, _) => {
+                return vec![Variant { work: short, stagger: self.until(short), timeout: None }];
+            }
             (FailureMode::LongWork, Some(work)) => vec![work],
             (FailureMode::LongWork, None) => {
                 vec![self.long_time(), Span(self.blocking_time().0 * MAX_LEASES_WITH_FAULTS)]
@@ -85,19 +89,32 @@ impl Setup {
             _ => vec![short, at_most(MAX_LEASES_WITH_FAULTS).unwrap_or(self.long_time())],
         };
         work_times.dedup();
-        work_times.into_iter().flat_map(|work| self.contended(work)).collect()
+        let lock = self.cell.mechanism.lock;
+        let mut variants: Vec<Variant> = work_times.iter().flat_map(|work| self.contended(*work)).collect();
+        // On one server, a simultaneous start affects only the acquisition, so one work time is enough.
+        let is_quorum = matches!(lock.requires, ServerRequirement::IndependentRedis { .. });
+        variants.retain(|variant| is_quorum || variant.stagger > Span::ZERO || variant.work == work_times[0]);
+        // A lock that sets no timeout of its own can wait for a lost reply until its lease has expired.
+        if self.cell.failure_mode == FailureMode::LostReply && lock.defaults.timeout.is_none() {
+            variants.push(Variant { timeout: Some(self.long_time()), ..variants[variants.len() - 1] });
+        }
+        variants
     }
 
     /// Returns the ways in which B contends: it starts soon after A, together with A, or just in time to read before
     /// A's write. The last finds a lost lease however rarely a waiter polls.
     pub fn contended(&self, work: Span) -> [Variant; 3] {
-        [self.timing.scale(100).min(Span(work.0 / 2)), Span::ZERO, work].map(|stagger| Variant { work, stagger })
+        [self.timing.scale(100).min(Span(work.0 / 2)), Span::ZERO, work].map(|stagger| Variant {
+            work,
+            stagger,
+            timeout: None,
+        })
     }
 
     /// Runs a variant without faults.
     pub fn baseline(&self, variant: Variant) -> Result<Baseline, Rejection> {
         let overrides = self.overrides(variant);
-        let plan = Plan::new(&self.workload().scenario(&overrides), self.cell.mechanism.lock)
+        let plan = Plan::new(&self.workload().scenario(&overrides, self.cell.mechanism.lock), self.cell.mechanism.lock)
             .map_err(|error| Rejection::Inapplicable(Inapplicable::Incompatible(error.reason)))?;
         let (run, _) = sim::simulate_once(Arc::new(plan.clone()), Choices::defaults(), Baseline::MAX_STEPS)
             .map_err(Rejection::Unsupported)?;
@@ -127,7 +144,7 @@ impl Setup {
         FIRST_START + Span(self.blocking_time().0 * 6) + work + work
     }
 
-    fn overrides(&self, Variant { work, stagger }: Variant) -> Overrides {
+    fn overrides(&self, Variant { work, stagger, timeout }: Variant) -> Overrides {
         let Cell { mechanism, failure_mode } = self.cell;
         let (lock, check, unlock) = match failure_mode {
             FailureMode::PauseAfterCheck => (r#""lock""#, r#""check", "#, r#""unlock""#),
@@ -144,6 +161,7 @@ impl Setup {
         if self.blocking_time() != Timing::DEFAULT_TTL {
             overrides.extend(self.scaled_times());
         }
+        overrides.extend(timeout.map(|timeout| setting("timeout", timeout)));
         if self.is_replicated {
             overrides.extend(workload::replicated());
         }

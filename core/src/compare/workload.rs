@@ -1,7 +1,8 @@
 //! The workloads of the comparison: built-in scenarios plus overrides.
 
 use super::Protection;
-use crate::scenario::{Scenario, library, set};
+use crate::locks::LockSpec;
+use crate::scenario::{Scenario, library, set, with_custom_lock};
 use crate::time::Span;
 
 /// A base scenario of the comparison.
@@ -31,13 +32,14 @@ impl Workload {
         }
     }
 
-    /// Parses the scenario with overrides.
-    pub(super) fn scenario(self, overrides: &Overrides) -> Scenario {
-        let text = library::find(self.name()).expect("workloads are built-in scenarios").text.to_owned();
+    /// Parses the scenario for a lock, with overrides.
+    pub(super) fn scenario(self, overrides: &Overrides, lock: &LockSpec) -> Scenario {
+        let text = library::find(self.name()).expect("workloads are built-in scenarios").text;
+        let text = with_custom_lock(text, lock).expect("workloads are valid TOML");
         let text = overrides.iter().fold(text, |text, (key, value)| {
             set(&text, &format!("{key}={value}")).expect("the override keys are valid")
         });
-        Scenario::parse(self.name(), &text).expect("the override values are valid")
+        Scenario::parse_for(self.name(), &text, &[&lock.name]).expect("the override values are valid")
     }
 
     /// Formats a client's steps as a TOML array.

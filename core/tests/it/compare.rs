@@ -56,6 +56,8 @@ fn cells_have_the_expected_verdicts() {
         ("fenced+nothing", FailureMode::Pause, CellVerdict::Corrupted),
         ("watchdog", FailureMode::Partition, CellVerdict::Corrupted),
         ("token-lua", FailureMode::Partition, CellVerdict::Safe),
+        ("watchdog", FailureMode::LostReply, CellVerdict::Corrupted),
+        ("advisory-lock", FailureMode::OneDown, CellVerdict::Corrupted),
         ("redlock", FailureMode::ClockOne, CellVerdict::Corrupted),
         ("redlock", FailureMode::OneDown, CellVerdict::Safe),
         ("redlock", FailureMode::MajorityDown, CellVerdict::Unavailable),

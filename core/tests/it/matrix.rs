@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use locklab_core::check::{Property, check};
+use locklab_core::check::{Property, Verdict, check};
 use locklab_core::choices::Choices;
 use locklab_core::compare::{
     Cell, CellResult, CellVerdict, FailureMode, Mechanism, Protection, Timing, find_mechanisms,
@@ -12,6 +12,7 @@ use locklab_core::history::{Guard, History, Machine, MessageFault};
 use locklab_core::locks;
 use locklab_core::scenario::{Fault, FaultKind, MessageDirection, Scenario, library};
 use locklab_core::sim;
+use locklab_core::worker::Reaction;
 
 use crate::support;
 
@@ -63,19 +64,33 @@ fn has_rows(faults: &[Fault]) -> bool {
 
 /// Returns the violations that a cell would report.
 fn violations(history: &History) -> Vec<Property> {
+    let report = check(history);
     let is_reported = |property: &Property| match property {
         Property::NoStaleWrite => history.header.resource.guard != Guard::Version,
         Property::MutualExclusion | Property::NoDeadlock => true,
+        // A job that never ran has corrupted nothing.
+        Property::ExactlyOnce => {
+            matches!(report.verdict(*property), Verdict::Violated { evidence } if evidence.iter().any(|violation| !violation.clients.is_empty()))
+        }
         _ => Property::DATA.contains(property),
     };
-    check(history).violated().filter(is_reported).collect()
+    report.violated().filter(is_reported).collect()
+}
+
+/// A cell is about a lock with its default settings, in an application that does not work without the lock.
+fn with_default_settings(mut scenario: Scenario) -> Scenario {
+    scenario.lock.extra.clear();
+    for client in scenario.clients.iter_mut().filter(|client| client.when_refused == Reaction::Continue) {
+        client.when_refused = Reaction::Stop;
+    }
+    scenario
 }
 
 #[test]
 fn no_scenario_contradicts_the_matrix() {
     let (mut matrix, mut checked, mut contradictions) = (Matrix::default(), 0, Vec::new());
     for entry in library::all() {
-        let scenario = support::scenario(entry.name, entry.text);
+        let scenario = with_default_settings(support::scenario(entry.name, entry.text));
         if scenario.faults.is_empty() || !has_rows(&scenario.faults) {
             continue;
         }
@@ -119,15 +134,17 @@ fn workload(mechanism: Mechanism, work: &str) -> Scenario {
 
 #[test]
 fn no_search_contradicts_the_matrix() {
-    const MAX_STATES: usize = 4_000;
+    const MAX_STATES: usize = 5_000;
     let (mut matrix, mut checked, mut contradictions) = (Matrix::default(), 0, Vec::new());
-    for name in ["setnx-del", "token-lua", "watchdog", "fenced+fencing", "redlock", "zookeeper+nothing", "lease-row"] {
+    for name in
+        ["setnx-del", "token-lua", "watchdog", "fenced+fencing", "redlock", "zookeeper+nothing", "advisory-lock"]
+    {
         let mechanism = find_mechanisms(name).expect("a mechanism")[0];
         for faults in ["pause", "crash", "partition", "clock-step", "lost-reply", "restart"] {
-            for work in ["2s", "9s"] {
+            for work in ["2s", "11s"] {
                 let (scenario, budget) = (workload(mechanism, work), parse_budget(faults).expect("valid budget"));
                 let mut search =
-                    Search::new(&scenario, mechanism.lock, budget, &[Property::NoLostUpdate]).expect("compatible lock");
+                    Search::new(&scenario, mechanism.lock, budget, &[Property::NoStaleWrite]).expect("compatible lock");
                 let _ = search.advance(MAX_STATES);
                 search.accept_best();
                 let Some((property, Answer::Violated(found))) = search.answers().next() else { continue };

@@ -27,6 +27,9 @@ const STEPS_PER_ROUND: u64 = 512;
 /// A search stays in one lane for this many states, because each further lane has to be set up.
 const MIN_PARALLEL_STATES: usize = 2_048;
 
+/// A thief has to replay its way to the stolen entries, which does not pay for fewer than half this many.
+const MIN_ENTRIES_TO_SPLIT: usize = 8;
+
 /// The limit on optional snapshots in each of several lanes, about 32 MB in all.
 const SNAPSHOTS_PER_LANE: usize = 256;
 
@@ -171,6 +174,7 @@ fn steal_work(lanes: &mut [Lane]) {
         let busiest = (0..lanes.len()).max_by_key(|index| lanes[*index].frontier.ready().len()).unwrap_or(idle);
         if let Ok([idle, busiest]) = lanes.get_disjoint_mut([idle, busiest])
             && idle.frontier.ready().is_empty()
+            && busiest.frontier.ready().len() >= MIN_ENTRIES_TO_SPLIT
         {
             idle.frontier.steal(&mut busiest.frontier);
             idle.frontier.ready().iter().for_each(|branches| busiest.replayer.forget(branches.first()));
