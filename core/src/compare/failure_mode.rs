@@ -30,8 +30,10 @@ pub enum FailureMode {
     /// The client is partitioned from the lock servers, but can still reach the resource.
     #[serde(rename = "cut-off")]
     Partition,
-/// The same, but packets are dropped without an error, so requests hang.
-SilentPartition,
+    /// The same, but packets are dropped without an error, so requests hang.
+    SilentPartition,
+    /// The client's connections are reset, and it can reconnect at once.
+    Reset,
     /// The master crashes and a lagging replica is promoted.
     Failover,
     /// A server restarts without its data.
@@ -58,7 +60,7 @@ SilentPartition,
 
 impl FailureMode {
     /// All failure modes, in display order.
-    pub const ALL: [FailureMode; 21] = [
+    pub const ALL: [FailureMode; 22] = [
         FailureMode::CrashHolding,
         FailureMode::CrashBetween,
         FailureMode::LongWork,
@@ -67,7 +69,9 @@ impl FailureMode {
         FailureMode::LateRequest,
         FailureMode::LateRelease,
         FailureMode::LostReply,
-        FailureMode::Partition,FailureMode::SilentPartition,
+        FailureMode::Partition,
+        FailureMode::SilentPartition,
+        FailureMode::Reset,
         FailureMode::Failover,
         FailureMode::RestartEmpty,
         FailureMode::ClockOne,
@@ -92,7 +96,9 @@ impl FailureMode {
             FailureMode::LateRequest => "late-request",
             FailureMode::LateRelease => "late-release",
             FailureMode::LostReply => "lost-reply",
-            FailureMode::Partition => "cut-off",FailureMode::SilentPartition => "silent-partition",
+            FailureMode::Partition => "cut-off",
+            FailureMode::SilentPartition => "silent-partition",
+            FailureMode::Reset => "reset",
             FailureMode::Failover => "failover",
             FailureMode::RestartEmpty => "restart-empty",
             FailureMode::ClockOne => "clock-one",

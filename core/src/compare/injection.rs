@@ -64,6 +64,7 @@ fn expand(baseline: &Baseline, durations: &[Span], clock_jump: Span) -> Result<V
             let partition = |duration| nodes.iter().map(|node| partition(failure_mode, *node, duration)).collect();
             (everywhere, durations.iter().copied().map(Some).chain([None]).map(partition).collect())
         }
+        FailureMode::Reset => (everywhere, vec![vec![FaultKind::Reset { client: FAULTY_CLIENT, node: None }]]),
         FailureMode::Failover => {
             let replicas = (0..baseline.plan.nodes.len()).filter(|index| baseline.plan.nodes[*index].is_replica);
             let promoted = replicas.map(|index| NodeId(index as u8));
@@ -130,7 +131,9 @@ fn check_applicable(failure_mode: FailureMode, baseline: &Baseline) -> Result<()
     let has_lock = plan.lock.guarantees.exclusion;
     let is_server_fault = matches!(
         failure_mode,
-        FailureMode::Partition | FailureMode::SilentPartition
+        FailureMode::Partition
+            | FailureMode::SilentPartition
+            | FailureMode::Reset
             | FailureMode::Failover
             | FailureMode::RestartEmpty
             | FailureMode::ClockOne
@@ -197,8 +200,11 @@ fn message(direction: MessageDirection, fault: MessageFault) -> FaultKind {
 }
 
 fn partition(failure_mode: FailureMode, node: NodeId, duration: Option<Span>) -> FaultKind {
-let (from, to) = (Machine::Client(FAULTY_CLIENT), Machine::Node(node));
-match failure_mode { FailureMode::SilentPartition => FaultKind::SilentPartition { from, to, duration }, _ => FaultKind::Partition { from, to, duration } }
+    let (from, to) = (Machine::Client(FAULTY_CLIENT), Machine::Node(node));
+    match failure_mode {
+        FailureMode::SilentPartition => FaultKind::SilentPartition { from, to, duration },
+        _ => FaultKind::Partition { from, to, duration },
+    }
 }
 
 fn jump(machine: Machine, by: i64) -> FaultKind {

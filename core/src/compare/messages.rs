@@ -39,6 +39,7 @@ impl FailureMode {
             FailureMode::LostReply => tr!("reply is lost", "回复丢失"),
             FailureMode::Partition => tr!("client is partitioned", "客户端网络分区"),
             FailureMode::SilentPartition => tr!("client's packets are dropped", "客户端静默丢包"),
+            FailureMode::Reset => tr!("connection is reset", "连接被重置"),
             FailureMode::Failover => tr!("failover before replication", "复制完成前故障转移"),
             FailureMode::RestartEmpty => tr!("servers restart without data", "服务器重启并丢失数据"),
             FailureMode::ClockOne => tr!("clock jumps on one server", "一台服务器时钟跳变"),
@@ -93,6 +94,10 @@ impl FailureMode {
             FailureMode::SilentPartition => tr!(
                 "All packets between a client and the lock servers are dropped, so its requests hang.",
                 "客户端与锁服务之间的数据包全部被丢弃，请求一直得不到响应。"
+            ),
+            FailureMode::Reset => tr!(
+                "A client's connections are reset, which fails the requests in flight.",
+                "客户端的连接被重置，进行中的请求随之失败。"
             ),
             FailureMode::Failover => tr!(
                 "The master crashes before replicating its latest writes, and a replica is promoted.",
@@ -347,7 +352,10 @@ fn faults(setup: &Setup) -> Text {
         FailureMode::Pause | FailureMode::PauseAfterCheck | FailureMode::LateRequest | FailureMode::LateRelease => {
             tr!("durations of {spans}", "时长 {spans}", spans)
         }
-        FailureMode::Partition | FailureMode::SilentPartition => tr!("for {spans}, and permanently", "时长 {spans}，以及永久", spans),
+        FailureMode::Partition | FailureMode::SilentPartition => {
+            tr!("for {spans}, and permanently", "时长 {spans}，以及永久", spans)
+        }
+        FailureMode::Reset => tr!("one reset of all connections", "重置一次全部连接"),
         FailureMode::LostReply => tr!("one lost reply", "丢失一条回复"),
         FailureMode::Duplicate => tr!("one duplicated request", "重复一条请求"),
         FailureMode::Failover => tr!(

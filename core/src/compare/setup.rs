@@ -114,8 +114,10 @@ impl Setup {
     /// Runs a variant without faults.
     pub fn baseline(&self, variant: Variant) -> Result<Baseline, Rejection> {
         let overrides = self.overrides(variant);
-        let plan = Plan::new(&self.workload().scenario(&overrides, self.cell.mechanism.lock), self.cell.mechanism.lock)
-            .map_err(|error| Rejection::Inapplicable(Inapplicable::Incompatible(error.reason)))?;
+        let lock = self.cell.mechanism.lock;
+        let incompatible = |reason| Rejection::Inapplicable(Inapplicable::Incompatible(reason));
+        let scenario = self.workload().scenario(&overrides, lock).map_err(incompatible)?;
+        let plan = Plan::new(&scenario, lock).map_err(|error| incompatible(error.reason))?;
         let (run, _) = sim::simulate_once(Arc::new(plan.clone()), Choices::defaults(), Baseline::MAX_STEPS)
             .map_err(Rejection::Unsupported)?;
         Ok(Baseline { setup: *self, variant, overrides, plan, history: run.history })

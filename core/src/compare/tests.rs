@@ -18,7 +18,9 @@ fn expected_phrases(failure_mode: FailureMode) -> &'static [&'static str] {
         FailureMode::Pause | FailureMode::PauseAfterCheck => &["A was paused"],
         FailureMode::LateRequest | FailureMode::LateRelease => &["was delayed"],
         FailureMode::LostReply => &["was lost"],
-        FailureMode::Partition => &["a network partition separated"],FailureMode::SilentPartition => &["began to drop all packets"],
+        FailureMode::Partition => &["a network partition separated"],
+        FailureMode::SilentPartition => &["began to drop all packets"],
+        FailureMode::Reset => &["connections were reset"],
         FailureMode::Failover => &["was promoted to master"],
         FailureMode::RestartEmpty => &["restarted without its data"],
         FailureMode::ClockOne | FailureMode::ClockMajority | FailureMode::ClockClient => &["clock jumped"],
@@ -49,7 +51,7 @@ fn replay(witness: &Witness, keep: impl Fn(&str) -> bool) -> crate::history::His
     let overrides = witness.overrides.iter().filter(|(key, _)| keep(key));
     let text =
         overrides.fold(text, |text, (key, value)| set(&text, &format!("{key}={value}")).expect("valid override"));
-    let scenario = Scenario::parse(&witness.scenario, &text).expect("a scenario");
+    let scenario = Scenario::parse_for(&witness.scenario, &text, &[&witness.lock]).expect("a scenario");
     let lock = locks::find(&witness.lock).expect("a lock");
     sim::run(&scenario, lock, Choices::defaults()).expect("the lock is applicable").history
 }

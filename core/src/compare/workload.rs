@@ -1,7 +1,8 @@
 //! The workloads of the comparison: built-in scenarios plus overrides.
 
 use super::Protection;
-use crate::locks::LockSpec;
+use crate::i18n::Text;
+use crate::locks::{self, LockSpec};
 use crate::scenario::{Scenario, library, set, with_custom_lock};
 use crate::time::Span;
 
@@ -32,14 +33,18 @@ impl Workload {
         }
     }
 
-    /// Parses the scenario for a lock, with overrides.
-    pub(super) fn scenario(self, overrides: &Overrides, lock: &LockSpec) -> Scenario {
+    /// Parses the scenario for a lock, with overrides. Fails if the lock rejects a value, such as the TTL.
+    pub(super) fn scenario(self, overrides: &Overrides, lock: &LockSpec) -> Result<Scenario, Text> {
         let text = library::find(self.name()).expect("workloads are built-in scenarios").text;
-        let text = with_custom_lock(text, lock).expect("workloads are valid TOML");
+        let text = match locks::find(&lock.name) {
+            Ok(_) => text.to_owned(),
+            Err(_) => with_custom_lock(text, lock).expect("workloads are valid TOML"),
+        };
         let text = overrides.iter().fold(text, |text, (key, value)| {
             set(&text, &format!("{key}={value}")).expect("the override keys are valid")
         });
-        Scenario::parse_for(self.name(), &text, &[&lock.name]).expect("the override values are valid")
+        Scenario::parse_for(self.name(), &text, &[&lock.name])
+            .map_err(|errors| Text::join_clauses(errors.diagnostics.into_iter().map(|diagnostic| diagnostic.message)))
     }
 
     /// Formats a client's steps as a TOML array.

@@ -43,9 +43,11 @@ fn failure_modes(fault: &FaultKind) -> &'static [FailureMode] {
         }
         FaultKind::Down { .. } => &[FailureMode::RestartEmpty, FailureMode::OneDown, FailureMode::MajorityDown],
         FaultKind::Failover { .. } | FaultKind::Promote { .. } => &[FailureMode::Failover],
-        FaultKind::Partition { .. } => &[FailureMode::Partition],FaultKind::SilentPartition { .. } => &[FailureMode::SilentPartition],
+        FaultKind::Partition { .. } => &[FailureMode::Partition],
+        FaultKind::SilentPartition { .. } => &[FailureMode::SilentPartition],
         FaultKind::ClockJump { machine: Machine::Client(_), .. } => &[FailureMode::ClockClient],
         FaultKind::ClockJump { .. } => &[FailureMode::ClockOne],
+        FaultKind::Reset { .. } => &[FailureMode::Reset],
         FaultKind::Evict { .. } => &[FailureMode::Eviction],
         FaultKind::Operator { command, .. } if command.arg(0) == Some("DEL") => &[FailureMode::ForeignDelete],
         FaultKind::Message { direction, fault, .. } => match (direction, fault) {
@@ -80,6 +82,7 @@ fn violations(history: &History) -> Vec<Property> {
 /// A cell is about a lock with its default settings, in an application that does not work without the lock.
 fn with_default_settings(mut scenario: Scenario) -> Scenario {
     scenario.lock.extra.clear();
+    scenario.lock.connection.resends = None;
     for client in scenario.clients.iter_mut().filter(|client| client.when_refused == Reaction::Continue) {
         client.when_refused = Reaction::Stop;
     }
@@ -140,7 +143,7 @@ fn no_search_contradicts_the_matrix() {
         ["setnx-del", "token-lua", "watchdog", "fenced+fencing", "redlock", "zookeeper+nothing", "advisory-lock"]
     {
         let mechanism = find_mechanisms(name).expect("a mechanism")[0];
-        for faults in ["pause", "crash", "partition", "clock-step", "lost-reply", "restart"] {
+        for faults in ["pause", "crash", "partition", "clock-step", "lost-reply", "restart", "reset"] {
             for work in ["2s", "11s"] {
                 let (scenario, budget) = (workload(mechanism, work), parse_budget(faults).expect("valid budget"));
                 let mut search =

@@ -247,7 +247,10 @@ impl Search {
     fn caps(&self) -> Vec<Bound> {
         let is_truncated = self.lanes.iter().any(|lane| lane.truncated_a_run);
         let truncated = is_truncated.then_some(Bound::EndlessRunsTruncated(expander::MAX_ENDLESS_STEPS));
-        let unconfirmed = self.properties.iter().filter(|tracked| tracked.unconfirmed > 0);
+        let unconfirmed = self
+            .properties
+            .iter()
+            .filter(|tracked| tracked.unconfirmed > 0 && !tracked.property.is_untracked(&self.plan.header));
         truncated.into_iter().chain(unconfirmed.map(|tracked| Bound::Unconfirmed(tracked.property))).collect()
     }
 
