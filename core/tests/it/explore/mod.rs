@@ -191,6 +191,7 @@ fn pause_gives_replayable_counterexamples() {
         no-false-success: violated at 0.401s by [{ pause = "A", for = "401ms", at = "A.acquire-sent" }] [] until None
         continuity: holds
         no-deadlock: holds
+        no-leak: holds
         progress: holds
         available: not applicable
         fencing-monotonic: not applicable
@@ -218,6 +219,7 @@ fn lease_tolerates_a_crash() {
         no-false-success: holds
         continuity: not applicable
         no-deadlock: holds
+        no-leak: holds
         progress: holds
         available: not applicable
         fencing-monotonic: not applicable
