@@ -195,8 +195,10 @@ impl<'a> Trials<'a> {
     fn client(&self, id: usize, mode: Mode, delay: Span, work: Span) -> ClientSettings {
         let mut client = self.base.clients[0].clone();
         client.steps.insert(1, Step::Work(work));
+        // Numbered names would look alike, so a pattern could match them all without recognizing them as names.
+        let [first, second] = [id / 26, id % 26].map(|letter| char::from(b'a' + letter as u8));
         // One retry lets a client clear an expired lease and then take the lock.
-        let (name, wait) = (format!("Trial{id:03}").into(), Some(Span(1)));
+        let (name, wait) = (format!("Trial{first}{second}").into(), Some(Span(1)));
         ClientSettings { name, starts: START + delay, locks: vec![(LockId(0), mode)], wait, ..client }
     }
 

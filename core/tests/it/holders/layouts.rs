@@ -163,3 +163,9 @@ fn a_token_that_names_a_process_belongs_to_the_thread_that_wrote_it() {
         text.replace("name = 'A'", "name = 'A'\nprocess = 'P'").replace("name = 'C'", "name = 'C'\nprocess = 'P'");
     assert_sound(&text, "A 0-3000 Removed, B 1000-4000 Removed, C 3000-6000 Removed");
 }
+
+#[test]
+fn a_script_may_transform_the_token() {
+    let lock = definition("semaphore").replace("KEYS[1], ARGV[1]", "KEYS[1], ARGV[1]:upper()");
+    assert_sound(&scenario(&lock, ""), "A 0-3000 Removed, B 1000-4000 Removed, C 3000-6000 Removed");
+}
