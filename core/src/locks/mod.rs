@@ -47,7 +47,7 @@ pub use dsl::interpreter::{Interpreter, MAX_RENEWALS, RENEW_EVERY};
 pub use etcd::Etcd;
 pub use holder::{
     ChangeCause, DeclaredLayout, EntryRule, ExpiryClock, GrantTracker, HolderRule, KeyWrite, Mismatch, NodeRecords,
-    Observation, Ownership, Trial, add_grants, infer_holder_rule,
+    Observation, Ownership, Trial, infer_holder_rule,
 };
 pub use kubernetes::Kubernetes;
 pub use params::{Identity, Params, TokenFormat, Value};

@@ -67,8 +67,8 @@ struct KeyState {
 }
 
 impl KeyState {
-    /// Returns whether all members of a sorted set were replaced. Redis deletes a key when it becomes empty, so a script
-    /// that removes expired members and then adds its own creates a new key.
+    /// Returns whether all members of a sorted set were replaced. Redis deletes a key when it becomes empty, so a
+    /// script that removes expired members and then adds its own creates a new key.
     fn was_emptied_for(&self, next: &KeyState) -> bool {
         let (RecordValue::Scores(old), RecordValue::Scores(new)) = (&self.value, &next.value) else { return false };
         old.iter().all(|(member, _)| new.iter().all(|(other, _)| other != member))

@@ -51,7 +51,7 @@ script release:
 ";
     expect![[r#"
         line 2, column 13: invalid parameter value "soon"; expected an integer or a duration such as `100ms`
-        line 3, column 1: unknown section "aquire"; expected one of `acquire:`, `release:`, `renew every ...:`, `check:`, `parameters:`, `script NAME:`; hint: did you mean "acquire"?
+        line 3, column 1: unknown section "aquire"; expected one of `acquire:`, `release:`, `renew every ...:`, `check:`, `shared acquire:`, `holder:`, `parameters:`, `script NAME:`; hint: did you mean "acquire"?
         line 7, column 11: unknown command "GTE"; hint: did you mean "GET"?
         line 9, column 1: invalid renewal interval "evry 3s"; use `renew every {ttl}/3:` or `renew every 2s:`
         line 10, column 43: unknown outcome "lots"; expected one of next, done, ignore, retry, lost, stop; hint: did you mean "lost"?
@@ -71,9 +71,9 @@ check
     expect![[r#"
         line 1, column 8: full-width punctuation; use ASCII `:` or `,`
         line 2, column 48: full-width punctuation; use ASCII `:` or `,`
-        line 3, column 3: expected a section header: `acquire:`, `release:`, `renew every ...:`, `check:`, `parameters:`, `script NAME:`; hint: a section header is not indented and ends with `:`; the lines below it are indented
+        line 3, column 3: expected a section header: `acquire:`, `release:`, `renew every ...:`, `check:`, `shared acquire:`, `holder:`, `parameters:`, `script NAME:`; hint: a section header is not indented and ends with `:`; the lines below it are indented
         line 4, column 5: unknown command "DLE"; hint: did you mean "DEL"?
-        line 5, column 1: expected a section header: `acquire:`, `release:`, `renew every ...:`, `check:`, `parameters:`, `script NAME:`; hint: a section header is not indented and ends with `:`; the lines below it are indented
+        line 5, column 1: expected a section header: `acquire:`, `release:`, `renew every ...:`, `check:`, `shared acquire:`, `holder:`, `parameters:`, `script NAME:`; hint: a section header is not indented and ends with `:`; the lines below it are indented
         line 6, column 5: unknown command "GETT"; hint: did you mean "GET"?"#]].assert_eq(&diagnostics(text));
     expect![[r#"
         line 1, column 1: missing section `acquire:` (it may be empty)
@@ -83,7 +83,7 @@ check
         line 2, column 9: invalid parameter value "foo"; expected an integer or a duration such as `100ms`
         line 3, column 8: invalid parameter value ""; expected an integer or a duration such as `100ms`
         line 4, column 5: invalid name "ttl"; choose an unused name of lowercase letters, digits and underscores
-        line 5, column 1: unknown section "script"; expected one of `acquire:`, `release:`, `renew every ...:`, `check:`, `parameters:`, `script NAME:`"#]].assert_eq(&diagnostics("parameters:\n    x = foo\n    y =\n    ttl = 5s\nscript:\n    return 1\n"));
+        line 5, column 1: unknown section "script"; expected one of `acquire:`, `release:`, `renew every ...:`, `check:`, `shared acquire:`, `holder:`, `parameters:`, `script NAME:`"#]].assert_eq(&diagnostics("parameters:\n    x = foo\n    y =\n    ttl = 5s\nscript:\n    return 1\n"));
 }
 
 #[test]
@@ -149,11 +149,11 @@ fn errors_show_the_position_and_valid_alternatives() {
          -> 
             ok: 3 lines
         acquire: -> aquire:
-            line 1, column 1: unknown section "aquire"; expected one of `acquire:`, `release:`, `renew every ...:`, `check:`, `parameters:`, `script NAME:`; hint: did you mean "acquire"?
+            line 1, column 1: unknown section "aquire"; expected one of `acquire:`, `release:`, `renew every ...:`, `check:`, `shared acquire:`, `holder:`, `parameters:`, `script NAME:`; hint: did you mean "acquire"?
         acquire: -> acquire
-            line 1, column 1: expected a section header: `acquire:`, `release:`, `renew every ...:`, `check:`, `parameters:`, `script NAME:`; hint: a section header is not indented and ends with `:`; the lines below it are indented
+            line 1, column 1: expected a section header: `acquire:`, `release:`, `renew every ...:`, `check:`, `shared acquire:`, `holder:`, `parameters:`, `script NAME:`; hint: a section header is not indented and ends with `:`; the lines below it are indented
         acquire: -> get:
-            line 1, column 1: unknown section "get"; expected one of `acquire:`, `release:`, `renew every ...:`, `check:`, `parameters:`, `script NAME:`
+            line 1, column 1: unknown section "get"; expected one of `acquire:`, `release:`, `renew every ...:`, `check:`, `shared acquire:`, `holder:`, `parameters:`, `script NAME:`
         release:\n -> acquire:\n
             line 3, column 1: duplicate section "acquire"
         release:\n    EVAL ->     EVAL

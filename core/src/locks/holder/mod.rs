@@ -17,7 +17,6 @@ pub use grants::{ChangeCause, GrantTracker};
 pub use infer::{DeclaredLayout, Mismatch, Trial, infer_holder_rule};
 pub use layout::{EntryRule, ExpiryClock, Layout};
 pub use pattern::{Pattern, Piece};
-pub use replay::add_grants;
 pub use writers::{KeyWrite, Writers};
 
 use std::sync::Arc;

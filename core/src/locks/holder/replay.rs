@@ -1,23 +1,14 @@
-//! Derives the grants of a recorded run from its key changes.
+//! Derives the grants of a trial run from its key changes.
 
 use std::sync::Arc;
 
 use super::{ChangeCause, GrantTracker, HolderRule, KeyWrite, NodeRecords, Observation};
-use crate::history::{Event, EventKind, FaultEvent, GrantEvent, Header, History, KeyChange, NodeRole};
-use crate::i18n::Text;
+use crate::history::{Event, EventKind, GrantEvent, Header, History, KeyChange, NodeRole};
 use crate::time::{LocalClock, Time};
 use crate::wire::{LockId, NodeId, SharedRecords};
 
-/// Inserts the grant events into a history that has one lock and none yet. If there is no rule, records the reason in
-/// the header instead. `epoch` is the Unix time at the start of the run, in microseconds.
-pub fn add_grants(history: &mut History, epoch: i64, rule: &Result<HolderRule, Text>) {
-    match rule {
-        Ok(rule) => history.events = with_grants(history, epoch, rule),
-        Err(reason) => history.header.locks.iter_mut().for_each(|lock| lock.untracked = Some(reason.clone())),
-    }
-}
-
-/// Returns the events of `history`, with the grants that `rule` derives.
+/// Returns the events of `history`, with the grants that `rule` derives. `epoch` is the Unix time at the start of the
+/// run, in microseconds.
 pub(super) fn with_grants(history: &History, epoch: i64, rule: &HolderRule) -> Vec<Event> {
     let mut replay = Replay {
         rule,
@@ -61,25 +52,14 @@ struct Replay<'a> {
 impl Replay<'_> {
     fn apply(&mut self, event: &Event) {
         self.events.push(event.clone());
-        match &event.kind {
-            EventKind::Key { node, key, record, by, .. } => {
-                let Some((_, records)) = self.nodes.get_mut(usize::from(node.0)) else { return };
-                let before = match record {
-                    Some(record) => records.insert(key.clone(), record.clone()),
-                    None => records.remove(key.as_ref()),
-                };
-                let write = KeyWrite { node: *node, key, before: before.as_deref(), after: record.as_deref(), by: *by };
-                self.tracker.writers.record(self.rule, write, &self.names);
-            }
-            EventKind::Fault(FaultEvent::Promoted { node }) => {
-                for (index, (serves_clients, _)) in self.nodes.iter_mut().enumerate() {
-                    if self.header.shard_of(NodeId(index as u8)) == self.header.shard_of(*node) {
-                        *serves_clients = index == usize::from(node.0);
-                    }
-                }
-            }
-            _ => {}
-        }
+        let EventKind::Key { node, key, record, by, .. } = &event.kind else { return };
+        let Some((_, records)) = self.nodes.get_mut(usize::from(node.0)) else { return };
+        let before = match record {
+            Some(record) => records.insert(key.clone(), record.clone()),
+            None => records.remove(key.as_ref()),
+        };
+        let write = KeyWrite { node: *node, key, before: before.as_deref(), after: record.as_deref(), by: *by };
+        self.tracker.writers.record(self.rule, write, &self.names);
     }
 
     fn update(&mut self, now: Time, cause: ChangeCause) {
@@ -105,7 +85,6 @@ fn cause(event: &Event) -> Option<ChangeCause> {
             KeyChange::Expired => ChangeCause::Expired,
             KeyChange::Evicted | KeyChange::Lost => ChangeCause::DataLoss,
         }),
-        EventKind::Fault(FaultEvent::Promoted { .. }) => Some(ChangeCause::DataLoss),
         _ => None,
     }
 }

@@ -1,9 +1,10 @@
 //! Locks whose holders are not simply the writer of one key. Their definitions are in `tests/layouts`.
 
 use locklab_core::check::{Property, RunVerdict, Verdict, check};
+use locklab_core::choices::Choices;
 use locklab_core::history::EventKind;
 use locklab_core::locks::{self, LockSpec, Trial};
-use locklab_core::sim::Plan;
+use locklab_core::sim::{self, Plan};
 
 use super::{grants, load, run, search};
 
@@ -134,12 +135,15 @@ fn invalid_declarations_are_rejected_at_their_line() {
 
 #[test]
 fn a_recorded_run_is_enough_if_the_tokens_are_opaque() {
-    let expected = run(&scenario(definition("queue"), ""));
+    let text = scenario(definition("queue"), "");
+    let expected = run(&text);
     let mut history = expected.clone();
     history.events.retain(|event| !matches!(event.kind, EventKind::Grant { .. }));
     history.header.clients.iter_mut().for_each(|client| client.name.insert_str(0, "process-"));
-    let rule = locks::infer_holder_rule(&[Trial { history: history.clone(), epoch: 0 }]);
-    locks::add_grants(&mut history, 0, &rule);
+    let rule = locks::infer_holder_rule(&[Trial { history, epoch: 0 }]).expect("the run shows contention");
+    let (scenario, lock) = load(&text);
+    let plan = Plan { holder_rules: vec![rule], ..Plan::new(&scenario, &lock).expect("compatible lock") };
+    let history = sim::simulate(plan.into(), Choices::defaults(), sim::MAX_STEPS).expect("modelled commands").history;
     assert_eq!(history.events, expected.events);
 }
 
