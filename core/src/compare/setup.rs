@@ -16,6 +16,9 @@ use crate::time::Span;
 /// The TTL for services that do not grant a shorter one.
 const LONGER_TTL: Span = Span::from_secs(10);
 
+/// The longest request timeout that a scenario accepts.
+const MAX_TIMEOUT: Span = Span::from_secs(3_600);
+
 /// Client A's start time in every workload. By then, the replicas have the initial data.
 const FIRST_START: Span = Span::from_secs(3);
 
@@ -96,7 +99,7 @@ impl Setup {
         variants.retain(|variant| is_quorum || variant.stagger > Span::ZERO || variant.work == work_times[0]);
         // A lock that sets no timeout of its own can wait for a lost reply until its lease has expired.
         if self.cell.failure_mode == FailureMode::LostReply && lock.defaults.timeout.is_none() {
-            variants.push(Variant { timeout: Some(self.long_time()), ..variants[variants.len() - 1] });
+            variants.push(Variant { timeout: Some(self.long_time().min(MAX_TIMEOUT)), ..variants[variants.len() - 1] });
         }
         variants
     }

@@ -61,7 +61,8 @@ fn cells_have_the_expected_verdicts() {
         ("redlock", FailureMode::ClockOne, CellVerdict::Corrupted),
         ("redlock", FailureMode::OneDown, CellVerdict::Safe),
         ("redlock", FailureMode::MajorityDown, CellVerdict::Unavailable),
-        ("redisson-multi", FailureMode::OneDown, CellVerdict::Unavailable),
+        // The outage stops the renewals, and the work outlasts it.
+        ("redisson-multi", FailureMode::OneDown, CellVerdict::Corrupted),
         ("advisory-lock", FailureMode::CrashBetween, CellVerdict::Safe),
         ("for-update+nothing", FailureMode::Partition, CellVerdict::Corrupted),
         ("for-update+transaction", FailureMode::Partition, CellVerdict::Safe),

@@ -8,7 +8,7 @@ use locklab_core::compare::{
     Cell, CellResult, CellVerdict, FailureMode, Mechanism, Protection, Timing, find_mechanisms,
 };
 use locklab_core::explore::{Answer, Search, parse_budget};
-use locklab_core::history::{Guard, History, Machine, MessageFault};
+use locklab_core::history::{EventKind, FaultEvent, Guard, History, Machine, MessageFault};
 use locklab_core::locks;
 use locklab_core::scenario::{Fault, FaultKind, MessageDirection, Scenario, library};
 use locklab_core::sim;
@@ -21,9 +21,9 @@ use crate::support;
 struct Matrix(BTreeMap<(String, FailureMode), CellResult>);
 
 impl Matrix {
-    /// Returns whether a cell for one of the faults shows that `property` can be violated.
-    fn admits(&mut self, mechanism: Mechanism, faults: &[Fault], property: Property) -> bool {
-        faults.iter().flat_map(|fault| failure_modes(&fault.kind)).any(|&failure_mode| {
+    /// Returns whether a cell in one of the rows shows that `property` can be violated.
+    fn admits(&mut self, mechanism: Mechanism, rows: &[FailureMode], property: Property) -> bool {
+        rows.iter().any(|&failure_mode| {
             let decide = || Cell { mechanism, failure_mode }.decide(Timing::default()).expect("supported commands");
             let cell = self.0.entry((mechanism.name(), failure_mode)).or_insert_with(decide);
             cell.verdict == CellVerdict::Corrupted
@@ -58,6 +58,14 @@ fn failure_modes(fault: &FaultKind) -> &'static [FailureMode] {
         },
         _ => &[],
     }
+}
+
+/// Returns the rows for the faults of a run. Under Sentinel or Cluster, a crash or a partition can cause a failover.
+fn rows(faults: &[Fault], history: &History) -> Vec<FailureMode> {
+    let fails_over =
+        history.events.iter().any(|event| matches!(event.kind, EventKind::Fault(FaultEvent::Promoted { .. })));
+    let injected = faults.iter().flat_map(|fault| failure_modes(&fault.kind)).copied();
+    fails_over.then_some(FailureMode::Failover).into_iter().chain(injected).collect()
 }
 
 fn has_rows(faults: &[Fault]) -> bool {
@@ -110,7 +118,7 @@ fn no_scenario_contradicts_the_matrix() {
             let (mechanism, anyway) = (Mechanism { lock, protection }, violations(&run(&fault_free)));
             for property in violations(&history).into_iter().filter(|property| !anyway.contains(property)) {
                 checked += 1;
-                if !matrix.admits(mechanism, &scenario.faults, property) {
+                if !matrix.admits(mechanism, &rows(&scenario.faults, &history), property) {
                     contradictions.push(format!("{}: {mechanism} violates {property}", entry.name));
                 }
             }
@@ -152,7 +160,9 @@ fn no_search_contradicts_the_matrix() {
                 search.accept_best();
                 let Some((property, Answer::Violated(found))) = search.answers().next() else { continue };
                 checked += found.faults.len();
-                if !found.faults.is_empty() && !matrix.admits(mechanism, &found.faults, property) {
+                if !found.faults.is_empty()
+                    && !matrix.admits(mechanism, &rows(&found.faults, &found.replay(search.plan())), property)
+                {
                     contradictions.push(format!("{mechanism}, {work} of work: {:?}", found.faults));
                 }
             }
