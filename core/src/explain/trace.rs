@@ -211,7 +211,7 @@ impl<'a> Trace<'a> {
 
     /// Returns the definition lines of the script that a command runs.
     pub fn script_lines(&self, call: &Call) -> Option<RangeInclusive<u16>> {
-        let name = names::script(self.header, call.command, call.location)?;
+        let name = names::script(self.header, call.command, call.location).filter(|_| call.is_script())?;
         let mut body = names::script_body(self.header, &name).map(|(number, _)| number);
         let first = body.next()?;
         Some(first..=body.last().unwrap_or(first))
@@ -222,6 +222,10 @@ impl Call<'_> {
     /// Returns where the command was executed or, if it never was, where it was sent.
     pub fn position(&self) -> usize {
         if self.executed == NEVER { self.sent } else { self.executed }
+    }
+
+    pub fn is_script(&self) -> bool {
+        self.command.name().starts_with("EVAL")
     }
 
     pub fn is_error(&self) -> bool {

@@ -129,7 +129,9 @@ impl Experiment {
         let damage = harmful.first().map(|setting| {
             tr!("Without {setting}, the data stays safe.", "去掉 {setting} 后，数据保持安全。", setting)
         });
-        let is_partial = !self.is_exhaustive || self.variants.iter().any(|(_, rerun)| rerun.has(cause).is_none());
+        let mut reruns =
+            self.variants.iter().map(|(_, rerun)| rerun).chain(self.fault_free.iter().filter(|_| faults.is_empty()));
+        let is_partial = !self.is_exhaustive || reruns.any(|rerun| rerun.has(cause).is_none());
         let caveat = is_partial.then(|| {
             tr!("The run is too large to test every fault and setting.", "运行规模过大，未能逐一检验所有故障和设置。")
         });

@@ -123,7 +123,7 @@ pub fn shared_token<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>) -> Opt
     let is_presented = |token: &&String| {
         let was_read = check.and_then(|check| check.reply?.text()).as_ref() == Some(*token);
         // A plain acquire command stores its value without comparing it.
-        let compares = call.phase != Phase::Acquire || (call.wrote && is_script(&call));
+        let compares = call.phase != Phase::Acquire || (call.wrote && call.is_script());
         (compares && has_value(&call, token))
             || check.is_some_and(|check| has_value(&check, token))
             || (was_read && own_acquire.is_some_and(|acquire| has_value(&acquire, token)))
@@ -150,14 +150,10 @@ pub fn shared_token<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>) -> Opt
     Some(CauseKind::SharedToken.at(call.executed, claim).citing([creator, call]).citing(check))
 }
 
-fn is_script(call: &Call) -> bool {
-    call.command.name().starts_with("EVAL")
-}
-
 /// Returns whether `value` is among the arguments that follow the command's key.
 fn has_value(call: &Call, value: &str) -> bool {
     let literal = if call.command.is_sql() { format!("'{value}'") } else { value.to_owned() };
-    let mut args = call.command.args().iter().skip(if is_script(call) { 3 } else { 2 });
+    let mut args = call.command.args().iter().skip(if call.is_script() { 3 } else { 2 });
     args.any(|arg| arg.to_string_lossy().trim_matches([',', '(', ')']) == literal)
 }
 

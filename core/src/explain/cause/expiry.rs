@@ -146,8 +146,14 @@ fn cut_short<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> {
             .map(|kind| kind.at(lease.end, claim))
             .or_else(|| command::interference(trace, lease, last.position));
     }
-    let server = clock_offset(trace, Machine::Node(trace.origin(own.position)?.node), own.position);
-    let lag = server.saturating_sub(clock_offset(trace, Machine::Client(lease.holder), own.position));
+    slow_clock(trace, trace.origin(own.position)?, shortfall, lease.end)
+}
+
+/// Detects that the sender's slow clock accounts for a lease that ended `shortfall` too early, at `end`.
+pub fn slow_clock<'a>(trace: &Trace<'a>, call: Call<'a>, shortfall: Span, end: usize) -> Option<Finding<'a>> {
+    let (name, at) = (trace.name(call.client), trace.time(end));
+    let server = clock_offset(trace, Machine::Node(call.node), call.executed);
+    let lag = server.saturating_sub(clock_offset(trace, Machine::Client(call.client), call.sent));
     let lag = Span(u64::try_from(lag).ok()?);
     let claim = tr!(
         "{name} computed the expiry from its own clock, which was {lag} behind the server's, so its lease ended early, at {at}.",
@@ -156,7 +162,9 @@ fn cut_short<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> {
         lag,
         at
     );
-    (lag > TOLERANCE && shortfall + TOLERANCE >= lag).then(|| CauseKind::ClientClock.at(lease.end, claim))
+    let expected = lag.min(trace.header.ttl?);
+    (lag > TOLERANCE && shortfall.0.abs_diff(expected.0) <= TOLERANCE.0 + expected.0 / 2)
+        .then(|| CauseKind::ClientClock.at(end, claim).citing([call]))
 }
 
 /// Detects a holder that was waiting for a lock when its lease expired.
@@ -239,7 +247,7 @@ fn renewal_stopped<'a>(trace: &Trace<'a>, lease: &Lease, left: usize) -> Option<
         .calls
         .iter()
         .rfind(|call| call.client == holder && call.node == last.node && call.wrote && call.executed < last.sent)?;
-    let interval = trace.span(previous.executed..last.sent);
+    let interval = trace.span(previous.executed..last.sent).min(trace.header.ttl?);
     let calm_since = trace.faults(failed..left).next_back().map_or(failed, |(position, _)| position);
     let had_time = trace.span(calm_since..left).0 > interval.0.saturating_add(interval.0 / 8);
     let was_told = trace.lock_events(holder, failed..left).any(|(_, event)| *event == LockEvent::Lost);
@@ -301,26 +309,28 @@ fn used_up<'a>(trace: &Trace<'a>, lease: &Lease, since: usize, section: Range<us
     let acquiring = trace.span(since..section.start) - paused_time(trace, holder, since..section.start);
     let delayed = head_start + acquiring + delay_time(trace, holder, section.start.max(since)..section.end);
     let is_enough = |lost: Span| lost + TOLERANCE >= overrun || lost.0 > length.0 / 2;
-    let (kind, reason) =
-        if paused_before > Span::ZERO && paused >= delayed && (is_enough(paused + delayed) || late_renewal.is_some()) {
-            (CauseKind::Pause, describe_pause(trace, holder, lease.end))
-        } else if delayed > TOLERANCE && is_enough(paused + delayed) {
-            (
-                CauseKind::Delay,
-                tr!("{name} lost {delayed} waiting for replies", "{name} 等待回复用去了 {delayed}", name, delayed),
-            )
-        } else if late_renewal.is_some() && trace.faults(0..lease.end).next().is_none() {
-            (CauseKind::IneffectiveRenewal, tr!("{name} renewed too late", "{name} 续期太晚", name))
-        } else {
-            (
-                CauseKind::LongWork,
-                tr!(
-                    "{name}'s work took longer than its lease and no renewal came in time",
-                    "{name} 的工作耗时超过了租约，又没有及时续期",
-                    name
-                ),
-            )
-        };
+    let (kind, reason) = if paused_before > Span::ZERO
+        && paused >= delayed
+        && (is_enough(paused + delayed) || late_renewal.is_some())
+    {
+        (CauseKind::Pause, describe_pause(trace, holder, lease.end))
+    } else if delayed > TOLERANCE && is_enough(paused + delayed) {
+        (
+            CauseKind::Delay,
+            tr!("{name} lost {delayed} waiting for replies", "{name} 等待回复用去了 {delayed}", name, delayed),
+        )
+    } else if late_renewal.is_some_and(|call| !is_manual(trace, &call)) && trace.faults(0..lease.end).next().is_none() {
+        (CauseKind::IneffectiveRenewal, tr!("{name} renewed too late", "{name} 续期太晚", name))
+    } else {
+        (
+            CauseKind::LongWork,
+            tr!(
+                "{name}'s work took longer than its lease and no renewal came in time",
+                "{name} 的工作耗时超过了租约，又没有及时续期",
+                name
+            ),
+        )
+    };
     let moment = match section.start > lease.end {
         true => tr!("before it entered the critical section", "此时它还未进入临界区"),
         false => tr!("while it was still in the critical section", "此时它仍在临界区内"),
@@ -339,6 +349,15 @@ fn used_up<'a>(trace: &Trace<'a>, lease: &Lease, since: usize, section: Range<us
         renewed
     );
     kind.at(lease.end, claim).citing(late_renewal.filter(|_| kind == CauseKind::IneffectiveRenewal))
+}
+
+/// Returns whether the application asked for a renewal, rather than the lock's timer.
+fn is_manual(trace: &Trace, call: &Call) -> bool {
+    let step = trace.events(0..call.sent).rev().find_map(|(_, kind)| match kind {
+        EventKind::Client { client, event: ClientEvent::Step { step } } if *client == call.client => Some(step),
+        _ => None,
+    });
+    step.is_some_and(|step| step.starts_with("extend"))
 }
 
 /// Describes the last pause of a client that began before `end`.

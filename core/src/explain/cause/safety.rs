@@ -68,6 +68,10 @@ fn unprotected<'a>(trace: &Trace<'a>, report: &Report, hold: &Hold, position: us
     let position = position.min(hold.left);
     match last_lease(trace, hold.client, hold.lock, hold.requested..position) {
         Some(lease) if lease.end > position => None,
+        // A nested acquire succeeded only because the outer lease had ended, and then released its own.
+        Some(lease) if lease.start > hold.entered && lease.ended_by == Some((GrantEnd::Removed, Some(hold.client))) => {
+            lease_end(trace, last_lease(trace, hold.client, hold.lock, hold.requested..hold.entered).unwrap_or(lease))
+        }
         Some(lease) => lease_end(trace, lease),
         None => (report.verdict(Property::NoFalseSuccess).is_violated())
             .then(|| never_granted(trace, hold.client, hold.lock, hold.requested..hold.entered)),
@@ -93,8 +97,12 @@ fn never_granted<'a>(trace: &Trace<'a>, client: ClientId, lock: LockId, acquire:
     let attempt = trace.last_attempt(client, Phase::Acquire, acquire.clone());
     let vote = trace.calls(client, Phase::Acquire, acquire.clone()).rfind(|call| call.wrote && trace.is_quorum());
     let rival = trace.leases_during(lock, attempt.last().map_or(end, |call| call.position())..end).next();
+    let born_expired = || {
+        let call = *attempt.iter().find(|call| call.wrote && rival.is_none())?;
+        expiry::slow_clock(trace, call, trace.header.ttl?, call.executed)
+    };
     let shared = rival.and_then(|rival| attempt.iter().find_map(|call| command::shared_token(trace, rival, *call)));
-    if let Some(finding) = loss::lost_vote(trace, client, acquire).or(shared) {
+    if let Some(finding) = loss::lost_vote(trace, client, acquire).or(shared).or_else(born_expired) {
         return finding;
     }
     let claim = match rival.map(|rival| trace.name(rival.holder)) {
