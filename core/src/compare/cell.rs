@@ -42,13 +42,7 @@ impl Cell {
     fn run_variants(&self, timing: Timing) -> Result<(CellResult, Option<Baseline>), Rejection> {
         let setup = Setup::new(*self, timing)?;
         let mut tally = Tally::default();
-        for variant in setup.variants() {
-            let baseline = setup.baseline(variant)?;
-            // Work that is too long even without a fault says nothing about the fault. `long-work` reports it.
-            let is_long = variant.work > timing.short_work() && self.failure_mode != FailureMode::LongWork;
-            if is_long && matches!(baseline.outcome().severity, Severity::Corrupted | Severity::Unavailable) {
-                continue;
-            }
+        for baseline in setup.baselines()? {
             match tally.add_variant(&baseline) {
                 // A fault can apply to the first variant only, as when A never gets to release in another.
                 Err(Rejection::Inapplicable(_)) if !tally.variants.is_empty() => {}

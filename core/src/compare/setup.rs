@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use super::baseline::Baseline;
+use super::outcome::Severity;
 use super::workload::{self, Overrides, setting};
 use super::{Cell, FailureMode, Inapplicable, Timing, Workload, messages};
 use crate::choices::Choices;
@@ -105,13 +106,30 @@ impl Setup {
     }
 
     /// Returns the ways in which B contends: it starts soon after A, together with A, or just in time to read before
-    /// A's write. The last finds a lost lease however rarely a waiter polls.
+    /// A's write. The last does not depend on how often a waiter polls.
     pub fn contended(&self, work: Span) -> [Variant; 3] {
         [self.timing.scale(100).min(Span(work.0 / 2)), Span::ZERO, work].map(|stagger| Variant {
             work,
             stagger,
             timeout: None,
         })
+    }
+
+    /// Runs all variants without faults, and keeps those that can say something about the fault.
+    ///
+    /// Long work that fails in any of them is the cause of its own failures, which `long-work` reports.
+    pub fn baselines(&self) -> Result<Vec<Baseline>, Rejection> {
+        let baselines = self.variants().into_iter().map(|variant| self.baseline(variant));
+        let mut baselines = baselines.collect::<Result<Vec<Baseline>, Rejection>>()?;
+        let is_long = |baseline: &Baseline| baseline.variant.work > self.timing.short_work();
+        let fails =
+            |baseline: &Baseline| matches!(baseline.outcome().severity, Severity::Corrupted | Severity::Unavailable);
+        if self.cell.failure_mode != FailureMode::LongWork
+            && baselines.iter().any(|baseline| is_long(baseline) && fails(baseline))
+        {
+            baselines.retain(|baseline| !is_long(baseline));
+        }
+        Ok(baselines)
     }
 
     /// Runs a variant without faults.

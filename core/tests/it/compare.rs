@@ -58,6 +58,7 @@ fn cells_have_the_expected_verdicts() {
         ("token-lua", FailureMode::Partition, CellVerdict::Safe),
         ("watchdog", FailureMode::LostReply, CellVerdict::Corrupted),
         ("advisory-lock", FailureMode::OneDown, CellVerdict::Corrupted),
+        ("setnx-timestamp", FailureMode::CrashHolding, CellVerdict::Safe),
         ("redlock", FailureMode::ClockOne, CellVerdict::Corrupted),
         ("redlock", FailureMode::OneDown, CellVerdict::Safe),
         ("redlock", FailureMode::MajorityDown, CellVerdict::Unavailable),
