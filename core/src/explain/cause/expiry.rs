@@ -200,16 +200,6 @@ fn shortened<'a>(trace: &Trace<'a>, lease: &Lease, left: usize) -> Option<Findin
     is_shorter.then(|| CauseKind::ShortenedLease.at(term.position, claim).citing(trace.origin(term.position)))
 }
 
-/// Returns whether a renewal belongs to an `extend` step, whose timing is up to the application.
-fn is_manual(trace: &Trace, renewal: &Call) -> bool {
-    trace.events(0..renewal.sent).fold(false, |current, (_, kind)| match kind {
-        EventKind::Client { client, event: ClientEvent::Step { step } } if *client == renewal.client => {
-            step.starts_with("extend")
-        }
-        _ => current,
-    })
-}
-
 /// Detects a lease that expired while its holder's renewal timer was stopped.
 fn renewal_starved<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> {
     let (position, active) = trace.faults(0..lease.end).rev().find_map(|(position, fault)| match *fault {
