@@ -299,28 +299,26 @@ fn used_up<'a>(trace: &Trace<'a>, lease: &Lease, since: usize, section: Range<us
     let acquiring = trace.span(since..section.start) - paused_time(trace, holder, since..section.start);
     let delayed = head_start + acquiring + delay_time(trace, holder, section.start.max(since)..section.end);
     let is_enough = |lost: Span| lost + TOLERANCE >= overrun || lost.0 > length.0 / 2;
-    let (kind, reason) = if paused_before > Span::ZERO
-        && paused >= delayed
-        && (is_enough(paused + delayed) || late_renewal.is_some())
-    {
-        (CauseKind::Pause, describe_pause(trace, holder, lease.end))
-    } else if delayed > TOLERANCE && is_enough(paused + delayed) {
-        (
-            CauseKind::Delay,
-            tr!("{name} lost {delayed} waiting for replies", "{name} 等待回复用去了 {delayed}", name, delayed),
-        )
-    } else if late_renewal.is_some_and(|call| !is_manual(trace, &call)) && trace.faults(0..lease.end).next().is_none() {
-        (CauseKind::IneffectiveRenewal, tr!("{name} renewed too late", "{name} 续期太晚", name))
-    } else {
-        (
-            CauseKind::LongWork,
-            tr!(
-                "{name}'s work took longer than its lease and no renewal came in time",
-                "{name} 的工作耗时超过了租约，又没有及时续期",
-                name
-            ),
-        )
-    };
+    let (kind, reason) =
+        if paused_before > Span::ZERO && paused >= delayed && (is_enough(paused + delayed) || late_renewal.is_some()) {
+            (CauseKind::Pause, describe_pause(trace, holder, lease.end))
+        } else if delayed > TOLERANCE && is_enough(paused + delayed) {
+            (
+                CauseKind::Delay,
+                tr!("{name} lost {delayed} waiting for replies", "{name} 等待回复用去了 {delayed}", name, delayed),
+            )
+        } else if late_renewal.is_some() && trace.faults(0..lease.end).next().is_none() {
+            (CauseKind::IneffectiveRenewal, tr!("{name} renewed too late", "{name} 续期太晚", name))
+        } else {
+            (
+                CauseKind::LongWork,
+                tr!(
+                    "{name}'s work took longer than its lease and no renewal came in time",
+                    "{name} 的工作耗时超过了租约，又没有及时续期",
+                    name
+                ),
+            )
+        };
     let moment = match section.start > lease.end {
         true => tr!("before it entered the critical section", "此时它还未进入临界区"),
         false => tr!("while it was still in the critical section", "此时它仍在临界区内"),
