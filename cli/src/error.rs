@@ -101,7 +101,7 @@ impl CliError {
     }
 }
 
-/// Masks the password if an argument is a server URL. Errors quote a misplaced argument, such as a URL without `--redis`.
+/// Masks the password in a server URL. Errors quote a misplaced argument, such as a URL without `--redis`.
 pub fn hide_password(argument: &str) -> String {
     let Some((scheme, rest)) = argument.split_once("://") else { return argument.into() };
     let login = rest.rsplit_once('@').and_then(|(login, address)| Some((login.split_once(':')?.0, address)));

@@ -11,7 +11,8 @@ pub fn message_and_hint(error: &Error) -> (Text, Text) {
         Error::HandshakeNotComplete | Error::InvalidMessage(_) => (
             tr!("the server did not answer the TLS handshake", "服务器没有响应 TLS 握手"),
             tr!(
-                "if this is a plaintext port, use redis:// or sslmode=disable; otherwise check that the server is running",
+                "if this is a plaintext port, use redis:// or sslmode=disable; \
+                 otherwise check that the server is running",
                 "如果这是明文端口，请使用 redis:// 或 sslmode=disable；否则请检查服务器是否正常运行"
             ),
         ),

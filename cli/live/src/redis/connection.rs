@@ -1,4 +1,4 @@
-//! The connections that Locklab opens as a Redis client, for setup, observation and cleanup. They use the `redis` crate.
+//! Locklab's own Redis connections, for setup, observation and cleanup. They use the `redis` crate.
 
 use std::collections::BTreeMap;
 use std::fmt;

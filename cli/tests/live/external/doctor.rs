@@ -13,7 +13,7 @@ pub fn assert_risks(port: u16, scenarios: &[&str]) -> String {
         output.stdout.lines().filter_map(|line| line.trim().strip_prefix("locklab run ")).collect();
     assert_eq!(suggested, scenarios, "{}", output.stdout);
     let demonstration = locklab(&[&["run"], scenarios].concat());
-    assert_eq!(demonstration.code, Some(0), "{}", demonstration.stderr);
+    assert_eq!(demonstration.code, Some(0), "{}{}", demonstration.stdout, demonstration.stderr);
     output.stdout
 }
 

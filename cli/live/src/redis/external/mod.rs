@@ -13,7 +13,6 @@ pub mod namespace;
 use std::collections::BTreeSet;
 
 use locklab_core::history::{Event, EventKind, History, Machine};
-use locklab_core::i18n::Text;
 use locklab_core::scenario::{Fault, FaultKind, Trigger};
 use locklab_core::servers::redis::{self, Memory};
 use locklab_core::sim::Plan;
@@ -155,8 +154,14 @@ pub fn versions(keyspaces: &[Keyspace]) -> String {
 /// Returns whether a plan with replicas depends on individual nodes, so that they cannot be treated as one server.
 fn distinguishes_nodes(plan: &Plan) -> bool {
     let concerns_client = |fault: &Fault| {
-        matches!(fault.kind, FaultKind::Pause { .. } | FaultKind::Crash { .. } | FaultKind::Message { .. })
-            && !matches!(fault.at.trigger, Trigger::Executed { .. })
+        matches!(
+            fault.kind,
+            FaultKind::Pause { .. }
+                | FaultKind::Crash { .. }
+                | FaultKind::Message { .. }
+                | FaultKind::StarveRenewal { .. }
+                | FaultKind::Reset { node: None, .. }
+        ) && !matches!(fault.at.trigger, Trigger::Executed { .. })
     };
     plan.replication.reads_from_replica
         || plan.replication.min_replicas_to_write > 0
@@ -173,18 +178,21 @@ fn controls_replication() -> LiveError {
 }
 
 fn check_faults(plan: &Plan) -> Result<(), LiveError> {
-    let reject = |reason: Text| Err(LiveError::NotApplicable(reason));
     let is_server_fault = |kind: &FaultKind| match kind {
         FaultKind::Down { .. }
         | FaultKind::Failover { .. }
         | FaultKind::Promote { .. }
-        | FaultKind::Evict { .. } | FaultKind::RefuseWrites { .. }
+        | FaultKind::Evict { .. }
+        | FaultKind::RefuseWrites { .. }
         | FaultKind::FlushScripts { .. }
         | FaultKind::Operator { .. } => true,
         FaultKind::ClockJump { machine, .. } | FaultKind::ClockDrift { machine, .. } => is_server(*machine),
         FaultKind::Pause { .. }
         | FaultKind::Crash { .. }
-        | FaultKind::Partition { .. } | FaultKind::SilentPartition { .. } | FaultKind::Reset { .. } | FaultKind::StarveRenewal { .. }
+        | FaultKind::Partition { .. }
+        | FaultKind::SilentPartition { .. }
+        | FaultKind::Reset { .. }
+        | FaultKind::StarveRenewal { .. }
         | FaultKind::Slow { .. }
         | FaultKind::Message { .. } => false,
     };
@@ -193,10 +201,10 @@ fn check_faults(plan: &Plan) -> Result<(), LiveError> {
         || plan.redis_settings.memory == Memory::Full
         || plan.faults.iter().any(|fault| is_server_fault(&fault.kind))
     {
-        return reject(tr!(
+        return Err(LiveError::NotApplicable(tr!(
             "this scenario injects server faults, which are not allowed on an external server",
             "该场景会向服务器注入故障，外部服务器不允许此操作"
-        ));
+        )));
     }
     Ok(())
 }

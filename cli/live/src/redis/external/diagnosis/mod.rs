@@ -149,7 +149,8 @@ fn describe_topology(deployment: &Deployment) -> Text {
     match (&deployment.topology, first.replica_of(), first.info.number("connected_slaves")) {
         (Topology::Cluster(_), ..) => tr!("Cluster with the masters {masters}", "Cluster，主节点为 {masters}", masters),
         (Topology::Sentinel(state), ..) => tr!(
-            "Sentinel; the master \"{name}\" is {masters}; quorum {quorum} of {count}, failure detection after {delay} ms",
+            "Sentinel; the master \"{name}\" is {masters}; quorum {quorum} of {count}, \
+             failure detection after {delay} ms",
             "Sentinel；主节点 \"{name}\" 为 {masters}；法定人数 {quorum}/{count}，{delay} 毫秒后判定故障",
             name = shown(state.text("name").map(printable)),
             masters,

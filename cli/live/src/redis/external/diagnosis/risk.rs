@@ -114,23 +114,25 @@ impl Kind {
                 "复制是异步的，故障转移可能丢失仍被持有的锁。WAIT 可以缩小窗口；在资源端检查版本号才能保护数据。"
             ),
             Kind::SplitBrain => tr!(
-                "Without min-replicas-to-write, a partitioned master goes on granting locks while a replica replaces it \
-                 (split brain). Set it and min-replicas-max-lag to limit the window.",
+                "Without min-replicas-to-write, a partitioned master goes on granting locks while a replica \
+                 replaces it (split brain). Set it and min-replicas-max-lag to limit the window.",
                 "未启用 min-replicas-to-write 时，被隔离的主节点在被副本取代期间仍会授予锁（脑裂）。\
                  请设置它和 min-replicas-max-lag 以限制窗口。"
             ),
             Kind::Restart => tr!(
-                "Without an AOF and appendfsync always, a crash or power loss can forget a held lock, even with Redlock. \
-                 Enable both, or delay each restart by the longest TTL.",
+                "Without an AOF and appendfsync always, a crash or power loss can forget a held lock, even with \
+                 Redlock. Enable both, or delay each restart by the longest TTL.",
                 "未同时启用 AOF 和 appendfsync always 时，崩溃或断电可能丢失仍被持有的锁，Redlock 也不例外。\
                  请同时启用两者，或将每次重启推迟一个最长的 TTL。"
             ),
             Kind::CrossSlot => tr!(
-                "A script whose keys are in different hash slots fails with CROSSSLOT. Give a lock's keys one hash tag.",
+                "A script whose keys are in different hash slots fails with CROSSSLOT. \
+                 Give a lock's keys one hash tag.",
                 "脚本的键位于不同哈希槽时会报 CROSSSLOT。请让同一把锁的键使用相同的哈希标签。"
             ),
             Kind::NoReplica => tr!(
-                "While a master without a replica is down, it cannot grant or renew locks. Decide what clients do then.",
+                "While a master without a replica is down, it cannot grant or renew locks. \
+                 Decide what clients do then.",
                 "没有副本的主节点宕机期间无法授予锁，也无法续期。请明确客户端此时的行为。"
             ),
             Kind::NoSpareReplica => tr!(
