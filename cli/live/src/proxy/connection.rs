@@ -81,11 +81,6 @@ impl Connection {
         self.read_frame(Deadline::after(timeout), Decoder::frame)
     }
 
-    /// Reads the next frame if it has fully arrived, without blocking.
-    pub fn try_receive_frame(&mut self) -> io::Result<Option<Frame>> {
-        self.receive_frame(Duration::ZERO)
-    }
-
     /// Reads the next command. Returns `None` on timeout.
     pub fn receive_command(&mut self, timeout: Duration) -> io::Result<Option<Command>> {
         self.read_frame(Deadline::after(timeout), Decoder::command)

@@ -63,11 +63,6 @@ pub struct Frame {
 }
 
 impl Frame {
-    /// Returns whether this is a RESP3 push message.
-    pub fn is_push(&self) -> bool {
-        self.bytes.starts_with(b">")
-    }
-
     /// Interprets the frame as a command. Fails unless it is an array of bulk strings.
     pub fn command(&self) -> io::Result<Command> {
         let args: Option<Vec<&Vec<u8>>> = match &self.value {
