@@ -79,7 +79,7 @@ fn all_errors_are_reported_with_locations() {
         10 | tll  = "10s"
            | ^^^
            |
-           = allowed: kind, listing, key, keys, ttl, retry, backoff, jitter, timeout, wait, token
+           = allowed: kind, listing, key, keys, ttl, retry, backoff, jitter, timeout, wait, token, read_timeout, reconnects, resends, reconnect_delay
            = hint: did you mean "ttl"?
 
         error: invalid duration "3"
