@@ -13,7 +13,6 @@ pub(super) fn with_grants(history: &History, epoch: i64, rule: &HolderRule) -> V
     let mut replay = Replay {
         rule,
         epoch,
-        header: &history.header,
         names: client_names(&history.header),
         nodes: history.header.nodes.iter().map(|node| (node.role != NodeRole::Replica, SharedRecords::new())).collect(),
         tracker: GrantTracker::default(),
@@ -39,7 +38,6 @@ pub(super) fn client_names(header: &Header) -> Vec<Arc<str>> {
 }
 
 struct Replay<'a> {
-    header: &'a Header,
     rule: &'a HolderRule,
     epoch: i64,
     names: Vec<Arc<str>>,

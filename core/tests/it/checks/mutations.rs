@@ -134,8 +134,8 @@ fn ignored_reply() {
         [("OK: next, nil: retry", "*: ignore"), ("OK: done, nil: next", "*: done"), ("1: next, 0: retry", "*: ignore")];
     let unfenced: Vec<&str> = SOUND.into_iter().filter(|name| *name != "fenced").collect();
     assert_found(&unfenced, CauseKind::FalseSuccess, &edits);
-    // `fenced` needs a number, so its mutant ignores the reply inside the script. The server then grants every request.
-    assert_found(&["fenced"], CauseKind::Overwrite, &[("'PX', ARGV[2]) then", "'PX', ARGV[2]) or true then")]);
+    // `fenced` needs a number, so its mutant ignores the reply inside the script.
+    assert_found(&["fenced"], CauseKind::FalseSuccess, &[("'PX', ARGV[2]) then", "'PX', ARGV[2]) or true then")]);
 }
 
 #[test]
