@@ -15,6 +15,7 @@ use crate::locks::{LockSpec, TokenFormat, Value};
 use crate::scenario::{ConnectionSettings, LockSettings};
 use crate::time::Span;
 use crate::tr;
+use crate::wire::hash_tag;
 
 /// The keys common to all locks.
 pub(super) const KEYS: [&str; 15] = [
@@ -175,15 +176,18 @@ fn keys(fields: &Fields, cells: &[Arc<str>], diagnostics: &mut Diagnostics) -> (
 }
 
 fn validate_key(input: &SpannedStr, diagnostics: &mut Diagnostics) -> bool {
-    let plain = input.text.replace("{cell}", "");
+    let mut plain = input.text.replace("{cell}", "cell");
+    if hash_tag(plain.as_bytes()).is_some() {
+        plain = plain.replacen('{', "", 1).replacen('}', "", 1);
+    }
     let is_valid = !input.text.is_empty()
         && input.text.chars().count() <= 64
         && !plain.contains(|letter: char| letter.is_whitespace() || letter.is_control() || "{}\"'".contains(letter));
     if !is_valid {
         let given = excerpt(input.text);
         diagnostics.add(input.at.clone(), tr!("invalid key \"{given}\"", "键 \"{given}\" 无效", given)).allowed(tr!(
-            "1 to 64 characters without spaces, quotes or braces; `{{cell}}` expands to the client's cell",
-            "1 到 64 个字符，不含空格、引号和花括号；`{{cell}}` 代表客户端的单元"
+            "1 to 64 characters without spaces or quotes, with braces only around a hash tag; `{{cell}}` expands to the client's cell",
+            "1 到 64 个字符，不含空格和引号，花括号只用于哈希标签；`{{cell}}` 代表客户端的单元"
         ));
     }
     is_valid
