@@ -289,7 +289,7 @@ fn renewal_failed<'a>(trace: &Trace<'a>, lease: &Lease, since: usize) -> Option<
 fn used_up<'a>(trace: &Trace<'a>, lease: &Lease, since: usize, section: Range<usize>) -> Finding<'a> {
     let (holder, name, at) = (lease.holder, trace.name(lease.holder), trace.time(lease.end));
     let (length, overrun) = (trace.length(lease.last_term()).unwrap_or(Span::ZERO), trace.span(lease.end..section.end));
-    let late_renewal = trace.calls(holder, Phase::Renew, lease.end..section.end).next();
+    let late_renewal = trace.calls(holder, Phase::Renew, lease.end..section.end).find(|call| !is_manual(trace, call));
     let paused = paused_time(trace, holder, since..section.end);
     let paused_before = paused_time(trace, holder, since..lease.end);
     // The lease of a session or a quorum starts before the grant.
