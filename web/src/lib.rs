@@ -16,6 +16,6 @@ pub use state::{
     Action, AnalysisAction, AnalysisKind, AnalysisState, Comparison, Cursor, Draft, DragHandle, FaultEdit, FaultTiming,
     Game, GameAction, ImportAction, JobStatus, LaneFault, LessonAction, LessonsState, LoadedRun, MAX_COMPARED,
     MAX_FILE_BYTES, MAX_STEPS, MODELS, MatrixAction, MatrixState, Move, Panel, Parameter, ParameterValue,
-    PendingImport, Run, RunDiff, RunSource, SearchAction, SearchState, Selection, Speed, Stage, State, TRACK_LENGTH,
-    Target, UndoTree, View, Viewport, ViewportAction,
+    PendingImport, ReviewAction, ReviewState, Run, RunDiff, RunSource, SearchAction, SearchState, Selection, Speed,
+    Stage, State, TRACK_LENGTH, Target, UndoTree, View, Viewport, ViewportAction,
 };

@@ -76,8 +76,8 @@ messages! {
 
     // File import
     open_file: "Open a file…", "打开文件……";
-    open_hint: "Open or drop a simulated or live history (JSON Lines) or a scenario (TOML).",
-        "打开或拖入模拟或真实运行的历史记录（JSON Lines），或场景（TOML）。";
+    open_hint: "Open or drop a scenario (.toml), a lock definition (.lock), a history or a review report (JSON).",
+        "打开或拖入场景（.toml）、锁定义（.lock）、历史记录或评审报告（JSON）。";
     importing: "Reading", "正在读取";
     imported_from: "Opened from", "来自文件";
     environment: "Environment", "运行环境";
@@ -194,6 +194,21 @@ messages! {
     all_counterexamples: "Counterexamples by violation", "各类违例的反例";
     open_counterexample: "Open as a timeline", "作为时间线打开";
 
+    // Review
+    review_title: "Review a lock", "评审一把锁";
+    review_intro: "Pick a lock or paste your own definition. The review injects a fault at every command, and \
+        separates the defects of this lock from the limits of any lease.",
+        "选择一把锁，或粘贴你自己的锁定义。评审会在每条命令处注入故障，并区分这把锁的缺陷与所有租约固有的局限。";
+    review_real_code: "To review real code, run this command and drop the report on the page:",
+        "要评审真实代码，请运行下面的命令，再把报告拖入页面：";
+    own_definition: "your definition", "你的锁定义";
+    paste_definition: "Paste a lock definition here.", "在此粘贴锁定义。";
+    lease: "Lease", "租约";
+    work_time: "Work time", "工作时长";
+    default_value: "default", "默认";
+    start_review: "Review", "开始评审";
+    reviewing: "Trials run:", "已完成的试验：";
+
     // Envelope
     envelope_title: "Safety envelope", "安全边界";
     envelope_intro: "Vary a parameter to find the threshold at which violations begin. Each value is searched \
@@ -269,6 +284,7 @@ pub fn view_name(view: View, language: Language) -> &'static str {
         View::Lessons => ("Lessons", "课程"),
         View::Search => ("Search", "搜索"),
         View::Matrix => ("Compare", "对比"),
+        View::Review => ("Review", "评审"),
         View::Game => ("Break it", "挑战"),
     };
     match language {

@@ -5,7 +5,7 @@ use yew::{Html, Properties, component, html, use_callback, use_reducer};
 use super::effects::use_effects;
 use super::header::Header;
 use super::search::SearchView;
-use super::{embed, game, lessons, matrix, run};
+use super::{embed, game, lessons, matrix, review, run};
 use crate::state::{State, View};
 
 /// Properties of [`App`].
@@ -38,6 +38,7 @@ pub fn App(properties: &AppProperties) -> Html {
                 View::Game => game::view(&state, &dispatch),
                 View::Lessons => lessons::view(&state, &dispatch),
                 View::Search => html! { <SearchView state={(*state).clone()} {dispatch} /> },
+                View::Review => review::view(&state, &dispatch),
                 View::Matrix => matrix::view(&state, &dispatch),
             } }
         </>

@@ -11,7 +11,7 @@ use yew::{Callback, hook, use_effect_with};
 use crate::browser::{dom, files, input, location, storage, worker};
 use crate::state::{
     Action, AnalysisAction, AnalysisKind, GameAction, ImportAction, LessonAction, MAX_FILE_BYTES, MatrixAction, Move,
-    SearchAction, Stage, State, View, ViewportAction,
+    ReviewAction, SearchAction, Stage, State, View, ViewportAction,
 };
 use crate::worker::{Job, Message};
 
@@ -133,6 +133,7 @@ fn use_jobs(state: &State, dispatch: &Callback<Action>) {
     use_job(state.analysis_job(AnalysisKind::Risk), dispatch, |message| {
         Action::Analysis(AnalysisAction::Worker(AnalysisKind::Risk, message))
     });
+    use_job(state.review.job(), dispatch, |message| Action::Review(ReviewAction::Worker(message)));
     let level = state.game.pending_search().filter(|_| state.view == View::Game);
     use_job(level.map(Job::SolveLevel), dispatch, |message| Action::Game(GameAction::Worker(message)));
     // Keyed by the filter: the job itself changes with every result, which would restart the worker.
@@ -155,7 +156,7 @@ fn use_job(job: Option<Job>, dispatch: &Callback<Action>, to_action: fn(Message)
 fn use_import(state: &State, dispatch: &Callback<Action>) {
     use_subscription((), dispatch, |(), dispatch| files::on_drop(move |file| import_file(file, &dispatch)));
     use_subscription(state.import.clone(), dispatch, |import, dispatch| {
-        let job = Job::ValidateHistory(import.as_ref()?.text.clone());
+        let job = Job::ValidateFile(import.as_ref()?.text.clone());
         let on_message = dispatch.reform(|message| Action::Import(ImportAction::Worker(message)));
         let timeout =
             Timeout::new(IMPORT_TIMEOUT_MILLIS, move || dispatch.emit(Action::Import(ImportAction::TimedOut)));
@@ -208,7 +209,7 @@ fn handle_key(key: &str, view: View, dispatch: &Callback<Action>) -> bool {
     }
     let action = match view {
         View::Run | View::Embed | View::Game => timeline_shortcut(key),
-        View::Search | View::Matrix => None,
+        View::Search | View::Matrix | View::Review => None,
         View::Lessons => lesson_shortcut(key).or_else(|| timeline_shortcut(key)),
     };
     action.map(|action| dispatch.emit(action)).is_some()

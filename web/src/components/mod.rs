@@ -15,6 +15,7 @@ mod matrix;
 mod playback;
 mod player;
 mod prose;
+mod review;
 mod run;
 mod search;
 mod size;

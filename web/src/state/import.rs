@@ -1,17 +1,18 @@
-//! File import. A history is checked and displayed as recorded; a scenario is run.
+//! File import. A history or a review report is displayed, a scenario is run, and a lock definition is reviewed.
 
 use std::rc::Rc;
 
 use locklab_core::api::Error;
+use locklab_core::api::review::Subject;
 use locklab_core::history::History;
 
-use super::{RunSource, State, View, messages};
+use super::{JobStatus, ReviewAction, ReviewState, RunSource, State, View, messages};
 use crate::worker::Message;
 
 /// Maximum size of an imported file.
 pub const MAX_FILE_BYTES: usize = 16 << 20;
 
-/// A history file that a worker is validating.
+/// A history or report that a worker is validating.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PendingImport {
     /// The file name.
@@ -25,7 +26,7 @@ pub struct PendingImport {
 pub enum ImportAction {
     /// The user selected or dropped a file.
     File {
-        /// The file name. Names that end in `.toml` are scenarios; all others are histories.
+        /// The file name. Scenarios end in `.toml` and lock definitions in `.lock`.
         name: String,
         /// The file contents.
         text: String,
@@ -44,11 +45,19 @@ pub enum ImportAction {
 impl State {
     pub(super) fn apply_import_action(self, action: ImportAction) -> State {
         match action {
+            ImportAction::File { name, text } if name.ends_with(".lock") => {
+                let review = ReviewState { subject: Subject::Definition { name, text }, ..ReviewState::default() };
+                self.show_review(review).apply_review_action(ReviewAction::Start)
+            }
             ImportAction::File { name, text } => match name.strip_suffix(".toml") {
                 Some(stem) => {
                     State { view: View::Run, import: None, ..self }.load(Ok(RunSource::from_text(stem, &text)))
                 }
-                None => State { view: View::Run, import: Some(Rc::new(PendingImport { name, text })), ..self },
+                None => State {
+                    view: if self.view == View::Review { View::Review } else { View::Run },
+                    import: Some(Rc::new(PendingImport { name, text })),
+                    ..self
+                },
             },
             ImportAction::TooLarge { name } => self.fail_import(&name, messages::file_too_large()),
             ImportAction::Worker(message) => self.finish_import(message),
@@ -66,13 +75,21 @@ impl State {
             Message::HistoryValid => match History::from_jsonl(&import.text) {
                 Ok(history) => {
                     let source = RunSource::Imported { name: import.name.clone(), history: Rc::new(history) };
-                    State { import: None, picker_open: false, ..self }.load(Ok(source))
+                    State { view: View::Run, import: None, picker_open: false, ..self }.load(Ok(source))
                 }
                 Err(error) => self.fail_import(&import.name, Error::new(error.message())),
             },
+            Message::Review(report) => {
+                let review = ReviewState { status: JobStatus::Done(report), ..ReviewState::clone(&self.review) };
+                self.show_review(review)
+            }
             Message::Failed(reason) => self.fail_import(&import.name, reason),
             _ => self,
         }
+    }
+
+    fn show_review(self, review: ReviewState) -> State {
+        State { view: View::Review, review: Rc::new(review), import: None, error: None, playing: false, ..self }
     }
 
     fn fail_import(self, name: &str, reason: Error) -> State {

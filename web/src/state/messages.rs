@@ -45,6 +45,11 @@ pub fn missing_unit(value: &str) -> Error {
     ))
 }
 
+pub fn invalid_duration(value: &str) -> Error {
+    Error::new(tr!("\"{value}\" is not a duration", "\"{value}\" 不是有效的时长", value))
+        .hint(tr!("write a number and a unit, such as 10s or 500ms", "请写数字和单位，例如 10s 或 500ms"))
+}
+
 pub fn draft_has_errors() -> Error {
     Error::new(tr!("the change was not applied because the scenario text has errors", "场景文本中有错误，改动未生效"))
         .hint(tr!("fix the errors in the editor, or reset the scenario", "请先在编辑器中改正错误，或还原场景"))
@@ -75,8 +80,8 @@ pub fn invalid_lesson(reason: &str) -> Error {
 pub fn import_failed(name: &str, cause: Error) -> Error {
     let Error::Invalid { message, .. } = cause else { return cause };
     Error::new(tr!("cannot open {name}: {message}", "无法打开 {name}：{message}", name, message)).hint(tr!(
-        "create a history file with \"Share\" or locklab run --format history",
-        "可通过“分享”菜单或 locklab run --format history 生成历史记录"
+        "create a history with locklab run --format history, or a report with locklab review --format json",
+        "可用 locklab run --format history 生成历史记录，或用 locklab review --format json 生成报告"
     ))
 }
 

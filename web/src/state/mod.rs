@@ -13,6 +13,7 @@ mod lessons;
 mod matrix;
 mod messages;
 mod parameter;
+mod review;
 mod run;
 mod search;
 mod source;
@@ -33,11 +34,12 @@ pub use job::JobStatus;
 pub use lessons::{LessonAction, LessonContent, LessonsState, Stage};
 pub use matrix::{MatrixAction, MatrixState};
 pub use parameter::{Parameter, ParameterValue};
+pub use review::{ReviewAction, ReviewState};
 pub use run::{LoadedRun, MAX_STEPS, Run};
 pub use search::{SearchAction, SearchState};
 pub use source::RunSource;
 pub use undo::UndoTree;
-pub use view::{Panel, View};
+pub use view::{LOADED_RUN_ROUTE, Panel, View};
 pub use viewport::{Viewport, ViewportAction};
 
 use std::rc::Rc;
@@ -87,11 +89,13 @@ pub struct State {
     pub analysis: Option<Rc<AnalysisState>>,
     /// State of the comparison matrix.
     pub matrix: MatrixState,
+    /// State of the review.
+    pub review: Rc<ReviewState>,
     /// State of the game.
     pub game: Game,
     /// State of the lessons.
     pub lessons: LessonsState,
-    /// The history file being validated.
+    /// The history or report being validated.
     pub import: Option<Rc<PendingImport>>,
     /// Whether playback is running.
     pub playing: bool,
@@ -220,6 +224,8 @@ pub enum Action {
     Analysis(AnalysisAction),
     /// Updates the comparison matrix.
     Matrix(MatrixAction),
+    /// Updates the review.
+    Review(ReviewAction),
     /// Updates the game.
     Game(GameAction),
     /// Updates the lessons.
@@ -253,6 +259,7 @@ impl State {
             search: None,
             analysis: None,
             matrix: MatrixState::default(),
+            review: Rc::default(),
             game: Game::default(),
             lessons: LessonsState::default(),
             import: None,
@@ -308,6 +315,7 @@ impl State {
             Action::Search(action) => state.apply_search_action(action),
             Action::Analysis(action) => state.apply_analysis_action(action),
             Action::Matrix(action) => state.apply_matrix_action(action),
+            Action::Review(action) => state.apply_review_action(action),
             Action::Game(action) => state.apply_game_action(action),
             Action::Lesson(action) => state.apply_lesson_action(action),
             Action::Import(action) => state.apply_import_action(action),

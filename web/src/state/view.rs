@@ -25,6 +25,8 @@ pub enum View {
     Search,
     /// The comparison of locks by failure mode.
     Matrix,
+    /// The review of one lock.
+    Review,
     /// The "Break this lock" game.
     Game,
 }
@@ -41,12 +43,12 @@ pub enum Panel {
     Editor,
 }
 
-/// The route of an imported history, which has no replay code.
-const IMPORTED_ROUTE: &str = "file";
+/// The route that shows whichever run is loaded. An imported history has no other.
+pub const LOADED_RUN_ROUTE: &str = "file";
 
 impl View {
     /// The views in the navigation bar, in order.
-    pub const NAVIGATION: [View; 5] = [View::Run, View::Search, View::Matrix, View::Lessons, View::Game];
+    pub const NAVIGATION: [View; 6] = [View::Run, View::Review, View::Search, View::Matrix, View::Lessons, View::Game];
 
     /// Returns the first segment of the view's route, or `None` if its route is a replay code.
     pub fn slug(self) -> Option<&'static str> {
@@ -55,6 +57,7 @@ impl View {
             View::Lessons => Some("lessons"),
             View::Search => Some("search"),
             View::Matrix => Some("matrix"),
+            View::Review => Some("review"),
             View::Game => Some("game"),
         }
     }
@@ -65,6 +68,7 @@ impl State {
     pub fn route(&self) -> Option<String> {
         match self.view {
             View::Run | View::Embed => self.run_route(),
+            View::Review => Some("review".to_owned()),
             View::Game => Some(format!("game{}", self.game.route())),
             View::Lessons => Some(format!("lessons{}", self.lessons.route())),
             View::Search => Some(format!("search/{}", self.search().replay_code)),
@@ -79,14 +83,14 @@ impl State {
             View::Run | View::Embed => Some(self.loaded.title().in_language(language).to_owned()),
             View::Lessons => self.lessons.current(language).map(|content| content.lesson.title.clone()),
             View::Game => self.game.level().map(|level| level.title().in_language(language).to_owned()),
-            View::Search | View::Matrix => None,
+            View::Search | View::Matrix | View::Review => None,
         };
         format!("{} · Locklab", subject.unwrap_or_else(|| view_name(self.view, language).to_owned()))
     }
 
     /// Returns the route of the timeline view for the current run.
     pub fn run_route(&self) -> Option<String> {
-        if self.loaded.is_imported() { Some(IMPORTED_ROUTE.to_owned()) } else { self.permalink() }
+        if self.loaded.is_imported() { Some(LOADED_RUN_ROUTE.to_owned()) } else { self.permalink() }
     }
 
     /// Returns the replay code, followed by the cursor position and the compared locks.
@@ -111,7 +115,7 @@ impl State {
 
     /// Opens a URL fragment.
     pub(super) fn navigate(self, route: &str) -> State {
-        if route == IMPORTED_ROUTE {
+        if route == LOADED_RUN_ROUTE {
             return State { view: View::Run, playing: false, ..self };
         }
         let (slug, rest) = route.split_once('/').unwrap_or((route, ""));

@@ -4,13 +4,14 @@ use locklab_core::api::Error;
 use locklab_core::tr;
 
 use super::Message;
-use super::history::{MAX_EVENTS, MAX_LANES};
+use super::import::{MAX_EVENTS, MAX_LANES, MAX_REPORT_ENTRIES};
 
 pub enum JobError {
     Terminated,
     Protocol(serde_json::Error),
     UnknownLevel,
     EmptyHistory,
+    ReportTooLarge,
     HistoryTooLarge { events: usize, lanes: usize },
 }
 
@@ -25,6 +26,11 @@ impl From<JobError> for Error {
                 tr!("invalid worker message: {cause}", "后台任务的消息无效：{cause}", cause = cause.to_string())
             }
             JobError::UnknownLevel => tr!("unknown level", "未知的关卡"),
+            JobError::ReportTooLarge => tr!(
+                "the report has more than {max} findings, trials and notes",
+                "报告中的问题、试验和备注超过 {max} 条",
+                max = MAX_REPORT_ENTRIES as u64
+            ),
             JobError::EmptyHistory => tr!("the history has no events to display", "历史记录中没有可显示的事件"),
             JobError::HistoryTooLarge { events, lanes } => tr!(
                 "the history has {events} events and {lanes} lanes; the limits are {max_events} and {max_lanes}",

@@ -6,7 +6,7 @@
 
 mod driver;
 mod error;
-mod history;
+mod import;
 mod level;
 
 pub use driver::{MAX_MEMORY, Progress};
@@ -19,6 +19,7 @@ use locklab_core::api::Error;
 use locklab_core::api::compare::CompareCell;
 use locklab_core::api::envelope::{EnvelopeJob, EnvelopeReport, EnvelopeRequest};
 use locklab_core::api::explore::{ExploreJob, ExploreReport, ExploreRequest};
+use locklab_core::api::review::{ReviewJob, ReviewReport, ReviewRequest};
 use locklab_core::api::risk::{RiskJob, RiskReport, RiskRequest};
 use locklab_core::compare::FailureMode;
 use serde::{Deserialize, Serialize};
@@ -37,12 +38,14 @@ pub enum Job {
     Envelope(EnvelopeRequest),
     /// Estimates violation rates.
     Risk(RiskRequest),
+    /// Reviews a built-in lock or a definition.
+    Review(ReviewRequest),
     /// Evaluates matrix cells in the given order. Unknown mechanisms are skipped.
     Compare(Vec<CellKey>),
     /// Solves the game level with this index.
     SolveLevel(usize),
-    /// Checks that a history in JSON Lines can be displayed.
-    ValidateHistory(String),
+    /// Checks that a history or a review report can be displayed.
+    ValidateFile(String),
 }
 
 /// A progress update or result from a worker.
@@ -56,11 +59,13 @@ pub enum Message {
     Envelope(Rc<EnvelopeReport>),
     /// The result of [`Job::Risk`].
     Risk(Rc<RiskReport>),
+    /// The result of [`Job::Review`], or the report that [`Job::ValidateFile`] found.
+    Review(Rc<ReviewReport>),
     /// The cells that [`Job::Compare`] has evaluated since its previous message.
     Cells(Vec<(CellKey, Rc<CompareCell>)>),
     /// The level index and result of [`Job::SolveLevel`].
     Level(usize, Solution),
-    /// [`Job::ValidateHistory`] succeeded.
+    /// [`Job::ValidateFile`] found a valid history.
     HistoryValid,
     /// The job failed.
     Failed(Error),
@@ -80,8 +85,9 @@ fn run(job: &str, driver: Driver<'_>) -> Result<Message, Error> {
         Job::Explore(request) => Message::Explore(driver.run(ExploreJob::new(&request)?)?),
         Job::Envelope(request) => Message::Envelope(driver.run(EnvelopeJob::new(&request)?)?),
         Job::Risk(request) => Message::Risk(driver.run(RiskJob::new(&request)?)?),
+        Job::Review(request) => Message::Review(driver.run(ReviewJob::new(&request)?)?),
         Job::Compare(keys) => driver.stream_cells(keys)?,
         Job::SolveLevel(index) => Message::Level(index, level::solve(index)?),
-        Job::ValidateHistory(text) => history::validate(&text).map(|()| Message::HistoryValid)?,
+        Job::ValidateFile(text) => import::validate(&text)?,
     })
 }

@@ -19,9 +19,9 @@ fn live_history() -> String {
 }
 
 /// Imports a file, including its validation by the worker.
-fn import_file(state: &State, name: &str, text: String) -> State {
+pub fn import_file(state: &State, name: &str, text: String) -> State {
     let import = state.apply(Action::Import(ImportAction::File { name: name.into(), text: text.clone() }));
-    let messages = run_job(&Job::ValidateHistory(text));
+    let messages = run_job(&Job::ValidateFile(text));
     messages.into_iter().fold(import, |state, message| state.apply(Action::Import(ImportAction::Worker(message))))
 }
 
@@ -58,7 +58,7 @@ fn a_malformed_history_reports_the_line_in_both_languages() {
 fn invalid_slow_and_oversized_files_are_rejected() {
     let before = with_run("basics/contended", "token-lua");
     for text in ["", "title = 1", "[]", "{\"version\":99}"] {
-        assert!(matches!(&*run_job(&Job::ValidateHistory(text.into())), [Message::Failed(_)]), "{text}");
+        assert!(matches!(&*run_job(&Job::ValidateFile(text.into())), [Message::Failed(_)]), "{text}");
     }
     let import = before.apply(Action::Import(ImportAction::File { name: "slow.jsonl".into(), text: live_history() }));
     assert!(import.import.is_some() && render(import.clone()).contains("slow.jsonl"));

@@ -10,6 +10,7 @@ mod import;
 mod lessons;
 mod matrix;
 mod replay_code;
+mod review;
 mod run;
 mod search;
 mod story;

@@ -9,7 +9,7 @@ const AXE: &str = include_str!("../../axe/axe.min.js");
 const RUN_AXE: &str = "return axe.run(document, { resultTypes: ['violations'] }).then((result) =>
     result.violations.map((rule) => `${rule.id}: ${rule.nodes.map((node) => node.html.slice(0, 120)).join(' | ')}`))";
 
-async fn ensure_accessible(page: &Page<'_>, context: &str) -> anyhow::Result<()> {
+pub async fn ensure_accessible(page: &Page<'_>, context: &str) -> anyhow::Result<()> {
     page.execute(AXE, vec![]).await?;
     let violations: Vec<String> = page.execute(RUN_AXE, vec![]).await?.convert()?;
     ensure!(violations.is_empty(), "{context}:\n{}", violations.join("\n"));

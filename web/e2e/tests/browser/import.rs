@@ -23,7 +23,7 @@ async fn select_file(page: &Page<'_>, file: &Path) -> anyhow::Result<()> {
     Ok(page.element(".open-file input").await?.send_keys(file.display().to_string()).await?)
 }
 
-async fn drop_file(page: &Page<'_>, file: &Path) -> anyhow::Result<()> {
+pub async fn drop_file(page: &Page<'_>, file: &Path) -> anyhow::Result<()> {
     let data = json!({ "items": [], "files": [file.display().to_string()], "dragOperationsMask": 1 });
     for kind in ["dragEnter", "dragOver", "drop"] {
         let event = json!({ "type": kind, "x": 400, "y": 300, "data": data });

@@ -7,6 +7,7 @@ mod import;
 mod lessons;
 mod matrix;
 mod performance;
+mod review;
 mod run;
 mod screenshots;
 mod search;

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 /// The file name, window size, color scheme, URL suffix, and the selectors to click, to wait for and to scroll to.
 struct Screenshot(&'static str, Size, Scheme, &'static str, &'static [&'static str], &'static str, &'static str);
 
-const SCREENSHOTS: [Screenshot; 10] = [
+const SCREENSHOTS: [Screenshot; 11] = [
     Screenshot("page", Size::Desktop, Scheme::Light, "", &[], ".timeline svg", "body"),
     Screenshot("dark", Size::Desktop, Scheme::Dark, "", &["[data-stop=Redlock]"], ".timeline svg", "body"),
     Screenshot("phone", Size::Phone, Scheme::Light, "", &[], ".timeline svg", "body"),
@@ -34,6 +34,7 @@ const SCREENSHOTS: [Screenshot; 10] = [
         "a.open-counterexample",
         "body",
     ),
+    Screenshot("review", Size::Desktop, Scheme::Light, "#review", &["button.start"], ".finding", "body"),
     Screenshot("lesson", Size::Desktop, Scheme::Light, "#lessons/01-setnx", &[], ".quiz", "body"),
     Screenshot(
         "teacher",

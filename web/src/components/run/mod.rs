@@ -31,7 +31,7 @@ use self::imported::import_info;
 use self::lock_picker::LockPicker;
 pub use self::lock_picker::lock_options;
 pub use self::notice::{error_message, notice};
-use self::open_file::open_file;
+pub use self::open_file::open_file;
 pub use self::outcome::{Outcome, headline, verdict_class, verdict_style};
 use self::parameters::Parameters;
 use self::scenario_picker::ScenarioPicker;

@@ -1,0 +1,91 @@
+//! The review view: a form for the lock, and the report of `locklab review`.
+
+mod report;
+
+use locklab_core::api::review::Subject;
+use locklab_core::locks;
+use yew::{Callback, Event, Html, InputEvent, html};
+
+use super::run::{error_message, lock_options, notice, open_file};
+use crate::browser::input::value;
+use crate::messages::messages;
+use crate::state::{Action, JobStatus, ReviewAction, State};
+
+const REAL_CODE_COMMAND: &str = "locklab review --exec \"python3 adapter.py\" --format json > review.json";
+
+pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
+    let language = state.language;
+    let messages = messages(language);
+    let result = match &state.review.status {
+        JobStatus::Idle => html! {
+            <section class="card real-code">
+                <p>{ messages.review_real_code }</p>
+                <pre>{ REAL_CODE_COMMAND }</pre>
+            </section>
+        },
+        JobStatus::Running(progress) => html! {
+            <p class="card memory"><label><progress />{ messages.reviewing }{ " " }{ progress.work }</label></p>
+        },
+        JobStatus::Failed(error) => html! { <div class="card" role="alert">{ error_message(error, language) }</div> },
+        JobStatus::Done(report) => report::report(report, language, dispatch),
+    };
+    html! {
+        <main key="review" class="review">
+            if let Some(error) = &state.error {
+                { notice(language, error, dispatch) }
+            }
+            { form(state, dispatch) }
+            <div class="review-result">{ result }</div>
+        </main>
+    }
+}
+
+fn form(state: &State, dispatch: &Callback<Action>) -> Html {
+    let (language, review) = (state.language, &state.review);
+    let messages = messages(language);
+    let update = dispatch.reform(Action::Review);
+    let on_input = |action: fn(String) -> ReviewAction| {
+        update.reform(move |event: InputEvent| action(value(&event).unwrap_or_default()))
+    };
+    let on_select = update.reform(|event: Event| ReviewAction::SelectLock(value(&event).unwrap_or_default()));
+    let duration = |label: &'static str, text: &str, action| {
+        html! {
+            <label>
+                { label }
+                <input class="filter" value={text.to_owned()} placeholder={messages.default_value}
+                    oninput={on_input(action)} />
+            </label>
+        }
+    };
+    let selected = if let Subject::BuiltIn(name) = &review.subject { name.as_str() } else { "" };
+    let (class, label, action) = match review.status.is_running() {
+        true => ("stop", messages.stop_search, ReviewAction::Cancel),
+        false => ("primary start", messages.start_review, ReviewAction::Start),
+    };
+    html! {
+        <section class="card intro review-form">
+            <h2>{ messages.review_title }</h2>
+            <p class="muted">{ messages.review_intro }</p>
+            <div class="review-options">
+                <label>
+                    { messages.lock }
+                    <select key={selected.is_empty().to_string()} onchange={on_select}>
+                        if selected.is_empty() {
+                            <option value="" selected=true>{ messages.own_definition }</option>
+                        }
+                        { lock_options(locks::all_specs().iter(), selected, language) }
+                    </select>
+                </label>
+                { duration(messages.lease, &review.ttl, ReviewAction::SetTtl) }
+                { duration(messages.work_time, &review.work, ReviewAction::SetWork) }
+            </div>
+            <textarea class="model-text mono" aria-label={messages.code} placeholder={messages.paste_definition}
+                rows="16" spellcheck="false" wrap="off" value={review.definition().to_owned()}
+                oninput={on_input(ReviewAction::EditDefinition)} />
+            <p class="buttons">
+                <button type="button" {class} onclick={update.reform(move |_| action.clone())}>{ label }</button>
+                { open_file(language, state.import.as_ref().map(|import| &*import.name), dispatch) }
+            </p>
+        </section>
+    }
+}

@@ -1,0 +1,47 @@
+//! Validates an untrusted file in a worker, so that a hang or panic cannot freeze the page.
+
+use locklab_core::api::review::ReviewReport;
+use locklab_core::api::{CheckedRun, Error};
+use locklab_core::history::History;
+use locklab_core::i18n::Language;
+use locklab_core::view::{self, Highlight};
+
+use super::{JobError, Message};
+
+/// The largest history that renders smoothly.
+pub const MAX_EVENTS: usize = 50_000;
+
+/// The most machines and locks that fit a readable timeline.
+pub const MAX_LANES: usize = 200;
+
+/// The most findings, trials and notes of a review report.
+pub const MAX_REPORT_ENTRIES: usize = 2_000;
+
+/// Processes a history or a review report as the page will if this succeeds.
+pub fn validate(text: &str) -> Result<Message, Error> {
+    // The first line of a history is its whole header.
+    let is_report =
+        text.trim_start().lines().next().is_some_and(|line| line.trim() == "{" || line.contains("\"findings\":"));
+    if !is_report {
+        let history = History::from_jsonl(text).map_err(|error| Error::new(error.message()))?;
+        return validate_history(history).map(|()| Message::HistoryValid);
+    }
+    let report = ReviewReport::from_json(text)?;
+    if report.findings.len() + report.trials.len() + report.notes.len() + report.incomplete.len() > MAX_REPORT_ENTRIES {
+        return Err(JobError::ReportTooLarge.into());
+    }
+    report.findings.iter().try_for_each(|finding| validate_history(finding.history.clone()))?;
+    std::hint::black_box(report.html(Language::English));
+    Ok(Message::Review(report.into()))
+}
+
+fn validate_history(history: History) -> Result<(), Error> {
+    let header = &history.header;
+    let (events, lanes) = (history.events.len(), header.clients.len() + header.nodes.len() + header.locks.len());
+    if events > MAX_EVENTS || lanes > MAX_LANES {
+        return Err(JobError::HistoryTooLarge { events, lanes }.into());
+    }
+    let CheckedRun { history, report, .. } = CheckedRun::new(history);
+    let scene = view::scene(&history, Highlight::from_report(&report, &history.header));
+    if view::steps(&scene).is_empty() { Err(JobError::EmptyHistory.into()) } else { Ok(()) }
+}

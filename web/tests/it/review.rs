@@ -1,0 +1,55 @@
+use locklab_core::api::review::ReviewReport;
+use locklab_core::i18n::Language;
+use locklab_web::{Action, JobStatus, ReviewAction, State, View};
+
+use crate::import::import_file;
+use crate::render;
+use crate::worker::run_job;
+
+const NO_TTL: &str = "acquire:\n    SETNX {key} {token} -> 1: next, 0: retry\nrelease:\n    DEL {key}\n";
+
+fn update(state: State, action: ReviewAction) -> State {
+    state.apply(Action::Review(action))
+}
+
+/// Changes the form and runs the review.
+fn review(change: ReviewAction) -> State {
+    let state = State::new(Language::English).apply(Action::Navigate("review".into()));
+    let state = update(update(state, change), ReviewAction::Start);
+    let messages = state.review.job().map(|job| run_job(&job)).unwrap_or_default();
+    messages.into_iter().map(ReviewAction::Worker).fold(state, update)
+}
+
+#[test]
+fn findings_of_computed_and_imported_reports_open_as_timelines() {
+    let state = review(ReviewAction::EditDefinition(NO_TTL.into()));
+    let JobStatus::Done(report) = &state.review.status else { panic!("{:?}", state.review.status) };
+    assert!(report.findings[0].is_new_defect() && render(state.clone()).contains(&report.findings[0].id));
+
+    // The findings of real code have no replay code.
+    let mut recorded = ReviewReport::clone(report);
+    recorded.subject = "<script>".into();
+    recorded.findings.iter_mut().for_each(|finding| finding.replay_code = None);
+    let imported = import_file(&State::new(Language::Chinese), "review.json", recorded.to_json());
+    assert_eq!((imported.view, &imported.error), (View::Review, &None));
+    assert!(render(imported.clone()).contains("&lt;script"));
+    for (index, finding) in report.findings.iter().enumerate() {
+        for (state, is_imported) in [(&state, false), (&imported, true)] {
+            let loaded = update(state.clone(), ReviewAction::LoadFinding(index)).loaded;
+            assert_eq!(loaded.run().expect("the run exists").history.events, finding.history.events);
+            assert_eq!(loaded.is_imported(), is_imported, "{}", finding.id);
+        }
+    }
+
+    recorded.findings[0].history.header.clients.clear();
+    for text in [recorded.to_json(), "{\n\"version\": 1,".to_owned()] {
+        assert!(import_file(&state, "review.json", text).error.is_some());
+    }
+}
+
+#[test]
+fn invalid_input_is_reported() {
+    assert!(render(review(ReviewAction::SetTtl("soon".into()))).contains("is not a duration"));
+    let html = render(review(ReviewAction::EditDefinition(NO_TTL.replace("{token}", "{tokn}"))));
+    assert!(html.contains("my-lock.lock:2"), "{html}");
+}
