@@ -7,10 +7,12 @@ use locklab_core::i18n::Text;
 use locklab_core::locks::{HolderRule, Trial, infer_holder_rule};
 use locklab_core::scenario::Scenario;
 use locklab_core::sim::Plan;
+use locklab_core::time::{Span, Time};
 
-use crate::error::LiveError;
+use crate::error::{AdapterProblem, LiveError};
 
-const HOLDER: &str = "title = 'calibration'\nuntil = '4s'\n[lock]\nkind = 'token-lua'\nttl = '2s'\nwait = '4s'\n\
+const LIMIT_SECONDS: u64 = 4;
+const HOLDER: &str = "title = 'calibration'\n[lock]\nkind = 'token-lua'\nttl = '2s'\nwait = '4s'\n\
     [[client]]\nname = 'A'\nwork = '500ms'\n";
 const WAITER: &str = "[[client]]\nname = 'B'\nstarts = '200ms'\nwork = '200ms'\nwhen_refused = 'retry'\n";
 const CRASH: &str = "[[fault]]\ncrash = 'A'\nat = 'A.acquired + 100ms'\n";
@@ -30,14 +32,19 @@ impl Calibration {
     /// Runs a lone client, a handover and a takeover after a crash, with the key and the servers of `scenario`.
     pub fn measure(
         scenario: &Scenario,
-        run: impl Fn(&Scenario) -> Result<Trial, LiveError> + Sync,
+        run: impl Fn(&Scenario) -> Result<(Trial, String), LiveError> + Sync,
     ) -> Result<Calibration, LiveError> {
         let trial = |parts: usize| {
             let text = [HOLDER, WAITER, CRASH][..parts].concat();
             let mut trial = Scenario::parse("calibration", &text).expect("the calibration scenarios are valid");
             trial.lock.keys.clone_from(&scenario.lock.keys);
             trial.servers.topology.clone_from(&scenario.servers.topology);
-            run(&trial)
+            trial.until = Some(Time::START + Span::from_secs(LIMIT_SECONDS));
+            let (trial, log) = run(&trial)?;
+            match unanswered_call(&trial).filter(|_| parts == 1) {
+                Some(call) => Err(LiveError::Adapter { problem: AdapterProblem::NoAnswer(call, LIMIT_SECONDS), log }),
+                None => Ok(trial),
+            }
         };
         let trials = thread::scope(|scope| {
             let threads = [1, 2, 3].map(|parts| scope.spawn(move || trial(parts)));
@@ -46,10 +53,8 @@ impl Calibration {
                 .map(|thread| thread.join().expect("a calibration run panicked"))
                 .collect::<Result<Vec<_>, _>>()
         })?;
-        let issues_fencing_tokens = trials[0].history.events.iter().any(|event| {
-            let EventKind::Client { event: ClientEvent::Lock { event, .. }, .. } = &event.kind else { return false };
-            matches!(event, LockEvent::Acquired { token: Some(_), .. })
-        });
+        let issues_fencing_tokens =
+            lock_events(&trials[0]).any(|event| matches!(event, LockEvent::Acquired { token: Some(_), .. }));
         Ok(Calibration { rule: infer_holder_rule(&trials), issues_fencing_tokens })
     }
 
@@ -65,4 +70,20 @@ impl Calibration {
             stores_start.for_each(|layout| layout.expiry_offset = plan.params[0].ttl.0.cast_signed());
         }
     }
+}
+
+/// Returns the call in which a lone client was stuck at the end of its run.
+fn unanswered_call(trial: &Trial) -> Option<&'static str> {
+    match lock_events(trial).last()? {
+        LockEvent::Acquiring => Some("acquire"),
+        LockEvent::Releasing => Some("release"),
+        _ => None,
+    }
+}
+
+fn lock_events(trial: &Trial) -> impl Iterator<Item = &LockEvent> {
+    trial.history.events.iter().filter_map(|event| match &event.kind {
+        EventKind::Client { event: ClientEvent::Lock { event, .. }, .. } => Some(event),
+        _ => None,
+    })
 }

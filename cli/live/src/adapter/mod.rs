@@ -105,8 +105,9 @@ impl Adapter {
         if let Some(calibration) = known.get(&layout) {
             return Ok(calibration.clone());
         }
-        let run = |trial: &Scenario| Ok(self.run_on_time(trial, &Calibration::NONE, &Choices::defaults())?.0);
-        Ok(known.entry(layout).or_insert(Calibration::measure(scenario, run)?).clone())
+        let run = |trial: &Scenario| self.run_on_time(trial, &Calibration::NONE, &Choices::defaults());
+        let calibration = Calibration::measure(scenario, run).inspect_err(|error| self.remember(error))?;
+        Ok(known.entry(layout).or_insert(calibration).clone())
     }
 
     /// Repeats a run until the driver is on time, and returns it with the adapters' log.

@@ -67,6 +67,17 @@ fn own_work_that_outlasts_the_lease_is_a_defect() {
 }
 
 #[test]
+fn waiter_that_sleeps_through_an_expiry_is_a_defect() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("sleepy.lock");
+    let definition = "acquire:\n SET {key} {token} NX PX {ttl_ms} -> OK: done, nil: next\n BLPOP {key}:wake 0 -> *: retry\n\
+        release:\n DEL {key}\n LPUSH {key}:wake 1\n";
+    fs::write(&file, definition).unwrap();
+    let (_, report) = review(&[file.to_str().unwrap(), "--only", "holding/kill"]);
+    assert_eq!(ids(&report, FindingClass::Defect), ["no-timeout"]);
+}
+
+#[test]
 fn quorum_lock_must_tolerate_one_failed_node() {
     let is_blocked = |lock| {
         ids(&review(&[lock, "--nodes", "3", "--only", "dead"]).1, FindingClass::Defect)

@@ -9,7 +9,7 @@ use super::trial::{Trial, TrialKind};
 use crate::api::CheckedRun;
 use crate::check::Property;
 use crate::explain::{CauseClass, CauseKind, RootCause};
-use crate::history::{ClientEvent, Event, EventKind, History, LockEvent, LockFailure, LossReason};
+use crate::history::{ClientEvent, Event, EventKind, FaultEvent, History, LockEvent, LockFailure, LossReason};
 use crate::i18n::Text;
 use crate::time::{Span, Time};
 use crate::tr;
@@ -33,22 +33,34 @@ pub(super) fn observe(trial: &Trial, run: &CheckedRun, is_redis: bool) -> Vec<Ob
         TrialKind::OwnWorkload => vec![wrong_lease(trial, history).filter(|_| is_redis)],
         TrialKind::FaultFree => vec![wait_timeout(history), false_loss(trial, history)],
         TrialKind::FailedNode | TrialKind::SilentNode => vec![blocked_by_one_node(trial, history)],
-        TrialKind::Fault | TrialKind::Search(_) => Vec::new(),
+        TrialKind::DyingNode | TrialKind::Fault | TrialKind::Search(_) => Vec::new(),
     };
     let unmet: Vec<Observation> = unmet.into_iter().flatten().collect();
     // An unmet expectation says more precisely why an acquire stalled.
     let causes = run.explanation.causes.iter().filter(|cause| unmet.is_empty() || cause.kind != CauseKind::Stalled);
-    let causes: Vec<Observation> = causes.map(|cause| classify(trial, cause)).collect();
+    let causes: Vec<Observation> = causes.map(|cause| classify(trial, history, cause)).collect();
     [causes, unmet].concat()
 }
 
-fn classify(trial: &Trial, cause: &RootCause) -> Observation {
-    let class = match cause.class {
-        CauseClass::Defect => FindingClass::Defect,
-        _ if trial.kind == TrialKind::OwnWorkload => FindingClass::Defect,
-        // The review itself chose this usage, for example work that takes longer than the TTL.
-        CauseClass::Inherent | CauseClass::Usage => FindingClass::Inherent,
+fn classify(trial: &Trial, history: &History, cause: &RootCause) -> Observation {
+    if (trial.kind, cause.kind) == (TrialKind::DyingNode, CauseKind::Stalled) {
+        return failed_node(cause.summary.clone());
+    }
+    let withholds_messages = |event: &Event| {
+        matches!(
+            event.kind,
+            EventKind::Fault(FaultEvent::Request { .. } | FaultEvent::Reply { .. } | FaultEvent::Partitioned { .. })
+        )
     };
+    let is_inherent = match cause.kind {
+        _ if trial.kind == TrialKind::OwnWorkload => false,
+        // The review itself chose this work time.
+        CauseKind::LongWork => true,
+        // On a healthy network, this is a waiter that is never woken.
+        CauseKind::NoTimeout => history.events.iter().any(withholds_messages),
+        _ => cause.class == CauseClass::Inherent,
+    };
+    let class = if is_inherent { FindingClass::Inherent } else { FindingClass::Defect };
     let RootCause { mut kind, mut summary, mut fix, properties, .. } = cause.clone();
     if kind == CauseKind::NoExpiry && trial.sets_ttl_later {
         // A history does not show the command that a real program never got to send.
@@ -62,8 +74,8 @@ fn classify(trial: &Trial, cause: &RootCause) -> Observation {
     Observation { id: kind.id(), class, title: kind.title(), cause: summary, fix, properties }
 }
 
-fn defect(id: &'static str, title: Text, cause: Text, fix: Text) -> Option<Observation> {
-    Some(Observation { id, class: FindingClass::Defect, title, cause, fix, properties: Vec::new() })
+fn defect(id: &'static str, title: Text, cause: Text, fix: Text) -> Observation {
+    Observation { id, class: FindingClass::Defect, title, cause, fix, properties: Vec::new() }
 }
 
 /// The server must grant about the requested lease. Some libraries round it up or add a second.
@@ -72,7 +84,7 @@ fn wrong_lease(trial: &Trial, history: &History) -> Option<Observation> {
     if (trial.settings.percent(80)..=trial.settings.percent(110) + Span::from_secs(1)).contains(&granted) {
         return None;
     }
-    defect(
+    Some(defect(
         CauseKind::WrongTtl.id(),
         tr!("The lease differs from the requested TTL", "租约与请求的 TTL 不符"),
         tr!(
@@ -85,7 +97,7 @@ fn wrong_lease(trial: &Trial, history: &History) -> Option<Observation> {
             "Check the unit and the rounding of the TTL. If the lease is fixed on purpose, pass its length to --ttl.",
             "请检查 TTL 的单位和取整方式。如果租约是有意固定的，请通过 --ttl 指定其时长。"
         ),
-    )
+    ))
 }
 
 /// Without a fault, a waiter must not fail because its own connection timed out.
@@ -111,7 +123,7 @@ fn wait_timeout(history: &History) -> Option<Observation> {
     })?;
     let is_blocked = |event: &Event| matches!(event.kind, EventKind::Executed { client, request, reply: None, .. } if (client, request) == (Some(waiter), Some(timed_out)));
     before.iter().find(|event| is_blocked(event))?;
-    defect(
+    Some(defect(
         "wait-exceeds-socket-timeout",
         tr!("Waiting for the lock fails with a timeout error", "等待锁时因超时而报错"),
         tr!(
@@ -125,7 +137,7 @@ fn wait_timeout(history: &History) -> Option<Observation> {
             "Block for less than the client's socket timeout and then try again, or raise that timeout above the longest wait.",
             "每次阻塞的时间应短于客户端的套接字超时，之后再重试；或将该超时调到大于最长等待时间。"
         ),
-    )
+    ))
 }
 
 /// Without a fault, a holder must not be told that it lost a lease of which more than half is left.
@@ -136,7 +148,7 @@ fn false_loss(trial: &Trial, history: &History) -> Option<Observation> {
         let remaining = lease?.expires_at?.max(event.at).since(event.at);
         (remaining > trial.settings.percent(50)).then_some((client, event.at, whole_millis(remaining)))
     })?;
-    defect(
+    Some(defect(
         "valid-lock-reported-lost",
         tr!("A valid lock is reported as lost", "有效的锁被报告为已丢失"),
         tr!(
@@ -150,7 +162,7 @@ fn false_loss(trial: &Trial, history: &History) -> Option<Observation> {
             "Check how the client computes the end of its lease. It must count from the attempt that succeeded, not from the first attempt.",
             "请检查客户端如何计算租约的到期时间：应从成功的那次尝试算起，而不是从第一次尝试算起。"
         ),
-    )
+    ))
 }
 
 /// With a healthy majority, a lone client must get the free lock within one TTL ("Distributed Locks with Redis",
@@ -173,27 +185,27 @@ fn blocked_by_one_node(trial: &Trial, history: &History) -> Option<Observation> 
         result
     );
     if trial.kind == TrialKind::FailedNode {
-        let fix = tr!(
-            "Count a connection error as one missing vote and go on to the other nodes, without waiting to reconnect.",
-            "将连接错误计为少一票，并继续请求其他节点，不要等待重连。"
-        );
-        return defect(
-            "failed-node-blocks-quorum",
-            tr!("One failed node blocks the acquire", "单个节点故障导致无法获取锁"),
-            cause,
-            fix,
-        );
+        return Some(failed_node(cause));
     }
     let fix = tr!(
         "Give each node a timeout far below the TTL, and check that the Redis client applies it to reads.",
         "为每个节点设置远小于 TTL 的超时，并确认 Redis 客户端在读取回复时也应用该超时。"
     );
-    defect(
+    Some(defect(
         "silent-node-blocks-quorum",
         tr!("One unresponsive node blocks the acquire", "单个节点无响应导致无法获取锁"),
         cause,
         fix,
-    )
+    ))
+}
+
+fn failed_node(cause: Text) -> Observation {
+    let title = tr!("One failed node blocks the acquire", "单个节点故障导致无法获取锁");
+    let fix = tr!(
+        "Count a connection error as one missing vote and go on to the other nodes, without waiting to reconnect.",
+        "将连接错误计为少一票，并继续请求其他节点，不要等待重连。"
+    );
+    defect("failed-node-blocks-quorum", title, cause, fix)
 }
 
 fn lock_event(event: &Event, of: ClientId) -> Option<&LockEvent> {

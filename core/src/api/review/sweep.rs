@@ -160,9 +160,17 @@ impl Planner {
             ),
             lone("silent", silent, tr!("{node} does not answer", "{node} 无响应", node), partition, "0s"),
             lone("slow", silent, tr!("{node} is slow", "{node} 响应缓慢", node), slowdown, "0s"),
-            self.trial(node, "dies", tr!("{node} goes down while A holds the lock", "A 持有锁期间 {node} 宕机", node))
-                .working(self.percent(if self.renews { 150 } else { 25 }))
-                .with_fault(&crash, &format!("A.acquired + {}", self.percent(5))),
+            Trial {
+                kind: TrialKind::DyingNode,
+                ..self
+                    .trial(
+                        node,
+                        "dies",
+                        tr!("{node} goes down while A holds the lock", "A 持有锁期间 {node} 宕机", node),
+                    )
+                    .working(self.percent(if self.renews { 150 } else { 25 }))
+                    .with_fault(&crash, &format!("A.acquired + {}", self.percent(5)))
+            },
         ]
     }
 

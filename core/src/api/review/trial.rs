@@ -35,6 +35,8 @@ pub(super) enum TrialKind {
     Fault,
     /// One node of a quorum refuses or resets connections, which a lone client must tolerate.
     FailedNode,
+    /// One node of a quorum goes down during contention.
+    DyingNode,
     /// One node of a quorum answers late or never, which a lone client must tolerate.
     SilentNode,
     /// A model-checking search with this fault budget.
