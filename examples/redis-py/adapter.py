@@ -31,14 +31,15 @@ def send(**message):
     print(json.dumps(message), flush=True)
 
 
+held = []
 send(ready=True)
 for line in sys.stdin:
     request = json.loads(line)
     try:
         if request["op"] == "acquire":
-            held = acquire(request["name"], request["ttl_ms"], request["wait_ms"])
-            send(ok=held is not None)
+            held = [acquire(request["name"], request["ttl_ms"], request["wait_ms"])]
+            send(ok=held[0] is not None)
         else:
-            send(ok=release(held))
+            send(ok=release(held.pop()))
     except Exception as error:
         send(error=repr(error))

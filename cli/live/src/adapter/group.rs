@@ -117,12 +117,12 @@ impl AdapterGroup {
         }
     }
 
-    /// Acquires and releases another lock once. This checks the adapter, and gives the run open connections, loaded
+    /// Acquires and releases the lock once. This checks the adapter, and gives the run open connections, loaded
     /// classes and cached scripts, as in a long-running application.
     pub fn warm_up(&mut self, index: usize, proxies: &mut [LiveClient]) -> Result<(), LiveError> {
         let (ttl, nodes) = (self.plan.params[0].ttl, self.plan.params[0].nodes.len());
         let mut used = BTreeSet::new();
-        let acquire = protocol::acquire(&format!("warm-up-{index}"), ttl, ttl);
+        let acquire = protocol::acquire(&self.plan.params[0].key, ttl, ttl);
         for (operation, request) in [("acquire", acquire), ("release", protocol::release())] {
             self.process(index).send(&request);
             let problem = match self.set_up(index, proxies, IO_TIMEOUT, &mut used)? {

@@ -6,6 +6,8 @@ use std::io::{self, BufRead, BufReader, PipeReader, Read, Write};
 use std::os::fd::{AsFd, BorrowedFd};
 use std::os::unix::process::CommandExt;
 use std::process::{Child, ChildStdin, Command, Stdio};
+use std::thread;
+use std::time::Duration;
 
 use rustix::process::{Pid, Signal, kill_process_group};
 
@@ -151,7 +153,9 @@ impl Drop for AdapterProcess {
                 None if cfg!(target_os = "linux") => tree::kill_tree(self.reaper.id()),
                 None => _ = self.reaper.kill(),
             }
-            std::thread::sleep(std::time::Duration::from_millis(5));
+            // After a flood, the reaper needs room in the pipe for its last line.
+            let _ = self.stdout.reader.get_mut().get_mut().read(&mut [0; 16 * 1024]);
+            thread::sleep(Duration::from_millis(5));
         }
     }
 }

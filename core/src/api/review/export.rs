@@ -73,7 +73,10 @@ fn write_finding(page: &mut Markup, finding: &Finding, index: usize, language: L
     page.open("dl", &[]);
     for (label, detail) in finding.details() {
         page.text("dt", &[], label.in_language(language));
-        page.text("dd", &[], detail.in_language(language));
+        // Commands are quoted with backticks.
+        let parts = detail.in_language(language).split('`').zip(["span", "code"].into_iter().cycle());
+        let parts: String = parts.map(|(part, tag)| format!("<{tag}>{}</{tag}>", view::escape(part))).collect();
+        page.raw(&format!("<dd>{parts}</dd>\n"));
     }
     page.close();
     page.text("pre", &[], &finding.reproduce);
