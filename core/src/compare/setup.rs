@@ -98,9 +98,10 @@ impl Setup {
         // On one server, a simultaneous start affects only the acquisition, so one work time is enough.
         let is_quorum = matches!(lock.requires, ServerRequirement::IndependentRedis { .. });
         variants.retain(|variant| is_quorum || variant.stagger > Span::ZERO || variant.work == work_times[0]);
-        // A lock that sets no timeout of its own can wait for a lost reply until its lease has expired.
-        if self.cell.failure_mode == FailureMode::LostReply && lock.defaults.timeout.is_none() {
-            variants.push(Variant { timeout: Some(self.long_time().min(MAX_TIMEOUT)), ..variants[variants.len() - 1] });
+        // With its own timeout, or without any, a lock may wait for a lost reply until its lease has expired.
+        if self.cell.failure_mode == FailureMode::LostReply {
+            let own = lock.defaults.timeout.or(lock.defaults.connection.read_timeout).unwrap_or(MAX_TIMEOUT);
+            variants.push(Variant { timeout: Some(own.min(self.long_time())), ..variants[variants.len() - 1] });
         }
         variants
     }
@@ -184,7 +185,11 @@ impl Setup {
         if self.blocking_time() != Timing::DEFAULT_TTL {
             overrides.extend(self.scaled_times());
         }
-        overrides.extend(timeout.map(|timeout| setting("timeout", timeout)));
+        if let Some(timeout) = timeout {
+            // The fault lasts until the request times out.
+            let within = Span(self.blocking_time().0 * 2) + timeout;
+            overrides.extend([setting("timeout", timeout), setting("within", within)]);
+        }
         if self.is_replicated {
             overrides.extend(workload::replicated());
         }
