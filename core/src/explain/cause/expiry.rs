@@ -236,8 +236,9 @@ fn renewal_stopped<'a>(trace: &Trace<'a>, lease: &Lease, left: usize) -> Option<
     let previous = trace
         .calls
         .iter()
-        .rfind(|call| call.client == holder && call.node == last.node && call.wrote && call.executed < last.sent)?;
-    let interval = trace.span(previous.executed..last.sent).min(trace.header.ttl?);
+        .rfind(|call| call.client == holder && call.node == last.node && call.wrote && call.executed < last.sent);
+    let ttl = trace.header.ttl?;
+    let interval = previous.map_or(ttl, |call| trace.span(call.executed..last.sent).min(ttl));
     let calm_since = trace.faults(failed..left).next_back().map_or(failed, |(position, _)| position);
     let had_time = trace.span(calm_since..left).0 > interval.0.saturating_add(interval.0 / 8);
     let was_told = trace.lock_events(holder, failed..left).any(|(_, event)| *event == LockEvent::Lost);
