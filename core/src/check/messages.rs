@@ -21,6 +21,9 @@ impl Report {
             RunVerdict::NoViolations => {
                 let faults = Text::list(self.ineffective_faults.iter().map(|fault| fault.fault.to_string()));
                 match self.ineffective_faults.len() {
+                    0 if self.still_waiting => {
+                        tr!("{title} (a client is still waiting)", "{title}（仍有客户端在等待）", title)
+                    }
                     0 => title,
                     1 => {
                         tr!("{title} (fault {faults} had no effect)", "{title}（故障 {faults} 未生效）", title, faults)

@@ -25,6 +25,9 @@ pub struct Report {
     /// The reason that the holders, and the properties that depend on them, are unknown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub untracked: Option<Text>,
+    /// Whether a client was waiting for a lock when the run ended.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub still_waiting: bool,
 }
 
 impl Report {
@@ -74,6 +77,7 @@ pub fn check(history: &History) -> Report {
         violations,
         ineffective_faults,
         untracked: history.header.untracked().cloned(),
+        still_waiting: checker.state().iter_clients().any(|(_, client)| client.waiting.is_some()),
     }
 }
 

@@ -261,7 +261,12 @@ fn overlaps(header: &Header, all: &[Violation], totals: &Totals) -> Option<Text>
     });
     let peak = match groups.max_by_key(|(count, _)| *count)? {
         (count @ 3.., at) => {
-            tr!(" At {at}, {count} clients were inside at once.", "{at}时，{count} 个客户端同时处于临界区。", at, count)
+            tr!(
+                " At {at}, {count} clients were inside at once; the total counts each pair.",
+                "{at}时，{count} 个客户端同时处于临界区；总时长按两两累加。",
+                at,
+                count
+            )
         }
         _ => Text::default(),
     };

@@ -13,6 +13,8 @@ pub struct Expectation {
     pub lock: Arc<str>,
     /// The properties that must be violated. All other applicable properties must hold.
     pub violated: Vec<Property>,
+    /// The properties whose verdict may be unknown.
+    pub unknown: Vec<Property>,
     /// Events that must occur, such as `B.write-refused`. Required if no violation is expected, because a lock that is
     /// never acquired would otherwise pass.
     pub events: Vec<Arc<str>>,

@@ -22,7 +22,7 @@ impl ExpectationDiff {
 }
 
 impl Expectation {
-    /// Compares a run with this expectation. An unknown verdict is always a mismatch.
+    /// Compares a run with this expectation. An unknown verdict is a mismatch unless it is declared.
     pub fn compare(&self, report: &Report, history: &History) -> ExpectationDiff {
         let verdicts =
             report.verdicts.iter().filter_map(|(property, verdict)| self.verdict_mismatch(*property, verdict));
@@ -87,6 +87,7 @@ impl Expectation {
         let expected = self.violated.contains(&property);
         let (name, found) = (property.label(), verdict.title());
         match verdict {
+            Verdict::Unknown if !expected && self.unknown.contains(&property) => None,
             Verdict::Violated { .. } if expected || (property == Property::NoLeak && self.implies_leak()) => None,
             Verdict::Violated { .. } => {
                 Some(tr!("expected {name} to hold, but it was violated", "预期 {name} 成立，实际被违反", name))

@@ -6,7 +6,7 @@ use crate::explain::trace::{Call, Lease, NEVER, Trace};
 use crate::history::{EventKind, FaultEvent, LockEvent, Machine, Phase};
 use crate::time::Span;
 use crate::tr;
-use crate::wire::{RecordValue, Reply};
+use crate::wire::{ClientId, RecordValue, Reply};
 
 /// Explains the grant event at `position`, which ended `lease` or changed its expiry.
 pub fn interference<'a>(trace: &Trace<'a>, lease: &Lease, position: usize) -> Option<Finding<'a>> {
@@ -15,19 +15,13 @@ pub fn interference<'a>(trace: &Trace<'a>, lease: &Lease, position: usize) -> Op
     };
     let (name, holder, operation) = (trace.name(call.client), trace.name(lease.holder), names::phase(call.phase));
     if call.client == lease.holder {
-        let claim = tr!(
-            "{name}'s own {operation} command removed its lock while {name} still relied on it.",
-            "{name} 仍依赖这把锁时，它自己的{operation}命令却删除了锁。",
-            name,
-            operation
-        );
-        return Some(
-            repeated(trace, call).unwrap_or_else(|| CauseKind::SelfRemoval.at(position, claim).citing([call])),
-        );
+        return Some(repeated(trace, call).unwrap_or_else(|| self_removal(trace, call, position)));
     }
     let is_takeover = call.phase == Phase::Acquire && position == lease.end;
     let skew = is_takeover.then(|| fast_clock(trace, lease, call)).flatten();
-    if let Some(finding) = skew.or_else(|| race(trace, lease, call)).or_else(|| shared_token(trace, lease, call)) {
+    if let Some(finding) =
+        skew.or_else(|| race(trace, lease.holder, lease.start, call)).or_else(|| shared_token(trace, lease, call))
+    {
         return Some(finding);
     }
     if is_takeover {
@@ -54,7 +48,31 @@ pub fn interference<'a>(trace: &Trace<'a>, lease: &Lease, position: usize) -> Op
         changed = names::change(lease, position),
         holder
     );
-    Some(CauseKind::NoOwnerCheck.at(position, claim).citing(preceding_read(trace, call)).citing([call]))
+    let finding = CauseKind::NoOwnerCheck.at(position, claim).citing(preceding_read(trace, call)).citing([call]);
+    Some(match call.phase {
+        Phase::Acquire => finding.with_fix(tr!(
+            "Write the value and the TTL only if the attempt wins the lock, as SET with NX and PX does.",
+            "只有本次尝试抢到锁时才写入值和 TTL，例如带 NX 和 PX 的 SET。"
+        )),
+        _ => finding,
+    })
+}
+
+fn self_removal<'a>(trace: &Trace<'a>, call: Call<'a>, position: usize) -> Finding<'a> {
+    let claim = tr!(
+        "{name}'s own {operation} command removed its lock while {name} still relied on it.",
+        "{name} 仍依赖这把锁时，它自己的{operation}命令却删除了锁。",
+        name = trace.name(call.client),
+        operation = names::phase(call.phase)
+    );
+    let finding = CauseKind::SelfRemoval.at(position, claim).citing([call]);
+    match call.phase {
+        Phase::Renew => finding.with_fix(tr!(
+            "Check the expiry that the renewal sets: a TTL of zero or less, or a time in the past, deletes the key.",
+            "检查续期设置的到期时间：TTL 小于等于零或时间已经过去，都会删除键。"
+        )),
+        _ => finding,
+    }
 }
 
 fn operator<'a>(trace: &Trace<'a>, lease: &Lease, position: usize) -> Option<Finding<'a>> {
@@ -89,16 +107,16 @@ fn preceding_read<'a>(trace: &Trace<'a>, call: Call<'a>) -> Option<Call<'a>> {
     (!previous.wrote && !previous.is_error() && !previous.command.is_like(call.command)).then_some(previous)
 }
 
-/// Detects that `lease` was granted between another client's check and the command that relied on it.
-pub fn race<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>) -> Option<Finding<'a>> {
-    let check = preceding_read(trace, call).filter(|check| (check.executed..call.executed).contains(&lease.start))?;
+/// Detects that `holder` got the lock, at `granted`, between another client's check and the command that relied on it.
+pub fn race<'a>(trace: &Trace<'a>, holder: ClientId, granted: usize, call: Call<'a>) -> Option<Finding<'a>> {
+    let check = preceding_read(trace, call).filter(|check| (check.executed..call.executed).contains(&granted))?;
     let claim = tr!(
         "{name}'s {operation} checks the lock and changes it in separate commands, and {holder} acquired it in between, at {at}.",
         "{name} 的{operation}操作用两条命令分别检查和修改锁，而 {holder} 恰在两者之间（{at}）获得了锁。",
         name = trace.name(call.client),
         operation = names::phase(call.phase),
-        holder = trace.name(lease.holder),
-        at = trace.time(lease.start)
+        holder = trace.name(holder),
+        at = trace.time(granted)
     );
     Some(CauseKind::CheckThenAct.at(call.executed, claim).citing([check, call]))
 }

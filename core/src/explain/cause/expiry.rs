@@ -57,7 +57,7 @@ pub fn outlasted_ttl<'a>(trace: &Trace<'a>, hold: &Hold, end: usize) -> Option<F
     Some(kind.at(end, claim).citing(trace.last_attempt(hold.client, Phase::Acquire, hold.requested..hold.entered)))
 }
 
-/// Detects a lease that is 1,000 times longer or shorter than the requested TTL.
+/// Detects a lease whose length is the requested TTL in another unit.
 pub fn wrong_unit<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> {
     let intended = requested_ttl(trace, lease.holder, lease.start)?;
     let (longer, seconds) = (Span(intended.0.saturating_mul(1_000)), intended.0.div_ceil(1_000_000));
@@ -71,6 +71,8 @@ pub fn wrong_unit<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> {
                 longer,
                 tr!("milliseconds were passed to a command that expects seconds", "命令以秒为单位，传入的却是毫秒数"),
             )
+        } else if let Some(actual) = [1_000, 1_000_000].map(|factor| longer.0.saturating_mul(factor)).into_iter().find(|actual| length.0.abs_diff(*actual) <= actual / 1_000) {
+            (Span(actual), tr!("it was passed in microseconds or nanoseconds", "传入的是微秒数或纳秒数"))
         } else if is_shorter && call.is_some_and(has_seconds) {
             (
                 shorter,

@@ -53,8 +53,8 @@ macro_rules! kinds {
 
 kinds! {
     Overwrite: "acquire-overwrites", Defect, "The acquire takes a lock that is held", "获取操作抢占了他人持有的锁",
-        "Grant the lock only if it is free, and test that in the same atomic step, as SET with NX does. A semaphore must declare its permits.",
-        "只在锁空闲时才授予，并在同一个原子操作中完成判断，例如带 NX 的 SET。信号量需要声明许可数。";
+        "Grant the lock only if it is free, and test that in the same atomic step, as SET with NX does.",
+        "只在锁空闲时才授予，并在同一个原子操作中完成判断，例如带 NX 的 SET。";
     FalseSuccess: "success-without-lease", Defect, "Success is reported without a lease", "没有租约却返回成功",
         "Check every reply, and report success only if the lock service has stored a lease for this client.",
         "检查每一个回复，只有锁服务确实为本客户端保存了租约时才返回成功。";
@@ -67,6 +67,9 @@ kinds! {
     SharedToken: "shared-token", Defect, "Clients share an owner token", "多个客户端共用同一个持有者令牌",
         "Generate a random token for each acquisition, and do not share it between threads.",
         "每次获取锁都生成随机令牌，且不要在线程之间共用。";
+    SharedEntry: "shared-entry", Defect, "Several holders share one entry", "多个持有者共用一条记录",
+        "Give each holder its own entry and expiry, such as a member of a sorted set, and release only that entry.",
+        "为每个持有者单独保存记录和到期时间（例如有序集合的成员），释放时只删除自己的记录。";
     NoExpiry: "no-expiry", Defect, "The lock has no TTL", "锁没有 TTL",
         "Give the lock a TTL in the command that creates it, as SET with NX and PX does, and keep one on every later write.",
         "在创建锁的命令中同时设置 TTL（例如带 NX 和 PX 的 SET），之后的写入也要保留 TTL。";
@@ -127,6 +130,9 @@ kinds! {
     NoUnlock: "missing-unlock", Usage, "The application never unlocks", "应用没有释放锁",
         "Unlock in a finally block, once for each acquire, and limit the number of renewals.",
         "在 finally 块中释放锁（每次获取对应一次释放），并限制续期次数。";
+    HungHolder: "hung-holder", Usage, "The watchdog renews for work that hangs", "看门狗为挂起的工作续期",
+        "Give the work a timeout, or limit the renewals and have the resource check a fencing token.",
+        "为工作设置超时；或者限制续期次数，并让资源校验防护令牌。";
     FailOpen: "fail-open", Usage, "The application ignores a failed acquire", "应用忽略了获取失败",
         "Skip both the work and the unlock if the acquire fails.",
         "获取失败时，既不要执行工作，也不要释放锁。";

@@ -29,7 +29,9 @@ pub fn leak<'a>(trace: &Trace<'a>, lease: &Lease, violation: &Violation) -> Opti
             let twice = attempt(Phase::Acquire).into_iter().find_map(|call| command::repeated(trace, call));
             let release = attempt(Phase::Release);
             let position = release.last().map_or(violation.event, Call::position);
-            twice.unwrap_or_else(|| CauseKind::IneffectiveRelease.at(position, claim)).citing(release)
+            twice
+                .unwrap_or_else(|| CauseKind::IneffectiveRelease.at(position, claim).with_fix(release_fix(&release)))
+                .citing(release)
         }
         Manner::OwnKey => {
             let claim = tr!(
@@ -70,6 +72,42 @@ pub fn leak<'a>(trace: &Trace<'a>, lease: &Lease, violation: &Violation) -> Opti
         Manner::Removed | Manner::Extended | Manner::Shortened => return None,
     };
     Some(finding.citing(trace.creator(lease)))
+}
+
+/// Returns the remedy for a release whose commands left the lease in place.
+fn release_fix(release: &[Call]) -> Text {
+    match release.last() {
+        None => tr!(
+            "The release sent no command: make it remove the lease. If the lease is meant to expire, do not unlock.",
+            "释放操作没有发送任何命令，应让它解除租约。如果本意是等待租约到期，就不要执行释放。"
+        ),
+        Some(call) if call.is_error() => tr!(
+            "Fix or handle the error that the server returns for the release.",
+            "修复或处理服务器对释放命令返回的错误。"
+        ),
+        Some(_) => CauseKind::IneffectiveRelease.fix(),
+    }
+}
+
+/// Detects a lease that is renewed for work that never resumes. No property forbids this: the lock is still in use.
+pub fn hung_holder<'a>(trace: &Trace<'a>) -> Option<Finding<'a>> {
+    trace.faults(0..NEVER).find_map(|(position, fault)| {
+        let FaultEvent::Paused { client, worker_only: true, duration: None } = *fault else { return None };
+        let hold = trace.hold_at(client, None, position).filter(|hold| hold.left == NEVER)?;
+        let lease = trace
+            .leases_during(hold.lock, position..NEVER)
+            .find(|lease| lease.holder == client && lease.end == NEVER)?;
+        let renewal = trace
+            .origin(lease.last_term().position)
+            .filter(|call| call.phase == Phase::Renew && call.sent > position)?;
+        let claim = tr!(
+            "{name}'s work hung at {at}, but its renewals kept the lock held until the run ended.",
+            "{name} 的工作在 {at}挂起，续期却让锁一直被占用到运行结束。",
+            name = trace.name(client),
+            at = trace.time(position)
+        );
+        Some(CauseKind::HungHolder.at(position, claim).citing([renewal]))
+    })
 }
 
 /// Says how the holder stopped using a lease without ending it.
@@ -116,7 +154,9 @@ pub fn abandoned<'a>(trace: &Trace<'a>, report: &Report, lease: &Lease) -> Optio
     };
     let about = |property| report.verdict(property).violations().iter().find(is_about);
     if let Some(violation) = about(Property::NoLeak) {
-        return leak(trace, lease, violation);
+        // With the intended TTL, a lease that nobody renews would not have blocked anyone for long.
+        let is_too_long = lease.terms.len() == 1 && trace.length(lease.last_term()) > trace.header.ttl;
+        return expiry::wrong_unit(trace, lease).filter(|_| is_too_long).or_else(|| leak(trace, lease, violation));
     }
     if let Some(extension) = about(Property::NoForeignRelease).filter(|found| found.manner == Some(Manner::Extended)) {
         return command::interference(trace, lease, extension.event);

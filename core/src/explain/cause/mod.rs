@@ -2,8 +2,10 @@
 //!
 //! Damaged data leads to a critical section without a lease (`safety`), and that to whatever ended the lease: a command
 //! (`command`), time (`expiry`) or a server (`loss`). A blocked client leads to the lease in its way and to the reason
-//! that the lease remained (`liveness`). Nothing here knows a lock or a scenario by name.
+//! that the lease remained (`liveness`). If no lease ended, the lock let in one client too many (`admission`). Nothing
+//! here knows a lock or a scenario by name.
 
+mod admission;
 mod command;
 mod expiry;
 
@@ -72,11 +74,12 @@ struct Finding<'a> {
     event: usize,
     claim: Text,
     calls: Vec<Call<'a>>,
+    fix: Text,
 }
 
 impl CauseKind {
     fn at<'a>(self, event: usize, claim: Text) -> Finding<'a> {
-        Finding { kind: self, event, claim, calls: Vec::new() }
+        Finding { kind: self, event, claim, calls: Vec::new(), fix: self.fix() }
     }
 }
 
@@ -88,8 +91,13 @@ impl<'a> Finding<'a> {
         self
     }
 
+    /// Replaces the usual remedy for the kind.
+    fn with_fix(self, fix: Text) -> Finding<'a> {
+        Finding { fix, ..self }
+    }
+
     fn into_cause(self, trace: &Trace, report: &Report, properties: Vec<Property>) -> RootCause {
-        let Finding { kind, event, claim, calls } = self;
+        let Finding { kind, event, claim, calls, fix } = self;
         let scripts = calls.iter().filter_map(|call| trace.script_lines(call)).flatten();
         let lines: BTreeSet<u16> = calls.iter().filter_map(|call| Some(call.location?.line)).chain(scripts).collect();
         let join = |first: Text, second: Text| tr!("{first} {second}", "{first}{second}", first, second);
@@ -98,7 +106,7 @@ impl<'a> Finding<'a> {
             class: kind.class(),
             properties,
             summary: evidence(trace, &calls).into_iter().fold(claim, join),
-            fix: fencing_advice(trace, report, kind).into_iter().fold(kind.fix(), join),
+            fix: fencing_advice(trace, report, kind).into_iter().fold(fix, join),
             at: trace.time(event),
             event: event.min(trace.history.events.len().saturating_sub(1)),
             commands: calls.iter().map(Call::position).collect(),
@@ -128,7 +136,7 @@ pub(super) fn find(trace: &Trace, report: &Report) -> Vec<RootCause> {
     let effects: BTreeSet<_> = found.iter().map(|(property, finding)| (finding.kind, *property)).collect();
     let harmless = trace.leases.values().find_map(|lease| expiry::wrong_unit(trace, lease));
     let mut seen = BTreeSet::new();
-    let findings = found.into_iter().map(|(_, finding)| finding).chain(harmless);
+    let findings = found.into_iter().map(|(_, finding)| finding).chain(harmless).chain(liveness::hung_holder(trace));
     let causes = findings.filter(|finding| seen.insert(finding.kind)).map(|finding| {
         let properties = effects.iter().filter(|(kind, _)| *kind == finding.kind).map(|(_, property)| *property);
         let properties = properties.collect();

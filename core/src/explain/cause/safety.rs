@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use super::{CauseKind, Finding, command, expiry, loss};
+use super::{CauseKind, Finding, admission, command, expiry, loss};
 use crate::check::{Property, Report, Violation};
 use crate::explain::trace::{Hold, Lease, NEVER, Trace};
 use crate::history::{Effect, EventKind, GrantEnd, Guard, LockEvent, Mode, Operation, Outcome, Phase, Token};
@@ -12,46 +12,28 @@ use crate::wire::{ClientId, LockId};
 /// Explains why clients were in the critical section together, or one without a lease.
 pub fn overlap<'a>(trace: &Trace<'a>, report: &Report, violation: &Violation) -> Option<Finding<'a>> {
     let holds = violation.clients.iter().filter_map(|client| trace.hold_at(*client, violation.lock, violation.event));
-    let holds: Vec<&Hold> = holds.collect();
+    let mut holds: Vec<&Hold> = holds.collect();
+    if violation.property == Property::MutualExclusion && admission::permits(trace, violation.lock?).is_some() {
+        // A violation names two clients, but any holder of a semaphore can be the one too many.
+        holds.extend(trace.holds.iter().filter(|hold| {
+            Some(hold.lock) == violation.lock
+                && !violation.clients.contains(&hold.client)
+                && (hold.entered..hold.left).contains(&violation.event)
+        }));
+    }
     if let Some(finding) = holds.iter().find_map(|hold| unprotected(trace, report, hold, violation.event)) {
         return Some(finding);
     }
-    let (first, last) = (holds.iter().min_by_key(|hold| hold.entered)?, holds.iter().max_by_key(|hold| hold.entered)?);
+    let (first, last) =
+        (*holds.iter().min_by_key(|hold| hold.entered)?, *holds.iter().max_by_key(|hold| hold.entered)?);
     let lease = last_lease(trace, first.client, first.lock, first.requested..violation.event);
     if violation.property == Property::NoOverrun {
         // On the wall clock, the end of a lease is recorded a little after its expiry.
         return lease_end(trace, lease?);
     }
-    if lease.is_none() && trace.header.ttl.is_some_and(|ttl| trace.span(first.requested..last.entered) >= ttl) {
-        return expiry::outlasted_ttl(trace, first, last.entered);
-    }
-    let others: Vec<String> =
-        holds.iter().filter(|hold| hold.client != last.client).map(|hold| trace.name(hold.client)).collect();
-    let claim = tr!(
-        "{name}'s acquire succeeded while {others} still held the lock.",
-        "{others} 仍持有锁时，{name} 的获取操作却成功了。",
-        name = trace.name(last.client),
-        others
-    );
-    let leases_coexist = lease.is_some_and(|lease| lease.end > last.entered) && first.mode == last.mode;
-    let claim = match trace.header.locks.get(usize::from(last.lock.0)).and_then(|lock| lock.permits) {
-        Some(permits) if leases_coexist => tr!(
-            "{claim} The holders came to exceed the {permits} permits.",
-            "{claim}持有者的数量因此超过了 {permits} 个许可。",
-            claim,
-            permits
-        ),
-        None if leases_coexist => tr!(
-            "{claim} (If this is a semaphore, declare `permits = N` in its `holder:` section.)",
-            "{claim}（如果这是信号量，请在 `holder:` 小节中声明 `permits = N`。）",
-            claim
-        ),
-        _ => claim,
-    };
-    let attempt = trace.last_attempt(last.client, Phase::Acquire, last.requested..last.entered);
-    let race = lease.and_then(|lease| command::race(trace, lease, *attempt.iter().find(|call| call.wrote)?));
-    let lost = || loss::server_fault(trace, first.client, first.requested..last.entered).filter(|_| lease.is_none());
-    Some(race.or_else(lost).unwrap_or_else(|| CauseKind::Overwrite.at(last.entered, claim).citing(attempt)))
+    holds.retain(|hold| hold.client != last.client);
+    holds.sort_by_key(|hold| hold.entered);
+    admission::explain(trace, &holds, last, lease)
 }
 
 /// Explains why a critical section had no lease at `position`. Returns `None` if it had one, or if that is unknown.

@@ -88,7 +88,16 @@ fn parse_with_recovery(text: &str, mode: Mode, errors: &mut Vec<DefinitionError>
         errors.extend(missing.map(|(_, section)| start.error("", ErrorKind::MissingSection { section })));
         return None;
     }
-    let Declarations { commands, holder: holder_block, parameters, scripts, renewal, renewal_mode, reentrant, release_needs_hold } = declared;
+    let Declarations {
+        commands,
+        holder: holder_block,
+        parameters,
+        scripts,
+        renewal,
+        renewal_mode,
+        reentrant,
+        release_needs_hold,
+    } = declared;
     let quorum_header = commands.iter().flatten().find(|block| block.title == QUORUM_ACQUIRE).map(|block| block.header);
 
     let script_sources = scripts.iter().map(|(_, name, source)| (name.clone(), source.clone())).collect();
@@ -182,8 +191,14 @@ fn parse_with_recovery(text: &str, mode: Mode, errors: &mut Vec<DefinitionError>
         quorum,
         parameters,
         variables,
-        scripts, holder, shared, sections, };
-    if let Some(header) = quorum_header.filter(|_| errors.is_empty() && (mode == Mode::Shared || !can_run_on_quorum(&definition))) {
+        scripts,
+        holder,
+        shared,
+        sections,
+    };
+    if let Some(header) =
+        quorum_header.filter(|_| errors.is_empty() && (mode == Mode::Shared || !can_run_on_quorum(&definition)))
+    {
         errors.push(header.error(header.text.trim_start(), ErrorKind::InvalidQuorum));
     }
     Some(definition)
@@ -207,7 +222,8 @@ fn keyword(title: &str) -> &str {
 fn can_run_on_quorum(definition: &Definition) -> bool {
     [Section::Acquire, Section::Release].into_iter().all(|section| !definition.section(section).is_empty())
         && !definition.is_sql()
-        && !definition.reentrant && definition.shared.is_none()
+        && !definition.reentrant
+        && definition.shared.is_none()
         && definition.renewal_mode == RenewalMode::UntilRelease
 }
 
@@ -295,7 +311,9 @@ fn blocks<'a>(text: &'a str, errors: &mut Vec<DefinitionError>) -> Vec<Block<'a>
             skipping |= blocks.is_empty();
             continue;
         }
-        if is_indented || !line.ends_with(':') {
+        // One error covers a run of stray lines.
+        let is_reported = skipping && title.is_none() && !is_title;
+        if !is_reported && (is_indented || !line.ends_with(':')) {
             errors.push(check_full_width(raw).unwrap_or_else(|| raw.error(line, ErrorKind::OutsideSection)));
         }
         skipping = title.is_none() && !is_title;

@@ -22,7 +22,7 @@ use crate::tr;
 /// The wildcard client in `happens`.
 const ANY_CLIENT: &str = "any";
 
-pub(super) const KEYS: [&str; 5] = ["broken", "happens", "totals", "unstruck", "not_live"];
+pub(super) const KEYS: [&str; 6] = ["broken", "unknown", "happens", "totals", "unstruck", "not_live"];
 
 /// Returns the expectations, and the locks named by `[expect.LOCK]` tables.
 pub(super) fn expectations(
@@ -97,7 +97,8 @@ impl Parser<'_> {
             Fields::new(table, at, &format!("[expect.{}]", excerpt(lock)), &KEYS, diagnostics)
         };
         let previous_errors = diagnostics.count();
-        let violated = violated(&fields, diagnostics);
+        let violated = properties(&fields, "broken", diagnostics);
+        let unknown = properties(&fields, "unknown", diagnostics);
         let events = self.events(&fields, diagnostics);
         let totals = totals(&fields, diagnostics);
         let ineffective_faults = ineffective_faults(&fields, self.fault_count, diagnostics);
@@ -119,7 +120,7 @@ impl Parser<'_> {
                     example
                 ));
         }
-        Some(Expectation { lock: Arc::from(lock), violated, events, totals, ineffective_faults, not_live })
+        Some(Expectation { lock: Arc::from(lock), violated, unknown, events, totals, ineffective_faults, not_live })
     }
 
     fn events(&self, fields: &Fields, diagnostics: &mut Diagnostics) -> Vec<Arc<str>> {
@@ -151,23 +152,23 @@ impl Parser<'_> {
     }
 }
 
-fn violated(fields: &Fields, diagnostics: &mut Diagnostics) -> Vec<Property> {
-    let mut violated = Vec::new();
-    for input in fields.strings("broken", diagnostics).unwrap_or_default() {
+fn properties(fields: &Fields, key: &'static str, diagnostics: &mut Diagnostics) -> Vec<Property> {
+    let mut properties = Vec::new();
+    for input in fields.strings(key, diagnostics).unwrap_or_default() {
         match input.text.parse::<Property>() {
-            Ok(property) if violated.contains(&property) => {
+            Ok(property) if properties.contains(&property) => {
                 let text =
                     tr!("duplicate property `{property}`", "性质 `{property}` 重复", property = property.to_string());
                 diagnostics.add(input.at, text);
             }
-            Ok(property) => violated.push(property),
+            Ok(property) => properties.push(property),
             Err(_) => {
                 unknown_name(&input, ("property", "性质"), Property::ALL.map(Property::name), diagnostics);
             }
         }
     }
-    violated.sort();
-    violated
+    properties.sort();
+    properties
 }
 
 /// Parses `unstruck = [1]`: the numbers of the faults that should have no effect.

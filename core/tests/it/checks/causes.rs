@@ -122,6 +122,35 @@ fn a_release_in_flight_is_not_an_orphan() {
 }
 
 #[test]
+fn public_reports_get_their_root_cause_first() {
+    let cases = [
+        (include_str!("../../field/bare-majority-is-partitioned.toml"), CauseKind::CutOff, "node-3"),
+        (include_str!("../../field/counter-without-expiry.toml"), CauseKind::NoExpiry, "no TTL"),
+        (include_str!("../../field/extend-by-zero.toml"), CauseKind::SelfRemoval, "a TTL of zero"),
+        (include_str!("../../field/hung-work-under-watchdog.toml"), CauseKind::HungHolder, "hung at 2s"),
+        (include_str!("../../field/one-key-per-slot.toml"), CauseKind::LongWork, "A's work"),
+        (include_str!("../../field/readers-share-one-field.toml"), CauseKind::SharedEntry, "B removed it at 4s"),
+        (include_str!("../../field/reentry-without-a-count.toml"), CauseKind::SelfRemoval, "count nested holds"),
+        (
+            include_str!("../../field/slots-checked-then-taken.toml"),
+            CauseKind::CheckThenAct,
+            "C acquired it in between",
+        ),
+        (include_str!("../../field/ttl-in-nanoseconds.toml"), CauseKind::WrongTtl, "nanoseconds"),
+        (include_str!("../../field/waiter-resets-the-ttl.toml"), CauseKind::NoOwnerCheck, "only if the attempt wins"),
+    ];
+    for (text, kind, phrase) in cases {
+        assert_cause(&field(text), kind, &[phrase]);
+    }
+}
+
+#[test]
+fn the_headline_mentions_a_client_that_never_got_the_lock() {
+    let run = field(include_str!("../../field/hung-work-under-watchdog.toml"));
+    assert_eq!(run.report.headline().english(), "No violations (a client is still waiting)");
+}
+
+#[test]
 fn every_kind_is_documented() {
     let page = include_str!("../../../../docs/causes.md");
     assert!(CauseKind::ALL.iter().all(|kind| page.contains(&format!("`{}`", kind.id()))));
