@@ -7,7 +7,7 @@ use std::{io, thread};
 /// The timeout for operations that should complete immediately. It only guards against hangs.
 pub const IO_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The timeout for an external Redis server. Detecting a hang and then trying to clean up must take less than 10 s.
+/// The timeout for an external server. Detecting a hang and then trying to clean up must take less than 10 s.
 pub const EXTERNAL_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// A deadline that keeps its original timeout for error messages.

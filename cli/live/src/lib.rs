@@ -21,6 +21,7 @@ mod deadline;
 mod driver;
 mod error;
 mod etcd;
+mod heartbeat;
 mod net;
 mod postgres;
 mod probe;

@@ -127,9 +127,9 @@ fn hostile_postgresql_fails_quickly_with_one_error() {
     assert_errors(
         on_postgres,
         vec![
-            (fake_server(|stream| stream.read_to_end(&mut Vec::new()).map(drop)), "login timed out after 5 s"),
+            (fake_server(|stream| stream.read_to_end(&mut Vec::new()).map(drop)), "login timed out after 3 s"),
             // An endless stream of empty notices.
-            (slow_server(b"N\0\0\0\x04"), "login timed out after 5 s"),
+            (slow_server(b"N\0\0\0\x04"), "login timed out after 3 s"),
             (
                 fixed_reply_server(b"HTTP/1.1 400 Bad Request\r\n\r\n".to_vec()),
                 r#"invalid PostgreSQL message: "HTTP/1.1 400"#,

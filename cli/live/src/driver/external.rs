@@ -11,11 +11,11 @@ use locklab_core::tr;
 use super::service::{LiveService, ServiceKind};
 use super::{AttemptSpec, LiveRequest, simulate};
 use crate::error::LiveError;
+use crate::heartbeat::Heartbeat;
 use crate::postgres::endpoint::PostgresEndpoint;
 use crate::postgres::schema::Schema;
 use crate::postgres::{Postgres, allow_list};
 use crate::process::supervisor::{CleanupItem, Supervisor};
-use crate::redis::external::heartbeat::Heartbeat;
 use crate::redis::external::{self, ExternalRedis};
 use crate::redis::node::Node;
 
@@ -103,7 +103,11 @@ pub(super) fn connect_external_redis(
     for (master, command) in keys.commands() {
         print_cleanup_command(master, &command, language);
     }
-    let heartbeat = Heartbeat::start(&keys.masters)?;
+    let mut checks = Vec::new();
+    for keyspace in &keyspaces {
+        checks.extend(keyspace.deployment.health_checks()?);
+    }
+    let heartbeat = Heartbeat::start(checks);
     supervisor.register(&CleanupItem::Keys(keys))?;
     let version = external::versions(&keyspaces);
     Ok((keyspaces.into_iter().map(Node::external).collect(), heartbeat, version))
@@ -111,7 +115,7 @@ pub(super) fn connect_external_redis(
 
 /// Checks the run's statements, then creates its schema on the external PostgreSQL server.
 pub(super) fn connect_external_postgres(
-    server: &External<PostgresEndpoint>,
+    endpoint: &PostgresEndpoint,
     spec: &AttemptSpec<'_>,
     language: Language,
     plan: &Plan,
@@ -119,9 +123,8 @@ pub(super) fn connect_external_postgres(
 ) -> Result<Box<dyn LiveService>, LiveError> {
     let prefix = spec.transform.prefix.as_deref().unwrap_or_default();
     allow_list::check_statements(plan, &spec.dry_run()?, prefix)?;
-    let endpoint = &server.endpoint;
     let schema = Schema::new(endpoint, prefix);
-    server.check(|_| schema.preflight())?;
+    schema.preflight()?;
     print_cleanup_command(endpoint, &schema.cleanup_command(), language);
     supervisor.register(&CleanupItem::Schema(schema.clone()))?;
     let server = Postgres::external(schema, prefix, plan.database_settings, plan.clients.len())?;

@@ -180,11 +180,15 @@ pub fn run(
             choices: choices.clone(),
             margin: &margin,
         };
-        let attempt = match (service, &options.external.redis) {
-            (Some(service), _) => run_on_service(service, request, plan, options, spec)?,
-            (None, Some(redis)) => redis.check(|_| run_on_redis(request, plan, options, clock, spec))?,
-            (None, None) => run_on_redis(request, plan, options, clock, spec)?,
+        let run_once = || match service {
+            Some(service) => run_on_service(service, request, plan, options, spec),
+            None => run_on_redis(request, plan, options, clock, spec),
         };
+        let attempt = match (service, &options.external) {
+            (Some(_), ExternalServers { postgres: Some(server), .. }) => server.check(|_| run_once()),
+            (None, ExternalServers { redis: Some(server), .. }) => server.check(|_| run_once()),
+            _ => run_once(),
+        }?;
         match attempt {
             AttemptResult::Lagged { millis } => lag_ms = millis,
             AttemptResult::Completed(run) => return unsupported::check(request, &choices, &run.history).map(|()| *run),
@@ -261,7 +265,7 @@ fn run_on_service(
     let program = current_executable()?;
     let mut supervisor = Supervisor::start(&program)?;
     let server = match &options.external.postgres {
-        Some(server) => connect_external_postgres(server, &spec, options.language, &plan, &mut supervisor)?,
+        Some(server) => connect_external_postgres(&server.endpoint, &spec, options.language, &plan, &mut supervisor)?,
         None => service.start(&supervisor.create_temp_dir()?, &plan)?,
     };
     for id in server.process_ids() {

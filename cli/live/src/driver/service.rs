@@ -23,6 +23,7 @@ use locklab_core::wire::{ClientId, Command, Records, Reply};
 
 use crate::clock::{adjustable_clock, has_clock_faults};
 use crate::error::LiveError;
+use crate::heartbeat::Heartbeat;
 use crate::{etcd, postgres, sql, sqlite, zookeeper};
 
 /// An adapter for a real server.
@@ -38,6 +39,11 @@ pub trait LiveService: fmt::Debug {
 
     /// Returns the ids of the running server processes.
     fn process_ids(&self) -> Vec<u32>;
+
+    /// Returns the heartbeat of an external server.
+    fn heartbeat(&self) -> Option<&Heartbeat> {
+        None
+    }
 
     /// Runs a command that arrives at `now`. Returns once the server has replied or the command is known to be blocked.
     /// `client` is `None` for operator and setup commands.

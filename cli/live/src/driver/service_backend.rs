@@ -104,6 +104,9 @@ impl Backend for ServiceBackend {
     delegate_to_context!();
 
     fn advance_to(&mut self, now: Time) -> Result<Time, LiveError> {
+        if let Some(heartbeat) = self.service.heartbeat() {
+            heartbeat.sleep(self.context.clock.time_until(now))?;
+        }
         Ok(self.context.clock.wait_until(now))
     }
 

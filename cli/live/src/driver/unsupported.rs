@@ -21,8 +21,9 @@ pub fn check(request: LiveRequest<'_>, choices: &Choices, history: &History) -> 
         return Ok(());
     };
     Err(LiveError::NotApplicable(tr!(
-        "{servers} cannot execute {command}: {error}. Check the command, or choose another server with --server-binary",
-        "{servers} 无法执行 {command}：{error}。请检查命令，或用 --server-binary 选择其他服务器",
+        "{servers} cannot execute {command}: {error}. Check the command, or choose another server with \
+         --server-binary or --redis",
+        "{servers} 无法执行 {command}：{error}。请检查命令，或用 --server-binary 或 --redis 选择其他服务器",
         servers,
         command,
         error

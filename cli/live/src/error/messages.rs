@@ -157,6 +157,7 @@ impl PemError {
             Self::Unreadable(error) => io_message(error),
             Self::NoCertificate => tr!("it contains no certificate", "文件中没有证书"),
             Self::NoKey => tr!("it contains no private key", "文件中没有私钥"),
+            Self::Rejected(rustls::Error::InvalidCertificate(error)) => tls::unusable_certificate(error),
             Self::Rejected(rustls::Error::InconsistentKeys(_)) => {
                 tr!("the certificate does not match the private key", "证书与私钥不匹配")
             }

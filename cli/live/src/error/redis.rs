@@ -28,6 +28,8 @@ pub enum RedisProblem {
     MasterUnreachable(Box<LiveError>),
     /// The cluster does not serve all hash slots.
     ClusterDown,
+    /// A master was replaced during the run.
+    FailedOver,
     /// The server is a replica.
     Replica {
         /// The address of its master.
@@ -63,6 +65,7 @@ impl RedisProblem {
             }
             Self::MasterUnreachable(error) => error.message(),
             Self::ClusterDown => tr!("the cluster is down", "集群已下线"),
+            Self::FailedOver => tr!("the master changed during the run", "运行期间主节点发生了切换"),
             Self::Replica { master } => {
                 tr!("it is a read-only replica of {master}", "它是 {master} 的只读副本", master)
             }
@@ -97,6 +100,10 @@ impl RedisProblem {
             Self::ClusterDown => tr!(
                 "find the failed master or unassigned slots with redis-cli --cluster check HOST:PORT",
                 "请用 redis-cli --cluster check 主机:端口 查找故障的主节点或未分配的槽"
+            ),
+            Self::FailedOver => tr!(
+                "retry after the failover; to see what one does to a lock: locklab run sentinel/lock-lost",
+                "请在故障转移结束后重试；要了解故障转移对锁的影响：locklab run sentinel/lock-lost"
             ),
             Self::Replica { .. } => master_hint(),
             Self::Duplicate(_) => tr!(

@@ -4,6 +4,9 @@ use locklab_core::i18n::Text;
 use locklab_core::tr;
 use rustls::{CertificateError, Error};
 
+const SELF_SIGN_COMMAND: &str = "openssl req -x509 -newkey rsa:2048 -nodes -keyout new.key -out new.crt -subj /CN=HOST \
+                                 -addext subjectAltName=DNS:HOST -addext basicConstraints=critical,CA:FALSE";
+
 /// Returns the cause of a failed handshake and a hint.
 pub fn message_and_hint(error: &Error) -> (Text, Text) {
     match error {
@@ -54,23 +57,38 @@ fn certificate(error: &CertificateError) -> (Text, Text) {
         CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. } => (
             tr!("its certificate is not valid for this host name", "其证书与该主机名不匹配"),
             tr!(
-                "use a name from the certificate's subjectAltName; --insecure (Redis) and sslmode=verify-ca \
-                 (PostgreSQL) skip this check",
-                "请使用证书 subjectAltName 中的名称；--insecure（Redis）和 sslmode=verify-ca（PostgreSQL）可跳过此检查"
+                "use a name from the certificate's subjectAltName (its CN is ignored); --insecure (Redis) and \
+                 sslmode=verify-ca (PostgreSQL) skip this check",
+                "请使用证书 subjectAltName 中的名称（CN 会被忽略）；\
+                 --insecure（Redis）和 sslmode=verify-ca（PostgreSQL）可跳过此检查"
             ),
         ),
         other => (
-            tr!("its certificate is invalid ({cause})", "其证书无效（{cause}）", cause = describe(other)),
+            unusable_certificate(other),
             tr!(
-                "the server needs an X.509 v3 certificate that is not itself a CA; for a self-signed one, --insecure \
-                 (Redis) and sslmode=require (PostgreSQL) skip verification",
-                "服务器需要本身不是 CA 的 X.509 v3 证书；对于自签名证书，\
-                 可用 --insecure（Redis）或 sslmode=require（PostgreSQL）跳过验证"
+                "the server needs an X.509 v3 certificate with a subjectAltName and CA:FALSE; --insecure (Redis) and \
+                 sslmode=require without a CA (PostgreSQL) skip verification. To make one that also works as \
+                 --cacert: {command}",
+                "服务器需要带 subjectAltName 和 CA:FALSE 的 X.509 v3 证书；--insecure（Redis）和不指定 CA 的 \
+                 sslmode=require（PostgreSQL）可跳过验证。生成可同时用作 --cacert 的证书：{command}",
+                command = SELF_SIGN_COMMAND.to_owned()
             ),
         ),
     }
 }
 
-fn describe(error: &CertificateError) -> String {
-    if let CertificateError::Other(cause) = error { cause.to_string() } else { error.to_string() }
+/// Describes a server or client certificate that rustls rejects, although OpenSSL may accept it.
+pub fn unusable_certificate(error: &CertificateError) -> Text {
+    let cause = if let CertificateError::Other(cause) = error { cause.to_string() } else { error.to_string() };
+    match cause.as_str() {
+        "CaUsedAsEndEntity" => tr!(
+            "its certificate is marked as a CA, which is the default of openssl req -x509",
+            "其证书被标记为 CA（openssl req -x509 的默认行为）"
+        ),
+        "UnsupportedCertVersion" => tr!(
+            "its certificate is X.509 v1, as created by openssl x509 -req without -extfile",
+            "其证书是 X.509 v1（openssl x509 -req 不带 -extfile 时会生成这种证书）"
+        ),
+        _ => tr!("its certificate is invalid ({cause})", "其证书无效（{cause}）", cause),
+    }
 }

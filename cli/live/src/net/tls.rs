@@ -136,7 +136,8 @@ fn invalid(path: &str, source: PemError) -> LiveError {
     LiveError::InvalidPem { path: path.into(), source }
 }
 
-/// Skips the host name check, and without `roots` also the chain check.
+/// Skips the host name check. Without `roots` it checks nothing: a signature by an unverified key proves nothing, and
+/// rustls cannot read the key of an X.509 v1 certificate.
 #[derive(Debug)]
 struct AnyHostVerifier {
     roots: Option<RootCertStore>,
@@ -165,6 +166,9 @@ impl ServerCertVerifier for AnyHostVerifier {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        if self.roots.is_none() {
+            return Ok(HandshakeSignatureValid::assertion());
+        }
         crypto::verify_tls12_signature(message, certificate, signature, &self.algorithms)
     }
 
@@ -174,6 +178,9 @@ impl ServerCertVerifier for AnyHostVerifier {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        if self.roots.is_none() {
+            return Ok(HandshakeSignatureValid::assertion());
+        }
         crypto::verify_tls13_signature(message, certificate, signature, &self.algorithms)
     }
 

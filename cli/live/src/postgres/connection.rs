@@ -22,8 +22,6 @@ use crate::net::stream::Stream;
 
 /// The limit that `postgres-protocol` enforces. Checking it here gives a more helpful error.
 pub const MAX_SCRAM_ITERATIONS: u64 = 100_000;
-/// Covers the whole handshake, so that a peer cannot prolong it by trickling bytes.
-const LOGIN_TIMEOUT: Duration = Duration::from_secs(5);
 /// Extra time for a response that is still arriving at its deadline.
 const GRACE_PERIOD: Duration = Duration::from_secs(5);
 const MAX_RESPONSE_BYTES: usize = 16 << 20;
@@ -41,6 +39,7 @@ pub struct Connection {
     response: Response,
     backend_pid: u32,
     is_in_transaction: bool,
+    timeout: Duration,
 }
 
 /// The response to a statement, accumulated until `ReadyForQuery`.
@@ -97,6 +96,11 @@ impl Connection {
         }
     }
 
+    /// Like [`query`](Self::query), with the endpoint's timeout.
+    pub fn rows(&mut self, statement: &str) -> io::Result<Vec<Vec<Reply>>> {
+        self.query(statement, self.timeout)
+    }
+
     /// Returns the process id that the server reported at login.
     pub fn backend_pid(&self) -> u32 {
         self.backend_pid
@@ -113,10 +117,12 @@ impl Connection {
     }
 
     fn log_in(endpoint: &PostgresEndpoint) -> Result<Connection, LoginError> {
-        let deadline = Instant::now() + LOGIN_TIMEOUT;
-        let stream = open_stream(endpoint, Deadline::after(LOGIN_TIMEOUT))?;
+        let timeout = endpoint.timeout;
+        // Covers the whole handshake, so that a peer cannot prolong it by trickling bytes.
+        let deadline = Instant::now() + timeout;
+        let stream = open_stream(endpoint, Deadline::after(timeout))?;
         let (buffer, response) = (BytesMut::new(), Response::default());
-        let mut connection = Connection { stream, buffer, response, backend_pid: 0, is_in_transaction: false };
+        let mut connection = Connection { stream, buffer, response, backend_pid: 0, is_in_transaction: false, timeout };
         let parameters =
             [("user", &*endpoint.user), ("database", &endpoint.database), ("application_name", &endpoint.application)];
         connection.write(|buffer| frontend::startup_message(parameters, buffer))?;
@@ -162,7 +168,7 @@ impl Connection {
             match self.fill_buffer(deadline)? {
                 Some(0) => return Err(LoginError::Io(ErrorKind::UnexpectedEof.into())),
                 Some(_) if Instant::now() < deadline => {}
-                _ => return Err(LoginError::Io(Timeout::Login { limit: LOGIN_TIMEOUT }.into())),
+                _ => return Err(LoginError::Io(Timeout::Login { limit: self.timeout }.into())),
             }
         }
     }
@@ -309,6 +315,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
+    use crate::deadline::IO_TIMEOUT;
     use crate::testing::TestPostgres;
 
     fn feed(response: &mut Response, tag: u8, body: &[u8]) -> io::Result<()> {
@@ -353,7 +360,7 @@ mod tests {
     fn passwords_are_normalized_with_saslprep() {
         let server = TestPostgres::start(Duration::from_secs(1));
         // The server stores the hash of the normalized form, `pass1`.
-        server.connect("postgres").query("CREATE ROLE app LOGIN PASSWORD 'ｐａｓｓ１'", LOGIN_TIMEOUT).unwrap();
+        server.connect("postgres").query("CREATE ROLE app LOGIN PASSWORD 'ｐａｓｓ１'", IO_TIMEOUT).unwrap();
         server.set_hba("host all locklab 127.0.0.1/32 trust\nhost all all 127.0.0.1/32 scram-sha-256\n");
         let log_in = |password: &str| {
             let url = format!("postgres://app:{password}@127.0.0.1:{}/postgres", server.port());

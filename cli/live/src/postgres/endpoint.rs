@@ -2,11 +2,13 @@
 
 use std::fmt;
 use std::net::{Ipv4Addr, SocketAddr};
+use std::time::Duration;
 
 use percent_encoding::percent_decode_str;
 use serde::{Deserialize, Serialize};
 use url::Url;
 
+use crate::deadline::{EXTERNAL_TIMEOUT, IO_TIMEOUT};
 use crate::error::{LiveError, UrlError, UrlKind};
 use crate::net::endpoint::{Address, Endpoint, parse_url};
 use crate::net::tls::{Tls, TlsOptions, Verification};
@@ -24,6 +26,8 @@ pub struct PostgresEndpoint {
     pub(crate) application: String,
     /// For an external server, a URL that `psql` accepts.
     pub(crate) display: String,
+    /// The time limit for logging in, and for each reply.
+    pub(crate) timeout: Duration,
 }
 
 impl PostgresEndpoint {
@@ -52,6 +56,7 @@ impl PostgresEndpoint {
             server: Endpoint { address, tls, password: url.password().map(decode) },
             user: decode(user),
             database: decode(database),
+            timeout: EXTERNAL_TIMEOUT,
             application: "locklab".into(),
         })
     }
@@ -70,6 +75,7 @@ impl PostgresEndpoint {
             database: "postgres".into(),
             application: "locklab".into(),
             display: format!("PostgreSQL ({address})"),
+            timeout: IO_TIMEOUT,
         }
     }
 

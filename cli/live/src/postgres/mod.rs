@@ -36,7 +36,8 @@ use self::session::Session;
 use crate::clock::shim::ServerClock;
 use crate::deadline::IO_TIMEOUT;
 use crate::driver::service::LiveService;
-use crate::error::LiveError;
+use crate::error::{LiveError, Timeout};
+use crate::heartbeat::Heartbeat;
 use crate::sql::sql_text;
 
 /// The time to wait for a reply before checking whether the statement is blocked.
@@ -47,7 +48,7 @@ const POLL_INTERVAL: Span = Span(3_000);
 #[derive(Debug)]
 enum Deployment {
     Local(PostgresServer),
-    External(Schema, AllowList),
+    External(Schema, AllowList, Heartbeat),
 }
 
 /// A partitioned connection, kept open until the server's keepalive would detect the failure.
@@ -106,7 +107,8 @@ impl Postgres {
         client_count: usize,
     ) -> Result<Postgres, LiveError> {
         schema.create()?;
-        Postgres::open(Deployment::External(schema, AllowList::new(prefix)), None, settings, client_count)
+        let heartbeat = Heartbeat::start(vec![schema.health_check()?]);
+        Postgres::open(Deployment::External(schema, AllowList::new(prefix), heartbeat), None, settings, client_count)
     }
 
     fn open(
@@ -159,7 +161,7 @@ impl Postgres {
     fn endpoint(&self) -> &PostgresEndpoint {
         match &self.deployment {
             Deployment::Local(server) => server.endpoint(),
-            Deployment::External(schema, _) => schema.endpoint(),
+            Deployment::External(schema, ..) => schema.endpoint(),
         }
     }
 
@@ -175,11 +177,11 @@ impl Postgres {
     fn open_connection(&self, endpoint: &PostgresEndpoint) -> Result<Connection, LiveError> {
         let setup = match &self.deployment {
             Deployment::Local(_) => None,
-            Deployment::External(schema, _) => Some(schema.session_setup()),
+            Deployment::External(schema, ..) => Some(schema.session_setup()),
         };
         let mut connection = Connection::open(endpoint)?;
         for sql in setup.as_deref().into_iter().chain(["SELECT count(*) FROM pg_locks"]) {
-            connection.query(sql, IO_TIMEOUT).map_err(connection_error())?;
+            connection.rows(sql).map_err(connection_error())?;
         }
         Ok(connection)
     }
@@ -187,7 +189,7 @@ impl Postgres {
     /// Runs a query on the driver's connection.
     fn query(&mut self, sql: &str) -> Result<Vec<Vec<Reply>>, LiveError> {
         let control = self.control.as_mut().ok_or_else(|| LiveError::Internal("PostgreSQL is down".into()))?;
-        control.query(sql, IO_TIMEOUT).map_err(connection_error())
+        control.rows(sql).map_err(connection_error())
     }
 
     /// Returns the backends that are waiting for a lock.
@@ -245,7 +247,8 @@ impl Postgres {
             return Ok(Some(reply));
         }
         session.connection.send(text).map_err(connection_error())?;
-        let deadline = Instant::now() + IO_TIMEOUT;
+        let limit = self.endpoint().timeout;
+        let deadline = Instant::now() + limit;
         while Instant::now() < deadline {
             let session = self.session(client)?;
             if let Some(reply) = session.connection.receive(REPLY_WAIT).map_err(connection_error())? {
@@ -257,7 +260,7 @@ impl Postgres {
                 return Ok(None);
             }
         }
-        Err(LiveError::Internal(format!("PostgreSQL did not respond to: {text}")))
+        Err(LiveError::connection(self.endpoint())(Timeout::Reply { command: text.into(), limit }.into()))
     }
 
     /// Collects the replies of statements that are no longer blocked, and detects terminated sessions.
@@ -323,9 +326,16 @@ impl LiveService for Postgres {
         server.into_iter().chain(self.pooler.as_ref().and_then(Pooler::process_id)).collect()
     }
 
+    fn heartbeat(&self) -> Option<&Heartbeat> {
+        match &self.deployment {
+            Deployment::Local(_) => None,
+            Deployment::External(.., heartbeat) => Some(heartbeat),
+        }
+    }
+
     fn execute(&mut self, _now: Time, client: Option<ClientId>, command: &Command) -> Result<Outcome, LiveError> {
         let text = sql_text(command);
-        if let Deployment::External(_, allow_list) = &mut self.deployment {
+        if let Deployment::External(_, allow_list, _) = &mut self.deployment {
             allow_list.check(&text)?;
         }
         if let Ok(statement) = Statement::parse(&text) {

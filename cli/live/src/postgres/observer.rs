@@ -10,7 +10,6 @@ use locklab_core::time::{Span, Time};
 use locklab_core::wire::{ClientId, Record, RecordValue, Records, Reply};
 
 use super::connection::Connection;
-use crate::deadline::IO_TIMEOUT;
 use crate::sql::record_ids::RecordIds;
 
 /// Added to a lease's expiry to allow for query latency.
@@ -89,7 +88,7 @@ impl Observer {
         let open_transactions = self.open_transactions(connection, sessions)?;
         for index in 0..self.tables.len() {
             let query = self.tables[index].query(now);
-            for row in connection.query(&query, IO_TIMEOUT)? {
+            for row in connection.rows(&query)? {
                 self.add_row(index, &row, &open_transactions, now, &mut records);
             }
         }
@@ -107,7 +106,7 @@ impl Observer {
     ) -> io::Result<BTreeMap<String, Holder>> {
         let query = "SELECT backend_xid::text, pid FROM pg_stat_activity WHERE backend_xid IS NOT NULL";
         let mut open_transactions = BTreeMap::new();
-        for row in connection.query(query, IO_TIMEOUT)? {
+        for row in connection.rows(query)? {
             let Some((transaction, pid)) = row.first().and_then(Reply::text).zip(number(&row, 1)) else { continue };
             let holder = holder(sessions, pid);
             self.transactions.insert(transaction.clone(), holder.client);
@@ -174,7 +173,7 @@ impl Observer {
                         WHERE locktype = 'advisory' AND granted \
                         AND database = (SELECT oid FROM pg_database WHERE datname = current_database())";
         self.has_advisory_locks = false;
-        for row in connection.query(query, IO_TIMEOUT)? {
+        for row in connection.rows(query)? {
             let Some((key, pid)) = number(&row, 0).zip(number(&row, 1)) else { continue };
             // Ignore other applications' locks on an external server.
             let Some(name) = self.advisory_names.get(&key).map(|name| format!("advisory/{name}")) else { continue };

@@ -13,6 +13,7 @@ use super::connection::Connection;
 use super::endpoint::PostgresEndpoint;
 use crate::deadline::IO_TIMEOUT;
 use crate::error::{Incompatibility, LiveError};
+use crate::heartbeat::HealthCheck;
 use crate::net::endpoint::shell_word;
 
 /// The first major version that supports SCRAM.
@@ -47,7 +48,7 @@ impl Schema {
         let mut connection = Connection::open(&self.endpoint)?;
         let sql = "SELECT pg_backend_pid(), current_setting('server_version'), pg_is_in_recovery(), \
                         has_database_privilege(current_database(), 'CREATE')";
-        let rows = connection.query(sql, IO_TIMEOUT).map_err(self.connection_error())?;
+        let rows = connection.rows(sql).map_err(self.connection_error())?;
         let row = rows.first().map(Vec::as_slice).unwrap_or_default();
         let text = |index: usize| row.get(index).and_then(Reply::text).unwrap_or_default();
         let is_set = |index: usize| text(index) == "t";
@@ -73,14 +74,20 @@ impl Schema {
 
     pub fn create(&self) -> Result<(), LiveError> {
         let mut connection = self.connect(&self.endpoint)?;
-        connection.query(&format!("CREATE SCHEMA {}", self.name), IO_TIMEOUT).map(drop).map_err(self.connection_error())
+        connection.rows(&format!("CREATE SCHEMA {}", self.name)).map(drop).map_err(self.connection_error())
+    }
+
+    /// Returns a check, with its own connection, that fails if the server does not answer.
+    pub fn health_check(&self) -> Result<HealthCheck, LiveError> {
+        let (mut connection, server) = (self.connect(&self.endpoint)?, self.endpoint.to_string());
+        Ok(Box::new(move || connection.rows("SELECT 1").map(drop).map_err(LiveError::connection(&server))))
     }
 
     /// Connects with the run's session settings, so that a short default `statement_timeout` cannot break setup or
     /// cleanup.
     fn connect(&self, endpoint: &PostgresEndpoint) -> Result<Connection, LiveError> {
         let mut connection = Connection::open(endpoint)?;
-        connection.query(&self.session_setup(), IO_TIMEOUT).map_err(self.connection_error())?;
+        connection.rows(&self.session_setup()).map_err(self.connection_error())?;
         Ok(connection)
     }
 

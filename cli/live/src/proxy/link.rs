@@ -90,6 +90,14 @@ impl Link {
         Ok(reply)
     }
 
+    /// Returns the error for a missing reply. On a cluster, it names the master that got the command.
+    pub fn timeout_error(&mut self, id: ConnectionId) -> LiveError {
+        match self.upstream(id) {
+            Ok((server, _)) => LiveError::connection(server)(io::ErrorKind::TimedOut.into()),
+            Err(error) => error,
+        }
+    }
+
     /// Reads the server's next message without blocking.
     pub fn try_receive(&mut self, id: ConnectionId) -> Result<Option<Reply>, LiveError> {
         self.receive(id, Duration::ZERO)

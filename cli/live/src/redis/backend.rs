@@ -4,7 +4,6 @@
 //! to the simulated time before the command runs. On the virtual clock, a live run therefore matches the simulation to
 //! the microsecond.
 
-use std::io::ErrorKind;
 use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
@@ -20,11 +19,11 @@ use locklab_core::worker::{Input, Output};
 
 use super::deployment::Deployment;
 use super::deployment::sentinel::Sentinels;
-use super::external::heartbeat::Heartbeat;
 use super::node::Node;
 use crate::deadline::{Deadline, IO_TIMEOUT};
 use crate::driver::context::{LiveContext, delegate_to_context};
 use crate::error::LiveError;
+use crate::heartbeat::Heartbeat;
 use crate::process::supervisor::CleanupItem;
 use crate::proxy::client::LiveClient;
 use crate::proxy::link::ConnectionId;
@@ -163,7 +162,7 @@ impl RedisBackend {
     ) -> Result<Reply, LiveError> {
         let timeout = self.node(node).endpoint().timeout();
         let reply = self.client(client).links[link].receive(connection, timeout)?;
-        reply.ok_or_else(|| LiveError::connection(self.node(node).endpoint())(ErrorKind::TimedOut.into()))
+        reply.ok_or_else(|| self.client(client).links[link].timeout_error(connection))
     }
 
     /// Reads the reply to a forwarded command, or determines that the command has blocked.

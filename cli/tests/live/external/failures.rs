@@ -3,10 +3,10 @@
 use std::process::{Child, Command};
 use std::time::Instant;
 
-use locklab_live::testing::TestRedis;
+use locklab_live::testing::{TestRedis, TestSentinel};
 use rustix::process::{Pid, Signal, kill_process};
 
-use super::{ERROR_LIMIT, SECRET, assert_rejected, call, keys, start_long_run, url};
+use super::{ERROR_LIMIT, SECRET, assert_rejected, call, keys, start_long_run, try_call, url, wait_until};
 
 #[test]
 fn failed_login_exits_with_3_and_a_hint() {
@@ -54,7 +54,7 @@ fn server_that_dies_ends_the_run() {
     let server = TestRedis::start();
     let run = start_long_run(&["--redis", &url(server.port())], &[server.port()]);
     drop(server);
-    await_failure(run);
+    await_failure(run, "cannot reach the server");
 }
 
 #[test]
@@ -64,20 +64,38 @@ fn server_that_hangs_ends_the_run_with_a_working_cleanup_command() {
     let process = Pid::from_raw(info.get("process_id").unwrap()).unwrap();
     let run = start_long_run(&["--redis", &url(server.port())], &[server.port()]);
     kill_process(process, Signal::STOP).unwrap();
-    let cleanup = await_failure(run);
+    let cleanup = await_failure(run, "cannot reach the server");
     kill_process(process, Signal::CONT).unwrap();
     assert!(!keys(&[server.port()]).is_empty());
     assert!(Command::new("sh").args(["-c", &cleanup]).output().unwrap().status.success(), "{cleanup}");
     assert!(keys(&[server.port()]).is_empty(), "{cleanup}");
 }
 
+#[test]
+fn demoted_master_ends_the_run() {
+    let server = TestRedis::start();
+    let run = start_long_run(&["--redis", &url(server.port())], &[server.port()]);
+    call::<()>(server.port(), "REPLICAOF 127.0.0.1 1");
+    await_failure(run, "the master changed");
+}
+
+#[test]
+fn sentinel_failover_ends_the_run_and_leaves_no_key() {
+    let sentinel = TestSentinel::start();
+    let ports = sentinel.data_ports();
+    let run = start_long_run(&["--redis", &url(sentinel.port())], &ports[1..]);
+    wait_until("the failover starts", || try_call::<()>(sentinel.port(), "SENTINEL FAILOVER locklab").is_ok());
+    await_failure(run, "the master changed");
+    wait_until("the keys are removed", || keys(&ports).is_empty());
+}
+
 /// Checks that the run fails in time, and returns the cleanup command that it printed.
-fn await_failure(run: Child) -> String {
+pub fn await_failure(run: Child, message: &str) -> String {
     let start = Instant::now();
     let output = run.wait_with_output().unwrap();
     let errors = String::from_utf8(output.stderr).unwrap();
     assert!(start.elapsed() < ERROR_LIMIT, "{:?}: {errors}", start.elapsed());
     assert_eq!((output.status.code(), output.stdout.len()), (Some(3), 0), "{errors}");
-    assert!(errors.contains("cannot reach the server") && errors.contains("hint: "), "{errors}");
+    assert!(errors.contains(message) && errors.contains("hint: "), "{errors}");
     errors.lines().find_map(|line| line.split_once("fails, run: ")).unwrap().1.into()
 }

@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use locklab_core::wire::Reply;
 use rustix::process::{Pid, Signal, kill_process};
 
+use super::failures::await_failure;
 use super::tls::Certificates;
 use crate::support::{command, locklab};
 use locklab_live::testing::{PostgresConnection, TestPostgres};
@@ -129,6 +130,31 @@ fn killed_run_leaves_no_schema_or_session() {
     kill_process(Pid::from_child(&run), Signal::KILL).unwrap();
     run.wait().unwrap();
     orders.wait_for_leftovers(|leftovers| leftovers == 0);
+}
+
+#[test]
+fn server_that_hangs_ends_the_run() {
+    let mut orders = Fixture::start();
+    let url = orders.app_url();
+    let idle = ["--set", "A.starts=600s", "--set", "B.starts=700s", "--runs", "3"];
+    let mut command = command(&["run", "expiry/gc-pause", "--lock", "advisory-lock", "--postgres", &url]);
+    let run = command.args(idle).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+    orders.wait_for_leftovers(|leftovers| leftovers >= 6);
+    thread::sleep(Duration::from_secs(1));
+    let processes = orders.query(
+        "SELECT pid FROM pg_stat_activity WHERE usename = 'app' \
+         UNION SELECT split_part(pg_read_file('postmaster.pid'), chr(10), 1)::int",
+    );
+    let signal_all = |signal| {
+        for row in &processes {
+            kill_process(Pid::from_raw(row[0].integer().unwrap().try_into().unwrap()).unwrap(), signal).unwrap();
+        }
+    };
+    signal_all(Signal::STOP);
+    // Resume the server even if an assertion fails.
+    let cleanup = thread::spawn(move || await_failure(run, "cannot reach the server")).join();
+    signal_all(Signal::CONT);
+    assert!(cleanup.unwrap().contains("DROP SCHEMA"));
 }
 
 #[test]

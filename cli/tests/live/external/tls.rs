@@ -1,13 +1,14 @@
 //! TLS connections to external servers.
 
 use std::fs;
+use std::process::Command;
 
 use locklab_live::testing::{TestRedis, free_port};
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair, date_time_ymd};
 use tempfile::TempDir;
 
 use super::{assert_cleans_up_after_sigkill, assert_gc_pause_matches, assert_rejected, keys, url};
-use crate::support::locklab_with;
+use crate::support::{locklab, locklab_with};
 
 /// The files `ca`, `valid` and `expired` (certificates for `localhost`), their `key`, and `other-key`.
 pub struct Certificates(TempDir);
@@ -34,6 +35,11 @@ impl Certificates {
 
     pub fn path(&self, name: &str) -> String {
         self.0.path().join(name).display().to_string()
+    }
+
+    fn shell(&self, script: &str) {
+        let output = Command::new("sh").args(["-ec", script]).current_dir(self.0.path()).output().unwrap();
+        assert!(output.status.success(), "{script}: {}", String::from_utf8_lossy(&output.stderr));
     }
 
     /// Starts a server that also has a TLS port, and returns it with that port's URL.
@@ -66,6 +72,31 @@ fn system_roots_or_insecure_replace_cacert() {
     ] {
         assert_eq!(output.code, Some(0), "{}", output.stderr);
     }
+}
+
+#[test]
+fn hint_for_a_ca_certificate_creates_one_that_verifies() {
+    let files = Certificates::generate();
+    let doctor = |certificate: &str| {
+        let (_server, url) = files.start_redis(certificate, "no");
+        locklab(&["doctor", "--redis", &url, "--cacert", &files.path(certificate)])
+    };
+    files.shell("openssl req -x509 -key key -out plain -subj /CN=localhost");
+    let error = doctor("plain").stderr;
+    assert!(error.contains("marked as a CA"), "{error}");
+    files.shell(&error.split_once("--cacert: ").unwrap().1.replace("HOST", "localhost").replace("new.key", "key"));
+    let output = doctor("new.crt");
+    assert_eq!(output.code, Some(0), "{}", output.stderr);
+}
+
+#[test]
+fn insecure_accepts_a_version_1_certificate() {
+    let files = Certificates::generate();
+    files.shell("openssl req -new -key key -subj /CN=localhost | openssl x509 -req -signkey key -out v1");
+    let (_server, url) = files.start_redis("v1", "no");
+    let output = locklab(&["doctor", "--redis", &url, "--insecure"]);
+    assert_eq!(output.code, Some(0), "{}", output.stderr);
+    assert_eq!(locklab(&["doctor", "--redis", &url]).code, Some(3));
 }
 
 #[test]

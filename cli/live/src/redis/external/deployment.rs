@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::deadline::{Deadline, EXTERNAL_TIMEOUT};
 use crate::error::{LiveError, ProtocolError, ProtocolErrorKind, RedisProblem};
+use crate::heartbeat::HealthCheck;
 use crate::net::endpoint::Address;
 use crate::net::stream::resolve;
 use crate::redis::connection::{Info, RedisConnection, items};
@@ -85,6 +86,23 @@ impl Deployment {
         self.masters.iter().map(|master| master.connection.endpoint().clone()).collect()
     }
 
+    /// Returns checks, each with its own connection, that fail if a master is unreachable or has been replaced.
+    pub fn health_checks(&self) -> Result<Vec<HealthCheck>, LiveError> {
+        let mut checks = self.masters.iter().map(Master::health_check).collect::<Result<Vec<_>, _>>()?;
+        // Sentinel demotes a reachable master only about 10 s after it has promoted a replica.
+        if let Topology::Sentinel(initial) = &self.topology {
+            let (initial, mut sentinel) = (initial.clone(), log_in(&self.seed)?.connection);
+            checks.push(Box::new(move || {
+                // The run can continue without the Sentinel.
+                let reply = sentinel.query(&["SENTINEL", "MASTER", initial.text("name").unwrap_or_default()]);
+                let Ok(state) = reply.as_ref().map(Info::from_pairs) else { return Ok(()) };
+                let has_moved = ["ip", "port"].into_iter().any(|field| state.text(field) != initial.text(field));
+                if has_moved { Err(RedisProblem::FailedOver.at(sentinel.endpoint())) } else { Ok(()) }
+            }));
+        }
+        Ok(checks)
+    }
+
     /// Returns whether the two have a server process in common.
     pub fn overlaps(&self, other: &Deployment) -> bool {
         self.masters.iter().any(|ours| other.masters.iter().any(|theirs| ours.is_same_process(theirs)))
@@ -119,6 +137,18 @@ impl Master {
     /// Returns the address of this server's own master if it is in fact a replica.
     pub fn replica_of(&self) -> Option<String> {
         Some(printable(&format!("{}:{}", self.info.text("master_host")?, self.info.text("master_port")?)))
+    }
+
+    fn health_check(&self) -> Result<HealthCheck, LiveError> {
+        let mut connection = self.connection.endpoint().connect()?;
+        let allows_info = self.info.text("role").is_some();
+        Ok(Box::new(move || {
+            connection.query(&["PING"])?;
+            if allows_info && connection.info("replication")?.text("master_host").is_some() {
+                return Err(RedisProblem::FailedOver.at(connection.endpoint()));
+            }
+            Ok(())
+        }))
     }
 
     fn mode(&self) -> Option<&str> {

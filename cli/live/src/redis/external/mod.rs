@@ -6,7 +6,6 @@
 pub mod cleanup;
 mod deployment;
 pub mod diagnosis;
-pub mod heartbeat;
 pub mod keyspace;
 pub mod namespace;
 
