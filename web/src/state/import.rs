@@ -6,6 +6,7 @@ use locklab_core::api::Error;
 use locklab_core::api::review::Subject;
 use locklab_core::history::History;
 
+use super::review::pasted;
 use super::{JobStatus, ReviewAction, ReviewState, RunSource, State, View, messages};
 use crate::worker::Message;
 
@@ -80,7 +81,11 @@ impl State {
                 Err(error) => self.fail_import(&import.name, Error::new(error.message())),
             },
             Message::Review(report) => {
-                let review = ReviewState { status: JobStatus::Done(report), ..ReviewState::clone(&self.review) };
+                let mut review = ReviewState { status: JobStatus::Done(report), ..ReviewState::clone(&self.review) };
+                // A built-in lock beside the report would look like its subject.
+                if let Subject::BuiltIn(_) = review.subject {
+                    review.subject = pasted(String::new());
+                }
                 self.show_review(review)
             }
             Message::Failed(reason) => self.fail_import(&import.name, reason),

@@ -76,7 +76,8 @@ impl LoadedRun {
             parameters.extend(stated(LATENCY_KEY, &network.default.latency.to_string(), &settings));
         }
         for parameter in &mut parameters {
-            if parameter.key.starts_with("lock.") || parameter.key.starts_with("servers.") {
+            let key = &parameter.key;
+            if key.starts_with("lock.") || key.starts_with("servers.") || key.ends_with("after") {
                 self.keep_valid_stops(parameter);
             }
         }

@@ -10,9 +10,6 @@ use locklab_core::time::Span;
 use super::{JobStatus, LoadedRun, RunSource, State, messages};
 use crate::worker::{Job, Message, Progress};
 
-/// The file name of a pasted definition, in errors and reproduction commands.
-const PASTED_NAME: &str = "my-lock.lock";
-
 /// The form and the result of a review.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ReviewState {
@@ -98,9 +95,7 @@ impl State {
         }
         match action {
             ReviewAction::SelectLock(name) => review.subject = Subject::BuiltIn(name),
-            ReviewAction::EditDefinition(text) => {
-                review.subject = Subject::Definition { name: PASTED_NAME.to_owned(), text }
-            }
+            ReviewAction::EditDefinition(text) => review.subject = pasted(text),
             ReviewAction::SetTtl(ttl) => review.ttl = ttl,
             ReviewAction::SetWork(work) => review.work = work,
             ReviewAction::Start => {
@@ -130,4 +125,9 @@ impl State {
         };
         self.load(Ok(source))
     }
+}
+
+/// Gives a pasted definition a file name, for errors and reproduction commands.
+pub(super) fn pasted(text: String) -> Subject {
+    Subject::Definition { name: "my-lock.lock".to_owned(), text }
 }

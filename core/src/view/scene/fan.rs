@@ -30,10 +30,10 @@ pub(super) fn group(scene: &mut Scene, header: &Header) {
         let Exchange { sent, label, .. } = &scene.exchanges[members[0]];
         let exchanges = members.iter().map(|index| &scene.exchanges[*index]);
         let ok = exchanges.filter(|exchange| exchange.changed_key && !exchange.is_lost()).count() as u64;
-        let total = members.len() as u64;
+        let (total, asked) = (header.nodes.len() as u64, members.len() as u64);
         let label = match writes.contains(label) {
             true => tr!("{label} {ok}/{total} OK", "{label} {ok}/{total} 成功", label, ok, total),
-            false => tr!("{label} ×{total}", "{label} ×{total}", label, total),
+            false => tr!("{label} ×{asked}", "{label} ×{asked}", label, asked),
         };
         scene.fans.push(Fan { sent: *sent, label });
         for index in members {

@@ -178,7 +178,7 @@ fn faults_can_be_added_moved_resized_and_deleted_by_mouse() -> anyhow::Result<()
         for (kind, selector) in [("crash", ".timeline .bars .crashed"), ("jump", ".timeline .mark.fault")] {
             let lane = page.query(By::Css(".timeline .lane.client-0 > rect")).first().await?;
             let above = 4 - (lane.rect().await?.height / 2.0) as i64;
-            page.action_chain().move_to_element_with_offset(&lane, 0, above).click().perform().await?;
+            page.action_chain().move_to_element_with_offset(&lane, -250, above).click().perform().await?;
             page.click(&format!("[data-add-fault={kind}]")).await?;
             let fault = page.query(By::Css(selector)).first().await?;
             let at = fault.attr("data-at").await?;
@@ -251,7 +251,7 @@ fn clicking_a_lane_offers_faults() -> anyhow::Result<()> {
         let lane = page.query(By::Css(".timeline .lane.client-0 > rect")).first().await?;
         // Click the empty strip above the client's critical section.
         let above = 4 - (lane.rect().await?.height / 2.0) as i64;
-        page.action_chain().move_to_element_with_offset(&lane, 0, above).click().perform().await?;
+        page.action_chain().move_to_element_with_offset(&lane, -250, above).click().perform().await?;
         page.click("[data-add-fault=crash]").await?;
         page.query(By::Css(".timeline .bars .crashed")).first().await?;
         page.click("button.undo").await?;

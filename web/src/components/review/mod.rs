@@ -80,7 +80,7 @@ fn form(state: &State, dispatch: &Callback<Action>) -> Html {
                 { duration(messages.work_time, &review.work, ReviewAction::SetWork) }
             </div>
             <textarea class="model-text mono" aria-label={messages.code} placeholder={messages.paste_definition}
-                rows="16" spellcheck="false" wrap="off" value={review.definition().to_owned()}
+                rows="16" spellcheck="false" value={review.definition().to_owned()}
                 oninput={on_input(ReviewAction::EditDefinition)} />
             <p class="buttons">
                 <button type="button" {class} onclick={update.reform(move |_| action.clone())}>{ label }</button>
