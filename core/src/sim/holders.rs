@@ -142,7 +142,7 @@ fn advice(mismatch: Mismatch, section: &str) -> Text {
     };
     tr!(
         "{reason} In the `{section}:` section of the lock definition, declare {declaration}.",
-        "{reason}请在锁定义的 `{section}:` 小节中声明{declaration}。",
+        "{reason}请在锁定义的 `{section}:` 段中声明{declaration}。",
         reason = mismatch.message(),
         section,
         declaration

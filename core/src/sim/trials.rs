@@ -206,7 +206,7 @@ impl<'a> Trials<'a> {
         let failed = |reason: Text| {
             tr!(
                 "Locklab cannot tell who holds this lock, because a simulated trial run failed ({reason}). For a live run, declare `lease = ...` in the `holder:` section of the lock definition.",
-                "模拟试运行失败（{reason}），Locklab 无法确定这把锁的持有者。如需真实运行，请在锁定义的 `holder:` 小节中声明 `lease = ...`。",
+                "模拟试运行失败（{reason}），Locklab 无法确定这把锁的持有者。如需真实运行，请在锁定义的 `holder:` 段中声明 `lease = ...`。",
                 reason
             )
         };

@@ -101,7 +101,7 @@ impl ReviewReport {
         let mut items = by_reason(skipped.filter_map(|trial| Some((trial.id.as_str(), trial.note.as_ref()?))));
         items.push(tr!(
             "Several faults in one run, more than two clients, reentrant and shared locking, server clock jumps, eviction, Sentinel and Cluster.",
-            "一次运行中的多个故障、两个以上的客户端、重入锁与共享锁、服务器时钟跳变、键驱逐、Sentinel 和 Cluster。"
+            "一次运行中的多个故障、两个以上的客户端、重入锁与共享锁、服务器时钟跳变、键淘汰、Sentinel 和 Cluster。"
         ));
         if self.settings.nodes > 2 {
             items.push(tr!("Faults on the nodes between the first and the last.", "首尾节点之外其他节点上的故障。"));

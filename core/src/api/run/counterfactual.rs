@@ -113,12 +113,12 @@ impl Experiment {
         let needed = [&faults[..], &settings].concat();
         let needs = (!needed.is_empty()).then(|| match needed.len() {
             1 => tr!(
-                "It needs {needed}: a re-run without that does not show it.",
+                "Requires {needed}. Without it, the problem disappears.",
                 "需要 {needed}：去掉后重新运行，问题不再出现。",
                 needed
             ),
             _ => tr!(
-                "It needs {needed}: re-runs without any one of them do not show it.",
+                "Requires {needed}. If any one is removed, the problem disappears.",
                 "需要 {needed}：去掉其中任意一项后重新运行，问题不再出现。",
                 needed
             ),
@@ -157,7 +157,7 @@ impl Experiment {
         Some(match !self.has_faults || fault_free?.has(cause)? {
             true => tr!("It happens without any injected fault.", "无需注入任何故障即可出现。"),
             false => {
-                tr!("It needs some of the faults, but no particular one.", "需要其中一些故障，但不依赖特定的某一个。")
+                tr!("Requires some of the faults, but no particular one.", "需要其中一些故障，但不依赖特定的某一个。")
             }
         })
     }

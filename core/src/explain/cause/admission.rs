@@ -75,7 +75,7 @@ pub fn explain<'a>(
         None if leases_coexist => (
             tr!(
                 "{claim} (If this is a semaphore, declare `permits = N` in its `holder:` section.)",
-                "{claim}（如果这是信号量，请在 `holder:` 小节中声明 `permits = N`。）",
+                "{claim}（如果这是信号量，请在 `holder:` 段中声明 `permits = N`。）",
                 claim
             ),
             tr!(

@@ -308,7 +308,7 @@ fn used_up<'a>(trace: &Trace<'a>, lease: &Lease, since: usize, section: Range<us
         } else if delayed > TOLERANCE && is_enough(paused + delayed) {
             (
                 CauseKind::Delay,
-                tr!("{name} lost {delayed} waiting for replies", "{name} 等待回复用去了 {delayed}", name, delayed),
+                tr!("{name} spent {delayed} waiting for replies", "{name} 等待回复用去了 {delayed}", name, delayed),
             )
         } else if late_renewal.is_some() && trace.faults(0..lease.end).next().is_none() {
             (CauseKind::IneffectiveRenewal, tr!("{name} renewed too late", "{name} 续期太晚", name))

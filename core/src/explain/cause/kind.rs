@@ -82,7 +82,7 @@ kinds! {
     ClientClock: "client-clock", Defect, "Expiry depends on the clients' clocks", "到期判断依赖客户端时钟",
         "Let one clock decide: use the server's TTL or the server's time, not a timestamp from a client.",
         "只用一个时钟判断到期：使用服务器的 TTL 或服务器时间，不要使用客户端的时间戳。";
-    IneffectiveRelease: "ineffective-release", Defect, "The release leaves the lock in place", "释放操作没有解除锁",
+    IneffectiveRelease: "ineffective-release", Defect, "The release leaves the lock in place", "释放后锁仍被占用",
         "Release with the same key, owner and session as the acquire, and handle a release that fails.",
         "释放时使用与获取时相同的键、持有者标识和会话，并处理释放失败的情况。";
     CrossSlot: "cross-slot", Defect, "A command's keys are in different hash slots", "命令的键位于不同的哈希槽",
@@ -154,7 +154,7 @@ kinds! {
     NoTimeout: "no-timeout", Usage, "A request is never answered", "请求始终没有得到回复",
         "Set a request timeout well below the TTL, and retry.",
         "设置远小于 TTL 的请求超时，并进行重试。";
-    RenewalStarved: "renewal-starved", Usage, "The renewal timer does not get to run", "续期定时器得不到运行",
+    RenewalStarved: "renewal-starved", Usage, "The renewal timer does not get to run", "续期定时器未被调度",
         "Give the watchdog its own thread, and stop the work when the lease ends by the local clock.",
         "让看门狗使用独立的线程，并在本地时钟显示租约到期时停止工作。";
     ShortenedLease: "shortened-lease", Usage, "The holder shortens its own lease", "持有者缩短了自己的租约",
@@ -173,8 +173,8 @@ kinds! {
         "No lease survives an unbounded pause; a longer TTL only makes this rarer.",
         "任何租约都无法承受无限长的暂停，加长 TTL 只能降低概率。";
     Delay: "delay", Inherent, "A delay outlasts the lease", "延迟期间租约结束",
-        "Subtract the time spent waiting from the lease, and give up if too little is left; a request can still arrive late.",
-        "从租约中扣除等待的时间，剩余不足时应放弃；但请求仍可能迟到。";
+        "Subtract the acquire latency from the lease, and give up if too little is left; a request can still arrive late.",
+        "从租约中扣除获取锁的耗时，剩余不足时应放弃；但请求仍可能迟到。";
     CutOff: "holder-cut-off", Inherent, "The holder loses contact with the lock service", "持有者与锁服务失去联系",
         "Stop the work as soon as the lock can no longer be confirmed, before the lease ends.",
         "一旦无法确认仍持有锁，就应在租约结束前停止工作。";
