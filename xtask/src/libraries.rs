@@ -1,4 +1,5 @@
 //! `cargo xtask libraries`: reviews the real lock libraries in `examples` and generates the page with their findings.
+//! It also records the outcome of every trial, and checks the built-in models against these records.
 
 use std::env;
 use std::path::{Path, absolute};
@@ -9,6 +10,9 @@ use xshell::{Shell, cmd};
 
 use crate::flags::Libraries;
 use crate::workspace;
+
+/// The folder with the recorded outcomes.
+const RECORDS: &str = "core/tests/it/data/libraries";
 
 /// One review.
 struct Library {
@@ -92,11 +96,15 @@ pub fn run(shell: &Shell, flags: &Libraries) -> anyhow::Result<()> {
         }
         let report: Value = serde_json::from_str(&shell.read_file(&file)?)?;
         ensure!(items(&report["incomplete"]).is_empty(), "{} is incomplete: {}", library.name, report["incomplete"]);
+        library.record(shell, &report)?;
         for (text, page) in pages.iter_mut().zip(&PAGES) {
             *text += &library.section(&library.versions(shell)?, &report, page);
         }
     }
-    Ok(PAGES.iter().zip(pages).try_for_each(|(page, text)| shell.write_file(page.path, text))?)
+    PAGES.iter().zip(pages).try_for_each(|(page, text)| shell.write_file(page.path, text))?;
+    // Updating rewrites the comparison page. A difference without a listed reason still fails.
+    let compare = cmd!(shell, "cargo test --package locklab-core --test it library_models::").env("UPDATE_EXPECT", "1");
+    compare.run().with_context(|| format!("failed to match the models to the libraries; see {RECORDS}/models.toml"))
 }
 
 impl Library {
@@ -112,6 +120,17 @@ impl Library {
         cmd!(shell, "sh examples/{example}/review.sh {arguments...} {only...} -o {report}").ignore_status().run()?;
         ensure!(report.exists(), "the review of {name} failed; see examples/README.md for the tools that it needs");
         Ok(())
+    }
+
+    /// Writes the versions, then one line per trial: its id, the violated properties and the results of the calls.
+    fn record(&self, shell: &Shell, report: &Value) -> anyhow::Result<()> {
+        let words = |list: &Value| items(list).iter().filter_map(Value::as_str).collect::<Vec<_>>().join(" ");
+        let mut text = self.versions(shell)? + "\n";
+        for trial in items(&report["trials"]).iter().filter(|trial| trial["status"] == "checked") {
+            let id = trial["id"].as_str().context("a trial has no id")?;
+            text += &format!("{id};{};{}\n", words(&trial["violated"]), words(&trial["calls"]));
+        }
+        Ok(shell.write_file(format!("{RECORDS}/{}.txt", self.name), text)?)
     }
 
     /// Returns each package with the first version number that follows its name in the manifest.

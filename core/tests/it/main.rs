@@ -15,6 +15,7 @@ mod history_jsonl;
 mod holders;
 mod ineffective_faults;
 mod lessons;
+mod library_models;
 mod long_timeline;
 mod matrix;
 mod redis_behaviour;

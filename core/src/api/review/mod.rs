@@ -40,6 +40,7 @@ pub struct ReviewJob {
     /// The baseline trials, followed by the selected trials of the sweep.
     entries: Vec<Entry>,
     is_planned: bool,
+    searches: bool,
     scheduled: u64,
     error: Option<Error>,
 }
@@ -65,6 +66,12 @@ impl ReviewJob {
         ReviewJob::with_runner(request, request.settings(None)?, Runner::Program(program))
     }
 
+    /// Limits the review to the scripted trials, which a real program also gets.
+    #[must_use]
+    pub fn without_searches(self) -> ReviewJob {
+        ReviewJob { searches: false, ..self }
+    }
+
     fn with_runner(request: &ReviewRequest, settings: Settings, runner: Runner) -> Result<ReviewJob, Error> {
         let entries: Vec<Entry> =
             sweep::baseline(settings).into_iter().map(|trial| Entry::new(trial, request)).collect();
@@ -75,6 +82,7 @@ impl ReviewJob {
             runner,
             entries,
             is_planned: false,
+            searches: true,
             scheduled: 0,
             error: None,
         })
@@ -88,7 +96,7 @@ impl ReviewJob {
     fn plan(&mut self) {
         let Some(baseline) = self.baseline() else { return };
         let mut trials = sweep::sweep(self.settings, &baseline, self.runner.is_redis());
-        if self.runner.is_simulated() {
+        if self.searches && self.runner.is_simulated() {
             trials.extend(sweep::searches(self.settings));
         }
         let all = self.entries.iter().map(|entry| &entry.trial).chain(&trials);

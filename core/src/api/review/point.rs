@@ -60,7 +60,9 @@ pub(super) fn points(history: &History, operation: Operation, nodes: u8) -> Vec<
     };
     let commands = commands(history, client);
     let client = &history.header.clients[usize::from(client.0)].name;
-    let in_phase = || commands.iter().enumerate().filter(|(_, sent)| sent.phase == phase);
+    // A wait includes the releases that undo its failed attempts.
+    let wait_end = commands.iter().rposition(|sent| operation == Operation::Wait && sent.phase == phase).unwrap_or(0);
+    let in_phase = || commands.iter().enumerate().filter(|(index, sent)| sent.phase == phase || *index < wait_end);
     let mut chosen: Vec<&Sent> = Vec::new();
     let mut points = Vec::new();
     for (occurrence, (index, sent)) in (1..).zip(in_phase()) {

@@ -182,6 +182,10 @@ impl LineParser {
             }
             return Ok(Part::Parameter(index, unit));
         }
+        // The name is not reserved, so a definition's own variable or parameter comes first.
+        if name == "wait_s" {
+            return Ok(Part::WaitSeconds);
+        }
         let allowed = self.placeholders();
         let nearest = nearest(name, allowed.iter().map(String::as_str)).map(str::to_owned);
         Err(raw.error(name, ErrorKind::UnknownPlaceholder { found: name.to_owned(), nearest, allowed }))
@@ -189,7 +193,7 @@ impl LineParser {
 
     fn placeholders(&self) -> Vec<String> {
         let built_in =
-            ["key", "key_tag", "token", "client", "ttl_ms", "ttl_s", "now_ms", "until_ms"].map(str::to_owned);
+            ["key", "key_tag", "token", "client", "ttl_ms", "ttl_s", "wait_s", "now_ms", "until_ms"].map(str::to_owned);
         let variables = self.visible.iter().map(|index| self.scope.variables[usize::from(*index)].clone());
         let parameters = self.scope.parameters.iter().map(|(name, value)| match value {
             Value::Span(_) => format!("{name}_ms"),

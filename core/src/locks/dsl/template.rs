@@ -23,6 +23,8 @@ pub enum Part {
     TtlMillis,
     /// `{ttl_s}`: the lease in whole seconds.
     TtlSeconds,
+    /// `{wait_s}`: the caller's wait limit, or else the lease, rounded up to whole seconds and at least 1.
+    WaitSeconds,
     /// `{now_ms}`: the client's wall-clock time in milliseconds when the command is sent or its reply is matched.
     NowMillis,
     /// `{until_ms}`: the client's wall clock at the start of this attempt or renewal plus the TTL, in milliseconds.

@@ -171,7 +171,7 @@ fn errors_show_the_position_and_valid_alternatives() {
         SET {key} -> if SET {key}
             line 2, column 5: unexpected "if"; each line must be a single command; hint: save a reply with `value = GET {key}`, or branch on it with `GET {key} -> {token}: next, *: lost`
         SET {key} -> SET {kye}
-            line 2, column 10: unknown placeholder {kye}; expected one of {key} {key_tag} {token} {client} {ttl_ms} {ttl_s} {now_ms} {until_ms}; hint: did you mean "{key}"?
+            line 2, column 10: unknown placeholder {kye}; expected one of {key} {key_tag} {token} {client} {ttl_ms} {ttl_s} {wait_s} {now_ms} {until_ms}; hint: did you mean "{key}"?
         SET {key} -> SET {key
             line 2, column 9: unmatched `{` or `}`
         SET {key} -> SET key}
@@ -187,7 +187,7 @@ fn errors_show_the_position_and_valid_alternatives() {
         {ttl_ms}  -> -> {ttl}  ->
             line 2, column 30: {ttl} is a duration and needs a unit; use {ttl_ms} or {ttl_s}
         {ttl_ms}  -> -> {fence}  ->
-            line 2, column 30: unknown placeholder {fence}; expected one of {key} {key_tag} {token} {client} {ttl_ms} {ttl_s} {now_ms} {until_ms}
+            line 2, column 30: unknown placeholder {fence}; expected one of {key} {key_tag} {token} {client} {ttl_ms} {ttl_s} {wait_s} {now_ms} {until_ms}
         -> -> =>
             line 2, column 39: expected `-> pattern: outcome, ...`, found "=>"
         OK: next -> OK next
@@ -280,7 +280,7 @@ fn only_duration_parameters_take_a_unit() {
         ok: 2 lines
         line 5, column 13: {limit} is a duration and needs a unit; use {limit_ms} or {limit_s}
         line 5, column 9: {n} is an integer and takes no unit; use {n}
-        line 5, column 9: unknown placeholder {m}; expected one of {key} {key_tag} {token} {client} {ttl_ms} {ttl_s} {now_ms} {until_ms} {n} {limit_ms}"#]].assert_eq(&["{n} {limit_ms}", "{n} {limit}", "{n_ms} {limit_s}", "{m} 1"].map(diagnose).join("\n"));
+        line 5, column 9: unknown placeholder {m}; expected one of {key} {key_tag} {token} {client} {ttl_ms} {ttl_s} {wait_s} {now_ms} {until_ms} {n} {limit_ms}"#]].assert_eq(&["{n} {limit_ms}", "{n} {limit}", "{n_ms} {limit_s}", "{m} 1"].map(diagnose).join("\n"));
 }
 
 #[test]
@@ -289,7 +289,7 @@ fn variables_are_scoped_to_their_section() {
         "acquire:\n  fence = INCR {key}:fence\n  SET {key} {fence}\nrelease:\n  old = GET {key}\n  ECHO {old}\n";
     assert!(Definition::parse(in_scope).is_ok_and(|definition| definition.issues_fencing_tokens()));
     let out_of_scope = "acquire:\nrelease:\n  old = GET {key}\ncheck:\n  ECHO {old}\n";
-    expect!["line 5, column 9: unknown placeholder {old}; expected one of {key} {key_tag} {token} {client} {ttl_ms} {ttl_s} {now_ms} {until_ms}"]
+    expect!["line 5, column 9: unknown placeholder {old}; expected one of {key} {key_tag} {token} {client} {ttl_ms} {ttl_s} {wait_s} {now_ms} {until_ms}"]
         .assert_eq(&diagnostics(out_of_scope));
 }
 
@@ -367,7 +367,7 @@ fn built_in_locks_have_the_expected_guarantees_and_parameters() {
         wait: exclusion true, fencing false, lease true, parameters ["wait_replicas", "wait_timeout"]
         fenced: exclusion true, fencing true, lease true, parameters []
         setnx-timestamp: exclusion true, fencing false, lease true, parameters []
-        redlock: exclusion true, fencing false, lease true, parameters ["sends", "order", "quorum", "decided_by", "errors", "clean_up", "checked", "counted_from", "drift", "drift_base", "least_percent", "clock", "release", "renew", "renew_percent", "not_renewed"]
+        redlock: exclusion true, fencing false, lease true, parameters ["sends", "order", "quorum", "decided_by", "errors", "clean_up", "wait_counts", "checked", "counted_from", "drift", "drift_base", "least_percent", "clock", "release", "renew", "renew_percent", "renew_before", "not_renewed"]
         redisson: exclusion true, fencing false, lease true, parameters ["lease", "resend", "watchdog_stops", "stale_registration", "unlock_sets", "unlock_thread", "unlock_latch", "wait_replicas", "sync_timeout", "sync_delay", "sync_checked", "sync_undone"]
         redisson-fair: exclusion true, fencing false, lease true, parameters ["lease", "resend", "watchdog_stops", "stale_registration", "unlock_sets", "unlock_thread", "waiter_timeout"]
         redisson-read-write: exclusion true, fencing false, lease true, parameters ["lease", "resend", "watchdog_stops", "stale_registration", "unlock_sets", "unlock_thread", "exclusive_as"]
@@ -389,11 +389,11 @@ fn built_in_locks_have_the_expected_guarantees_and_parameters() {
         shedlock: exclusion true, fencing false, lease true, parameters []
         shedlock-keep-alive: exclusion true, fencing false, lease true, parameters ["renew_every", "max_renewals"]
         shedlock-app-clock: exclusion true, fencing false, lease true, parameters []
-        redlock-py: exclusion true, fencing false, lease true, parameters ["sends", "order", "quorum", "decided_by", "errors", "clean_up", "checked", "counted_from", "drift", "drift_base", "least_percent", "clock", "release", "renew", "renew_percent", "not_renewed"]
-        node-redlock: exclusion true, fencing false, lease true, parameters ["sends", "order", "quorum", "decided_by", "errors", "clean_up", "checked", "counted_from", "drift", "drift_base", "least_percent", "clock", "release", "renew", "renew_percent", "not_renewed"]
-        redsync: exclusion true, fencing false, lease true, parameters ["sends", "order", "quorum", "decided_by", "errors", "clean_up", "checked", "counted_from", "drift", "drift_base", "least_percent", "clock", "release", "renew", "renew_percent", "not_renewed"]
-        redlock-net: exclusion true, fencing false, lease true, parameters ["sends", "order", "quorum", "decided_by", "errors", "clean_up", "checked", "counted_from", "drift", "drift_base", "least_percent", "clock", "release", "renew", "renew_percent", "not_renewed"]
-        medallion: exclusion true, fencing false, lease true, parameters ["sends", "order", "quorum", "decided_by", "errors", "clean_up", "checked", "counted_from", "drift", "drift_base", "least_percent", "clock", "release", "renew", "renew_percent", "not_renewed"]
+        redlock-py: exclusion true, fencing false, lease true, parameters ["sends", "order", "quorum", "decided_by", "errors", "clean_up", "wait_counts", "checked", "counted_from", "drift", "drift_base", "least_percent", "clock", "release", "renew", "renew_percent", "renew_before", "not_renewed"]
+        node-redlock: exclusion true, fencing false, lease true, parameters ["sends", "order", "quorum", "decided_by", "errors", "clean_up", "wait_counts", "checked", "counted_from", "drift", "drift_base", "least_percent", "clock", "release", "renew", "renew_percent", "renew_before", "not_renewed"]
+        redsync: exclusion true, fencing false, lease true, parameters ["sends", "order", "quorum", "decided_by", "errors", "clean_up", "wait_counts", "checked", "counted_from", "drift", "drift_base", "least_percent", "clock", "release", "renew", "renew_percent", "renew_before", "not_renewed"]
+        redlock-net: exclusion true, fencing false, lease true, parameters ["sends", "order", "quorum", "decided_by", "errors", "clean_up", "wait_counts", "checked", "counted_from", "drift", "drift_base", "least_percent", "clock", "release", "renew", "renew_percent", "renew_before", "not_renewed"]
+        medallion: exclusion true, fencing false, lease true, parameters ["sends", "order", "quorum", "decided_by", "errors", "clean_up", "wait_counts", "checked", "counted_from", "drift", "drift_base", "least_percent", "clock", "release", "renew", "renew_percent", "renew_before", "not_renewed"]
         advisory-lock: exclusion true, fencing false, lease false, parameters []
         advisory-xact: exclusion true, fencing false, lease false, parameters []
         for-update: exclusion true, fencing false, lease false, parameters []

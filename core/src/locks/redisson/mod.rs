@@ -242,6 +242,10 @@ impl Redisson {
     }
 
     fn on_subscribe_response(&mut self, now: LocalTime, attempt: Attempt, response: Response) {
+        if !matches!(response, Response::Reply(_)) {
+            // Redisson resubscribes after a connection error. Here, the next failed attempt does.
+            return self.wait(attempt, Some(add_span(now.monotonic, self.config.params.retry.max(Span(1)))));
+        }
         if !matches!(response, Response::Reply(Reply::Array(_))) {
             return self.fail_acquire(now, failure_reason(response));
         }
@@ -505,7 +509,12 @@ impl LockClient for Redisson {
     }
 
     fn supports(&self, capability: Capability) -> bool {
-        match capability { Capability::TtlPerAcquire | Capability::Cancel | Capability::Threads => true, Capability::Watchdog => self.config.lease.is_none(), Capability::Extend | Capability::SharedToken => false }}
+        match capability {
+            Capability::TtlPerAcquire | Capability::Cancel | Capability::Threads => true,
+            Capability::Watchdog => self.config.lease.is_none(),
+            Capability::Extend | Capability::SharedToken => false,
+        }
+    }
 }
 
 impl Hash for Redisson {

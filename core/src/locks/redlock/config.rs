@@ -120,6 +120,8 @@ pub(super) enum CleanUp {
 pub(super) struct RenewalConfig {
     /// The interval, as a percentage of the TTL.
     pub percent: i64,
+    /// Replaces the interval: renews when this much validity is left, as node-redlock's `using()` does.
+    pub before: Option<Span>,
     /// Whether a renewal recreates missing keys.
     pub recreates_missing_keys: bool,
     pub on_failure: OnFailure,
@@ -158,6 +160,8 @@ pub(super) struct Config {
     pub uses_wall_clock: bool,
     /// Whether validity is measured from the first attempt rather than the successful one.
     pub from_first_attempt: bool,
+    /// Whether only the retry delays use up the wait, as in a library that limits the number of attempts.
+    pub counts_only_delays: bool,
     pub quorum_basis: QuorumBasis,
     pub decided_by: DecidedBy,
     /// Whether an error from any node fails the attempt, even with a quorum.
@@ -176,6 +180,7 @@ impl Config {
         let drift_base = params.span("drift_base").unwrap_or(Span::from_millis(2));
         let renewal = RenewalConfig {
             percent: params.integer("renew_percent").unwrap_or(33),
+            before: params.span("renew_before"),
             recreates_missing_keys: keyword("renew") == "recreate",
             on_failure: match keyword("not_renewed") {
                 "lost" => OnFailure::ReportLost,
@@ -193,6 +198,7 @@ impl Config {
             min_validity_percent: params.integer("least_percent").unwrap_or(0),
             uses_wall_clock: keyword("clock") == "wall",
             from_first_attempt: keyword("counted_from") == "first-try",
+            counts_only_delays: keyword("wait_counts") == "delays",
             quorum_basis: if keyword("quorum") == "answering" {
                 QuorumBasis::Responding
             } else {
@@ -233,6 +239,11 @@ impl Config {
             Some(program) => program.renew_every(ttl),
             None => self.renewal.map(|renewal| percent_of(ttl, renewal.percent).max(Span(1))),
         }
+    }
+
+    /// See [`RenewalConfig::before`].
+    pub fn renew_before(&self) -> Option<Span> {
+        self.renewal?.before
     }
 
     pub fn node_count(&self) -> usize {

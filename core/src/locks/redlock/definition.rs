@@ -35,6 +35,7 @@ impl Cursor {
             number: lease.number,
             shared_token: lease.shared_token.as_deref(),
             ttl: lease.ttl,
+            wait: lease.wait,
             variables: self.variables.as_deref().map(Vec::as_slice),
             now_ms: now.wall_millis(),
             expires_at: lease.until_ms,

@@ -110,10 +110,15 @@ impl Redlock {
     fn acquire(&mut self, now: LocalTime, wait: Option<Span>, ttl: Option<Span>) {
         assert!(self.state.is_idle(), "LockClient rule 2: `Acquire` while another operation is in progress");
         self.acquisitions += 1;
-        let deadline = wait.map(|wait| add_span(now.monotonic, wait));
+        let delay_budget = wait.filter(|_| self.config.counts_only_delays);
+        let deadline = wait.filter(|_| delay_budget.is_none()).map(|wait| add_span(now.monotonic, wait));
+        let wait = self.config.program.as_ref().and_then(|program| program.bound_wait(wait));
         self.emit(LockEvent::Acquiring);
         let (delay, ttl) = (self.config.params.retry, ttl.unwrap_or(self.config.params.ttl));
-        self.start_attempt(now, Attempt { number: self.acquisitions, ttl, deadline, started_at: None, delay });
+        self.start_attempt(
+            now,
+            Attempt { number: self.acquisitions, ttl, wait, deadline, delay_budget, started_at: None, delay },
+        );
     }
 
     fn start_attempt(&mut self, now: LocalTime, attempt: Attempt) {
@@ -164,8 +169,7 @@ impl Redlock {
     }
 
     fn new_hold(&self, now: LocalTime, lease: Lease, validity: Span) -> Hold {
-        let interval = self.config.renew_every(lease.ttl);
-        let renewal = interval.map_or(Renewal::Off, |interval| Renewal::Due(add_span(now.monotonic, interval)));
+        let renewal = self.next_renewal(now, now.monotonic, lease.ttl, Some(validity));
         Hold { lease, lost: false, expires_at: self.loss_deadline(now, validity), renewal }
     }
 
@@ -207,11 +211,15 @@ impl Redlock {
     }
 
     fn schedule_retry_with_jitter(&mut self, now: LocalTime, mut attempt: Attempt, reason: LockFailure, jitter: u32) {
-        let at = add_span(now.monotonic, attempt.delay.max(Span(1)) + Span(u64::from(jitter)));
+        let delay = attempt.delay.max(Span(1)) + Span(u64::from(jitter));
+        let at = add_span(now.monotonic, delay);
         attempt.delay = self.config.params.next_delay(attempt.delay);
-        if attempt.deadline.is_some_and(|deadline| at > deadline) {
+        if attempt.deadline.is_some_and(|deadline| at > deadline)
+            || attempt.delay_budget.is_some_and(|left| delay > left)
+        {
             return self.fail_acquire(now, &attempt, reason);
         }
+        attempt.delay_budget = attempt.delay_budget.map(|left| left - delay);
         self.state = State::BackingOff(attempt, at);
     }
 
@@ -228,6 +236,14 @@ impl Redlock {
             self.cancel(&round);
         }
         self.emit(LockEvent::Releasing);
+        self.release_hold(now);
+    }
+
+    fn release_hold(&mut self, now: LocalTime) {
+        if self.holds.last().is_some_and(|hold| self.awaits_renewal(hold)) {
+            self.state = State::AwaitingRenewal;
+            return;
+        }
         let needs_hold = self.definition().is_some_and(|definition| definition.release_needs_hold);
         // Dropping the hold abandons any in-flight renewal, whose replies are then ignored.
         let lease = match (self.holds.pop(), self.shared_token.clone()) {
@@ -294,7 +310,9 @@ impl Redlock {
         let reason = LockFailure::Cancelled;
         match state {
             State::Idle | State::Checking(_) => {}
-            State::Releasing(..) | State::RetryingRelease(..) => self.emit(LockEvent::ReleaseFailed { reason }),
+            State::AwaitingRenewal | State::Releasing(..) | State::RetryingRelease(..) => {
+                self.emit(LockEvent::ReleaseFailed { reason })
+            }
             _ => self.emit(LockEvent::AcquireFailed { reason }),
         }
     }
@@ -341,6 +359,7 @@ impl Redlock {
                 self.emit(LockEvent::OwnershipChecked { is_owner: round.has_quorum(&self.config) })
             }
             idle @ (State::Idle
+            | State::AwaitingRenewal
             | State::ChoosingFirstNode(_)
             | State::ChoosingJitter(..)
             | State::BackingOff(..)
@@ -394,7 +413,8 @@ impl Redlock {
     }
 
     fn next_deadline(&self) -> Option<i64> {
-        let holds = self.holds.iter().flat_map(|hold| [hold.expires_at, self.renewal_deadline(&hold.renewal)]);
+        let holds =
+            self.holds.iter().flat_map(|hold| [self.expiry_deadline(hold), self.renewal_deadline(&hold.renewal)]);
         self.foreground_deadline().into_iter().chain(holds.flatten()).min()
     }
 }
@@ -428,7 +448,10 @@ impl LockClient for Redlock {
     }
 
     fn supports(&self, capability: Capability) -> bool {
-        match self.definition() { Some(definition) => definition.supports(capability), None => capability != Capability::Watchdog || self.config.renewal.is_some() }
+        match self.definition() {
+            Some(definition) => definition.supports(capability),
+            None => capability != Capability::Watchdog || self.config.renewal.is_some(),
+        }
     }
 }
 

@@ -3,18 +3,17 @@
 use super::Redlock;
 use super::config::{OnFailure, Operation};
 use super::round::QuorumRound;
-use super::state::{Lease, Renewal, RenewalStart};
+use super::state::{Hold, Lease, Renewal, RenewalStart, State};
 use crate::history::{LockEvent, LockFailure};
 use crate::locks::dsl::Outcome;
 use crate::time::{LocalTime, Span, add_span};
 
 impl Redlock {
     pub(super) fn on_renewal_timer(&mut self, now: LocalTime, index: usize) {
-        let hold = &mut self.holds[index];
-        if hold.expires_at.is_some_and(|expires_at| expires_at <= now.monotonic) {
+        if self.expiry_deadline(&self.holds[index]).is_some_and(|expires_at| expires_at <= now.monotonic) {
             return self.mark_lost(index);
         }
-        match &mut hold.renewal {
+        match &mut self.holds[index].renewal {
             Renewal::Due(at) if *at <= now.monotonic && !self.renewal_starved => self.start_renewal(now, index, None),
             Renewal::Running(_, round) => {
                 if round.expire_requests(&self.config, &mut self.outbox, now) {
@@ -23,6 +22,15 @@ impl Redlock {
             }
             Renewal::Off | Renewal::Due(_) => {}
         }
+    }
+
+    /// Returns whether a renewal in flight postpones both the release and the report of an expiry.
+    pub(super) fn awaits_renewal(&self, hold: &Hold) -> bool {
+        self.config.renew_before().is_some() && hold.renewal.round().is_some()
+    }
+
+    pub(super) fn expiry_deadline(&self, hold: &Hold) -> Option<i64> {
+        hold.expires_at.filter(|_| !self.awaits_renewal(hold))
     }
 
     pub(super) fn renewal_deadline(&self, renewal: &Renewal) -> Option<i64> {
@@ -57,11 +65,15 @@ impl Redlock {
             self.holds[index].renewal = Renewal::Running(start, round);
             return;
         }
+        if self.state == State::AwaitingRenewal && index + 1 == self.holds.len() {
+            return self.release_hold(now);
+        }
         self.finish_renewal(now, index, start, &round);
     }
 
     /// A renewal succeeds only if it reaches a quorum before the new lease would expire.
     fn finish_renewal(&mut self, now: LocalTime, index: usize, start: RenewalStart, round: &QuorumRound) {
+        let ttl = self.holds[index].lease.ttl;
         let validity = self.validity(round.lease.ttl, start.started_at, now);
         let reason = match round.has_quorum(&self.config) {
             false => round.failure_reason(&self.config),
@@ -69,7 +81,7 @@ impl Redlock {
             true => {
                 self.holds[index].lease.until_ms = round.lease.until_ms;
                 self.holds[index].expires_at = self.loss_deadline(now, validity);
-                self.schedule_renewal(now, index, start);
+                self.holds[index].renewal = self.next_renewal(now, start.fired_at, ttl, Some(validity));
                 return self.emit(LockEvent::Renewed { valid_for: Some(validity) });
             }
         };
@@ -81,17 +93,21 @@ impl Redlock {
             (_, LockFailure::NotHolder) if round.outcome == Some(Outcome::Lost) => self.mark_lost(index),
             _ if round.outcome == Some(Outcome::Stop) => self.emit(LockEvent::RenewFailed { reason }),
             _ => {
-                self.schedule_renewal(now, index, start);
+                self.holds[index].renewal = self.next_renewal(now, start.fired_at, ttl, None);
                 self.emit(LockEvent::RenewFailed { reason });
             }
         }
     }
 
-    /// Schedules the next renewal one interval after the previous one started. Renewals never overlap.
-    fn schedule_renewal(&mut self, now: LocalTime, index: usize, start: RenewalStart) {
-        let Some(interval) = self.config.renew_every(self.holds[index].lease.ttl) else { return };
-        let at = add_span(start.fired_at, interval).max(now.monotonic);
-        self.holds[index].renewal = Renewal::Due(at);
+    /// Plans the renewal after the acquire or renewal at `previous`, which has no `validity` if it failed. Renewals
+    /// never overlap.
+    pub(super) fn next_renewal(&self, now: LocalTime, previous: i64, ttl: Span, validity: Option<Span>) -> Renewal {
+        if let Some(before) = self.config.renew_before() {
+            let delay = validity.map_or(self.config.params.retry, |validity| validity.max(before) - before);
+            return Renewal::Due(add_span(now.monotonic, delay.max(Span::from_millis(1))));
+        }
+        let due = |interval: Span| Renewal::Due(add_span(previous, interval).max(now.monotonic));
+        self.config.renew_every(ttl).map_or(Renewal::Off, due)
     }
 
     fn mark_lost(&mut self, index: usize) {

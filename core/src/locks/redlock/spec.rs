@@ -36,7 +36,7 @@ pub(in crate::locks) fn spec() -> LockSpec {
 /// Adapts the spec of a lock definition to run on a quorum, with Redlock's servers, defaults and parameters.
 pub(in crate::locks) fn on_quorum(mut definition: LockSpec) -> LockSpec {
     /// The parameters for which the definition's own sections take over.
-    const REPLACED: [&str; 4] = ["acquire_with", "renew", "renew_percent", "not_renewed"];
+    const REPLACED: [&str; 5] = ["acquire_with", "renew", "renew_percent", "renew_before", "not_renewed"];
     let LockSpec { requires, defaults, mut parameters, .. } = spec();
     parameters
         .retain(|Parameter { name, .. }| !REPLACED.contains(&name.as_str()) && definition.parameter(name).is_err());
@@ -100,6 +100,14 @@ fn parameters() -> Vec<Parameter> {
                 "失败的尝试如何清理：在所有节点释放、仅在加锁成功的节点释放、最后一次尝试后才释放，或从不释放。",
             ),
         ),
+        keyword(
+            "wait_counts",
+            &["all", "delays"],
+            Text::new(
+                "The wait limits the total time, or only the retry delays, like a limit on the number of attempts.",
+                "等待上限计入全部耗时，或只计入重试间隔（相当于限制尝试次数）。",
+            ),
+        ),
         flag(
             "checked",
             Text::new(
@@ -117,7 +125,7 @@ fn parameters() -> Vec<Parameter> {
         ),
         Parameter {
             name: "drift".into(),
-            range: DRIFT_RANGE,
+            range: SPAN_RANGE,
             default: None,
             summary: Text::new(
                 "Clock drift allowance subtracted from the validity time. Defaults to ttl/100 + drift_base.",
@@ -126,7 +134,7 @@ fn parameters() -> Vec<Parameter> {
         },
         Parameter {
             name: "drift_base".into(),
-            range: DRIFT_RANGE,
+            range: SPAN_RANGE,
             default: Some(Value::Span(Span::from_millis(2))),
             summary: Text::new("Constant part of the default clock drift allowance.", "漂移余量中不随租约增长的部分。"),
         },
@@ -167,6 +175,15 @@ fn parameters() -> Vec<Parameter> {
             33,
             Text::new("Renewal interval, as a percentage of the TTL.", "续期间隔，以 TTL 的百分比表示。"),
         ),
+        Parameter {
+            name: "renew_before".into(),
+            range: SPAN_RANGE,
+            default: None,
+            summary: Text::new(
+                "Renew when this much validity is left, instead of at an interval. A release waits for that renewal.",
+                "在剩余有效期为该值时续期，而不是定时续期；释放会等待进行中的续期。",
+            ),
+        },
         keyword(
             "not_renewed",
             &["retry", "lost", "lost-at-the-end"],
@@ -178,7 +195,7 @@ fn parameters() -> Vec<Parameter> {
     ]
 }
 
-const DRIFT_RANGE: Range = Range::Span { min: Span::ZERO, max: crate::locks::MAX_TTL };
+const SPAN_RANGE: Range = Range::Span { min: Span::ZERO, max: crate::locks::MAX_TTL };
 
 /// Declares a keyword parameter whose default is the first keyword.
 fn keyword(name: &str, keywords: &'static [&'static str], summary: Text) -> Parameter {

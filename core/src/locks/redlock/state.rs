@@ -25,6 +25,8 @@ pub(super) enum State {
     BackingOff(Attempt, i64),
     /// Releasing the keys of all attempts after the last one failed (`clean_up = at-the-end`).
     Aborting(LockFailure, QuorumRound),
+    /// A release is waiting for the renewal in flight (`renew_before`).
+    AwaitingRenewal,
     /// Releasing the lock, after the given number of retries.
     Releasing(u8, QuorumRound),
     /// Waiting to start this retry of a release at the given time (`release = retried`).
@@ -38,6 +40,8 @@ pub(super) struct Lease {
     /// The sequence number, which determines the owner token.
     pub number: u32,
     pub ttl: Span,
+    /// The caller's wait limit, if a lock definition uses it.
+    pub wait: Option<Span>,
     /// Another thread's owner token, which replaces this acquisition's.
     pub shared_token: Option<Arc<str>>,
     /// The value of `{until_ms}`, or 0 unless a lock definition reads the clock.
@@ -48,7 +52,7 @@ pub(super) struct Lease {
 
 impl Lease {
     pub fn new(number: u32, ttl: Span) -> Lease {
-        Lease { number, ttl, shared_token: None, until_ms: 0, variables: Vec::new() }
+        Lease { number, ttl, wait: None, shared_token: None, until_ms: 0, variables: Vec::new() }
     }
 }
 
@@ -58,8 +62,12 @@ pub(super) struct Attempt {
     /// The acquisition's sequence number, which determines its owner token.
     pub number: u32,
     pub ttl: Span,
+    /// The caller's wait limit, if a lock definition uses it.
+    pub wait: Option<Span>,
     /// The latest time at which a retry may start.
     pub deadline: Option<i64>,
+    /// What is left for retry delays, in place of a deadline (`wait_counts = delays`).
+    pub delay_budget: Option<Span>,
     /// The start of the validity period, on the configured clock. Cleared between attempts, unless
     /// `counted_from = first-try`.
     pub started_at: Option<i64>,
@@ -111,6 +119,7 @@ impl State {
             | State::Releasing(_, round)
             | State::Checking(round) => Some(round),
             State::Idle
+            | State::AwaitingRenewal
             | State::ChoosingFirstNode(_)
             | State::ChoosingJitter(..)
             | State::BackingOff(..)
@@ -126,6 +135,7 @@ impl State {
             | State::Releasing(_, round)
             | State::Checking(round) => Some(round),
             State::Idle
+            | State::AwaitingRenewal
             | State::ChoosingFirstNode(_)
             | State::ChoosingJitter(..)
             | State::BackingOff(..)
@@ -140,7 +150,7 @@ impl State {
             round.hash_state(now, requests, hasher);
         }
         match self {
-            State::Idle | State::Checking(_) => {}
+            State::Idle | State::AwaitingRenewal | State::Checking(_) => {}
             State::Releasing(retries, _) => retries.hash(hasher),
             State::RetryingRelease(retries, lease, at) => (retries, lease, at - now).hash(hasher),
             State::ChoosingFirstNode(attempt) | State::Acquiring(attempt, _) => attempt.hash_state(now, clock, hasher),
@@ -159,12 +169,12 @@ impl State {
 
 impl Attempt {
     pub fn lease(&self) -> Lease {
-        Lease::new(self.number, self.ttl)
+        Lease { wait: self.wait, ..Lease::new(self.number, self.ttl) }
     }
 
     fn hash_state(&self, now: i64, clock: i64, hasher: &mut impl Hasher) {
-        let Attempt { number, ttl, deadline, started_at, delay } = self;
-        (number, ttl).hash(hasher);
+        let Attempt { number, ttl, wait, deadline, delay_budget, started_at, delay } = self;
+        (number, ttl, wait, delay_budget).hash(hasher);
         deadline.map(|deadline| deadline.saturating_sub(now)).hash(hasher);
         delay.hash(hasher);
         started_at.map(|started_at| started_at - clock).hash(hasher);

@@ -117,6 +117,7 @@ impl Interpreter {
         if acquisition.ttl != ttl {
             acquisition.set_ttl(ttl, &self.program);
         }
+        acquisition.wait = self.program.bound_wait(wait);
         let deadline = wait.map(|wait| add_span(now, wait));
         self.emit(LockEvent::Acquiring);
         self.start_attempt(now, Attempt { acquisition, deadline, started_at: now, delay: self.program.params.retry });

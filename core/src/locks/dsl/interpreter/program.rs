@@ -26,6 +26,7 @@ pub(in crate::locks) struct Program {
     pub max_renewals: Option<u32>,
     /// Whether the definition uses the client's wall clock.
     pub reads_clock: bool,
+    reads_wait: bool,
 }
 
 /// The result of a request.
@@ -44,6 +45,8 @@ pub(in crate::locks) struct Bindings<'a> {
     /// Another thread's owner token, which replaces that of the acquisition.
     pub shared_token: Option<&'a str>,
     pub ttl: Span,
+    /// See [`Program::bound_wait`].
+    pub wait: Option<Span>,
     pub variables: Option<&'a [Reply]>,
     /// The client's wall clock in milliseconds.
     pub now_ms: i64,
@@ -74,6 +77,8 @@ impl Program {
         let has_lease = definition.has_lease();
         let max_renewals = params.integer(super::MAX_RENEWALS).map(|max| u32::try_from(max).unwrap_or(u32::MAX));
         let reads_clock = definition.reads_clock();
+        let reads_wait =
+            definition.lines.iter().any(|line| definition.uses(line.section, |part| *part == Part::WaitSeconds));
         let constant_args = Vec::new();
         let mut program = Program {
             definition,
@@ -85,6 +90,7 @@ impl Program {
             has_lease,
             max_renewals,
             reads_clock,
+            reads_wait,
         };
         program.constant_args = program.definition.lines.iter().map(|line| program.constant_args(line)).collect();
         program
@@ -92,7 +98,11 @@ impl Program {
 
     fn constant_args(&self, line: &Line) -> Vec<Option<Bytes>> {
         let varies = |part: &Part| {
-            part.is_clock() || matches!(part, Part::Token | Part::TtlMillis | Part::TtlSeconds | Part::Variable(_))
+            part.is_clock()
+                || matches!(
+                    part,
+                    Part::Token | Part::TtlMillis | Part::TtlSeconds | Part::WaitSeconds | Part::Variable(_)
+                )
         };
         let constant = |argument: &Template| {
             (!argument.parts().iter().any(varies)).then(|| Bytes::from(self.render(argument, Bindings::default())))
@@ -116,10 +126,12 @@ impl Program {
         Some(self.params.span(super::RENEW_EVERY).unwrap_or(declared).max(Span(1)))
     }
 
-    /// See [`Client::depends_on_wall_clock`](crate::locks::Client::depends_on_wall_clock). 
-pub fn depends_on_wall_clock(&self) -> bool { self.reads_clock || self.definition.may_use_server_time() }
+    /// See [`Client::depends_on_wall_clock`](crate::locks::Client::depends_on_wall_clock).
+    pub fn depends_on_wall_clock(&self) -> bool {
+        self.reads_clock || self.definition.may_use_server_time()
+    }
 
-/// Returns the fencing token among the saved replies, if there is one.
+    /// Returns the fencing token among the saved replies, if there is one.
     pub fn fence(&self, variables: Option<&[Reply]>) -> Option<u64> {
         let index = self.definition.variables.iter().position(|name| name == FENCE)?;
         u64::try_from(variables?.get(index)?.integer()?).ok()
@@ -128,6 +140,11 @@ pub fn depends_on_wall_clock(&self) -> bool { self.reads_clock || self.definitio
     /// Returns the value of `{token}`.
     pub fn bound_token(&self, bindings: Bindings) -> String {
         bindings.shared_token.map_or_else(|| self.token(bindings.number), str::to_owned)
+    }
+
+    /// Returns the caller's wait limit if a command uses it. Otherwise it must not distinguish states.
+    pub fn bound_wait(&self, wait: Option<Span>) -> Option<Span> {
+        wait.filter(|_| self.reads_wait)
     }
 
     /// Returns the node that receives all commands.
@@ -140,7 +157,7 @@ pub fn depends_on_wall_clock(&self) -> bool { self.reads_clock || self.definitio
         self.identity.token(self.params.token, number)
     }
 
-    /// Pre-renders the command of each line. An entry is `None` if it depends on the clock or on a saved reply.
+    /// Pre-renders the command of each line. An entry is `None` if it depends on the clock, the wait or a reply.
     pub fn commands(&self, bindings: Bindings) -> Arc<[Option<Arc<Command>>]> {
         let token = self.bound_token(bindings).into();
         let prerender = |(index, line): (usize, &Line)| {
@@ -148,7 +165,7 @@ pub fn depends_on_wall_clock(&self) -> bool { self.reads_clock || self.definitio
                 .args
                 .iter()
                 .flat_map(Template::parts)
-                .any(|part| part.is_clock() || matches!(part, Part::Variable(_)));
+                .any(|part| part.is_clock() || matches!(part, Part::WaitSeconds | Part::Variable(_)));
             (!is_dynamic).then(|| Arc::new(self.command(index, bindings, &token)))
         };
         self.definition.lines.iter().enumerate().map(prerender).collect()
@@ -233,6 +250,10 @@ pub fn depends_on_wall_clock(&self) -> bool { self.reads_clock || self.definitio
                 Part::Client => text.push_str(&self.identity.name),
                 Part::TtlMillis => text.push_str(&bindings.ttl.as_millis().to_string()),
                 Part::TtlSeconds => text.push_str(&whole_seconds(bindings.ttl).to_string()),
+                Part::WaitSeconds => {
+                    let wait = bindings.wait.unwrap_or(bindings.ttl);
+                    text.push_str(&wait.micros().div_ceil(1_000_000).max(1).to_string());
+                }
                 Part::NowMillis => text.push_str(&bindings.now_ms.to_string()),
                 Part::UntilMillis => text.push_str(&bindings.expires_at.to_string()),
                 Part::Variable(index) => {

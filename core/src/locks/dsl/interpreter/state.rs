@@ -92,6 +92,8 @@ pub(super) struct Acquisition {
     shared_token: Option<Arc<str>>,
     /// The value of `{until_ms}` in wall-clock milliseconds, or 0 if the definition never reads the clock.
     pub expires_at: i64,
+    /// See [`Program::bound_wait`].
+    pub wait: Option<Span>,
     variables: Variables,
     /// Cached commands, so that retries need not render them again.
     commands: Arc<[Option<Arc<Command>>]>,
@@ -100,7 +102,7 @@ pub(super) struct Acquisition {
 impl Acquisition {
     pub fn new(number: u32, ttl: Span, program: &Program) -> Acquisition {
         let commands = program.commands(Bindings { number, ttl, ..Bindings::default() });
-        Acquisition { number, ttl, shared_token: None, expires_at: 0, variables: None, commands }
+        Acquisition { number, ttl, shared_token: None, expires_at: 0, wait: None, variables: None, commands }
     }
 
     pub fn set_ttl(&mut self, ttl: Span, program: &Program) {
@@ -122,6 +124,7 @@ impl Acquisition {
             number: self.number,
             shared_token: self.shared_token.as_deref(),
             ttl: self.ttl,
+            wait: self.wait,
             variables: self.variables(),
             now_ms,
             expires_at: self.expires_at,
@@ -149,6 +152,7 @@ impl PartialEq for Acquisition {
     fn eq(&self, other: &Acquisition) -> bool {
         self.number == other.number
             && self.ttl == other.ttl
+            && self.wait == other.wait
             && self.shared_token == other.shared_token
             && self.expires_at == other.expires_at
             && self.variables == other.variables
@@ -163,12 +167,13 @@ impl Hash for Acquisition {
             commands: _, // Derived from the other fields.
             number,
             ttl,
+            wait,
             shared_token,
             expires_at,
             variables,
         } = self;
         // The expiry is hashed as an absolute time, because the server stores it as one.
-        (number, ttl, shared_token, expires_at).hash(hasher);
+        (number, ttl, wait, shared_token, expires_at).hash(hasher);
         variables.hash(hasher);
     }
 }
