@@ -33,7 +33,8 @@ pub fn release() -> String {
 
 /// Parses a line. Returns `None` for other output, and an excerpt if `ok` or `fence` has the wrong type.
 pub fn parse(line: &str) -> Result<Option<Message>, String> {
-    let Ok(fields @ Value::Object(_)) = serde_json::from_str(line) else { return Ok(None) };
+    let object = line.trim_start().starts_with('{').then(|| serde_json::from_str::<Value>(line));
+    let Some(Ok(fields)) = object else { return Ok(None) };
     let error = fields["error"].as_str();
     let answer = match (fields.get("ok"), &fields["fence"], error) {
         _ if fields["ready"] == true => return Ok(Some(Message::Ready)),

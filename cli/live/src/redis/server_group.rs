@@ -77,8 +77,12 @@ fn start_nodes(
     clock_source: &ClockSource,
     deployment: Option<&Deployment>,
 ) -> Result<Vec<Node>, LiveError> {
-    let restarts = plan.faults.iter().any(|fault| matches!(fault.kind, FaultKind::Down { restart: Some(_), .. }));
-    let persistence = if restarts { Persistence::AppendOnly } else { Persistence::Disabled };
+    // Writing the AOF makes a restart slow, so it is only enabled if some restart needs the data.
+    let reloads = plan
+        .faults
+        .iter()
+        .any(|fault| matches!(fault.kind, FaultKind::Down { restart: Some(_), data_kept: None | Some(true), .. }));
+    let persistence = if reloads { Persistence::AppendOnly } else { Persistence::Disabled };
     let servers = (0..).map(NodeId).zip(&plan.nodes).filter(|(id, _)| Some(*id) != plan.sentinels());
     let servers = servers.map(|(id, server)| {
         let name = format!("node-{}", id.0);

@@ -7,7 +7,7 @@ use super::{CauseKind, Finding, command, expiry};
 use crate::check::{Manner, Property, Report, Violation};
 use crate::explain::names;
 use crate::explain::trace::{Call, Lease, NEVER, Trace};
-use crate::history::{ClientEvent, EventKind, FaultEvent, LeaveReason, LockEvent, Phase};
+use crate::history::{ClientEvent, EndReason, EventKind, FaultEvent, LeaveReason, LockEvent, Phase};
 use crate::i18n::Text;
 use crate::time::Time;
 use crate::tr;
@@ -284,7 +284,11 @@ fn obstacle<'a>(
     }
     if let Some(lease) = longest.filter(|lease| covered(lease) >= trace.span(range.clone()).0 / 2) {
         let is_unheard = trace.creator(lease).is_some_and(|call| call.client == client && !is_over(&call));
-        if !is_unheard {
+        // If nothing was left to happen after the lease had ended, the client would have waited for ever.
+        let is_idle =
+            trace.events(lease.end.min(range.end)..range.end).any(|(_, kind)| *kind == EventKind::End(EndReason::Idle));
+        let is_never_woken = is_idle && last.is_some_and(|call| !is_over(&call));
+        if !is_unheard && !is_never_woken {
             return abandoned(trace, report, lease);
         }
     }
