@@ -1,5 +1,7 @@
 //! The comparison matrix.
 
+use std::time::Duration;
+
 use locklab_e2e::{Appearance, By, ElementQueryable, Size, visit};
 
 const RIGHT: &str = "\u{e014}";
@@ -100,7 +102,8 @@ fn cell_details_do_not_cover_other_rows() -> anyhow::Result<()> {
 fn the_small_table_fits_one_screen_with_a_word_in_each_cell() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
         page.open("#matrix").await?;
-        page.element(".matrix-card:not(:has(.pending))").await?;
+        let complete = page.query(By::Css(".matrix-card:not(:has(.pending))"));
+        complete.wait(Duration::from_secs(120), Duration::from_millis(200)).first().await?;
         assert_eq!(page.find_all(By::Css(".cell-word")).await?.len(), 49);
         assert!(page.text_of("[data-cell=token-lua-pause] .cell-word").await?.contains("unsafe"));
         crate::workbench::ensure_in_viewport(page, &[".matrix-card table"], "the small table").await
