@@ -24,6 +24,8 @@ pub struct EntryRule {
     pub nodes: Vec<NodeId>,
     /// The number of entries, on different nodes or under different keys, that together make one lease.
     pub needed: usize,
+    /// Whether a holder has another token on each node, as with one Redisson client per node.
+    pub has_token_per_node: bool,
     /// The clock by which a stored expiry passes.
     pub clock: ExpiryClock,
     /// The mode of each client that uses only one, by [`ClientId`]. It tells readers from writers if their entries
@@ -75,7 +77,7 @@ impl EntryRule {
     pub fn new(layouts: Vec<Layout>, nodes: &[NodeId]) -> EntryRule {
         let nodes = if nodes.len() > 1 { nodes.to_vec() } else { Vec::new() };
         let clock = ExpiryClock::Clients { offset: 0 };
-        EntryRule { layouts, needed: nodes.len() / 2 + 1, nodes, clock, modes: Vec::new() }
+        EntryRule { layouts, needed: nodes.len() / 2 + 1, has_token_per_node: false, nodes, clock, modes: Vec::new() }
     }
 
     pub(super) fn holders(&self, seen: Observation<'_>, writers: &Writers) -> Vec<Ownership> {
@@ -126,7 +128,8 @@ impl EntryRule {
                 } else {
                     ""
                 };
-                let label = [token.or(entry.name).unwrap_or_default(), scope];
+                let label =
+                    if self.has_token_per_node { ["", ""] } else { [token.or(entry.name).unwrap_or_default(), scope] };
                 shares.push(Share { holder, mode, label, until, node: node.node, entry });
             }
         }

@@ -48,7 +48,11 @@ pub fn infer_holder_rule(trials: &[Trial]) -> Result<HolderRule, Text> {
     let nodes = trials.first().map_or(&[][..], |trial| &trial.history.header.nodes);
     let independent = (0..).zip(nodes).filter(|(_, node)| node.role == NodeRole::Independent);
     let rule = EntryRule::new(Vec::new(), &independent.map(|(id, _)| NodeId(id)).collect::<Vec<_>>());
-    let rule = rule.with_inferred_layout(Mode::Exclusive, &DeclaredLayout::default(), trials);
+    let infer = |rule: &EntryRule| rule.with_inferred_layout(Mode::Exclusive, &DeclaredLayout::default(), trials);
+    let rule = match infer(&rule) {
+        Err(_) if rule.needed > 1 => infer(&EntryRule { has_token_per_node: true, ..rule }),
+        inferred => inferred,
+    };
     rule.map(HolderRule::Entries).map_err(Mismatch::message)
 }
 
