@@ -28,8 +28,8 @@ pub struct Overhead {
 }
 
 impl Overhead {
-    /// Measures a mechanism with and without contention, at the default timing. Returns `None` if the lock cannot run the
-    /// workload.
+    /// Measures a mechanism with and without contention, at the default timing. Returns `None` if the lock cannot run
+    /// the workload.
     pub fn measure(mechanism: &Mechanism) -> Option<Overhead> {
         let cell = Cell { mechanism: *mechanism, failure_mode: FailureMode::Pause };
         let setup = Setup::new(cell, Timing::default()).ok()?;

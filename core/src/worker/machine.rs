@@ -180,7 +180,7 @@ impl<L: LockClient> Worker<L> {
         }
     }
 
-    /// Polls a lock client, which may yield no output. A lock event precedes the worker events that it causes.
+    /// Polls a lock client, which may yield no output. A lock event precedes the worker events it causes.
     fn drain(&mut self, slot: usize, now: LocalTime) -> Option<Output> {
         let cancellation = self.slots[slot].cancellation;
         match self.slots[slot].poll(now) {

@@ -389,7 +389,7 @@ fn unsupported_output_extension_is_rejected() {
     for (args, supported) in [
         (&["explore", GC_PAUSE, "-o", "x.svg"][..], "text, json"),
         (&["compare", "--locks", "none", "--against", "pause", "-o", "x.svg"], "text, html, json, csv, md"),
-        (&["run", GC_PAUSE, "--lock", "none", "-o", "x.csv"], "text, json, junit, svg, html, history"),
+        (&["run", GC_PAUSE, "--lock", "none", "-o", "x.csv"], "text, json, junit, mermaid, svg, html, history"),
     ] {
         let result = locklab(args);
         assert_eq!(result.code, Some(2), "{}", result.stderr);

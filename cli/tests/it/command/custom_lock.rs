@@ -113,8 +113,7 @@ fn unconditional_renewal_steals_the_lock() {
     fs::write(&path, definition).unwrap();
     let result = locklab(&["run", GC_PAUSE, "--lock", path.to_str().unwrap(), "--set", "fault.1.for=9s"]);
     assert_eq!((result.code, result.stderr.as_str()), (Some(0), ""), "{}", result.stdout);
-    for part in
-        ["A takes over B's lease", "A-1 PX 10000 → OK; A's lease expires at", " 21.001s", "renewal overwrote B's"]
+    for part in ["A takes over B's lease", "A-1 PX 10000 → OK; A's lease expires at", " 21.001s", "renewal removed B's"]
     {
         assert!(result.stdout.contains(part), "{part}: {}", result.stdout);
     }

@@ -91,7 +91,7 @@ fn unmet_expectation_exits_with_1_and_lists_the_mismatch() {
     );
     let result = locklab_with(&["run", "-", "--lock", "token-lua", "--format", "junit"], &[], text.as_bytes());
     let failure =
-        "<failure message=\"expected mutual-exclusion to hold, but it was violated\">At 0s, A acquired the lock";
+        "<failure message=\"expected mutual-exclusion to hold, but it was violated\">Root cause: A was paused";
     assert!(result.stdout.contains(failure), "missing mismatch or cause: {}", result.stdout);
 }
 
