@@ -63,10 +63,7 @@ fn cells_have_labels_and_details() {
     let replay_code =
         open.matrix.entry(&cell).and_then(|entry| entry.replay_code.clone()).expect("a pause causes a violation");
     let html = render(open.clone());
-    assert!(
-        html.contains("client A&#x27;s events") || html.contains("client A's events"),
-        "the tested faults are described"
-    );
+    assert!(html.contains("each applicable event of client A"), "the tested faults are described");
     assert!(html.contains(&format!("href=\"#{replay_code}\"")) && html.contains("class=\"cause\""));
     assert_eq!(update(&open, MatrixAction::ToggleDetails(Some(cell))).matrix.open, None, "a second click closes it");
 }

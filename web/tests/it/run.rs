@@ -110,7 +110,7 @@ fn render_with_acquire_script(script: &str) -> String {
 
 #[test]
 fn an_unsupported_command_gives_no_verdict() {
-    let html = render_with_acquire_script("redis.call('SET', KEYS[1], cjson.encode({ARGV[1]}), 'NX', 'PX', ARGV[2])");
+    let html = render_with_acquire_script("redis.call('SET', KEYS[1], cmsgpack.pack({ARGV[1]}), 'NX', 'PX', ARGV[2])");
     assert!(html.contains("the simulator cannot execute EVAL") && !html.contains("class=\"outcome\""));
 }
 
