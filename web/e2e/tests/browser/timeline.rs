@@ -182,7 +182,7 @@ fn faults_can_be_added_moved_resized_and_deleted_by_mouse() -> anyhow::Result<()
             page.click(&format!("[data-add-fault={kind}]")).await?;
             let fault = page.query(By::Css(selector)).first().await?;
             let at = fault.attr("data-at").await?;
-            drag(page, &fault, -80).await?;
+            drag(page, &fault, -20).await?;
             let moved = page.query(By::Css(selector)).first().await?.attr("data-at").await?;
             assert_ne!(moved, at, "{kind}");
             page.show_panel("editor").await?;
