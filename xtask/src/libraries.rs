@@ -58,7 +58,14 @@ const PAGES: [Page; 2] = [
             [example adapters](../examples/README.md). These are observations of the pinned versions, with a 2 s TTL and\n\
             the client settings in each adapter. Other settings can give other results, and a library's authors may\n\
             consider a behavior intended.\n",
-        labels: ["Versions: ", "Servers: ", "Trials: ", "Trigger: ", "Runs that showed it: ", "Limits of any lease: "],
+        labels: [
+            "Versions: ",
+            "Servers: ",
+            "Trials: ",
+            "Trigger: ",
+            "Runs that showed it: ",
+            "Limits that are not defects: ",
+        ],
         no_defects: "No defects found.",
     },
     Page {
@@ -67,7 +74,7 @@ const PAGES: [Page; 2] = [
         introduction: "# 真实锁库的评审结果\n\n\
             本页由 `cargo xtask libraries` 生成：对[示例适配器](../../examples/README.zh.md)运行 [`locklab review`](review.md)。\n\
             这些是针对固定版本的观察结果，TTL 为 2 秒，客户端配置见各适配器。其他配置可能得到不同的结果，库的作者也可能认为某些行为是有意为之。\n",
-        labels: ["版本：", "服务器：", "试验数：", "触发条件：", "出现次数：", "任何租约都有的局限："],
+        labels: ["版本：", "服务器：", "试验数：", "触发条件：", "出现次数：", "不属于缺陷的局限："],
         no_defects: "未发现缺陷。",
     },
 ];

@@ -71,7 +71,8 @@ impl ReviewJob {
                 None => {}
             }
         }
-        findings.sort_by_key(|finding| (finding.class, finding.accepted, severity_rank(finding)));
+        findings
+            .sort_by_key(|finding| (finding.class, finding.is_avoidable(), finding.accepted, severity_rank(finding)));
         findings
     }
 

@@ -46,8 +46,8 @@ impl ReviewReport {
 
     /// Returns the one-screen summary as headings with their items.
     pub fn summary(&self) -> Vec<(Text, Vec<Text>)> {
-        let lists =
-            FindingClass::ALL.map(|class| (class.heading(), self.findings_of(class).map(Finding::label).collect()));
+        let groups = self.findings.chunk_by(|left, right| left.group() == right.group());
+        let lists = groups.map(|group| (group[0].group(), group.iter().map(Finding::label).collect()));
         let conclusion = self.thresholds.iter().map(Thresholds::pause).chain([self.fencing.description()]);
         let mut sections = vec![(tr!("Why the review is incomplete", "评审不完整的原因"), self.incomplete.clone())];
         sections.extend(lists);
@@ -127,17 +127,18 @@ impl ReviewReport {
     }
 }
 
-impl FindingClass {
-    /// Returns the heading for the findings of this class.
-    pub fn heading(self) -> Text {
-        match self {
+impl Finding {
+    /// Returns the heading under which the finding is listed. Findings with the same heading are adjacent.
+    pub fn group(&self) -> Text {
+        match self.class {
             FindingClass::Defect => tr!("Defects of this lock", "这把锁的缺陷"),
+            FindingClass::Inherent if self.is_avoidable() => {
+                tr!("Limits that your settings can avoid", "可通过配置避免的局限")
+            }
             FindingClass::Inherent => tr!("Limits inherent in any lease", "任何租约都有的固有局限"),
         }
     }
-}
 
-impl Finding {
     /// Returns the title with the id.
     pub fn label(&self) -> Text {
         let suffix = if self.accepted { tr!(" (accepted)", "（已接受）") } else { Text::default() };
@@ -148,6 +149,9 @@ impl Finding {
     pub fn heading(&self) -> Text {
         match self.class {
             FindingClass::Defect => tr!("Defect: {label}", "缺陷：{label}", label = self.label()),
+            FindingClass::Inherent if self.is_avoidable() => {
+                tr!("Avoidable limit: {label}", "可避免的局限：{label}", label = self.label())
+            }
             FindingClass::Inherent => tr!("Inherent limit: {label}", "固有局限：{label}", label = self.label()),
         }
     }

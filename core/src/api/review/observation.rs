@@ -59,6 +59,12 @@ fn classify(trial: &Trial, history: &History, cause: &RootCause) -> Observation 
         CauseKind::LongWork => true,
         // On a healthy network, this is a waiter that is never woken.
         CauseKind::NoTimeout => history.events.iter().any(withholds_messages),
+        // The reply raced the client's own timeout, so the client could not know that it had the lock.
+        CauseKind::NoRollback => {
+            trial.settings.nodes == 1
+                && history.events.iter().any(withholds_messages)
+                && history.events.iter().any(is_acquire_error)
+        }
         _ => cause.class == CauseClass::Inherent,
     };
     let class = if is_inherent { FindingClass::Inherent } else { FindingClass::Defect };
@@ -207,6 +213,11 @@ fn failed_node(cause: Text) -> Observation {
         "将连接错误计为少一票，并继续请求其他节点，不要等待重连。"
     );
     defect("failed-node-blocks-quorum", title, cause, fix)
+}
+
+fn is_acquire_error(event: &Event) -> bool {
+    let EventKind::Client { event: ClientEvent::Lock { event, .. }, .. } = &event.kind else { return false };
+    matches!(event, LockEvent::AcquireFailed { reason: LockFailure::Error(_) | LockFailure::TimedOut })
 }
 
 fn lock_event(event: &Event, of: ClientId) -> Option<&LockEvent> {

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::{Settings, Thresholds, messages};
 use crate::api::Error;
 use crate::check::Property;
+use crate::explain::{CauseClass, CauseKind};
 use crate::history::{Environment, History};
 use crate::i18n::Text;
 use crate::replay::ReplayCode;
@@ -177,12 +178,13 @@ impl ReviewReport {
     }
 }
 
-impl FindingClass {
-    /// Both classes, in display order.
-    pub const ALL: [FindingClass; 2] = [FindingClass::Defect, FindingClass::Inherent];
-}
-
 impl Finding {
+    /// Returns whether the lock is not at fault, but the application can avoid the finding, for example with a timeout.
+    pub fn is_avoidable(&self) -> bool {
+        self.class == FindingClass::Inherent
+            && CauseKind::ALL.iter().any(|kind| kind.id() == self.id && kind.class() == CauseClass::Usage)
+    }
+
     /// Returns whether the finding fails the review.
     pub fn is_new_defect(&self) -> bool {
         self.class == FindingClass::Defect && !self.accepted

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use locklab_core::api::review::{Finding, FindingClass, ReviewReport, ReviewVerdict};
+use locklab_core::api::review::{Finding, ReviewReport, ReviewVerdict};
 use locklab_core::i18n::{Language, Text};
 use yew::{Callback, Html, classes, html};
 
@@ -23,15 +23,12 @@ pub fn report(report: &Rc<ReviewReport>, language: Language, dispatch: &Callback
             let onclick = move |_| browser::files::download(file, mime, &render(&report, language));
             html! { <button type="button" data-file={file} {onclick}>{ label }</button> }
         };
-    let findings = |class: FindingClass| {
-        let matching = report.findings.iter().enumerate().filter(|(_, finding)| finding.class == class);
-        let items: Vec<Html> = matching.map(|(index, item)| finding(item, index, language, dispatch)).collect();
-        html! {
-            if !items.is_empty() {
-                <section class="card"><h3>{ class.heading().in_language(language) }</h3>{ for items }</section>
-            }
-        }
-    };
+    let numbered: Vec<(usize, &Finding)> = report.findings.iter().enumerate().collect();
+    let groups = numbered.chunk_by(|left, right| left.1.group() == right.1.group()).map(|group| {
+        let heading = group[0].1.group();
+        let items: Vec<Html> = group.iter().map(|(index, item)| finding(item, *index, language, dispatch)).collect();
+        html! { <section class="card"><h3>{ heading.in_language(language) }</h3>{ for items }</section> }
+    });
     html! {
         <>
             <section class={classes!("verdict", color)}>
@@ -46,7 +43,7 @@ pub fn report(report: &Rc<ReviewReport>, language: Language, dispatch: &Callback
                     { download("JSON", "review.json", "application/json", |report, _| report.to_json()) }
                 </p>
             </section>
-            { for FindingClass::ALL.map(findings) }
+            { for groups }
             <section class="card">
                 { for report.sections().into_iter().map(|(heading, items)| html! {
                     <><h3>{ heading.in_language(language) }</h3>{ list(&items, language) }</>
