@@ -22,7 +22,7 @@ use std::sync::Arc;
 use config::{CleanUp, Config, OnFailure, Operation, RenewalConfig};
 use round::QuorumRound;
 pub(super) use spec::{on_quorum, spec};
-use state::{Attempt, Hold, Lease, Renewal, State};
+use state::{Attempt, Hold, Lease, State};
 
 use super::dsl::interpreter::program::{Program, Response};
 use super::dsl::{Definition, Outcome};
