@@ -37,8 +37,11 @@ pub(super) fn observe(trial: &Trial, run: &CheckedRun, is_redis: bool) -> Vec<Ob
     };
     let unmet: Vec<Observation> = unmet.into_iter().flatten().collect();
     // An unmet expectation says more precisely why an acquire stalled.
-    let is_stall = |kind| matches!(kind, CauseKind::Stalled | CauseKind::NoTimeout | CauseKind::Outage);
-    let causes = run.explanation.causes.iter().filter(|cause| unmet.is_empty() || !is_stall(cause.kind));
+    let is_stall = |cause: &RootCause| {
+        matches!(cause.kind, CauseKind::Stalled | CauseKind::NoTimeout | CauseKind::Outage)
+            || cause.properties == [Property::Available]
+    };
+    let causes = run.explanation.causes.iter().filter(|cause| unmet.is_empty() || !is_stall(cause));
     let causes: Vec<Observation> = causes.map(|cause| classify(trial, history, cause)).collect();
     [causes, unmet].concat()
 }
