@@ -58,7 +58,7 @@ impl MaxLag {
 }
 
 impl ClockSource {
-    /// Creates a wall clock that starts at the first call to [`wait_until`](Self::wait_until).
+    /// Creates a wall clock that starts at the first call to `wait_until` or `time_until`.
     pub fn wall() -> ClockSource {
         ClockSource::Wall { start: None, lag: MaxLag::default() }
     }
@@ -83,10 +83,10 @@ impl ClockSource {
         self.now(planned)
     }
 
-    /// Returns the real time that remains until `planned`, which is zero unless the wall clock is running.
-    pub fn time_until(&self, planned: Time) -> Duration {
-        let ClockSource::Wall { start: Some(start), .. } = self else { return Duration::ZERO };
-        Duration::from_micros(planned.0).saturating_sub(start.instant.elapsed())
+    /// Returns the real time that remains until `planned`, which is zero on the virtual clock.
+    pub fn time_until(&mut self, planned: Time) -> Duration {
+        let ClockSource::Wall { start, .. } = self else { return Duration::ZERO };
+        Duration::from_micros(planned.0).saturating_sub(start.get_or_insert_with(Start::now).instant.elapsed())
     }
 
     /// Records the real duration of a step that is instantaneous in the simulation.

@@ -136,7 +136,7 @@ fn killed_run_leaves_no_schema_or_session() {
 fn server_that_hangs_ends_the_run() {
     let mut orders = Fixture::start();
     let url = orders.app_url();
-    let idle = ["--set", "A.starts=600s", "--set", "B.starts=700s", "--runs", "3"];
+    let idle = ["--set", "A.starts=30s", "--set", "B.starts=40s", "--runs", "3"];
     let mut command = command(&["run", "expiry/gc-pause", "--lock", "advisory-lock", "--postgres", &url]);
     let run = command.args(idle).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
     orders.wait_for_leftovers(|leftovers| leftovers >= 6);
