@@ -156,7 +156,8 @@ fn quorum_timeline_fits_five_nodes() {
         &english(&scene(&quorum(), Vec::new())),
         expect![[r#"
             timeline
-                time     A  B lock n…-1 n…-2 n…-3 n…-4  n…-5
+                                        node-2    node-4
+                time     A  B lock node-1    node-3    node-5
                   0s     ├──┼───┼───▶█    │    │    │    │    A to node-1: SET lock A-1 NX PX 10000 → OK
               0.001s     ├──┼───┼────█───▶█    │    │    │    A to node-2: SET lock A-1 NX PX 10000 → OK
               0.002s     ├──┼───█────█────█───▶█    │    │    A to node-3: SET lock A-1 NX PX 10000 → OK; A's
