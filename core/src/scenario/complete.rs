@@ -115,7 +115,7 @@ mod tests {
 
     #[test]
     fn completes_unused_keys() {
-        let completion = at(&TEXT.replace("ttl = ", "re|\nttl = "));
+        let completion = at(&TEXT.replace("ttl = ", "ret|\nttl = "));
         assert!(completion.are_keys);
         assert_eq!(completion.names, ["retry"]);
         let all = at(&TEXT.replace("ttl = ", "|\nttl = ")).names;

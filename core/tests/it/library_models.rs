@@ -144,6 +144,7 @@ fn strings(array: Option<&Item>) -> Vec<&str> {
     array.and_then(Item::as_array).into_iter().flatten().map(|value| value.as_str().expect("a string")).collect()
 }
 
+#[expect(clippy::disallowed_methods, reason = "the test reads its inputs from files")]
 fn read(path: &str) -> String {
     fs::read_to_string(path).unwrap_or_else(|error| panic!("failed to read {path}: {error}"))
 }

@@ -215,7 +215,7 @@ fn scripts_are_isolated_and_deterministic() {
     eval("getmetatable('').__index = nil");
     assert_eq!(eval("return ('x'):upper()"), "\"X\"");
     assert!(eval("return math.sin(1)").contains("math.sin is not modelled"));
-    assert!(eval("return cjson.encode({})").contains("not modelled"));
+    assert!(eval("return cmsgpack.pack({})").contains("not modelled"));
     assert!(eval("return tostring({})").contains("tostring of a table or function is not modelled"));
     assert_eq!(eval("return tostring(1.5) .. tostring(nil) .. tostring('table: x')"), "\"1.5niltable: x\"");
 }

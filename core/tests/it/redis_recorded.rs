@@ -15,6 +15,7 @@ const B: Option<ClientId> = Some(ClientId(1));
 /// Known differences from the recording, as group, row indices and reason.
 const NOT_MODELLED: &[(&str, &[usize], &str)] = &[
     ("DEL UNLINK EXISTS TYPE", &[21], "KEYS uses hash table order in Redis and byte order in the model"),
+    ("SCRIPT", &[46, 47], "the `os` library of newer servers and RESP3 are reported as not modelled"),
     ("SCRIPT", &[42], "the model reseeds math.random for each script"),
     ("WAIT ROLE etc", &[9], "the model has one database"),
     ("WAIT ROLE etc", &[24], "the total command count of this Redis version"),

@@ -88,6 +88,7 @@ pub(super) struct Hold {
 
 /// The state of a hold's renewal timer.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[expect(clippy::large_enum_variant, reason = "a box would add an allocation to each copy of a search state")]
 pub(super) enum Renewal {
     /// Disabled or stopped.
     Off,

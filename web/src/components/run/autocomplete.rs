@@ -96,15 +96,15 @@ pub fn SuggestionList(properties: &SuggestionListProperties) -> Html {
 mod tests {
     use super::*;
 
-    const TEXT: &str = "title = \"t\"\n[servers]\nredis = \"single\"\n[lock]\nkind = \"token-lua\"\nre\n[[client]]\nname = \"A\"\n[expect]\nbroken = []\n";
+    const TEXT: &str = "title = \"t\"\n[servers]\nredis = \"single\"\n[lock]\nkind = \"token-lua\"\nret\n[[client]]\nname = \"A\"\n[expect]\nbroken = []\n";
 
     #[test]
     fn accepting_a_suggestion_replaces_the_prefix() {
-        let at = TEXT.find("re\n[[").expect("the text contains the prefix") + 2;
+        let at = TEXT.find("ret\n[[").expect("the text contains the prefix") + 3;
         let suggestions = Suggestions::at(TEXT, at).expect("the prefix matches a key");
         assert!(suggestions.has_prefix() && suggestions.position == (5, 0));
         let (text, caret) = suggestions.accept(TEXT, 0).expect("there is a suggestion");
-        assert_eq!(text, TEXT.replace("\nre\n", "\nretry = \n"));
+        assert_eq!(text, TEXT.replace("\nret\n", "\nretry = \n"));
         assert!(text[..caret].ends_with("retry = "));
         assert_eq!(suggestions.clone().cycle(true), suggestions, "a single suggestion wraps to itself");
         assert_eq!(Suggestions::at(TEXT, 3), None, "no other key has this prefix");

@@ -189,7 +189,7 @@ impl Deployment {
             let step = paced_until.since(self.now).min(TICK);
             self.ticked_at += self.ticked_at.elapsed().saturating_sub(MAX_CATCH_UP) + Duration::from_micros(step.0);
             thread::sleep(self.ticked_at.saturating_duration_since(Instant::now()));
-            self.now = self.now + step;
+            self.now += step;
             self.sentinel_time += step.0.cast_signed();
             self.sync_clocks(nodes);
             if self.now >= self.answered_at + MAX_POLL_GAP {
