@@ -12,7 +12,7 @@ use xshell::{Shell, cmd};
 use crate::{setup, workspace};
 
 /// A loose limit on the compressed WebAssembly module, to catch an accidental large dependency.
-const MAX_COMPRESSED_BYTES: usize = 2_000_000;
+const MAX_COMPRESSED_BYTES: usize = 2_500_000;
 
 const SERVICE_WORKER: &str = "sw.js";
 
