@@ -66,8 +66,10 @@ fn waiter_acquires_a_leaked_lock_when_its_session_is_retired() {
         .replace("\"transaction\"\n", "\"transaction\"\npool_lifetime = \"3s\"\n");
     let (scenario, _) = scenario.split_once("[expect.").expect("the scenario has expectations");
     let time_limit = "until = \"20s\"\n";
-    let scenario =
-        format!("{time_limit}{scenario}[expect.advisory-lock]\nhappens = [\"A.release-failed\", \"B.acquired\"]\n");
+    let scenario = format!(
+        "{time_limit}{scenario}[expect.advisory-lock]\nbroken = [\"no-leak\"]\n\
+         happens = [\"A.release-failed\", \"B.acquired\"]\n"
+    );
     let simulated = locklab_with(&["run", "-"], &[], scenario.as_bytes());
     assert_eq!(simulated.code, Some(0), "{}{}", simulated.stdout, simulated.stderr);
     let output = locklab_with(&["run", "-", "--live"], &[], scenario.as_bytes());

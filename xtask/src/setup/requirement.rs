@@ -51,6 +51,11 @@ pub const LINTERS: &[Requirement] = &[
 /// Required by the `live` suite.
 pub const SERVERS: &[Requirement] = &[
     Requirement {
+        name: "openssl",
+        source: Source::Debian(&["openssl"]),
+        is_installed: |shell| succeeds(cmd!(shell, "openssl version")),
+    },
+    Requirement {
         name: "Python 3",
         source: Source::Debian(&["python3"]),
         is_installed: |shell| succeeds(cmd!(shell, "python3 --version")),

@@ -242,7 +242,7 @@ impl Redisson {
     }
 
     fn on_subscribe_response(&mut self, now: LocalTime, attempt: Attempt, response: Response) {
-        if !matches!(response, Response::Reply(_)) {
+        if matches!(response, Response::Disconnected) {
             // Redisson resubscribes after a connection error. Here, the next failed attempt does.
             return self.wait(attempt, Some(add_span(now.monotonic, self.config.params.retry.max(Span(1)))));
         }

@@ -21,7 +21,7 @@ pub fn list(language: Language, lessons: &LessonsState) -> Html {
                     let content = lessons.content(index, language);
                     let (title, question) = match content {
                         Some(content) => (content.lesson.title.clone(), content.lesson.question.clone()),
-                        None => ((*stem).to_owned(), String::new()),
+                        None => (format!("{} {}", messages.lesson, index + 1), String::new()),
                     };
                     html! {
                         <li>
