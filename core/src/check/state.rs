@@ -359,7 +359,8 @@ impl LockState {
             }
             _ => true,
         }
-}}
+    }
+}
 
 impl Lease {
     /// Returns whether `expires_at` is later than the current expiry. `None` means no expiry.

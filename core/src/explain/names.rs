@@ -79,7 +79,7 @@ pub fn lock_failure(reason: &LockFailure) -> Text {
         LockFailure::NotHolder => Text::new("not the holder", "不是持有者"),
         LockFailure::TimedOut => Text::new("timed out", "等待回复超时"),
         LockFailure::Cancelled => Text::new("cancelled", "已取消"),
-LockFailure::Disconnected => Text::new("connection lost", "连接中断"),
+        LockFailure::Disconnected => Text::new("connection lost", "连接中断"),
         LockFailure::Error(code) if **code == *LockFailure::UNEXPECTED => {
             tr!("unexpected reply", "意外的回复")
         }

@@ -117,8 +117,8 @@ pub enum Capability {
     /// [`Input::SharedToken`].
     SharedToken,
     /// A renewal timer, for [`Input::StarveRenewal`] to stop.
-Watchdog,
-/// Several threads in one process.
+    Watchdog,
+    /// Several threads in one process.
     Threads,
 }
 

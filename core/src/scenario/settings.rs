@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use super::{FailoverMode, Replication};
 use crate::history::{CellId, Guard, Machine, Mode, ResourceKind};
-use crate::servers::redis::Version;
 use crate::locks::{ConnectionPolicy, LockSpec, TokenFormat, Value};
+use crate::servers::redis::Version;
 use crate::time::{Span, Time};
 use crate::wire::{LockId, NodeId, slot_shard};
 use crate::worker::{Reaction, Step};

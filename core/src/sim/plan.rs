@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::shards::assign_shard;
 use super::process::Threads;
+use super::shards::assign_shard;
 use super::{FaultBudget, FaultClass};
 use crate::history::{
     CellId, ClientInfo, Environment, Guard, Header, LockInfo, Machine, NodeInfo, NodeRole, ResourceInfo, VERSION,

@@ -43,7 +43,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             state.finished = false;
             let (incarnation, holds) = (state.incarnation, state.holds);
             self.discover_masters(client);
-self.backend.spawn(client, incarnation, holds)?;
+            self.backend.spawn(client, incarnation, holds)?;
             if incarnation > 1 {
                 self.emit(|| EventKind::Fault(FaultEvent::Restarted { client }));
             }

@@ -47,7 +47,10 @@ fn all_formats_agree() {
 
     let markdown = compare("md");
     assert!(markdown.starts_with("| Fault | fenced +nothing | fenced +fencing |\n"), "{markdown}");
-    assert!(markdown.contains("| pause between check and write (`pause-after-check`) | **unsafe** | ok |"), "{markdown}");
+    assert!(
+        markdown.contains("| pause between check and write (`pause-after-check`) | **unsafe** | ok |"),
+        "{markdown}"
+    );
 
     let page = compare("html");
     for row in ["fenced-nothing", "fenced-fencing"] {

@@ -124,8 +124,8 @@ fn merged_explore_shards_give_the_unsharded_verdicts_and_admit_repeats() {
     assert_eq!(expected, job.run_unsharded(&["--format", "json", "--threads", "3"]));
     for count in [2, 5] {
         let files = shuffle_and_duplicate(job.shards(count));
-assert!(merge(&[], &files).stdout.contains("states, including repeats across shards"));
-let output = merge(&["--format", "json"], &files);
+        assert!(merge(&[], &files).stdout.contains("states, including repeats across shards"));
+        let output = merge(&["--format", "json"], &files);
         assert_eq!((output.code, verdicts(&output.stdout)), (Some(1), verdicts(&expected)), "{}", output.stderr);
     }
 }

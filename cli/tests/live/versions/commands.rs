@@ -274,7 +274,8 @@ const KEYS: &[&str] = &["k1", "k2", "k3", "k4"];
 pub fn command(random: &mut Random, is_reference: bool) -> Command {
     loop {
         let args = args(random);
-        if !expires_soon(&args) && (is_reference || !is_validated_differently(&args)) {
+        let may_block = args[0].eq_ignore_ascii_case("WAIT") && args.get(1).is_some_and(|replicas| replicas != "0");
+        if !may_block && !expires_soon(&args) && (is_reference || !is_validated_differently(&args)) {
             return Command::new(&args);
         }
     }

@@ -316,9 +316,10 @@ impl UnusedLease {
             (REFUSED_BY_OWN_KEY, AcquireFailed { .. }) => Stage::Suspect(Manner::OwnKey),
             (Stage::Acquiring { answered: true, .. }, AcquireFailed { .. }) => Stage::Suspect(Manner::FailedAcquire),
             (Stage::Acquiring { .. }, AcquireFailed { .. })
-            | (Stage::Releasing { .. }, ReleaseFailed { reason: LockFailure::TimedOut | LockFailure::Disconnected | LockFailure::Cancelled }) => {
-                EXPIRING
-            }
+            | (
+                Stage::Releasing { .. },
+                ReleaseFailed { reason: LockFailure::TimedOut | LockFailure::Disconnected | LockFailure::Cancelled },
+            ) => EXPIRING,
             (Stage::Releasing { shortened, .. }, Released | ReleasedNested { .. } | ReleaseFailed { .. }) => {
                 if shortened {
                     EXPIRING

@@ -234,7 +234,7 @@ impl Definition {
             Capability::TtlPerAcquire => self.has_lease(),
             Capability::Extend => !self.section(Section::Renew).is_empty(),
             Capability::Watchdog => self.renewal.is_some(),
-Capability::Cancel | Capability::SharedToken => true,
+            Capability::Cancel | Capability::SharedToken => true,
             // Threads that share a hold count also need a local mutex, which is not modelled.
             Capability::Threads => !self.reentrant,
         }

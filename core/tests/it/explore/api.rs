@@ -43,7 +43,10 @@ fn assert_reproducible<J: Job<Report: Debug + PartialEq + Serialize + Deserializ
 
 #[test]
 fn reports_are_independent_of_task_order_and_round_trip_through_json() {
-    assert_reproducible(|| ExploreJob::new(&ExploreRequest { faults: parse_budget("pause=1,crash=1").ok(), ..one_pause("token-lua") }).unwrap());
+    assert_reproducible(|| {
+        ExploreJob::new(&ExploreRequest { faults: parse_budget("pause=1,crash=1").ok(), ..one_pause("token-lua") })
+            .unwrap()
+    });
     assert_reproducible(envelope);
     let model = "pause = { per_minute = 6, percentiles.max = '1s' }\nload.acquisitions_per_second = 1";
     let request = RiskRequest { runs: 200, ..RiskRequest::new(spec("token-lua"), model.into()) };

@@ -8,7 +8,8 @@ use locklab_core::sim::FaultDurations;
 use crate::support;
 
 fn search(lock: &str, properties: &[Property], reductions: Reductions) -> Search {
-    let faults = FaultModel::Searched(parse_budget("pause=1,crash=1").expect("valid budget"), FaultDurations::default());
+    let faults =
+        FaultModel::Searched(parse_budget("pause=1,crash=1").expect("valid budget"), FaultDurations::default());
     let (scenario, lock) = (support::scenario("small", super::SMALL), locks::find(lock).expect("built-in lock"));
     Search::with_reductions(&scenario, lock, faults, properties, reductions).expect("compatible lock")
 }

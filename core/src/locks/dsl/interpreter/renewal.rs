@@ -28,13 +28,15 @@ impl Interpreter {
     }
 
     fn start_renewal(&mut self, now: i64, hold: usize) {
-if self.program.reads_clock && self.program.definition.uses(Section::Renew, |part| *part == Part::UntilMillis) {
-let ttl = self.holds[hold].extension.unwrap_or(self.holds[hold].acquisition.ttl);
-self.holds[hold].acquisition.expires_at = self.wall_ms + ttl.as_millis().cast_signed();
-}
-let first = self.program.definition.section(Section::Renew).start; self.run_renew_line(now, hold, first, now, false);}
+        if self.program.reads_clock && self.program.definition.uses(Section::Renew, |part| *part == Part::UntilMillis) {
+            let ttl = self.holds[hold].extension.unwrap_or(self.holds[hold].acquisition.ttl);
+            self.holds[hold].acquisition.expires_at = self.wall_ms + ttl.as_millis().cast_signed();
+        }
+        let first = self.program.definition.section(Section::Renew).start;
+        self.run_renew_line(now, hold, first, now, false);
+    }
 
-fn run_renew_line(&mut self, now: i64, hold: usize, line: u16, fired_at: i64, ignored: bool) {
+    fn run_renew_line(&mut self, now: i64, hold: usize, line: u16, fired_at: i64, ignored: bool) {
         if line != self.program.definition.section(Section::Renew).end {
             let mut acquisition = self.holds[hold].acquisition.clone();
             if let Some(ttl) = self.holds[hold].extension {

@@ -29,14 +29,14 @@ pub struct Trial {
     pub epoch: i64,
 }
 
-/// The parts of a [`Layout`] that a lock definition declares.
+/// The parts of a key layout that a lock definition declares.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DeclaredLayout {
-    /// See [`Layout::lease`].
+    /// The entry that represents the lease.
     pub lease: Option<EntryPattern>,
-    /// See [`Layout::expiry`].
+    /// Another entry that determines when the lease ends.
     pub expiry: Option<EntryPattern>,
-    /// The [`Layout::expiry_offset`] to use if no trial measures it.
+    /// The microseconds from the stored time to the end of the lease, if no trial measures them.
     pub expiry_offset: i64,
 }
 
