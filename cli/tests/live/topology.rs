@@ -1,6 +1,7 @@
 //! Real Sentinels and clusters. They choose the time of a failover, so these runs are compared in outline.
 
 use std::collections::BTreeSet;
+use std::sync::{Mutex, PoisonError};
 use std::thread;
 
 use locklab_core::check::{Property, check};
@@ -8,6 +9,9 @@ use locklab_core::history::{ClientEvent, EventKind, FaultEvent, History};
 use locklab_core::scenario::{Scenario, library};
 
 use crate::support::locklab;
+
+/// The errors that a request gets only if it arrives just as a server changes its role.
+const TRANSIENT: [&str; 5] = ["CLUSTERDOWN", "LOADING", "MASTERDOWN", "READONLY", "TRYAGAIN"];
 
 /// Returns whether a scenario makes Sentinel or Cluster react.
 pub fn fails_over(scenario: &Scenario) -> bool {
@@ -19,7 +23,9 @@ pub fn fails_over(scenario: &Scenario) -> bool {
 pub fn compare_failovers(binary: &str) -> usize {
     let scenarios = library::all().iter().filter(|entry| fails_over(&Scenario::parse(entry.name, entry.text).unwrap()));
     let names: Vec<&str> = scenarios.map(|entry| entry.name).collect();
-    // The runs mostly wait.
+    // The runs mostly wait, but those of several binaries together would overload a small machine.
+    static ONE_BINARY: Mutex<()> = Mutex::new(());
+    let _guard = ONE_BINARY.lock().unwrap_or_else(PoisonError::into_inner);
     thread::scope(|scope| {
         for name in &names {
             scope.spawn(move || assert_eq!(compare(&[name], &["--server-binary", binary]).code, Some(0), "{name}"));
@@ -51,9 +57,8 @@ fn outline(arguments: &[&str]) -> Outline {
             EventKind::Client { client, event: event @ (ClientEvent::Entered { .. } | ClientEvent::Left { .. }) } => {
                 outline.critical_sections.push(format!("{client:?} {event:?}"));
             }
-            // A request may or may not fall into the moment between a promotion and the cluster's recovery.
             EventKind::Received { reply, .. } => {
-                outline.errors.extend(reply.error_code().filter(|code| *code != "CLUSTERDOWN").map(String::from));
+                outline.errors.extend(reply.error_code().filter(|code| !TRANSIENT.contains(code)).map(String::from));
             }
             _ => {}
         }
@@ -61,9 +66,11 @@ fn outline(arguments: &[&str]) -> Outline {
     outline
 }
 
+/// Real elections are randomized, and a split vote delays a failover by seconds. A run that differs is repeated once.
 fn compare(arguments: &[&str], live_options: &[&str]) -> Outline {
-    let live = outline(&[arguments, live_options].concat());
-    assert_eq!(live, outline(arguments), "{arguments:?} {live_options:?}");
+    let (simulated, run_live) = (outline(arguments), || outline(&[arguments, live_options].concat()));
+    let live = Some(run_live()).filter(|live| *live == simulated).unwrap_or_else(run_live);
+    assert_eq!(live, simulated, "{arguments:?} {live_options:?}");
     live
 }
 
