@@ -40,7 +40,7 @@ pub struct Capabilities {
 pub fn probe() -> Capabilities {
     let program = RedisProgram::find();
     let virtual_clock = program.as_ref().map_err(LiveError::clone).and_then(try_virtual_clock);
-    let redis = program.and_then(|program| Ok((program.path().to_owned(), program.version()?)));
+    let redis = program.map(|program| (program.path().to_owned(), program.version().to_owned()));
     let etcd = EtcdProgram::find().and_then(|program| program.version());
     let zookeeper = ZooKeeperProgram::find().map(|program| program.version());
     let (sqlite, postgresql) = (rusqlite::version(), find_bin_dir().ok_or(NOT_INSTALLED));

@@ -74,7 +74,9 @@ pub fn init(args: &InitArgs, language: Language) -> Result<Exit, CliError> {
     ));
     doc.code(&match args.kind {
         Starter::Definition => format!("locklab review {}", paths[0]),
-        Starter::Python | Starter::Node | Starter::Java | Starter::Go => format!("sh {}", path("review.sh")),
+        _ if args.dir == Path::new(".") => "sh review.sh".to_owned(),
+        // The commands in the report are relative to the adapter's directory.
+        _ => format!("cd {} && sh review.sh", args.dir.display()),
     });
     Output::stdout().write(&doc.finish())?;
     Ok(Exit::Success)

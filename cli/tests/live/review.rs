@@ -44,6 +44,35 @@ fn broken_program_shows_its_textbook_defect_repeatedly() {
     assert!(first.repeats.is_some_and(|repeats| repeats.seen >= 2));
 }
 
+/// Returns the command for a classic lock that a line of Python has modified.
+fn patched(lock: &str, patch: &str) -> String {
+    format!("cd examples/classic && python3 -B -c 'import locks, socket; {patch}; import adapter' {lock}")
+}
+
+#[test]
+fn watchdog_that_outlives_a_failed_release_is_a_defect() {
+    let adapter = patched("v5", "del locks.V5.release");
+    let (_, report) = review(&["--exec", &adapter, "--only", "release-1/reset-request"]);
+    assert_eq!(report.findings[0].id, "renewed-after-release");
+}
+
+#[test]
+fn lock_in_another_database_is_tracked() {
+    let select = r#"c.sendall(b"*2\r\n$6\r\nSELECT\r\n$1\r\n3\r\n"), c.recv(5)"#;
+    let patch = format!(
+        "connect = socket.create_connection; socket.create_connection = lambda *a: (c := connect(*a), {select})[0]"
+    );
+    let (code, report) = review(&["--exec", &patched("v4", &patch), "--only", "contended"]);
+    assert_eq!((code, report.thresholds.is_some()), (Some(0), true), "{:?}", report.incomplete);
+}
+
+#[test]
+fn adapter_that_a_fault_brings_down_is_reported_with_the_trial() {
+    let adapter = patched("v4", "import client; client.OSError = RuntimeError");
+    let output = locklab(&["review", "--exec", &adapter, "--only", "rejects-writes"]);
+    assert!(output.code == Some(2) && output.stderr.contains("server/rejects-writes"), "{}", output.stderr);
+}
+
 #[test]
 fn scenario_runs_on_a_program_with_its_fencing_tokens() {
     for (lock, is_corrupted) in [("v4", true), ("fenced", false)] {

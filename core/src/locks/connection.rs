@@ -15,8 +15,11 @@ pub struct ConnectionPolicy {
     pub reconnect_delay: Span,
     /// The delay doubles with each retry, up to this value. A value below `reconnect_delay` keeps it constant.
     pub max_reconnect_delay: Span,
-    /// Whether a command whose connection was reset fails only when its read timeout expires.
+    /// Whether a command whose connection was reset fails only when its read timeout expires. A `SUBSCRIBE` always
+    /// fails immediately.
     pub waits_after_reset: bool,
+    /// Whether a `NOREPLICAS` error is retried like a refused connection.
+    pub retries_no_replicas: bool,
     /// Ends the retries this percentage of the TTL after a command was issued, except in an unlock. It does not
     /// interrupt the wait for a reply.
     pub retry_percent: Option<u8>,
@@ -31,6 +34,7 @@ impl ConnectionPolicy {
         reconnect_delay: Span::from_millis(10),
         max_reconnect_delay: Span::from_secs(1),
         waits_after_reset: false,
+        retries_no_replicas: false,
         retry_percent: None,
     };
 
@@ -42,6 +46,7 @@ impl ConnectionPolicy {
         reconnect_delay: Span::from_millis(50),
         max_reconnect_delay: Span::from_secs(5),
         waits_after_reset: false,
+        retries_no_replicas: false,
         retry_percent: None,
     };
 
@@ -53,6 +58,7 @@ impl ConnectionPolicy {
         reconnect_delay: Span::from_millis(10),
         max_reconnect_delay: Span::from_millis(100),
         waits_after_reset: false,
+        retries_no_replicas: false,
         retry_percent: None,
     };
 
@@ -67,6 +73,7 @@ impl ConnectionPolicy {
         reconnect_delay: Span::from_millis(1_500),
         max_reconnect_delay: Span::ZERO,
         waits_after_reset: true,
+        retries_no_replicas: true,
         retry_percent: None,
     };
 

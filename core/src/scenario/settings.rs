@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::{FailoverMode, Replication};
 use crate::history::{CellId, Guard, Machine, Mode, ResourceKind};
-use crate::locks::{ConnectionPolicy, LockSpec, TokenFormat, Value};
+use crate::locks::{ConnectionPolicy, LockSpec, ServerRequirement, TokenFormat, Value};
 use crate::servers::redis::Version;
 use crate::time::{Span, Time};
 use crate::wire::{LockId, NodeId, slot_shard};
@@ -80,6 +80,18 @@ impl Topology {
     /// Returns whether the servers are Redis.
     pub fn is_redis(&self) -> bool {
         matches!(self, Topology::Single | Topology::Replicated { .. } | Topology::Independent { .. })
+    }
+
+    /// Returns whether the topology consists of the kind of server that `lock` uses.
+    pub fn can_host(&self, lock: &LockSpec) -> bool {
+        match lock.requires {
+            ServerRequirement::Redis | ServerRequirement::IndependentRedis { .. } => self.is_redis(),
+            ServerRequirement::ZooKeeper => *self == Topology::ZooKeeper,
+            ServerRequirement::Etcd => *self == Topology::Etcd,
+            ServerRequirement::Kubernetes => *self == Topology::Kubernetes,
+            ServerRequirement::Consul => *self == Topology::Consul,
+            ServerRequirement::Database => *self == Topology::Database,
+        }
     }
 
     /// Returns the replication settings, which are the defaults for a topology without replication.
@@ -161,6 +173,8 @@ pub struct LockSettings {
     pub connection: ConnectionSettings,
     /// The way in which owner tokens are generated.
     pub token: TokenFormat,
+    /// Whether the scenario sets `token`, rather than inheriting the default of `kind`.
+    pub has_explicit_token: bool,
     /// Lock-specific parameters.
     pub extra: BTreeMap<String, Value>,
 }

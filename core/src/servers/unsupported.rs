@@ -5,8 +5,8 @@ use crate::wire::{Bytes, Command, Reply};
 /// A command that a model does not understand. A real server might, so the model's error reply proves nothing.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Unsupported {
-    /// The command and its arguments, or only the name for a script.
-    pub command: String,
+    /// The command, which a script may have called.
+    pub command: Command,
     /// The model's error reply.
     pub error: String,
 }
@@ -17,11 +17,14 @@ const MESSAGE: &str = "invalid or unsupported command";
 impl Unsupported {
     /// Describes the command `args`, which failed with `error`.
     pub fn new(args: &[Bytes], error: &str) -> Unsupported {
-        let mut words: Vec<_> = args.iter().map(|arg| String::from_utf8_lossy(arg)).collect();
-        if words.first().is_some_and(|name| name.to_ascii_uppercase().starts_with("EVAL")) {
-            words.truncate(1);
-        }
-        Unsupported { command: words.join(" "), error: error.trim_end().to_owned() }
+        Unsupported { command: Command::new(args), error: error.trim_end().to_owned() }
+    }
+
+    /// Returns the command and its arguments for a message, or only the name for a script.
+    pub fn command_text(&self) -> String {
+        let count = if self.command.name().starts_with("EVAL") { 1 } else { usize::MAX };
+        let words = self.command.args().iter().take(count).map(|arg| String::from_utf8_lossy(arg));
+        words.collect::<Vec<_>>().join(" ")
     }
 
     /// Classifies the reply of a [`Service`](super::Service). This would not work for Redis, where a script can catch

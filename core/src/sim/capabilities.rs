@@ -21,6 +21,12 @@ pub(super) fn check(scenario: &Scenario, lock: &LockSpec, params: &Params) -> Re
             "`read_timeout`、`reconnects`、`resends` 和 `reconnect_delay`；请使用 `timeout`"
         ));
     }
+    if scenario.lock.has_explicit_token
+        && params.token != lock.defaults.token
+        && lock.build(params, Identity::new("")).ignored_params().contains(&"token")
+    {
+        return reject(tr!("`token`, because it generates its own owner ID", "`token`，因为它自行生成持有者 ID"));
+    }
     let is_custom = scenario.lock.definition.is_some() && scenario.lock.kind == lock.name;
     let has_several_nodes = matches!(scenario.servers.topology, Some(Topology::Independent { nodes: 2.. }));
     if is_custom && has_several_nodes && lock.requires == ServerRequirement::Redis {

@@ -287,13 +287,7 @@ fn topology(scenario: &Scenario, spec: &LockSpec) -> Result<Topology, NotApplica
     if spec.is_no_op() {
         return Ok(configured.clone());
     }
-    let can_host = match spec.requires {
-        ServerRequirement::Redis | ServerRequirement::IndependentRedis { .. } => {
-            matches!(configured, Topology::Single | Topology::Replicated { .. } | Topology::Independent { .. })
-        }
-        _ => std::mem::discriminant(configured) == std::mem::discriminant(&default),
-    };
-    Ok(if can_host && !needs_more_nodes(configured, spec) { configured.clone() } else { default })
+    Ok(if configured.can_host(spec) && !needs_more_nodes(configured, spec) { configured.clone() } else { default })
 }
 
 /// Creates the observer for a colocated resource.
@@ -420,11 +414,13 @@ fn reads_script_cache(scenario: &Scenario, spec: &LockSpec) -> bool {
 }
 
 fn params(scenario: &Scenario, spec: &LockSpec, topology: &Topology) -> Vec<Params> {
+    let ignores_replicas =
+        matches!(scenario.lock.extra.get("locks_on"), Some(Value::Keyword(servers)) if servers == "masters");
     let nodes: Vec<NodeId> = match (spec.requires, topology) {
         (ServerRequirement::IndependentRedis { .. }, Topology::Independent { nodes }) => {
             (0..*nodes).map(NodeId).collect()
         }
-        (ServerRequirement::IndependentRedis { .. }, Topology::Replicated { lags, .. }) => {
+        (ServerRequirement::IndependentRedis { .. }, Topology::Replicated { lags, .. }) if !ignores_replicas => {
             (0..=lags.len() as u8).map(NodeId).collect()
         }
         _ => vec![NodeId(0)],

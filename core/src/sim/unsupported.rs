@@ -45,17 +45,17 @@ impl<S: Sink> World<Model, S> {
     ///
     /// Returns [`NotApplicable`] for the first unsupported command.
     pub(crate) fn check_supported(&self) -> Result<(), NotApplicable> {
-        let Some(Unsupported { command, error }) = self.backend.unsupported.as_deref() else { return Ok(()) };
+        let Some(unsupported) = self.backend.unsupported.as_deref() else { return Ok(()) };
         let server = match self.plan.redis_settings.version {
             Version::Unspecified => tr!("the simulator", "模拟器"),
             version => tr!("the model of {version}", "{version} 的模型", version = version.to_string()),
         };
         let reason = tr!(
-            "{server} cannot execute {command}: {error}. If the command is correct, use --live to run on real servers",
-            "{server}无法执行 {command}：{error}。如果命令无误，请使用 --live 在真实服务器上运行",
+            "{server} cannot execute {command}: {error}. If the command is correct, run it on real servers with locklab run --live",
+            "{server}无法执行 {command}：{error}。如果命令无误，请使用 locklab run --live 在真实服务器上运行",
             server,
-            command = command.as_str(),
-            error = error.as_str()
+            command = unsupported.command_text(),
+            error = unsupported.error.as_str()
         );
         Err(NotApplicable { reason })
     }

@@ -9,6 +9,7 @@ use std::hash::{Hash, Hasher};
 use crate::history::{LockEvent, Phase};
 use crate::locks::{ConnectionPolicy, Input, LockClient, LockRequestId, Output};
 use crate::time::{LocalTime, Span, add_span};
+use crate::wire::Reply;
 
 /// The unfinished commands of one lock client.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -70,9 +71,14 @@ impl Connection {
         self.transmissions
     }
 
-    /// Completes a transmission that got a reply. Returns the id by which the lock knows it.
-    pub fn on_reply(&mut self, sent: LockRequestId) -> Option<LockRequestId> {
+    /// Completes a transmission that got a reply. Returns the id by which the lock knows it, unless it is retried.
+    pub fn on_reply(&mut self, now: i64, sent: LockRequestId, reply: &Reply) -> Option<LockRequestId> {
         let index = self.calls.iter().position(|call| call.state == CallState::InFlight(sent))?;
+        let may_retry = self.policy.retries_no_replicas && self.calls[index].reconnects < self.policy.reconnects;
+        if may_retry && reply.error_code() == Some("NOREPLICAS") {
+            self.on_failure(now, sent, Failure::Refused);
+            return None;
+        }
         Some(self.calls.remove(index).request)
     }
 
@@ -80,6 +86,7 @@ impl Connection {
     pub fn on_failure(&mut self, now: i64, sent: LockRequestId, failure: Failure) {
         let Some(call) = self.calls.iter_mut().find(|call| call.state == CallState::InFlight(sent)) else { return };
         let retry_at = add_span(now, self.policy.delay(call.reconnects + call.resends));
+        let is_subscribe = matches!(&call.send, Output::Send { command, .. } if command.name() == "SUBSCRIBE");
         let (retries, max) = match failure {
             Failure::Refused => (&mut call.reconnects, self.policy.reconnects),
             Failure::Reset | Failure::TimedOut => (&mut call.resends, self.policy.resends),
@@ -88,7 +95,7 @@ impl Connection {
         let (state, at) = match (failure, call.retry_until) {
             (_, Some(until)) if *retries <= max && until <= retry_at => (CallState::TimingOut, until.max(now)),
             _ if *retries <= max => (CallState::Queued, retry_at),
-            (Failure::Reset, _) if self.policy.waits_after_reset => {
+            (Failure::Reset, _) if self.policy.waits_after_reset && !is_subscribe => {
                 (CallState::TimingOut, call.deadline.unwrap_or(now))
             }
             (Failure::TimedOut, _) => (CallState::TimingOut, now),

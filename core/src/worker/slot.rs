@@ -50,9 +50,12 @@ impl<L: LockClient> Slot<L> {
     }
 
     pub fn on_reply(&mut self, now: LocalTime, sent: LockRequestId, reply: Reply) {
-        if let Some(request) = self.connection.as_mut().map_or(Some(sent), |connection| connection.on_reply(sent)) {
+        if let Some(request) =
+            self.connection.as_mut().map_or(Some(sent), |connection| connection.on_reply(now.monotonic, sent, &reply))
+        {
             self.handle(now, Input::Reply { request, reply });
         }
+        self.drained = false;
     }
 
     pub fn on_failure(&mut self, now: LocalTime, request: LockRequestId, failure: Failure) {

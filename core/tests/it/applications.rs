@@ -103,9 +103,9 @@ fn each_dead_node_costs_a_redisson_red_lock_six_seconds() {
         results(&on_nodes(nodes, &format!("kind = 'redisson-red-lock'\nwait = '{wait}'")), ALONE, &faults.join(","))
     };
     assert_eq!(with(3, "3s", &[1]), "A TimedOut 7000");
-    assert_eq!(with(3, "20s", &[1]), "A acquired 7000, A released 8000");
+    assert_eq!(with(3, "20s", &[1]), "A acquired 7000, A released 14000");
     assert_eq!(with(5, "for-ever", &[1, 2]), "");
-    assert_eq!(with(5, "for-ever", &[4, 5]), "A acquired 7000, A released 8000");
+    assert_eq!(with(5, "for-ever", &[4, 5]), "A acquired 7000, A released 14000");
 }
 
 #[test]

@@ -45,6 +45,14 @@ fn assert_unsupported(scenario: &Scenario, lock: &LockSpec, expected: &str) {
 }
 
 #[test]
+fn a_selected_lock_that_ignores_the_token_setting_is_rejected() {
+    let text = "title = 't'\nlock = { kind = 'v4', token = 'fixed' }\nclient = [{ name = 'A', work = '1s' }]";
+    for lock in ["redisson", "redisson-multi"] {
+        assert_unsupported(&support::scenario("token", text), locks::find(lock).unwrap(), "`token`");
+    }
+}
+
+#[test]
 fn script_cannot_hide_an_unsupported_feature() {
     for (script, expected) in [
         ("return redis.call('SCAN', 0)", "SCAN 0"),
@@ -165,5 +173,14 @@ fn comments_and_names_are_not_taken_for_commands() {
         (r"local text = '\'--' redis.call('pexpireat', KEYS[1], 1)", true),
     ] {
         assert_eq!(reads_time(lock_with_script(script)), expected, "{script}");
+    }
+}
+
+#[test]
+fn a_ttl_in_place_of_a_unix_time_is_rejected() {
+    for command in ["SET {key} {token} PXAT {ttl_ms}", "EXPIREAT {key} {ttl_s}"] {
+        let definition = format!("acquire:\n    {command}\nrelease:\n    DEL {{key}}\n");
+        let errors = LockSpec::from_definition("mine", &definition).map(drop).expect_err(command);
+        assert!(errors[0].message().english().contains("Unix time"), "{errors:?}");
     }
 }

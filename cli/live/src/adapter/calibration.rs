@@ -1,4 +1,4 @@
-//! Learns from three short runs how a program stores its lock, and whether it issues fencing tokens.
+//! Learns from four short runs how a program stores and renews its lock, and whether it issues fencing tokens.
 
 use std::thread;
 
@@ -9,11 +9,13 @@ use locklab_core::scenario::Scenario;
 use locklab_core::sim::Plan;
 use locklab_core::time::{Span, Time};
 
+use super::watchdog::Watchdog;
 use crate::error::{AdapterProblem, LiveError};
 
 const LIMIT_SECONDS: u64 = 4;
-const HOLDER: &str = "title = 'calibration'\n[lock]\nkind = 'token-lua'\nttl = '2s'\nwait = '4s'\n\
-    [[client]]\nname = 'A'\nwork = '500ms'\n";
+const LOCK: &str = "title = 'calibration'\n[lock]\nkind = 'token-lua'\nttl = '2s'\nwait = '4s'\n";
+const HOLDER: &str = "[[client]]\nname = 'A'\nwork = '500ms'\n";
+const LONG_HOLDER: &str = "[[client]]\nname = 'A'\nwork = '1900ms'\n";
 const WAITER: &str = "[[client]]\nname = 'B'\nstarts = '200ms'\nwork = '200ms'\nwhen_refused = 'retry'\n";
 const CRASH: &str = "[[fault]]\ncrash = 'A'\nat = 'A.acquired + 100ms'\n";
 
@@ -23,31 +25,35 @@ pub struct Calibration {
     /// The holder rule, or the reason why there is none.
     rule: Result<HolderRule, Text>,
     pub issues_fencing_tokens: bool,
+    pub watchdog: Watchdog,
 }
 
 impl Calibration {
-    /// The calibration of the calibration runs themselves.
-    pub const NONE: Calibration = Calibration { rule: Ok(HolderRule::NoHolder), issues_fencing_tokens: false };
+    /// Returns the calibration of the calibration runs themselves.
+    pub fn none() -> Calibration {
+        Calibration { rule: Ok(HolderRule::NoHolder), issues_fencing_tokens: false, watchdog: Watchdog::default() }
+    }
 
-    /// Runs a lone client, a handover and a takeover after a crash, with the key and the servers of `scenario`.
+    /// Runs a lone client, a handover, a takeover after a crash and long work, with the key and servers of `scenario`.
     pub fn measure(
         scenario: &Scenario,
         run: impl Fn(&Scenario) -> Result<(Trial, String), LiveError> + Sync,
     ) -> Result<Calibration, LiveError> {
-        let trial = |parts: usize| {
-            let text = [HOLDER, WAITER, CRASH][..parts].concat();
+        let trial = |parts: &[&str]| {
+            let text = LOCK.to_owned() + &parts.concat();
             let mut trial = Scenario::parse("calibration", &text).expect("the calibration scenarios are valid");
             trial.lock.keys.clone_from(&scenario.lock.keys);
             trial.servers.topology.clone_from(&scenario.servers.topology);
             trial.until = Some(Time::START + Span::from_secs(LIMIT_SECONDS));
             let (trial, log) = run(&trial)?;
-            match unanswered_call(&trial).filter(|_| parts == 1) {
+            match unanswered_call(&trial).filter(|_| parts == [HOLDER]) {
                 Some(call) => Err(LiveError::Adapter { problem: AdapterProblem::NoAnswer(call, LIMIT_SECONDS), log }),
                 None => Ok(trial),
             }
         };
         let trials = thread::scope(|scope| {
-            let threads = [1, 2, 3].map(|parts| scope.spawn(move || trial(parts)));
+            let runs: [&[&str]; 4] = [&[HOLDER], &[HOLDER, WAITER], &[HOLDER, WAITER, CRASH], &[LONG_HOLDER]];
+            let threads = runs.map(|parts| scope.spawn(move || trial(parts)));
             threads
                 .into_iter()
                 .map(|thread| thread.join().expect("a calibration run panicked"))
@@ -55,7 +61,8 @@ impl Calibration {
         })?;
         let issues_fencing_tokens =
             lock_events(&trials[0]).any(|event| matches!(event, LockEvent::Acquired { token: Some(_), .. }));
-        Ok(Calibration { rule: infer_holder_rule(&trials), issues_fencing_tokens })
+        let watchdog = Watchdog::learn(&trials[3].history);
+        Ok(Calibration { rule: infer_holder_rule(&trials[..3]), issues_fencing_tokens, watchdog })
     }
 
     /// Makes a plan track the program's holders, or marks them as unknown.

@@ -18,6 +18,7 @@ use super::client::AdapterClient;
 use super::lock::AdapterLock;
 use super::process::AdapterProcess;
 use super::protocol::{self, Answer, Message};
+use super::watchdog::Watchdog;
 use crate::clock::adjustable_clock;
 use crate::clock::shim::ServerClock;
 use crate::clock::source::ClockSource;
@@ -48,6 +49,7 @@ pub struct AdapterGroup {
     command: String,
     plan: Arc<Plan>,
     servers: Vec<RedisEndpoint>,
+    watchdog: Watchdog,
     clients: Vec<Option<AdapterClient>>,
     /// Waiting for a killed process to disappear would stall the run, so that is left until its end.
     killed: Vec<(usize, AdapterClient)>,
@@ -58,10 +60,20 @@ pub struct AdapterGroup {
 }
 
 impl AdapterGroup {
-    pub fn new(command: &str, plan: Arc<Plan>, servers: Vec<RedisEndpoint>) -> AdapterGroup {
+    pub fn new(command: &str, plan: Arc<Plan>, servers: Vec<RedisEndpoint>, watchdog: Watchdog) -> AdapterGroup {
         let clients = plan.clients.iter().map(|_| None).collect();
         let (killed, skewed_clocks, record) = Default::default();
-        AdapterGroup { command: command.to_owned(), plan, servers, clients, killed, skewed_clocks, due: None, record }
+        AdapterGroup {
+            command: command.to_owned(),
+            plan,
+            servers,
+            watchdog,
+            clients,
+            killed,
+            skewed_clocks,
+            due: None,
+            record,
+        }
     }
 
     pub fn client(&mut self, client: ClientId) -> Option<&mut AdapterClient> {
@@ -95,7 +107,7 @@ impl AdapterGroup {
             self.skewed_clocks.push((index, clock));
         }
         let process = AdapterProcess::start(&self.command, environment, supervisor)?;
-        let lock = AdapterLock::new(params.key.clone(), params.ttl);
+        let lock = AdapterLock::new(params.key.clone(), params.ttl, self.watchdog.clone());
         let worker = Worker::new(client.worker.clone(), vec![lock.clone(); client.worker.locks.len()], holds);
         self.clients[index] = Some(AdapterClient::new(process, lock, worker));
         Ok(())

@@ -11,6 +11,7 @@ use locklab_core::time::{LocalTime, Span};
 use locklab_core::wire::Command;
 
 use super::protocol::{self, Answer, Message};
+use super::watchdog::Watchdog;
 
 /// The `wait_ms` that stands for an unlimited wait.
 const LONGEST_WAIT: Span = Span::from_secs(3_600);
@@ -23,6 +24,7 @@ pub struct AdapterLock(Rc<RefCell<Calls>>);
 struct Calls {
     name: Arc<str>,
     ttl: Span,
+    watchdog: Watchdog,
     /// The request that has yet to be written.
     request: Option<String>,
     /// The call in progress.
@@ -39,8 +41,8 @@ struct Calls {
 }
 
 impl AdapterLock {
-    pub fn new(name: Arc<str>, ttl: Span) -> AdapterLock {
-        AdapterLock(Rc::new(RefCell::new(Calls { name, ttl, ..Calls::default() })))
+    pub fn new(name: Arc<str>, ttl: Span, watchdog: Watchdog) -> AdapterLock {
+        AdapterLock(Rc::new(RefCell::new(Calls { name, ttl, watchdog, ..Calls::default() })))
     }
 
     /// Returns the request to send to the adapter, if the worker has made a call.
@@ -70,7 +72,7 @@ impl AdapterLock {
     /// Returns the purpose of a command that has just arrived at an address.
     ///
     /// That is normally the call in progress, or renewal while the lock is held. But a library can return before it
-    /// has reached every node, and its watchdog can overlap the release.
+    /// has reached every node, and its watchdog can overlap or outlive the release.
     pub fn phase_of(&self, command: &Arc<Command>, address: usize) -> Phase {
         let calls = &mut *self.0.borrow_mut();
         let current = if calls.is_held { Phase::Renew } else { calls.latest.unwrap_or(Phase::Acquire) };
@@ -84,6 +86,7 @@ impl AdapterLock {
             }
             // A plain read or a transaction's frame can be part of both a renewal and a release.
             Some((Phase::Renew, _)) if calls.pending.is_none() || command.args().len() > 2 => Phase::Renew,
+            _ if current == Phase::Release && calls.watchdog.sends(command) => Phase::Renew,
             _ => current,
         };
         let known = calls.commands.entry(command.clone()).or_insert((phase, BTreeSet::new()));

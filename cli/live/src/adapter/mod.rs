@@ -14,6 +14,7 @@ mod lock;
 mod plan;
 mod process;
 mod protocol;
+mod watchdog;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -34,6 +35,7 @@ use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use self::calibration::Calibration;
 use self::gate::StartGate;
 use self::group::AdapterGroup;
+use self::watchdog::Watchdog;
 use crate::client::Setup;
 use crate::clock::source::Clock;
 use crate::driver::context::LiveContext;
@@ -90,7 +92,7 @@ impl Adapter {
     pub fn run_scenario(&self, scenario: &Scenario, scale: u32, choices: &Choices) -> Result<ProgramRun, LiveError> {
         let mut scenario = scenario.clone();
         Transform { scale, prefix: None, merges_nodes: false }.apply(&mut scenario);
-        plan::plan(&scenario, &Calibration::NONE)?;
+        plan::plan(&scenario, &Calibration::none())?;
         let (Trial { mut history, .. }, log) = self.run_on_time(&scenario, &self.calibration(&scenario)?, choices)?;
         if let Environment::Servers { clock, .. } = &mut history.header.environment {
             *clock = Clock::Wall { scale };
@@ -105,7 +107,7 @@ impl Adapter {
         if let Some(calibration) = known.get(&layout) {
             return Ok(calibration.clone());
         }
-        let run = |trial: &Scenario| self.run_on_time(trial, &Calibration::NONE, &Choices::defaults());
+        let run = |trial: &Scenario| self.run_on_time(trial, &Calibration::none(), &Choices::defaults());
         let calibration = Calibration::measure(scenario, run).inspect_err(|error| self.remember(error))?;
         Ok(known.entry(layout).or_insert(calibration).clone())
     }
@@ -118,10 +120,10 @@ impl Adapter {
         choices: &Choices,
     ) -> Result<(Trial, String), LiveError> {
         let plan = Arc::new(plan::plan(scenario, calibration)?);
-        let mut result = self.attempt(&plan, choices);
+        let mut result = self.attempt(&plan, &calibration.watchdog, choices);
         for _ in 1..MAX_ATTEMPTS {
             if result.as_ref().is_err_and(may_be_transient) {
-                result = self.attempt(&plan, choices);
+                result = self.attempt(&plan, &calibration.watchdog, choices);
             }
         }
         result.inspect_err(|error| self.remember(error))
@@ -133,10 +135,10 @@ impl Adapter {
         }
     }
 
-    fn attempt(&self, plan: &Arc<Plan>, choices: &Choices) -> Result<(Trial, String), LiveError> {
+    fn attempt(&self, plan: &Arc<Plan>, watchdog: &Watchdog, choices: &Choices) -> Result<(Trial, String), LiveError> {
         let (backend, servers) = self.gate.pass(|| {
             // The runs that are waiting at the gate must not each sit out the same timeout.
-            self.failure().cloned().map_or_else(|| self.start(plan), Err).inspect_err(|error| {
+            self.failure().cloned().map_or_else(|| self.start(plan, watchdog), Err).inspect_err(|error| {
                 if !may_be_transient(error) {
                     self.remember(error);
                 }
@@ -144,7 +146,8 @@ impl Adapter {
         })?;
         let max_lag = backend.context.clock.max_lag();
         let record = backend.context.adapters.as_ref().expect("the run has adapters").record.clone();
-        let mut history = run_with(plan.clone(), backend, choices.clone())?.history;
+        let mut history =
+            run_with(plan.clone(), backend, choices.clone()).map_err(|error| name_faulty_run(error, plan))?.history;
         let tolerance_ms = plan.params[0].ttl.as_millis() / LAG_DIVISOR;
         if let Some(lag_ms) = max_lag.exceeding(Duration::from_millis(tolerance_ms)) {
             return Err(LiveError::Late { lag_ms, tolerance_ms });
@@ -155,7 +158,7 @@ impl Adapter {
     }
 
     /// Starts the servers and the warmed-up adapters. Also returns the servers' version.
-    fn start(&self, plan: &Arc<Plan>) -> Result<(RedisBackend, String), LiveError> {
+    fn start(&self, plan: &Arc<Plan>, watchdog: &Watchdog) -> Result<(RedisBackend, String), LiveError> {
         let locklab = current_executable()?;
         let mut supervisor = Supervisor::start(&locklab)?;
         let ServerGroup { mut nodes, clock_source, version, .. } =
@@ -167,9 +170,14 @@ impl Adapter {
             Transform { scale: 1, prefix: None, merges_nodes: false },
         );
         let mut context = LiveContext::new(plan, locklab, setup, clock_source, supervisor)?;
-        let mut group =
-            AdapterGroup::new(&self.command, plan.clone(), nodes.iter().map(|node| node.endpoint().clone()).collect());
+        let servers = nodes.iter().map(|node| node.endpoint().clone()).collect();
+        let mut group = AdapterGroup::new(&self.command, plan.clone(), servers, watchdog.clone());
         let masters = &mut nodes[..plan.params[0].nodes.len()];
+        for node in masters.iter_mut() {
+            for source in watchdog.scripts() {
+                node.command(&["SCRIPT", "LOAD", source])?;
+            }
+        }
         for index in 0..plan.clients.len() {
             group.start(index, 0, &context.clients[index], &mut context.supervisor)?;
             group.await_ready(index, &mut context.clients)?;
@@ -193,6 +201,17 @@ impl Program for Adapter {
             LiveError::Late { .. } => TrialError::Inconclusive(error.message()),
             _ => TrialError::Fatal(api::Error::Invalid { message: error.message(), hint: error.hint() }),
         })
+    }
+}
+
+/// Adds the scenario's name to an exit that its fault may have caused.
+fn name_faulty_run(error: LiveError, plan: &Plan) -> LiveError {
+    match error {
+        LiveError::Adapter { problem: AdapterProblem::Exited(status), log } if !plan.faults.is_empty() => {
+            let problem = AdapterProblem::ExitedUnderFault(status, plan.header.scenario.to_string());
+            LiveError::Adapter { problem, log }
+        }
+        other => other,
     }
 }
 

@@ -191,7 +191,7 @@ pub fn run(
         }?;
         match attempt {
             AttemptResult::Lagged { millis } => lag_ms = millis,
-            AttemptResult::Completed(run) => return unsupported::check(request, &choices, &run.history).map(|()| *run),
+            AttemptResult::Completed(run) => return unsupported::check_history(&run.history).map(|()| *run),
         }
     }
     Err(LiveError::Overloaded { lag_ms, tolerance_ms, is_scaled: scale > 1, supports_virtual_clock })
@@ -246,6 +246,7 @@ fn run_on_redis(
             (nodes, ClockSource::wall(), version)
         }
     };
+    unsupported::check_before_run(request, options, &spec.choices, &servers)?;
     let setup = Setup::new(&request.scenario.name, request.source, request.lock, spec.transform.clone());
     let max_lag = clock_source.max_lag();
     let context = LiveContext::new(&plan, program, setup, clock_source, supervisor)?;

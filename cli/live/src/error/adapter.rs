@@ -8,6 +8,8 @@ use locklab_core::tr;
 pub enum AdapterProblem {
     /// It exited with this status.
     Exited(String),
+    /// It exited with this status during the scenario with this name, which injects a fault.
+    ExitedUnderFault(String, String),
     /// It did not print `ready` within this many seconds.
     NotReady(u64),
     /// It did not answer this operation on a free lock within this many seconds.
@@ -27,6 +29,12 @@ impl AdapterProblem {
     pub(super) fn message(&self, log: &str) -> Text {
         let problem = match self {
             Self::Exited(status) => tr!("the adapter exited ({status})", "适配器已退出（{status}）", status),
+            Self::ExitedUnderFault(status, run) => tr!(
+                "the adapter exited ({status}) during {run}, in which Locklab injects a fault",
+                "适配器在 {run} 期间退出（{status}），Locklab 在这次运行中会注入故障",
+                status,
+                run
+            ),
             Self::NotReady(seconds) => {
                 tr!("the adapter was not ready after {seconds} s", "适配器在 {seconds} 秒后仍未就绪", seconds)
             }
@@ -70,6 +78,10 @@ impl AdapterProblem {
             Self::Exited(_) => tr!(
                 "check the command; it must stay in the foreground and answer an exception with {{\"error\":\"...\"}}",
                 "请检查命令；它必须在前台持续运行，并用 {{\"error\":\"...\"}} 应答异常"
+            ),
+            Self::ExitedUnderFault(..) => tr!(
+                "answer an exception with {{\"error\":\"...\"}}. If it came from the lock's own timer or thread, the same fault would crash your application; add a global exception handler to review the rest",
+                "请用 {{\"error\":\"...\"}} 应答异常。如果异常来自锁自己的定时器或线程，同样的故障也会使你的应用崩溃；可添加全局异常处理后继续评审"
             ),
             Self::NotReady(_) => tr!(
                 "print the line {{\"ready\":true}} and flush stdout; compile and install beforehand",

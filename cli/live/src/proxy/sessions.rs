@@ -75,7 +75,9 @@ impl Sessions {
             while session.queue.len() < MAX_PIPELINE
                 && let Some(command) = proxy.links[link].try_read_command(id)
             {
-                let command = Arc::new(command);
+                // Only database 0 is observed.
+                let command =
+                    Arc::new(if command.name() == "SELECT" { Command::new(["SELECT", "0"]) } else { command });
                 session.queue.push_back((command.clone(), phase_of(&command, link)));
             }
             // A command that was sent just before a close, or to a dead server, still appears in the history.

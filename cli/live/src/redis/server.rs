@@ -15,7 +15,7 @@ use super::connection::RedisConnection;
 use super::endpoint::RedisEndpoint;
 use crate::clock::shim::ServerClock;
 use crate::deadline::IO_TIMEOUT;
-use crate::error::{Incompatibility, LiveError, SystemOperation};
+use crate::error::{Incompatibility, LiveError};
 use crate::process::ports::free_port;
 use crate::process::server::{ServerProcess, find_on_path};
 
@@ -23,6 +23,7 @@ use crate::process::server::{ServerProcess, find_on_path};
 #[derive(Clone, Debug)]
 pub struct RedisProgram {
     path: PathBuf,
+    version: String,
 }
 
 impl RedisProgram {
@@ -30,19 +31,24 @@ impl RedisProgram {
     pub fn find() -> Result<RedisProgram, LiveError> {
         let path = ["redis-server", "valkey-server", "redis-check-rdb"].into_iter().find_map(find_on_path);
         let missing = LiveError::NotInstalled { server: "redis-server", packages: "redis-server" };
-        Ok(RedisProgram { path: path.ok_or(missing)? })
+        path.and_then(RedisProgram::inspect).ok_or(missing)
     }
 
     /// Uses `binary`, a path or a name on `PATH`, if it is given. Fails if it is not a Redis or Valkey server.
     pub fn select(binary: Option<&Path>) -> Result<RedisProgram, LiveError> {
         let Some(binary) = binary else { return RedisProgram::find() };
         let on_path = binary.to_str().filter(|name| !name.contains('/')).and_then(find_on_path);
-        let program = on_path.or_else(|| std::path::absolute(binary).ok()).map(|path| RedisProgram { path });
-        let is_server = |program: &RedisProgram| {
-            let output = program.command().arg("--version").output();
-            output.is_ok_and(|output| String::from_utf8_lossy(&output.stdout).contains(" v="))
-        };
-        program.filter(is_server).ok_or_else(|| LiveError::NotAServer(binary.display().to_string()))
+        let program = on_path.or_else(|| std::path::absolute(binary).ok()).and_then(RedisProgram::inspect);
+        program.ok_or_else(|| LiveError::NotAServer(binary.display().to_string()))
+    }
+
+    /// Returns `None` unless the binary prints a version like `Redis server v=7.0.15 sha=00000000:0 ...`.
+    fn inspect(path: PathBuf) -> Option<RedisProgram> {
+        let program = RedisProgram { path, version: String::new() };
+        let text = String::from_utf8(program.command().arg("--version").output().ok()?.stdout).ok()?;
+        let name = text.split_whitespace().next()?.to_lowercase();
+        let number = text.split_whitespace().find_map(|word| word.strip_prefix("v="))?;
+        Some(RedisProgram { version: format!("{name} {number}"), ..program })
     }
 
     pub fn path(&self) -> &Path {
@@ -50,17 +56,8 @@ impl RedisProgram {
     }
 
     /// Returns the name and version, such as `redis 7.0.15`.
-    pub fn version(&self) -> Result<String, LiveError> {
-        let output = self
-            .command()
-            .arg("--version")
-            .output()
-            .map_err(LiveError::system(SystemOperation::Spawn("redis-server")))?;
-        let text = String::from_utf8_lossy(&output.stdout).into_owned();
-        // The output looks like `Redis server v=7.0.15 sha=00000000:0 ...`.
-        let name = text.split_whitespace().next().unwrap_or("redis").to_lowercase();
-        let number = text.split_whitespace().find_map(|word| word.strip_prefix("v=")).unwrap_or("(unknown version)");
-        Ok(format!("{name} {number}"))
+    pub fn version(&self) -> &str {
+        &self.version
     }
 
     /// The binary selects its mode from `argv[0]`.
@@ -178,7 +175,7 @@ impl RedisServer {
         }
         // Redis 6 has no such option, and needs no adjustment.
         let is_frozen = self.clock.as_ref().is_some_and(ServerClock::is_frozen);
-        let version = if is_frozen { Version::parse(&self.program.version()?) } else { None };
+        let version = if is_frozen { Version::parse(self.program.version()) } else { None };
         if version.is_some() {
             command.args(["--enable-debug-command", "local"]);
         }

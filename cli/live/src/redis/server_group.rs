@@ -65,7 +65,7 @@ impl ServerGroup {
                 node.command(&["CONFIG", "SET", "maxmemory", "1"])?;
             }
         }
-        Ok(ServerGroup { nodes, deployment, clock_source, version: redis.version()? })
+        Ok(ServerGroup { nodes, deployment, clock_source, version: redis.version().to_owned() })
     }
 }
 
@@ -92,7 +92,9 @@ fn start_nodes(
         if let Some(clock) = clock.as_ref().filter(|_| plan.replication.is_cluster()) {
             clock.set_offset(-CLUSTER_HEAD_START);
         }
-        let args = deployment.map_or(Ok(Vec::new()), |deployment| deployment.configure(dir, id))?;
+        let mut args = deployment.map_or(Ok(Vec::new()), |deployment| deployment.configure(dir, id))?;
+        // Only database 0 is observed, so a lock must not be able to select another.
+        args.extend(["--databases", "1"].map(String::from));
         Node::local(RedisServer::start(redis, dir.join(&name), persistence, args, clock)?, clock_source)
     });
     servers.collect()

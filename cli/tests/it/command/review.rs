@@ -15,9 +15,13 @@ fn review(args: &[&str]) -> (Option<i32>, ReviewReport) {
 
 /// Reviews a copy of a built-in definition with another key, so that nothing about it is known in advance.
 fn review_copy(lock: &str) -> (Option<i32>, ReviewReport) {
+    review_definition(&locks::find(lock).unwrap().source.replace(" {key}", " room:{key}"))
+}
+
+fn review_definition(definition: &str) -> (Option<i32>, ReviewReport) {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("ours.lock");
-    fs::write(&file, locks::find(lock).unwrap().source.replace(" {key}", " room:{key}")).unwrap();
+    fs::write(&file, definition).unwrap();
     review(&[file.to_str().unwrap()])
 }
 
@@ -43,6 +47,56 @@ fn sound_locks_have_only_inherent_limits() {
         let limits = ids(&report, FindingClass::Inherent);
         assert!(limits.contains(&"pause") && limits.contains(&"failover"), "{lock}: {limits:?}");
     }
+}
+
+#[test]
+fn one_mistake_gives_one_defect() {
+    let v4 = &locks::find("v4").unwrap().source;
+    let renewing = |line| format!("renew every {{ttl}}/3:\n    {line}\n{v4}");
+    for (definition, defect) in [
+        (renewing("PEXPIRE {key} {ttl_ms} -> 1: next, 0: lost"), "no-owner-check"),
+        (renewing("SET {key} {token} XX PX {ttl_ms} -> OK: next, nil: lost"), "no-owner-check"),
+        (format!("renew on request:\n    PEXPIRE {{key}} {{ttl_ms}} -> 1: next, 0: lost\n{v4}"), "no-owner-check"),
+        (v4.replace("PX {ttl_ms}", "PXAT {until_ms}"), "client-clock"),
+        (v4.replace("nil: retry", "nil: retry, error: next"), "success-without-lease"),
+    ] {
+        assert_eq!(ids(&review_definition(&definition).1, FindingClass::Defect), [defect], "{definition}");
+    }
+}
+
+#[test]
+fn summary_does_not_credit_a_lock_with_what_is_broken() {
+    let acquire = "acquire:\n SET {key} {token} NX PX {ttl_ms} -> OK: ";
+    let review = |rest| review_definition(&format!("{acquire}{rest}\nrelease:\n DEL {{key}}\n")).1;
+    assert!(!review("done, nil: next\n PEXPIRE {key} {ttl_ms} -> *: retry").thresholds.unwrap().renews);
+    assert_eq!(review("next, nil: retry\n fence = EXISTS {key}").fencing, Fencing::Unreliable);
+}
+
+#[test]
+fn what_a_fault_does_to_any_lock_is_not_a_defect() {
+    for (lock, trial) in [
+        ("redisson", "release-1/failover"),
+        ("redisson-fair", "acquire-1/reset-reply"),
+        ("redisson-multi", "acquire-1/pause"),
+        ("redisson-red-lock", "wait-2@node-1/restart"),
+        ("zookeeper", "release-1"),
+    ] {
+        let (code, report) = review(&[lock, "--only", trial]);
+        assert_eq!((code, ids(&report, FindingClass::Defect)), (Some(0), vec![]), "{lock}");
+    }
+}
+
+#[test]
+fn waiter_must_not_wait_for_a_silent_node() {
+    for (lock, code) in [("redlock", 0), ("redsync", 1)] {
+        assert_eq!(review(&[lock, "--ttl", "2s", "--only", "silent-to-waiter"]).0, Some(code), "{lock}");
+    }
+}
+
+#[test]
+fn pause_after_a_script_cache_miss_is_still_a_pause() {
+    let (_, report) = review(&["python-redis-lock-auto", "--only", "renew-1/pause"]);
+    assert_eq!(ids(&report, FindingClass::Inherent), ["pause"]);
 }
 
 #[test]
@@ -74,7 +128,7 @@ fn waiter_that_sleeps_through_an_expiry_is_a_defect() {
         release:\n DEL {key}\n LPUSH {key}:wake 1\n";
     fs::write(&file, definition).unwrap();
     let (_, report) = review(&[file.to_str().unwrap(), "--only", "holding/kill"]);
-    assert_eq!(ids(&report, FindingClass::Defect), ["no-timeout"]);
+    assert_eq!(ids(&report, FindingClass::Defect), ["missed-wakeup"]);
 }
 
 #[test]
@@ -117,6 +171,7 @@ fn invalid_options_are_rejected() {
         (&["redlok"][..], "redlock"),
         (&["v3", "--ttl", "1500ms"], "seconds"),
         (&["v4", "--ttl", "1ms"], "--ttl is out of range"),
+        (&["v4", "--set", "lock.ttl=3s"], "use --ttl"),
         (&["v4", "--nodes", "3"], "only one node"),
         (&["etcd", "--replicas", "1"], "only to Redis"),
         (&["v4", "--only", "pauze"], "late-reply"),

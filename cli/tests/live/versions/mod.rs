@@ -61,6 +61,20 @@ fn a_command_that_the_server_lacks_gives_no_verdict() {
 }
 
 #[test]
+fn a_script_cannot_hide_an_unknown_command_from_a_live_run() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("ours.lock");
+    // The model lacks all three, but the server has the last.
+    for (call, is_rejected) in [("'UNLNK', KEYS[1]", true), ("'SET', KEYS[1], 1, 'XN'", true), ("'SCAN', 0", false)] {
+        let acquire = "acquire:\n  SET {key} {token} NX PX {ttl_ms} -> OK: next, nil: retry\n";
+        fs::write(&file, format!("{acquire}release:\n  EVAL @free 1 {{key}}\nscript free:\n  redis.pcall({call})\n"))
+            .unwrap();
+        let output = locklab(&["run", GC_PAUSE, "--lock", file.to_str().unwrap(), "--live"]);
+        assert_eq!(output.code == Some(2), is_rejected, "{call}: {}{}", output.stdout, output.stderr);
+    }
+}
+
+#[test]
 fn a_binary_that_is_not_a_server_is_rejected() {
     for binary in ["no-such-server", "/bin/true", "./README.md"] {
         let output = locklab(&["run", GC_PAUSE, "--server-binary", binary]);

@@ -78,6 +78,11 @@ impl Candidate<'_> {
         Repeats { seen: seen.count() as u32, runs: runs().count() as u32 }
     }
 
+    pub fn corrupts_data(&self) -> bool {
+        let corrupting = self.witness.run.report.corrupting_properties(&self.witness.run.history);
+        self.observation.properties.iter().any(|property| corrupting.contains(property))
+    }
+
     /// Returns whether most runs of a repeated trial showed the cause.
     pub fn is_confirmed(&self) -> bool {
         self.repeats().seen as usize * 2 > RUNS

@@ -98,6 +98,13 @@ fn code_block(syntax: &str, content: &str) -> String {
     if content.is_empty() { String::new() } else { format!("\n{fence}{syntax}\n{}\n{fence}\n", content.trim_end()) }
 }
 
+/// Escapes everything outside code spans. Backticks that do not form plain pairs are escaped too.
 fn escape_markdown(text: &str) -> String {
-    text.replace('\\', "\\\\").replace('*', "\\*").replace('<', "\\<").replace("](", "]\\(").replace('\n', " ")
+    let text = text.replace('\n', " ");
+    let escape = |text: &str| text.replace('\\', "\\\\").replace('*', "\\*").replace('<', "\\<").replace("](", "]\\(");
+    if text.matches('`').count() % 2 == 1 || text.contains("``") {
+        return escape(&text).replace('`', "\\`");
+    }
+    let parts = text.split('`').zip([false, true].into_iter().cycle());
+    parts.map(|(part, is_code)| if is_code { format!("`{part}`") } else { escape(part) }).collect()
 }

@@ -11,6 +11,7 @@ use super::{
     TrialReport, TrialStatus, messages,
 };
 use crate::check::{Property, RunVerdict};
+use crate::explain::CauseKind;
 use crate::history::{ClientEvent, EventKind, History, LockEvent};
 use crate::i18n::Text;
 
@@ -18,6 +19,12 @@ impl ReviewJob {
     pub(super) fn assemble(&self) -> ReviewReport {
         let (mut notes, mut incomplete) = (Vec::new(), self.gaps());
         let findings = self.findings(&mut notes, &mut incomplete);
+        if self.entries[1]
+            .witnesses()
+            .any(|contended| contended.run.report.verdict(Property::MutualExclusion).is_violated())
+        {
+            notes.insert(0, messages::no_exclusion());
+        }
         let is_unused = |id: &&String| findings.iter().all(|finding| finding.id != **id);
         notes.extend(self.request.accepted.iter().filter(is_unused).map(|id| messages::unused_acceptance(id)));
         if !self.request.only.is_empty() {
@@ -42,6 +49,7 @@ impl ReviewJob {
             incomplete,
             thresholds: self.baseline().and_then(|baseline| Thresholds::measure(&baseline, crash)),
             fencing: match self.entries.iter().flat_map(Entry::witnesses).any(is_corrupted) {
+                _ if findings.iter().any(|finding| finding.id == CauseKind::TokenOrder.id()) => Fencing::Unreliable,
                 _ if header.is_some_and(|header| header.guarantees.fencing) => Fencing::Provided,
                 true => Fencing::Needed,
                 false => Fencing::NotShown,
@@ -62,7 +70,7 @@ impl ReviewJob {
                 continue;
             }
             match group.iter().find(|candidate| self.runner.is_simulated() || candidate.is_confirmed()) {
-                Some(candidate) => findings.push(self.finding(candidate)),
+                Some(candidate) => findings.push(self.finding(candidate, &group)),
                 None if first.observation.class == FindingClass::Defect => {
                     let note = messages::unconfirmed(&first.observation.title, &first.entry.trial.id, first.repeats());
                     let is_dismissed = first.entry.runs.iter().all(Result::is_ok);
@@ -76,9 +84,8 @@ impl ReviewJob {
         findings
     }
 
-    fn finding(&self, candidate: &Candidate<'_>) -> Finding {
+    fn finding(&self, candidate: &Candidate<'_>, group: &[Candidate<'_>]) -> Finding {
         let Candidate { entry, witness, observation, .. } = candidate;
-        let corrupting = witness.run.report.corrupting_properties(&witness.run.history);
         Finding {
             id: observation.id.to_owned(),
             class: observation.class,
@@ -87,7 +94,7 @@ impl ReviewJob {
             cause: observation.cause.clone(),
             fix: observation.fix.clone(),
             properties: observation.properties.clone(),
-            corrupts_data: observation.properties.iter().any(|property| corrupting.contains(property)),
+            corrupts_data: group.iter().any(Candidate::corrupts_data),
             trial: entry.trial.id.clone(),
             repeats: (!self.runner.is_simulated()).then(|| candidate.repeats()),
             reproduce: self.request.command(&entry.trial.id),

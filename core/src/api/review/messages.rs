@@ -103,8 +103,18 @@ impl ReviewReport {
             "Several faults in one run, more than two clients, reentrant and shared locking, server clock jumps, eviction, Sentinel and Cluster.",
             "一次运行中的多个故障、两个以上的客户端、重入锁与共享锁、服务器时钟跳变、键淘汰、Sentinel 和 Cluster。"
         ));
+        if self.settings.nodes == 2 {
+            items.push(tr!(
+                "A node that stays down: a majority of two needs both.",
+                "节点持续宕机：两个节点的多数派缺一不可。"
+            ));
+        }
         if self.settings.nodes > 2 {
             items.push(tr!("Faults on the nodes between the first and the last.", "首尾节点之外其他节点上的故障。"));
+            items.push(tr!(
+                "A restart while the holder has only a bare majority, which takes two faults. See the scenario redlock/restart-without-data.",
+                "持有者仅占最小多数时的节点重启（需要两个故障），参见场景 redlock/restart-without-data。"
+            ));
         }
         if self
             .trials
@@ -119,8 +129,8 @@ impl ReviewReport {
         }
         if self.environment != Environment::Simulator {
             items.push(tr!(
-                "Faults during a connection's handshake, and races between the program's own threads.",
-                "连接握手期间的故障，以及程序内部线程之间的竞争。"
+                "Extending the lease by hand, faults during a connection's handshake, and races between the program's own threads.",
+                "手动续期、连接握手期间的故障，以及程序内部线程之间的竞争。"
             ));
         }
         items
@@ -190,6 +200,10 @@ impl Fencing {
                 "This lock issues fencing tokens. The resource must check them, as it did in these trials.",
                 "这把锁会发放防护令牌。资源必须像这些试验中那样校验令牌。"
             ),
+            Fencing::Unreliable => tr!(
+                "This lock's fencing tokens do not always increase, so the resource cannot rely on them.",
+                "这把锁的防护令牌并不总是递增，资源不能依赖它们。"
+            ),
             Fencing::NotShown => tr!(
                 "This lock issues no fencing tokens. No trial showed that the resource needs them.",
                 "这把锁不发放防护令牌。没有试验表明资源需要防护令牌。"
@@ -202,8 +216,8 @@ impl Thresholds {
     fn pause(&self) -> Text {
         match self.longest_pause {
             Some(Span::ZERO) => tr!(
-                "The lease ends before the work does, even without a pause.",
-                "即使没有暂停，租约也会在工作结束前到期。"
+                "The lease survives no pause: the work alone uses it up.",
+                "租约无法承受任何暂停：工作本身就会耗尽租约。"
             ),
             Some(pause) => tr!("The lease survives a pause of up to {pause}.", "租约最多能承受 {pause}的暂停。", pause),
             None => {
@@ -284,6 +298,13 @@ pub(super) fn only(filters: &[String]) -> Text {
     tr!("This report covers only {filters}.", "本报告只涵盖 {filters}。", filters = Text::list(filters))
 }
 
+pub(super) fn no_exclusion() -> Text {
+    tr!(
+        "Even without a fault, two clients were in the critical section at the same time.",
+        "即使没有故障，也有两个客户端同时进入了临界区。"
+    )
+}
+
 pub(super) fn no_handover() -> Text {
     tr!(
         "Even without a fault, two competing clients did not both get the lock.",
@@ -332,6 +353,14 @@ pub(super) fn out_of_range(option: &str, value: Span, min: Span, max: Span) -> E
         "应为 {min}到 {max}",
         min,
         max
+    ))
+}
+
+pub(super) fn has_own_option(key: &str) -> Error {
+    Error::new(tr!("a review cannot change {key} with --set", "评审不能用 --set 修改 {key}", key)).hint(tr!(
+        "use --{key}",
+        "请使用 --{key}",
+        key
     ))
 }
 

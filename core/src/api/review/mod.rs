@@ -96,6 +96,9 @@ impl ReviewJob {
     fn plan(&mut self) {
         let Some(baseline) = self.baseline() else { return };
         let mut trials = sweep::sweep(self.settings, &baseline, self.runner.is_redis());
+        if self.runner.extends_by_hand() {
+            trials.extend(sweep::extensions(self.settings));
+        }
         if self.searches && self.runner.is_simulated() {
             trials.extend(sweep::searches(self.settings));
         }

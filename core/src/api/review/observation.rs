@@ -60,12 +60,12 @@ fn classify(trial: &Trial, history: &History, cause: &RootCause) -> Observation 
         _ if trial.kind == TrialKind::OwnWorkload => false,
         // The review itself chose this work time.
         CauseKind::LongWork => true,
-        // On a healthy network, this is a waiter that is never woken.
+        // On a healthy network, only the lock itself can keep a request waiting.
         CauseKind::NoTimeout => history.events.iter().any(withholds_messages),
-        // The reply raced the client's own timeout, so the client could not know that it had the lock.
+        // The reply was lost or raced the client's own timeout, so the client could not know that it had the lock.
         CauseKind::NoRollback => {
             trial.settings.nodes == 1
-                && history.events.iter().any(withholds_messages)
+                && (history.events.iter().any(withholds_messages) || !is_grant_received(history, cause))
                 && history.events.iter().any(is_acquire_error)
         }
         _ => cause.class == CauseClass::Inherent,
@@ -175,21 +175,32 @@ fn false_loss(trial: &Trial, history: &History) -> Option<Observation> {
     ))
 }
 
-/// With a healthy majority, a lone client must get the free lock within one TTL ("Distributed Locks with Redis",
+/// With a healthy majority, the last client must get the free lock within one TTL ("Distributed Locks with Redis",
 /// liveness property B and step 2 of the algorithm).
 fn blocked_by_one_node(trial: &Trial, history: &History) -> Option<Observation> {
-    let elapsed = |event: &Event| whole_millis(event.at.since(Time::START));
-    let has_failed = |event: &&Event| matches!(lock_event(event, ClientId(0)), Some(LockEvent::AcquireFailed { .. }));
-    let entered = history.events.iter().find(|event| entering(event).is_some());
-    let result = match (entered.map(elapsed), history.events.iter().find(has_failed).map(elapsed)) {
+    let client = ClientId(trial.clients.len() as u16 - 1);
+    let free_since = match client {
+        ClientId(0) => Time::START,
+        _ => history.events.iter().find(|event| lock_event(event, ClientId(0)) == Some(&LockEvent::Released))?.at,
+    };
+    let while_free = || history.events.iter().filter(|event| event.at >= free_since);
+    let elapsed = |event: &Event| whole_millis(event.at.since(free_since));
+    let has_failed = |event: &&Event| matches!(lock_event(event, client), Some(LockEvent::AcquireFailed { .. }));
+    let has_entered = |event: &&Event| entering(event) == Some(client);
+    // A client that does not wait has its answer before the lock is free.
+    if history.events.iter().any(|event| event.at < free_since && (has_failed(&event) || has_entered(&event))) {
+        return None;
+    }
+    let result = match (while_free().find(has_entered).map(elapsed), while_free().find(has_failed).map(elapsed)) {
         (Some(time), _) if time < trial.settings.ttl => return None,
         (Some(time), _) => tr!("took {time}, longer than the TTL", "耗时 {time}，超过了 TTL", time),
         (None, Some(time)) => tr!("failed after {time}", "在 {time}后失败", time),
         (None, None) => tr!("had not returned when the run ended", "直到运行结束仍未返回"),
     };
     let cause = tr!(
-        "The lock was free and {healthy} of {nodes} nodes were healthy, but A's acquire {result}.",
-        "锁处于空闲状态，{nodes} 个节点中有 {healthy} 个正常，但 A 的获取操作{result}。",
+        "The lock was free and {healthy} of {nodes} nodes were healthy, but {name}'s acquire {result}.",
+        "锁处于空闲状态，{nodes} 个节点中有 {healthy} 个正常，但 {name} 的获取操作{result}。",
+        name = name(history, client),
         healthy = u32::from(trial.settings.nodes - 1),
         nodes = u32::from(trial.settings.nodes),
         result
@@ -216,6 +227,13 @@ fn failed_node(cause: Text) -> Observation {
         "将连接错误计为少一票，并继续请求其他节点，不要等待重连。"
     );
     defect("failed-node-blocks-quorum", title, cause, fix)
+}
+
+/// Returns whether the client got the reply to the first command that `cause` cites.
+fn is_grant_received(history: &History, cause: &RootCause) -> bool {
+    let first = cause.commands.first().map(|position| &history.events[*position].kind);
+    let Some(&EventKind::Executed { client: Some(sender), request: Some(sent), .. }) = first else { return true };
+    history.events.iter().any(|event| matches!(event.kind, EventKind::Received { client, request, .. } if (client, request) == (sender, sent)))
 }
 
 fn is_acquire_error(event: &Event) -> bool {

@@ -67,7 +67,8 @@ pub(super) fn points(history: &History, operation: Operation, nodes: u8) -> Vec<
     let mut points = Vec::new();
     for (occurrence, (index, sent)) in (1..).zip(in_phase()) {
         let earlier: Vec<&Sent> = chosen.iter().copied().filter(|other| other.node == sent.node).collect();
-        let is_repeat = earlier.iter().any(|other| other.name == sent.name);
+        let follows_script_load = earlier.last().is_some_and(|previous| previous.name == "SCRIPT");
+        let is_repeat = !follows_script_load && earlier.iter().any(|other| other.name == sent.name);
         let is_outer = sent.node.0 == 0 || (sent.node.0 + 1 == nodes && operation != Operation::Wait);
         let is_loop = matches!(operation, Operation::Wait | Operation::Renew);
         if !is_outer || (is_loop && is_repeat) || earlier.len() == MAX_COMMANDS {
@@ -84,7 +85,7 @@ pub(super) fn points(history: &History, operation: Operation, nodes: u8) -> Vec<
             at: sent.at.since(Time::START),
             sent: format!("{client}.{milestone}-sent #{occurrence}"),
             executed: format!("{client}.{milestone}-executed #{occurrence}"),
-            uses_script_cache: name == "EVALSHA" && earlier.last().is_none_or(|previous| previous.name != "SCRIPT"),
+            uses_script_cache: name == "EVALSHA" && !follows_script_load,
         };
         // The order of parallel requests and the number of polls vary between real runs, so these triggers use names.
         if operation == Operation::Wait {

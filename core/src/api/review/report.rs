@@ -60,6 +60,8 @@ pub enum Fencing {
     Needed,
     /// The lock issues fencing tokens, and the resource checked them in every trial.
     Provided,
+    /// The lock issues fencing tokens, but a defect puts them out of order.
+    Unreliable,
     /// The lock issues no fencing tokens, but no trial corrupted the data.
     NotShown,
 }
@@ -91,7 +93,7 @@ pub struct Finding {
     pub fix: Text,
     /// The properties that the cause violated in the trial.
     pub properties: Vec<Property>,
-    /// Whether the cause corrupted the data in the trial.
+    /// Whether the cause corrupted the data in any trial.
     pub corrupts_data: bool,
     /// The id of the trial.
     pub trial: String,

@@ -90,6 +90,11 @@ impl ReviewRequest {
 
     /// Applies the defaults and validates the result.
     pub(super) fn settings(&self, lock: Option<&LockSpec>) -> Result<Settings, Error> {
+        // The trials are planned from these values, so they cannot be overridden afterwards.
+        let mut keys = self.overrides.iter().filter_map(|setting| setting.key.rsplit('.').next());
+        if let Some(key) = keys.find(|key| ["ttl", "work", "nodes", "replicas"].contains(key)) {
+            return Err(messages::has_own_option(key));
+        }
         let ttl = self.ttl.unwrap_or(lock.map_or(PROGRAM_TTL, |lock| lock.defaults.ttl));
         let work = self.work.unwrap_or(Span(ttl.0 / 4));
         let min_ttl = if lock.is_some() { MIN_TTL } else { MIN_PROGRAM_TTL };

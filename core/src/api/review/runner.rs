@@ -12,10 +12,11 @@ use crate::api::{
 use crate::explore::parse_budget;
 use crate::history::{EndReason, EventKind, History};
 use crate::i18n::Text;
-use crate::locks::{LockSpec, ServerRequirement};
+use crate::locks::{Capability, Identity, LockClient, LockSpec, ServerRequirement};
 use crate::replay::Override;
 use crate::scenario::Scenario;
 use crate::sim::Plan;
+use crate::wire::NodeId;
 
 /// The size at which a search is cut off. The report says so.
 const MAX_STATES: u64 = 50_000;
@@ -68,6 +69,13 @@ impl Runner {
     pub fn is_redis(&self) -> bool {
         let Runner::Simulator(lock) = self else { return true };
         matches!(lock.requires, ServerRequirement::Redis | ServerRequirement::IndependentRedis { .. })
+    }
+
+    /// Returns whether the lock renews its lease only when the application asks it to.
+    pub fn extends_by_hand(&self) -> bool {
+        let Runner::Simulator(lock) = self else { return false };
+        let client = lock.build(&lock.default_params("lock".into(), vec![NodeId(0)]), Identity::new("A"));
+        client.supports(Capability::Extend) && !client.supports(Capability::Watchdog)
     }
 
     /// Checks that the lock accepts the settings of a fault-free trial.

@@ -1,6 +1,6 @@
 //! Plans the trials of a review, simplest first.
 //!
-//! A fault that is meant to outlast A's lease ends half a TTL after the lease does. B is then in the middle of its
+//! A fault that is meant to outlast A's lease ends 0.4 TTLs after the lease does. B is then in the middle of its
 //! critical section, so that jitter in a real run cannot change the outcome.
 
 use super::Settings;
@@ -14,6 +14,10 @@ use crate::tr;
 
 /// The id of the trial in which the holder crashes.
 pub(super) const HOLDER_CRASH: &str = "holding/kill";
+
+/// The age of A's lease at the end of a long fault, in percent of the TTL. With the default TTL of 2 s, this must not
+/// coincide with a common client timeout such as 3 s.
+const OUTLASTS_LEASE: u64 = 140;
 
 /// Longer than the default socket timeouts of the common clients, which are 3 to 5 s.
 const LONG_WAIT: Span = Span::from_secs(7);
@@ -31,7 +35,7 @@ pub(super) fn baseline(settings: Settings) -> Vec<Trial> {
     let trial = |name: &str, title| Trial::new(format!("no-fault/{name}"), title, settings);
     let alone = trial("alone", tr!("One client, no fault", "单个客户端，无故障")).alone().working(settings.work);
     let contended = trial("contended", tr!("Two clients compete, no fault", "两个客户端竞争，无故障"));
-    let long_work = trial("long-work", tr!("The work takes longer than the TTL", "工作耗时超过 TTL"));
+    let long_work = trial("long-work", tr!("The work takes 1.5 TTLs", "工作耗时为 1.5 个 TTL"));
     vec![
         Trial { kind: TrialKind::OwnWorkload, ..alone },
         contended.working(settings.percent(50)),
@@ -59,6 +63,24 @@ pub(super) fn sweep(settings: Settings, baseline: &Baseline<'_>, is_redis: bool)
     trials.extend(planner.skewed_clocks());
     let sets_ttl_later = sets_ttl_later(baseline.alone);
     trials.into_iter().map(|trial| Trial { sets_ttl_later, ..trial }).collect()
+}
+
+/// Returns the trials of a lock that the application extends by hand.
+pub(super) fn extensions(settings: Settings) -> [Trial; 2] {
+    let trials = [
+        ("in-time", 50, 75, tr!("The holder extends its lease", "持有者手动续期")),
+        (
+            "too-late",
+            OUTLASTS_LEASE,
+            10,
+            tr!("The holder extends a lease that has expired", "持有者在租约到期后才手动续期"),
+        ),
+    ];
+    trials.map(|(name, before, after, title)| {
+        let mut trial = Trial::new(format!("extend/{name}"), title, settings).working(settings.percent(before));
+        trial.clients[0].extended_work = Some(settings.percent(after));
+        trial
+    })
 }
 
 /// Returns the model-checking trials of a simulated lock.
@@ -96,7 +118,7 @@ impl Planner {
             trial("long-wait", tr!("A long lease and a long wait", "长租约与长时间等待")).working(LONG_WAIT);
         long_wait.settings.ttl = self.settings.ttl.max(LONG_LEASE);
         let (starts, work) = (Span::from_millis(500), Span::from_millis(500));
-        long_wait.clients[1] = Client { starts, work, wait: LONG_LEASE, runs: 1, retries: false };
+        long_wait.clients[1] = Client { starts, work, wait: LONG_LEASE, ..long_wait.clients[0] };
 
         let mut give_up = trial("give-up", tr!("A waiter gives up", "等待者放弃等待")).working(self.percent(50));
         give_up.clients[1] = Client { wait: self.percent(10), retries: false, ..give_up.clients[1] };
@@ -123,15 +145,22 @@ impl Planner {
             Trial::new(HOLDER_CRASH, tr!("The holder crashes", "持有者崩溃"), self.settings)
                 .with_fault("crash = 'A'", &soon),
             trial("pause", tr!("The holder is paused for longer than the TTL", "持有者暂停的时间超过 TTL"))
-                .with_fault(&format!("pause = 'A'\nfor = '{}'", self.percent(145)), &soon),
+                // A watchdog gets to run before the release.
+                .working(self.percent(if self.renews { 160 } else { 25 }))
+                .with_fault(&format!("pause = 'A'\nfor = '{}'", self.percent(OUTLASTS_LEASE - 5)), &soon),
             trial("reset", tr!("The holder's idle connection is reset", "持有者的空闲连接被重置"))
                 .working(self.percent(if self.renews { 150 } else { 25 }))
                 .with_fault(&format!("reset = 'A'\non = '{server}'"), &soon),
         ];
         if self.is_redis && self.settings.nodes == 1 {
             let title = tr!("The master fails before it has replicated the lock", "主节点在复制锁之前宕机");
-            let failover = trial("failover", title).working(self.percent(60)).with_failover(&soon);
+            let mut failover = trial("failover", title).working(self.percent(90)).with_failover(&soon);
+            // B's Redis client needs time to reconnect.
+            failover.clients[1].starts = self.percent(40);
             trials.push(Trial { lag: Some(self.percent(50)), ..failover });
+            let title = tr!("The server answers writes with an error", "服务器对写命令返回错误");
+            let fault = format!("refuse_writes = '{server}'\nfor = '{}'", self.percent(30));
+            trials.push(self.trial("server", "rejects-writes", title).with_fault(&fault, "0s"));
         }
         trials
     }
@@ -147,7 +176,10 @@ impl Planner {
         let (failed, silent) = (TrialKind::FailedNode, TrialKind::SilentNode);
         let crash = format!("crash = '{node}'");
         let reset = format!("reset = 'A'\non = '{node}'");
-        let partition = format!("partition = 'A'\nfrom = '{node}'\nsilent = true");
+        let partition = |client| format!("partition = '{client}'\nfrom = '{node}'\nsilent = true");
+        let title = tr!("{node} does not answer a waiter", "{node} 对等待者无响应", node);
+        let mut waiter = self.trial(node, "silent-to-waiter", title).with_fault(&partition('B'), "0s");
+        waiter.clients[1] = Client { starts: self.percent(10), wait: self.percent(150), ..waiter.clients[0] };
         let slowdown = format!("slow = '{node}'\nby = '{}'", self.percent(20));
         vec![
             lone("dead", failed, tr!("{node} is down", "{node} 宕机", node), crash.clone(), "0s"),
@@ -158,7 +190,8 @@ impl Planner {
                 reset,
                 &first.executed,
             ),
-            lone("silent", silent, tr!("{node} does not answer", "{node} 无响应", node), partition, "0s"),
+            lone("silent", silent, tr!("{node} does not answer", "{node} 无响应", node), partition('A'), "0s"),
+            Trial { kind: silent, ..waiter },
             lone("slow", silent, tr!("{node} is slow", "{node} 响应缓慢", node), slowdown, "0s"),
             Trial {
                 kind: TrialKind::DyingNode,
@@ -183,7 +216,7 @@ impl Planner {
             Operation::Renew => (225, Span::from_millis(point.at.min(self.settings.ttl).as_millis()), Span::ZERO),
             Operation::Release => (25, self.percent(25), self.percent(25)),
         };
-        let (before, after) = (self.percent(150) - before, self.percent(150) - after);
+        let (before, after) = (self.percent(OUTLASTS_LEASE) - before, self.percent(OUTLASTS_LEASE) - after);
         // Renewal has only stopped for good if it does not resume after the client's own timeout.
         let work = if *operation == Operation::Renew { self.percent(work).max(LONG_WAIT) } else { self.percent(work) };
         let trial = |name, title| self.trial(&point.id, name, title).working(work);
@@ -202,10 +235,16 @@ impl Planner {
                 .with_fault(&format!("delay = 'request'\nby = '{before}'"), sent),
             trial("late-reply", tr!("The reply to {title} arrives late", "{title}的回复延迟到达", title))
                 .with_fault(&format!("delay = 'reply'\nof = '{client}'\nby = '{after}'"), executed),
-            trial("lost-request", tr!("{title} is lost", "{title}丢失", title)).with_fault("lose = 'request'", sent),
-            trial("lost-reply", tr!("The reply to {title} is lost", "{title}的回复丢失", title))
-                .with_fault(&format!("lose = 'reply'\nof = '{client}'"), executed),
         ];
+        // The other services tie the lock to a session, which does not go on after losing a message.
+        if self.is_redis {
+            trials.extend([
+                trial("lost-request", tr!("{title} is lost", "{title}丢失", title))
+                    .with_fault("lose = 'request'", sent),
+                trial("lost-reply", tr!("The reply to {title} is lost", "{title}的回复丢失", title))
+                    .with_fault(&format!("lose = 'reply'\nof = '{client}'"), executed),
+            ]);
+        }
         if *operation == Operation::Acquire {
             // B runs between two of A's commands, and is still inside when A continues.
             let title = tr!("A short pause after {title}", "{title}执行后客户端短暂暂停", title);
@@ -240,10 +279,13 @@ impl Planner {
                 tr!("The holder's clock is {skew} behind", "持有者的时钟慢 {skew}", skew),
             ),
         ];
-        clocks.map(|(name, clock, title)| Trial {
+        let [ahead, mut behind] = clocks.map(|(name, clock, title)| Trial {
             kind: TrialKind::Fault,
             tables: format!("\n[clocks]\n{clock}\n"),
             ..self.trial("clock", name, title).working(self.percent(50))
-        })
+        });
+        // Simulated time starts at the Unix epoch, and no real clock is earlier than that.
+        behind.clients.iter_mut().for_each(|client| client.starts += self.percent(250));
+        [ahead, behind]
     }
 }

@@ -88,14 +88,15 @@ pub(super) fn entering(event: &Event) -> Option<ClientId> {
     }
 }
 
-/// Returns the least that was left of A's lease during its critical section, and whether the lease was renewed.
+/// Returns the least that was left of A's lease during its critical section, and whether A renewed it.
 fn least_remaining(history: &History) -> Option<(Span, bool)> {
-    let first = first_lease(history)?;
+    first_lease(history)?;
     let (mut least, mut renewed) = (Span(u64::MAX), false);
     for (event, lease) in leases(history, HOLDER).skip_while(|(event, _)| entering(event) != Some(HOLDER)) {
         let end = lease.map_or(Some(event.at), |lease| lease.expires_at)?;
         least = least.min(end.max(event.at).since(event.at));
-        renewed |= lease.is_some_and(|lease| lease.expires_at > first.expires_at);
+        renewed |=
+            matches!(event.kind, EventKind::Grant { event: GrantEvent::ExpiryChanged { by: Some(HOLDER), .. }, .. });
         if matches!(event.kind, EventKind::Client { client: HOLDER, event: ClientEvent::Left { .. } }) {
             break;
         }

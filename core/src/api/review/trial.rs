@@ -37,7 +37,7 @@ pub(super) enum TrialKind {
     FailedNode,
     /// One node of a quorum goes down during contention.
     DyingNode,
-    /// One node of a quorum answers late or never, which a lone client must tolerate.
+    /// One node of a quorum answers late or never, which the last client must tolerate.
     SilentNode,
     /// A model-checking search with this fault budget.
     Search(&'static str),
@@ -48,6 +48,8 @@ pub(super) enum TrialKind {
 pub(super) struct Client {
     pub starts: Span,
     pub work: Span,
+    /// The work that follows an `extend` step, if there is one.
+    pub extended_work: Option<Span>,
     pub wait: Span,
     pub runs: u32,
     /// Whether the client calls acquire again after a failure. Not every lock keeps trying for `wait` by itself.
@@ -59,7 +61,14 @@ impl Trial {
     /// instead, B holds the lock from about 100% to 180% of the TTL.
     pub fn new(id: impl Into<String>, title: Text, settings: Settings) -> Trial {
         let wait = settings.percent(400);
-        let first = Client { starts: Span::ZERO, work: settings.percent(25), wait, runs: 1, retries: false };
+        let first = Client {
+            starts: Span::ZERO,
+            work: settings.percent(25),
+            extended_work: None,
+            wait,
+            runs: 1,
+            retries: false,
+        };
         let second = Client { starts: settings.percent(10), work: settings.percent(80), retries: true, ..first };
         let (kind, clients) = (TrialKind::FaultFree, vec![first, second]);
         Trial { id: id.into(), title, kind, settings, clients, lag: None, tables: String::new(), sets_ttl_later: false }
@@ -86,6 +95,8 @@ impl Trial {
     /// Adds a failover, and a replica if there is none.
     pub fn with_failover(mut self, at: &str) -> Trial {
         self.settings.replicas = self.settings.replicas.max(1);
+        // With the default lag, it is a race whether a real replica gets the last write.
+        self.lag = Some(self.settings.percent(4));
         let fault = format!("failover = 'replica-1'\nafter = '{}'", self.settings.percent(2));
         self.with_fault(&fault, at)
     }
@@ -97,17 +108,23 @@ impl Trial {
         let mut text = format!("title = {{ en = {en}, zh = {zh} }}\n");
         if !matches!(self.kind, TrialKind::Search(_)) {
             // Leaves time for a fault, and for the three TTLs within which a waiter must get the lock.
-            text += &format!("until = '{}'\n", self.clients[0].work + self.settings.percent(500));
+            text +=
+                &format!("until = '{}'\n", self.clients[0].starts + self.clients[0].work + self.settings.percent(500));
         }
-        if is_quorum {
+        if is_quorum && replicas == 0 {
             text += &format!("\n[servers]\nredis = 'independent'\nnodes = {nodes}\n");
         } else if replicas > 0 {
             text += &format!("\n[servers]\nredis = 'replicated'\nreplicas = {replicas}\n");
             text.extend(self.lag.map(|lag| format!("lag = '{lag}'\n")));
         }
         text += &format!("\n[lock]\nkind = '{lock}'\nttl = '{ttl}'\n");
-        for (name, Client { starts, work, wait, runs, retries }) in ('A'..).zip(&self.clients) {
-            text += &format!("\n[[client]]\nname = '{name}'\nstarts = '{starts}'\nwork = '{work}'\n");
+        text.extend((is_quorum && replicas > 0).then_some("locks_on = 'masters'\n"));
+        for (name, Client { starts, work, extended_work, wait, runs, retries }) in ('A'..).zip(&self.clients) {
+            text += &format!("\n[[client]]\nname = '{name}'\nstarts = '{starts}'\n");
+            text += &match extended_work {
+                Some(more) => format!("steps = ['lock', 'read', '{work}', 'extend', '{more}', 'write', 'unlock']\n"),
+                None => format!("work = '{work}'\n"),
+            };
             // A deadline would make every polling round a new state of a search.
             if !matches!(self.kind, TrialKind::Search(_)) {
                 text += &format!("wait = '{wait}'\n");
@@ -115,6 +132,7 @@ impl Trial {
             }
             text.extend((*runs > 1).then(|| format!("runs = {runs}\n")));
         }
-        text + &self.tables
+        // A quorum's only node has another name once it has a replica.
+        if replicas > 0 { text + &self.tables.replace("node-1", "redis") } else { text + &self.tables }
     }
 }

@@ -111,7 +111,16 @@ impl Experiment {
         let faults = self.removed(true, |rerun| rerun.has(cause) == Some(false));
         let settings = self.removed(false, |rerun| rerun.is_cured_of(cause));
         let needed = [&faults[..], &settings].concat();
+        let still_violates =
+            |rerun: &Rerun| cause.properties.iter().all(|property| rerun.report.verdict(*property).is_violated());
+        let replaced = self.removed(true, |rerun| rerun.has(cause) == Some(false) && still_violates(rerun));
         let needs = (!needed.is_empty()).then(|| match needed.len() {
+            _ if !replaced.is_empty() => tr!(
+                "Requires {needed}. But without {fault}, the same properties are violated for another reason.",
+                "需要 {needed}。但去掉 {fault} 后，同样的属性会因其他原因被违反。",
+                needed,
+                fault = replaced[0]
+            ),
             1 => tr!(
                 "Requires {needed}. Without it, the problem disappears.",
                 "需要 {needed}：去掉后重新运行，问题不再出现。",

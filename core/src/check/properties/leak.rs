@@ -1,5 +1,6 @@
 //! `no-leak`: a running client does not leave its own lease behind.
 
+use std::collections::BTreeSet;
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
@@ -16,6 +17,9 @@ use crate::wire::{ClientId, Command, LockId};
 
 /// Caps the count of undelivered commands, so that endless retries have finitely many states.
 const MAX_UNDELIVERED: u8 = 16;
+
+/// More replies than the rest of one acquire attempt gets after the grant, so the client must have started over.
+const POLLING_REPLIES: u8 = 6;
 
 /// Violated if a client outside the critical section keeps a lease in one of these ways:
 ///
@@ -36,6 +40,8 @@ pub struct Monitor {
     /// The number of servers that one acquire attempt goes to.
     fan_out: usize,
     unused: Vec<UnusedLease>,
+    /// The clients whose release has not returned. Only tracked with replicas, which can bring a released lease back.
+    releasing: Option<BTreeSet<ClientId>>,
     /// The acquire command whose effects the next events describe.
     executing: Option<(ClientId, Arc<Command>)>,
     evidence: Evidence,
@@ -52,6 +58,8 @@ struct UnusedLease {
     created_by: Option<Arc<Command>>,
     /// How often that command has been sent since, less the requests that failed and any complete rounds.
     repeats: usize,
+    /// The replies to the acquire since it last set the expiry, up to [`POLLING_REPLIES`]. Not counted on a quorum.
+    replies: u8,
     /// The release commands that have been sent but not executed.
     undelivered: u8,
 }
@@ -91,6 +99,7 @@ impl Monitor {
             violated: false,
             fan_out: header.nodes.iter().filter(|node| node.role == NodeRole::Independent).count().max(1),
             unused: Vec::new(),
+            releasing: header.nodes.iter().any(|node| node.role == NodeRole::Replica).then(BTreeSet::new),
             executing: None,
             evidence: Evidence::default(),
         }
@@ -128,6 +137,13 @@ impl Monitor {
     }
 
     fn on_client_event(&mut self, state: &RunState, holder: ClientId, event: &ClientEvent) {
+        if let (Some(releasing), ClientEvent::Lock { event, .. }) = (&mut self.releasing, event) {
+            match event {
+                LockEvent::Releasing => _ = releasing.insert(holder),
+                LockEvent::Renewed { .. } | LockEvent::RenewFailed { .. } | LockEvent::Lost => {}
+                _ => _ = releasing.remove(&holder),
+            }
+        }
         match *event {
             ClientEvent::Entered { lock, .. } => {
                 self.exercised = true;
@@ -168,7 +184,13 @@ impl Monitor {
             GrantEvent::Granted { grant, holder, .. } if state.section(holder, lock).is_none() => {
                 let waiting = state.client(holder).and_then(|client| client.waiting);
                 let is_acquiring = waiting.is_some_and(|waiting| waiting.lock == lock);
-                let stage = if is_acquiring { Stage::Acquiring { answered: false, resent: false } } else { EXPIRING };
+                let stage = if is_acquiring {
+                    Stage::Acquiring { answered: false, resent: false }
+                } else if self.releasing.as_ref().is_some_and(|releasing| releasing.contains(&holder)) {
+                    Stage::Releasing { shortened: true, renewing: false }
+                } else {
+                    EXPIRING
+                };
                 let own_command = self.executing.clone().filter(|(client, ..)| *client == holder);
                 let created_by = own_command.map(|(_, command)| command);
                 self.unused.push(UnusedLease { created_by, ..UnusedLease::new(lock, grant, holder, state.now, stage) });
@@ -178,7 +200,7 @@ impl Monitor {
                 for lease in self.leases_of(by).filter(|lease| lease.is(lock, grant)) {
                     match &mut lease.stage {
                         // An acquire that refreshes the lease has recognized it.
-                        Stage::Acquiring { resent, .. } => *resent = false,
+                        Stage::Acquiring { resent, .. } => (*resent, lease.replies) = (false, 0),
                         Stage::Releasing { shortened, .. } => *shortened |= !is_extended,
                         Stage::Expiring { .. } | Stage::Disowned | Stage::Suspect(_) | Stage::Leaked => {}
                     }
@@ -190,7 +212,9 @@ impl Monitor {
             }
             GrantEvent::Ended { grant, reason, .. } => {
                 self.report(state, |lease| {
-                    let was_waited_out = reason == GrantEnd::Expired && lease.stage == REFUSED_BY_OWN_KEY;
+                    let is_polling = matches!(lease.stage, Stage::Acquiring { .. }) && lease.replies == POLLING_REPLIES;
+                    let was_waited_out =
+                        reason == GrantEnd::Expired && (lease.stage == REFUSED_BY_OWN_KEY || is_polling);
                     (lease.is(lock, grant) && was_waited_out && lease.is_settled(state)).then_some(Manner::OwnKey)
                 });
                 self.close(state, |lease| lease.is(lock, grant).then_some(state.now));
@@ -230,9 +254,12 @@ impl PropertyMonitor for Monitor {
                 self.leases_of(*client).for_each(|lease| lease.undelivered = lease.undelivered.saturating_sub(1));
             }
             EventKind::Received { client, phase: Phase::Acquire, reply, .. } if !reply.is_transient_error() => {
+                let is_quorum = self.fan_out > 1;
                 for lease in self.leases_of(*client) {
                     if let Stage::Acquiring { answered, .. } = &mut lease.stage {
                         *answered = true;
+                        lease.replies =
+                            POLLING_REPLIES.min(lease.replies + u8::from(!is_quorum && lease.created_by.is_some()));
                     }
                 }
             }
@@ -265,17 +292,19 @@ impl PropertyMonitor for Monitor {
     }
 
     fn hash_state<H: Hasher>(&self, state: &RunState, hasher: &mut H) {
-        (self.violated, self.exercised).hash(hasher);
-        for UnusedLease { lock, grant, holder, since: _, stage, created_by, repeats, undelivered } in &self.unused {
+        (self.violated, self.exercised, &self.releasing).hash(hasher);
+        for UnusedLease { lock, grant, holder, since: _, stage, created_by, repeats, replies, undelivered } in
+            &self.unused
+        {
             let command = created_by.as_ref().map(|command| command.args().first());
-            (lock, state.grant_age(*lock, *grant), holder, stage, command, repeats, undelivered).hash(hasher);
+            (lock, state.grant_age(*lock, *grant), holder, stage, command, repeats, replies, undelivered).hash(hasher);
         }
     }
 }
 
 impl UnusedLease {
     fn new(lock: LockId, grant: GrantId, holder: ClientId, since: Time, stage: Stage) -> UnusedLease {
-        UnusedLease { lock, grant, holder, since, stage, created_by: None, repeats: 0, undelivered: 0 }
+        UnusedLease { lock, grant, holder, since, stage, created_by: None, repeats: 0, replies: 0, undelivered: 0 }
     }
 
     fn is(&self, lock: LockId, grant: GrantId) -> bool {

@@ -47,6 +47,11 @@ pub fn explain<'a>(
         {
             return Some(finding);
         }
+        // The expired key may have been the first holder's lease.
+        let mut events = trace.events(first.requested..last.entered);
+        if events.any(|(_, kind)| matches!(kind, EventKind::Key { change: KeyChange::Expired, .. })) {
+            return None;
+        }
     }
     let others: Vec<String> = earlier.iter().map(|hold| trace.name(hold.client)).collect();
     let claim = tr!(
@@ -56,6 +61,10 @@ pub fn explain<'a>(
         others
     );
     let leases_coexist = lease.is_some_and(|lease| lease.end > last.entered) && first.mode == last.mode;
+    let first_attempt = trace.last_attempt(first.client, Phase::Acquire, first.requested..first.entered);
+    let are_identical = attempt.iter().any(|call| call.is_script())
+        && first.client != last.client
+        && first_attempt.iter().map(|call| call.command).eq(attempt.iter().map(|call| call.command));
     let (claim, fix) = match permits(trace, last.lock) {
         _ if first.mode != last.mode => (
             claim,
@@ -81,6 +90,17 @@ pub fn explain<'a>(
             tr!(
                 "Make all clients compete for the same key, and refuse the lock while it has an entry of any other client.",
                 "让所有客户端竞争同一个键；只要其中还有其他客户端的记录，就拒绝授予锁。"
+            ),
+        ),
+        None if are_identical => (
+            tr!(
+                "{claim} Both sent the same arguments, so the lock cannot tell them apart.",
+                "{claim}两者发送的参数完全相同，锁无法区分它们。",
+                claim
+            ),
+            tr!(
+                "Identify the owner by a token that is unique across processes, and refuse the lock while another owner has it.",
+                "用跨进程唯一的令牌标识持有者；锁属于其他持有者时应拒绝授予。"
             ),
         ),
         None => (claim, CauseKind::Overwrite.fix()),

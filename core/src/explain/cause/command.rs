@@ -3,7 +3,7 @@
 use super::{CauseKind, Finding, expiry, loss};
 use crate::explain::names;
 use crate::explain::trace::{Call, Lease, NEVER, Trace};
-use crate::history::{EventKind, FaultEvent, LockEvent, Machine, Phase};
+use crate::history::{ClientEvent, EventKind, FaultEvent, LockEvent, Machine, Phase};
 use crate::time::Span;
 use crate::tr;
 use crate::wire::{ClientId, RecordValue, Reply};
@@ -19,19 +19,15 @@ pub fn interference<'a>(trace: &Trace<'a>, lease: &Lease, position: usize) -> Op
     }
     let is_takeover = call.phase == Phase::Acquire && position == lease.end;
     let skew = is_takeover.then(|| fast_clock(trace, lease, call)).flatten();
-    if let Some(finding) =
-        skew.or_else(|| race(trace, lease.holder, lease.start, call)).or_else(|| shared_token(trace, lease, call))
+    if let Some(finding) = other_lock(trace, lease, call, position)
+        .or(skew)
+        .or_else(|| race(trace, lease.holder, lease.start, call))
+        .or_else(|| shared_token(trace, lease, call))
     {
         return Some(finding);
     }
     if is_takeover {
-        let claim = tr!(
-            "{name}'s acquire took the lock away from {holder}, whose lease was still valid.",
-            "{holder} 的租约仍然有效，{name} 的获取操作却夺走了锁。",
-            name,
-            holder
-        );
-        return Some(CauseKind::Overwrite.at(position, claim).citing(preceding_read(trace, call)).citing([call]));
+        return Some(takeover(trace, lease, call, position));
     }
     let earlier = trace.lock_events(call.client, 0..call.sent).rfind(|(_, event)| **event != LockEvent::Releasing);
     let operation = match earlier {
@@ -56,6 +52,37 @@ pub fn interference<'a>(trace: &Trace<'a>, lease: &Lease, position: usize) -> Op
         )),
         _ => finding,
     })
+}
+
+/// Describes an acquire that overwrote a valid lease.
+pub fn takeover<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>, position: usize) -> Finding<'a> {
+    let (name, holder) = (trace.name(call.client), trace.name(lease.holder));
+    let claim = tr!(
+        "{name}'s acquire took the lock away from {holder}, whose lease was still valid.",
+        "{holder} 的租约仍然有效，{name} 的获取操作却夺走了锁。",
+        name,
+        holder
+    );
+    CauseKind::Overwrite.at(position, claim).citing(preceding_read(trace, call)).citing([call])
+}
+
+/// Detects a change by a client that has only ever used other locks.
+fn other_lock<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>, position: usize) -> Option<Finding<'a>> {
+    let uses_lock = |(_, kind): (usize, &EventKind)| matches!(kind, EventKind::Client { client, event: ClientEvent::Lock { lock, .. } } if (*client, *lock) == (call.client, lease.lock));
+    let claim = tr!(
+        "{name}'s {operation} of another lock {changed} {holder}'s lock, because the two locks share a key.",
+        "两把锁共用一个键，因此 {name} 对另一把锁的{operation}操作{changed} {holder} 的锁。",
+        name = trace.name(call.client),
+        operation = names::phase(call.phase),
+        changed = names::change(lease, position),
+        holder = trace.name(lease.holder)
+    );
+    let fix = tr!(
+        "Give each lock its own key, because a key has only one TTL.",
+        "为每把锁使用单独的键，因为一个键只有一个 TTL。"
+    );
+    (trace.header.locks.len() > 1 && !trace.events(0..position).any(uses_lock))
+        .then(|| CauseKind::SharedEntry.at(position, claim).citing([call]).with_fix(fix))
 }
 
 fn self_removal<'a>(trace: &Trace<'a>, call: Call<'a>, position: usize) -> Finding<'a> {

@@ -57,6 +57,22 @@ pub fn outlasted_ttl<'a>(trace: &Trace<'a>, hold: &Hold, end: usize) -> Option<F
     Some(kind.at(end, claim).citing(trace.last_attempt(hold.client, Phase::Acquire, hold.requested..hold.entered)))
 }
 
+/// Detects an acquire that a pause or delay held up for a whole TTL between sending `write` and returning at `end`.
+pub fn slow_acquire<'a>(trace: &Trace<'a>, write: Call<'a>, end: usize) -> Option<Finding<'a>> {
+    let (ttl, range) = (trace.header.ttl?, write.sent..end);
+    let paused = (CauseKind::Pause, paused_time(trace, write.client, range.clone()));
+    let delayed = (CauseKind::Delay, delay_time(trace, write.client, range));
+    let (kind, lost) = [paused, delayed].into_iter().find(|(_, lost)| *lost >= ttl)?;
+    let claim = tr!(
+        "{name}'s acquire was held up for {lost}, which used up its TTL of {ttl}, and then reported success.",
+        "{name} 的获取操作被耽搁了 {lost}，耗尽了 {ttl}的 TTL，之后却返回成功。",
+        name = trace.name(write.client),
+        lost,
+        ttl
+    );
+    Some(kind.at(end, claim).citing([write]))
+}
+
 /// Detects a lease whose length is the requested TTL in another unit.
 pub fn wrong_unit<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> {
     let intended = requested_ttl(trace, lease.holder, lease.start)?;
@@ -71,7 +87,11 @@ pub fn wrong_unit<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> {
                 longer,
                 tr!("milliseconds were passed to a command that expects seconds", "命令以秒为单位，传入的却是毫秒数"),
             )
-        } else if let Some(actual) = [1_000, 1_000_000].map(|factor| longer.0.saturating_mul(factor)).into_iter().find(|actual| length.0.abs_diff(*actual) <= actual / 1_000) {
+        } else if let Some(actual) = [1_000, 1_000_000]
+            .map(|factor| longer.0.saturating_mul(factor))
+            .into_iter()
+            .find(|actual| length.0.abs_diff(*actual) <= actual / 1_000)
+        {
             (Span(actual), tr!("it was passed in microseconds or nanoseconds", "传入的是微秒数或纳秒数"))
         } else if is_shorter && call.is_some_and(has_seconds) {
             (
@@ -88,11 +108,31 @@ pub fn wrong_unit<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> {
             actual,
             mistake
         );
-let sets_own_ttl = |(_, kind): (usize, &EventKind)| {
-matches!(kind, EventKind::Client { event: ClientEvent::Step { step }, .. } if step.contains(&actual.to_string()) && step.contains(' '))
-};
-(!trace.events(0..term.position).any(sets_own_ttl)).then(|| CauseKind::WrongTtl.at(term.position, claim).citing(call))
+        let sets_own_ttl = |(_, kind): (usize, &EventKind)| {
+            let EventKind::Client { event: ClientEvent::Step { step }, .. } = kind else { return false };
+            step.contains(&actual.to_string()) && step.contains(' ')
+        };
+        let is_intended = trace.events(0..term.position).any(sets_own_ttl);
+        (!is_intended).then(|| CauseKind::WrongTtl.at(term.position, claim).citing(call))
     })
+}
+
+/// Detects a watchdog whose successive renewals made a lease more than three times as long as it first was.
+pub fn grown<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> {
+    let [first, .., previous, last] = &lease.terms[..] else { return None };
+    let (initial, before, length) = (trace.length(first)?, trace.length(previous)?, trace.length(last)?);
+    let has_grown = length.0 / 3 > initial.0 && length.0.saturating_sub(before.0) > initial.0 / 10;
+    let is_watchdog =
+        |call: &Call| (call.client, call.phase) == (lease.holder, Phase::Renew) && !is_manual(trace, call);
+    let renewal = trace.origin(last.position).filter(|call| has_grown && is_watchdog(call))?;
+    let claim = tr!(
+        "{name}'s renewals grew its lease from {initial} to {length}, so a crash blocks the lock for that long.",
+        "{name} 的续期把租约从 {initial}累加到了 {length}，一旦崩溃，锁就会被占用这么久。",
+        name = trace.name(lease.holder),
+        initial,
+        length
+    );
+    Some(CauseKind::GrowingLease.at(last.position, claim).citing([renewal]))
 }
 
 /// Returns how far a machine's wall clock was ahead before `position`, in microseconds.
@@ -257,7 +297,10 @@ fn renewal_stopped<'a>(trace: &Trace<'a>, lease: &Lease, left: usize) -> Option<
 /// Detects renewals that were attempted since the expiry was last set, at `since`, and did not extend the lease.
 fn renewal_failed<'a>(trace: &Trace<'a>, lease: &Lease, since: usize) -> Option<Finding<'a>> {
     let (name, at, window) = (trace.name(lease.holder), trace.time(lease.end), since..lease.end);
-    if paused_time(trace, lease.holder, window.clone()).0 > trace.span(window.clone()).0 / 2 {
+    let paused = paused_time(trace, lease.holder, window.clone());
+    let was_only_paused =
+        paused > Span::ZERO && trace.faults(0..lease.end).all(|(_, fault)| pause_change(fault).is_some());
+    if paused.0 > trace.span(window.clone()).0 / 2 {
         return None;
     }
     let first = trace.origin(since).filter(|call| call.phase == Phase::Renew).map_or(since, |call| call.sent);
@@ -265,6 +308,9 @@ fn renewal_failed<'a>(trace: &Trace<'a>, lease: &Lease, since: usize) -> Option<
     let is_unanswered =
         |call: &Call| call.received > lease.end || call.reply.is_some_and(|reply| reply.is_transient_error());
     let unanswered = renewals().rfind(is_unanswered);
+    if was_only_paused && unanswered.is_some_and(|call| call.executed < lease.end && call.received != NEVER) {
+        return None;
+    }
     let has_failed = trace
         .lock_events(lease.holder, window.clone())
         .any(|(_, event)| matches!(event, LockEvent::RenewFailed { .. }));
@@ -284,8 +330,17 @@ fn renewal_failed<'a>(trace: &Trace<'a>, lease: &Lease, since: usize) -> Option<
         name,
         at
     );
-    (trace.faults(window).next().is_none() || idle.is_error())
-        .then(|| CauseKind::IneffectiveRenewal.at(idle.position(), claim).citing([idle]).citing(trace.creator(lease)))
+    let fix = tr!(
+        "Renew with the key and token of the acquire, without a condition such as NX that leaves the TTL unchanged, and check the reply.",
+        "续期时使用获取时的键和令牌，不要带 NX 等会让 TTL 保持不变的条件，并检查回复。"
+    );
+    (trace.faults(window).next().is_none() || idle.is_error()).then(|| {
+        CauseKind::IneffectiveRenewal
+            .at(idle.position(), claim)
+            .with_fix(fix)
+            .citing([idle])
+            .citing(trace.creator(lease))
+    })
 }
 
 /// Blames whatever consumed the lease since `since`: a pause or a delay if that covers the overrun, or else the work.

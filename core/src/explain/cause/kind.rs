@@ -95,8 +95,8 @@ kinds! {
         "Make the command idempotent, for example with a request id, or do not send it again.",
         "让命令具有幂等性（例如带上请求 ID），或者不要重发。";
     OwnKey: "blocked-by-own-key", Defect, "The acquire is refused by its own key", "获取操作被自己的键拒绝",
-        "Treat a key that has the caller's own token as acquired, or release it before trying again.",
-        "如果键中是自己的令牌，应视为获取成功；或者先释放再重试。";
+        "Store a unique token, and treat a key that has the caller's own token as acquired. Or release it, with an owner check, before trying again.",
+        "保存唯一令牌，键中是自己的令牌时应视为获取成功；或者先校验持有者并释放，再重试。";
     NoRollback: "no-rollback", Defect, "A failed acquire leaves the lock held", "获取失败后锁仍被占用",
         "Release the lock on every node whenever an acquire fails or is cancelled.",
         "获取失败或被取消时，在所有节点上释放锁。";
@@ -109,6 +109,9 @@ kinds! {
     IneffectiveRenewal: "ineffective-renewal", Defect, "Renewal does not keep the lease alive", "续期没能维持租约",
         "Renew about every third of the TTL, with the key and token of the acquire, and check the reply.",
         "大约每隔 TTL 的三分之一续期一次，使用获取时的键和令牌，并检查回复。";
+    GrowingLease: "growing-lease", Defect, "Each renewal makes the lease longer", "每次续期都让租约变得更长",
+        "Reset the TTL in a renewal, instead of adding to the time that is left.",
+        "续期时应重置 TTL，而不是在剩余时间上累加。";
     Resurrection: "renewal-recreates", Defect, "Renewal re-creates a lost lock", "续期重建了已丢失的锁",
         "Extend only a lease that still exists; otherwise report the lock as lost.",
         "只延长仍然存在的租约，否则应报告锁已丢失。";
@@ -119,8 +122,11 @@ kinds! {
         "Take the token from a counter that never expires, in the same atomic step as the grant.",
         "在授予锁的同一个原子操作中，从永不过期的计数器取得令牌。";
     Stalled: "acquire-stalls", Defect, "A free lock is not acquired", "锁空闲却无法获取",
-        "Retry after a bounded, random delay, tolerate a minority of failed nodes, and clear what failed attempts leave behind.",
-        "以有上限的随机延迟重试，容忍少数节点故障，并清理失败的尝试遗留的数据。";
+        "Retry after a bounded, random delay, and clear what failed attempts leave behind. A quorum must tolerate a minority of failed nodes.",
+        "以有上限的随机延迟重试，并清理失败的尝试遗留的数据。多数派锁还必须容忍少数节点故障。";
+    MissedWakeup: "missed-wakeup", Defect, "A waiter is not woken when the lock is free", "锁已空闲，等待者却未被唤醒",
+        "Block for at most the lock's remaining TTL and then try again: an expiry sends no signal, and a signal can be missed.",
+        "每次阻塞不超过锁的剩余 TTL，然后重试：键过期不会发出信号，信号也可能被错过。";
     Unfair: "overtaking", Defect, "A waiter is overtaken", "等待者被插队",
         "Grant the lock in queue order, and keep a live waiter's place in the queue.",
         "按排队顺序授予锁，并为仍在等待的客户端保留位置。";
@@ -166,6 +172,9 @@ kinds! {
     Operator: "operator", Usage, "An operator removes a lock in use", "运维操作删除了使用中的锁",
         "Stop the holder before deleting its lock, or let the TTL free it.",
         "先停止持有者再删除它的锁，或者等待 TTL 到期。";
+    KeyInUse: "key-in-use", Usage, "The lock's key holds other data", "锁的键被其他数据占用",
+        "Give the lock a key of its own, for example with the prefix lock:.",
+        "为锁使用单独的键，例如加上 lock: 前缀。";
     Eviction: "eviction", Usage, "The server evicts the lock", "服务器淘汰了锁",
         "Keep locks on a server with maxmemory-policy noeviction.",
         "把锁放在 maxmemory-policy 为 noeviction 的服务器上。";

@@ -1,203 +1,18 @@
-//! Traces a blocked client back to the lease in its way, and explains why that lease remained.
+//! Traces a blocked client back to the lease, server or other client in its way.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use super::{CauseKind, Finding, command, expiry};
-use crate::check::{Manner, Property, Report, Violation};
+use super::leftover::{abandoned, leak};
+use super::{CauseKind, Finding, expiry};
+use crate::check::{Property, Report, Violation};
 use crate::explain::names;
 use crate::explain::trace::{Call, Lease, NEVER, Trace};
-use crate::history::{ClientEvent, EndReason, EventKind, FaultEvent, LeaveReason, LockEvent, Phase};
+use crate::history::{ClientEvent, EndReason, EventKind, FaultEvent, LockEvent, Phase};
 use crate::i18n::Text;
 use crate::time::Time;
 use crate::tr;
 use crate::wire::{ClientId, LockId};
-
-/// Explains a violation of `no-leak`.
-pub fn leak<'a>(trace: &Trace<'a>, lease: &Lease, violation: &Violation) -> Option<Finding<'a>> {
-    let (holder, name, end) = (lease.holder, trace.name(lease.holder), violation.event + 1);
-    let until = names::until(violation);
-    let attempt = |phase| trace.last_attempt(holder, phase, lease.start..end);
-    let finding = match violation.manner? {
-        Manner::IneffectiveRelease => {
-            let claim = tr!(
-                "{name} held the lock, but its release left the lease in place {until}.",
-                "{name} 是锁的持有者，但它的释放操作没有解除租约，锁一直被占用，{until}。",
-                name,
-                until
-            );
-            let twice = attempt(Phase::Acquire).into_iter().find_map(|call| command::repeated(trace, call));
-            let release = attempt(Phase::Release);
-            let position = release.last().map_or(violation.event, Call::position);
-            twice
-                .unwrap_or_else(|| CauseKind::IneffectiveRelease.at(position, claim).with_fix(release_fix(&release)))
-                .citing(release)
-        }
-        Manner::OwnKey => {
-            let claim = tr!(
-                "{name} was refused by its own key: its earlier attempt had taken the lock, which then stayed unused {until}.",
-                "{name} 被自己的键拒绝：它先前的尝试已经拿到锁，此后锁一直无人使用，{until}。",
-                name,
-                until
-            );
-            let creator = trace.creator(lease)?;
-            let mut later = trace.calls(holder, Phase::Acquire, lease.start..end);
-            let retry =
-                later.find(|call| !call.wrote && call.reply.is_some() && call.command.is_like(creator.command))?;
-            CauseKind::OwnKey.at(retry.position(), claim).citing([retry])
-        }
-        Manner::FailedAcquire => {
-            let claim = tr!(
-                "{name}'s acquire reported failure after it had taken the lock, and left the lease in place {until}.",
-                "{name} 的获取操作拿到锁之后却返回失败，并且没有解除租约，锁一直被占用，{until}。",
-                name,
-                until
-            );
-            CauseKind::NoRollback
-                .at(violation.event, claim)
-                .citing(attempt(Phase::Acquire).pop())
-                .citing(attempt(Phase::Release))
-        }
-        Manner::RenewedAfterWork => {
-            let (kind, ending) = departure(trace, lease);
-            let kind = if kind == CauseKind::NoUnlock { kind } else { CauseKind::RenewedAfterRelease };
-            let claim = tr!(
-                "{ending}, and its renewals kept the unused lock alive {until}.",
-                "{ending}，而它的续期让这把无人使用的锁一直有效，{until}。",
-                ending,
-                until
-            );
-            return Some(kind.at(violation.event, claim).citing(attempt(Phase::Release)).citing(attempt(Phase::Renew)));
-        }
-        Manner::Removed | Manner::Extended | Manner::Shortened => return None,
-    };
-    Some(finding.citing(trace.creator(lease)))
-}
-
-/// Returns the remedy for a release whose commands left the lease in place.
-fn release_fix(release: &[Call]) -> Text {
-    match release.last() {
-        None => tr!(
-            "The release sent no command: make it remove the lease. If the lease is meant to expire, do not unlock.",
-            "释放操作没有发送任何命令，应让它解除租约。如果本意是等待租约到期，就不要执行释放。"
-        ),
-        Some(call) if call.is_error() => tr!(
-            "Fix or handle the error that the server returns for the release.",
-            "修复或处理服务器对释放命令返回的错误。"
-        ),
-        Some(_) => CauseKind::IneffectiveRelease.fix(),
-    }
-}
-
-/// Detects a lease that is renewed for work that never resumes. No property forbids this: the lock is still in use.
-pub fn hung_holder<'a>(trace: &Trace<'a>) -> Option<Finding<'a>> {
-    trace.faults(0..NEVER).find_map(|(position, fault)| {
-        let FaultEvent::Paused { client, worker_only: true, duration: None } = *fault else { return None };
-        let hold = trace.hold_at(client, None, position).filter(|hold| hold.left == NEVER)?;
-        let lease = trace
-            .leases_during(hold.lock, position..NEVER)
-            .find(|lease| lease.holder == client && lease.end == NEVER)?;
-        let renewal = trace
-            .origin(lease.last_term().position)
-            .filter(|call| call.phase == Phase::Renew && call.sent > position)?;
-        let claim = tr!(
-            "{name}'s work hung at {at}, but its renewals kept the lock held until the run ended.",
-            "{name} 的工作在 {at}挂起，续期却让锁一直被占用到运行结束。",
-            name = trace.name(client),
-            at = trace.time(position)
-        );
-        Some(CauseKind::HungHolder.at(position, claim).citing([renewal]))
-    })
-}
-
-/// Says how the holder stopped using a lease without ending it.
-fn departure(trace: &Trace, lease: &Lease) -> (CauseKind, Text) {
-    let name = trace.name(lease.holder);
-    let found = trace.events(lease.start..lease.end).find_map(|(position, kind)| {
-        let at = trace.time(position);
-        match *kind {
-            EventKind::Fault(FaultEvent::Crashed { client }) if client == lease.holder => {
-                Some((CauseKind::Abandoned, tr!("{name} crashed at {at}", "{name} 在 {at}崩溃", name, at)))
-            }
-            EventKind::Client { client, event: ClientEvent::Left { lock, reason, .. } }
-                if (client, lock) == (lease.holder, lease.lock) && reason != LeaveReason::Crashed =>
-            {
-                Some(if reason == LeaveReason::Aborted {
-                    let text = tr!(
-                        "{name} ended its work at {at} without unlocking",
-                        "{name} 在 {at}结束工作却没有释放锁",
-                        name,
-                        at
-                    );
-                    (CauseKind::NoUnlock, text)
-                } else {
-                    let text = tr!(
-                        "{name}'s release at {at} did not free the lock",
-                        "{name} 在 {at}的释放没能解除锁",
-                        name,
-                        at
-                    );
-                    (CauseKind::Abandoned, text)
-                })
-            }
-            _ => None,
-        }
-    });
-    found.unwrap_or((CauseKind::Abandoned, tr!("{name} never released the lock", "{name} 始终没有释放锁", name)))
-}
-
-/// Explains why a lease outlived its use.
-pub fn abandoned<'a>(trace: &Trace<'a>, report: &Report, lease: &Lease) -> Option<Finding<'a>> {
-    let is_about = |violation: &&Violation| {
-        let id = violation.lock.zip(violation.grant);
-        id.and_then(|id| trace.leases.get(&id)).is_some_and(|other| other.start == lease.start)
-    };
-    let about = |property| report.verdict(property).violations().iter().find(is_about);
-    if let Some(violation) = about(Property::NoLeak) {
-        // With the intended TTL, a lease that nobody renews would not have blocked anyone for long.
-        let is_too_long = lease.terms.len() == 1 && trace.length(lease.last_term()) > trace.header.ttl;
-        return expiry::wrong_unit(trace, lease).filter(|_| is_too_long).or_else(|| leak(trace, lease, violation));
-    }
-    if let Some(extension) = about(Property::NoForeignRelease).filter(|found| found.manner == Some(Manner::Extended)) {
-        return command::interference(trace, lease, extension.event);
-    }
-    let ((kind, ending), term) = (departure(trace, lease), lease.last_term());
-    let set_by = trace.origin(term.position);
-    if let Some(at) = term.expires_at {
-        let claim = tr!(
-            "{ending}, and its lease, valid until {at}, kept other attempts out.",
-            "{ending}，而它的租约有效期到 {at}，挡住了其他获取尝试。",
-            ending,
-            at
-        );
-        return expiry::wrong_unit(trace, lease).or(Some(kind.at(term.position, claim).citing(set_by)));
-    }
-    if let Some(next) = set_by.and_then(|call| pending_expiry(trace, call)) {
-        let claim = tr!(
-            "The lock is created first and gets its TTL from a separate command{next}; {ending} before that took effect, so the lock never expires.",
-            "锁先被创建，再由另一条命令{next}设置 TTL；该命令生效之前，{ending}，锁因此永不过期。",
-            next,
-            ending
-        );
-        return Some(CauseKind::SeparateExpiry.at(term.position, claim).citing(set_by));
-    }
-    let claim = tr!("{ending}, and the lock has no TTL to free it.", "{ending}，而锁没有 TTL，不会自动解除。", ending);
-    let kind = if kind == CauseKind::NoUnlock { kind } else { CauseKind::NoExpiry };
-    Some(kind.at(term.position, claim).citing(set_by))
-}
-
-/// Names the command that was to set the TTL after `creator`, if the history or the definition shows one.
-fn pending_expiry(trace: &Trace, creator: Call) -> Option<Text> {
-    let expires = |name: &str| name.to_ascii_uppercase().contains("EXPIRE");
-    let line = creator.location.map_or(NEVER, |location| usize::from(location.line));
-    let rest = trace.header.definition.lines().zip(1_u32..).skip(line).take_while(|(text, _)| !text.ends_with(':'));
-    let mut commands = rest.filter_map(|(text, number)| Some((text.split_whitespace().next()?, number)));
-    if let Some((name, number)) = commands.find(|(name, _)| expires(name)) {
-        return Some(tr!(" (`{name}`, line {number})", "（`{name}`，第 {number} 行）", name, number));
-    }
-    let call = trace.calls.iter().find(|call| call.phase == creator.phase && expires(&call.command.name()))?;
-    Some(tr!(" (`{name}`)", "（`{name}`）", name = call.command.name()))
-}
 
 /// Explains a cycle in the wait-for graph.
 pub fn cycle<'a>(trace: &Trace<'a>, report: &Report, violation: &Violation) -> Option<Finding<'a>> {
@@ -292,15 +107,33 @@ fn obstacle<'a>(
             return abandoned(trace, report, lease);
         }
     }
-    let is_hanging =
-        |call: &Call| !is_over(call) && trace.span(call.sent..range.end).0 >= trace.span(range.clone()).0 / 2;
-    if let Some(call) = last.filter(is_hanging) {
+    let is_long = |call: &Call| {
+        let end = call.received.min(call.failed).min(range.end);
+        trace.span(call.sent..end).0 >= trace.span(range.clone()).0 / 2
+    };
+    if let Some(call) = calls()
+        .find(|call| is_long(call) && call.received.min(call.failed) > range.start)
+        .filter(|call| awaits_signal(trace, call))
+    {
+        let claim = tr!(
+            "No other client was using the lock, but {name} stayed blocked waiting for a signal.",
+            "没有其他客户端在使用锁，{name} 却一直阻塞着等待信号。",
+            name
+        );
+        return Some(CauseKind::MissedWakeup.at(call.sent, claim).citing([call]));
+    }
+    if let Some(call) = last.filter(|call| !is_over(call) && is_long(call)) {
         let claim =
             tr!("{name} kept waiting for a reply that did not arrive.", "{name} 一直在等待一个没有到达的回复。", name);
         return Some(CauseKind::NoTimeout.at(call.sent, claim).citing([call]));
     }
     let end = calls().find(is_over).map_or(range.end, |call| call.sent + 1);
     let attempt = trace.last_attempt(client, Phase::Acquire, 0..end);
+    let leaked = report.verdict(Property::NoLeak).violations().iter().find(|leak| range.contains(&leak.event));
+    let leaked = leaked.and_then(|found| leak(trace, trace.leases.get(&(lock, found.grant?))?, found));
+    if let Some(finding) = leaked.filter(|_| failed.is_empty()).or_else(|| foreign_key(trace, *attempt.first()?)) {
+        return Some(finding);
+    }
     let (kind, reason) = failed_attempt(trace, &attempt, &failed);
     let claim = tr!(
         "No other client was using the lock, but {name} did not acquire it: {reason}.",
@@ -309,6 +142,37 @@ fn obstacle<'a>(
         reason
     );
     Some(kind.at(range.start, claim).citing(attempt).citing(failed.first().copied()))
+}
+
+/// Returns whether a command blocked on an empty list or sorted set, and no fault can have withheld its reply.
+fn awaits_signal(trace: &Trace, call: &Call) -> bool {
+    let is_blocked = matches!(trace.history.events[call.position()].kind, EventKind::Executed { reply: None, .. });
+    let is_elsewhere = |fault: &FaultEvent| matches!(fault, FaultEvent::Crashed { client } if *client != call.client);
+    is_blocked
+        && ["BL", "BR", "BZ"].iter().any(|prefix| call.command.name().starts_with(prefix))
+        && trace.faults(call.sent..call.received.min(call.failed)).all(|(_, fault)| is_elsewhere(fault))
+}
+
+/// Detects that `refused` met a key which an injected command had written.
+fn foreign_key<'a>(trace: &Trace<'a>, refused: Call<'a>) -> Option<Finding<'a>> {
+    let (written, key, is_foreign) =
+        trace.events(0..refused.position()).rev().find_map(|(position, kind)| match kind {
+            EventKind::Key { node, key, record, .. }
+                if *node == refused.node && refused.command.str_args()?.contains(&&**key) =>
+            {
+                Some((position, key, record.as_ref().is_some_and(|record| record.created_by.is_none())))
+            }
+            _ => None,
+        })?;
+    let (_, FaultEvent::Operator { command, .. }) = trace.faults(0..written).next_back()? else { return None };
+    let claim = tr!(
+        "{name} could not acquire the lock, because `{command}` had stored other data in the key \"{key}\".",
+        "`{command}` 在键“{key}”中保存了其他数据，{name} 因此无法获取锁。",
+        name = trace.name(refused.client),
+        command = names::command(trace.header, command, None),
+        key = names::shorten(key)
+    );
+    is_foreign.then(|| CauseKind::KeyInUse.at(written, claim).citing([refused]))
 }
 
 /// Says how an attempt on a free lock went wrong. `failed` are its commands that no server executed.

@@ -1,9 +1,9 @@
 //! Derives root causes by following a [`Trace`] backwards from each violation.
 //!
 //! Damaged data leads to a critical section without a lease (`safety`), and that to whatever ended the lease: a command
-//! (`command`), time (`expiry`) or a server (`loss`). A blocked client leads to the lease in its way and to the reason
-//! that the lease remained (`liveness`). If no lease ended, the lock let in one client too many (`admission`). Nothing
-//! here knows a lock or a scenario by name.
+//! (`command`), time (`expiry`) or a server (`loss`). A blocked client leads to the lease in its way (`liveness`) and
+//! to the reason that it remained (`leftover`). If no lease ended, the lock let in one client too many (`admission`).
+//! Nothing here knows a lock or a scenario by name.
 
 mod admission;
 mod command;
@@ -12,6 +12,7 @@ mod expiry;
 mod kind;
 pub use kind::{CauseClass, CauseKind};
 
+mod leftover;
 mod liveness;
 mod loss;
 mod routing;
@@ -134,9 +135,12 @@ pub(super) fn find(trace: &Trace, report: &Report) -> Vec<RootCause> {
         (*kind == CauseKind::Undetermined, kind.class() != CauseClass::Defect, *event)
     });
     let effects: BTreeSet<_> = found.iter().map(|(property, finding)| (finding.kind, *property)).collect();
-    let harmless = trace.leases.values().find_map(|lease| expiry::wrong_unit(trace, lease));
+    let harmless = trace
+        .leases
+        .values()
+        .find_map(|lease| expiry::wrong_unit(trace, lease).or_else(|| expiry::grown(trace, lease)));
     let mut seen = BTreeSet::new();
-    let findings = found.into_iter().map(|(_, finding)| finding).chain(harmless).chain(liveness::hung_holder(trace));
+    let findings = found.into_iter().map(|(_, finding)| finding).chain(harmless).chain(leftover::hung_holder(trace));
     let causes = findings.filter(|finding| seen.insert(finding.kind)).map(|finding| {
         let properties = effects.iter().filter(|(kind, _)| *kind == finding.kind).map(|(_, property)| *property);
         let properties = properties.collect();
@@ -157,9 +161,9 @@ fn diagnose<'a>(trace: &Trace<'a>, report: &Report, violation: &Violation) -> Op
         Property::NoStaleWrite | Property::NoLostUpdate | Property::NoOversell | Property::ExactlyOnce => {
             safety::damage(trace, report, violation)
         }
-        Property::NoLeak => liveness::leak(trace, lease?, violation),
+        Property::NoLeak => leftover::leak(trace, lease?, violation),
         Property::NoDeadlock => match lease {
-            Some(lease) => liveness::abandoned(trace, report, lease),
+            Some(lease) => leftover::abandoned(trace, report, lease),
             None => liveness::cycle(trace, report, violation),
         },
         Property::Progress | Property::Available => liveness::stall(trace, report, violation),

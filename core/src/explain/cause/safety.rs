@@ -4,10 +4,10 @@ use std::ops::Range;
 
 use super::{CauseKind, Finding, admission, command, expiry, loss};
 use crate::check::{Property, Report, Violation};
-use crate::explain::trace::{Hold, Lease, NEVER, Trace};
+use crate::explain::trace::{Call, Hold, Lease, NEVER, Trace};
 use crate::history::{Effect, EventKind, GrantEnd, Guard, LockEvent, Mode, Operation, Outcome, Phase, Token};
 use crate::tr;
-use crate::wire::{ClientId, LockId};
+use crate::wire::{ClientId, LockId, Reply};
 
 /// Explains why clients were in the critical section together, or one without a lease.
 pub fn overlap<'a>(trace: &Trace<'a>, report: &Report, violation: &Violation) -> Option<Finding<'a>> {
@@ -79,12 +79,29 @@ fn never_granted<'a>(trace: &Trace<'a>, client: ClientId, lock: LockId, acquire:
     let attempt = trace.last_attempt(client, Phase::Acquire, acquire.clone());
     let vote = trace.calls(client, Phase::Acquire, acquire.clone()).rfind(|call| call.wrote && trace.is_quorum());
     let rival = trace.leases_during(lock, attempt.last().map_or(end, |call| call.position())..end).next();
+    // A key that is created expired leaves no trace. Other leases show that the command does store one.
+    let stored = |call: &Call| call.wrote || (is_accepted(call) && !trace.leases.is_empty());
+    let first_write =
+        trace.calls(client, Phase::Acquire, acquire.clone()).find(|call| stored(call) && !call.is_housekeeping());
+    let outlasted = || expiry::slow_acquire(trace, first_write.filter(|_| rival.is_none() && !trace.is_quorum())?, end);
     let born_expired = || {
-        let call = *attempt.iter().find(|call| call.wrote && rival.is_none())?;
+        let call = *attempt.iter().find(|call| stored(call) && rival.is_none())?;
         expiry::slow_clock(trace, call, trace.header.ttl?, call.executed)
     };
+    // Writing the value that the holder also stored does not change who owns the entry.
+    let overwrite = || {
+        let (rival, creator) = (rival?, trace.creator(rival?)?);
+        let is_write = |call: &&Call| !call.is_script() && call.command == creator.command && is_accepted(call);
+        let call = *attempt.iter().find(is_write).filter(|call| call.executed > rival.start && !trace.is_quorum())?;
+        Some(
+            command::race(trace, rival.holder, rival.start, call)
+                .unwrap_or_else(|| command::takeover(trace, rival, call, call.executed)),
+        )
+    };
     let shared = rival.and_then(|rival| attempt.iter().find_map(|call| command::shared_token(trace, rival, *call)));
-    if let Some(finding) = loss::lost_vote(trace, client, acquire).or(shared).or_else(born_expired) {
+    if let Some(finding) =
+        loss::lost_vote(trace, client, acquire).or_else(overwrite).or(shared).or_else(born_expired).or_else(outlasted)
+    {
         return finding;
     }
     let claim = match rival.map(|rival| trace.name(rival.holder)) {
@@ -105,7 +122,19 @@ fn never_granted<'a>(trace: &Trace<'a>, client: ClientId, lock: LockId, acquire:
             name
         ),
     };
-    CauseKind::FalseSuccess.at(end, claim).citing(attempt).citing(vote)
+    let was_accepted = rival.is_none() && !trace.is_quorum() && attempt.last().is_some_and(is_accepted);
+    let finding = CauseKind::FalseSuccess.at(end, claim).citing(attempt).citing(vote);
+    if !was_accepted {
+        return finding;
+    }
+    finding.with_fix(tr!(
+        "Check that the acquire stores the lock, and which expiry it sets: a TTL of zero or less, or a time in the past, deletes the key.",
+        "检查获取操作是否保存了锁，以及它设置的到期时间：TTL 小于等于零或时间已经过去，都会删除键。"
+    ))
+}
+
+fn is_accepted(call: &Call) -> bool {
+    matches!(call.reply, Some(Reply::Integer(1) | Reply::Status(_)))
 }
 
 /// Explains a success that was either never true or no longer true when it was reported.
@@ -125,13 +154,29 @@ pub fn false_success<'a>(trace: &Trace<'a>, violation: &Violation) -> Option<Fin
             lease.terms.iter().find(|term| term.by == Some(client) && (call.executed..end).contains(&term.position))?;
         command::interference(trace, lease, term.position).filter(|_| lease.holder != client)
     });
+    // The holder may have set the same expiry in the same millisecond, so that nothing changed.
+    let unchanged = || {
+        let rival = trace.leases_during(lock, call.executed..call.executed).find(|lease| lease.holder != client)?;
+        let claim = tr!(
+            "The server accepted {name}'s renewal of {holder}'s lock, because no owner check stopped it.",
+            "由于没有有效的持有者校验，服务器接受了 {name} 对 {holder} 的锁的续期。",
+            name = trace.name(client),
+            holder = trace.name(rival.holder)
+        );
+        let is_blind = trace.calls(client, Phase::Renew, 0..end).all(|other| other.command.is_like(call.command));
+        (is_blind && !call.is_script() && is_accepted(&call))
+            .then(|| CauseKind::NoOwnerCheck.at(call.executed, claim).citing([call]))
+    };
     let own = last_lease(trace, client, lock, 0..end).filter(|lease| call.wrote || lease.end > call.executed);
     let claim = tr!(
         "{name}'s renewal reported success although {name} had no lease.",
         "{name} 没有租约，续期却返回成功。",
         name = trace.name(client)
     );
-    changed.or_else(|| lease_end(trace, own?)).or(Some(CauseKind::FalseSuccess.at(end, claim).citing([call])))
+    changed
+        .or_else(|| lease_end(trace, own?))
+        .or_else(unchanged)
+        .or(Some(CauseKind::FalseSuccess.at(end, claim).citing([call])))
 }
 
 /// Explains a lease that ended and came back.
@@ -139,6 +184,11 @@ pub fn gap<'a>(trace: &Trace<'a>, lease: &Lease, violation: &Violation) -> Optio
     let Some(call) = trace.origin(violation.event).filter(|call| call.phase == Phase::Renew) else {
         return lease_end(trace, lease);
     };
+    let was_displaced =
+        |rival: &&Lease| rival.holder != call.client && rival.ended_by == Some((GrantEnd::Removed, Some(call.client)));
+    if let Some(rival) = trace.leases_during(lease.lock, call.executed..violation.event).find(was_displaced) {
+        return lease_end(trace, rival);
+    }
     let claim = tr!(
         "{name}'s renewal gave it the lock again, which hid that its lease had ended at {at}.",
         "{name} 的续期让它重新得到锁，掩盖了租约已在 {at}结束的事实。",

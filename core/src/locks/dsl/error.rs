@@ -44,6 +44,8 @@ pub enum ErrorKind {
     UncheckedReply { command: String, replies: &'static str },
     /// A literal TTL instead of the scenario's. `placeholder` is the replacement with the same unit.
     HardCodedTtl { found: String, placeholder: &'static str },
+    /// A TTL passed to this command or option, which takes a Unix time.
+    TtlAsTimestamp { command: String },
     /// A section that never uses `{key}`.
     MissingKey { section: &'static str },
     /// A Redis command that lock definitions may not use, such as `SUBSCRIBE` or `CONFIG`.
@@ -170,6 +172,12 @@ impl ErrorKind {
                 "不能硬编码 TTL；请把 {found} 改为 {{{placeholder}}}",
                 placeholder,
                 found
+            ),
+            ErrorKind::TtlAsTimestamp { command } => tr!(
+                "{command} takes a Unix time, so with a TTL a real server deletes the key at once; use {relative}",
+                "{command} 的参数是 Unix 时间，传入 TTL 会让真实服务器立即删除该键；请改用 {relative}",
+                command,
+                relative = command.trim_end_matches("AT")
             ),
             ErrorKind::MissingKey { section } => tr!(
                 "section `{section}` does not use the lock's key; write the key as {{key}}",

@@ -91,6 +91,8 @@ pub(super) enum Operation {
     /// Leave the queue of a fair lock.
     LeaveQueue,
     Release,
+    /// Delete the cached result of a release.
+    DeleteLatch,
     Renew,
     Check,
     /// Replace the provisional lease of a multi-lock's child with the requested one.
@@ -112,6 +114,7 @@ impl Operation {
             Operation::LeaveQueue => (Section::Acquire, "EVAL @leave"),
             Operation::Expire => (Section::Acquire, "PEXPIRE"),
             Operation::Release => (Section::Release, "EVAL"),
+            Operation::DeleteLatch => (Section::Release, "DEL"),
             Operation::Renew => (Section::Renew, "EVAL"),
             Operation::Check => (Section::Check, "HEXISTS"),
         }

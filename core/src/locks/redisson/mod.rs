@@ -246,6 +246,10 @@ impl Redisson {
             // Redisson resubscribes after a connection error. Here, the next failed attempt does.
             return self.wait(attempt, Some(add_span(now.monotonic, self.config.params.retry.max(Span(1)))));
         }
+        if matches!(response, Response::Timeout) && attempt.deadline.is_some_and(|deadline| deadline > now.monotonic) {
+            // `tryLock` goes on waiting for the subscription, at most for the rest of its wait time.
+            return self.wait(attempt, None);
+        }
         if !matches!(response, Response::Reply(Reply::Array(_))) {
             return self.fail_acquire(now, failure_reason(response));
         }
@@ -293,6 +297,9 @@ impl Redisson {
         if self.config.resends && matches!(response, Response::Timeout) {
             self.state = State::Releasing(self.send(now, Operation::Release));
             return;
+        }
+        if self.config.unlock_latch && matches!(response, Response::Reply(_)) {
+            self.send(now, Operation::DeleteLatch);
         }
         self.holds = self.holds.saturating_sub(1);
         self.unregister_hold(response);

@@ -37,8 +37,8 @@ pub struct MultiLock {
 struct Policy {
     /// The number of children required to hold the lock.
     needed: usize,
-    /// Whether the remaining wait time is divided among the children.
-    shares_wait: bool,
+    /// A red lock divides the remaining wait time among the children, and ignores their release errors.
+    is_red_lock: bool,
     lease: Option<Span>,
     ttl: Span,
     /// The timeout for `PEXPIRE` requests.
@@ -66,6 +66,8 @@ enum State {
     Idle,
     /// Acquiring the child at the given index.
     Acquiring { round: Round, child: usize },
+    /// Releasing a child whose acquire timed out, and so may have been executed.
+    Undoing { round: Round, child: usize },
     /// Applying the requested lease time to the children. The requests time out at `at`.
     SettingLease { round: Round, at: Option<i64> },
     /// Releasing the children acquired in a failed round.
@@ -126,7 +128,7 @@ impl MultiLock {
         };
         let policy = Policy {
             needed,
-            shares_wait: flavor == Flavor::RedLockChild,
+            is_red_lock: flavor == Flavor::RedLockChild,
             lease: params.span("lease"),
             ttl: params.ttl,
             timeout: params.timeout,
@@ -243,7 +245,7 @@ impl MultiLock {
         }
         let remaining = span_between(now.monotonic, round.until);
         let share = Span((remaining.micros() / self.children.len() as u64).max(1_000));
-        let wait = if self.policy.shares_wait { share } else { remaining };
+        let wait = if self.policy.is_red_lock { share } else { remaining };
         self.state = State::Acquiring { round, child };
         self.drive_child(now, child, Input::Acquire { wait: Some(wait), ttl: None });
     }
@@ -317,11 +319,10 @@ impl MultiLock {
         if self.holds == 0 {
             return self.emit(LockEvent::ReleaseFailed { reason: LockFailure::NotHolder });
         }
-        let held = |child: &Child| child.client.holds > 0;
-        self.release_children(now, held, |outstanding| State::Releasing { outstanding, failures: 0 });
+        self.release_children(now, |_| true, |outstanding| State::Releasing { outstanding, failures: 0 });
     }
 
-    /// Releases the children that satisfy `predicate`, all of which must be held, and returns their number.
+    /// Releases the children that satisfy `predicate`, and returns their number.
     fn release_children(
         &mut self,
         now: LocalTime,
@@ -380,6 +381,10 @@ impl MultiLock {
             }
             LockEvent::AcquireFailed { reason } => {
                 if let State::Acquiring { mut round, .. } = self.state {
+                    if reason == LockFailure::TimedOut {
+                        self.state = State::Undoing { round, child };
+                        return self.drive_child(now, child, Input::Release);
+                    }
                     round.contended |= reason == LockFailure::Held;
                     self.acquire_child(now, round, child + 1);
                 }
@@ -387,6 +392,8 @@ impl MultiLock {
             LockEvent::Released | LockEvent::ReleasedNested { .. } => self.on_child_released(now, false),
             LockEvent::ReleaseFailed { .. } => self.on_child_released(now, true),
             LockEvent::OwnershipChecked { is_owner } => self.on_child_checked(is_owner),
+            // A child's watchdog already runs while the others are being acquired.
+            LockEvent::Renewed { .. } | LockEvent::RenewFailed { .. } if self.holds == 0 => {}
             event @ (LockEvent::Renewed { .. } | LockEvent::RenewFailed { .. }) => self.emit(event),
             LockEvent::Acquiring | LockEvent::Releasing | LockEvent::ValidityChecked | LockEvent::Lost => {}
         }
@@ -394,6 +401,7 @@ impl MultiLock {
 
     fn on_child_released(&mut self, now: LocalTime, failed: bool) {
         match &mut self.state {
+            &mut State::Undoing { round, child } => self.acquire_child(now, round, child + 1),
             State::RollingBack { round, after, outstanding } => {
                 *outstanding -= 1;
                 if *outstanding == 0 {
@@ -403,7 +411,7 @@ impl MultiLock {
             }
             State::Releasing { outstanding, failures } => {
                 *outstanding -= 1;
-                *failures += usize::from(failed);
+                *failures += usize::from(failed && !self.policy.is_red_lock);
                 if *outstanding > 0 {
                     return;
                 }
@@ -539,7 +547,9 @@ impl State {
         std::mem::discriminant(self).hash(hasher);
         match self {
             State::Idle => {}
-            State::Acquiring { round, child } => (round.relative(now), child).hash(hasher),
+            State::Acquiring { round, child } | State::Undoing { round, child } => {
+                (round.relative(now), child).hash(hasher)
+            }
             State::SettingLease { round, at } => (round.relative(now), at.map(|at| at - now)).hash(hasher),
             State::RollingBack { round, after, outstanding } => (round.relative(now), after, outstanding).hash(hasher),
             State::BackingOff { round, at } => (round.relative(now), at - now).hash(hasher),

@@ -23,7 +23,7 @@ pub(super) struct Line {
 }
 
 /// The recognized commands. Lines without one are only descriptive.
-const COMMANDS: [&str; 6] = ["EVAL", "SUBSCRIBE", "UNSUBSCRIBE", "WAIT", "PEXPIRE", "HEXISTS"];
+const COMMANDS: [&str; 7] = ["EVAL", "SUBSCRIBE", "UNSUBSCRIBE", "WAIT", "PEXPIRE", "HEXISTS", "DEL"];
 
 impl Source {
     pub fn parse(text: &str) -> Source {

@@ -250,6 +250,10 @@ impl Config {
         self.params.nodes.len()
     }
 
+    pub fn mean_retry_delay(&self) -> Span {
+        self.params.retry + Span(self.params.jitter.0 / 2)
+    }
+
     /// Returns the size of a majority of the configured nodes.
     pub fn quorum(&self) -> usize {
         self.node_count() / 2 + 1

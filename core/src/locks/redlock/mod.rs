@@ -263,8 +263,8 @@ impl Redlock {
 
     fn finish_release(&mut self, now: LocalTime, retries: u8, round: QuorumRound) {
         if retries < self.config.release_retries && !round.has_quorum(&self.config) {
-            let mean_delay = self.config.params.retry + Span(self.config.params.jitter.0 / 2);
-            self.state = State::RetryingRelease(retries + 1, round.lease, add_span(now.monotonic, mean_delay));
+            let at = add_span(now.monotonic, self.config.mean_retry_delay());
+            self.state = State::RetryingRelease(retries + 1, round.lease, at);
             return;
         }
         self.emit(if round.has_quorum(&self.config) || !self.config.release_needs_quorum {

@@ -53,6 +53,14 @@ fn parameters() -> Vec<Parameter> {
             Text::new("Send SET NX directly, or in a script.", "直接发送 SET NX，或在脚本中执行。"),
         ),
         keyword(
+            "locks_on",
+            &["all-servers", "masters"],
+            Text::new(
+                "With replication: count each replica as a node, which is a common mistake, or only the master.",
+                "使用复制时：把每个副本也当作节点（常见的错误配置），或只使用主节点。",
+            ),
+        ),
+        keyword(
             "sends",
             &["parallel", "sequential"],
             Text::new(

@@ -1,11 +1,12 @@
 //! Rejects input that would otherwise have no effect, because the verdict would not be about what the user wrote.
 //!
-//! A scenario can name several locks, so a setting is an error only if all of them ignore it.
+//! A scenario can name several locks, so a setting is an error only if all of them ignore it. The simulator checks
+//! the settings that affect safety again for the lock that it runs.
 
 use super::lock::ParsedLock;
 use crate::config::{Diagnostics, Fields};
 use crate::i18n::nearest;
-use crate::locks::{Identity, LockSpec, ServerRequirement};
+use crate::locks::{Identity, LockSpec};
 use crate::scenario::Topology;
 use crate::servers::redis::command_names;
 use crate::tr;
@@ -32,22 +33,10 @@ pub(super) fn server_keys(
     let redis_keys = ["persistence", "memory", "version"].map(|key| (key, Some(&Topology::Single)));
     for (key, topology) in [("redis", topology), ("service", topology)].into_iter().chain(redis_keys) {
         if let (Some(topology), Some(_)) = (topology, fields.value(key))
-            && !specs.iter().any(|spec| spec.is_no_op() || runs_on(spec, topology))
+            && !specs.iter().any(|spec| spec.is_no_op() || topology.can_host(spec))
         {
             report(key, fields.key_range(key), specs[0], diagnostics);
         }
-    }
-}
-
-/// Returns whether `topology` consists of the kind of server that the lock uses.
-pub(super) fn runs_on(spec: &LockSpec, topology: &Topology) -> bool {
-    match spec.requires {
-        ServerRequirement::Redis | ServerRequirement::IndependentRedis { .. } => topology.is_redis(),
-        ServerRequirement::ZooKeeper => *topology == Topology::ZooKeeper,
-        ServerRequirement::Etcd => *topology == Topology::Etcd,
-        ServerRequirement::Kubernetes => *topology == Topology::Kubernetes,
-        ServerRequirement::Consul => *topology == Topology::Consul,
-        ServerRequirement::Database => *topology == Topology::Database,
     }
 }
 

@@ -113,6 +113,7 @@ pub(super) fn lock(
         timeout,
         connection,
         token,
+        has_explicit_token: fields.value("token").is_some(),
         extra,
     };
     let ranges = table.keys().map(|key| (key.get_ref().to_string(), key.span())).collect();

@@ -198,8 +198,7 @@ fn scenario(name: &str, document: &DeTable, selected: &[&str], diagnostics: &mut
         if let Some(fields) = &servers_table {
             ignored::server_keys(fields, servers.topology.as_ref(), &specs, diagnostics);
         }
-        if servers.topology.as_ref().map_or_else(|| ignored::runs_on(&lock.spec, &Topology::Single), Topology::is_redis)
-        {
+        if servers.topology.as_ref().map_or_else(|| Topology::Single.can_host(&lock.spec), Topology::is_redis) {
             ignored::mistyped_commands(&root, diagnostics);
         }
     }

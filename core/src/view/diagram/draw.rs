@@ -20,8 +20,9 @@ const CARD_GAP: i64 = 6;
 const TIER_GAP: i64 = 38;
 const MAX_CARDS_PER_ROW: usize = 5;
 
-/// The height of a link between two servers above their cards.
-const ARCH_HEIGHT: i64 = 14;
+/// The height of a link between neighbouring servers above their cards. Longer links pass over shorter ones.
+const ARCH_HEIGHT: i64 = 12;
+const MAX_ARCH_LEVELS: i64 = 3;
 
 #[derive(Clone, Copy)]
 struct Frame {
@@ -37,7 +38,8 @@ impl Diagram<'_> {
     pub fn svg(&self, language: Language) -> String {
         let tiers = self.tiers();
         let has_replicas = self.header.nodes.iter().any(|node| node.role == NodeRole::Replica);
-        let (frames, height) = arrange(&tiers, TITLE_HEIGHT + if has_replicas { ARCH_HEIGHT } else { 0 });
+        let levels = if has_replicas { MAX_ARCH_LEVELS.min(self.header.nodes.len() as i64 - 1) } else { 0 };
+        let (frames, height) = arrange(&tiers, TITLE_HEIGHT + levels * ARCH_HEIGHT);
         let mut painter = Painter { out: Markup::default(), language };
         painter.out.open(
             "svg",
@@ -127,12 +129,17 @@ impl Painter {
 
     /// Draws a link between the facing edges of two cards, or as an arch if they are on one row. Returns its center.
     fn link(&mut self, link: &Link, from: Frame, to: Frame) -> (i64, i64) {
+        let level = (from.y == to.y).then(|| ((from.x - to.x).abs() / from.width.max(1)).clamp(1, MAX_ARCH_LEVELS));
         let port = |card: Frame, other: Frame| {
             let (x, other_x) = (card.x + card.width / 2, other.x + other.width / 2);
-            (x + (other_x - x) * card.width / (2 * WIDTH), if other.y > card.y { card.y + card.height } else { card.y })
+            let offset = match level {
+                Some(level) => (other_x - x).signum() * card.width * (MAX_ARCH_LEVELS + 1 - level) / 10,
+                None => (other_x - x) * card.width / (2 * WIDTH),
+            };
+            (x + offset, if other.y > card.y { card.y + card.height } else { card.y })
         };
         let (start, end) = (port(from, to), port(to, from));
-        let rise = if from.y == to.y { ARCH_HEIGHT } else { 0 };
+        let rise = level.unwrap_or(0) * ARCH_HEIGHT;
         let along = |percent: i64| {
             (start.0 + (end.0 - start.0) * percent / 100, start.1 + (end.1 - start.1) * percent / 100 - rise)
         };
@@ -149,7 +156,7 @@ impl Painter {
         match link.kind {
             LinkKind::Connection => {}
             LinkKind::Partition | LinkKind::Message { progress: Progress::Lost, .. } => {
-                self.path("cut", &cross(along(65).0, along(65).1, 9))
+                self.path("cut", &cross(along(65).0, along(65).1, if rise > 0 { 5 } else { 9 }))
             }
             LinkKind::Replication | LinkKind::Message { progress: Progress::Arrived, .. } => self.path("tip", &head),
             LinkKind::Message { progress: Progress::InFlight(percent), .. } => {

@@ -155,3 +155,21 @@ fn every_kind_is_documented() {
     let page = include_str!("../../../../docs/causes.md");
     assert!(CauseKind::ALL.iter().all(|kind| page.contains(&format!("`{}`", kind.id()))));
 }
+
+#[test]
+fn locks_from_outside_get_their_own_cause_and_fix() {
+    for (text, kind, phrase) in [
+        (include_str!("../../field/getset-wins-but-retries.toml"), CauseKind::OwnKey, "reads its replies"),
+        (include_str!("../../field/key-holds-other-data.toml"), CauseKind::KeyInUse, "SETEX"),
+        (include_str!("../../field/renewal-adds-to-the-ttl.toml"), CauseKind::GrowingLease, "from 10 s"),
+        (include_str!("../../field/thread-id-as-owner.toml"), CauseKind::Overwrite, "cannot tell them apart"),
+        (include_str!("../../field/exists-then-set-constant.toml"), CauseKind::CheckThenAct, "EXISTS"),
+        (include_str!("../../field/waiter-stays-in-the-queue.toml"), CauseKind::NoRollback, "Leave the queue"),
+        (include_str!("../../field/locks-share-one-hash.toml"), CauseKind::SharedEntry, "its own key"),
+        (include_str!("../../field/refused-incr-is-not-undone.toml"), CauseKind::NoRollback, "changed the counter"),
+        (include_str!("../../field/success-reply-is-misread.toml"), CauseKind::OwnKey, "reads its replies"),
+        (include_str!("../../field/two-sufficient-faults.toml"), CauseKind::Eviction, "for another reason"),
+    ] {
+        assert_cause(&field(text), kind, &[phrase]);
+    }
+}

@@ -61,9 +61,12 @@ fn assert_found(locks: &[&str], kind: CauseKind, edits: &[(&str, &str)]) {
         let (from, to) =
             edits.iter().find(|(from, _)| original.contains(from)).unwrap_or_else(|| panic!("no edit for {name}"));
         let mutant = without_unused_scripts(&original.replace(from, to));
-        let (line, _) =
-            (1..).zip(original.lines().zip(mutant.lines())).find(|(_, (old, new))| old != new).expect("a change");
-        let is_found = defects(name, &mutant).any(|cause| cause.kind == kind && cause.lines.contains(&line));
+        let lines = || (1..).zip(original.lines().zip(mutant.lines()));
+        let (line, (_, changed)) = lines().find(|(_, (old, new))| old != new).expect("a change");
+        // A definition can have the same command on several lines.
+        let copies = || lines().filter(|(_, (_, new))| new.split("->").next() == changed.split("->").next());
+        let is_found = defects(name, &mutant)
+            .any(|cause| cause.kind == kind && copies().any(|(line, _)| cause.lines.contains(&line)));
         let found = || defects(name, &mutant).map(|cause| cause.summary.english().to_owned()).collect::<Vec<_>>();
         (!is_found).then(|| format!("{name}, line {line}: {:#?}", found()))
     });

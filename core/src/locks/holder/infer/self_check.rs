@@ -84,6 +84,8 @@ struct Client {
     may_have_lease: bool,
     /// Whether it was granted a lease, which may have expired since.
     granted: bool,
+    /// Whether that lease expired. On the wall clock, a very short one does before the acquire returns.
+    expired: bool,
     /// The stage of the client whose lease it removed.
     displaced: Option<Stage>,
     /// Whether it found no lease, although a holder had not released.
@@ -121,6 +123,9 @@ impl<'a> SelfCheck<'a> {
                 require(stage != Stage::Released || displaced.is_none(), Mismatch::LeaseWithoutHolder)?;
             }
             EventKind::Grant { event: GrantEvent::Ended { grant, reason, by }, .. } => {
+                if let (Some(&(holder, _)), GrantEnd::Expired) = (self.leases.get(grant), reason) {
+                    self.client(holder).expired = true;
+                }
                 if let (Some((holder, _)), GrantEnd::Removed, Some(by)) = (self.leases.remove(grant), reason, *by)
                     && by != holder
                 {
@@ -163,7 +168,7 @@ impl<'a> SelfCheck<'a> {
     }
 
     fn check_admission(&mut self, id: ClientId, mode: Mode) -> Result<(), Mismatch> {
-        let Client { wrote, may_have_lease, granted, displaced, .. } = *self.client(id);
+        let Client { wrote, may_have_lease, granted, expired, displaced, .. } = *self.client(id);
         let has_room = mode == Mode::Shared || self.count(Stage::Inside) < self.permits;
         let own: Vec<Mode> = self.leases.values().filter(|(holder, _)| *holder == id).map(|(_, mode)| *mode).collect();
         if own.is_empty() {
@@ -171,7 +176,7 @@ impl<'a> SelfCheck<'a> {
             let is_handed_over = self.count(Stage::Inside) == 0 && self.count(Stage::Released) > 0;
             let wrote = if has_room { wrote } else { may_have_lease };
             let is_explained = !wrote && (!is_handed_over || self.values.is_empty());
-            return require(is_explained, Mismatch::HolderWithoutLease);
+            return require(is_explained || (granted && expired), Mismatch::HolderWithoutLease);
         }
         require(own == [mode] || !granted, Mismatch::LeaseWithoutHolder)?;
         require(!(has_room && displaced == Some(Stage::Inside)), Mismatch::HolderWithoutLease)?;

@@ -1,0 +1,58 @@
+//! The commands with which a program renews its lease. The warm-up before a run is too short to reach them.
+
+use std::collections::BTreeSet;
+
+use locklab_core::history::{EventKind, History, Phase};
+use locklab_core::wire::{Command, script_digest};
+
+/// What a program sent while it held the lock.
+#[derive(Clone, Debug, Default)]
+pub struct Watchdog {
+    scripts: BTreeSet<String>,
+    /// The signatures of the commands that neither the acquire nor the release also sent.
+    signatures: BTreeSet<String>,
+}
+
+impl Watchdog {
+    /// Collects the commands from a lone client's run that is long enough for a renewal.
+    pub fn learn(history: &History) -> Watchdog {
+        let sent = |is_renewal: bool| {
+            history.events.iter().filter_map(move |event| match &event.kind {
+                EventKind::Sent { phase, command, .. } if (*phase == Phase::Renew) == is_renewal => Some(&**command),
+                _ => None,
+            })
+        };
+        let [renewals, others] =
+            [true, false].map(|is_renewal| sent(is_renewal).map(signature).collect::<BTreeSet<_>>());
+        Watchdog {
+            scripts: sent(true).filter_map(script).map(str::to_owned).collect(),
+            signatures: &renewals - &others,
+        }
+    }
+
+    /// Returns the Lua scripts that a long-running application would have in the server's cache.
+    pub fn scripts(&self) -> impl Iterator<Item = &str> {
+        self.scripts.iter().map(String::as_str)
+    }
+
+    /// Returns whether only the watchdog is known to send such a command.
+    pub fn sends(&self, command: &Command) -> bool {
+        self.signatures.contains(&signature(command))
+    }
+}
+
+fn script(command: &Command) -> Option<&str> {
+    match command.name().as_str() {
+        "EVAL" => command.arg(1),
+        "SCRIPT" if command.arg(1)?.eq_ignore_ascii_case("LOAD") => command.arg(2),
+        _ => None,
+    }
+}
+
+/// Identifies a script by its digest, a function by its name, and any other command by the command name.
+fn signature(command: &Command) -> String {
+    match (command.name().as_str(), command.arg(1)) {
+        ("EVALSHA" | "FCALL", Some(target)) => target.to_ascii_lowercase(),
+        (name, _) => script(command).map_or_else(|| name.to_owned(), |source| script_digest(source.as_bytes())),
+    }
+}
