@@ -76,7 +76,7 @@ pub fn init(args: &InitArgs, language: Language) -> Result<Exit, CliError> {
         Starter::Definition => format!("locklab review {}", paths[0]),
         _ if args.dir == Path::new(".") => "sh review.sh".to_owned(),
         // The commands in the report are relative to the adapter's directory.
-        _ => format!("cd {} && sh review.sh", args.dir.display()),
+        _ => format!("cd {} && sh review.sh", shlex::try_quote(&args.dir.to_string_lossy()).unwrap_or_default()),
     });
     Output::stdout().write(&doc.finish())?;
     Ok(Exit::Success)

@@ -72,6 +72,11 @@ impl Command {
         self.args.first().map(|arg| String::from_utf8_lossy(arg).to_ascii_uppercase()).unwrap_or_default()
     }
 
+    /// Returns whether the command with this uppercase name waits for an element of a list or sorted set.
+    pub fn is_blocking_pop(name: &str) -> bool {
+        ["BL", "BR", "BZ"].iter().any(|prefix| name.starts_with(prefix))
+    }
+
     /// Returns whether both have the same name and the same key or script, as two attempts at one step do.
     pub fn is_like(&self, other: &Command) -> bool {
         self.args.iter().take(2).eq(other.args.iter().take(2))

@@ -29,7 +29,7 @@ pub struct Calibration {
 }
 
 impl Calibration {
-    /// Returns the calibration of the calibration runs themselves.
+    /// Returns an empty calibration, for use before one has been measured.
     pub fn none() -> Calibration {
         Calibration { rule: Ok(HolderRule::NoHolder), issues_fencing_tokens: false, watchdog: Watchdog::default() }
     }

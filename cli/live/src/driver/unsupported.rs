@@ -70,6 +70,13 @@ fn rejection(command: &Command, reply: &Reply) -> Option<Unsupported> {
 }
 
 fn cannot_execute(servers: &str, unsupported: &Unsupported) -> LiveError {
+    if unsupported.error.starts_with("ERR DB index") {
+        return LiveError::NotApplicable(tr!(
+            "cannot run {command}: Locklab observes only database 0",
+            "无法执行 {command}：Locklab 只观察 0 号数据库",
+            command = unsupported.command_text()
+        ));
+    }
     LiveError::NotApplicable(tr!(
         "{servers} cannot execute {command}: {error}. Check the command, or choose another server with \
          --server-binary or --redis",

@@ -80,7 +80,7 @@ impl AdapterProblem {
                 "请检查命令；它必须在前台持续运行，并用 {{\"error\":\"...\"}} 应答异常"
             ),
             Self::ExitedUnderFault(..) => tr!(
-                "answer an exception with {{\"error\":\"...\"}}. If it came from the lock's own timer or thread, the same fault would crash your application; add a global exception handler to review the rest",
+                "catch exceptions and reply with {{\"error\":\"...\"}}. If the exception came from the lock's own timer or thread, the same fault would crash your application; add a global exception handler so that the remaining trials can run",
                 "请用 {{\"error\":\"...\"}} 应答异常。如果异常来自锁自己的定时器或线程，同样的故障也会使你的应用崩溃；可添加全局异常处理后继续评审"
             ),
             Self::NotReady(_) => tr!(

@@ -105,8 +105,8 @@ impl ReviewReport {
         ));
         if self.settings.nodes == 2 {
             items.push(tr!(
-                "A node that stays down: a majority of two needs both.",
-                "节点持续宕机：两个节点的多数派缺一不可。"
+                "A node that stays down: with two nodes, a quorum requires both.",
+                "节点持续宕机：只有两个节点时，两者都可用才能构成多数派。"
             ));
         }
         if self.settings.nodes > 2 {
@@ -216,7 +216,7 @@ impl Thresholds {
     fn pause(&self) -> Text {
         match self.longest_pause {
             Some(Span::ZERO) => tr!(
-                "The lease survives no pause: the work alone uses it up.",
+                "There is no margin for a pause: the work alone uses up the lease.",
                 "租约无法承受任何暂停：工作本身就会耗尽租约。"
             ),
             Some(pause) => tr!("The lease survives a pause of up to {pause}.", "租约最多能承受 {pause}的暂停。", pause),

@@ -184,22 +184,25 @@ fn blocked_by_one_node(trial: &Trial, history: &History) -> Option<Observation> 
         _ => history.events.iter().find(|event| lock_event(event, ClientId(0)) == Some(&LockEvent::Released))?.at,
     };
     let while_free = || history.events.iter().filter(|event| event.at >= free_since);
-    let elapsed = |event: &Event| whole_millis(event.at.since(free_since));
+    let time = |event: &Event| event.at;
     let has_failed = |event: &&Event| matches!(lock_event(event, client), Some(LockEvent::AcquireFailed { .. }));
     let has_entered = |event: &&Event| entering(event) == Some(client);
     // A client that does not wait has its answer before the lock is free.
     if history.events.iter().any(|event| event.at < free_since && (has_failed(&event) || has_entered(&event))) {
         return None;
     }
-    let result = match (while_free().find(has_entered).map(elapsed), while_free().find(has_failed).map(elapsed)) {
-        (Some(time), _) if time < trial.settings.ttl => return None,
-        (Some(time), _) => tr!("took {time}, longer than the TTL", "耗时 {time}，超过了 TTL", time),
-        (None, Some(time)) => tr!("failed after {time}", "在 {time}后失败", time),
+    let result = match (while_free().find(has_entered).map(time), while_free().find(has_failed).map(time)) {
+        (Some(time), _) if time.since(free_since) <= trial.settings.ttl => return None,
+        (Some(time), _) => {
+            tr!("succeeded only at {time}, more than one TTL later", "直到 {time}才成功，晚了一个 TTL 以上", time)
+        }
+        (None, Some(time)) => tr!("failed at {time}", "在 {time}失败", time),
         (None, None) => tr!("had not returned when the run ended", "直到运行结束仍未返回"),
     };
     let cause = tr!(
-        "The lock was free and {healthy} of {nodes} nodes were healthy, but {name}'s acquire {result}.",
-        "锁处于空闲状态，{nodes} 个节点中有 {healthy} 个正常，但 {name} 的获取操作{result}。",
+        "The lock was free from {free_since} and {healthy} of {nodes} nodes were healthy, but {name}'s acquire {result}.",
+        "锁从 {free_since}起空闲，{nodes} 个节点中有 {healthy} 个正常，但 {name} 的获取操作{result}。",
+        free_since,
         name = name(history, client),
         healthy = u32::from(trial.settings.nodes - 1),
         nodes = u32::from(trial.settings.nodes),

@@ -284,7 +284,7 @@ impl Planner {
             tables: format!("\n[clocks]\n{clock}\n"),
             ..self.trial("clock", name, title).working(self.percent(50))
         });
-        // Simulated time starts at the Unix epoch, and no real clock is earlier than that.
+        // Start later, so that a simulated slow clock never reads a time before the Unix epoch.
         behind.clients.iter_mut().for_each(|client| client.starts += self.percent(250));
         [ahead, behind]
     }

@@ -132,7 +132,7 @@ impl Trial {
             }
             text.extend((*runs > 1).then(|| format!("runs = {runs}\n")));
         }
-        // A quorum's only node has another name once it has a replica.
+        // In a replicated topology, the master is named `redis`, not `node-1`.
         if replicas > 0 { text + &self.tables.replace("node-1", "redis") } else { text + &self.tables }
     }
 }

@@ -116,7 +116,7 @@ impl Experiment {
         let replaced = self.removed(true, |rerun| rerun.has(cause) == Some(false) && still_violates(rerun));
         let needs = (!needed.is_empty()).then(|| match needed.len() {
             _ if !replaced.is_empty() => tr!(
-                "Requires {needed}. But without {fault}, the same properties are violated for another reason.",
+                "This cause requires {needed}. Without {fault}, the same properties are still violated for another reason.",
                 "需要 {needed}。但去掉 {fault} 后，同样的属性会因其他原因被违反。",
                 needed,
                 fault = replaced[0]

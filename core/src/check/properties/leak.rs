@@ -18,7 +18,7 @@ use crate::wire::{ClientId, Command, LockId};
 /// Caps the count of undelivered commands, so that endless retries have finitely many states.
 const MAX_UNDELIVERED: u8 = 16;
 
-/// More replies than the rest of one acquire attempt gets after the grant, so the client must have started over.
+/// A client that gets this many replies after the grant is assumed to be retrying.
 const POLLING_REPLIES: u8 = 6;
 
 /// Violated if a client outside the critical section keeps a lease in one of these ways:

@@ -70,16 +70,16 @@ pub fn takeover<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>, position: 
 fn other_lock<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>, position: usize) -> Option<Finding<'a>> {
     let uses_lock = |(_, kind): (usize, &EventKind)| matches!(kind, EventKind::Client { client, event: ClientEvent::Lock { lock, .. } } if (*client, *lock) == (call.client, lease.lock));
     let claim = tr!(
-        "{name}'s {operation} of another lock {changed} {holder}'s lock, because the two locks share a key.",
-        "两把锁共用一个键，因此 {name} 对另一把锁的{operation}操作{changed} {holder} 的锁。",
+        "{name}'s {operation} of another lock {changed} {holder}'s lock.",
+        "{name} 对另一把锁的{operation}操作{changed} {holder} 的锁。",
         name = trace.name(call.client),
         operation = names::phase(call.phase),
         changed = names::change(lease, position),
         holder = trace.name(lease.holder)
     );
     let fix = tr!(
-        "Give each lock its own key, because a key has only one TTL.",
-        "为每把锁使用单独的键，因为一个键只有一个 TTL。"
+        "Give each lock its own key and change only that key. A key has only one TTL.",
+        "为每把锁使用单独的键，并且只修改该键。一个键只有一个 TTL。"
     );
     (trace.header.locks.len() > 1 && !trace.events(0..position).any(uses_lock))
         .then(|| CauseKind::SharedEntry.at(position, claim).citing([call]).with_fix(fix))

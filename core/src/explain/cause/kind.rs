@@ -110,7 +110,7 @@ kinds! {
         "Renew about every third of the TTL, with the key and token of the acquire, and check the reply.",
         "大约每隔 TTL 的三分之一续期一次，使用获取时的键和令牌，并检查回复。";
     GrowingLease: "growing-lease", Defect, "Each renewal makes the lease longer", "每次续期都让租约变得更长",
-        "Reset the TTL in a renewal, instead of adding to the time that is left.",
+        "Reset the TTL on each renewal instead of adding to the remaining time.",
         "续期时应重置 TTL，而不是在剩余时间上累加。";
     Resurrection: "renewal-recreates", Defect, "Renewal re-creates a lost lock", "续期重建了已丢失的锁",
         "Extend only a lease that still exists; otherwise report the lock as lost.",

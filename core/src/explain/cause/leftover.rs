@@ -43,8 +43,11 @@ pub fn leak<'a>(trace: &Trace<'a>, lease: &Lease, violation: &Violation) -> Opti
             let retry = refused.min_by_key(|call| !call.command.is_like(creator.command))?;
             let finding = CauseKind::OwnKey.at(retry.position(), claim).citing([retry]);
             let follows_directly = trace.calls(holder, Phase::Acquire, lease.start..retry.sent).next().is_none();
-            let was_misread =
-                creator.received < retry.sent && creator.failed == NEVER && follows_directly && !trace.is_quorum();
+            let was_misread = creator.received < retry.sent
+                && creator.failed == NEVER
+                && !creator.is_error()
+                && follows_directly
+                && !trace.is_quorum();
             if was_misread { finding.with_fix(misread_reply_fix()) } else { finding }
         }
         Manner::FailedAcquire => {
@@ -107,7 +110,7 @@ fn left_in_queue<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> {
     let (gave_up, event) = trace.lock_events(lease.holder, 0..lease.start).next_back()?;
     let claim = tr!(
         "{name} gave up waiting at {at} but left its entry in the queue, so the lock passed to it and nobody released it.",
-        "{name} 在 {at}放弃等待，却把记录留在了队列中；锁随后轮到它，再也无人释放。",
+        "{name} 在 {at}放弃等待，却把记录留在了队列中；随后锁被授予它，却无人释放。",
         name = trace.name(lease.holder),
         at = trace.time(gave_up)
     );

@@ -12,7 +12,7 @@ use crate::history::{ClientEvent, EndReason, EventKind, FaultEvent, LockEvent, P
 use crate::i18n::Text;
 use crate::time::Time;
 use crate::tr;
-use crate::wire::{ClientId, LockId};
+use crate::wire::{ClientId, Command, LockId};
 
 /// Explains a cycle in the wait-for graph.
 pub fn cycle<'a>(trace: &Trace<'a>, report: &Report, violation: &Violation) -> Option<Finding<'a>> {
@@ -129,7 +129,11 @@ fn obstacle<'a>(
     }
     let end = calls().find(is_over).map_or(range.end, |call| call.sent + 1);
     let attempt = trace.last_attempt(client, Phase::Acquire, 0..end);
-    let leaked = report.verdict(Property::NoLeak).violations().iter().find(|leak| range.contains(&leak.event));
+    let leaked = report
+        .verdict(Property::NoLeak)
+        .violations()
+        .iter()
+        .find(|leak| leak.lock == Some(lock) && range.contains(&leak.event));
     let leaked = leaked.and_then(|found| leak(trace, trace.leases.get(&(lock, found.grant?))?, found));
     if let Some(finding) = leaked.filter(|_| failed.is_empty()).or_else(|| foreign_key(trace, *attempt.first()?)) {
         return Some(finding);
@@ -149,7 +153,7 @@ fn awaits_signal(trace: &Trace, call: &Call) -> bool {
     let is_blocked = matches!(trace.history.events[call.position()].kind, EventKind::Executed { reply: None, .. });
     let is_elsewhere = |fault: &FaultEvent| matches!(fault, FaultEvent::Crashed { client } if *client != call.client);
     is_blocked
-        && ["BL", "BR", "BZ"].iter().any(|prefix| call.command.name().starts_with(prefix))
+        && Command::is_blocking_pop(&call.command.name())
         && trace.faults(call.sent..call.received.min(call.failed)).all(|(_, fault)| is_elsewhere(fault))
 }
 

@@ -79,7 +79,7 @@ fn never_granted<'a>(trace: &Trace<'a>, client: ClientId, lock: LockId, acquire:
     let attempt = trace.last_attempt(client, Phase::Acquire, acquire.clone());
     let vote = trace.calls(client, Phase::Acquire, acquire.clone()).rfind(|call| call.wrote && trace.is_quorum());
     let rival = trace.leases_during(lock, attempt.last().map_or(end, |call| call.position())..end).next();
-    // A key that is created expired leaves no trace. Other leases show that the command does store one.
+    // A write with a past expiry emits no key event. If the run has other leases, count a success reply as a write.
     let stored = |call: &Call| call.wrote || (is_accepted(call) && !trace.leases.is_empty());
     let first_write =
         trace.calls(client, Phase::Acquire, acquire.clone()).find(|call| stored(call) && !call.is_housekeeping());
@@ -133,8 +133,11 @@ fn never_granted<'a>(trace: &Trace<'a>, client: ClientId, lock: LockId, acquire:
     ))
 }
 
+/// Returns whether a script or a command that sets a value or an expiry reported success.
 fn is_accepted(call: &Call) -> bool {
-    matches!(call.reply, Some(Reply::Integer(1) | Reply::Status(_)))
+    let name = call.command.name();
+    let may_write = ["SET", "EXPIRE", "EVAL", "FCALL", "INSERT", "UPDATE"].iter().any(|verb| name.contains(verb));
+    may_write && call.reply.is_some_and(|reply| [Reply::Integer(1), Reply::ok()].contains(reply))
 }
 
 /// Explains a success that was either never true or no longer true when it was reported.

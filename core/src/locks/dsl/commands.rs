@@ -1,6 +1,14 @@
 //! Determines which commands a definition can send, from its parsed lines rather than its source text.
 
-use super::{Definition, Part, Template};
+use super::{Definition, Line, Part, Template};
+use crate::wire::Command;
+
+impl Line {
+    /// Returns whether the command waits for an element of a list or sorted set.
+    pub(super) fn is_blocking_pop(&self) -> bool {
+        matches!(self.args.first().map(Template::parts), Some([Part::Text(verb)]) if Command::is_blocking_pop(verb))
+    }
+}
 
 impl Definition {
     /// Returns whether a line may send the command called `name`. Commands inside scripts do not count.

@@ -88,7 +88,7 @@ impl Redlock {
         let policy = self.config.renewal.map(|settings| settings.on_failure);
         match (policy, &reason) {
             (Some(OnFailure::RetryUntilExpiry), LockFailure::NotHolder) if self.config.release_retries > 0 => {
-                // A library that retries a refused release also retries a refused renewal, and reports the loss last.
+                // Such a library also retries a refused renewal, and reports the loss only after the last retry.
                 let retrying = Span(self.config.mean_retry_delay().0 * u64::from(self.config.release_retries));
                 let hold = &mut self.holds[index];
                 hold.expires_at = hold.expires_at.max(Some(add_span(now.monotonic, retrying)));

@@ -178,6 +178,10 @@ impl Interpreter {
         if matches!(outcome, Outcome::Next | Outcome::Done | Outcome::Ignore) {
             attempt.acquisition.save_response(line.binding, response);
         }
+        if line.is_blocking_pop() {
+            // The lease starts with a command after the wait.
+            attempt.started_at = now;
+        }
         match outcome {
             Outcome::Next | Outcome::Ignore => self.run_acquire_line(now, attempt, sent.line + 1),
             Outcome::Done => self.finish_acquire(now, attempt),
