@@ -184,9 +184,10 @@ fn cut_short<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> {
             name,
             at
         );
-        return kind
-            .map(|kind| kind.at(lease.end, claim))
-            .or_else(|| command::interference(trace, lease, last.position));
+        // On the wall clock, an expiry gets the time at which the command that revealed it was sent. So a lease can
+        // seem to end early although nothing changed it.
+        let change = Some(last.position).filter(|position| *position != own.position);
+        return kind.map(|kind| kind.at(lease.end, claim)).or_else(|| command::interference(trace, lease, change?));
     }
     slow_clock(trace, trace.origin(own.position)?, shortfall, lease.end)
 }

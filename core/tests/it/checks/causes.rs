@@ -4,6 +4,7 @@ use locklab_core::api::{self, CheckedRun, RunSpec, ScenarioSource};
 use locklab_core::check::Property;
 use locklab_core::explain::CauseKind;
 use locklab_core::explore::{Answer, Progress, Search};
+use locklab_core::history::History;
 use locklab_core::sim::{self, FaultBudget};
 use locklab_core::time::Time;
 
@@ -172,4 +173,10 @@ fn locks_from_outside_get_their_own_cause_and_fix() {
     ] {
         assert_cause(&field(text), kind, &[phrase]);
     }
+}
+
+#[test]
+fn an_expiry_that_a_busy_machine_recorded_early_is_still_an_expiry() {
+    let history = History::from_jsonl(include_str!("../data/expiry-recorded-early.jsonl")).expect("a valid history");
+    assert_cause(&CheckedRun::new(history), CauseKind::Pause, &["was paused"]);
 }
