@@ -44,6 +44,13 @@ fn broken_program_shows_its_textbook_defect_repeatedly() {
     assert!(first.repeats.is_some_and(|repeats| repeats.seen >= 2));
 }
 
+#[test]
+fn crash_and_error_before_a_separate_expire_are_one_defect() {
+    let (_, report) = review(&["--exec", &classic("v2"), "--only", "acquire-1/kill,acquire-2/reset-request"]);
+    let defects: Vec<_> = report.findings_of(FindingClass::Defect).map(|finding| &finding.id).collect();
+    assert_eq!(defects, ["separate-expiry"]);
+}
+
 /// Returns the command for a classic lock that a line of Python has modified.
 fn patched(lock: &str, patch: &str) -> String {
     format!("cd examples/classic && python3 -B -c 'import locks, socket; {patch}; import adapter' {lock}")

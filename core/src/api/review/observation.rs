@@ -70,9 +70,12 @@ fn classify(trial: &Trial, history: &History, cause: &RootCause) -> Observation 
         }
         _ => cause.class == CauseClass::Inherent,
     };
+    // An acquire that fails between its two commands leaves the same key without a TTL as a crash does.
+    let never_expires = cause.kind == CauseKind::NoExpiry
+        || (cause.kind == CauseKind::NoRollback && !is_inherent && cause.properties.contains(&Property::NoDeadlock));
     let class = if is_inherent { FindingClass::Inherent } else { FindingClass::Defect };
     let RootCause { mut kind, mut summary, mut fix, properties, .. } = cause.clone();
-    if kind == CauseKind::NoExpiry && trial.sets_ttl_later {
+    if never_expires && trial.sets_ttl_later {
         // A history does not show the command that a real program never got to send.
         (kind, fix) = (CauseKind::SeparateExpiry, CauseKind::SeparateExpiry.fix());
         summary = tr!(
