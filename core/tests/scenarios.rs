@@ -9,7 +9,7 @@ use std::path::Path;
 
 use expect_test::expect_file;
 use libtest_mimic::{Arguments, Trial};
-use locklab_core::check::{Report, TOTALS, check};
+use locklab_core::check::{METRICS, Report, check};
 use locklab_core::choices::Choices;
 use locklab_core::history::EndReason;
 use locklab_core::i18n::{Language, Localize as _};
@@ -82,9 +82,9 @@ fn run_and_check(scenario: &Scenario, expectation: &Expectation) -> (Run, Report
 /// Renders one section of a `.timeline` file: violations, explanation, metrics and timeline.
 fn render(lock: &str, run: &Run, report: &Report) -> String {
     let violated: Vec<&str> = report.violated().map(|property| property.name()).collect();
-    let totals = TOTALS.iter().filter_map(|total| {
-        let amount = report.totals.by_name(total.name).expect("the name is from the list");
-        (!amount.is_zero()).then(|| format!("{} {}", total.name, amount.localize(Language::English)))
+    let metrics = METRICS.iter().filter_map(|metric| {
+        let amount = report.metrics.by_name(metric.name).expect("the name is from the list");
+        (!amount.is_zero()).then(|| format!("{} {}", metric.name, amount.localize(Language::English)))
     });
     let mut output = format!("==== {lock} {}\n\n", "=".repeat(WIDTH - 6 - lock.len()));
     writeln!(output, "violated: {}", if violated.is_empty() { "none".to_owned() } else { violated.join(", ") })
@@ -92,7 +92,7 @@ fn render(lock: &str, run: &Run, report: &Report) -> String {
     for sentence in &locklab_core::explain::explain(&run.history, report).texts() {
         writeln!(output, "  {}", sentence.english()).expect("writing to a String cannot fail");
     }
-    writeln!(output, "totals: {}\n", totals.collect::<Vec<_>>().join("; ")).expect("writing to a String cannot fail");
+    writeln!(output, "metrics: {}\n", metrics.collect::<Vec<_>>().join("; ")).expect("writing to a String cannot fail");
     let scene = view::scene(&run.history, Highlight::from_report(report, &run.history.header));
     writeln!(output, "{}", view::timeline(&scene, Language::English, WIDTH)).expect("writing to a String cannot fail");
     output

@@ -40,12 +40,12 @@ fn postgresql_supports_clock_jumps() {
 
 #[test]
 fn client_clock_lease_runs_on_postgresql() {
-    assert_runs_on("PostgreSQL", &["scenarios/database/app-clock-ahead.toml", "--lock", "shedlock-app-clock"]);
+    assert_runs_on("PostgreSQL", &["scenarios/database/app-clock-skew.toml", "--lock", "shedlock-app-clock"]);
 }
 
 #[test]
 fn pooler_shares_session_locks_but_not_transaction_locks() {
-    for scenario in ["scenarios/database/pooler-shared.toml", "scenarios/database/pooler-orphan.toml"] {
+    for scenario in ["scenarios/database/pooler-shares-lock.toml", "scenarios/database/pooler-leaks-lock.toml"] {
         let output = locklab(&["run", scenario, "--live", "-v"]);
         assert_eq!(output.code, Some(0), "{scenario}: {}{}", output.stdout, output.stderr);
         let text = output.stdout.split_whitespace().collect::<Vec<_>>().join(" ");
@@ -55,7 +55,7 @@ fn pooler_shares_session_locks_but_not_transaction_locks() {
 
 #[test]
 fn waiter_acquires_a_leaked_lock_when_its_session_is_retired() {
-    let scenario = include_str!("../../../scenarios/database/pooler-orphan.toml");
+    let scenario = include_str!("../../../scenarios/database/pooler-leaks-lock.toml");
     let add_waiter = "[[client]]\nname = \"B\"\nstarts = \"1s\"\nwork = \"100ms\"\n\n[[fault]]\noperator = \"BEGIN\"";
     // B gets the session that ran the failed unlock, and waits for the session that still holds A's lock.
     let scenario = scenario
@@ -65,10 +65,10 @@ fn waiter_acquires_a_leaked_lock_when_its_session_is_retired() {
         .replacen("[[fault]]\noperator = \"BEGIN\"", add_waiter, 1)
         .replace("\"transaction\"\n", "\"transaction\"\npool_lifetime = \"3s\"\n");
     let (scenario, _) = scenario.split_once("[expect.").expect("the scenario has expectations");
-    let time_limit = "until = \"20s\"\n";
+    let time_limit = "time_limit = \"20s\"\n";
     let scenario = format!(
-        "{time_limit}{scenario}[expect.advisory-lock]\nbroken = [\"no-leak\"]\n\
-         happens = [\"A.release-failed\", \"B.acquired\"]\n"
+        "{time_limit}{scenario}[expect.advisory-lock]\nviolated = [\"no-leak\"]\n\
+         events = [\"A.release-failed\", \"B.acquired\"]\n"
     );
     let simulated = locklab_with(&["run", "-"], &[], scenario.as_bytes());
     assert_eq!(simulated.code, Some(0), "{}{}", simulated.stdout, simulated.stderr);
@@ -78,7 +78,7 @@ fn waiter_acquires_a_leaked_lock_when_its_session_is_retired() {
 
 #[test]
 fn missing_pgbouncer_exits_with_3_and_an_install_hint() {
-    let arguments = ["run", "scenarios/database/pooler-shared.toml", "--live"];
+    let arguments = ["run", "scenarios/database/pooler-shares-lock.toml", "--live"];
     let output = locklab_with(&arguments, &[("LOCKLAB_PGBOUNCER", "/nowhere")], b"");
     assert_eq!((output.code, output.stdout.as_str()), (Some(3), ""), "{}", output.stderr);
     assert!(output.stderr.contains("PgBouncer is not installed"), "{}", output.stderr);

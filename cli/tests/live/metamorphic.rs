@@ -20,7 +20,7 @@ fn outcome(scenario: &str, options: &[&str]) -> Vec<Value> {
     let run = &report["runs"][0];
     assert_eq!(run["not_applicable"], Value::Null);
     let verdicts = run["verdicts"].as_array().unwrap().iter().map(|verdict| verdict["verdict"].clone());
-    verdicts.chain(["overrun", "orphan", "renewals"].map(|metric| run["totals"][metric].clone())).collect()
+    verdicts.chain(["overrun", "orphan_intervals", "renewals"].map(|metric| run["metrics"][metric].clone())).collect()
 }
 
 #[test]

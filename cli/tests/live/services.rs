@@ -25,17 +25,17 @@ fn assert_as_expected(arguments: &[&str], server: &str) {
 
 #[test]
 fn etcd_revision_fences_a_stale_holder() {
-    assert_as_expected(&["etcd/pause-outlives-the-lease", "--time-scale", "2"], "etcd");
+    assert_as_expected(&["etcd/paused-holder", "--time-scale", "2"], "etcd");
 }
 
 #[test]
 fn etcd_waiter_without_a_recheck_enters_without_its_key() {
-    assert_as_expected(&["etcd/a-waiter-without-its-key"], "etcd");
+    assert_as_expected(&["etcd/waiter-lease-expires"], "etcd");
 }
 
 #[test]
 fn etcd_restart_resets_lease_ttls() {
-    assert_as_expected(&["etcd/a-new-leader-starts-leases-anew", "--time-scale", "5"], "etcd");
+    assert_as_expected(&["etcd/election-resets-ttl", "--time-scale", "5"], "etcd");
 }
 
 #[test]
@@ -45,7 +45,7 @@ fn zookeeper_grants_the_lock_in_queue_order() {
 
 #[test]
 fn partitioned_zookeeper_holder_is_not_interrupted() {
-    assert_as_expected(&["zookeeper/nobody-interrupts-the-holder", "--time-scale", "4"], "ZooKeeper");
+    assert_as_expected(&["zookeeper/session-expires-without-listener", "--time-scale", "4"], "ZooKeeper");
 }
 
 #[test]
@@ -81,8 +81,8 @@ fn missing_server_is_reported_with_an_install_hint() {
 #[test]
 fn unsupported_live_run_fails_with_a_reason() {
     for (arguments, reason) in [
-        (&["kubernetes/pause-outlives-the-lease"][..], "Kubernetes and Consul are simulated only"),
-        (&["etcd/the-stalled-primary-carries-on"], "up to 500 ms late"),
+        (&["kubernetes/paused-leader"][..], "Kubernetes and Consul are simulated only"),
+        (&["etcd/stale-leader"], "up to 500 ms late"),
         (&["etcd/contended", "--clock", "virtual"], "only Redis supports the virtual clock"),
     ] {
         let output = locklab(&[&["run", "--live"], arguments].concat());

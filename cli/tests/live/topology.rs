@@ -77,7 +77,7 @@ fn compare(arguments: &[&str], live_options: &[&str]) -> Outline {
 #[test]
 fn without_sentinels_nobody_promotes_the_replica() {
     let faults = "fault=[{ crash = 'sentinels', at = '50ms' }, { crash = 'redis', at = '100ms' }]";
-    let live = compare(&["sentinel/lock-lost", "--set", faults, "--set", "until=4s"], &["--live"]);
+    let live = compare(&["sentinel/lock-lost", "--set", faults, "--set", "time_limit=4s"], &["--live"]);
     assert!(live.role_changes.is_empty());
 }
 

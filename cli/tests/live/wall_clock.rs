@@ -40,7 +40,7 @@ fn excessive_time_scale_is_rejected() {
 fn inapplicable_runs_are_skipped_and_counted() {
     // In each pair, the first scenario does not support the clock option. The second must still run.
     for (clock, files) in [
-        (["--time-scale", "10"], ["libraries/re-armed-after-the-release", "expiry/gc-pause"]),
+        (["--time-scale", "10"], ["libraries/renewal-restarts-after-release", "expiry/gc-pause"]),
         (["--clock", "virtual"], ["etcd/contended", "expiry/gc-pause"]),
     ] {
         let output = locklab(&[&["run", "--live"][..], &clock, &files].concat());
@@ -55,7 +55,7 @@ fn inapplicable_runs_are_skipped_and_counted() {
 
 #[test]
 fn timing_sensitive_scenario_is_rejected_on_the_wall_clock() {
-    let output = locklab(&["run", "jobs/wait-taken-for-lease", "--lock", "set-nx-ex", "--live", "--clock", "wall"]);
+    let output = locklab(&["run", "jobs/wait-timeout-as-ttl", "--lock", "set-nx-ex", "--live", "--clock", "wall"]);
     assert_eq!(output.code, Some(2), "{}{}", output.stdout, output.stderr);
     assert!(output.stdout.contains("a message delay of 1 ms changes the outcome"), "{}", output.stdout);
 }

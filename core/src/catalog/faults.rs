@@ -135,7 +135,7 @@ mod tests {
         let preamble = "title = \"an example\"\n[servers]\nredis = \"replicated\"\nreplicas = 1\n\
             [lock]\nkind = \"token-lua\"\n\
             [resource]\nkind = \"register\"\n[[client]]\nname = \"A\"\nwork = \"3s\"\n\
-            [expect]\nhappens = [\"A.acquired\"]\n";
+            [expect]\nevents = [\"A.acquired\"]\n";
         for fault in ALL {
             let text = format!("{preamble}[[fault]]\n{}\n", fault.example);
             if let Err(errors) = Scenario::parse("example", &text) {

@@ -17,7 +17,7 @@ fn description(milestone: Milestone) -> Text {
             ("The client checks its lease against its clock.", "客户端根据本地时钟检查租约。")
         }
         Milestone::Acquired => ("The acquire call succeeds.", "获取调用返回成功。"),
-        Milestone::Refused => ("The acquire call fails.", "获取调用返回失败。"),
+        Milestone::AcquireFailed => ("The acquire call fails.", "获取调用返回失败。"),
         Milestone::RenewSent => ("The client sends a renew command.", "客户端发出续期命令。"),
         Milestone::RenewExecuted => ("A server executes a renew command.", "服务器执行续期命令。"),
         Milestone::Renewed => ("The client learns that a renewal succeeded.", "客户端得知续期成功。"),

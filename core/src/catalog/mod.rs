@@ -10,7 +10,7 @@ mod milestones;
 
 use serde::Serialize;
 
-use crate::check::{Property, TOTALS, event_names};
+use crate::check::{METRICS, Property, event_names};
 use crate::compare::FailureMode;
 use crate::i18n::{Language, Text, nearest};
 use crate::scenario::{Scenario, library};
@@ -35,7 +35,7 @@ pub enum Topic {
     Milestones,
     /// Events that an expectation can require.
     Events,
-    /// Metrics of a run, called `totals` in TOML and JSON.
+    /// Metrics of a run, called `metrics` in TOML and JSON.
     Metrics,
 }
 
@@ -64,7 +64,7 @@ impl Topic {
             Topic::Properties => "properties",
             Topic::Milestones => "milestones",
             Topic::Events => "events",
-            Topic::Metrics => "totals",
+            Topic::Metrics => "metrics",
         }
     }
 
@@ -78,8 +78,8 @@ impl Topic {
             Topic::Faults => (tr!("Faults", "故障"), "[[fault]] pause = \"A\""),
             Topic::FailureModes => (tr!("Failure modes", "故障模式"), "locklab compare --against pause"),
             Topic::Milestones => (tr!("Milestones", "里程碑"), "[[fault]] at = \"A.acquired\""),
-            Topic::Events => (tr!("Events", "事件"), "[expect] happens = [\"A.write-refused\"]"),
-            Topic::Metrics => (tr!("Metrics", "指标"), "[expect] totals = { overlap = \"2s\" }"),
+            Topic::Events => (tr!("Events", "事件"), "[expect] events = [\"A.write-rejected\"]"),
+            Topic::Metrics => (tr!("Metrics", "指标"), "[expect] metrics = { overlap = \"2s\" }"),
         };
         tr!("{title} (usage: {usage})", "{title}（用法：{usage}）", title, usage)
     }
@@ -103,7 +103,7 @@ impl Topic {
             Topic::Properties => Property::ALL.into_iter().map(property_entry).collect(),
             Topic::Milestones => milestones::all().map(|(name, summary)| Entry::new(name, summary)).collect(),
             Topic::Events => event_names().map(|(name, summary)| Entry::new(name, summary)).collect(),
-            Topic::Metrics => TOTALS.iter().map(|metric| Entry::new(metric.name, metric.description())).collect(),
+            Topic::Metrics => METRICS.iter().map(|metric| Entry::new(metric.name, metric.description())).collect(),
         }
     }
 

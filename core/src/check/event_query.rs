@@ -1,4 +1,4 @@
-//! Named event queries, such as `A.acquired` or `B.write-refused`.
+//! Named event queries, such as `A.acquired` or `B.write-rejected`.
 //!
 //! A query is a client name (or `any`), a dot, and one of the [`event_names`]. Names have the same meaning for every
 //! lock.
@@ -25,7 +25,7 @@ pub fn event_names() -> impl Iterator<Item = (&'static str, Text)> {
     NAMED_EVENTS.iter().map(|named_event| (named_event.name, Text::new(named_event.en, named_event.zh)))
 }
 
-/// Returns whether `history` contains an event that matches `name`, such as `A.write-refused` or `any.acquired`.
+/// Returns whether `history` contains an event that matches `name`, such as `A.write-rejected` or `any.acquired`.
 ///
 /// # Errors
 ///
@@ -82,7 +82,7 @@ const NAMED_EVENTS: &[NamedEvent] = &[
         matching_client: on!(EventKind::Client { client, event: ClientEvent::Lock { event: LockEvent::Reentered { .. }, .. } } => *client),
     },
     NamedEvent {
-        name: "refused",
+        name: "acquire-failed",
         en: "The client failed to acquire the lock and gave up.",
         zh: "获取锁失败并放弃。",
         matching_client: on!(EventKind::Client { client, event: ClientEvent::Lock { event: LockEvent::AcquireFailed { .. }, .. } } => *client),
@@ -106,7 +106,7 @@ const NAMED_EVENTS: &[NamedEvent] = &[
         matching_client: on!(EventKind::Client { client, event: ClientEvent::Lock { event: LockEvent::Lost, .. } } => *client),
     },
     NamedEvent {
-        name: "stopped",
+        name: "aborted",
         en: "The client left the critical section without releasing, for example after losing the lock.",
         zh: "未释放锁就离开了临界区，例如得知锁已丢失之后。",
         matching_client: on!(EventKind::Client { client, event: ClientEvent::Left { reason: LeaveReason::Aborted, .. } } => *client),
@@ -148,7 +148,7 @@ const NAMED_EVENTS: &[NamedEvent] = &[
         matching_client: on!(EventKind::Effect(effect) if is_read(effect) && is_accepted(effect) => effect.client),
     },
     NamedEvent {
-        name: "read-refused",
+        name: "read-rejected",
         en: "The resource's guard rejected the client's read.",
         zh: "资源的防护机制拒绝了它的读取。",
         matching_client: on!(EventKind::Effect(effect) if is_read(effect) && is_rejected(effect) => effect.client),
@@ -160,7 +160,7 @@ const NAMED_EVENTS: &[NamedEvent] = &[
         matching_client: on!(EventKind::Effect(effect) if !is_read(effect) && is_accepted(effect) => effect.client),
     },
     NamedEvent {
-        name: "write-refused",
+        name: "write-rejected",
         en: "The resource's guard rejected the client's write.",
         zh: "资源的防护机制拒绝了它的写入。",
         matching_client: on!(EventKind::Effect(effect) if !is_read(effect) && is_rejected(effect) => effect.client),
@@ -172,7 +172,7 @@ const NAMED_EVENTS: &[NamedEvent] = &[
         matching_client: on!(EventKind::Effect(effect) if effect.outcome == Outcome::SoldOut => effect.client),
     },
     NamedEvent {
-        name: "unanswered",
+        name: "resource-timed-out",
         en: "A request to the resource timed out.",
         zh: "发往资源的请求超时。",
         matching_client: on!(EventKind::Client { client, event: ClientEvent::ResourceTimeout { .. } } => *client),
@@ -220,13 +220,13 @@ const NAMED_EVENTS: &[NamedEvent] = &[
         matching_client: on!(EventKind::Grant { event: GrantEvent::Granted { holder, .. }, .. } => *holder),
     },
     NamedEvent {
-        name: "freed",
+        name: "lease-removed",
         en: "The client's command ended a lease (its own or another client's).",
         zh: "它的命令结束了一个租约（自己的或他人的）。",
         matching_client: on!(EventKind::Grant { event: GrantEvent::Ended { reason: GrantEnd::Removed, by: Some(by), .. }, .. } => *by),
     },
     NamedEvent {
-        name: "deleted",
+        name: "key-deleted",
         en: "The client's command deleted a key.",
         zh: "它的命令删除了一条记录。",
         matching_client: on!(EventKind::Key { change: KeyChange::Deleted, by: Some(by), .. } => *by),

@@ -65,18 +65,18 @@ impl Report {
     fn damage(&self, property: Property) -> Text {
         match property {
             Property::NoStaleWrite => {
-                let n = self.totals.stale_writes;
+                let n = self.metrics.stale_writes;
                 tr!("{n} stale write{s} accepted", "接受了 {n} 次过期写入", n, s = plural(n))
             }
             Property::NoLostUpdate => {
-                let n = self.totals.lost_updates;
+                let n = self.metrics.lost_updates;
                 tr!("{n} update{s} lost", "丢失了 {n} 次更新", n, s = plural(n))
             }
             Property::NoOversell => {
-                let n = self.totals.oversold;
+                let n = self.metrics.oversold;
                 tr!("{n} item{s} oversold", "超卖了 {n} 件", n, s = plural(n))
             }
-            _ => match self.totals.missed_runs {
+            _ => match self.metrics.missed_runs {
                 0 => tr!("a job ran more than once", "任务被重复执行"),
                 n if n == self.verdict(property).violations().len() as u64 => {
                     tr!("{n} job run{s} missed", "遗漏了 {n} 次任务执行", n, s = plural(n))
@@ -88,13 +88,13 @@ impl Report {
 
     fn protection(&self, guard: Guard) -> Vec<Text> {
         let mut parts = Vec::new();
-        if let n @ 1.. = self.totals.rejected_writes {
+        if let n @ 1.. = self.metrics.rejected_writes {
             parts.push(match guard {
                 Guard::Fencing => tr!("{n} stale write{s} rejected", "拒绝了 {n} 次过期写入", n, s = plural(n)),
                 _ => tr!("{n} write{s} rejected", "拒绝了 {n} 次写入", n, s = plural(n)),
             });
         }
-        if let n @ 1.. = self.totals.stale_writes {
+        if let n @ 1.. = self.metrics.stale_writes {
             parts.push(tr!(
                 "{n} stale write{s} accepted but based on the latest value",
                 "接受了 {n} 次基于最新值的过期写入",

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::metrics::extend;
+use super::metric::Interval;
+use super::metrics_collector::extend;
 use super::state::{Lease, RunState};
-use super::totals::Interval;
 use crate::history::{ClientEvent, Event, EventKind, GrantEvent, GrantId, LeaveReason, LockEvent};
 use crate::time::Time;
 use crate::wire::{ClientId, LockId};

@@ -2,9 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::metrics::MetricsCollector;
+use super::metrics_collector::MetricsCollector;
 use super::run_verdict::corrupts_data;
-use super::{Checker, IneffectiveFault, Property, RunVerdict, Totals, Verdict, Violation};
+use super::{Checker, IneffectiveFault, Metrics, Property, RunVerdict, Verdict, Violation};
 use crate::history::{Event, History};
 use crate::i18n::Text;
 use crate::time::{Span, Time};
@@ -17,7 +17,7 @@ pub struct Report {
     /// The verdict for each property, in the order of [`Property::ALL`].
     pub verdicts: Vec<(Property, Verdict)>,
     /// The run's metrics.
-    pub totals: Totals,
+    pub metrics: Metrics,
     /// All violations, ordered by start time.
     pub violations: Vec<Violation>,
     /// The scenario's faults that had no effect.
@@ -56,9 +56,9 @@ impl Report {
 /// Checks every property against `history` and computes its metrics.
 pub fn check(history: &History) -> Report {
     let mut checker = Checker::new(&history.header, Property::ALL);
-    let mut metrics = MetricsCollector::new(&history.header);
+    let mut collector = MetricsCollector::new(&history.header);
     for event in &history.events {
-        step(&mut checker, &mut metrics, event);
+        step(&mut checker, &mut collector, event);
     }
     let mut verdicts = checker.verdicts();
     if checker.state().is_cut_off() {
@@ -67,13 +67,13 @@ pub fn check(history: &History) -> Report {
     let mut violations: Vec<Violation> =
         verdicts.iter().flat_map(|(_, verdict)| verdict.violations()).cloned().collect();
     violations.sort_by_key(|violation| (violation.from, violation.event, violation.property));
-    let totals = metrics.totals(&checker);
+    let metrics = collector.finish(&checker);
     let ineffective_faults = IneffectiveFault::find_all(history);
-    let run_verdict = RunVerdict::new(history, &verdicts, &totals);
+    let run_verdict = RunVerdict::new(history, &verdicts, &metrics);
     Report {
         run_verdict,
         verdicts,
-        totals,
+        metrics,
         violations,
         ineffective_faults,
         untracked: history.header.untracked().cloned(),
@@ -97,11 +97,11 @@ fn mark_open(checker: &Checker, verdicts: &mut [(Property, Verdict)]) {
     }
 }
 
-fn step(checker: &mut Checker, metrics: &mut MetricsCollector, event: &Event) {
+fn step(checker: &mut Checker, collector: &mut MetricsCollector, event: &Event) {
     if event.at > checker.state().now {
-        metrics.elapse(checker.state(), event.at);
+        collector.elapse(checker.state(), event.at);
         checker.advance(event.at);
     }
-    metrics.step(checker.state(), event);
+    collector.step(checker.state(), event);
     checker.step(event);
 }

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Property, Totals, Verdict, Violation};
+use super::{Metrics, Property, Verdict, Violation};
 use crate::history::{EventKind, Guard, History, Operation};
 
 /// The overall verdict of a run. It describes this run only; use a search to cover other timings.
@@ -26,7 +26,7 @@ pub enum RunVerdict {
 }
 
 impl RunVerdict {
-    pub(super) fn new(history: &History, verdicts: &[(Property, Verdict)], totals: &Totals) -> RunVerdict {
+    pub(super) fn new(history: &History, verdicts: &[(Property, Verdict)], metrics: &Metrics) -> RunVerdict {
         let all = || verdicts.iter().map(|(_, verdict)| verdict);
         let data = || verdicts.iter().filter(|(property, _)| property.is_data_property()).map(|(_, verdict)| verdict);
         if all().flat_map(Verdict::violations).any(|violation| corrupts_data(history, violation)) {
@@ -37,7 +37,7 @@ impl RunVerdict {
             if is_decided && is_exercised { RunVerdict::DataSafe } else { RunVerdict::LockViolated }
         } else if all().any(|verdict| *verdict == Verdict::Unknown) {
             RunVerdict::Unknown
-        } else if history.header.guarantees.exclusion && totals.grants == 0 {
+        } else if history.header.guarantees.exclusion && metrics.grants == 0 {
             RunVerdict::NotTested
         } else {
             RunVerdict::NoViolations

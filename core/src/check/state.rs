@@ -105,7 +105,7 @@ impl RunState {
             now: Time::START,
             event_count: 0,
             exclusion: header.guarantees.exclusion,
-            wait_limit: header.within,
+            wait_limit: header.liveness_timeout,
             clients: vec![ClientState::default(); header.clients.len()],
             locks: header.locks.iter().map(|info| LockState { permits: info.permits, ..lock.clone() }).collect(),
             faults: ActiveFaults::new(header),

@@ -14,7 +14,6 @@ pub enum Verdict {
     /// The run exercised the property and did not violate it.
     Holds,
     /// The run violated the property.
-    #[serde(rename = "broken")]
     Violated {
         /// At least one violation, ordered by start time.
         evidence: Vec<Violation>,
@@ -26,11 +25,11 @@ pub enum Verdict {
 }
 
 impl Verdict {
-    /// Returns the stable id used in TOML and JSON: `holds`, `broken`, `unknown` or `not-applicable`.
+    /// Returns the stable id used in TOML and JSON: `holds`, `violated`, `unknown` or `not-applicable`.
     pub fn name(&self) -> &'static str {
         match self {
             Verdict::Holds => "holds",
-            Verdict::Violated { .. } => "broken",
+            Verdict::Violated { .. } => "violated",
             Verdict::Unknown => "unknown",
             Verdict::NotApplicable => "not-applicable",
         }

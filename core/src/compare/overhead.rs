@@ -39,14 +39,14 @@ impl Overhead {
         let uncontended = staggered(9_000)?;
         // A polling client's wait depends on its phase.
         let contended = (0..8).map(|step| staggered(100 + 25 * step)).collect::<Option<Vec<_>>>()?;
-        let totals = check::check(&uncontended.history).totals;
+        let metrics = check::check(&uncontended.history).metrics;
         let started = first_event(&uncontended.history, FAULTY_CLIENT, |event| {
             matches!(event, ClientEvent::Lock { event: LockEvent::Acquiring, .. })
         });
         let entered = first_event(&uncontended.history, FAULTY_CLIENT, is_entry);
         let handover = contended.iter().map(|baseline| handover(&baseline.history)).max();
         Some(Overhead {
-            messages: totals.messages_per_acquisition,
+            messages: metrics.messages_per_acquisition,
             acquire: entered.zip(started).map_or(Span::ZERO, |(entered, started)| entered.since(started)),
             handover: handover.flatten(),
         })

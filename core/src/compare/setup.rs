@@ -180,7 +180,7 @@ impl Setup {
         overrides.extend([
             setting("A.steps", task.steps(lock, work, check, unlock)),
             setting("B.starts", FIRST_START + stagger),
-            setting("until", self.until(work)),
+            setting("time_limit", self.until(work)),
         ]);
         if self.blocking_time() != Timing::DEFAULT_TTL {
             overrides.extend(self.scaled_times());
@@ -188,7 +188,7 @@ impl Setup {
         if let Some(timeout) = timeout {
             // The fault lasts until the request times out.
             let within = Span(self.blocking_time().0 * 2) + timeout;
-            overrides.extend([setting("timeout", timeout), setting("within", within)]);
+            overrides.extend([setting("timeout", timeout), setting("liveness_timeout", within)]);
         }
         if self.is_replicated {
             overrides.extend(workload::replicated());
@@ -203,7 +203,7 @@ impl Setup {
     fn scaled_times(&self) -> Overrides {
         let (workload, scale) = (self.workload(), |millis| self.timing.scale(millis));
         let steps = |millis| workload.steps(r#""lock""#, scale(millis), "", r#""unlock""#);
-        let within = |leases: u64| setting("within", Span(self.blocking_time().0 * leases));
+        let within = |leases: u64| setting("liveness_timeout", Span(self.blocking_time().0 * leases));
         let mut overrides =
             vec![setting("ttl", self.ttl), setting("retry", scale(200)), setting("timeout", scale(500))];
         match workload {

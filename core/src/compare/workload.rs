@@ -90,11 +90,13 @@ pub(super) fn protection_overrides(protection: Protection) -> Overrides {
         // A rejected writer rereads and retries.
         Protection::Version => vec![
             setting("resource.guard", "version"),
-            setting("A.when_rejected", "retry"),
-            setting("B.when_rejected", "retry"),
+            setting("A.on_write_rejected", "retry"),
+            setting("B.on_write_rejected", "retry"),
         ],
         Protection::UniqueKey => vec![setting("resource.guard", "unique-key")],
-        Protection::Transaction => vec![setting("servers.service", "database"), setting("resource.home", "database")],
-        Protection::Script => vec![setting("resource.home", "redis")],
+        Protection::Transaction => {
+            vec![setting("servers.service", "database"), setting("resource.stored_in", "database")]
+        }
+        Protection::Script => vec![setting("resource.stored_in", "redis")],
     }
 }

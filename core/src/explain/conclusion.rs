@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::scope::Scope;
 use super::{Sentence, names};
 use crate::check::state::RunState;
-use crate::check::{Property, Report, Totals, Verdict, Violation};
+use crate::check::{Metrics, Property, Report, Verdict, Violation};
 use crate::history::{Header, History};
 use crate::i18n::Text;
 use crate::time::{Span, Time};
@@ -15,16 +15,16 @@ use crate::tr;
 ///
 /// `state` is the state at the end of the run.
 pub fn summarize(history: &History, report: &Report, scope: &Scope, state: &RunState) -> Vec<Sentence> {
-    let Report { verdicts, totals, .. } = report;
+    let Report { verdicts, metrics, .. } = report;
     if scope.primary.is_empty() {
-        let first = [no_violations(&history.header, verdicts, totals)];
-        let texts = first.into_iter().chain(orphaned_lock(totals)).chain(unserved_waiter(&history.header, state));
+        let first = [no_violations(&history.header, verdicts, metrics)];
+        let texts = first.into_iter().chain(orphaned_lock(metrics)).chain(unserved_waiter(&history.header, state));
         return texts.map(|text| Sentence::new(history, history.events.len(), text)).collect();
     }
     let summaries = verdicts.iter().filter_map(|(_, verdict)| {
         let violation = verdict.violations().first()?;
         let start = history.events.partition_point(|event| event.at <= violation.from).saturating_sub(1);
-        let text = summarize_violation(history, verdicts, violation, totals, state)?;
+        let text = summarize_violation(history, verdicts, violation, metrics, state)?;
         Some(Sentence::new(history, start.min(violation.event), text))
     });
     summaries.collect()
@@ -34,9 +34,10 @@ pub fn summarize(history: &History, report: &Report, scope: &Scope, state: &RunS
 const MIN_NOTABLE_DURATION: Span = Span::from_secs(1);
 
 /// Describes the longest period in which the lock was held but unused.
-fn orphaned_lock(totals: &Totals) -> Option<Text> {
+fn orphaned_lock(metrics: &Metrics) -> Option<Text> {
     // On a tie, prefer the earliest period: it is the most likely to have blocked a client.
-    let (from, until) = totals.orphan.iter().rev().copied().max_by_key(|(from, until)| until.since(*from))?;
+    let (from, until) =
+        metrics.orphan_intervals.iter().rev().copied().max_by_key(|(from, until)| until.since(*from))?;
     (until.since(from) > MIN_NOTABLE_DURATION).then(|| {
         let until = if until == Time::NEVER {
             tr!("the end of the run", "运行结束")
@@ -74,7 +75,7 @@ fn summarize_violation(
     history: &History,
     verdicts: &[(Property, Verdict)],
     violation: &Violation,
-    totals: &Totals,
+    metrics: &Metrics,
     state: &RunState,
 ) -> Option<Text> {
     let header = &history.header;
@@ -83,9 +84,9 @@ fn summarize_violation(
     let second = clients.get(1).cloned().unwrap_or_default();
     let forever = violation.until == Time::NEVER;
     Some(match violation.property {
-        Property::MutualExclusion => overlaps(header, violations_of(verdicts, violation.property), totals)?,
-        Property::NoOverrun => overrun(header, verdicts, violation, totals),
-        Property::NoLeak => leak(&first, violation, totals, state.now),
+        Property::MutualExclusion => overlaps(header, violations_of(verdicts, violation.property), metrics)?,
+        Property::NoOverrun => overrun(header, verdicts, violation, metrics),
+        Property::NoLeak => leak(&first, violation, metrics, state.now),
         // The narrative covers the first lost update.
         Property::NoLostUpdate => return other_lost_updates(header, verdicts),
         // Fully covered by the narrative.
@@ -150,13 +151,13 @@ fn summarize_violation(
             "{clients} 从 {from}起等待一把无人使用的锁，未能在 {within}内获取。",
             clients,
             from = violation.from,
-            within = header.within
+            within = header.liveness_timeout
         ),
         Property::Available => tr!(
             "Starting at {from}, while servers were unreachable, no client acquired the lock within {within}.",
             "从 {from}起，在服务器不可达期间，没有客户端能在 {within}内获取到锁。",
             from = violation.from,
-            within = header.within
+            within = header.liveness_timeout
         ),
         Property::FencingMonotonic => tr!(
             "{first} was granted the lock after {second} but did not receive a higher fencing token. From {from}, the tokens no longer identify the newer holder.",
@@ -169,20 +170,20 @@ fn summarize_violation(
             tr!(
                 "In total, sales exceeded the stock by {oversold}.",
                 "总计超卖 {oversold} 件。",
-                oversold = totals.oversold
+                oversold = metrics.oversold
             )
         }
-        Property::ExactlyOnce if violation.clients.is_empty() && totals.runs == 0 => {
+        Property::ExactlyOnce if violation.clients.is_empty() && metrics.runs == 0 => {
             tr!("The job never took effect.", "任务始终没有生效。")
         }
         Property::ExactlyOnce if violation.clients.is_empty() => tr!(
             "Of the scheduled job runs, {runs} took effect and {missed} did not.",
             "任务的各次运行中，{runs} 次生效，{missed} 次始终没有生效。",
-            runs = totals.runs,
-            missed = totals.missed_runs
+            runs = metrics.runs,
+            missed = metrics.missed_runs
         ),
         Property::ExactlyOnce => {
-            tr!("In total, the job took effect {runs} times.", "任务总计生效 {runs} 次。", runs = totals.runs)
+            tr!("In total, the job took effect {runs} times.", "任务总计生效 {runs} 次。", runs = metrics.runs)
         }
         Property::Fairness => tr!(
             "At {from}, {first} acquired the lock ahead of {second}, which had waited longer. This exceeded the lock's fairness bound.",
@@ -221,7 +222,7 @@ fn violations_of(verdicts: &[(Property, Verdict)], property: Property) -> &[Viol
 }
 
 /// Describes the first lease overrun, and the total across clients.
-fn overrun(header: &Header, verdicts: &[(Property, Verdict)], first: &Violation, totals: &Totals) -> Text {
+fn overrun(header: &Header, verdicts: &[(Property, Verdict)], first: &Violation, metrics: &Metrics) -> Text {
     let name = names::clients(header, &first.clients).first().cloned().unwrap_or_default();
     let all = violations_of(verdicts, Property::NoOverrun);
     let (own, others): (Vec<_>, Vec<_>) = all.iter().partition(|violation| violation.clients == first.clients);
@@ -231,7 +232,7 @@ fn overrun(header: &Header, verdicts: &[(Property, Verdict)], first: &Violation,
             "{name} 从 {from}起在没有租约的情况下处于临界区（超期总计 {overrun}）。",
             name,
             from = first.from,
-            overrun = totals.overrun
+            overrun = metrics.overrun
         );
     }
     tr!(
@@ -240,12 +241,12 @@ fn overrun(header: &Header, verdicts: &[(Property, Verdict)], first: &Violation,
         name,
         from = first.from,
         own = own.iter().fold(Span::ZERO, |sum, violation| sum + violation.until.since(violation.from)),
-        overrun = totals.overrun
+        overrun = metrics.overrun
     )
 }
 
 /// Lists the overlaps, and the largest group of clients if that is more than two.
-fn overlaps(header: &Header, all: &[Violation], totals: &Totals) -> Option<Text> {
+fn overlaps(header: &Header, all: &[Violation], metrics: &Metrics) -> Option<Text> {
     const MAX_LISTED: usize = 3;
     const MAX_SEARCHED: usize = 256;
     let listed = all.iter().take(MAX_LISTED).map(|overlap| {
@@ -275,13 +276,14 @@ fn overlaps(header: &Header, all: &[Violation], totals: &Totals) -> Option<Text>
         "临界区重叠总计 {overlap}：{list}。{peak}",
         list,
         peak,
-        overlap = totals.overlap
+        overlap = metrics.overlap
     ))
 }
 
 /// Describes a leaked lease and how long it kept clients waiting.
-fn leak(name: &str, leak: &Violation, totals: &Totals, end: Time) -> Text {
-    let waits = totals.idle.iter().map(|(from, until)| end.min(*until).min(leak.until).since(leak.from.max(*from)));
+fn leak(name: &str, leak: &Violation, metrics: &Metrics, end: Time) -> Text {
+    let waits =
+        metrics.idle_intervals.iter().map(|(from, until)| end.min(*until).min(leak.until).since(leak.from.max(*from)));
     let cost = match waits.fold(Span::ZERO, |sum, wait| sum + wait) {
         Span::ZERO => Text::default(),
         waited => {
@@ -299,7 +301,7 @@ fn leak(name: &str, leak: &Violation, totals: &Totals, end: Time) -> Text {
     )
 }
 
-fn no_violations(header: &Header, verdicts: &[(Property, Verdict)], totals: &Totals) -> Text {
+fn no_violations(header: &Header, verdicts: &[(Property, Verdict)], metrics: &Metrics) -> Text {
     if header.untracked().is_some() {
         return tr!(
             "No violation was found, but the properties that depend on who holds the lock could not be checked.",
@@ -312,7 +314,7 @@ fn no_violations(header: &Header, verdicts: &[(Property, Verdict)], totals: &Tot
             "未发现违例，但运行过早结束，部分性质无法判定。"
         );
     }
-    match (totals.rejected_writes, totals.grants) {
+    match (metrics.rejected_writes, metrics.grants) {
         (0, _) if !header.guarantees.exclusion => {
             tr!("No property was violated, even without a lock.", "尽管没有锁，也未发现违例。")
         }

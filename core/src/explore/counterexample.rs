@@ -23,7 +23,7 @@ pub struct Counterexample {
     /// The non-default choices, numbered as in an ordinary run with these faults.
     pub choices: Vec<Choice>,
     /// The time at which to stop the run, or `None` if it terminates.
-    pub until: Option<Time>,
+    pub time_limit: Option<Time>,
 }
 
 /// The reason why a replay did not confirm a violation.
@@ -76,28 +76,29 @@ impl Counterexample {
         let detected_at = world.now();
         let rounded_up = Time((detected_at.0 / 1_000_000 + 2) * 1_000_000);
         let time_limits = [None, Some(rounded_up), Some(detected_at)];
-        let confirm = |until| Ok((until, violation_start(plan, &faults, choices, until, property)?));
+        let confirm = |time_limit| Ok((time_limit, violation_start(plan, &faults, choices, time_limit, property)?));
         let confirmed =
             time_limits.into_iter().map(confirm).find(|confirmed| *confirmed != Err(Unconfirmed::NotReproduced));
-        let (until, start) = confirmed.unwrap_or(Err(Unconfirmed::NotReproduced))?;
-        Ok(Counterexample { property, cost: layer.with_time(start), faults, choices: choices.to_vec(), until })
+        let (time_limit, start) = confirmed.unwrap_or(Err(Unconfirmed::NotReproduced))?;
+        Ok(Counterexample { property, cost: layer.with_time(start), faults, choices: choices.to_vec(), time_limit })
     }
 
     /// Returns the `--set` overrides that turn `scenario` into this run.
     ///
-    /// The first sets `fault`. A second sets `until` if the run must be stopped or the scenario's own limit might hide
+    /// The first sets `fault`. A second sets `time_limit` if the run must be stopped or the scenario's own limit might hide
     /// the violation.
     pub fn overrides(&self, plan: &Plan, scenario: &Scenario) -> Vec<(String, String)> {
         let after_last_event = || self.replay(plan).events.last().map(|event| event.at + Span::from_secs(1));
-        let until = self.until.or_else(|| scenario.until.and_then(|_| after_last_event()));
+        let time_limit = self.time_limit.or_else(|| scenario.time_limit.and_then(|_| after_last_event()));
         let faults = ("fault".to_owned(), format_faults(&self.faults, &plan.header));
-        let until = until.map(|until| ("until".to_owned(), until.since(Time::START).to_string()));
-        [faults].into_iter().chain(until).collect()
+        let time_limit =
+            time_limit.map(|time_limit| ("time_limit".to_owned(), time_limit.since(Time::START).to_string()));
+        [faults].into_iter().chain(time_limit).collect()
     }
 
     /// Replays the run in the simulator.
     pub fn replay(&self, plan: &Plan) -> History {
-        replay(plan, &self.faults, &self.choices, self.until)
+        replay(plan, &self.faults, &self.choices, self.time_limit)
     }
 }
 
@@ -107,8 +108,8 @@ impl AsRef<Cost> for Counterexample {
     }
 }
 
-fn replay(plan: &Plan, faults: &[Fault], choices: &[Choice], until: Option<Time>) -> History {
-    let (Recorder { events }, _) = replay_into(Recorder::default(), plan, faults, choices, until);
+fn replay(plan: &Plan, faults: &[Fault], choices: &[Choice], time_limit: Option<Time>) -> History {
+    let (Recorder { events }, _) = replay_into(Recorder::default(), plan, faults, choices, time_limit);
     History { header: plan.header.clone(), events }
 }
 
@@ -117,34 +118,34 @@ fn replay_into<S: Sink>(
     plan: &Plan,
     faults: &[Fault],
     choices: &[Choice],
-    until: Option<Time>,
+    time_limit: Option<Time>,
 ) -> (S, Result<EndReason, NotApplicable>) {
     // A run with a time limit gets more steps, because polling through a long lease can take very many.
-    let max_steps = if until.is_some() { MAX_STEPS } else { TERMINATION_STEPS };
-    let plan = Arc::new(Plan { faults: faults.to_vec(), until, reorders_events: true, ..plan.clone() });
+    let max_steps = if time_limit.is_some() { MAX_STEPS } else { TERMINATION_STEPS };
+    let plan = Arc::new(Plan { faults: faults.to_vec(), time_limit, reorders_events: true, ..plan.clone() });
     let Ok(mut world) = World::new(plan.clone(), Model::new(plan), sink, Choices::replayed(choices.to_vec()));
     let end = world.run_to_end(max_steps);
     (world.into_sink(), end)
 }
 
-/// Replays a run and returns the start of its violation. Without `until`, the run must terminate.
+/// Replays a run and returns the start of its violation. Without `time_limit`, the run must terminate.
 fn violation_start(
     plan: &Plan,
     faults: &[Fault],
     choices: &[Choice],
-    until: Option<Time>,
+    time_limit: Option<Time>,
     property: Property,
 ) -> Result<Time, Unconfirmed> {
     let checker = Checker::new(&plan.header, [property]);
-    let (CheckerSink { checker, .. }, end) = replay_into(CheckerSink::new(checker), plan, faults, choices, until);
+    let (CheckerSink { checker, .. }, end) = replay_into(CheckerSink::new(checker), plan, faults, choices, time_limit);
     let end = end.map_err(|_| Unconfirmed::NotReproduced)?;
     let violation = match checker.verdict(property) {
         Verdict::Violated { evidence } => evidence.into_iter().next(),
         Verdict::Holds | Verdict::Unknown | Verdict::NotApplicable => None,
     };
     match violation {
-        Some(violation) if until.is_some() || end == EndReason::Idle => Ok(violation.from),
-        None if until.is_some() && end == EndReason::EventLimit => Err(Unconfirmed::StepLimit),
+        Some(violation) if time_limit.is_some() || end == EndReason::Idle => Ok(violation.from),
+        None if time_limit.is_some() && end == EndReason::EventLimit => Err(Unconfirmed::StepLimit),
         _ => Err(Unconfirmed::NotReproduced),
     }
 }

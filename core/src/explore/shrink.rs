@@ -179,12 +179,12 @@ fn set_expectation(mut document: DocumentMut, lock: &str, violated: &[Property],
         lock_table.filter(|lock_table| lock_table.get("kind").and_then(Item::as_str) != Some(lock))
     {
         lock_table.insert("kind", Item::Value(Value::from(lock)));
-        lock_table.remove("listing");
+        lock_table.remove("definition");
     }
     let mut expectation = Table::new();
-    expectation.insert("broken", Array::from_iter(violated.iter().map(|property| property.name())).into());
+    expectation.insert("violated", Array::from_iter(violated.iter().map(|property| property.name())).into());
     if let Some(name) = event {
-        expectation.insert("happens", Array::from_iter([name]).into());
+        expectation.insert("events", Array::from_iter([name]).into());
     }
     let mut expect_table = Table::new();
     expect_table.set_implicit(true);
@@ -212,7 +212,7 @@ fn simplifications(case: &Case, property: Property) -> Vec<Case> {
             });
         }
     }
-    for key in ["network", "clocks", "seed", "lesson", "question", "source", "until", "within"] {
+    for key in ["network", "clocks", "seed", "takeaway", "question", "source", "time_limit", "liveness_timeout"] {
         if document.contains_key(key) {
             add_candidate(&|document| {
                 document.remove(key);
@@ -258,7 +258,7 @@ fn simpler_values(key: &str, item: &Item, property: Property) -> Vec<Option<Valu
             shorter_durations(span).into_iter().map(|span| Some(format!("{sign}{span}").into())).collect()
         }
         ("starts" | "runs" | "every" | "wait" | "amount" | "stops" | "mode", _) => vec![None],
-        (key, _) if key.starts_with("when_") => vec![None],
+        (key, _) if key.starts_with("on_") => vec![None],
         _ => Vec::new(),
     }
 }
@@ -359,8 +359,12 @@ mod tests {
 
     #[test]
     fn keeps_the_write_step_of_a_missed_job() {
-        let shrinker =
-            shrink_fully("jobs/orphaned-digest", "setnx", Property::ExactlyOnce, CaseChoices::Recorded(Vec::new()));
+        let shrinker = shrink_fully(
+            "jobs/orphaned-uniqueness-lock",
+            "setnx",
+            Property::ExactlyOnce,
+            CaseChoices::Recorded(Vec::new()),
+        );
         let scenario = Scenario::parse("small", &shrinker.best().text).expect("valid input");
         assert!(Milestone::Wrote.is_reachable(&scenario.clients[0].steps), "{}", shrinker.best().text);
     }

@@ -44,12 +44,12 @@ pub(super) struct IdleDetector {
 }
 
 impl IdleDetector {
-    /// Starts observing `world`. `within` is the time limit of the progress property.
-    pub fn new(world: &World<Model, CheckerSink>, within: Span) -> IdleDetector {
+    /// Starts observing `world`. `liveness_timeout` is the time limit of the progress property.
+    pub fn new(world: &World<Model, CheckerSink>, liveness_timeout: Span) -> IdleDetector {
         IdleDetector {
             last_activity: world.sink().last_activity,
             last_scheduled: world.last_pending_time(),
-            limit: idle_limit(within),
+            limit: idle_limit(liveness_timeout),
         }
     }
 

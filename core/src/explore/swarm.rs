@@ -37,13 +37,13 @@ impl Swarm {
     /// Longer runs are abandoned.
     pub const MAX_STEPS: u32 = 5_000;
 
-    /// Creates a random search with a fault budget. The scenario's faults and `until` are ignored.
+    /// Creates a random search with a fault budget. The scenario's faults and `time_limit` are ignored.
     ///
     /// # Errors
     ///
     /// Fails if the lock or the faults are incompatible with the scenario.
     pub fn new(scenario: &Scenario, lock: &LockSpec, budget: FaultBudget, seed: u64) -> Result<Swarm, NotApplicable> {
-        let scenario = Scenario { faults: Vec::new(), until: None, ..scenario.clone() };
+        let scenario = Scenario { faults: Vec::new(), time_limit: None, ..scenario.clone() };
         let plan = Plan { reorders_events: true, ..Plan::new(&scenario, lock)? };
         let profile = TimingProfile::measure(&Arc::new(plan.clone()))?;
         plan.check_budget(budget)?;
@@ -67,7 +67,7 @@ impl Swarm {
         let Ok(mut world) = World::new(plan.clone(), Model::new(plan.clone()), CheckerSink::new(checker), choices);
         world.set_adversary(self.budget, FaultDurations::default(), self.profile.clone());
         let mut counterexamples = Vec::new();
-        let mut idle = IdleDetector::new(&world, plan.header.within);
+        let mut idle = IdleDetector::new(&world, plan.header.liveness_timeout);
         for _ in 0..Self::MAX_STEPS {
             let progress = world.search_step()?;
             // A client can retry forever if the lock is never released.
@@ -122,8 +122,8 @@ name = "B"
 starts = "100ms"
 work = "100ms"
 [expect.token-lua]
-broken = []
-happens = ["A.acquired"]
+violated = []
+events = ["A.acquired"]
 "#;
 
     fn swarm(seed: u64) -> Swarm {

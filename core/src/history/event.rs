@@ -207,7 +207,7 @@ pub enum KeyChange {
 pub enum EndReason {
     /// No events were pending.
     Idle,
-    /// The run reached the scenario's `until` time.
+    /// The run reached the scenario's `time_limit`.
     TimeLimit,
     /// The run reached the event limit.
     EventLimit,

@@ -27,7 +27,7 @@ pub struct Header {
     /// The guarantees that the lock claims.
     pub guarantees: Guarantees,
     /// The wait time limit for the `progress` and `available` properties.
-    pub within: Span,
+    pub liveness_timeout: Span,
     /// The clients, by id.
     pub clients: Vec<ClientInfo>,
     /// The servers, by id.

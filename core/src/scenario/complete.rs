@@ -106,7 +106,7 @@ mod tests {
     use super::*;
     use crate::scenario::library;
 
-    const TEXT: &str = "title = \"t\"\n[servers]\nredis = \"single\"\n[lock]\nkind = \"token-lua\"\nttl = \"10s\"\n[[client]]\nname = \"A\"\n[expect]\nbroken = []\n";
+    const TEXT: &str = "title = \"t\"\n[servers]\nredis = \"single\"\n[lock]\nkind = \"token-lua\"\nttl = \"10s\"\n[[client]]\nname = \"A\"\n[expect]\nviolated = []\n";
 
     /// Completes at the position marked with `|`.
     fn at(text: &str) -> Completion {

@@ -30,7 +30,7 @@ pub fn with_custom_lock(text: &str, lock: &LockSpec) -> Result<String, TomlError
     let table = document.entry("lock").or_insert(Item::Table(Table::new()));
     if let Some(table) = table.as_table_like_mut() {
         table.insert("kind", Item::Value(Value::from(&*lock.name)));
-        table.insert("listing", Item::Value(Value::from(&*lock.source)));
+        table.insert("definition", Item::Value(Value::from(&*lock.source)));
     }
     Ok(document.to_string())
 }

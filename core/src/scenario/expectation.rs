@@ -15,21 +15,21 @@ pub struct Expectation {
     pub violated: Vec<Property>,
     /// The properties whose verdict may be unknown.
     pub unknown: Vec<Property>,
-    /// Events that must occur, such as `B.write-refused`. Required if no violation is expected, because a lock that is
+    /// Events that must occur, such as `B.write-rejected`. Required if no violation is expected, because a lock that is
     /// never acquired would otherwise pass.
     pub events: Vec<Arc<str>>,
     /// Expected metric values by canonical name. Other metrics are not checked.
-    pub totals: Vec<(&'static str, Amount)>,
+    pub metrics: Vec<(&'static str, Amount)>,
     /// The faults, numbered from 1, that have no effect with this lock. All others must take effect.
     pub ineffective_faults: Vec<u32>,
     /// The reason that this lock cannot be run against real servers, if any.
-    pub not_live: Option<Text>,
+    pub skip_live: Option<Text>,
 }
 
 impl Scenario {
     /// Returns the declared reason that the scenario cannot run live, either at all or with `lock`.
-    pub fn not_live(&self, lock: &str) -> Option<&Text> {
+    pub fn skip_live(&self, lock: &str) -> Option<&Text> {
         let for_lock = self.expectations.iter().find(|expectation| *expectation.lock == *lock);
-        self.not_live.as_ref().or(for_lock.and_then(|expectation| expectation.not_live.as_ref()))
+        self.skip_live.as_ref().or(for_lock.and_then(|expectation| expectation.skip_live.as_ref()))
     }
 }

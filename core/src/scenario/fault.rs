@@ -116,7 +116,7 @@ pub enum Trigger {
     Client { client: ClientId, milestone: Milestone },
     /// `A.sent SET`: a client sent this command.
     Sent { client: ClientId, command: Arc<str> },
-    /// `A.got SET`: a client received the reply to this command.
+    /// `A.received SET`: a client received the reply to this command.
     Received { client: ClientId, command: Arc<str> },
     /// `redis.executed SET by A`: a server executed this command and has not yet replied.
     Executed { node: NodeId, command: Arc<str>, client: Option<ClientId> },

@@ -100,7 +100,7 @@ impl Formatter<'_> {
             Trigger::Start => return delay.to_string(),
             Trigger::Client { client, milestone } => format!("{}.{milestone}", self.client(*client)),
             Trigger::Sent { client, command } => format!("{}.sent {command}", self.client(*client)),
-            Trigger::Received { client, command } => format!("{}.got {command}", self.client(*client)),
+            Trigger::Received { client, command } => format!("{}.received {command}", self.client(*client)),
             Trigger::Executed { node, command, client } => {
                 let by = client.map_or(String::new(), |client| format!(" by {}", self.client(client)));
                 format!("{}.executed {command}{by}", self.node(*node))

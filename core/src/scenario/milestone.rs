@@ -18,7 +18,7 @@ pub enum Milestone {
     /// The acquisition succeeded.
     Acquired,
     /// The acquisition failed.
-    Refused,
+    AcquireFailed,
     /// The client sent a renewal command.
     RenewSent,
     /// A server executed a renewal command.
@@ -59,15 +59,15 @@ impl Milestone {
         ("started", Milestone::Started),
         ("acquire-sent", Milestone::AcquireSent),
         ("acquire-executed", Milestone::AcquireExecuted),
-        ("checked", Milestone::ValidityChecked),
+        ("validity-checked", Milestone::ValidityChecked),
         ("acquired", Milestone::Acquired),
-        ("refused", Milestone::Refused),
+        ("acquire-failed", Milestone::AcquireFailed),
         ("renew-sent", Milestone::RenewSent),
         ("renew-executed", Milestone::RenewExecuted),
         ("renewed", Milestone::Renewed),
         ("renew-failed", Milestone::RenewFailed),
         ("lost", Milestone::Lost),
-        ("looked", Milestone::OwnershipChecked),
+        ("ownership-checked", Milestone::OwnershipChecked),
         ("before-read", Milestone::BeforeRead),
         ("read", Milestone::Read),
         ("before-write", Milestone::BeforeWrite),
@@ -99,7 +99,7 @@ impl Milestone {
             | Milestone::AcquireExecuted
             | Milestone::ValidityChecked
             | Milestone::Acquired
-            | Milestone::Refused
+            | Milestone::AcquireFailed
             | Milestone::RenewSent
             | Milestone::RenewExecuted
             | Milestone::Renewed

@@ -27,7 +27,7 @@ pub use replication::{FailoverMode, MAX_SHARDS, Replication};
 pub use set::{SetError, set, settings};
 pub use settings::{
     ClientSettings, ConnectionSettings, DatabaseSettings, LinkSettings, LockSettings, Memory, NetworkSettings,
-    Persistence, ResourceHome, ResourceSettings, ServerSettings, Topology,
+    Persistence, ResourceSettings, ResourceStore, ServerSettings, Topology,
 };
 pub use verify::ExpectationDiff;
 
@@ -47,18 +47,18 @@ pub struct Scenario {
     /// The question that the scenario answers.
     pub question: Text,
     /// The key point.
-    pub lesson: Text,
+    pub takeaway: Text,
     /// The origin of the scenario, such as a case number and a URL.
     pub source: Option<String>,
     /// The seed for random choices. Without one, every choice takes its default.
     pub seed: Option<u64>,
     /// The time limit. Without one, the run ends when no events are pending.
-    pub until: Option<Time>,
+    pub time_limit: Option<Time>,
     /// The time limit of the progress property: how long a lock with waiters may stay unused once faults have ended.
     /// Defaults to three times the TTL.
-    pub within: Option<Span>,
+    pub liveness_timeout: Option<Span>,
     /// The reason that the scenario cannot run against real servers, if any.
-    pub not_live: Option<Text>,
+    pub skip_live: Option<Text>,
     /// The servers.
     pub servers: ServerSettings,
     /// The lock.

@@ -19,7 +19,7 @@ pub struct SetError {
 const TABLES: [&str; 6] = ["lock", "servers", "resource", "network", "clocks", "expect"];
 
 /// The top-level values that can be set.
-const TOP_LEVEL_KEYS: [&str; 3] = ["seed", "until", "within"];
+const TOP_LEVEL_KEYS: [&str; 3] = ["seed", "time_limit", "liveness_timeout"];
 
 /// Applies `KEY=VALUE` to a scenario's source, preserving its formatting. The key is one of:
 /// - a lock parameter: `ttl`, `lock.ttl`, `renew_every`;
@@ -27,7 +27,7 @@ const TOP_LEVEL_KEYS: [&str; 3] = ["seed", "until", "within"];
 /// - a key of a client: `A.work`, `B.starts`;
 /// - a key of a fault, numbered from 1: `fault.1.for`;
 /// - `fault`, which replaces all faults: `fault=[{ pause = "A", at = "5s", for = "2s" }]`;
-/// - `seed`, `until` or `within`.
+/// - `seed`, `time_limit` or `liveness_timeout`.
 ///
 /// The value is TOML, except that strings need no quotes. It is not validated until the result is parsed.
 ///
@@ -85,12 +85,12 @@ pub fn settings(text: &str) -> Vec<(String, String)> {
     settings
 }
 
-/// Removes the `unstruck` lists, whose numbers refer to the replaced faults.
+/// Removes the `ineffective_faults` lists, whose numbers refer to the replaced faults.
 fn clear_ineffective_faults(document: &mut DocumentMut) {
     let Some(expect) = document.get_mut("expect").and_then(Item::as_table_like_mut) else { return };
-    expect.remove("unstruck");
+    expect.remove("ineffective_faults");
     let tables = expect.iter_mut().filter_map(|(_, table)| table.as_table_like_mut());
-    tables.for_each(|table| drop(table.remove("unstruck")));
+    tables.for_each(|table| drop(table.remove("ineffective_faults")));
 }
 
 /// Resolves a dotted key to its table and its last segment.

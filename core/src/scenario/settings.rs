@@ -145,7 +145,7 @@ pub enum Persistence {
 pub enum Memory {
     /// Below `maxmemory`.
     #[default]
-    Enough,
+    Available,
     /// At `maxmemory` with `noeviction`: writes that need memory fail.
     Full,
 }
@@ -238,17 +238,17 @@ pub struct ResourceSettings {
     /// The cell names, indexed by [`CellId`]. Never empty.
     pub cells: Vec<Arc<str>>,
     /// The server that stores the resource.
-    pub home: ResourceHome,
+    pub stored_in: ResourceStore,
     /// The precision to which the timestamp guard truncates timestamps.
     pub resolution: Span,
 }
 
 /// The server that stores the resource.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub enum ResourceHome {
-    /// A dedicated server with its own network links.
+pub enum ResourceStore {
+    /// A separate server with its own network links.
     #[default]
-    Dedicated,
+    Separate,
     /// The lock's Redis, with one string key per cell. The `atomic` step is a Lua script.
     Redis,
     /// The lock's database, with one row per cell. The guard is part of the SQL statements.
@@ -281,15 +281,15 @@ pub struct ClientSettings {
     /// The amount that each write adds to a ledger.
     pub amount: i64,
     /// The reaction to a failed acquisition. Defaults to [`Reaction::Stop`].
-    pub when_refused: Reaction,
+    pub on_acquire_failure: Reaction,
     /// The reaction to losing the lock. Defaults to [`Reaction::Continue`], as most libraries do not notify the caller.
-    pub when_lost: Reaction,
+    pub on_lock_lost: Reaction,
     /// The reaction to a rejected write. Defaults to [`Reaction::Stop`].
-    pub when_rejected: Reaction,
+    pub on_write_rejected: Reaction,
     /// The maximum number of write attempts if rejected writes are retried. `None` is unlimited.
-    pub attempts: Option<u32>,
+    pub write_attempts: Option<u32>,
     /// The reaction to a resource timeout. Defaults to [`Reaction::Stop`].
-    pub when_unanswered: Reaction,
+    pub on_resource_timeout: Reaction,
 }
 
 /// The network configuration.

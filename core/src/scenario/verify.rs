@@ -34,8 +34,8 @@ impl Expectation {
             // An imported history may have different clients than the scenario.
             Err(error) => Some(Text::same(error.to_string())),
         });
-        let totals = self.totals.iter().filter_map(|(name, expected)| {
-            let found = report.totals.by_name(name).ok()?;
+        let metrics = self.metrics.iter().filter_map(|(name, expected)| {
+            let found = report.metrics.by_name(name).ok()?;
             (!matches(expected, &found, history)).then(|| {
                 tr!(
                     "expected {name} = {expected}, found {found}",
@@ -47,7 +47,7 @@ impl Expectation {
             })
         });
         ExpectationDiff {
-            differences: verdicts.chain(events).chain(totals).chain(self.fault_mismatches(report)).collect(),
+            differences: verdicts.chain(events).chain(metrics).chain(self.fault_mismatches(report)).collect(),
         }
     }
 
@@ -61,8 +61,8 @@ impl Expectation {
             .filter(|ineffective| !self.ineffective_faults.contains(&ineffective.fault))
             .map(|ineffective| {
                 tr!(
-                    "fault {fault} had no effect; if this is intended, add unstruck = [{fault}] to [expect]",
-                    "故障 {fault} 未生效；如果这符合预期，请在 [expect] 中加上 unstruck = [{fault}]",
+                    "fault {fault} had no effect; if this is intended, add ineffective_faults = [{fault}] to [expect]",
+                    "故障 {fault} 未生效；如果这符合预期，请在 [expect] 中加上 ineffective_faults = [{fault}]",
                     fault = ineffective.fault
                 )
             });
@@ -80,7 +80,7 @@ impl Expectation {
     fn implies_leak(&self) -> bool {
         let consequences = [Property::NoDeadlock, Property::Progress, Property::Available, Property::ExactlyOnce];
         self.violated.iter().any(|property| consequences.contains(property))
-            || self.totals.iter().any(|(name, amount)| *name == "orphan" && !amount.is_zero())
+            || self.metrics.iter().any(|(name, amount)| *name == "orphan_intervals" && !amount.is_zero())
     }
 
     fn verdict_mismatch(&self, property: Property, verdict: &Verdict) -> Option<Text> {

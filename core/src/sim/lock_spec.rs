@@ -113,7 +113,7 @@ title = "a custom lock"
 [lock]
 kind = "mine"
 ttl = "10s"
-listing = """
+definition = """
 acquire:
     SET {{key}} {{token}} NX PX {{ttl_ms}} -> OK: next, *: retry
 release:
@@ -126,7 +126,7 @@ script free:
 name = "A"
 work = "1s"
 [expect]
-happens = ["A.acquired"]
+events = ["A.acquired"]
 "#
         );
         resolve_lock(&Scenario::parse("mine", &text).expect("valid scenario"), "mine")

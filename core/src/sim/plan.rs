@@ -15,7 +15,7 @@ use crate::locks::{
 };
 use crate::resource::{DatabaseObserver, Observer, RedisObserver, Statements};
 use crate::scenario::{
-    ClientSettings, Fault, FaultKind, LinkSettings, Memory, NetworkSettings, Replication, ResourceHome, Scenario,
+    ClientSettings, Fault, FaultKind, LinkSettings, Memory, NetworkSettings, Replication, ResourceStore, Scenario,
     Topology, Trigger,
 };
 use crate::servers::{database, redis};
@@ -78,7 +78,7 @@ pub struct Plan {
     /// The faults.
     pub faults: Vec<Fault>,
     /// The time limit of the run.
-    pub until: Option<Time>,
+    pub time_limit: Option<Time>,
     /// Whether the order of simultaneous events is a choice point. Otherwise faults come first, then servers, then
     /// clients in scenario order.
     pub reorders_events: bool,
@@ -163,7 +163,7 @@ impl Plan {
         let cells = resource_observer.iter().flat_map(|observer| observer.setup_commands(&scenario.resource.cells));
         let setup_commands = tables.into_iter().chain(cells).map(Arc::new).collect();
         let memory = match scenario.servers.memory {
-            Memory::Enough => redis::Memory::Enough,
+            Memory::Available => redis::Memory::Available,
             Memory::Full => redis::Memory::Full,
         };
         let replication = topology.replication();
@@ -195,7 +195,7 @@ impl Plan {
             setup_commands,
             network: scenario.network.clone(),
             faults: scenario.faults.clone(),
-            until: scenario.until,
+            time_limit: scenario.time_limit,
             reorders_events: false,
             params,
             topology,
@@ -298,16 +298,16 @@ fn resource_observer(
 ) -> Result<Option<Observer>, NotApplicable> {
     let resource = &scenario.resource;
     let cells = resource.cells.len();
-    match resource.home {
-        ResourceHome::Dedicated => Ok(None),
-        ResourceHome::Redis if topology.is_redis() => {
+    match resource.stored_in {
+        ResourceStore::Separate => Ok(None),
+        ResourceStore::Redis if topology.is_redis() => {
             Ok(Some(Observer::Redis(RedisObserver::new(resource.kind, resource.initial, cells))))
         }
-        ResourceHome::Database if *topology == Topology::Database => {
+        ResourceStore::Database if *topology == Topology::Database => {
             let statements = statements(scenario, spec);
             Ok(Some(Observer::Database(DatabaseObserver::new(statements, resource.initial, cells))))
         }
-        ResourceHome::Redis | ResourceHome::Database => Err(NotApplicable {
+        ResourceStore::Redis | ResourceStore::Database => Err(NotApplicable {
             reason: Text::new(
                 "the resource is stored in a service that this lock does not use",
                 "资源存储在该锁未使用的服务中",
@@ -389,7 +389,7 @@ fn check_faults(scenario: &Scenario, spec: &LockSpec, topology: &Topology) -> Re
         };
         if let Some(command) = trigger_command
             && !spec.may_send(command)
-            && scenario.resource.home == ResourceHome::Dedicated
+            && scenario.resource.stored_in == ResourceStore::Separate
         {
             return Err(NotApplicable {
                 reason: tr!(
@@ -489,7 +489,7 @@ fn header(scenario: &Scenario, spec: &LockSpec, topology: &Topology, names: &[Ar
         definition: spec.source.to_string(),
         ttl,
         guarantees: spec.guarantees,
-        within: scenario.within.unwrap_or(Span(longest_ttl.0.saturating_mul(3))),
+        liveness_timeout: scenario.liveness_timeout.unwrap_or(Span(longest_ttl.0.saturating_mul(3))),
         clients: scenario.clients.iter().map(client_info).collect(),
         nodes: names
             .iter()
@@ -543,18 +543,18 @@ fn client_plan(
         cell: (client.cell, cell_name),
         kind: scenario.resource.kind,
         amount: client.amount,
-        location: match scenario.resource.home {
-            ResourceHome::Dedicated => worker::ResourceLocation::Standalone,
-            ResourceHome::Redis => {
+        location: match scenario.resource.stored_in {
+            ResourceStore::Separate => worker::ResourceLocation::Standalone,
+            ResourceStore::Redis => {
                 worker::ResourceLocation::Redis(first_lock_params.map_or(NodeId(0), |params| params.nodes[0]))
             }
-            ResourceHome::Database => worker::ResourceLocation::Database(NodeId(0), statements(scenario, spec)),
+            ResourceStore::Database => worker::ResourceLocation::Database(NodeId(0), statements(scenario, spec)),
         },
-        when_refused: client.when_refused,
-        when_lost: client.when_lost,
-        when_rejected: client.when_rejected,
-        attempts: client.attempts,
-        when_unanswered: client.when_unanswered,
+        on_acquire_failure: client.on_acquire_failure,
+        on_lock_lost: client.on_lock_lost,
+        on_write_rejected: client.on_write_rejected,
+        write_attempts: client.write_attempts,
+        on_resource_timeout: client.on_resource_timeout,
     };
     let clock = clock(scenario, Machine::Client(ClientId(id as u16)));
     let plan = Arc::new(plan);

@@ -36,7 +36,7 @@ pub enum Route {
 impl<B: Backend, S: Sink> World<B, S> {
     /// Waits for a program to act before the next event. Returns `None` if that event is due first.
     pub(super) fn step_programs(&mut self) -> Result<Option<Progress>, B::Error> {
-        let until = self.plan.until.unwrap_or(Time::NEVER);
+        let until = self.plan.time_limit.unwrap_or(Time::NEVER);
         let queued = self.queue.next_time();
         let is_over = queued.is_none() && self.clients.iter().all(|client| client.is_inactive());
         let next = queued.unwrap_or(if is_over { self.now + LINGER } else { Time::NEVER });

@@ -43,9 +43,9 @@ pub fn run(scenario: &Scenario, lock: &LockSpec, choices: Choices) -> Result<Run
 /// Returns [`NotApplicable`] if a client sends a command that the server model does not support.
 pub fn simulate(plan: Arc<Plan>, choices: Choices, max_steps: u64) -> Result<Run, NotApplicable> {
     let (run, is_busy) = simulate_once(plan.clone(), choices.clone(), max_steps)?;
-    let is_endless = run.end == EndReason::EventLimit && plan.until.is_none() && !is_busy;
+    let is_endless = run.end == EndReason::EventLimit && plan.time_limit.is_none() && !is_busy;
     let Some(until) = is_endless.then(|| idle_cutoff(&run.history)).flatten() else { return Ok(run) };
-    Ok(simulate_once(Arc::new(Plan { until: Some(until), ..Plan::clone(&plan) }), choices, max_steps)?.0)
+    Ok(simulate_once(Arc::new(Plan { time_limit: Some(until), ..Plan::clone(&plan) }), choices, max_steps)?.0)
 }
 
 /// Runs a plan on any backend for at most [`MAX_STEPS`] steps.
@@ -76,15 +76,15 @@ fn into_run<B: Backend>(world: World<B, Recorder>, end: EndReason) -> Run {
 /// Returns the time of the last significant event plus the idle limit, rounded up to a second, if the run got that far.
 fn idle_cutoff(history: &History) -> Option<Time> {
     let last = history.events.iter().rev().find(|event| is_significant(&event.kind))?.at;
-    let until = last + idle_limit(history.header.within);
+    let until = last + idle_limit(history.header.liveness_timeout);
     let until = Time(until.0.div_ceil(SECOND) * SECOND);
     history.events.last().filter(|end| end.at > until).map(|_| until)
 }
 
 /// Returns the time without a significant event after which a run is assumed to repeat forever. This is twice the
-/// liveness bound `within`, which leaves the liveness checks time to fail.
-pub fn idle_limit(within: Span) -> Span {
-    within + within
+/// liveness timeout, which leaves the liveness checks time to fail.
+pub fn idle_limit(liveness_timeout: Span) -> Span {
+    liveness_timeout + liveness_timeout
 }
 
 const SECOND: u64 = 1_000_000;
@@ -126,9 +126,9 @@ starts = "1s"
 work = "2s"
 [[fault]]
 crash = "A"
-at = "A.got SETNX"
+at = "A.received SETNX"
 [expect.setnx-expire]
-broken = ["no-deadlock", "progress"]
+violated = ["no-deadlock", "progress"]
 "#;
 
     #[test]
@@ -164,7 +164,7 @@ work = "1s"
 crash = "B"
 at = "3s"
 [expect.redisson-fair]
-happens = ["C.acquired"]
+events = ["C.acquired"]
 "#;
 
     #[test]

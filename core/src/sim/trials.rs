@@ -49,7 +49,7 @@ impl<'a> Trials<'a> {
     pub fn new(scenario: &Scenario, plan: &'a Plan, lock: usize) -> Trials<'a> {
         let mut base = Scenario::parse("trial", TEMPLATE).expect("the template is valid");
         (base.servers, base.lock) = (scenario.servers.clone(), scenario.lock.clone());
-        (base.servers.clocks, base.servers.memory) = (Vec::new(), Memory::Enough);
+        (base.servers.clocks, base.servers.memory) = (Vec::new(), Memory::Available);
         base.lock.keys = vec![plan.params[lock].key.clone()];
         (base.lock.retry, base.lock.backoff, base.lock.jitter) = (Span(1), Span::ZERO, Span::ZERO);
         let has_threads = scenario.clients.iter().any(|client| client.process.is_some());
@@ -213,7 +213,7 @@ impl<'a> Trials<'a> {
         let mut plan = Plan::without_holder_rules(&scenario, &self.plan.lock).map_err(|error| failed(error.reason))?;
         plan.nodes.iter_mut().for_each(|node| node.lag = Span::ZERO);
         plan.scripting = self.plan.scripting.clone();
-        plan.until = scenario.clients.last().map(|last| last.starts + Span(scenario.lock.ttl.0 * 3));
+        plan.time_limit = scenario.clients.last().map(|last| last.starts + Span(scenario.lock.ttl.0 * 3));
         if self.hides_names {
             plan.header.clients.iter_mut().for_each(|client| client.name.insert_str(0, "hidden "));
         }

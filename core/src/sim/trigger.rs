@@ -237,7 +237,7 @@ fn client_milestone(event: &ClientEvent, client: ClientId, events: &[Event]) -> 
 fn lock_milestone(event: &LockEvent) -> Option<Milestone> {
     let all = [
         Milestone::ValidityChecked,
-        Milestone::Refused,
+        Milestone::AcquireFailed,
         Milestone::Renewed,
         Milestone::RenewFailed,
         Milestone::Lost,
@@ -251,7 +251,7 @@ fn matches_lock_event(milestone: Milestone, event: &LockEvent) -> bool {
     matches!(
         (milestone, event),
         (Milestone::ValidityChecked, LockEvent::ValidityChecked)
-            | (Milestone::Refused, LockEvent::AcquireFailed { .. })
+            | (Milestone::AcquireFailed, LockEvent::AcquireFailed { .. })
             | (Milestone::Renewed, LockEvent::Renewed { .. })
             | (Milestone::RenewFailed, LockEvent::RenewFailed { .. })
             | (Milestone::Lost, LockEvent::Lost)

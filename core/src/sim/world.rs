@@ -137,7 +137,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         let Some(next) = self.queue.next_time().or_else(|| self.next_expiry_if_active()) else {
             return Ok(Progress::Finished(EndReason::Idle));
         };
-        let until = self.plan.until.filter(|until| next > *until);
+        let until = self.plan.time_limit.filter(|until| next > *until);
         self.advance_to(until.unwrap_or(next))?;
         // An expiry may have scheduled a new event before the time limit.
         if let Some(until) = until

@@ -35,7 +35,7 @@ impl HistoryBuilder {
             definition: "acquire:\n    SET {key} {token} NX PX {ttl_ms} -> OK: next, nil: retry\nrelease:\n    EVAL @release 1 {key} {token}".into(),
             ttl: Some(Span::from_secs(10)),
             guarantees: Guarantees { exclusion: true, ..Guarantees::default() },
-            within: Span::from_secs(30),
+            liveness_timeout: Span::from_secs(30),
             clients: clients.iter().map(|name| ClientInfo { name: (*name).into(), cell: None }).collect(),
             nodes: nodes.iter().map(|(name, role)| NodeInfo { name: (*name).into(), role: *role }).collect(),
             locks: vec![LockInfo::new("lock")],

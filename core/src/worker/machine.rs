@@ -230,18 +230,20 @@ impl<L: LockClient> Worker<L> {
             }
             LockEvent::AcquireFailed { .. } => {
                 self.on_acquire_failed(slot);
-                self.react(self.plan.when_refused, now);
+                self.react(self.plan.on_acquire_failure, now);
             }
             LockEvent::OwnershipChecked { is_owner: true } if is_awaited => self.next_step(),
             LockEvent::OwnershipChecked { is_owner: false } if is_awaited => {
                 self.leave(slot, LeaveReason::Aborted);
                 self.abort();
             }
-            LockEvent::Lost if self.plan.when_lost != Reaction::Continue && self.slots[slot].hold.is_some() => {
+            LockEvent::Lost if self.plan.on_lock_lost != Reaction::Continue && self.slots[slot].hold.is_some() => {
                 self.leave(slot, LeaveReason::Aborted);
                 self.abort();
             }
-            LockEvent::RenewFailed { .. } if is_extending && self.plan.when_lost != Reaction::Continue => self.abort(),
+            LockEvent::RenewFailed { .. } if is_extending && self.plan.on_lock_lost != Reaction::Continue => {
+                self.abort()
+            }
             LockEvent::Renewed { .. } | LockEvent::RenewFailed { .. } | LockEvent::Lost if is_extending => {
                 self.next_step()
             }
@@ -264,10 +266,10 @@ impl<L: LockClient> Worker<L> {
         if self.slots[slot].hold.is_some() {
             return;
         }
-        if self.plan.when_refused == Reaction::Continue {
+        if self.plan.on_acquire_failure == Reaction::Continue {
             self.enter(slot);
         }
-        self.slots[slot].without_lock = matches!(self.plan.when_refused, Reaction::Continue | Reaction::Unlock);
+        self.slots[slot].without_lock = matches!(self.plan.on_acquire_failure, Reaction::Continue | Reaction::Unlock);
     }
 
     fn enter(&mut self, slot: usize) {

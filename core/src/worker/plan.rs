@@ -49,15 +49,15 @@ pub struct Plan {
     /// The location of the resource.
     pub location: ResourceLocation,
     /// The reaction to a failed acquire.
-    pub when_refused: Reaction,
+    pub on_acquire_failure: Reaction,
     /// The reaction to detecting that the lock is lost.
-    pub when_lost: Reaction,
+    pub on_lock_lost: Reaction,
     /// The reaction to a request that the resource rejects.
-    pub when_rejected: Reaction,
+    pub on_write_rejected: Reaction,
     /// The maximum number of attempts at a rejected write, including the first. `None` is unlimited.
-    pub attempts: Option<u32>,
+    pub write_attempts: Option<u32>,
     /// The reaction to a resource request that times out or is disconnected.
-    pub when_unanswered: Reaction,
+    pub on_resource_timeout: Reaction,
 }
 
 /// The location of the protected resource.

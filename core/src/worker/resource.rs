@@ -137,7 +137,7 @@ impl<L: LockClient> Worker<L> {
                 self.next_step();
             }
             Outcome::SoldOut => self.abort(),
-            Outcome::Rejected { .. } => match self.plan.when_rejected {
+            Outcome::Rejected { .. } => match self.plan.on_write_rejected {
                 Reaction::Stop | Reaction::Unlock => self.abort(),
                 Reaction::Continue => self.next_step(),
                 Reaction::Retry => self.retry_write(),
@@ -147,7 +147,7 @@ impl<L: LockClient> Worker<L> {
 
     fn retry_write(&mut self) {
         self.rejected += 1;
-        match self.plan.attempts {
+        match self.plan.write_attempts {
             Some(max) if self.rejected >= max => self.abort(),
             _ => self.rewind_to_read(),
         }
@@ -173,7 +173,7 @@ impl<L: LockClient> Worker<L> {
             return;
         }
         self.outputs.push_back(Output::Event(ClientEvent::ResourceTimeout { request }));
-        self.react(self.plan.when_unanswered, now);
+        self.react(self.plan.on_resource_timeout, now);
     }
 }
 

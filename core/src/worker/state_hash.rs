@@ -74,7 +74,7 @@ impl Worker<Client> {
         if plan.every > Span::ZERO {
             (run_started - now.monotonic).hash(hasher);
         }
-        if plan.attempts.is_some() {
+        if plan.write_attempts.is_some() {
             rejected.hash(hasher);
         }
         (last_read, outputs).hash(hasher);

@@ -14,7 +14,7 @@ const ALONE: &str = "{ name = 'A', starts = '1s', work = '1s' }";
 
 /// Builds a scenario. `lock` is the body of `[lock]`, and may be followed by other tables.
 fn source(lock: &str, clients: &str, faults: &str) -> String {
-    format!("title = 'test'\nuntil = '100s'\nclient = [{clients}]\nfault = [{faults}]\n[lock]\n{lock}")
+    format!("title = 'test'\ntime_limit = '100s'\nclient = [{clients}]\nfault = [{faults}]\n[lock]\n{lock}")
 }
 
 fn try_run(lock: &str, clients: &str, faults: &str) -> Result<History, NotApplicable> {
@@ -78,7 +78,7 @@ fn a_database_session_survives_a_silence_shorter_than_its_keep_alive() {
     let overrun = |duration: &str| {
         let lock = "kind = 'advisory-lock'\n[servers]\nservice = 'database'\nkeep_alive = '3s'";
         let fault = format!("{{ partition = 'A', from = 'database', silent = true, at = '1s', for = '{duration}' }}");
-        check(&run(lock, "{ name = 'A', work = '9s' }", &fault)).totals.overrun.as_millis()
+        check(&run(lock, "{ name = 'A', work = '9s' }", &fault)).metrics.overrun.as_millis()
     };
     assert_eq!(["2s", "4s"].map(overrun), [0, 5_000]);
 }
@@ -104,8 +104,8 @@ fn each_dead_node_costs_a_redisson_red_lock_six_seconds() {
     };
     assert_eq!(with(3, "3s", &[1]), "A TimedOut 7000");
     assert_eq!(with(3, "20s", &[1]), "A acquired 7000, A released 14000");
-    assert_eq!(with(5, "for-ever", &[1, 2]), "");
-    assert_eq!(with(5, "for-ever", &[4, 5]), "A acquired 7000, A released 14000");
+    assert_eq!(with(5, "forever", &[1, 2]), "");
+    assert_eq!(with(5, "forever", &[4, 5]), "A acquired 7000, A released 14000");
 }
 
 #[test]
@@ -140,10 +140,10 @@ fn faults_affect_every_thread_of_a_process() {
 #[test]
 fn a_refused_thread_can_release_the_lock_only_with_a_common_token() {
     let foreign_releases = |token: &str, shares: bool| {
-        let common = format!("process = 'p', shares_token = {shares}, work = '2s', when_refused = 'unlock'");
+        let common = format!("process = 'p', shares_token = {shares}, work = '2s', on_acquire_failure = 'unlock'");
         let clients = format!("{{ name = 'A', {common} }}, {{ name = 'B', starts = '1s', {common} }}");
         check(&run(&format!("kind = 'token-lua'\nwait = '0s'\ntoken = '{token}'"), &clients, ""))
-            .totals
+            .metrics
             .foreign_releases
     };
     assert_eq!(foreign_releases("unique", false), 0);
@@ -156,8 +156,8 @@ fn a_definition_keeps_its_behavior_on_a_quorum() {
     let clients =
         "{ name = 'A', steps = ['lock', '12s', 'check', 'unlock'] }, { name = 'B', starts = '1s', work = '1s' }";
     for name in ["watchdog", "get-then-del", "fenced", "redis-py"] {
-        let listing = locks::find(name).expect("built in").source.replacen("acquire:", "acquire, on a quorum:", 1);
-        let lock = on_nodes(3, &format!("kind = 'ours'\nretry = '1s'\nlisting = \"\"\"\n{listing}\"\"\""));
+        let definition = locks::find(name).expect("built in").source.replacen("acquire:", "acquire, on a quorum:", 1);
+        let lock = on_nodes(3, &format!("kind = 'ours'\nretry = '1s'\ndefinition = \"\"\"\n{definition}\"\"\""));
         let (single, minority) = (format!("kind = '{name}'\nretry = '1s'"), "{ crash = 'node-1', at = '0s' }");
         assert_eq!(results(&lock, clients, minority), results(&single, clients, ""), "{name}");
         let violated = |history: History| check(&history).violated().collect::<Vec<Property>>();
@@ -169,11 +169,11 @@ fn a_definition_keeps_its_behavior_on_a_quorum() {
 #[test]
 fn every_lock_finishes_or_rejects_each_behavior() {
     let behaviors = [
-        "steps = ['lock', 'check', 'unlock'], wait = '0s', when_refused = 'unlock'",
-        "steps = ['lock', 'unlock'], wait = '0s', when_refused = 'go-on'",
-        "steps = ['lock', 'extend', 'extend ttl=3s', 'unlock'], wait = '0s', when_refused = 'go-on'",
+        "steps = ['lock', 'check', 'unlock'], wait = '0s', on_acquire_failure = 'unlock'",
+        "steps = ['lock', 'unlock'], wait = '0s', on_acquire_failure = 'continue'",
+        "steps = ['lock', 'extend', 'extend ttl=3s', 'unlock'], wait = '0s', on_acquire_failure = 'continue'",
         "steps = ['lock ttl=2s', '3s', 'unlock']",
-        "steps = ['lock cancel=0s', 'unlock cancel=1ms'], when_refused = 'go-on'",
+        "steps = ['lock cancel=0s', 'unlock cancel=1ms'], on_acquire_failure = 'continue'",
         "steps = ['lock cancel=25ms', 'unlock cancel=0s']",
     ];
     for lock in locks::all_specs() {

@@ -84,7 +84,7 @@ fn fencing_keeps_data_safe_despite_overlap() {
     assert_eq!((result.corrupted, result.unavailable, result.completed), (0, 0, result.runs));
     assert!(result.overlapped > 0);
     let report = check::check(&replay(result.witness.as_ref().expect("an overlap has a witness")));
-    assert!(report.totals.rejected_writes > 0 && report.totals.overlap.0 > 0);
+    assert!(report.metrics.rejected_writes > 0 && report.metrics.overlap.0 > 0);
 }
 
 #[test]

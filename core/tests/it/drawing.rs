@@ -86,7 +86,7 @@ fn labels_touch_no_other_label_or_arrow_in_any_scenario() {
 fn the_labels_that_tell_the_story_are_not_omitted() {
     for (name, expected) in [
         ("expiry/gc-pause", &[("SET NX → OK", 2), ("paused 15s", 1), ("expired", 1), ("now A", 1)][..]),
-        ("release/frees-the-successor", &[("DEL → 1", 2), ("deleted", 2)]),
+        ("release/deletes-next-holder", &[("DEL → 1", 2), ("deleted", 2)]),
         ("redlock/clock-jump-on-one-node", &[("SET NX 3/5 OK", 2), ("SET NX → OK", 0), ("node-3 clock +8.1s", 1)]),
     ] {
         let boxes = label_boxes(&svg(&run(name).1, &Options { width: 900, ..Options::default() }));
@@ -134,7 +134,7 @@ fn the_diagram_and_its_text_show_the_same_state() {
         ("redlock/clock-jump-on-one-node", 3_000_000, "A 2/5, B 3/5", "A 2/5, B 3/5"),
         ("redlock/uncontended", 500, "class=\"packet\"", "A to node-5: SET NX (in flight)"),
         ("failover/before-replication", 1_000, "replica, behind", "to replica-1: replication"),
-        ("fencing/token-33-and-34", 15_500_000, "highest token seen: 34", "highest token seen: 34"),
+        ("fencing/stale-token-rejected", 15_500_000, "highest token seen: 34", "highest token seen: 34"),
     ] {
         let (history, scene) = run(name);
         let snapshot = Snapshots::new(&history).at(Time(micros));

@@ -21,9 +21,9 @@ fn run_steps(steps: &str) -> (History, Report) {
         starts = "1s"
         steps = [{steps}]
         wait = "0s"
-        when_refused = "go-on"
+        on_acquire_failure = "continue"
         [expect]
-        broken = ["mutual-exclusion"]
+        violated = ["mutual-exclusion"]
         "#
     );
     let run = support::run(&support::scenario("test/fail-open", &text), "token-lua");
@@ -34,9 +34,9 @@ fn run_steps(steps: &str) -> (History, Report) {
 #[test]
 fn failing_open_enters_the_critical_section_without_a_lease() {
     let (history, report) = run_steps(r#""lock", "1s", "unlock", "1s""#);
-    assert_eq!(report.totals.overlap, Span::from_secs(1));
-    assert_eq!(report.totals.overrun, Span::from_secs(1));
-    assert_eq!((report.totals.grants, report.totals.false_success), (1, 0), "B's acquire never reported success");
+    assert_eq!(report.metrics.overlap, Span::from_secs(1));
+    assert_eq!(report.metrics.overrun, Span::from_secs(1));
+    assert_eq!((report.metrics.grants, report.metrics.false_success), (1, 0), "B's acquire never reported success");
     assert_eq!(happened(&history, "B.release-executed"), Ok(true));
     assert_eq!(happened(&history, "B.finished"), Ok(true));
 }
@@ -44,8 +44,8 @@ fn failing_open_enters_the_critical_section_without_a_lease() {
 #[test]
 fn lock_acquired_after_failing_open_is_released_once() {
     let (history, report) = run_steps(r#""lock", "3s", "lock", "1s", "unlock", "unlock""#);
-    assert_eq!(report.totals.overlap, Span::from_secs(2));
-    assert_eq!(report.totals.grants, 2);
+    assert_eq!(report.metrics.overlap, Span::from_secs(2));
+    assert_eq!(report.metrics.grants, 2);
     assert_eq!(happened(&history, "B.released"), Ok(true));
     assert_eq!(report.verdict(Property::NoForeignRelease), &Verdict::Holds);
 }
@@ -53,5 +53,5 @@ fn lock_acquired_after_failing_open_is_released_once() {
 #[test]
 fn failing_open_twice_enters_the_critical_section_once() {
     let (_, report) = run_steps(r#""lock", "500ms", "lock", "500ms", "unlock", "1s", "unlock""#);
-    assert_eq!(report.totals.overlap, Span::from_secs(1));
+    assert_eq!(report.metrics.overlap, Span::from_secs(1));
 }

@@ -46,7 +46,7 @@ fn all_levels_but_the_last_are_solvable_within_the_budget() {
 
         // The faults in the last hint must parse and solve the level.
         let faults = format_faults(&counterexample.faults, &plan.header);
-        let text = level.text().replace("until    =", &format!("fault = {faults}\nuntil ="));
+        let text = level.text().replace("time_limit    =", &format!("fault = {faults}\ntime_limit ="));
         let attempt =
             Scenario::parse(level.name, &text).unwrap_or_else(|error| panic!("{}: {error}\n{text}", level.name));
         let attempt = level.attempt(&attempt).unwrap_or_else(|error| panic!("{}: {error}", level.name));

@@ -45,7 +45,7 @@ impl HistoryBuilder {
             definition: "acquire:\n    SET {key} {token} NX PX {ttl_ms}\n".into(),
             ttl: Some(Span::from_secs(10)),
             guarantees: Guarantees { exclusion: true, ..Guarantees::default() },
-            within: Span::from_secs(30),
+            liveness_timeout: Span::from_secs(30),
             clients: ["A", "B", "C"].map(client).to_vec(),
             nodes: vec![NodeInfo { name: "redis".into(), role: NodeRole::Master }],
             locks: vec![LockInfo::new("lock")],

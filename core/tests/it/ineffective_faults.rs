@@ -27,7 +27,7 @@ fn scenario(faults: &str, expected: &str) -> Scenario {
         work = "2s"
 
         [expect]
-        happens = ["B.finished"]
+        events = ["B.finished"]
         {expected}
         "#
     );
@@ -75,7 +75,7 @@ fn client_can_be_paused_in_its_second_run() {
         work = "1s"
         runs = 2
         [expect]
-        happens = ["A.acquired"]
+        events = ["A.acquired"]
     "#;
     let run = support::run(&support::scenario("again", text), "token-lua");
     assert_eq!(check(&run.history).ineffective_faults, []);
@@ -103,11 +103,11 @@ fn ineffective_fault_fails_the_run_unless_expected() {
     );
     assert_eq!(differences.len(), 1, "{differences:?}");
     assert!(differences[0].starts_with("fault 1 had no effect; if this is intended"), "{differences:?}");
-    assert_eq!(run_with_faults(pause, "unstruck = [1]").1, [""; 0]);
+    assert_eq!(run_with_faults(pause, "ineffective_faults = [1]").1, [""; 0]);
 
     let effective = r#"{ pause = "A", at = "A.acquired", for = "1s" }"#;
     assert_eq!(
-        run_with_faults(effective, "unstruck = [1]").1,
+        run_with_faults(effective, "ineffective_faults = [1]").1,
         ["expected fault 1 to have no effect, but it was injected"]
     );
 }

@@ -110,14 +110,14 @@ fn lesson_errors_include_the_line_number() {
         error(&valid.replace("## Predict", "## Guess")),
         error(&valid.replace("<!-- happens B.acquired -->", "")),
         error(&valid.replace("happens B.acquired", "perhaps B.acquired")),
-        error(&valid.replace("broken no-deadlock", "broken no-deadlok")),
+        error(&valid.replace("violated no-deadlock", "violated no-deadlok")),
         error(&valid.replacen("locklab run", "run", 1)),
     ];
     expect_test::expect![[r###"
         line 1: expected a title: `# ...`
         line 11: expected the heading "## Predict"
-        line 13: expected a claim after the answer, such as `<!-- broken no-stale-write -->`
-        line 13: expected broken, holds, happens or never, found "perhaps"
+        line 13: expected a claim after the answer, such as `<!-- violated no-stale-write -->`
+        line 13: expected violated, holds, happens or never, found "perhaps"
         line 15: unknown property "no-deadlok"; did you mean "no-deadlock"?
         line 26: expected a console block with `locklab run SCENARIO --lock LOCK`"###]]
     .assert_eq(&errors.join("\n"));

@@ -24,7 +24,7 @@ fn long_timeline_omits_middle_rows() {
 fn repeated_local_failures_are_folded() {
     let built_in = scenario::library::find("compare/update").expect("a built-in scenario");
     let settings =
-        ["A.steps=[\"lock\", \"lock\", \"read\", \"write\", \"unlock\", \"unlock\"]", "ttl=10s", "until=80s"];
+        ["A.steps=[\"lock\", \"lock\", \"read\", \"write\", \"unlock\", \"unlock\"]", "ttl=10s", "time_limit=80s"];
     let text = settings
         .iter()
         .fold(built_in.text.to_owned(), |text, setting| scenario::set(&text, setting).expect("a valid override"));

@@ -91,8 +91,8 @@ fn violations(history: &History) -> Vec<Property> {
 fn with_default_settings(mut scenario: Scenario) -> Scenario {
     scenario.lock.extra.clear();
     scenario.lock.connection.resends = None;
-    for client in scenario.clients.iter_mut().filter(|client| client.when_refused == Reaction::Continue) {
-        client.when_refused = Reaction::Stop;
+    for client in scenario.clients.iter_mut().filter(|client| client.on_acquire_failure == Reaction::Continue) {
+        client.on_acquire_failure = Reaction::Stop;
     }
     scenario
 }

@@ -31,7 +31,7 @@ at = "A.acquired + 2s"
 for = "15s"
 
 [expect]
-happens = ["B.finished"]
+events = ["B.finished"]
 "#;
 
 /// `(from, to)` replacements that each make the scenario invalid.
@@ -42,9 +42,9 @@ const CASES: &[(&str, &str)] = &[
     ("title = \"A good scenario\"\n", ""),
     ("title = \"A good scenario\"", "title = { en = \"Only English\" }"),
     ("title = \"A good scenario\"", "titel = \"A good scenario\""),
-    ("title = \"A good scenario\"", "title = \"A\"\nseed = -1\nuntil = \"0s\""),
+    ("title = \"A good scenario\"", "title = \"A\"\nseed = -1\ntime_limit = \"0s\""),
     ("title = \"A good scenario\"", "title = 7"),
-    ("happens = [\"B.finished\"]\n", ""),
+    ("events = [\"B.finished\"]\n", ""),
     // Servers.
     ("redis = \"single\"", "redis = \"sinlge\""),
     ("redis = \"single\"", "redis = \"single\"\nreplicas = 2"),
@@ -68,10 +68,10 @@ const CASES: &[(&str, &str)] = &[
     ("ttl = \"10s\"", "token = \"uniqe\""),
     ("ttl = \"10s\"", "key = \"my lock\""),
     ("ttl = \"10s\"", "key = \"a\"\nkeys = [\"a\", \"b\", \"a\"]"),
-    ("kind = \"token-lua\"", "kind = \"token-lua\"\nlisting = \"acquire:\\nrelease:\\n\""),
+    ("kind = \"token-lua\"", "kind = \"token-lua\"\ndefinition = \"acquire:\\nrelease:\\n\""),
     (
         "kind = \"token-lua\"",
-        "kind = \"mine\"\nlisting = \"\"\"\nacquire:\n    SETXN {key} {token} -> 1: next, 0: retry\nrelease:\n    DEL {key}\n\"\"\"",
+        "kind = \"mine\"\ndefinition = \"\"\"\nacquire:\n    SETXN {key} {token} -> 1: next, 0: retry\nrelease:\n    DEL {key}\n\"\"\"",
     ),
     // Clients.
     ("name = \"A\"\nwork = \"3s\"", "name = \"redis\"\nwork = \"3s\""),
@@ -105,7 +105,7 @@ const CASES: &[(&str, &str)] = &[
     ("at = \"A.acquired + 2s\"", "at = \"redis.executed SET by C\""),
     ("at = \"A.acquired + 2s\"", "at = \"soon\""),
     ("at = \"A.acquired + 2s\"", "at = \"5\""),
-    ("at = \"A.acquired + 2s\"", "at = \"A.looked\""),
+    ("at = \"A.acquired + 2s\"", "at = \"A.ownership-checked\""),
     ("at = \"A.acquired + 2s\"", "att = \"A.acquired\""),
     ("pause = \"A\"\nat = \"A.acquired + 2s\"\nfor = \"15s\"", "failover = \"replica-1\"\nat = \"A.acquired\""),
     ("pause = \"A\"\nat = \"A.acquired + 2s\"\nfor = \"15s\"", "partition = \"A\"\nfrom = \"B\"\nat = \"A.acquired\""),
@@ -117,24 +117,24 @@ const CASES: &[(&str, &str)] = &[
     ("[[fault]]", "[[fault]]\ncrash = \"A\"\nat = \"A.acquired\"\n\n[[fault]]"),
     (
         "title = \"A good scenario\"",
-        "title = \"A\"\nuntil = \"5s\"\n[[fault]]\nslow = \"redis\"\nby = \"1s\"\nat = \"6s\"",
+        "title = \"A\"\ntime_limit = \"5s\"\n[[fault]]\nslow = \"redis\"\nby = \"1s\"\nat = \"6s\"",
     ),
     // The resource and the network.
     ("[lock]", "[resource]\nkind = \"stok\"\ninitial = 3\n\n[lock]"),
     ("[lock]", "[resource]\nkind = \"job\"\ninitial = 3\n\n[lock]"),
-    ("[lock]", "[resource]\nkind = \"stock\"\ninitial = -1\nguard = \"version\"\nhome = \"redis\"\n\n[lock]"),
+    ("[lock]", "[resource]\nkind = \"stock\"\ninitial = -1\nguard = \"version\"\nstored_in = \"redis\"\n\n[lock]"),
     ("[lock]", "[network]\nlatency = \"5ms..1ms\"\nloss = \"101%\"\nduplicates = \"some\"\n\n[lock]"),
     ("[lock]", "[[network.link]]\nbetween = [\"A\"]\n[[network.link]]\nbetween = [\"A\", \"B\"]\n\n[lock]"),
     // Expectations.
-    ("happens = [\"B.finished\"]", "broken = []"),
-    ("happens = [\"B.finished\"]", "broken = [\"mutual-exlusion\"]"),
-    ("happens = [\"B.finished\"]", "happens = [\"C.finished\", \"B.finnished\", \"finished\"]"),
+    ("events = [\"B.finished\"]", "violated = []"),
+    ("events = [\"B.finished\"]", "violated = [\"mutual-exlusion\"]"),
+    ("events = [\"B.finished\"]", "events = [\"C.finished\", \"B.finnished\", \"finished\"]"),
     (
-        "happens = [\"B.finished\"]",
-        "broken = [\"progress\", \"progress\"]\ntotals = { overlapp = \"2s\", overrun = 3, orphan = [[\"3s\"]] }",
+        "events = [\"B.finished\"]",
+        "violated = [\"progress\", \"progress\"]\nmetrics = { overlapp = \"2s\", overrun = 3, orphan_intervals = [[\"3s\"]] }",
     ),
     ("[expect]", "[expect.token]"),
-    ("[expect]\n", "[expect]\nbroken = [\"progress\"]\n\n[expect.token-lua]\n"),
+    ("[expect]\n", "[expect]\nviolated = [\"progress\"]\n\n[expect.token-lua]\n"),
 ];
 
 #[test]

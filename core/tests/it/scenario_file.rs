@@ -1,7 +1,7 @@
 //! Parsing scenario files and applying overrides.
 
 use expect_test::expect;
-use locklab_core::check::{Amount, TotalInfo};
+use locklab_core::check::{Amount, MetricInfo};
 use locklab_core::history::Mode;
 use locklab_core::scenario::{FaultKind, Milestone, Scenario, Trigger, fault_keys, file_keys, set};
 use locklab_core::time::{Span, Time};
@@ -28,26 +28,25 @@ fn expectations_are_optional() {
 }
 
 #[test]
-fn expected_metrics_accept_aliases_and_single_intervals() {
+fn expected_metrics_accept_single_intervals() {
     let expected = |entry: &str| {
         let text = GC_PAUSE.replacen("overlap = \"2s\"", entry, 1);
         let scenario = Scenario::parse("expiry/gc-pause", &text).unwrap_or_else(|errors| panic!("{errors}"));
-        let entry = TotalInfo::find(entry.split(' ').next().unwrap_or_default()).expect("known metric");
+        let entry = MetricInfo::find(entry.split(' ').next().unwrap_or_default()).expect("known metric");
         scenario.expectations[0]
-            .totals
+            .metrics
             .iter()
-            .find(|total| total.0 == entry.name)
+            .find(|metric| metric.0 == entry.name)
             .cloned()
             .expect("the metric was parsed")
     };
     let interval = |from: u64, until: Time| (Time(from * 1_000_000), until);
     let never = Amount::Intervals(vec![interval(2, Time::NEVER)]);
-    assert_eq!(expected("orphans = [\"2s\", \"never\"]"), ("orphan", never.clone()));
-    assert_eq!(expected("orphan = [[\"2s\", \"never\"]]"), ("orphan", never));
+    assert_eq!(expected("orphan_intervals = [\"2s\", \"never\"]"), ("orphan_intervals", never.clone()));
+    assert_eq!(expected("orphan_intervals = [[\"2s\", \"never\"]]"), ("orphan_intervals", never));
     let two = Amount::Intervals(vec![interval(1, Time(2_000_000)), interval(5, Time(8_000_000))]);
-    assert_eq!(expected("idle = [[\"1s\", \"2s\"], [\"5s\", \"8s\"]]"), ("idle", two));
-    assert_eq!(expected("idle = []"), ("idle", Amount::Intervals(Vec::new())));
-    assert_eq!(expected("overlap_conflicting = \"2s\"").0, "overlap");
+    assert_eq!(expected("idle_intervals = [[\"1s\", \"2s\"], [\"5s\", \"8s\"]]"), ("idle_intervals", two));
+    assert_eq!(expected("idle_intervals = []"), ("idle_intervals", Amount::Intervals(Vec::new())));
 }
 
 #[test]
@@ -79,7 +78,7 @@ fn all_errors_are_reported_with_locations() {
         10 | tll  = "10s"
            | ^^^
            |
-           = allowed: kind, listing, key, keys, ttl, retry, backoff, jitter, timeout, wait, token, read_timeout, reconnects, resends, reconnect_delay
+           = allowed: kind, definition, key, keys, ttl, retry, backoff, jitter, timeout, wait, token, read_timeout, reconnects, resends, reconnect_delay
            = hint: did you mean "ttl"?
 
         error: invalid duration "3"
@@ -111,7 +110,7 @@ fn overrides_edit_the_source() {
         ("fault.1.for=20s", "for   = \"20s\""),
         ("network.latency=1ms..2ms", "[network]\nlatency = \"1ms..2ms\""),
         ("resource.guard=fencing", "guard = \"fencing\""),
-        ("until=60s", "until = \"60s\""),
+        ("time_limit=60s", "time_limit = \"60s\""),
         ("B.steps=[\"lock\", \"unlock\"]", "steps = [\"lock\", \"unlock\"]"),
         ("A.runs=3", "runs = 3"),
     ] {

@@ -52,7 +52,7 @@ fn every_scenario_is_in_the_library() {
 #[test]
 fn every_scenario_is_translated() {
     for scenario in scenarios() {
-        for text in [&scenario.title, &scenario.question, &scenario.lesson] {
+        for text in [&scenario.title, &scenario.question, &scenario.takeaway] {
             assert!(!text.english().is_empty() && text.english().is_ascii(), "{}: {}", scenario.name, text.english());
             assert!(
                 text.chinese().chars().any(|char| ('\u{4e00}'..='\u{9fff}').contains(&char)),

@@ -13,9 +13,9 @@ const CLUSTER: &str = "redis = 'cluster', down_after = '2s'";
 /// A connects at the start, and tries to acquire every second from 5.5 s.
 fn text(servers: &str, faults: &str) -> String {
     format!(
-        "title = 'test'\nuntil = '30s'\nservers = {{ {servers} }}\nfault = [{faults}]\n\
+        "title = 'test'\ntime_limit = '30s'\nservers = {{ {servers} }}\nfault = [{faults}]\n\
          lock = {{ kind = 'token-lua', retry = '1s' }}\n\
-         client = [{{ name = 'A', steps = ['5.5s', 'lock', 'unlock'], when_refused = 'retry' }}]"
+         client = [{{ name = 'A', steps = ['5.5s', 'lock', 'unlock'], on_acquire_failure = 'retry' }}]"
     )
 }
 

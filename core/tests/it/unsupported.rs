@@ -23,7 +23,7 @@ fn scenario(lock: &str, faults: &str) -> Scenario {
         lock = {{ kind = "{lock}", ttl = "15s" }}
         client = [{{ name = "A", work = "3s" }}]
         fault = [{faults}]
-        expect = {{ happens = ["A.finished"] }}
+        expect = {{ events = ["A.finished"] }}
         "#
     );
     support::scenario("unsupported", &text)

@@ -37,7 +37,7 @@ pub fn tokenize(text: &str) -> Vec<(TokenKind, &str)> {
             TokenKind::Quoted if is_lock_definition && token.contains('\n') => tokens.extend(tokenize_lock(token)),
             _ => tokens.push((kind, token)),
         }
-        is_lock_definition = if kind == TokenKind::Key { token == "listing" } else { is_lock_definition };
+        is_lock_definition = if kind == TokenKind::Key { token == "definition" } else { is_lock_definition };
         rest = after;
     }
     tokens
@@ -93,7 +93,7 @@ mod tests {
 
     #[test]
     fn classifies_keys_headers_values_and_comments() {
-        let text = "[[fault]] # why\npause = \"A # not\" \nfor.x = 15\nlisting = '''\n[no header]\n'''\n";
+        let text = "[[fault]] # why\npause = \"A # not\" \nfor.x = 15\ndefinition = '''\n[no header]\n'''\n";
         let actual: Vec<(TokenKind, &str)> =
             tokenize(text).into_iter().filter(|(kind, _)| *kind != TokenKind::Plain).collect();
         assert_eq!(
@@ -106,7 +106,7 @@ mod tests {
                 (TokenKind::Key, "for"),
                 (TokenKind::Key, "x"),
                 (TokenKind::Value, "15"),
-                (TokenKind::Key, "listing"),
+                (TokenKind::Key, "definition"),
                 (TokenKind::Quoted, "'''\n"),
                 (TokenKind::Quoted, "[no header]\n"),
                 (TokenKind::Quoted, "'''"),

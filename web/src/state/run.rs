@@ -190,7 +190,7 @@ fn placeholder_scenario(history: &History) -> Scenario {
         name: header.scenario.as_str().into(),
         title: header.title.clone(),
         question: header.question.clone(),
-        lesson: Text::default(),
+        takeaway: Text::default(),
         faults: Vec::new(),
         expectations: Vec::new(),
         ..Scenario::parse(template.name, template.text).expect("built-in scenarios are valid")

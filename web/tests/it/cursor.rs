@@ -119,7 +119,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
     #[test]
     fn the_cursor_stays_within_the_run(actions in prop::collection::vec(moves(), 1..30)) {
-        let mut state = with_run("renewal/cut-off", "watchdog");
+        let mut state = with_run("renewal/partition", "watchdog");
         for action in actions {
             state = state.apply(action);
             let run = state.loaded.run().expect("the lock is applicable");

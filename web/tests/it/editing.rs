@@ -105,9 +105,9 @@ fn a_pasted_scenario_gets_a_new_name() {
     let name = |state: &State| state.loaded.source.name().to_owned();
     let renamed = edited(&state, "GC pause longer than the lease", "Our lock");
     assert_eq!(name(&renamed), "expiry/gc-pause", "a new title alone keeps the name");
-    let text = "title = \"Ours\"\nquestion = \"Is it right?\"\nlesson = \"We shall see.\"\n[servers]\nredis = \"single\"\n\
+    let text = "title = \"Ours\"\nquestion = \"Is it right?\"\ntakeaway = \"We shall see.\"\n[servers]\nredis = \"single\"\n\
                 [lock]\nkind = \"token-lua\"\nttl = \"2s\"\n[[client]]\nname = \"A\"\nwork = \"3s\"\n\
-                [expect.token-lua]\nhappens = [\"A.finished\"]\n";
+                [expect.token-lua]\nevents = [\"A.finished\"]\n";
     let pasted = state.apply(Action::EditText(text.to_owned()));
     assert_eq!((name(&pasted), pasted.error.clone()), ("scenario".to_owned(), None));
     let back = pasted.apply(Action::EditText(state.loaded.text.clone()));
@@ -132,7 +132,7 @@ fn an_error_marks_its_line_and_keeps_the_last_valid_run() {
 
 #[test]
 fn defining_a_lock_in_the_editor_selects_it() {
-    let definition = "kind = \"mine\"\nlisting = '''\nacquire:\n    SETNX {key} {token} -> 1: next, 0: retry\nrelease:\n    DEL {key}\n'''";
+    let definition = "kind = \"mine\"\ndefinition = '''\nacquire:\n    SETNX {key} {token} -> 1: next, 0: retry\nrelease:\n    DEL {key}\n'''";
     let text =
         library::find("expiry/gc-pause").expect("built-in scenario").text.replace("kind = \"token-lua\"", definition);
     let state = with_run("expiry/gc-pause", "token-lua")

@@ -32,7 +32,7 @@ fn the_reveal_loads_the_run_and_marks_the_answers() {
         .apply(Action::Lesson(LessonAction::SelectAnswer(0)))
         .apply(Action::Lesson(LessonAction::Next));
     assert_eq!((state.lessons.stage, state.error.clone()), (Stage::Answer, None));
-    assert_eq!((state.loaded.source.name(), &*state.loaded.lock), ("crash/holder-dies", "setnx-del"));
+    assert_eq!((state.loaded.source.name(), &*state.loaded.lock), ("crash/holder-crash", "setnx-del"));
     let html = render(state.clone());
     assert_eq!((html.matches("answer is-correct").count(), html.matches("answer is-incorrect").count()), (1, 2));
 

@@ -100,8 +100,8 @@ fn render_with_acquire_script(script: &str) -> String {
          script take:\n    return {script}\n"
     );
     let text = format!(
-        "title = \"x\"\n[lock]\nkind = \"mine\"\nttl = \"10s\"\nlisting = \"\"\"\n{definition}\"\"\"\n\
-         [[client]]\nname = \"A\"\nwork = \"3s\"\nwait = \"2s\"\n[expect.mine]\nhappens = [\"A.finished\"]\n"
+        "title = \"x\"\n[lock]\nkind = \"mine\"\nttl = \"10s\"\ndefinition = \"\"\"\n{definition}\"\"\"\n\
+         [[client]]\nname = \"A\"\nwork = \"3s\"\nwait = \"2s\"\n[expect.mine]\nevents = [\"A.finished\"]\n"
     );
     let source = RunSource::from_text("mine", &text);
     let loaded = LoadedRun::new(&source).expect("valid scenario").into();
@@ -181,8 +181,8 @@ fn compared_locks_share_an_axis() {
 const ENDLESS: &str = r#"
 title = "Forever"
 question = "Does the page freeze?"
-lesson = "It does not."
-until = "1h"
+takeaway = "It does not."
+time_limit = "1h"
 [servers]
 redis = "single"
 [lock]
@@ -199,7 +199,7 @@ work = "1s"
 crash = "A"
 at = "A.acquired"
 [expect.setnx-del]
-broken = ["no-deadlock"]
+violated = ["no-deadlock"]
 "#;
 
 #[test]

@@ -87,7 +87,7 @@ fn a_search_that_runs_out_of_memory_is_unknown() -> Result<(), api::Error> {
 #[test]
 fn an_inapplicable_lock_is_not_searched() {
     // This scenario keeps its resource in the database, which a Redis lock does not have.
-    let state = with_run("database/transaction-lost", "for-update").apply(Action::SelectLock("token-lua".into()));
+    let state = with_run("database/disconnect-rollback", "for-update").apply(Action::SelectLock("token-lua".into()));
     assert!(state.loaded.run().is_err());
     assert!(render(State { view: View::Search, ..state }).contains("This scenario does not apply to this lock."));
 }

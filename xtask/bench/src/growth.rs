@@ -107,7 +107,7 @@ fn scenario(clients: u32, nodes: u32) -> (&'static str, String) {
     for client in 0..clients {
         text.push_str(&format!("[[client]]\nname = \"C{client}\"\nstarts = \"{client}s\"\nwork = \"3s\"\n"));
     }
-    text.push_str(&format!("[expect.{lock}]\nbroken = []\nhappens = [\"C0.acquired\"]\n"));
+    text.push_str(&format!("[expect.{lock}]\nviolated = []\nevents = [\"C0.acquired\"]\n"));
     (lock, text)
 }
 

@@ -8,7 +8,7 @@ use super::{Tree, Violation};
 const RULE: &str = "translations";
 
 /// The keys that every built-in scenario must have in both languages.
-const TRANSLATED_KEYS: [&str; 3] = ["title", "question", "lesson"];
+const TRANSLATED_KEYS: [&str; 3] = ["title", "question", "takeaway"];
 
 pub fn check(tree: &Tree) -> Vec<Violation> {
     let mut violations = Vec::new();
@@ -113,7 +113,7 @@ mod tests {
             "{}",
             found[0]
         );
-        assert!(found[1].ends_with("`lesson` is missing"), "{}", found[1]);
+        assert!(found[1].ends_with("`takeaway` is missing"), "{}", found[1]);
     }
 
     #[test]

@@ -3,7 +3,7 @@
 use locklab_core::history::{Machine, MessageFault};
 use locklab_core::i18n::Text;
 use locklab_core::locks::LockSpec;
-use locklab_core::scenario::{FaultKind, ResourceHome, Scenario, Topology};
+use locklab_core::scenario::{FaultKind, ResourceStore, Scenario, Topology};
 use locklab_core::sim::{self, Plan};
 use locklab_core::time::{Span, Time};
 use locklab_core::tr;
@@ -32,7 +32,7 @@ pub fn plan(scenario: &Scenario, calibration: &Calibration) -> Result<Plan, Live
         )));
     }
     calibration.apply(&mut plan);
-    plan.until = plan.until.or_else(|| Some(time_limit(&plan)));
+    plan.time_limit = plan.time_limit.or_else(|| Some(time_limit(&plan)));
     Ok(plan)
 }
 
@@ -53,7 +53,7 @@ fn unsupported(scenario: &Scenario, plan: &Plan) -> Option<Text> {
         (plan.has_threads(), tr!("several clients in one process", "同一进程中的多个客户端")),
         (plan.replication.is_automatic(), tr!("Sentinel or Cluster", "哨兵或集群")),
         (
-            scenario.resource.home != ResourceHome::Dedicated,
+            scenario.resource.stored_in != ResourceStore::Separate,
             tr!("a resource on the lock's server", "位于锁服务器上的资源"),
         ),
         (
@@ -81,7 +81,7 @@ fn time_limit(plan: &Plan) -> Time {
     });
     let faults = plan.faults.iter().map(|fault| fault.at.delay.0 + fault_duration(&fault.kind).map_or(0, Span::micros));
     let start = plan.clients.iter().map(|client| client.starts).max().unwrap_or(Time::START);
-    start + Span(work.chain(faults).fold(0, u64::saturating_add)) + sim::idle_limit(plan.header.within)
+    start + Span(work.chain(faults).fold(0, u64::saturating_add)) + sim::idle_limit(plan.header.liveness_timeout)
 }
 
 fn fault_duration(kind: &FaultKind) -> Option<Span> {

@@ -37,7 +37,7 @@ const SCALES: [u32; 8] = [500, 200, 100, 50, 20, 10, 5, 2];
 const MEETS_EXPECTATION: &str = "expect";
 
 /// The outcome marker for a run that hits the step limit.
-const NONTERMINATING: &str = "until";
+const NONTERMINATING: &str = "time_limit";
 
 /// The reference for deciding whether a wall-clock run is trustworthy.
 #[derive(Clone, Debug)]
@@ -149,12 +149,12 @@ fn simulate_outcome(
     Ok(run_outcome(scenario, lock, &history, end))
 }
 
-/// Returns the ids of the violated properties, plus the markers that apply. Expected totals are ignored.
+/// Returns the ids of the violated properties, plus the markers that apply. Expected metrics are ignored.
 fn run_outcome(scenario: &Scenario, lock: &LockSpec, history: &History, end: EndReason) -> BTreeSet<&'static str> {
     let report = check(history);
     let mut outcome: BTreeSet<&'static str> = report.violated().map(|property| property.name()).collect();
     let expectation = scenario.expectations.iter().find(|expectation| *expectation.lock == *lock.name);
-    let expected = expectation.map(|expectation| Expectation { totals: Vec::new(), ..expectation.clone() });
+    let expected = expectation.map(|expectation| Expectation { metrics: Vec::new(), ..expectation.clone() });
     if expected.is_some_and(|expected| expected.compare(&report, history).as_expected()) {
         outcome.insert(MEETS_EXPECTATION);
     }
@@ -172,7 +172,7 @@ mod tests {
 
     #[test]
     fn one_millisecond_timeout_tolerates_no_lag() {
-        let text = library::find("libraries/token-forgotten-before-the-release").expect("built in").text;
+        let text = library::find("libraries/token-cleared-before-release").expect("built in").text;
         let scenario = Scenario::parse("1 ms timeout", text).expect("valid scenario");
         let lock = locklab_core::locks::find("redis-py").expect("built in");
         let run = |scenario: &Scenario| sim::run(scenario, lock, Choices::defaults()).expect("the lock is applicable");
@@ -195,10 +195,10 @@ mod tests {
         };
         let message = rejection("expiry/gc-pause", "token-lua", 1_000);
         assert!(message.ends_with("; use --time-scale 20"), "{message}");
-        let message = rejection("libraries/re-armed-after-the-release", "distlock-as-printed", 10);
+        let message = rejection("libraries/renewal-restarts-after-release", "distlock-as-printed", 10);
         assert!(message.contains("would change the outcome; use --time-scale 5"), "{message}");
         // This scenario depends on a 1 ms timeout.
-        let message = rejection("libraries/token-forgotten-before-the-release", "redis-py", 10);
+        let message = rejection("libraries/token-cleared-before-release", "redis-py", 10);
         assert!(message.ends_with("; omit --time-scale"), "{message}");
     }
 }

@@ -121,7 +121,7 @@ pub fn run(
     choices: Choices,
     on_wall_clock: impl FnOnce(Span),
 ) -> Result<Run, LiveError> {
-    if let Some(reason) = request.scenario.not_live(&request.lock.name) {
+    if let Some(reason) = request.scenario.skip_live(&request.lock.name) {
         return Err(LiveError::NotApplicable(reason.clone()));
     }
     let plan = request.plan(request.scenario)?;
@@ -335,8 +335,8 @@ fn expected_duration(plan: Plan, choices: Choices) -> Result<Span, LiveError> {
     let simulated = simulate(plan, choices);
     if simulated.end == EndReason::EventLimit {
         return Err(LiveError::NotApplicable(tr!(
-            "this run does not terminate, because a client waits forever; set `until` in the scenario",
-            "有客户端会无限等待，本次运行无法结束；请在场景中设置 `until`"
+            "this run does not terminate, because a client waits forever; set `time_limit` in the scenario",
+            "有客户端会无限等待，本次运行无法结束；请在场景中设置 `time_limit`"
         )));
     }
     Ok(simulated.history.events.last().map_or(Span::ZERO, |event| event.at.since(Time::START)))

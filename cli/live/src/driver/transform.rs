@@ -42,8 +42,8 @@ fn scale_durations(scenario: &mut Scenario, scale: u64) {
         link.latency.0 /= scale;
         link.latency_max.0 /= scale;
     };
-    scenario.until.as_mut().map(time);
-    scenario.within.as_mut().map(span);
+    scenario.time_limit.as_mut().map(time);
+    scenario.liveness_timeout.as_mut().map(span);
     span(&mut scenario.servers.delayed_restart);
     scenario.servers.database.pool_lifetime.as_mut().map(span);
     span(&mut scenario.servers.database.keep_alive);

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use locklab_core::api::{self, LoadedScenario, Outcome, RunResult, ScenarioSource};
-use locklab_core::check::{Property, Report, RunVerdict, TOTALS};
+use locklab_core::check::{METRICS, Property, Report, RunVerdict};
 use locklab_core::i18n::{Language, Localize, Text};
 use locklab_core::replay::Override;
 use locklab_core::tr;
@@ -96,10 +96,14 @@ fn table(corner: &str, runs: &[RunResult], language: Language) -> Table {
             push(property.title().localize(language), &|report| report.verdict(property).title().localize(language));
         }
     }
-    let nonzero: Vec<_> =
-        reports.iter().flatten().flat_map(|report| report.totals.safety_metrics()).map(|(info, _)| info.name).collect();
+    let nonzero: Vec<_> = reports
+        .iter()
+        .flatten()
+        .flat_map(|report| report.metrics.safety_metrics())
+        .map(|(info, _)| info.name)
+        .collect();
     let safety =
-        TOTALS.iter().map(|info| info.name).filter(|name| nonzero.contains(name) && !OVERHEAD_METRICS.contains(name));
+        METRICS.iter().map(|info| info.name).filter(|name| nonzero.contains(name) && !OVERHEAD_METRICS.contains(name));
     for name in safety.chain(OVERHEAD_METRICS) {
         push(name.to_owned(), &|report| metric(report, name, language));
     }
@@ -108,13 +112,13 @@ fn table(corner: &str, runs: &[RunResult], language: Language) -> Table {
 
 fn run_json(run: &RunResult) -> Value {
     let report = run.checked().map(|checked| &checked.report);
-    let (mut verdicts, mut totals) = (BTreeMap::new(), BTreeMap::new());
+    let (mut verdicts, mut metrics) = (BTreeMap::new(), BTreeMap::new());
     if let Some(report) = report {
         verdicts.extend(report.verdicts.iter().map(|(property, verdict)| (property.name(), verdict.name())));
-        totals.extend(TOTALS.iter().map(|info| (info.name, metric(report, info.name, Language::English))));
+        metrics.extend(METRICS.iter().map(|info| (info.name, metric(report, info.name, Language::English))));
     }
     let verdict = match report.map(|report| report.run_verdict) {
-        Some(RunVerdict::DataCorrupted | RunVerdict::DataSafe | RunVerdict::LockViolated) => "broken",
+        Some(RunVerdict::DataCorrupted | RunVerdict::DataSafe | RunVerdict::LockViolated) => "violated",
         Some(RunVerdict::Unknown) => "unknown",
         Some(RunVerdict::NotTested) => "not tested",
         Some(RunVerdict::NoViolations) => "held",
@@ -124,14 +128,14 @@ fn run_json(run: &RunResult) -> Value {
         "lock": run.lock,
         "verdict": verdict,
         "verdicts": verdicts,
-        "totals": totals,
+        "metrics": metrics,
         "reason": skip_reason(run),
         "replay_code": run.replay_code().map(ToString::to_string),
     })
 }
 
 fn metric(report: &Report, name: &str, language: Language) -> String {
-    report.totals.by_name(name).expect("known metric").localize(language)
+    report.metrics.by_name(name).expect("known metric").localize(language)
 }
 
 fn skip_reason(run: &RunResult) -> Option<&Text> {

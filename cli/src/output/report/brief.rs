@@ -27,7 +27,7 @@ pub fn line(result: &RunResult, batch: &Batch, language: Language) -> String {
 
 /// Renders the safety metrics of a run, or returns `None` if all are zero.
 pub fn safety_metrics(result: &RunResult, language: Language) -> Option<String> {
-    let metrics = result.checked()?.report.totals.safety_metrics();
+    let metrics = result.checked()?.report.metrics.safety_metrics();
     let list = Text::list(metrics.iter().map(|(info, value)| format!("{} {}", info.name, value.localize(language))));
     (!metrics.is_empty()).then(|| format!("  {DIM}{}{DIM:#}\n", list.in_language(language)))
 }

@@ -145,7 +145,7 @@ fn explanation(doc: &mut Document, run: &CheckedRun) {
 fn metrics(doc: &mut Document, run: &CheckedRun, options: &Options) {
     let rows: Vec<_> = run
         .report
-        .totals
+        .metrics
         .notable_metrics()
         .into_iter()
         .map(|(info, value)| (info, value.localize(options.language)))
@@ -164,7 +164,7 @@ fn metrics(doc: &mut Document, run: &CheckedRun, options: &Options) {
 }
 
 fn key_point(doc: &mut Document, result: &RunResult) {
-    if doc.localize(&result.lesson).is_empty() {
+    if doc.localize(&result.takeaway).is_empty() {
         return;
     }
     // The text describes the scenario's intended result, which other runs may not have.
@@ -172,7 +172,7 @@ fn key_point(doc: &mut Document, result: &RunResult) {
         Some(true) => tr!("Key point", "要点"),
         Some(false) | None => tr!("About this scenario", "场景说明"),
     });
-    doc.item("  ", &result.lesson);
+    doc.item("  ", &result.takeaway);
 }
 
 fn replay_command(doc: &mut Document, run: &CheckedRun, options: &Options) {

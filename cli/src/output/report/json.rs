@@ -1,7 +1,7 @@
 //! The JSON report, specified in `docs/json.md`. Times are in microseconds.
 
 use locklab_core::api::{CheckedRun, Outcome, RunResult};
-use locklab_core::check::{Amount, IneffectiveFault, RunVerdict, TOTALS, Violation};
+use locklab_core::check::{Amount, IneffectiveFault, METRICS, RunVerdict, Violation};
 use locklab_core::explain::RootCause;
 use locklab_core::history::{Header, VERSION as HISTORY_VERSION};
 use locklab_core::i18n::Text;
@@ -27,7 +27,7 @@ pub struct Run {
     lock: String,
     conclusion: Option<RunVerdict>,
     verdicts: Vec<PropertyVerdict>,
-    totals: Map<String, Value>,
+    metrics: Map<String, Value>,
     passed: Option<bool>,
     expected: Option<bool>,
     differences: Vec<Text>,
@@ -57,7 +57,7 @@ impl Run {
             Outcome::Checked(run) => Run {
                 conclusion: Some(run.report.run_verdict),
                 verdicts: verdicts(run),
-                totals: totals(run),
+                metrics: metrics(run),
                 untracked: run.report.untracked.clone(),
                 differences: run.expectation.differences().to_vec(),
                 ineffective_faults: run.report.ineffective_faults.iter().map(ineffective_fault).collect(),
@@ -126,10 +126,10 @@ fn evidence(violation: &Violation, header: &Header) -> Evidence {
     }
 }
 
-fn totals(run: &CheckedRun) -> Map<String, Value> {
-    let totals = &run.report.totals;
-    let value = |name: &str| totals.by_name(name).map_or(Value::Null, |amount| metric_value(&amount));
-    TOTALS.iter().map(|info| (info.name.to_owned(), value(info.name))).collect()
+fn metrics(run: &CheckedRun) -> Map<String, Value> {
+    let metrics = &run.report.metrics;
+    let value = |name: &str| metrics.by_name(name).map_or(Value::Null, |amount| metric_value(&amount));
+    METRICS.iter().map(|info| (info.name.to_owned(), value(info.name))).collect()
 }
 
 fn metric_value(amount: &Amount) -> Value {

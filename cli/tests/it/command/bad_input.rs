@@ -88,7 +88,7 @@ fn conflicting_faults_are_rejected() {
 
 #[test]
 fn typo_in_a_lock_definition_is_reported_with_its_location() {
-    let definition = "kind = \"mine\"\nlisting = \"\"\"\nacquire:\n    STE {key} {token} NX -> OK: next, nil: retry\nrelease:\n    DEL {key}\n\"\"\"";
+    let definition = "kind = \"mine\"\ndefinition = \"\"\"\nacquire:\n    STE {key} {token} NX -> OK: next, nil: retry\nrelease:\n    DEL {key}\n\"\"\"";
     assert_rejected(
         &run_edited("kind = \"token-lua\"", definition),
         expect![[r#"
@@ -106,13 +106,13 @@ fn typo_in_a_lock_definition_is_reported_with_its_location() {
 /// Runs a lock with `body` as its acquire script. The scenario expects the acquire to fail.
 fn run_script(body: &str) -> CommandOutput {
     let definition = format!(
-        "kind = \"mine\"\nlisting = \"\"\"\nacquire:\n    EVAL @take 1 {{key}} {{token}} -> 1: next, *: retry\nrelease:\n    \
+        "kind = \"mine\"\ndefinition = \"\"\"\nacquire:\n    EVAL @take 1 {{key}} {{token}} -> 1: next, *: retry\nrelease:\n    \
          DEL {{key}}\n\nscript take:\n    {body}\n\"\"\""
     );
     let text = fs::read_to_string(workspace().join(GC_PAUSE)).unwrap();
     let edited = text.replacen("kind = \"token-lua\"", &definition, 1);
     let scenario = edited.split("[[fault]]").next().unwrap();
-    locklab_with(&["run", "-"], &[], format!("{scenario}[expect]\nhappens = [\"A.refused\"]\n").as_bytes())
+    locklab_with(&["run", "-"], &[], format!("{scenario}[expect]\nevents = [\"A.acquire-failed\"]\n").as_bytes())
 }
 
 #[test]

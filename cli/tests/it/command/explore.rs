@@ -57,7 +57,7 @@ fn json_output_includes_the_counterexample() {
     let output = explore(&["--lock", "token-lua", "--format", "json"]);
     let document: serde_json::Value = serde_json::from_str(&output.stdout).expect("valid JSON");
     let search = &document["searches"][0];
-    assert_eq!((&search["verdict"], &search["lock"]), (&"broken".into(), &"token-lua".into()));
+    assert_eq!((&search["verdict"], &search["lock"]), (&"violated".into(), &"token-lua".into()));
     let counterexample = &search["properties"][0]["counterexample"];
     assert_eq!(counterexample["cost"]["faults"], 1);
     assert!(counterexample["replay_code"].as_str().is_some_and(|code| code.starts_with("L1-")));
@@ -137,7 +137,7 @@ title = "ours"
 kind = "ours"
 ttl = "1s"
 retry = "200ms"
-listing = """
+definition = """
 acquire:
     SET {key} {token} NX PX {ttl_ms}     -> OK: next, nil: retry
 release:
@@ -152,8 +152,8 @@ name = "B"
 starts = "100ms"
 work = "200ms"
 [expect.ours]
-broken = []
-happens = ["B.released"]
+violated = []
+events = ["B.released"]
 "#;
 
 #[test]

@@ -97,7 +97,7 @@ fn example_scenario_and_lock_file_have_the_same_definition() {
     let read = |name: &str| fs::read_to_string(workspace().join("docs/examples").join(name)).unwrap();
     let (scenario, definition) = (read("our-lock.toml"), read("our-lock.lock"));
     let (_, code) = definition.split_once('\n').expect("the first line is a comment");
-    assert!(scenario.contains(&format!("listing = \"\"\"\n{code}\"\"\"\n")), "{definition}");
+    assert!(scenario.contains(&format!("definition = \"\"\"\n{code}\"\"\"\n")), "{definition}");
     let result = locklab(&["run", "docs/examples/our-lock.toml"]);
     assert_eq!((result.code, result.stderr.as_str()), (Some(0), ""), "{}", result.stdout);
 }

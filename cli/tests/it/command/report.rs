@@ -38,12 +38,12 @@ fn json(args: &[&str]) -> Value {
 fn json_lists_the_violations_caused_by_a_pause() {
     let report = json(&["run", GC_PAUSE, "--lock", "token-lua", "--format", "json"]);
     let violated: Vec<String> =
-        verdicts(&report).into_iter().filter(|(_, verdict)| verdict == "broken").map(|(name, _)| name).collect();
+        verdicts(&report).into_iter().filter(|(_, verdict)| verdict == "violated").map(|(name, _)| name).collect();
     assert_eq!(violated, ["mutual-exclusion", "no-overrun", "no-stale-write", "no-lost-update"]);
     let run = &report["runs"][0];
     assert_eq!((report["version"].as_u64(), run["expected"].as_bool()), (Some(1), Some(true)));
     assert_eq!((run["scenario"].as_str(), run["lock"].as_str()), (Some("expiry/gc-pause"), Some("token-lua")));
-    assert_eq!(run["totals"]["overlap"].as_u64(), Some(2_000_000));
+    assert_eq!(run["metrics"]["overlap"].as_u64(), Some(2_000_000));
     assert_eq!(run["verdicts"][0]["evidence"][0]["from"].as_u64(), Some(10_100_000));
 }
 
@@ -51,15 +51,23 @@ fn json_lists_the_violations_caused_by_a_pause() {
 fn json_shows_that_fencing_rejects_the_stale_write() {
     let report = json(&["run", GC_PAUSE, "--lock", "fenced", "--format", "json"]);
     let run = &report["runs"][0];
-    assert_eq!(run["totals"]["overlap"].as_u64(), Some(2_000_000));
-    assert_eq!(run["totals"]["rejected_writes"].as_u64(), Some(1));
-    assert_eq!(run["totals"]["lost_updates"].as_u64(), Some(0));
+    assert_eq!(run["metrics"]["overlap"].as_u64(), Some(2_000_000));
+    assert_eq!(run["metrics"]["rejected_writes"].as_u64(), Some(1));
+    assert_eq!(run["metrics"]["lost_updates"].as_u64(), Some(0));
 }
 
 #[test]
 fn stale_write_based_on_the_latest_value_does_not_corrupt_data() {
-    let args =
-        ["run", GC_PAUSE, "--lock", "token-lua", "--set", "resource.guard=version", "--set", "A.when_rejected=retry"];
+    let args = [
+        "run",
+        GC_PAUSE,
+        "--lock",
+        "token-lua",
+        "--set",
+        "resource.guard=version",
+        "--set",
+        "A.on_write_rejected=retry",
+    ];
     let result = locklab(&args).stdout;
     let unwrapped = result.split_whitespace().collect::<Vec<_>>().join(" ");
     assert!(unwrapped.contains("; 1 write rejected, 1 stale write accepted but based on the latest value"), "{result}");
@@ -70,13 +78,13 @@ fn stale_write_based_on_the_latest_value_does_not_corrupt_data() {
 fn overrides_disable_the_expectation() {
     let report = json(&["run", GC_PAUSE, "--lock", "token-lua", "--set", "ttl=60s", "--format", "json"]);
     assert_eq!(report["runs"][0]["expected"], Value::Null);
-    assert!(verdicts(&report).iter().all(|(_, verdict)| verdict != "broken"));
+    assert!(verdicts(&report).iter().all(|(_, verdict)| verdict != "violated"));
 }
 
 #[test]
 fn unmet_expectation_exits_with_1_and_lists_the_mismatch() {
     let text = fs::read_to_string(workspace().join(GC_PAUSE)).unwrap();
-    let text = text.replacen("broken = [\"mutual-exclusion\", ", "broken = [", 1);
+    let text = text.replacen("violated = [\"mutual-exclusion\", ", "violated = [", 1);
     let result = locklab_with(&["run", "-", "--lock", "token-lua"], &[], text.as_bytes());
     assert_eq!(result.code, Some(1), "{}", result.stderr);
     assert!(
@@ -252,7 +260,7 @@ fn without_expectations_a_skipped_run_is_an_error() {
 
 #[test]
 fn headline_names_the_violations() {
-    let report = locklab(&["run", "crash/holder-dies"]).stdout;
+    let report = locklab(&["run", "crash/holder-crash"]).stdout;
     assert!(report.starts_with("Lock property violated: deadlock, stalled waiter"), "{report}");
 }
 

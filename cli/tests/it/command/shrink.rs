@@ -120,7 +120,7 @@ fn rejects_options_that_a_replay_code_already_specifies() {
 #[test]
 fn explains_why_an_incompatible_lock_cannot_be_shrunk() {
     for extra in [&[][..], &["--property", "no-overrun"]] {
-        let output = locklab(&[&["shrink", "database/transaction-lost", "--lock", "token-lua"], extra].concat());
+        let output = locklab(&[&["shrink", "database/disconnect-rollback", "--lock", "token-lua"], extra].concat());
         assert_eq!(output.code, Some(2));
         assert!(output.stderr.contains("a service that this lock does not use"), "{}", output.stderr);
     }

@@ -20,8 +20,9 @@ pub fn assert_risks(port: u16, scenarios: &[&str]) -> String {
 #[test]
 fn risks_follow_the_configuration_and_nothing_is_written() {
     let server = TestRedis::with_args(&["--maxmemory", "100mb", "--maxmemory-policy", "volatile-lru"]);
-    let (restart, down, pause) = ("redlock/restart-without-data", "pitfalls/single-instance-down", "expiry/gc-pause");
-    let report = assert_risks(server.port(), &["pitfalls/evicted", restart, down, pause]);
+    let (restart, down, pause) =
+        ("redlock/restart-without-persistence", "pitfalls/single-instance-down", "expiry/gc-pause");
+    let report = assert_risks(server.port(), &["pitfalls/key-evicted", restart, down, pause]);
     assert!(["standalone", "volatile-lru", "100.0 MB", "AOF off"].iter().all(|fact| report.contains(fact)), "{report}");
     let statistics: String = call(server.port(), "INFO commandstats");
     for (command, _) in statistics.lines().filter_map(|line| line.strip_prefix("cmdstat_")?.split_once(':')) {
@@ -29,16 +30,20 @@ fn risks_follow_the_configuration_and_nothing_is_written() {
     }
 
     call::<()>(server.port(), "CONFIG SET maxmemory-policy noeviction appendonly yes appendfsync always");
-    assert_risks(server.port(), &[down, "pitfalls/memory-full", pause]);
+    assert_risks(server.port(), &[down, "pitfalls/out-of-memory", pause]);
 }
 
 #[test]
 fn hidden_settings_are_reported_as_unchecked() {
     let server = TestRedis::with_args(&["--appendonly", "yes", "--rename-command", "CONFIG", ""]);
-    let scenarios =
-        ["pitfalls/single-instance-down", "expiry/gc-pause", "redlock/restart-without-data", "sentinel/min-replicas"];
+    let scenarios = [
+        "pitfalls/single-instance-down",
+        "expiry/gc-pause",
+        "redlock/restart-without-persistence",
+        "sentinel/min-replicas",
+    ];
     let report = assert_risks(server.port(), &scenarios);
     let (facts, unchecked) = report.split_once("Could not be checked").unwrap();
     assert!(facts.contains("noeviction") && facts.contains("AOF on (appendfsync not visible)"), "{report}");
-    assert!(unchecked.contains("CONFIG GET") && unchecked.contains("redlock/restart-without-data"), "{report}");
+    assert!(unchecked.contains("CONFIG GET") && unchecked.contains("redlock/restart-without-persistence"), "{report}");
 }

@@ -77,8 +77,8 @@ fn run_drops_its_schema_and_preserves_other_data() {
     let url = orders.app_url();
     for (scenario, lock, scale) in [
         ("database/for-update", "for-update", "1"),
-        ("database/holder-dies", "advisory-lock", "2"),
-        ("database/holder-dies", "lease-row", "5"),
+        ("database/holder-crash", "advisory-lock", "2"),
+        ("database/holder-crash", "lease-row", "5"),
         ("database/unique-key", "none", "1"),
     ] {
         let output = locklab(&["run", scenario, "--lock", lock, "--postgres", &url, "--time-scale", scale, "-v"]);
@@ -191,7 +191,7 @@ fn unsupported_scenarios_are_not_applicable() {
     let url = orders.app_url();
     for (arguments, reason) in [
         (&["database/server-restart", "--lock", "advisory-lock"][..], "injects server faults"),
-        (&["database/pooler-shared"], "needs a connection pooler"),
+        (&["database/pooler-shares-lock"], "needs a connection pooler"),
         (&["database/lease-clock-jump", "--lock", "lease-row"], "clock faults require"),
         (&["expiry/gc-pause", "--lock", "token-lua"], "this lock does not use a database"),
     ] {

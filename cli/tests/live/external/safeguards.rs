@@ -22,7 +22,7 @@ pub fn assert_own_key_names_work(url: &str, ports: &[u16]) {
 /// Runs one client with a lock that has an extra acquire step and an extra line in its release script.
 fn run_lock(server: &TestRedis, step: &str, line: &str, fault: &str) -> Output {
     let text = format!(
-        "title = \"t\"\n[lock]\nkind = \"mine\"\nlisting = \"\"\"\n\
+        "title = \"t\"\n[lock]\nkind = \"mine\"\ndefinition = \"\"\"\n\
          acquire:\n    SET {{key}} {{token}} NX PX {{ttl_ms}} -> OK: next, nil: retry\n    {step}\n\
          release:\n    EVAL @release 1 {{key}}\n\
          script release:\n    {line}\n    return redis.call('DEL', KEYS[1])\n\"\"\"\n\

@@ -40,7 +40,7 @@ fn redlock_uses_five_servers() {
 fn sentinel_leads_to_its_master() {
     let sentinel = TestSentinel::start();
     let (address, ports) = (url(sentinel.port()), sentinel.data_ports());
-    let (restart, pause) = ("redlock/restart-without-data", "expiry/gc-pause");
+    let (restart, pause) = ("redlock/restart-without-persistence", "expiry/gc-pause");
     assert_risks(sentinel.port(), &["sentinel/lock-lost", "sentinel/split-brain", restart, pause]);
     assert_risks(ports[1], &["sentinel/stale-read", "failover/before-replication", restart, pause]);
     assert_cleans_up_after_sigkill(&["--redis", &address], &ports[..1]);
@@ -82,8 +82,12 @@ fn cluster_works_from_any_node() {
     }
     assert_cleans_up_after_sigkill(&["--redis", &urls[2]], &ports);
     assert_rejected(&["--redis", &urls[0], "--redis", &urls[1]], 2, "the same server", "one --redis is enough");
-    let risks =
-        ["redlock/restart-without-data", "cluster/cross-slot", "pitfalls/single-instance-down", "expiry/gc-pause"];
+    let risks = [
+        "redlock/restart-without-persistence",
+        "cluster/cross-slot",
+        "pitfalls/single-instance-down",
+        "expiry/gc-pause",
+    ];
     assert_risks(ports[0], &risks);
 
     call::<()>(ports[0], "CONFIG SET cluster-require-full-coverage yes");

@@ -68,7 +68,7 @@ pub enum SearchVerdict {
     /// The search stopped early or could not confirm a violation.
     Unknown,
     /// A counterexample exists.
-    #[serde(rename = "broken")]
+    #[serde(rename = "violated")]
     Violated,
 }
 

@@ -169,7 +169,7 @@ fn calls(history: &History) -> Vec<String> {
         let EventKind::Client { client, event: ClientEvent::Lock { event, .. } } = &event.kind else { return None };
         let result = match event {
             LockEvent::Acquired { .. } => "acquired",
-            LockEvent::AcquireFailed { .. } => "refused",
+            LockEvent::AcquireFailed { .. } => "acquire-failed",
             LockEvent::Lost => "lost",
             LockEvent::Released => "released",
             LockEvent::ReleaseFailed { .. } => "release-failed",

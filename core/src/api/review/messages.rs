@@ -112,8 +112,8 @@ impl ReviewReport {
         if self.settings.nodes > 2 {
             items.push(tr!("Faults on the nodes between the first and the last.", "首尾节点之外其他节点上的故障。"));
             items.push(tr!(
-                "A restart while the holder has only a bare majority, which takes two faults. See the scenario redlock/restart-without-data.",
-                "持有者仅占最小多数时的节点重启（需要两个故障），参见场景 redlock/restart-without-data。"
+                "A restart while the holder has only a bare majority, which takes two faults. See the scenario redlock/restart-without-persistence.",
+                "持有者仅占最小多数时的节点重启（需要两个故障），参见场景 redlock/restart-without-persistence。"
             ));
         }
         if self

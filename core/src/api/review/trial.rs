@@ -108,8 +108,10 @@ impl Trial {
         let mut text = format!("title = {{ en = {en}, zh = {zh} }}\n");
         if !matches!(self.kind, TrialKind::Search(_)) {
             // Leaves time for a fault, and for the three TTLs within which a waiter must get the lock.
-            text +=
-                &format!("until = '{}'\n", self.clients[0].starts + self.clients[0].work + self.settings.percent(500));
+            text += &format!(
+                "time_limit = '{}'\n",
+                self.clients[0].starts + self.clients[0].work + self.settings.percent(500)
+            );
         }
         if is_quorum && replicas == 0 {
             text += &format!("\n[servers]\nredis = 'independent'\nnodes = {nodes}\n");
@@ -128,7 +130,7 @@ impl Trial {
             // A deadline would make every polling round a new state of a search.
             if !matches!(self.kind, TrialKind::Search(_)) {
                 text += &format!("wait = '{wait}'\n");
-                text.extend(retries.then_some("when_refused = 'retry'\n"));
+                text.extend(retries.then_some("on_acquire_failure = 'retry'\n"));
             }
             text.extend((*runs > 1).then(|| format!("runs = {runs}\n")));
         }

@@ -20,8 +20,28 @@ const TABLES: [&str; 6] = ["clocks", "lock", "servers", "network", "resource", "
 
 /// The keys that say what the scenario is. Without one of them, it would be a different experiment.
 const ESSENTIAL_KEYS: [&str; 22] = [
-    "amount", "cell", "cells", "count", "every", "initial", "key", "keys", "kind", "listing", "lock", "name", "nodes",
-    "quorum", "redis", "replicas", "retry", "runs", "starts", "steps", "ttl", "work",
+    "amount",
+    "cell",
+    "cells",
+    "count",
+    "every",
+    "initial",
+    "key",
+    "keys",
+    "kind",
+    "definition",
+    "lock",
+    "name",
+    "nodes",
+    "quorum",
+    "redis",
+    "replicas",
+    "retry",
+    "runs",
+    "starts",
+    "steps",
+    "ttl",
+    "work",
 ];
 
 /// The limits on the re-runs of one run: their number, and about how many events they may have in all.
@@ -53,10 +73,11 @@ struct Experiment {
 /// Fills in the conditions of each root cause of `run`, which executed `plan`.
 pub(super) fn add_conditions(run: &mut CheckedRun, loaded: &LoadedScenario, plan: &Plan, choices: &ChoiceSpec) {
     let Some(end) = run.history.events.last().filter(|_| run.report.run_verdict.is_violation()) else { return };
-    let until = plan.until.or(Some(end.at + end.at.since(Time::START) + sim::idle_limit(plan.header.within)));
+    let time_limit =
+        plan.time_limit.or(Some(end.at + end.at.since(Time::START) + sim::idle_limit(plan.header.liveness_timeout)));
     let mut budget = MAX_EVENTS;
     let mut rerun = |scenario: &Scenario| {
-        let plan = Plan { reorders_events: plan.reorders_events, until, ..Plan::new(scenario, &plan.lock).ok()? };
+        let plan = Plan { reorders_events: plan.reorders_events, time_limit, ..Plan::new(scenario, &plan.lock).ok()? };
         let run = sim::simulate(Arc::new(plan), choices.choices(), budget / 2).ok()?;
         budget = budget.saturating_sub(run.history.events.len() as u64);
         let report = check(&run.history);

@@ -125,7 +125,7 @@ impl LoadedScenario {
             Ok(history) => {
                 let document: toml_edit::DocumentMut = self.text.parse().unwrap_or_default();
                 let is_plain =
-                    document.get("expect").is_some_and(|table| table.get("broken").or(table.get("happens")).is_some());
+                    document.get("expect").is_some_and(|table| table.get("violated").or(table.get("events")).is_some());
                 let plain =
                     self.scenario.expectations.iter().find(|expectation| expectation.lock == self.scenario.lock.kind);
                 let mut run = CheckedRun { timing: Timing::WallClock, ..CheckedRun::new(history) };
@@ -146,7 +146,7 @@ impl LoadedScenario {
         };
         if run.timing == Timing::WallClock {
             // Expected metrics are exact values, which real timing cannot reproduce.
-            expectation.totals.clear();
+            expectation.metrics.clear();
         }
         let differences = expectation.compare(&run.report, &run.history).differences;
         if differences.is_empty() { ExpectationResult::Met } else { ExpectationResult::Unmet(differences) }
@@ -161,7 +161,7 @@ impl LoadedScenario {
         RunResult {
             scenario: self.scenario.name.to_string(),
             title: self.scenario.title.clone(),
-            lesson: self.scenario.lesson.clone(),
+            takeaway: self.scenario.takeaway.clone(),
             lock: lock.name.to_string(),
             outcome,
         }

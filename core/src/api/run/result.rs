@@ -17,7 +17,7 @@ pub struct RunResult {
     /// The scenario's title.
     pub title: Text,
     /// The scenario's key point. May be empty.
-    pub lesson: Text,
+    pub takeaway: Text,
     /// The lock's canonical name.
     pub lock: String,
     /// The checked run, or the reason that it was not executed.
@@ -30,7 +30,7 @@ impl RunResult {
         RunResult {
             scenario: history.header.scenario.clone(),
             title: history.header.title.clone(),
-            lesson: Text::default(),
+            takeaway: Text::default(),
             lock: history.header.lock.clone(),
             outcome: Outcome::Checked(Box::new(CheckedRun {
                 expectation: ExpectationResult::Absent,

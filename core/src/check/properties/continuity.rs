@@ -22,7 +22,7 @@ pub struct Monitor {
     applies: bool,
     lapses: Vec<Lapse>,
     exercised: bool,
-    resurrections: u32,
+    lease_recreations: u32,
     evidence: Evidence,
 }
 
@@ -42,14 +42,14 @@ impl Monitor {
             applies: header.guarantees.exclusion,
             lapses: Vec::new(),
             exercised: false,
-            resurrections: 0,
+            lease_recreations: 0,
             evidence: Evidence::default(),
         }
     }
 
     /// Returns the number of leases that resumed after a gap.
-    pub fn resurrections(&self) -> u32 {
-        self.resurrections
+    pub fn lease_recreations(&self) -> u32 {
+        self.lease_recreations
     }
 
     fn on_lease_end(&mut self, state: &RunState, at: Time, lock: LockId, grant: GrantId) {
@@ -65,7 +65,7 @@ impl Monitor {
         let resumed = self.lapses.iter().position(|lapse| lapse.client == holder && lapse.lock == lock);
         let resumed = resumed.map(|index| self.lapses.remove(index));
         if let Some(lapse) = resumed.filter(|lapse| lapse.granted_to_other || at > lapse.at) {
-            self.resurrections += 1;
+            self.lease_recreations += 1;
             let violation = Violation::at(Property::Continuity, lapse.at, state.event_count, vec![holder]);
             self.evidence.add(Violation { until: at, ..violation.with_lock(lock).with_grant(Some(lapse.grant)) });
         }
@@ -96,7 +96,7 @@ impl PropertyMonitor for Monitor {
     }
 
     fn status(&self) -> Status {
-        status(self.applies && self.resurrections > 0, self.applies && self.exercised)
+        status(self.applies && self.lease_recreations > 0, self.applies && self.exercised)
     }
 
     fn violations(&self) -> Vec<Violation> {
@@ -104,7 +104,7 @@ impl PropertyMonitor for Monitor {
     }
 
     fn hash_state<H: Hasher>(&self, state: &RunState, hasher: &mut H) {
-        (self.resurrections > 0, self.exercised).hash(hasher);
+        (self.lease_recreations > 0, self.exercised).hash(hasher);
         for lapse in &self.lapses {
             (lapse.client, lapse.lock, lapse.granted_to_other || state.now > lapse.at).hash(hasher);
         }

@@ -31,7 +31,7 @@ pub enum Outcome {
     #[serde(rename = "holds")]
     Holds,
     /// A counterexample exists.
-    #[serde(rename = "broken")]
+    #[serde(rename = "violated")]
     Violated,
     /// The search was inconclusive.
     #[serde(rename = "unknown")]

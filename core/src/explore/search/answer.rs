@@ -27,7 +27,7 @@ pub(super) struct PropertyState {
 #[serde(rename_all = "kebab-case")]
 pub enum Answer<C = Counterexample> {
     /// The property is violated. Contains the cheapest counterexample found.
-    #[serde(rename = "broken")]
+    #[serde(rename = "violated")]
     Violated(Box<C>),
     /// The property holds in every state within the bounds.
     Holds,

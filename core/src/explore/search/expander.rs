@@ -211,7 +211,7 @@ impl Expander<'_> {
             let position = suffix.end();
             // A cycle can be very long, so look ahead as soon as the run appears idle.
             if is_endless.is_none()
-                && world.now().since(world.sink().last_activity) > idle_limit(self.lane.plan.header.within)
+                && world.now().since(world.sink().last_activity) > idle_limit(self.lane.plan.header.liveness_timeout)
             {
                 let state = StateHash::new(world, false).fingerprint(world);
                 is_endless = Some(self.lane.is_endless(world, state) == Some(true));

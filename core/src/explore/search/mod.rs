@@ -82,7 +82,7 @@ pub enum Progress {
 }
 
 impl Search {
-    /// Creates a search with a fault budget. The scenario's faults and `until` are ignored.
+    /// Creates a search with a fault budget. The scenario's faults and `time_limit` are ignored.
     ///
     /// # Errors
     ///
@@ -96,7 +96,7 @@ impl Search {
         Search::with_fault_model(scenario, lock, FaultModel::Searched(budget, FaultDurations::default()), properties)
     }
 
-    /// Creates a search with any fault model. The scenario's `until` is ignored.
+    /// Creates a search with any fault model. The scenario's `time_limit` is ignored.
     ///
     /// # Errors
     ///
@@ -122,7 +122,7 @@ impl Search {
         properties: &[Property],
         reductions: Reductions,
     ) -> Result<Search, NotApplicable> {
-        let mut scenario = Scenario { until: None, ..scenario.clone() };
+        let mut scenario = Scenario { time_limit: None, ..scenario.clone() };
         if let FaultModel::Searched(..) = fault_model {
             scenario.faults.clear();
         }

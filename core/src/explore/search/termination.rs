@@ -23,7 +23,7 @@ impl Lane {
     /// A run is endless if it returns to `start`, reaches another endless state or becomes idle.
     pub(super) fn is_endless(&mut self, world: &CheckedWorld, start: u64) -> Option<bool> {
         let mut ahead = world.clone();
-        let mut idle = IdleDetector::new(&ahead, self.plan.header.within);
+        let mut idle = IdleDetector::new(&ahead, self.plan.header.liveness_timeout);
         let mut path = vec![start];
         let mut endless = self.endless_cache.get(&start).copied();
         while endless.is_none() && path.len() < MAX_LOOKAHEAD_STEPS {

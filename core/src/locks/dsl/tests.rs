@@ -415,7 +415,7 @@ fn documentation_examples_parse() {
         let blocks = page.split("```text\n").skip(1).filter_map(|block| block.split("```").next());
         // Definitions embedded in a scenario are covered by the scenario tests.
         let is_complete = |block: &&str| {
-            block.contains("acquire:") && block.contains("release:") && !block.contains("listing = \"\"\"")
+            block.contains("acquire:") && block.contains("release:") && !block.contains("definition = \"\"\"")
         };
         let complete: Vec<&str> = blocks.filter(is_complete).collect();
         assert!(!complete.is_empty());

@@ -188,7 +188,7 @@ pub(super) const PRESETS: &[Preset] = &[
         source: None,
         settings: &[
             ("retry", "200ms"),
-            ("timeout", "for-ever"),
+            ("timeout", "forever"),
             ("sends", "sequential"),
             ("clock", "wall"),
             ("errors", "fatal"),
@@ -208,7 +208,7 @@ pub(super) const PRESETS: &[Preset] = &[
         source: None,
         settings: &[
             ("jitter", "200ms"),
-            ("timeout", "for-ever"),
+            ("timeout", "forever"),
             ("acquire_with", "script"),
             ("decided_by", "majority"),
             ("counted_from", "first-try"),
@@ -233,7 +233,7 @@ pub(super) const PRESETS: &[Preset] = &[
             ("ttl", "8s"),
             ("retry", "50ms"),
             ("jitter", "200ms"),
-            ("timeout", "for-ever"),
+            ("timeout", "forever"),
             ("drift_base", "0ms"),
         ],
         connection: Some(ConnectionPolicy::REDSYNC),

@@ -82,7 +82,7 @@ fn override_default(spec: &mut LockSpec, name: &str, value: &str) {
         "ttl" => spec.defaults.ttl = span(),
         "retry" => spec.defaults.retry = span(),
         "jitter" => spec.defaults.jitter = span(),
-        "timeout" => spec.defaults.timeout = (value != "for-ever").then(span),
+        "timeout" => spec.defaults.timeout = (value != "forever").then(span),
         "token" => spec.defaults.token = TokenFormat::PerClient,
         specific => {
             let found = spec.parameters.iter_mut().find(|parameter| parameter.name == specific);

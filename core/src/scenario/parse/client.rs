@@ -30,17 +30,17 @@ pub(super) const KEYS: [&str; 18] = [
     "wait",
     "cell",
     "amount",
-    "when_refused",
-    "when_lost",
-    "when_rejected",
-    "attempts",
-    "when_unanswered",
+    "on_acquire_failure",
+    "on_lock_lost",
+    "on_write_rejected",
+    "write_attempts",
+    "on_resource_timeout",
 ];
 
 pub(super) const MODES: [(&str, Mode); 2] = [("exclusive", Mode::Exclusive), ("shared", Mode::Shared)];
 
 const REACTIONS: [(&str, Reaction); 3] =
-    [("stop", Reaction::Stop), ("go-on", Reaction::Continue), ("retry", Reaction::Retry)];
+    [("stop", Reaction::Stop), ("continue", Reaction::Continue), ("retry", Reaction::Retry)];
 
 pub(super) const MAX_CLIENTS: usize = 64;
 
@@ -110,21 +110,22 @@ fn client(fields: &Fields, context: &Context, diagnostics: &mut Diagnostics) -> 
     let mode = fields.one_of("mode", &MODES, diagnostics).unwrap_or_default();
     let steps = steps::steps(fields, context.lock, mode, diagnostics);
     let refusals = [REACTIONS[0], REACTIONS[1], REACTIONS[2], ("unlock", Reaction::Unlock)];
-    let when_refused = fields.one_of("when_refused", &refusals, diagnostics).unwrap_or_default();
+    let on_acquire_failure = fields.one_of("on_acquire_failure", &refusals, diagnostics).unwrap_or_default();
     let (process, shares_token) = process(fields, diagnostics);
     let mut reaction = |key, default| fields.one_of(key, &REACTIONS, diagnostics).unwrap_or(default);
 
-    let when_lost = reaction("when_lost", Reaction::Continue);
-    let when_rejected = reaction("when_rejected", Reaction::Stop);
-    let when_unanswered = reaction("when_unanswered", Reaction::Stop);
-    let attempts = fields.integer("attempts", 1..=1_000, diagnostics).map(|attempts| attempts as u32);
-    if attempts.is_some() && when_rejected != Reaction::Retry {
+    let on_lock_lost = reaction("on_lock_lost", Reaction::Continue);
+    let on_write_rejected = reaction("on_write_rejected", Reaction::Stop);
+    let on_resource_timeout = reaction("on_resource_timeout", Reaction::Stop);
+    let write_attempts =
+        fields.integer("write_attempts", 1..=1_000, diagnostics).map(|write_attempts| write_attempts as u32);
+    if write_attempts.is_some() && on_write_rejected != Reaction::Retry {
         diagnostics
             .add(
-                fields.key_range("attempts"),
-                tr!("`attempts` has no effect without retries", "未启用重试时 `attempts` 无效"),
+                fields.key_range("write_attempts"),
+                tr!("`write_attempts` has no effect without retries", "未启用重试时 `write_attempts` 无效"),
             )
-            .hint(tr!("set `when_rejected = \"retry\"`", "写 `when_rejected = \"retry\"`"));
+            .hint(tr!("set `on_write_rejected = \"retry\"`", "写 `on_write_rejected = \"retry\"`"));
     }
     let starts = Time::START + fields.span("starts", Span::ZERO..=YEAR, diagnostics).unwrap_or_default();
     let wait = if fields.value("wait").is_some() {
@@ -150,11 +151,11 @@ fn client(fields: &Fields, context: &Context, diagnostics: &mut Diagnostics) -> 
         wait,
         cell: crate::history::CellId(cell),
         amount: amount.unwrap_or(1),
-        when_refused,
-        when_lost,
-        when_rejected,
-        attempts,
-        when_unanswered,
+        on_acquire_failure,
+        on_lock_lost,
+        on_write_rejected,
+        write_attempts,
+        on_resource_timeout,
     })
 }
 

@@ -39,7 +39,7 @@ pub(super) fn check_reachable(
 pub(super) fn faults(
     faults: &[(Fault, Range<usize>)],
     clients: &[ClientSettings],
-    until: Option<Time>,
+    time_limit: Option<Time>,
     diagnostics: &mut Diagnostics,
 ) {
     for (index, (fault, at)) in faults.iter().enumerate() {
@@ -48,15 +48,19 @@ pub(super) fn faults(
         {
             check_reachable(client, milestone, at, diagnostics);
         }
-        if let (Some(until), Trigger::Start) = (until, &fault.at.trigger)
-            && Time::START + fault.at.delay >= until
+        if let (Some(time_limit), Trigger::Start) = (time_limit, &fault.at.trigger)
+            && Time::START + fault.at.delay >= time_limit
         {
             diagnostics
                 .add(
                     at.clone(),
                     Text::new("the run ends before this fault is injected", "运行在注入该故障之前就已结束"),
                 )
-                .hint(tr!("`until` is {until}", "`until` 是 {until}", until = until.to_string()));
+                .hint(tr!(
+                    "`time_limit` is {time_limit}",
+                    "`time_limit` 是 {time_limit}",
+                    time_limit = time_limit.to_string()
+                ));
         }
         for (earlier, _) in &faults[..index] {
             // Simultaneous faults are injected in file order.
@@ -106,7 +110,7 @@ fn is_during_outage(crash: &FaultTime, min_gap: Span, downtime: Option<Span>, ti
     same && time.delay >= crash.delay + min_gap && downtime.is_none_or(|downtime| time.delay < crash.delay + downtime)
 }
 
-/// Checks that the topology can host a resource with `home = "redis"`.
+/// Checks that the topology can host a resource with `stored_in = "redis"`.
 pub(super) fn resource_needs_redis(topology: Option<&Topology>, at: Range<usize>, diagnostics: &mut Diagnostics) {
     match topology {
         None | Some(Topology::Single | Topology::Replicated { .. }) => {}
@@ -115,27 +119,30 @@ pub(super) fn resource_needs_redis(topology: Option<&Topology>, at: Range<usize>
                 .add(
                     at,
                     Text::new(
-                        "`home = \"redis\"` requires a single or replicated Redis",
-                        "`home = \"redis\"` 需要单机或主从 Redis",
+                        "`stored_in = \"redis\"` requires a single or replicated Redis",
+                        "`stored_in = \"redis\"` 需要单机或主从 Redis",
                     ),
                 )
                 .hint(tr!(
-                    "set `redis = \"single\"` in [servers], or remove `home`",
-                    "在 [servers] 里写 `redis = \"single\"`，或者去掉 `home`"
+                    "set `redis = \"single\"` in [servers], or remove `stored_in`",
+                    "在 [servers] 里写 `redis = \"single\"`，或者去掉 `stored_in`"
                 ));
         }
     }
 }
 
-/// Reports a resource with `home = "database"` in a scenario without a database.
+/// Reports a resource with `stored_in = "database"` in a scenario without a database.
 pub(super) fn resource_needs_database(at: Range<usize>, diagnostics: &mut Diagnostics) {
     diagnostics
         .add(
             at,
-            Text::new("`home = \"database\"` requires a database server", "`home = \"database\"` 需要数据库服务器"),
+            Text::new(
+                "`stored_in = \"database\"` requires a database server",
+                "`stored_in = \"database\"` 需要数据库服务器",
+            ),
         )
         .hint(tr!(
-            "set `service = \"database\"` in [servers], or remove `home`",
-            "在 [servers] 里写 `service = \"database\"`，或者去掉 `home`"
+            "set `service = \"database\"` in [servers], or remove `stored_in`",
+            "在 [servers] 里写 `service = \"database\"`，或者去掉 `stored_in`"
         ));
 }

@@ -8,7 +8,7 @@ use toml::de::{DeTable, DeValue};
 use super::kind::built_in;
 use super::lock::ParsedLock;
 use super::names::Names;
-use crate::check::{Amount, Interval, Property, TOTALS, TotalInfo, Totals, event_names};
+use crate::check::{Amount, Interval, METRICS, MetricInfo, Metrics, Property, event_names};
 use crate::config::{
     Diagnostics, Fields, SpannedStr, Value, YEAR, excerpt, integer, span, span_value, string, table, unknown_key,
     unknown_name, wrong_type,
@@ -19,10 +19,10 @@ use crate::scenario::Expectation;
 use crate::time::{Span, Time};
 use crate::tr;
 
-/// The wildcard client in `happens`.
+/// The wildcard client in `events`.
 const ANY_CLIENT: &str = "any";
 
-pub(super) const KEYS: [&str; 6] = ["broken", "unknown", "happens", "totals", "unstruck", "not_live"];
+pub(super) const KEYS: [&str; 6] = ["violated", "unknown", "events", "metrics", "ineffective_faults", "skip_live"];
 
 /// Returns the expectations, and the locks named by `[expect.LOCK]` tables.
 pub(super) fn expectations(
@@ -68,8 +68,8 @@ pub(super) fn expectations(
     }
     if outer.is_empty() {
         diagnostics.add(value.span(), Text::new("`[expect]` is empty", "`[expect]` 为空")).hint(tr!(
-            "add `broken = [...]` or `happens = [...]`, or remove the table",
-            "请添加 `broken = [...]` 或 `happens = [...]`，或删除该表"
+            "add `violated = [...]` or `events = [...]`, or remove the table",
+            "请添加 `violated = [...]` 或 `events = [...]`，或删除该表"
         ));
     }
     (expectations, named_locks)
@@ -97,12 +97,12 @@ impl Parser<'_> {
             Fields::new(table, at, &format!("[expect.{}]", excerpt(lock)), &KEYS, diagnostics)
         };
         let previous_errors = diagnostics.count();
-        let violated = properties(&fields, "broken", diagnostics);
+        let violated = properties(&fields, "violated", diagnostics);
         let unknown = properties(&fields, "unknown", diagnostics);
         let events = self.events(&fields, diagnostics);
-        let totals = totals(&fields, diagnostics);
+        let metrics = metrics(&fields, diagnostics);
         let ineffective_faults = ineffective_faults(&fields, self.fault_count, diagnostics);
-        let not_live = fields.text("not_live", diagnostics);
+        let skip_live = fields.text("skip_live", diagnostics);
         if violated.is_empty() && events.is_empty() && diagnostics.count() == previous_errors {
             let example = self.names.example_event();
             diagnostics
@@ -115,16 +115,16 @@ impl Parser<'_> {
                     ),
                 )
                 .hint(tr!(
-                    "it would pass even if the lock were never acquired; add `happens = [\"{example}\"]`",
-                    "即使锁从未被获取，该预期也会通过；请添加 `happens = [\"{example}\"]`",
+                    "it would pass even if the lock were never acquired; add `events = [\"{example}\"]`",
+                    "即使锁从未被获取，该预期也会通过；请添加 `events = [\"{example}\"]`",
                     example
                 ));
         }
-        Some(Expectation { lock: Arc::from(lock), violated, unknown, events, totals, ineffective_faults, not_live })
+        Some(Expectation { lock: Arc::from(lock), violated, unknown, events, metrics, ineffective_faults, skip_live })
     }
 
     fn events(&self, fields: &Fields, diagnostics: &mut Diagnostics) -> Vec<Arc<str>> {
-        let items = fields.strings("happens", diagnostics).unwrap_or_default();
+        let items = fields.strings("events", diagnostics).unwrap_or_default();
         items.iter().filter_map(|input| self.event(input, diagnostics)).collect()
     }
 
@@ -171,9 +171,9 @@ fn properties(fields: &Fields, key: &'static str, diagnostics: &mut Diagnostics)
     properties
 }
 
-/// Parses `unstruck = [1]`: the numbers of the faults that should have no effect.
+/// Parses `ineffective_faults = [1]`: the numbers of the faults that should have no effect.
 fn ineffective_faults(fields: &Fields, fault_count: usize, diagnostics: &mut Diagnostics) -> Vec<u32> {
-    let Some(value) = fields.value("unstruck") else { return Vec::new() };
+    let Some(value) = fields.value("ineffective_faults") else { return Vec::new() };
     let DeValue::Array(list) = value.get_ref() else {
         wrong_type(value.span(), ("an array such as [1]", "数组（如 [1]）"), value.get_ref(), diagnostics);
         return Vec::new();
@@ -188,27 +188,27 @@ fn ineffective_faults(fields: &Fields, fault_count: usize, diagnostics: &mut Dia
         .collect()
 }
 
-fn totals(fields: &Fields, diagnostics: &mut Diagnostics) -> Vec<(&'static str, Amount)> {
-    let Some(value) = fields.value("totals") else { return Vec::new() };
+fn metrics(fields: &Fields, diagnostics: &mut Diagnostics) -> Vec<(&'static str, Amount)> {
+    let Some(value) = fields.value("metrics") else { return Vec::new() };
     let Some(table) = table(value, diagnostics) else { return Vec::new() };
-    let mut totals = Vec::new();
+    let mut metrics = Vec::new();
     for (key, value) in table {
         let name = key.get_ref();
-        let Some(total) = TotalInfo::find(name).map(|total| total.name) else {
+        let Some(metric) = MetricInfo::find(name).map(|metric| metric.name) else {
             unknown_key(
                 key.span(),
                 name,
-                "`totals`",
-                &TOTALS.iter().map(|total| total.name).collect::<Vec<_>>(),
+                "`metrics`",
+                &METRICS.iter().map(|metric| metric.name).collect::<Vec<_>>(),
                 diagnostics,
             );
             continue;
         };
         // The metric's default value determines its type.
-        let default = Totals::default().by_name(total).ok();
-        totals.extend(default.and_then(|default| amount(value, &default, diagnostics)).map(|amount| (total, amount)));
+        let default = Metrics::default().by_name(metric).ok();
+        metrics.extend(default.and_then(|default| amount(value, &default, diagnostics)).map(|amount| (metric, amount)));
     }
-    totals
+    metrics
 }
 
 /// Parses an amount of the same type as `default`.

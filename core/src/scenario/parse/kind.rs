@@ -47,8 +47,8 @@ pub(super) fn built_in(input: &SpannedStr, diagnostics: &mut Diagnostics) -> Opt
         let diagnostic = unknown_name(input, ("lock", "锁"), names, diagnostics);
         diagnostic.hint.get_or_insert_with(|| {
             tr!(
-                "to define a custom lock, put its commands in `listing` in [lock]",
-                "要使用自定义锁，请在 [lock] 的 `listing` 中写出它的命令"
+                "to define a custom lock, put its commands in `definition` in [lock]",
+                "要使用自定义锁，请在 [lock] 的 `definition` 中写出它的命令"
             )
         });
     }

@@ -20,7 +20,7 @@ use crate::wire::hash_tag;
 /// The keys common to all locks.
 pub(super) const KEYS: [&str; 15] = [
     "kind",
-    "listing",
+    "definition",
     "key",
     "keys",
     "ttl",
@@ -85,7 +85,7 @@ pub(super) fn lock(
             None
         }
     };
-    let definition = fields.string("listing", diagnostics);
+    let definition = fields.string("definition", diagnostics);
     let spec = kind.and_then(|kind| kind::resolve(&kind, definition.as_ref(), diagnostics));
     let (keys, key_scheme) = keys(fields, cells, diagnostics);
     let defaults = spec.as_ref().map(|spec| spec.defaults).unwrap_or_default();
@@ -122,7 +122,7 @@ pub(super) fn lock(
 
 fn connection(fields: &Fields, diagnostics: &mut Diagnostics) -> ConnectionSettings {
     let read_timeout = fields.string("read_timeout", diagnostics).map(|input| match input.text {
-        "for-ever" => None,
+        "forever" => None,
         _ => span(&input, MIN_DURATION..=MAX_DELAY, diagnostics),
     });
     let mut count = |key| fields.integer(key, 0..=1_000, diagnostics).map(|count| count as u16);
@@ -136,9 +136,9 @@ fn connection(fields: &Fields, diagnostics: &mut Diagnostics) -> ConnectionSetti
     }
 }
 
-/// Parses `wait`, the acquisition timeout. `"for-ever"` yields `None`.
+/// Parses `wait`, the acquisition timeout. `"forever"` yields `None`.
 pub(super) fn wait(fields: &Fields, diagnostics: &mut Diagnostics) -> Option<Span> {
-    let input = fields.string("wait", diagnostics).filter(|input| input.text != "for-ever")?;
+    let input = fields.string("wait", diagnostics).filter(|input| input.text != "forever")?;
     span(&input, Span::ZERO..=YEAR, diagnostics)
 }
 

@@ -31,7 +31,7 @@ use toml::de::DeTable;
 use self::client::{Context, MAX_CLIENTS};
 use self::lock::ParsedLock;
 use self::names::Names;
-use super::{ClientSettings, Fault, FileErrors, ResourceHome, ResourceSettings, Scenario, Topology};
+use super::{ClientSettings, Fault, FileErrors, ResourceSettings, ResourceStore, Scenario, Topology};
 use crate::config::{Diagnostics, Fields, YEAR, excerpt, report_syntax_errors, table, tables};
 use crate::i18n::Text;
 use crate::locks::{self, LockSpec};
@@ -44,8 +44,22 @@ const MAX_FILE_BYTES: usize = 1 << 20;
 const MAX_FAULTS: usize = 100;
 
 const KEYS: [&str; 16] = [
-    "title", "question", "lesson", "source", "seed", "until", "within", "not_live", "servers", "clocks", "lock",
-    "resource", "client", "network", "fault", "expect",
+    "title",
+    "question",
+    "takeaway",
+    "source",
+    "seed",
+    "time_limit",
+    "liveness_timeout",
+    "skip_live",
+    "servers",
+    "clocks",
+    "lock",
+    "resource",
+    "client",
+    "network",
+    "fault",
+    "expect",
 ];
 
 /// Returns the keys of all tables except `[[fault]]`; for those, see [`fault_keys`].
@@ -159,25 +173,25 @@ fn scenario(name: &str, document: &DeTable, selected: &[&str], diagnostics: &mut
     root.required("title", "title = \"A pause outlives the lease\"", diagnostics);
     let title = root.text("title", diagnostics);
     let question = root.text("question", diagnostics).unwrap_or_default();
-    let lesson = root.text("lesson", diagnostics).unwrap_or_default();
+    let takeaway = root.text("takeaway", diagnostics).unwrap_or_default();
     let source = root.string("source", diagnostics).map(|input| input.text.to_owned());
     let seed = root.integer("seed", 0..=i64::MAX, diagnostics).map(|seed| seed as u64);
-    let until = root.span("until", Span(1)..=YEAR, diagnostics).map(|until| Time::START + until);
-    let within = root.span("within", Span(1)..=YEAR, diagnostics);
-    let not_live = root.text("not_live", diagnostics);
+    let time_limit = root.span("time_limit", Span(1)..=YEAR, diagnostics).map(|time_limit| Time::START + time_limit);
+    let liveness_timeout = root.span("liveness_timeout", Span(1)..=YEAR, diagnostics);
+    let skip_live = root.text("skip_live", diagnostics);
 
     let servers_table = root.section("servers", &servers::KEYS, diagnostics);
     let resource_table = root.section("resource", &resource::KEYS, diagnostics);
     let network_table = root.section("network", &network::KEYS, diagnostics);
 
     let mut servers = servers::servers(servers_table.as_ref(), diagnostics);
-    let home = resource_table.as_ref().map(|fields| fields.key_range("home")).unwrap_or(0..0);
+    let stored_in = resource_table.as_ref().map(|fields| fields.key_range("stored_in")).unwrap_or(0..0);
     let resource = resource::resource(resource_table, diagnostics);
-    if resource.home == ResourceHome::Database && servers.topology != Some(Topology::Database) {
-        consistency::resource_needs_database(home.clone(), diagnostics);
+    if resource.stored_in == ResourceStore::Database && servers.topology != Some(Topology::Database) {
+        consistency::resource_needs_database(stored_in.clone(), diagnostics);
     }
-    if resource.home == ResourceHome::Redis {
-        consistency::resource_needs_redis(servers.topology.as_ref(), home, diagnostics);
+    if resource.stored_in == ResourceStore::Redis {
+        consistency::resource_needs_redis(servers.topology.as_ref(), stored_in, diagnostics);
     }
     let lock = lock(&root, &resource, diagnostics);
     let (clients, names) = clients(&root, lock.as_ref(), &resource, servers.topology.as_ref(), diagnostics);
@@ -187,7 +201,7 @@ fn scenario(name: &str, document: &DeTable, selected: &[&str], diagnostics: &mut
     {
         servers.clocks = clock::clocks(table, &names, diagnostics);
     }
-    let faults = faults(&root, &names, servers.topology.as_ref(), &clients, until, diagnostics);
+    let faults = faults(&root, &names, servers.topology.as_ref(), &clients, time_limit, diagnostics);
     let (expectations, named_locks) = expect::expectations(&root, lock.as_ref(), &names, faults.len(), diagnostics);
     if let Some(lock) = &lock {
         kind::validate_parameters(lock, &named_locks, selected, diagnostics);
@@ -206,12 +220,12 @@ fn scenario(name: &str, document: &DeTable, selected: &[&str], diagnostics: &mut
         name: Arc::from(name),
         title: title?,
         question,
-        lesson,
+        takeaway,
         source,
         seed,
-        until,
-        within,
-        not_live,
+        time_limit,
+        liveness_timeout,
+        skip_live,
         servers,
         lock: lock?.settings,
         resource,
@@ -302,7 +316,7 @@ fn faults(
     names: &Names,
     topology: Option<&Topology>,
     clients: &[ClientSettings],
-    until: Option<Time>,
+    time_limit: Option<Time>,
     diagnostics: &mut Diagnostics,
 ) -> Vec<Fault> {
     let Some(value) = root.value("fault") else { return Vec::new() };
@@ -324,7 +338,7 @@ fn faults(
         ));
     }
     if diagnostics.is_empty() {
-        consistency::faults(&faults, clients, until, diagnostics);
+        consistency::faults(&faults, clients, time_limit, diagnostics);
     }
     faults.into_iter().map(|(fault, _)| fault).collect()
 }

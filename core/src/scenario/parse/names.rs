@@ -20,7 +20,7 @@ impl Names {
         Names { clients, nodes }
     }
 
-    /// Returns a valid `happens` entry, for use in hints.
+    /// Returns a valid `events` entry, for use in hints.
     pub(super) fn example_event(&self) -> String {
         format!("{}.finished", self.clients.last().map_or("B", |name| name))
     }

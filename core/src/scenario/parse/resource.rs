@@ -5,11 +5,11 @@ use std::sync::Arc;
 use crate::config::{Diagnostics, Fields, excerpt};
 use crate::history::{Guard, ResourceKind};
 use crate::i18n::Text;
-use crate::scenario::{ResourceHome, ResourceSettings};
+use crate::scenario::{ResourceSettings, ResourceStore};
 use crate::time::Span;
 use crate::tr;
 
-pub(super) const KEYS: [&str; 6] = ["kind", "guard", "initial", "cells", "home", "resolution"];
+pub(super) const KEYS: [&str; 6] = ["kind", "guard", "initial", "cells", "stored_in", "resolution"];
 
 const KINDS: [(&str, ResourceKind); 4] = [
     ("register", ResourceKind::Register),
@@ -27,8 +27,8 @@ const GUARDS: [(&str, Guard); 6] = [
     ("state-machine", Guard::StateMachine),
 ];
 
-const HOMES: [(&str, ResourceHome); 3] =
-    [("own", ResourceHome::Dedicated), ("redis", ResourceHome::Redis), ("database", ResourceHome::Database)];
+const STORES: [(&str, ResourceStore); 3] =
+    [("separate", ResourceStore::Separate), ("redis", ResourceStore::Redis), ("database", ResourceStore::Database)];
 
 const MAX_CELLS: usize = 64;
 
@@ -39,14 +39,14 @@ pub(super) fn resource(fields: Option<Fields>, diagnostics: &mut Diagnostics) ->
         guard: None,
         initial: 0,
         cells: Vec::new(),
-        home: ResourceHome::Dedicated,
+        stored_in: ResourceStore::Separate,
         resolution: Span::from_millis(1),
     };
     if let Some(fields) = &fields {
         let kind = fields.one_of("kind", &KINDS, diagnostics);
         settings.kind = kind.unwrap_or_default();
         settings.guard = fields.one_of("guard", &GUARDS, diagnostics);
-        settings.home = fields.one_of("home", &HOMES, diagnostics).unwrap_or_default();
+        settings.stored_in = fields.one_of("stored_in", &STORES, diagnostics).unwrap_or_default();
         // Skip `initial` if `kind` is invalid, to avoid a follow-up error.
         if kind.is_some() || fields.value("kind").is_none() {
             settings.initial = initial(settings.kind, fields, diagnostics);
@@ -55,7 +55,7 @@ pub(super) fn resource(fields: Option<Fields>, diagnostics: &mut Diagnostics) ->
         let range = Span::from_millis(1)..=Span::from_secs(3_600);
         settings.resolution = fields.span("resolution", range, diagnostics).unwrap_or(settings.resolution);
         validate_timestamp_guard(&settings, fields, diagnostics);
-        if settings.home == ResourceHome::Redis && settings.guard.is_some_and(|guard| guard != Guard::None) {
+        if settings.stored_in == ResourceStore::Redis && settings.guard.is_some_and(|guard| guard != Guard::None) {
             diagnostics
                 .add(
                     fields.key_range("guard"),
@@ -66,7 +66,7 @@ pub(super) fn resource(fields: Option<Fields>, diagnostics: &mut Diagnostics) ->
                     "去掉 `guard`；用步骤 `atomic` 在一段 Lua 脚本里检查并修改"
                 ));
         }
-        if settings.home == ResourceHome::Database
+        if settings.stored_in == ResourceStore::Database
             && settings.guard == Some(Guard::UniqueKey)
             && settings.kind != ResourceKind::Job
         {
@@ -92,7 +92,7 @@ pub(super) fn resource(fields: Option<Fields>, diagnostics: &mut Diagnostics) ->
 
 fn validate_timestamp_guard(settings: &ResourceSettings, fields: &Fields, diagnostics: &mut Diagnostics) {
     let uses_timestamps = settings.guard == Some(Guard::Timestamp);
-    if uses_timestamps && settings.home != ResourceHome::Database {
+    if uses_timestamps && settings.stored_in != ResourceStore::Database {
         diagnostics
             .add(
                 fields.key_range("guard"),
@@ -101,7 +101,7 @@ fn validate_timestamp_guard(settings: &ResourceSettings, fields: &Fields, diagno
                     "`timestamp` 防护要求资源位于数据库中",
                 ),
             )
-            .hint(tr!("set `home = \"database\"`", "写 `home = \"database\"`"));
+            .hint(tr!("set `stored_in = \"database\"`", "写 `stored_in = \"database\"`"));
     }
     if !uses_timestamps && fields.value("resolution").is_some() {
         diagnostics

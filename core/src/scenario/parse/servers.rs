@@ -51,7 +51,7 @@ pub(super) fn servers(fields: Option<&Fields>, diagnostics: &mut Diagnostics) ->
         topology: None,
         persistence: Persistence::None,
         version: Version::Unspecified,
-        memory: Memory::Enough,
+        memory: Memory::Available,
         database: DatabaseSettings::default(),
         clocks: Vec::new(),
         delayed_restart: Span::ZERO,
@@ -60,7 +60,7 @@ pub(super) fn servers(fields: Option<&Fields>, diagnostics: &mut Diagnostics) ->
     settings.topology = topology(fields, diagnostics);
     let persistence = [("none", Persistence::None), ("always", Persistence::Always)];
     settings.persistence = fields.one_of("persistence", &persistence, diagnostics).unwrap_or_default();
-    let memory = [("enough", Memory::Enough), ("full", Memory::Full)];
+    let memory = [("available", Memory::Available), ("full", Memory::Full)];
     settings.memory = fields.one_of("memory", &memory, diagnostics).unwrap_or_default();
     settings.delayed_restart = fields.span("delayed_restart", Span::ZERO..=YEAR, diagnostics).unwrap_or_default();
     settings.version = version(fields, diagnostics).unwrap_or_default();

@@ -13,7 +13,7 @@ use crate::wire::NodeId;
 const MAX_OCCURRENCE: u32 = 100_000;
 
 /// The client events that take a command name.
-const COMMAND_EVENTS: [&str; 2] = ["sent", "got"];
+const COMMAND_EVENTS: [&str; 2] = ["sent", "received"];
 
 /// Parses a duration since the start, or `MACHINE.EVENT [COMMAND] [by CLIENT] [#N] [+ DURATION]`.
 pub(super) fn fault_time(input: &SpannedStr, names: &Names, diagnostics: &mut Diagnostics) -> Option<FaultTime> {
@@ -55,7 +55,7 @@ fn trigger(input: &SpannedStr, head: &str, names: &Names, diagnostics: &mut Diag
     let client = names.client_or_server(&machine, diagnostics)?;
     let trigger = match event.text {
         "sent" => Trigger::Sent { client, command: command(&event, parts.next(), diagnostics)? },
-        "got" => Trigger::Received { client, command: command(&event, parts.next(), diagnostics)? },
+        "received" => Trigger::Received { client, command: command(&event, parts.next(), diagnostics)? },
         _ => Trigger::Client { client, milestone: milestone(&event, diagnostics)? },
     };
     expect_end(parts.next(), diagnostics)?;

@@ -142,7 +142,7 @@ impl Call<'_> {
                 const BASELINE_BYTES: u64 = 1_000_000;
                 let bytes = std::str::from_utf8(value).ok().and_then(|value| value.parse::<u64>().ok());
                 let bytes = bytes.ok_or_else(|| failed("argument must be a memory value"))?;
-                settings.memory = if (1..BASELINE_BYTES).contains(&bytes) { Memory::Full } else { Memory::Enough };
+                settings.memory = if (1..BASELINE_BYTES).contains(&bytes) { Memory::Full } else { Memory::Available };
             }
             "min-replicas-to-write" => {
                 let min = number::parse_integer(value).and_then(|min| u8::try_from(min).ok());

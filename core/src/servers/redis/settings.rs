@@ -34,7 +34,7 @@ pub struct Settings {
 pub enum Memory {
     /// Below the limit.
     #[default]
-    Enough,
+    Available,
     /// At the limit with the `noeviction` policy. Commands that allocate fail with OOM; deletes and expiry still work.
     Full,
 }

@@ -198,7 +198,7 @@ mod tests {
 title = "timers"
 lock.kind = "token-lua"
 client = [{{ name = "A", steps = {steps:?}, runs = {runs} }}]
-expect.happens = ["A.finished"]
+expect.events = ["A.finished"]
 "#
         );
         let scenario = Scenario::parse("timers", &text).expect("valid scenario");

@@ -71,9 +71,9 @@ impl Level {
         let Level { title: [en, zh], lock, servers, work, .. } = self;
         format!(
             r#"title    = {{ en = "{en}", zh = "{zh}" }}
-question = {{ en = "Can you break it?", zh = "你能打破它吗？" }}
-lesson   = {{ en = "Evaluate a lock by injecting faults at the worst possible time.", zh = "评估一把锁，要在最不利的时刻注入故障。" }}
-until    = "60s"
+question   = {{ en = "Can you break it?", zh = "你能打破它吗？" }}
+takeaway   = {{ en = "Evaluate a lock by injecting faults at the worst possible time.", zh = "评估一把锁，要在最不利的时刻注入故障。" }}
+time_limit = "60s"
 
 [servers]
 {servers}
@@ -93,7 +93,7 @@ starts = "1s"
 work   = "2s"
 
 [expect.{lock}]
-happens = ["A.wrote", "B.wrote"]
+events = ["A.wrote", "B.wrote"]
 "#
         )
     }

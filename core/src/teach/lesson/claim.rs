@@ -3,7 +3,7 @@
 use crate::check::{self, Property, Report, UnknownName, Verdict};
 use crate::history::History;
 
-/// A conjunction of statements about a run, such as `broken no-stale-write; happens B.acquired`.
+/// A conjunction of statements about a run, such as `violated no-stale-write; happens B.acquired`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Claim {
     statements: Vec<Statement>,
@@ -25,7 +25,7 @@ enum Statement {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ClaimError {
     /// A statement starts with an unknown keyword.
-    #[error("expected broken, holds, happens or never, found \"{0}\"")]
+    #[error("expected violated, holds, happens or never, found \"{0}\"")]
     UnknownKeyword(String),
     /// The property, client or event name is unknown.
     #[error(transparent)]
@@ -61,7 +61,7 @@ impl Statement {
         let (keyword, operand) = text.split_once(' ').unwrap_or((text, ""));
         let operand = operand.trim();
         Ok(match keyword {
-            "broken" => Statement::Violated(operand.parse()?),
+            "violated" => Statement::Violated(operand.parse()?),
             "holds" => Statement::Holds(operand.parse()?),
             "happens" => Statement::Happens(operand.to_owned()),
             "never" => Statement::Never(operand.to_owned()),

@@ -25,7 +25,7 @@ pub enum LessonErrorKind {
     #[error("expected the heading \"## {0}\"")]
     MissingHeading(&'static str),
     /// An answer has no claim.
-    #[error("expected a claim after the answer, such as `<!-- broken no-stale-write -->`")]
+    #[error("expected a claim after the answer, such as `<!-- violated no-stale-write -->`")]
     MissingClaim,
     /// A claim is invalid.
     #[error(transparent)]

@@ -47,8 +47,8 @@ fn a_leak_that_outlasts_the_run_is_open() {
 fn only_an_overlap_that_is_cut_off_is_open() {
     let is_open =
         |until| built_in("expiry/gc-pause", &[until]).report.verdict(Property::MutualExclusion).violations()[0].open;
-    assert!(is_open("until=11s"));
-    assert!(!is_open("until=14s"));
+    assert!(is_open("time_limit=11s"));
+    assert!(!is_open("time_limit=14s"));
 }
 
 #[test]
@@ -84,12 +84,8 @@ fn a_clock_is_blamed_only_if_it_matters() {
 
 #[test]
 fn reruns_find_the_setting_behind_a_violation() {
-    assert_cause(
-        &built_in("redisson/lease-switches-the-watchdog-off", &[]),
-        CauseKind::LongWork,
-        &["Reconsider `lock.lease"],
-    );
-    assert_cause(&built_in("fencing/no-guard", &[]), CauseKind::Pause, &["Without `resource.guard"]);
+    assert_cause(&built_in("redisson/lease-disables-watchdog", &[]), CauseKind::LongWork, &["Reconsider `lock.lease"]);
+    assert_cause(&built_in("fencing/token-ignored", &[]), CauseKind::Pause, &["Without `resource.guard"]);
 }
 
 #[test]
@@ -111,7 +107,7 @@ fn a_lock_that_expired_on_the_replica_did_reach_it() {
 fn an_undelivered_release_leaks_only_if_renewal_goes_on() {
     let leaks = |scenario| {
         let lost = r#"fault=[{ lose = "request", at = "A.release-sent" }]"#;
-        built_in(scenario, &[lost, "until=60s"]).report.verdict(Property::NoLeak).is_violated()
+        built_in(scenario, &[lost, "time_limit=60s"]).report.verdict(Property::NoLeak).is_violated()
     };
     assert!(leaks("etcd/uncontended"));
     assert!(!leaks("basics/uncontended"));
@@ -119,7 +115,7 @@ fn an_undelivered_release_leaks_only_if_renewal_goes_on() {
 
 #[test]
 fn a_release_in_flight_is_not_an_orphan() {
-    assert_eq!(built_in("basics/contended", &["network.latency=5ms"]).report.totals.orphan, []);
+    assert_eq!(built_in("basics/contended", &["network.latency=5ms"]).report.metrics.orphan_intervals, []);
 }
 
 #[test]

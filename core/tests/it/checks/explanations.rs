@@ -399,7 +399,7 @@ fn releases_are_attributed_per_lock() {
         starts = "1s"
         steps = ["lock order", "1s", "lock stock", "1s", "unlock stock", "unlock order"]
         [expect]
-        happens = ["C.finished"]
+        events = ["C.finished"]
         "#,
     );
     let sentences = explanation(&support::run(&scenario, "token-lua").history);

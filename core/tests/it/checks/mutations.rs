@@ -33,7 +33,7 @@ fn defects(name: &str, definition: &str) -> impl Iterator<Item = RootCause> + us
     TRIALS.into_iter().flat_map(move |(work, fault)| {
         let text = format!(
             r#"title = "trial"
-            until = "60s"
+            time_limit = "60s"
             {servers}
             lock = {{ kind = "token-lua", ttl = "10s", retry = "1s" }}
             client = [{{ name = "A", work = "{work}" }}, {{ name = "B", starts = "1s", work = "9s" }}]

@@ -122,7 +122,7 @@ fn later_write_can_restore_lost_update() {
         panic!("expected a lost update")
     };
     assert_eq!(evidence.iter().map(|violation| violation.clients.clone()).collect::<Vec<_>>(), [[C, B]]);
-    assert_eq!(report.totals.lost_updates, 1);
+    assert_eq!(report.metrics.lost_updates, 1);
 }
 
 #[test]
@@ -141,7 +141,7 @@ fn detects_foreign_release() {
     run.at(0).acquires(A, Some(10_001)).at(10_001).expires(1).acquires(B, Some(20_002));
     run.at(12_000).releases_foreign(A, 2).at(15_000).fails_to_release(B);
     assert_violated(&run.finish(), Property::NoForeignRelease, 1);
-    assert_eq!(check(&run.finish()).totals.foreign_releases, 1);
+    assert_eq!(check(&run.finish()).metrics.foreign_releases, 1);
 }
 
 #[test]
@@ -152,7 +152,7 @@ fn detects_foreign_renewal() {
     run.at(15_000).releases(B, 2).fails_to_release(A);
     let report = check(&run.finish());
     assert!(report.verdict(Property::NoForeignRelease).is_violated());
-    assert_eq!((report.totals.foreign_renewals, report.totals.foreign_releases), (1, 0));
+    assert_eq!((report.metrics.foreign_renewals, report.metrics.foreign_releases), (1, 0));
 }
 
 #[test]
@@ -190,7 +190,7 @@ fn resumed_lease_violates_continuity() {
     assert_verdict(&ended.finish(), Property::Continuity, Verdict::Holds);
     run.at(30_000).granted(A, Some(40_001)).at(40_000).releases(A, 3);
     assert_violated(&run.finish(), Property::Continuity, 1);
-    assert_eq!(check(&run.finish()).totals.resurrections, 1);
+    assert_eq!(check(&run.finish()).metrics.lease_recreations, 1);
 }
 
 #[test]
@@ -350,7 +350,7 @@ fn overwritten_sale_counts_toward_overselling() {
     assert_verdict(&run.clone().finish(), Property::NoOversell, Verdict::Holds);
     run.writes(B);
     assert_violated(&run.finish(), Property::NoOversell, 1);
-    assert_eq!(check(&run.finish()).totals.oversold, 1);
+    assert_eq!(check(&run.finish()).metrics.oversold, 1);
 }
 
 #[test]
@@ -367,7 +367,7 @@ fn detects_duplicate_and_missed_jobs() {
     assert_verdict(&job(&[A]), Property::ExactlyOnce, Verdict::Holds);
     assert_violated(&job(&[A, B]), Property::ExactlyOnce, 1);
     assert_violated(&job(&[]), Property::ExactlyOnce, 1);
-    assert_eq!(check(&job(&[])).totals.missed_runs, 1);
+    assert_eq!(check(&job(&[])).metrics.missed_runs, 1);
 }
 
 #[test]
@@ -385,9 +385,9 @@ fn scheduled_runs_are_checked_separately() {
     let missed = run.clone();
     run.reads(B).writes(B);
     assert_verdict(&run.clone().finish(), Property::ExactlyOnce, Verdict::Holds);
-    assert_eq!(check(&missed.clone().finish()).totals.missed_runs, 1);
+    assert_eq!(check(&missed.clone().finish()).metrics.missed_runs, 1);
     assert_violated(&run.reads(A).writes(A).finish(), Property::ExactlyOnce, 1);
-    assert_eq!(check(&run.clone().finish()).totals.runs, 3);
+    assert_eq!(check(&run.clone().finish()).metrics.runs, 3);
 }
 
 #[test]
@@ -399,7 +399,7 @@ fn started_job_without_effect_is_missed() {
     run.at(1).client(B, ClientEvent::Started { run: 1 });
     let history = run.finish();
     assert_violated(&history, Property::ExactlyOnce, 1);
-    assert_eq!(check(&history).totals.missed_runs, 1);
+    assert_eq!(check(&history).metrics.missed_runs, 1);
 }
 
 #[test]
@@ -423,7 +423,7 @@ fn readers_share_a_lock_without_overlap() {
     run.at(1_000).releases(A, 1).releases(B, 2);
     let report = check(&run.finish());
     assert_eq!(report.verdict(Property::MutualExclusion), &Verdict::Holds);
-    assert_eq!(report.totals.overlap, locklab_core::time::Span::ZERO);
+    assert_eq!(report.metrics.overlap, locklab_core::time::Span::ZERO);
 }
 
 #[test]

@@ -117,9 +117,9 @@ proptest! {
             overlap += in_section.len() * in_section.len().saturating_sub(1) / 2;
             overrun += in_section.iter().filter(|client| !leases.contains(client)).count();
         }
-        prop_assert_eq!(report.totals.overlap, Span::from_millis(overlap as u64));
-        prop_assert_eq!(report.totals.overrun, Span::from_millis(overrun as u64));
-        prop_assert_eq!(report.totals.lost_updates, count_lost_updates(&history));
+        prop_assert_eq!(report.metrics.overlap, Span::from_millis(overlap as u64));
+        prop_assert_eq!(report.metrics.overrun, Span::from_millis(overrun as u64));
+        prop_assert_eq!(report.metrics.lost_updates, count_lost_updates(&history));
         prop_assert_eq!(report.verdict(Property::MutualExclusion).is_violated(), overlap > 0);
         prop_assert_eq!(report.verdict(Property::NoOverrun).is_violated(), overrun > 0);
     }

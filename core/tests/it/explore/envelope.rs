@@ -28,8 +28,8 @@ wait = "0s"
 steps = {steps}
 {extra}
 [expect.{lock}]
-broken = []
-happens = ["A.acquired"]
+violated = []
+events = ["A.acquired"]
 "#
     );
     Scenario::parse("alone", &text).unwrap_or_else(|errors| panic!("{text}\n{errors:?}"))
@@ -121,7 +121,7 @@ fn redlock_validity_is_ttl_minus_elapsed_time_and_drift() {
 fn redlock_tolerates_a_pause_after_its_check_up_to_validity_plus_margin() {
     for (ttl, latency, work) in [(1_000, 0, 1), (1_000, 3, 1), (2_000, 10, 300)] {
         let found = intervals((MS, 2 * ttl * MS, MS), "redlock", |value| {
-            (redlock(ttl, latency, work, &pause_at("A.checked", value)), FaultModel::Scripted)
+            (redlock(ttl, latency, work, &pause_at("A.validity-checked", value)), FaultModel::Scripted)
         });
         let elapsed = 2 * latency;
         let drift = ttl / 100 + 2;

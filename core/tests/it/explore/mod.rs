@@ -34,8 +34,8 @@ name = "B"
 starts = "100ms"
 work = "300ms"
 [expect.setnx-expire]
-broken = []
-happens = ["A.acquired"]
+violated = []
+events = ["A.acquired"]
 "#;
 
 /// Two clients and a short lease, which keeps the state space small.
@@ -55,14 +55,14 @@ name = "B"
 starts = "50ms"
 work = "100ms"
 [expect.token-lua]
-broken = []
-happens = ["A.acquired"]
+violated = []
+events = ["A.acquired"]
 "#;
 
 #[test]
 fn finds_a_deadlock_with_a_very_long_cycle() {
     // Renewals every 3,333 ms and retries every 100 ms give a cycle of 333 s.
-    let text = library::find("pitfalls/re-entry").expect("built-in scenario").text;
+    let text = library::find("pitfalls/self-deadlock").expect("built-in scenario").text;
     let search = search_in(text, "watchdog", "none", &[Property::NoDeadlock]);
     let Some((_, Answer::Violated(counterexample))) = search.answers().next() else { panic!("{}", summary(&search)) };
     assert!(counterexample.faults.is_empty() && counterexample.cost.time() < Time(70_000_000), "{}", summary(&search));
@@ -72,7 +72,7 @@ fn finds_a_deadlock_with_a_very_long_cycle() {
 fn cutting_off_an_endless_run_is_reported() {
     let caps = |text| search_in(text, "watchdog", "none", &[Property::MutualExclusion]).summary().caps;
     assert_eq!(caps(SMALL), []);
-    let endless = library::find("pitfalls/re-entry").expect("built-in scenario").text;
+    let endless = library::find("pitfalls/self-deadlock").expect("built-in scenario").text;
     assert_eq!(caps(endless), [Bound::EndlessRunsTruncated(4_096)]);
 }
 
@@ -100,7 +100,7 @@ starts = "8s"
 wait = "0s"
 steps = ["lock", "atomic", "unlock"]
 [expect]
-happens = ["B.wrote"]
+events = ["B.wrote"]
 "#;
 
 #[test]
@@ -126,7 +126,7 @@ name = "B"
 starts = "1s"
 steps = ["lock", "1s", "unlock"]
 [expect]
-happens = ["A.wrote"]
+events = ["A.wrote"]
 "#;
 
 #[test]
@@ -262,8 +262,8 @@ name = "B"
 starts = "2500us"
 work = "2ms"
 [expect.advisory-lock]
-broken = []
-happens = ["A.acquired"]
+violated = []
+events = ["A.acquired"]
 "#;
 
 #[test]
@@ -358,15 +358,14 @@ fn lost_reply_violates_progress() {
 #[test]
 fn finds_violations_after_tens_of_thousands_of_steps() {
     // A polls every millisecond while waiting for its own 30 s lease.
-    let name = "redisson/inner-unlock-sets-the-lease";
+    let name = "redisson/nested-unlock-wrong-ttl";
     let answers = search_built_in(name, "", "fixed-value", "pause=0", &[Property::NoOverrun, Property::NoDeadlock]);
     assert!(matches!(answers[..], [(_, Answer::Violated(_)), (_, Answer::Violated(_))]), "{answers:?}");
 }
 
 #[test]
 fn server_can_restart_while_no_message_is_in_flight() {
-    let answers =
-        search_built_in("redisson/acquire-sent-twice", "", "redisson", "restart-empty=1", &[Property::NoOverrun]);
+    let answers = search_built_in("redisson/resent-acquire", "", "redisson", "restart-empty=1", &[Property::NoOverrun]);
     assert!(matches!(answers[..], [(_, Answer::Violated(_))]), "{answers:?}");
 }
 

@@ -31,8 +31,8 @@ name = "B"
 starts = "2500us"
 work = "1ms"
 [expect.token-lua]
-broken = []
-happens = ["A.acquired"]
+violated = []
+events = ["A.acquired"]
 "#;
 
 /// The brute-force time step, equal to the offset between the clients.
@@ -61,7 +61,7 @@ fn naive(scenario: &Scenario, lock: &LockSpec, faults: &[FaultKind]) -> Vec<Opti
             let at = FaultTime { trigger: Trigger::Start, occurrence: 1, delay: Span(at) };
             let faults = vec![Fault { kind: kind.clone(), at }];
             let until = Some(Time(TICK.0 * RUN_TICKS));
-            let plan = Arc::new(Plan { faults, until, ..base.clone() });
+            let plan = Arc::new(Plan { faults, time_limit: until, ..base.clone() });
             let backend = Model::new(plan.clone());
             let Ok(mut world) = World::new(plan, backend, Recorder::default(), Choices::defaults());
             let end = world.run_to_end(100_000).expect("supported commands");

@@ -26,8 +26,8 @@ name = "B"
 starts = "@starts"
 work = "2ms"
 [expect.@lock]
-broken = []
-happens = ["A.acquired"]
+violated = []
+events = ["A.acquired"]
 "#;
 
 /// A scenario template with two clients and three Redis nodes.
@@ -52,8 +52,8 @@ name = "B"
 starts = "@starts"
 work = "2ms"
 [expect.redlock]
-broken = []
-happens = ["A.acquired"]
+violated = []
+events = ["A.acquired"]
 "#;
 
 const MAX_STATES: usize = 60_000;

@@ -15,8 +15,8 @@ ttl = "10s"
 name = "A"
 steps = ["lock", "3s", "unlock"]
 [expect.token-lua]
-broken = []
-happens = ["A.acquired"]
+violated = []
+events = ["A.acquired"]
 "#;
 
 const LOAD: &str = "[load]\nacquisitions_per_second = 10\n";

@@ -36,8 +36,8 @@ name = "B"
 starts = "@starts"
 work = "400ms"
 [expect.@lock]
-broken = []
-happens = ["A.acquired"]
+violated = []
+events = ["A.acquired"]
 "#;
 
 /// The state limit per traversal in the test that covers the whole registry.

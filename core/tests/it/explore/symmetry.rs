@@ -26,8 +26,8 @@ name = "@other"
 work = "150ms"
 @fault
 [expect.@lock]
-broken = []
-happens = ["A.acquired"]
+violated = []
+events = ["A.acquired"]
 "#;
 
 const NODES: &str = "redis = \"independent\"\nnodes = 3";

@@ -35,8 +35,8 @@ name = "B"
 starts = "1010ms"
 work = "500ms"
 [expect]
-broken = []
-happens = ["A.acquired"]
+violated = []
+events = ["A.acquired"]
 "#;
 
 /// Returns the properties violated by delaying A's acquire reply, in steps of 20 ms up to twice the TTL.

@@ -28,7 +28,7 @@ fn scenario(definition: &str, extra: &str) -> String {
         |(name, start)| format!("[[client]]\nname = '{name}'\nstarts = '{start}s'\nsteps = ['lock', '3s', 'unlock']\n");
     let clients = [("A", 0), ("B", 1), ("C", 2)].map(client).concat();
     format!(
-        "title = 'layout'\n[lock]\nkind = 'ours'\nttl = '10s'\nretry = '1s'\nlisting = '''\n{definition}'''\n{clients}{extra}"
+        "title = 'layout'\n[lock]\nkind = 'ours'\nttl = '10s'\nretry = '1s'\ndefinition = '''\n{definition}'''\n{clients}{extra}"
     )
 }
 
@@ -48,7 +48,7 @@ fn each_permit_is_a_lease() {
     for name in ["semaphore", "returned-key"] {
         let text = scenario(definition(name), "");
         assert_sound(&text, "A 0-3000 Removed, B 1000-4000 Removed, C 3000-6000 Removed");
-        assert_eq!(check(&run(&text)).totals.peak_holders, 2);
+        assert_eq!(check(&run(&text)).metrics.peak_holders, 2);
         assert_eq!(search(&text, "none", &[Property::MutualExclusion]), ["holds"]);
     }
 }
@@ -57,7 +57,7 @@ fn each_permit_is_a_lease() {
 fn more_holders_than_permits_violate_mutual_exclusion() {
     let report = check(&run(&scenario(&definition("semaphore").replace(">= tonumber", "> tonumber"), "")));
     assert_eq!(
-        (report.violated().collect::<Vec<_>>(), report.totals.peak_holders),
+        (report.violated().collect::<Vec<_>>(), report.metrics.peak_holders),
         (vec![Property::MutualExclusion], 3)
     );
 }
@@ -92,7 +92,7 @@ fn shared_mode_requires_a_lock_that_has_one() {
 #[test]
 fn a_timestamp_that_nobody_reads_does_not_end_the_lease() {
     let lock = "acquire:\n  SET {key} {token}:{until_ms} NX -> OK: next, nil: retry\nrelease:\n  DEL {key}\n";
-    let history = run(&format!("until = '20s'\n{}", scenario(lock, CRASH)));
+    let history = run(&format!("time_limit = '20s'\n{}", scenario(lock, CRASH)));
     assert!(check(&history).verdict(Property::NoDeadlock).is_violated());
 }
 
@@ -151,7 +151,7 @@ fn a_recorded_run_is_enough_if_the_tokens_are_opaque() {
 fn a_counter_is_not_mistaken_for_the_lease_of_a_lock_that_excludes_nobody() {
     let lock = "acquire:\n  SETNX a:{key} {token} -> *: ignore\n  fence = INCR {key}\nrelease:\n  DEL a:{key}\n";
     let history = run(&scenario(lock, ""));
-    assert_eq!((&*grants(&history), check(&history).totals.false_success), ("A 0-3000 Removed", 2));
+    assert_eq!((&*grants(&history), check(&history).metrics.false_success), ("A 0-3000 Removed", 2));
 }
 
 #[test]

@@ -24,7 +24,7 @@ fn storage_does_not_change_a_run() {
         for fault in FAULTS {
             let expected = outcome(source(lock), fault);
             violated
-                .extend(expected.0.iter().filter(|(_, verdict)| *verdict == "broken").map(|(property, _)| *property));
+                .extend(expected.0.iter().filter(|(_, verdict)| *verdict == "violated").map(|(property, _)| *property));
             for storage in &STORAGES {
                 assert_eq!(outcome(&storage.rewrite(lock), fault), expected, "{lock}, {}, {fault}", storage.name);
             }
@@ -37,8 +37,8 @@ fn storage_does_not_change_a_run() {
 fn storage_does_not_change_a_search() {
     let properties = [Property::NoForeignRelease, Property::NoOverrun, Property::NoDeadlock];
     for (lock, faults, expected) in [
-        ("token-lua", "pause=1", ["holds", "broken", "holds"]),
-        ("get-then-del", "pause=1", ["broken", "broken", "holds"]),
+        ("token-lua", "pause=1", ["holds", "violated", "holds"]),
+        ("get-then-del", "pause=1", ["violated", "violated", "holds"]),
         ("watchdog", "crash=1", ["holds", "holds", "holds"]),
     ] {
         assert_eq!(search(&scenario(source(lock), ""), faults, &properties), expected, "{lock}");
@@ -62,7 +62,7 @@ fn a_prefix_does_not_change_the_grants_of_a_built_in_definition() {
         }
         for fault in others.into_iter().chain([FAULTS[2]]) {
             let text = scenario(&spec.source.replace("{key}", "app:{key}"), fault).replace("400ms", "1s");
-            let text = format!("until = '3s'\n{text}");
+            let text = format!("time_limit = '3s'\n{text}");
             let built_in = crate::support::run(&crate::support::scenario("built-in", &text), &spec.name).history;
             assert_eq!(grants(&run(&text)), grants(&built_in), "{}, {fault}", spec.name);
         }

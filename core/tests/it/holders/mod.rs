@@ -30,7 +30,7 @@ fn search(text: &str, faults: &str, properties: &[Property]) -> Vec<&'static str
     let mut search = Search::with_fault_model(&scenario, &lock, faults, properties).expect("compatible lock");
     while search.advance(10_000) == Progress::Running {}
     let names = search.answers().map(|(_, answer)| match answer {
-        Answer::Violated(_) => "broken",
+        Answer::Violated(_) => "violated",
         Answer::Holds => "holds",
         Answer::NotApplicable => "not-applicable",
         Answer::Unknown => "unknown",

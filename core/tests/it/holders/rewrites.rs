@@ -132,7 +132,7 @@ impl Storage {
 pub fn scenario(definition: &str, fault: &str) -> String {
     format!(
         "title = 'rewrite'
-[lock]\nkind = 'rewritten'\nttl = '400ms'\nretry = '200ms'\nlisting = '''\n{definition}'''
+[lock]\nkind = 'rewritten'\nttl = '400ms'\nretry = '200ms'\ndefinition = '''\n{definition}'''
 [[client]]\nname = 'A'\nwork = '250ms'
 [[client]]\nname = 'B'\nstarts = '150ms'\nwork = '250ms'
 {fault}"

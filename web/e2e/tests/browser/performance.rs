@@ -15,7 +15,7 @@ use serde_json::json;
 const LONG_RUN: &str = r#"
 title = "A busy lock"
 question = "How long does it take to draw?"
-lesson = "Draw only the visible range."
+takeaway = "Draw only the visible range."
 [servers]
 redis = "single"
 [lock]
@@ -34,7 +34,7 @@ work = "3ms"
 runs = 450
 every = "9ms"
 [expect.token-lua]
-happens = ["A.wrote", "B.wrote"]
+events = ["A.wrote", "B.wrote"]
 "#;
 
 /// Two clients, five nodes and one clock jump. The native search benchmark uses the same scenario.

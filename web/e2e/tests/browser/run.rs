@@ -295,7 +295,7 @@ fn the_run_view_fits_a_narrow_phone() -> anyhow::Result<()> {
     visit(Appearance { size: Size::Phone, language: Language::Chinese, ..Appearance::default() }, async |page| {
         page.browser().set_width(360).await?;
         page.open("?lang=zh").await?;
-        for scenario in ["expiry/gc-pause", "renewal/cut-off", "basics/contended"] {
+        for scenario in ["expiry/gc-pause", "renewal/partition", "basics/contended"] {
             page.click(".browse-button").await?;
             page.click(&format!("button[data-name='{scenario}']")).await?;
             page.ensure_no_overflow().await?;

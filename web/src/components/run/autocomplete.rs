@@ -96,7 +96,7 @@ pub fn SuggestionList(properties: &SuggestionListProperties) -> Html {
 mod tests {
     use super::*;
 
-    const TEXT: &str = "title = \"t\"\n[servers]\nredis = \"single\"\n[lock]\nkind = \"token-lua\"\nret\n[[client]]\nname = \"A\"\n[expect]\nbroken = []\n";
+    const TEXT: &str = "title = \"t\"\n[servers]\nredis = \"single\"\n[lock]\nkind = \"token-lua\"\nret\n[[client]]\nname = \"A\"\n[expect]\nviolated = []\n";
 
     #[test]
     fn accepting_a_suggestion_replaces_the_prefix() {

@@ -27,7 +27,7 @@ pub fn Explanation(properties: &ExplanationProperties) -> Html {
     let Ok(run) = loaded.run() else { return Html::default() };
     let messages = messages(*language);
     let key_point =
-        Some(loaded.scenario.lesson.in_language(*language)).filter(|text| *show_key_point && !text.is_empty());
+        Some(loaded.scenario.takeaway.in_language(*language)).filter(|text| *show_key_point && !text.is_empty());
     let sentence = |text: &Text, event: usize| {
         let onclick = dispatch.reform(move |_| {
             browser::dom::reveal(".timelines");

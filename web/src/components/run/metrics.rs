@@ -22,7 +22,7 @@ pub fn Metrics(properties: &MetricsProperties) -> Html {
         <section class="card metrics">
             <h3>{ messages(*language).metrics }</h3>
             <dl>
-                { for run.report.totals.notable_metrics().into_iter().map(|(info, value)| html! {
+                { for run.report.metrics.notable_metrics().into_iter().map(|(info, value)| html! {
                     <div data-metric={info.name}>
                         <dt><span class="mono">{ info.name }</span></dt>
                         <dd class="amount">{ value.localize(*language) }</dd>

@@ -83,7 +83,7 @@ impl Case {
     }
 
     fn plan(&self) -> anyhow::Result<Plan> {
-        let scenario = Scenario { faults: Vec::new(), until: None, ..self.scenario.clone() };
+        let scenario = Scenario { faults: Vec::new(), time_limit: None, ..self.scenario.clone() };
         Plan::new(&scenario, &self.lock).map_err(|error| anyhow!(error.reason.english().to_owned()))
     }
 }

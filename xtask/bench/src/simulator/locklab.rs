@@ -59,8 +59,8 @@ fn scenario(workload: &Workload) -> String {
     let Workload { clients, ttl_ms, work_ms, retry_ms, latency_ms, simulated_ms } = workload;
     format!(
         r#"
-title = "Clients contend for one lock"
-until = "{simulated_ms}ms"
+title      = "Clients contend for one lock"
+time_limit = "{simulated_ms}ms"
 
 [servers]
 redis = "single"
@@ -80,8 +80,8 @@ runs = 100000
 steps = ["lock", "{work_ms}ms", "unlock"]
 
 [expect.{LOCK}]
-broken = []
-happens = ["client-1.acquired"]
+violated = []
+events = ["client-1.acquired"]
 "#
     )
 }

@@ -82,16 +82,16 @@ impl Kind {
     fn scenario(self, topology: &Topology) -> &'static str {
         match (self, topology) {
             (Kind::Replica, _) => "sentinel/stale-read",
-            (Kind::Eviction, _) => "pitfalls/evicted",
+            (Kind::Eviction, _) => "pitfalls/key-evicted",
             (Kind::Failover, Topology::Standalone) => "failover/before-replication",
             (Kind::Failover, Topology::Sentinel(_)) => "sentinel/lock-lost",
             (Kind::Failover, Topology::Cluster(_)) => "cluster/shard-failover",
             (Kind::SplitBrain, _) => "sentinel/split-brain",
-            (Kind::Restart, _) => "redlock/restart-without-data",
+            (Kind::Restart, _) => "redlock/restart-without-persistence",
             (Kind::CrossSlot, _) => "cluster/cross-slot",
             (Kind::NoReplica, _) => "pitfalls/single-instance-down",
             (Kind::NoSpareReplica, _) => "sentinel/min-replicas",
-            (Kind::MemoryFull, _) => "pitfalls/memory-full",
+            (Kind::MemoryFull, _) => "pitfalls/out-of-memory",
             (Kind::Pause, _) => "expiry/gc-pause",
         }
     }
