@@ -41,7 +41,7 @@ spec:
               shard=$((JOB_COMPLETION_INDEX + 1));
               exec locklab explore expiry/gc-pause --lock fenced --faults pause=2,crash=1,clock-step=1
               --property no-stale-write --property no-lost-update
-              --budget 80000s --memory 3GB --threads 2
+              --timeout 80000s --memory 3GB --threads 2
               --shard "$shard/$SHARDS" --output "/shards/$shard.json"
           resources:
             requests: {cpu: "2", memory: 4Gi}

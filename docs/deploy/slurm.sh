@@ -23,7 +23,7 @@ mkdir -p "$folder"
 
 # Match the limits to the allocation above. compare uses all CPUs of the task by default.
 case $command in
-    explore) set -- "$@" --budget 80000s --memory 3GB --threads "${SLURM_CPUS_PER_TASK:-1}" ;;
+    explore) set -- "$@" --timeout 80000s --memory 3GB --threads "${SLURM_CPUS_PER_TASK:-1}" ;;
     risk) set -- "$@" --threads "${SLURM_CPUS_PER_TASK:-1}" ;;
     compare) ;;
     *) echo "slurm.sh: expected explore, risk or compare, got $command" >&2; exit 2 ;;

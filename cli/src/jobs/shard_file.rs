@@ -17,7 +17,7 @@ pub const FORMAT_VERSION: u32 = 4;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ShardFile<R, T> {
     /// The version of the file format.
-    pub format: u32,
+    pub version: u32,
     /// The command that wrote the file.
     pub kind: JobKind,
     /// The Locklab version. Results of different versions cannot be merged.
@@ -39,7 +39,7 @@ impl<R: Serialize, T: Serialize + ShardResult> ShardFile<R, T> {
     pub fn new(kind: JobKind, shard: Shard, request: R, result: T) -> Self {
         let locklab = env!("CARGO_PKG_VERSION").to_owned();
         let file = Self {
-            format: FORMAT_VERSION,
+            version: FORMAT_VERSION,
             kind,
             locklab,
             shard: shard.index,
@@ -64,8 +64,8 @@ impl<R: Serialize, T: Serialize + ShardResult> ShardFile<R, T> {
     }
 
     fn compute_checksum(&self) -> String {
-        let Self { format, kind, locklab, shard, shard_count, request, result, checksum: _ } = self;
-        let json = serde_json::to_vec(&(format, kind, locklab, shard, shard_count, request, result));
+        let Self { version, kind, locklab, shard, shard_count, request, result, checksum: _ } = self;
+        let json = serde_json::to_vec(&(version, kind, locklab, shard, shard_count, request, result));
         Sha256::digest(json.expect("shards serialize to JSON")).iter().map(|byte| format!("{byte:02x}")).collect()
     }
 }

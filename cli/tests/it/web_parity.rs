@@ -46,12 +46,12 @@ fn run_reports_match() {
     let run = loaded.run().expect("the lock is applicable");
     let expected = &cli::<Value>(&format!("run {SPEC}"))["runs"][0];
     assert_eq!(json!(run.digest), expected["digest"]);
-    assert_eq!(json!(run.replay_code), expected["replay"]);
-    assert_eq!(json!(run.report.run_verdict), expected["conclusion"]);
-    assert_eq!(json!(run.explanation.texts()), expected["cause"]);
+    assert_eq!(json!(run.replay_code), expected["replay_code"]);
+    assert_eq!(json!(run.report.run_verdict), expected["verdict"]);
+    assert_eq!(json!(run.explanation.texts()), expected["explanation"]);
     for (index, (property, verdict)) in run.report.verdicts.iter().enumerate() {
-        assert_eq!(property.name(), expected["verdicts"][index]["property"]);
-        assert_eq!(verdict.name(), expected["verdicts"][index]["verdict"]);
+        assert_eq!(property.name(), expected["properties"][index]["property"]);
+        assert_eq!(verdict.name(), expected["properties"][index]["verdict"]);
     }
 }
 
@@ -65,13 +65,13 @@ fn explore_reports_match() {
 #[test]
 fn envelope_reports_match() {
     let request = EnvelopeRequest {
-        against: Some(SecondAxis { rows: 2, ..SecondAxis::new(Axis::Ttl) }),
+        second_axis: Some(SecondAxis { rows: 2, ..SecondAxis::new(Axis::Ttl) }),
         faults: EnvelopeFaults::Scripted,
         properties: vec![Property::NoOverrun],
         ..EnvelopeRequest::new(spec(), Axis::Pause)
     };
     let expected =
-        cli(&format!("envelope {SPEC} --vary pause --against ttl --rows 2 --scripted-faults --property no-overrun"));
+        cli(&format!("envelope {SPEC} --vary pause --also-vary ttl --rows 2 --scripted-faults --property no-overrun"));
     assert_eq!(web(Job::Envelope(request)), Message::Envelope(expected));
 }
 
@@ -86,8 +86,8 @@ fn risk_reports_match() {
 #[test]
 fn compare_cells_match() {
     let keys = [FailureMode::CrashHolding, FailureMode::Pause].map(|against| ("watchdog".to_owned(), against));
-    let report: CompareReport = cli("compare --locks watchdog --against crash-holding,pause");
+    let report: CompareReport = cli("compare --lock watchdog --faults crash-holding,pause");
     let cells = report.cells().filter(|(row, _)| row.mechanism == "watchdog");
-    let expected = cells.map(|(row, cell)| ((row.mechanism.clone(), cell.against), cell.clone().into())).collect();
+    let expected = cells.map(|(row, cell)| ((row.mechanism.clone(), cell.fault), cell.clone().into())).collect();
     assert_eq!(web(Job::Compare(keys.into())), Message::Cells(expected));
 }

@@ -19,7 +19,7 @@ fn outcome(scenario: &str, options: &[&str]) -> Vec<Value> {
     let report: Value = serde_json::from_str(&output.stdout).unwrap_or_else(|_| panic!("{}", output.stderr));
     let run = &report["runs"][0];
     assert_eq!(run["not_applicable"], Value::Null);
-    let verdicts = run["verdicts"].as_array().unwrap().iter().map(|verdict| verdict["verdict"].clone());
+    let verdicts = run["properties"].as_array().unwrap().iter().map(|verdict| verdict["verdict"].clone());
     verdicts.chain(["overrun", "orphan_intervals", "renewals"].map(|metric| run["metrics"][metric].clone())).collect()
 }
 

@@ -14,7 +14,7 @@ pub struct CompareRequest {
     /// The locks. Empty selects all mechanisms.
     pub locks: Vec<LockSelector>,
     /// The failure modes. Empty selects all of them.
-    pub against: Vec<FailureMode>,
+    pub faults: Vec<FailureMode>,
     /// The TTL and the work time.
     #[serde(default)]
     pub timing: Timing,
@@ -36,7 +36,7 @@ impl CompareRequest {
     pub fn summary() -> CompareRequest {
         CompareRequest {
             locks: Self::SUMMARY_LOCKS.map(|(name, ..)| LockSelector::BuiltIn(name.to_owned())).to_vec(),
-            against: vec![
+            faults: vec![
                 FailureMode::CrashHolding,
                 FailureMode::CrashBetween,
                 FailureMode::LateRelease,
@@ -88,7 +88,7 @@ impl LockSelector {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CompareReport {
     /// The failure modes.
-    pub against: Vec<FailureMode>,
+    pub faults: Vec<FailureMode>,
     /// The results, one per mechanism.
     pub rows: Vec<CompareRow>,
     /// The reason that some cells were skipped, if any were.
@@ -116,7 +116,7 @@ pub struct CompareRow {
     pub title: Text,
     /// The overhead without faults, or `None` if the lock cannot run the workload.
     pub cost: Option<Overhead>,
-    /// The cells, in the order of [`CompareReport::against`].
+    /// The cells, in the order of [`CompareReport::faults`].
     pub cells: Vec<CompareCell>,
 }
 
@@ -124,7 +124,7 @@ pub struct CompareRow {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CompareCell {
     /// The failure mode.
-    pub against: FailureMode,
+    pub fault: FailureMode,
     /// The verdict, statistics and witness.
     #[serde(flatten)]
     pub result: CellResult,
@@ -163,8 +163,8 @@ impl CompareCell {
         self.result.verdict == CellVerdict::Unknown && self.result.undecided.is_none()
     }
 
-    fn skipped(against: FailureMode) -> CompareCell {
-        CompareCell { against, result: CellResult::default(), replay_code: None, explanation: Vec::new() }
+    fn skipped(fault: FailureMode) -> CompareCell {
+        CompareCell { fault, result: CellResult::default(), replay_code: None, explanation: Vec::new() }
     }
 }
 
@@ -207,8 +207,7 @@ impl CompareJob {
                 }
             }
         }
-        let failure_modes =
-            if request.against.is_empty() { FailureMode::ALL.to_vec() } else { request.against.clone() };
+        let failure_modes = if request.faults.is_empty() { FailureMode::ALL.to_vec() } else { request.faults.clone() };
         Ok(CompareJob {
             mechanisms,
             failure_modes,
@@ -243,7 +242,7 @@ impl CompareJob {
             rows.get_mut(index / width).ok_or_else(messages::inconsistent_shards)?.cells[index % width] = cell.clone();
         }
         let stopped = shards.iter().find_map(|shard| shard.stopped);
-        let report = CompareReport { against: self.failure_modes.clone(), rows, stopped };
+        let report = CompareReport { faults: self.failure_modes.clone(), rows, stopped };
         if stopped.is_none() && report.cells().any(|(_, cell)| cell.is_skipped()) {
             return Err(messages::inconsistent_shards());
         }

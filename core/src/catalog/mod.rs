@@ -76,7 +76,7 @@ impl Topic {
             Topic::Scenarios => return tr!("Scenarios", "场景"),
             Topic::Properties => return tr!("Properties", "性质"),
             Topic::Faults => (tr!("Faults", "故障"), "[[fault]] pause = \"A\""),
-            Topic::FailureModes => (tr!("Failure modes", "故障模式"), "locklab compare --against pause"),
+            Topic::FailureModes => (tr!("Failure modes", "故障模式"), "locklab compare --faults pause"),
             Topic::Milestones => (tr!("Milestones", "里程碑"), "[[fault]] at = \"A.acquired\""),
             Topic::Events => (tr!("Events", "事件"), "[expect] events = [\"A.write-rejected\"]"),
             Topic::Metrics => (tr!("Metrics", "指标"), "[expect] metrics = { overlap = \"2s\" }"),

@@ -85,7 +85,7 @@ impl FailureMode {
         FailureMode::Duplicate,
     ];
 
-    /// Returns the name used by `--against`.
+    /// Returns the name used by `--faults`.
     pub const fn name(self) -> &'static str {
         match self {
             FailureMode::CrashHolding => "crash-holding",

@@ -9,13 +9,11 @@ use crate::time::Span;
 
 /// The verdict of a cell, which is that of its worst run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(tag = "answer", rename_all = "kebab-case")]
+#[serde(tag = "verdict", rename_all = "kebab-case")]
 pub enum CellVerdict {
     /// In every run, the data was safe and the healthy client made progress.
-    #[serde(rename = "held")]
     Safe,
     /// A run corrupted the data: a stale write, a lost update, overselling or a duplicate effect.
-    #[serde(rename = "broken")]
     Corrupted,
     /// The data was always safe, but in some run the healthy client could not finish its work in time.
     Unavailable,
@@ -33,8 +31,8 @@ impl CellVerdict {
     /// Returns the identifier used in JSON and CSV.
     pub fn name(&self) -> &'static str {
         match self {
-            CellVerdict::Safe => "held",
-            CellVerdict::Corrupted => "broken",
+            CellVerdict::Safe => "safe",
+            CellVerdict::Corrupted => "corrupted",
             CellVerdict::Unavailable => "unavailable",
             CellVerdict::NotApplicable { .. } => "not-applicable",
             CellVerdict::Unknown => "unknown",
@@ -81,7 +79,6 @@ pub struct CellResult {
     /// The total number of runs.
     pub runs: u32,
     /// The number of runs that corrupted data.
-    #[serde(rename = "broken")]
     pub corrupted: u32,
     /// The number of runs in which the data was safe but the healthy client was blocked.
     pub unavailable: u32,

@@ -21,10 +21,10 @@ const STRIDE: u64 = 10;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Threshold {
     /// The longest safe duration below the boundary.
-    #[serde(rename = "held_micros")]
+    #[serde(rename = "safe_micros")]
     pub safe: Span,
     /// The shortest duration that corrupted data.
-    #[serde(rename = "broken_micros")]
+    #[serde(rename = "unsafe_micros")]
     pub corrupting: Span,
 }
 

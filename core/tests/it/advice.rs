@@ -1,11 +1,11 @@
 //! The recommendations of `advise` for typical situations.
 
-use locklab_core::compare::advice::{Advice, Check, Remedy, Server, Situation, Stakes, Task, advise};
+use locklab_core::compare::advice::{Advice, Check, Impact, Remedy, Server, Situation, Task, advise};
 use locklab_core::compare::{CellVerdict, FailureMode, Protection, Timing};
 use locklab_core::locks::ServerRequirement;
 
-fn advice(task: Task, stakes: Stakes, check: Check, servers: &[Server]) -> Advice {
-    advise(&Situation { task, stakes, check, timing: Timing::default(), servers: servers.to_vec() })
+fn advice(task: Task, impact: Impact, check: Check, servers: &[Server]) -> Advice {
+    advise(&Situation { task, impact, check, timing: Timing::default(), servers: servers.to_vec() })
 }
 
 fn names(advice: &Advice) -> Vec<String> {
@@ -19,7 +19,7 @@ fn is_redis(advice: &Advice) -> bool {
 
 #[test]
 fn efficiency_lock_gets_a_watchdog() {
-    let advice = advice(Task::Update, Stakes::Waste, Check::Nothing, &[Server::Redis]);
+    let advice = advice(Task::Update, Impact::WastedWork, Check::None, &[Server::Redis]);
     assert_eq!(advice.choice.name(), "watchdog");
     // The simpler lock is rejected because of a failing run.
     assert_eq!(advice.rejected[0].cell.mechanism.name(), "token-lua");
@@ -38,7 +38,8 @@ fn only_work_that_outlasts_the_ttl_needs_a_watchdog() {
     {
         let timing = Timing::new(ttl.parse().ok(), work.parse().ok()).expect("valid TTL");
         let servers = vec![Server::Redis];
-        let situation = Situation { task: Task::Update, stakes: Stakes::Waste, check: Check::Nothing, timing, servers };
+        let situation =
+            Situation { task: Task::Update, impact: Impact::WastedWork, check: Check::None, timing, servers };
         assert_eq!(advise(&situation).choice.name(), expected, "{work} of work, TTL {ttl}");
     }
 }
@@ -46,7 +47,7 @@ fn only_work_that_outlasts_the_ttl_needs_a_watchdog() {
 #[test]
 fn financial_update_gets_optimistic_locking() {
     let servers = [Server::Redis, Server::ZooKeeper, Server::Etcd, Server::Database];
-    let advice = advice(Task::Update, Stakes::Money, Check::Condition, &servers);
+    let advice = advice(Task::Update, Impact::FinancialLoss, Check::ConditionalWrite, &servers);
     assert_eq!(advice.choice.name(), "none+version");
     assert!(advice.needs_no_lock() && advice.is_sufficient());
     let redis = ["token-lua", "watchdog", "fenced"];
@@ -59,7 +60,7 @@ fn financial_update_gets_optimistic_locking() {
 
 #[test]
 fn redlock_is_combined_with_a_guard() {
-    let advice = advice(Task::Several, Stakes::Harm, Check::Condition, &[Server::Redlock]);
+    let advice = advice(Task::MultiResource, Impact::DataCorruption, Check::ConditionalWrite, &[Server::Redlock]);
     assert_eq!(advice.choice.name(), "redlock+version");
     assert!(advice.is_sufficient());
     assert_ne!(advice.choice.protection, Protection::Nothing);
@@ -67,8 +68,8 @@ fn redlock_is_combined_with_a_guard() {
 
 #[test]
 fn exactly_once_task_gets_a_unique_key() {
-    for stakes in [Stakes::Waste, Stakes::Harm, Stakes::Money] {
-        let advice = advice(Task::Once, stakes, Check::Condition, &[Server::Redis, Server::Database]);
+    for impact in [Impact::WastedWork, Impact::DataCorruption, Impact::FinancialLoss] {
+        let advice = advice(Task::Once, impact, Check::ConditionalWrite, &[Server::Redis, Server::Database]);
         assert_eq!(advice.choice.name(), "none+unique-key");
         assert!(
             advice.reasons.iter().any(|reason| reason.cell.failure_mode == FailureMode::Duplicate && reason.passes())
@@ -78,15 +79,16 @@ fn exactly_once_task_gets_a_unique_key() {
 
 #[test]
 fn counter_gets_an_atomic_update() {
-    let script = advice(Task::Counter, Stakes::Harm, Check::Nothing, &[Server::Redis]);
+    let script = advice(Task::Counter, Impact::DataCorruption, Check::None, &[Server::Redis]);
     assert_eq!(script.choice.name(), "none+script");
-    let update = advice(Task::Counter, Stakes::Harm, Check::Condition, &[Server::Database]);
+    let update = advice(Task::Counter, Impact::DataCorruption, Check::ConditionalWrite, &[Server::Database]);
     assert_eq!(update.choice.name(), "none+atomic");
     // Having Redis as well does not change the advice.
-    let both = advice(Task::Counter, Stakes::Harm, Check::Condition, &[Server::Redis, Server::Database]);
+    let both =
+        advice(Task::Counter, Impact::DataCorruption, Check::ConditionalWrite, &[Server::Redis, Server::Database]);
     assert_eq!(both.choice.name(), "none+atomic");
     // A Redis script is not sufficient for money, because a failover can lose a decrement.
-    let money = advice(Task::Counter, Stakes::Money, Check::Nothing, &[Server::Redis]);
+    let money = advice(Task::Counter, Impact::FinancialLoss, Check::None, &[Server::Redis]);
     assert!(
         !money.is_sufficient()
             && money.remaining_risks.iter().any(|reason| reason.cell.failure_mode == FailureMode::Failover)
@@ -95,23 +97,24 @@ fn counter_gets_an_atomic_update() {
 
 #[test]
 fn multi_resource_update_gets_a_lock() {
-    let advice = advice(Task::Several, Stakes::Waste, Check::Condition, &[Server::Redis, Server::Database]);
+    let advice =
+        advice(Task::MultiResource, Impact::WastedWork, Check::ConditionalWrite, &[Server::Redis, Server::Database]);
     assert!(!advice.needs_no_lock() && advice.is_sufficient());
     assert_eq!(advice.choice.name(), "watchdog");
 }
 
 #[test]
 fn scheduled_job_prefers_a_kubernetes_lease() {
-    let lock = advice(Task::Job, Stakes::Waste, Check::Nothing, &[Server::Redis]);
+    let lock = advice(Task::Job, Impact::WastedWork, Check::None, &[Server::Redis]);
     assert!(!lock.needs_no_lock());
-    let lease = advice(Task::Job, Stakes::Waste, Check::Nothing, &[Server::Redis, Server::Kubernetes]);
+    let lease = advice(Task::Job, Impact::WastedWork, Check::None, &[Server::Redis, Server::Kubernetes]);
     assert_eq!(lease.choice.lock.requires, ServerRequirement::Kubernetes);
 }
 
 #[test]
 fn strong_consistency_rules_out_redis() {
     let servers = [Server::Redis, Server::Redlock, Server::ZooKeeper, Server::Etcd];
-    let advice = advice(Task::Several, Stakes::Money, Check::Token, &servers);
+    let advice = advice(Task::MultiResource, Impact::FinancialLoss, Check::FencingToken, &servers);
     assert!(!is_redis(&advice) && advice.is_sufficient(), "{:?}", names(&advice));
     assert_eq!(advice.choice.protection, Protection::Fencing);
     let redis = advice.rejected.iter().filter(|reason| reason.cell.mechanism.lock.requires == ServerRequirement::Redis);
@@ -120,14 +123,14 @@ fn strong_consistency_rules_out_redis() {
 
 #[test]
 fn insufficient_advice_lists_remedies() {
-    let advice = advice(Task::Update, Stakes::Harm, Check::Nothing, &[Server::Redis]);
+    let advice = advice(Task::Update, Impact::DataCorruption, Check::None, &[Server::Redis]);
     assert!(!advice.is_sufficient());
     let pause = advice
         .remaining_risks
         .iter()
         .find(|reason| reason.cell.failure_mode == FailureMode::Pause)
         .expect("pauses remain a risk");
-    assert_eq!(pause.remedy(Check::Nothing), Remedy::AddValidationLayer);
-    assert_eq!(pause.remedy(Check::Token), Remedy::AddGuard);
-    assert!(advice.remaining_risks.iter().all(|reason| !reason.remedy(Check::Nothing).message().chinese().is_empty()));
+    assert_eq!(pause.remedy(Check::None), Remedy::AddValidationLayer);
+    assert_eq!(pause.remedy(Check::FencingToken), Remedy::AddGuard);
+    assert!(advice.remaining_risks.iter().all(|reason| !reason.remedy(Check::None).message().chinese().is_empty()));
 }

@@ -172,7 +172,7 @@ fn overhead_is_measured_without_faults() {
 fn a_stopped_job_keeps_its_results_and_round_trips_through_json() {
     let request = CompareRequest {
         locks: vec![LockSelector::BuiltIn("v4".into())],
-        against: vec![FailureMode::LongWork, FailureMode::MajorityDown, FailureMode::Pause],
+        faults: vec![FailureMode::LongWork, FailureMode::MajorityDown, FailureMode::Pause],
         timing: Timing::default(),
     };
     let mut job = CompareJob::new(&request).expect("valid request");
@@ -183,7 +183,7 @@ fn a_stopped_job_keeps_its_results_and_round_trips_through_json() {
     });
     let report = job.report().expect("a partial report");
     let verdicts: Vec<_> = report.cells().map(|(_, cell)| cell.result.verdict.name()).collect();
-    assert_eq!(verdicts, ["broken", "not-applicable", "unknown"]);
+    assert_eq!(verdicts, ["corrupted", "not-applicable", "unknown"]);
     let json = serde_json::to_string(&report).expect("serializable");
     assert_eq!(serde_json::from_str::<CompareReport>(&json).expect("valid JSON"), report);
 }

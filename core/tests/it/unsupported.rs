@@ -156,7 +156,7 @@ fn every_job_ends_at_a_command_that_only_a_fault_reaches() {
     let model = "pause = { per_minute = 6, percentiles.max = '20s' }\nload.acquisitions_per_second = 1";
     assert_fails(RiskJob::new(&RiskRequest { runs: 200, ..RiskRequest::new(spec, model.into()) }).unwrap());
     let locks = vec![LockSelector::Custom { name: "mine".into(), definition: lock.source.to_string() }];
-    let request = CompareRequest { locks, against: vec![FailureMode::Pause], ..CompareRequest::default() };
+    let request = CompareRequest { locks, faults: vec![FailureMode::Pause], ..CompareRequest::default() };
     assert_fails(CompareJob::new(&request).unwrap());
 }
 

@@ -27,7 +27,7 @@ pub struct AnalysisState {
     /// The parameter that the envelope varies.
     pub axis: Axis,
     /// The second parameter of a two-dimensional envelope.
-    pub against: Option<Axis>,
+    pub second_axis: Option<Axis>,
     /// The TOML source of the risk model.
     pub model: String,
     /// The progress or result of the envelope.
@@ -74,8 +74,8 @@ impl AnalysisState {
     fn update(&mut self, action: AnalysisAction) {
         use AnalysisKind::{Envelope, Risk};
         match action {
-            AnalysisAction::SetAxis(axis) => self.set_axes(axis, self.against),
-            AnalysisAction::SetSecondAxis(against) => self.set_axes(self.axis, against),
+            AnalysisAction::SetAxis(axis) => self.set_axes(axis, self.second_axis),
+            AnalysisAction::SetSecondAxis(second_axis) => self.set_axes(self.axis, second_axis),
             AnalysisAction::SetModel(model) => {
                 self.model = model;
                 self.risk = JobStatus::Idle;
@@ -95,9 +95,9 @@ impl AnalysisState {
         }
     }
 
-    fn set_axes(&mut self, axis: Axis, against: Option<Axis>) {
+    fn set_axes(&mut self, axis: Axis, second_axis: Option<Axis>) {
         self.axis = axis;
-        self.against = against.filter(|other| *other != axis);
+        self.second_axis = second_axis.filter(|other| *other != axis);
         self.envelope = JobStatus::Idle;
     }
 }
@@ -106,12 +106,12 @@ impl State {
     /// Returns the analyses of the current run. Settings carry over from the previous run, but results do not.
     pub fn analysis(&self) -> AnalysisState {
         let replay_code = self.loaded.replay_code();
-        let (axis, against, model) = match self.analysis.as_deref() {
+        let (axis, second_axis, model) = match self.analysis.as_deref() {
             Some(analysis) if analysis.replay_code == replay_code => return analysis.clone(),
-            Some(previous) => (previous.axis, previous.against, previous.model.clone()),
+            Some(previous) => (previous.axis, previous.second_axis, previous.model.clone()),
             None => (Axis::Pause, None, MODELS[0].1.to_owned()),
         };
-        AnalysisState { replay_code, axis, against, model, envelope: JobStatus::Idle, risk: JobStatus::Idle }
+        AnalysisState { replay_code, axis, second_axis, model, envelope: JobStatus::Idle, risk: JobStatus::Idle }
     }
 
     /// Returns the job that should be running for an analysis, if any. It uses the settings of the search form.
@@ -126,7 +126,7 @@ impl State {
                     budget = budget.with(class, budget.count(class).max(1));
                 }
                 Job::Envelope(EnvelopeRequest {
-                    against: analysis.against.map(SecondAxis::new),
+                    second_axis: analysis.second_axis.map(SecondAxis::new),
                     faults: EnvelopeFaults::Budget(budget),
                     properties,
                     ..EnvelopeRequest::new(spec, analysis.axis)

@@ -44,7 +44,7 @@ impl Calibration {
             let mut trial = Scenario::parse("calibration", &text).expect("the calibration scenarios are valid");
             trial.lock.keys.clone_from(&scenario.lock.keys);
             trial.servers.topology.clone_from(&scenario.servers.topology);
-            trial.until = Some(Time::START + Span::from_secs(LIMIT_SECONDS));
+            trial.time_limit = Some(Time::START + Span::from_secs(LIMIT_SECONDS));
             let (trial, log) = run(&trial)?;
             match unanswered_call(&trial).filter(|_| parts == [HOLDER]) {
                 Some(call) => Err(LiveError::Adapter { problem: AdapterProblem::NoAnswer(call, LIMIT_SECONDS), log }),

@@ -1,7 +1,7 @@
 //! Arguments of `locklab advise`.
 
 use clap::Args;
-use locklab_core::compare::advice::{Check, Server, Stakes, Task};
+use locklab_core::compare::advice::{Check, Impact, Server, Task};
 use locklab_core::time::Span;
 use locklab_core::tr;
 
@@ -10,13 +10,13 @@ use crate::input::options::{InvalidValue, PlainFormat};
 /// Options for a recommendation. The command prompts for missing ones.
 #[derive(Debug, Args)]
 pub struct AdviseArgs {
-    /// The operation: update (read-modify-write), once, counter, several (multiple resources) or job.
+    /// The operation: update (read-modify-write), once, counter, multi-resource (multiple resources) or job.
     #[arg(long, value_name = "TASK")]
     pub task: Option<Task>,
-    /// The cost of a duplicate execution: waste (wasted work), harm (corrupted data) or money.
-    #[arg(long, value_name = "COST")]
-    pub stakes: Option<Stakes>,
-    /// The check that the resource supports: nothing, condition (conditional write) or token (fencing).
+    /// The cost of a duplicate execution: wasted-work, data-corruption or financial-loss.
+    #[arg(long, value_name = "IMPACT")]
+    pub impact: Option<Impact>,
+    /// The check that the resource supports: none, conditional-write or fencing-token.
     #[arg(long, value_name = "CHECK")]
     pub check: Option<Check>,
     /// Maximum duration of the critical section, such as 200ms, or unknown.
@@ -36,7 +36,7 @@ pub struct AdviseArgs {
 impl AdviseArgs {
     /// Returns whether a required option is missing.
     pub fn is_incomplete(&self) -> bool {
-        self.task.is_none() || self.stakes.is_none() || self.check.is_none() || self.servers.is_empty()
+        self.task.is_none() || self.impact.is_none() || self.check.is_none() || self.servers.is_empty()
     }
 }
 

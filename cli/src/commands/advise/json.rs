@@ -9,10 +9,10 @@ pub fn render(situation: &Situation, advice: &Advice) -> String {
     let servers: Vec<&str> = situation.servers.iter().copied().map(Server::name).collect();
     let risks: Vec<Value> = advice.remaining_risks.iter().map(|risk| risk_json(risk, situation.check)).collect();
     let document = json!({
-        "format": 1,
+        "version": 1,
         "situation": {
             "task": situation.task.name(),
-            "stakes": situation.stakes.name(),
+            "impact": situation.impact.name(),
             "check": situation.check.name(),
             "work_micros": situation.timing.work().map(|work| work.0),
             "ttl_micros": situation.timing.ttl().0,
@@ -36,10 +36,10 @@ fn mechanism_json(mechanism: &Mechanism) -> Value {
 fn evidence_json(evidence: &Evidence) -> Value {
     json!({
         "mechanism": evidence.cell.mechanism.name(),
-        "against": evidence.cell.failure_mode.name(),
-        "answer": evidence.result.verdict.name(),
+        "fault": evidence.cell.failure_mode.name(),
+        "verdict": evidence.result.verdict.name(),
         "runs": evidence.result.runs,
-        "broken": evidence.result.corrupted,
+        "corrupted": evidence.result.corrupted,
         "unavailable": evidence.result.unavailable,
         "overlapped": evidence.result.overlapped,
         "passes": evidence.passes(),

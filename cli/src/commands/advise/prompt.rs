@@ -3,7 +3,7 @@
 use std::io::{self, BufRead, IsTerminal, Read, Write};
 
 use locklab_core::compare::Timing;
-use locklab_core::compare::advice::{Check, Server, Situation, Stakes, Task};
+use locklab_core::compare::advice::{Check, Impact, Server, Situation, Task};
 use locklab_core::i18n::{Language, Text};
 use locklab_core::time::Span;
 use locklab_core::tr;
@@ -21,9 +21,9 @@ pub fn situation(args: &AdviseArgs, language: Language) -> Result<Situation, Cli
         Some(task) => task,
         None => prompter.choose(Task::prompt(), "--task", Task::ALL, Task::name, Task::title)?,
     };
-    let stakes = match args.stakes {
-        Some(stakes) => stakes,
-        None => prompter.choose(Stakes::prompt(), "--stakes", Stakes::ALL, Stakes::name, Stakes::title)?,
+    let impact = match args.impact {
+        Some(impact) => impact,
+        None => prompter.choose(Impact::prompt(), "--impact", Impact::ALL, Impact::name, Impact::title)?,
     };
     let check = match args.check {
         Some(check) => check,
@@ -42,7 +42,7 @@ pub fn situation(args: &AdviseArgs, language: Language) -> Result<Situation, Cli
         [] => prompter.servers()?,
         servers => servers.to_vec(),
     };
-    Ok(Situation { task, stakes, check, timing, servers })
+    Ok(Situation { task, impact, check, timing, servers })
 }
 
 /// The limit on attempts per question, in case stdin is an endless stream of invalid input.

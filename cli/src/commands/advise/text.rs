@@ -1,6 +1,6 @@
 //! Renders a recommendation with its evidence, alternatives and remaining risks.
 
-use locklab_core::compare::advice::{Advice, Check, Evidence, Situation, Stakes};
+use locklab_core::compare::advice::{Advice, Check, Evidence, Impact, Situation};
 use locklab_core::compare::{CellVerdict, Protection, workload_note};
 use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
@@ -35,7 +35,7 @@ pub fn render(situation: &Situation, advice: &Advice, language: Language) -> Str
     if let Some(example) = advice.remaining_risks.first().or(advice.reasons.first()) {
         let (choice, fault, ttl) = (advice.choice, example.cell.failure_mode, situation.timing.ttl());
         let work = situation.timing.work().map_or(String::new(), |work| format!(" --work {work}"));
-        let command = format!("locklab compare --locks {choice} --against {fault} --ttl {ttl}{work}");
+        let command = format!("locklab compare --lock {choice} --faults {fault} --ttl {ttl}{work}");
         let hint = tr!("To see the runs: {command}", "查看相关运行：{command}", command);
         document.line(&format!("{HINT}{}{HINT:#}", hint.in_language(language)));
     }
@@ -60,20 +60,20 @@ fn headline(advice: &Advice) -> Text {
 }
 
 fn rationale(situation: &Situation) -> Text {
-    match situation.stakes {
-        Stakes::Waste => tr!(
+    match situation.impact {
+        Impact::WastedWork => tr!(
             "The goal is efficiency: an occasional duplicate only wastes work, so some faults are acceptable.",
             "目标是效率：偶尔重复执行只会浪费资源，因此不必容忍所有故障。"
         ),
-        Stakes::Harm | Stakes::Money if situation.check == Check::Nothing => tr!(
+        Impact::DataCorruption | Impact::FinancialLoss if situation.check == Check::None => tr!(
             "The goal is correctness, but the resource cannot validate requests, and a lock alone is not enough.",
             "目标是正确性，但资源无法校验请求，仅靠锁不足以保证数据安全。"
         ),
-        Stakes::Harm => tr!(
+        Impact::DataCorruption => tr!(
             "The goal is correctness: the resource must enforce its own invariants, with or without a lock.",
             "目标是正确性：无论是否加锁，资源都必须自行保证其不变量。"
         ),
-        Stakes::Money => tr!(
+        Impact::FinancialLoss => tr!(
             "The goal is strong consistency: the resource must enforce its own invariants, and a lock service \
              must not lose locks when a server fails.",
             "目标是强一致：资源必须自行保证其不变量，锁服务在服务器故障时也不能丢失锁。"

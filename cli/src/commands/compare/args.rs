@@ -21,14 +21,14 @@ pub struct CompareArgs {
     /// Lock names or .lock files to compare, such as token-lua,fenced+fencing.
     ///
     /// A suffix after + selects the resource guard: nothing, fencing, version, unique-key, atomic or script.
-    #[arg(long, value_name = "NAME,...", value_delimiter = ',')]
+    #[arg(long = "lock", value_name = "NAME,...", value_delimiter = ',')]
     pub locks: Vec<String>,
     /// Override a scenario value, such as ttl=5s or A.work=12s (repeatable).
     #[arg(long = "set", value_name = "KEY=VALUE", requires = "file")]
     pub overrides: Vec<String>,
     /// Failure modes to test, such as pause,failover (see `locklab list failure-modes`).
     #[arg(long, value_name = "NAME,...", value_delimiter = ',')]
-    pub against: Vec<String>,
+    pub faults: Vec<String>,
     /// The lock's TTL, from 100ms to 1h [default: 3s].
     #[arg(long, allow_hyphen_values = true, value_name = "TIME", conflicts_with = "file")]
     pub ttl: Option<Span>,

@@ -39,13 +39,13 @@ pub fn compare(args: &CompareArgs, language: Language) -> Result<Exit, CliError>
 
 fn request(args: &CompareArgs) -> Result<CompareRequest, CliError> {
     let timing = Timing::new(args.ttl, args.work).map_err(CliError::input)?;
-    if !args.all && args.locks.is_empty() && args.against.is_empty() {
+    if !args.all && args.locks.is_empty() && args.faults.is_empty() {
         return Ok(CompareRequest { timing, ..CompareRequest::summary() });
     }
     Ok(CompareRequest {
         timing,
         locks: args.locks.iter().map(|name| select_lock(name)).collect::<Result<_, _>>()?,
-        against: args.against.iter().map(|name| parse_failure_mode(name)).collect::<Result<_, _>>()?,
+        faults: args.faults.iter().map(|name| parse_failure_mode(name)).collect::<Result<_, _>>()?,
     })
 }
 

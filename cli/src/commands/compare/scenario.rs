@@ -23,8 +23,8 @@ const OVERHEAD_METRICS: [&str; 5] = ["messages_per_acquisition", "commands", "wa
 
 /// Runs the scenario once per lock and renders the results.
 pub fn compare(file: &Path, args: &CompareArgs, format: CompareFormat, language: Language) -> Result<String, CliError> {
-    if !args.against.is_empty() {
-        return Err(CliError::input(tr!("--against cannot be used with a scenario", "--against 不能与场景同时使用"))
+    if !args.faults.is_empty() {
+        return Err(CliError::input(tr!("--faults cannot be used with a scenario", "--faults 不能与场景同时使用"))
             .hint(tr!("a scenario defines its own faults", "场景已经定义了自己的故障")));
     }
     let [source] = <[ScenarioSource; 1]>::try_from(input::read_scenarios(&[file.to_owned()])?)
@@ -54,7 +54,7 @@ pub fn compare(file: &Path, args: &CompareArgs, format: CompareFormat, language:
             let locks: Vec<Value> = runs.iter().map(run_json).collect();
             format!(
                 "{:#}\n",
-                json!({ "format": 1, "scenario": first.scenario, "overrides": overrides, "locks": locks })
+                json!({ "version": 1, "scenario": first.scenario, "overrides": overrides, "locks": locks })
             )
         }
     })
@@ -121,13 +121,13 @@ fn run_json(run: &RunResult) -> Value {
         Some(RunVerdict::DataCorrupted | RunVerdict::DataSafe | RunVerdict::LockViolated) => "violated",
         Some(RunVerdict::Unknown) => "unknown",
         Some(RunVerdict::NotTested) => "not tested",
-        Some(RunVerdict::NoViolations) => "held",
+        Some(RunVerdict::NoViolations) => "holds",
         None => "not applicable",
     };
     json!({
         "lock": run.lock,
         "verdict": verdict,
-        "verdicts": verdicts,
+        "properties": verdicts,
         "metrics": metrics,
         "reason": skip_reason(run),
         "replay_code": run.replay_code().map(ToString::to_string),

@@ -30,7 +30,7 @@ pub struct EnvelopeArgs {
     pub step: Option<String>,
     /// A second parameter to vary, for a two-dimensional map.
     #[arg(long, value_name = "PARAMETER[=FROM..TO]")]
-    pub against: Option<String>,
+    pub also_vary: Option<String>,
     /// Number of values of the second parameter.
     #[arg(long, allow_hyphen_values = true, value_name = "N", default_value_t = 9)]
     #[arg(value_parser = integer_in::<u64>(2..=100))]
@@ -49,7 +49,7 @@ pub struct EnvelopeArgs {
     pub scripted_faults: bool,
     /// Total time limit.
     #[arg(long, allow_hyphen_values = true, value_name = "TIME", default_value = "120s")]
-    pub budget: Span,
+    pub timeout: Span,
     /// Memory limit, such as 500MB or 2GB.
     #[arg(long, allow_hyphen_values = true, value_name = "SIZE", default_value = "1GB", value_parser = parse_size)]
     pub memory: usize,

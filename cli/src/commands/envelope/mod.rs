@@ -18,7 +18,7 @@ use crate::output::{Output, analysis, format};
 /// Runs the sweep and writes its report.
 pub fn envelope(args: &EnvelopeArgs, language: Language) -> Result<Exit, CliError> {
     let format = format::resolve(args.format, args.output.as_deref())?;
-    let executor = Executor::new(None, Interrupt::install(), language).with_limits(args.budget, args.memory);
+    let executor = Executor::new(None, Interrupt::install(), language).with_limits(args.timeout, args.memory);
     let output = Output::create(args.output.as_deref())?;
     let spec = run_spec(&args.file, args.lock.as_ref(), &args.overrides)?;
     let mut job = EnvelopeJob::new(&request(args, spec)?)?;
@@ -35,7 +35,7 @@ fn request(args: &EnvelopeArgs, spec: RunSpec) -> Result<EnvelopeRequest, api::E
         from: parse(&args.from)?,
         to: parse(&args.to)?,
         step: parse(&args.step)?,
-        against: args.against.as_deref().map(|text| parse_second_axis(text, args.rows)).transpose()?,
+        second_axis: args.also_vary.as_deref().map(|text| parse_second_axis(text, args.rows)).transpose()?,
         faults: match fault_budget(args.faults.as_deref())? {
             Some(budget) => EnvelopeFaults::Budget(budget),
             None if args.scripted_faults => EnvelopeFaults::Scripted,

@@ -66,7 +66,7 @@ pub fn failure_mode(doc: &mut Document, mode: FailureMode) {
     let (id, label) = (mode.name(), mode.title());
     doc.heading(&tr!("{id} (failure mode: {label})", "{id}（故障模式：{label}）", id, label));
     doc.paragraph(&mode.description());
-    doc.code(&format!("locklab compare --against {id}"));
+    doc.code(&format!("locklab compare --faults {id}"));
 }
 
 pub fn built_in_scenario(doc: &mut Document, built_in: &library::BuiltIn) -> Result<(), CliError> {

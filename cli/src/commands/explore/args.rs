@@ -28,13 +28,13 @@ pub struct ExploreArgs {
     pub properties: Vec<String>,
     /// Sample N random runs instead of searching exhaustively, and shrink any counterexample.
     #[arg(long, allow_hyphen_values = true, value_name = "N", value_parser = integer_in::<u64>(1..=1_000_000_000))]
-    pub swarm: Option<u64>,
-    /// Random seed for --swarm.
-    #[arg(long, allow_hyphen_values = true, value_name = "N", default_value_t = 1, requires = "swarm")]
+    pub random_runs: Option<u64>,
+    /// Random seed for --random-runs.
+    #[arg(long, allow_hyphen_values = true, value_name = "N", default_value_t = 1, requires = "random_runs")]
     pub seed: u64,
     /// Time limit per lock.
     #[arg(long, allow_hyphen_values = true, value_name = "TIME", default_value = "60s")]
-    pub budget: Span,
+    pub timeout: Span,
     /// Memory limit, such as 500MB or 2GB.
     #[arg(long, allow_hyphen_values = true, value_name = "SIZE", default_value = "1GB", value_parser = parse_size)]
     pub memory: usize,
@@ -47,7 +47,7 @@ pub struct ExploreArgs {
     pub split_after: u64,
     /// Run only shard I of N; combine the results with `locklab merge`.
     #[arg(long, allow_hyphen_values = true, value_name = "I/N")]
-    #[arg(value_parser = parse_shard, conflicts_with = "swarm")]
+    #[arg(value_parser = parse_shard, conflicts_with = "random_runs")]
     pub shard: Option<Shard>,
     /// Output format [default: from the extension of -o, or text].
     #[arg(long, value_enum)]

@@ -27,10 +27,10 @@ use crate::output::{Output, format};
 /// Searches the scenario with each selected lock.
 pub fn explore(args: &ExploreArgs, language: Language) -> Result<Exit, CliError> {
     let format = format::resolve_sharded(args.format, args.output.as_deref(), args.shard)?;
-    let executor = Executor::new(args.threads, Interrupt::install(), language).with_limits(args.budget, args.memory);
+    let executor = Executor::new(args.threads, Interrupt::install(), language).with_limits(args.timeout, args.memory);
     let requests = requests(args, language)?;
     let output = Output::create(args.output.as_deref())?;
-    if let Some(runs) = args.swarm {
+    if let Some(runs) = args.random_runs {
         return swarm::run(&requests, runs, args.seed, &executor, format, output, language);
     }
     if let Some(shard) = args.shard {

@@ -1,4 +1,4 @@
-//! `locklab explore --swarm N`: checks random runs and shrinks the counterexamples.
+//! `locklab explore --random-runs N`: checks random runs and shrinks the counterexamples.
 
 use locklab_core::api::Job;
 use locklab_core::api::explore::{ExploreRequest, SearchVerdict};
@@ -47,7 +47,7 @@ pub fn run(
     }
     if format == PlainFormat::Json {
         let scenario = requests.first().map(|request| &request.spec.scenario.name);
-        output.write(&to_json(&json!({ "scenario": scenario, "seed": seed, "swarms": swarms })))?;
+        output.write(&to_json(&json!({ "scenario": scenario, "seed": seed, "searches": swarms })))?;
     }
     output.finish()?;
     Ok(Exit::Failure)

@@ -33,16 +33,16 @@ pub struct ShardHeader {
 /// The only field that every version of the format has.
 #[derive(Deserialize)]
 struct Version {
-    format: u32,
+    version: u32,
 }
 
 impl RawShard {
     pub fn read(path: &Path) -> Result<RawShard, CliError> {
         let bytes = input::read_bytes(path, MAX_FILE_BYTES)?;
         let path = path.display().to_string();
-        let Version { format } = parse(&bytes, &path)?;
-        if format != FORMAT_VERSION {
-            return Err(messages::unsupported_version(&path, format, FORMAT_VERSION));
+        let Version { version } = parse(&bytes, &path)?;
+        if version != FORMAT_VERSION {
+            return Err(messages::unsupported_version(&path, version, FORMAT_VERSION));
         }
         let header: ShardHeader = parse(&bytes, &path)?;
         if !(1..=header.shard_count).contains(&header.shard) {

@@ -50,7 +50,8 @@ fn render(report: &EnvelopeReport, language: Language) -> String {
         doc.heading(&tr!("Counterexamples at the lowest violating value", "发生违例的最小取值及其反例"));
     }
     for threshold in &report.thresholds {
-        let values = [report.axis.label(threshold.value)].into_iter().chain(threshold.against.map(AxisValue::label));
+        let values =
+            [report.axis.label(threshold.value)].into_iter().chain(threshold.second_axis.map(AxisValue::label));
         let (name, values) = (threshold.property.violation(), Text::join_clauses(values));
         doc.item("  ", &tr!("{name}: {values}", "{name}：{values}", name, values));
         reproduction(&mut doc, &threshold.counterexample);
@@ -71,14 +72,14 @@ fn render(report: &EnvelopeReport, language: Language) -> String {
 
 fn intervals(doc: &mut Document, report: &EnvelopeReport) {
     doc.heading(&tr!("Verdicts by {axis}", "各{axis}下的结论", axis = report.axis.title()));
-    for (against, result) in report.by_property() {
+    for (second_axis, result) in report.by_property() {
         let style =
             if result.intervals.iter().all(|interval| interval.outcome == Outcome::Holds) { SUCCESS } else { ERROR };
         let line = tr!(
             "{property}{row}: {verdicts}",
             "{property}{row}：{verdicts}",
             property = format!("{style}{}{style:#}", doc.localize(&result.property.label())),
-            row = against.map(|fixed| tr!(" ({label})", "（{label}）", label = fixed.label())).unwrap_or_default(),
+            row = second_axis.map(|fixed| tr!(" ({label})", "（{label}）", label = fixed.label())).unwrap_or_default(),
             verdicts = report.axis.describe_intervals(&result.intervals)
         );
         doc.item("  ", &line);

@@ -56,7 +56,7 @@ impl SearchReporter {
 
 fn render(report: &ExploreReport, source: &ScenarioSource, language: Language) -> Result<String, CliError> {
     let mut doc = Document::new(language);
-    let style = match report.conclusion {
+    let style = match report.run_verdict {
         RunVerdict::DataCorrupted | RunVerdict::LockViolated => ERROR,
         RunVerdict::DataSafe | RunVerdict::Unknown | RunVerdict::NotTested => WARNING,
         RunVerdict::NoViolations => SUCCESS,

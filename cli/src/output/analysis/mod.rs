@@ -19,11 +19,11 @@ use crate::error::{CliError, Exit};
 pub fn to_json(report: &impl Serialize) -> String {
     #[derive(Serialize)]
     struct Versioned<T> {
-        format: u32,
+        version: u32,
         #[serde(flatten)]
         report: T,
     }
-    serde_json::to_string_pretty(&Versioned { format: 1, report }).expect("reports are JSON objects") + "\n"
+    serde_json::to_string_pretty(&Versioned { version: 1, report }).expect("reports are JSON objects") + "\n"
 }
 
 /// Writes the last part of a report and returns the exit status.

@@ -38,7 +38,7 @@ fn table(view: &View) -> String {
         html += &format!("<th scope=\"col\">{}<br>{}</th>", escape(name), escape(detail));
     }
     html += "</tr></thead>\n<tbody>\n";
-    for (index, failure_mode) in view.report.against.iter().enumerate() {
+    for (index, failure_mode) in view.report.faults.iter().enumerate() {
         html += &format!("<tr><th scope=\"row\">{} <code>{failure_mode}</code></th>", localize(failure_mode.title()));
         for row in &view.report.rows {
             let cell = &row.cells[index];
@@ -58,7 +58,7 @@ fn section(row: &CompareRow, cell: &CompareCell, language: Language) -> String {
     let mut html = format!("<section id=\"{}\">\n", anchor(row, cell));
     html += &elements("h2", &[messages::cell_heading(row, cell)], language);
     html += &elements("p", &[cell.result.summary()], language);
-    for (tag, items) in [("ul", &cell.result.details(cell.against)), ("ol", &cell.explanation)] {
+    for (tag, items) in [("ul", &cell.result.details(cell.fault)), ("ol", &cell.explanation)] {
         if !items.is_empty() {
             html += &format!("<{tag}>\n{}</{tag}>\n", elements("li", items, language));
         }
@@ -75,5 +75,5 @@ fn elements(tag: &str, texts: &[Text], language: Language) -> String {
 }
 
 fn anchor(row: &CompareRow, cell: &CompareCell) -> String {
-    format!("{}-{}", row.mechanism.replace('+', "-"), cell.against)
+    format!("{}-{}", row.mechanism.replace('+', "-"), cell.fault)
 }

@@ -9,7 +9,7 @@ pub fn fault_heading() -> Text {
 }
 
 pub fn cell_heading(row: &CompareRow, cell: &CompareCell) -> Text {
-    tr!("{mechanism}: {fault}", "{mechanism}：{fault}", mechanism = row.title, fault = cell.against.title())
+    tr!("{mechanism}: {fault}", "{mechanism}：{fault}", mechanism = row.title, fault = cell.fault.title())
 }
 
 pub fn overhead_labels() -> [Text; 3] {

@@ -58,7 +58,7 @@ pub fn write(
         CompareFormat::Md => view.markdown(),
         CompareFormat::Json => {
             let mut json = serde_json::json!(report);
-            json["format"] = 1.into();
+            json["version"] = 1.into();
             format!("{json:#}\n")
         }
     })?;
@@ -91,7 +91,7 @@ impl View<'_> {
         label: impl Fn(FailureMode) -> String,
         decorate: impl Fn(&CellVerdict, String) -> String,
     ) {
-        for (index, failure_mode) in self.report.against.iter().enumerate() {
+        for (index, failure_mode) in self.report.faults.iter().enumerate() {
             let verdicts = self.report.rows.iter().map(|row| &row.cells[index].result.verdict);
             let cells = verdicts.map(|verdict| decorate(verdict, verdict.title().localize(self.language)));
             table.push(label(*failure_mode), cells);

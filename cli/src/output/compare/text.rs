@@ -39,8 +39,8 @@ pub(super) fn render(view: &View) -> Result<String, CliError> {
     } else {
         document.line("");
         document.paragraph(&tr!(
-            "Details of one cell:  locklab compare --locks v4 --against pause",
-            "查看单元格详情：locklab compare --locks v4 --against pause"
+            "Details of one cell:  locklab compare --lock v4 --faults pause",
+            "查看单元格详情：locklab compare --lock v4 --faults pause"
         ));
     }
     if view.is_summary {
@@ -51,7 +51,7 @@ pub(super) fn render(view: &View) -> Result<String, CliError> {
 }
 
 fn write_table(document: &mut Document, view: &View) {
-    let names = view.report.against.iter().map(|mode| mode.name().len());
+    let names = view.report.faults.iter().map(|mode| mode.name().len());
     let width = names.max().unwrap_or_default();
     let described = |mode: FailureMode| format!("{:width$}  {}", mode.name(), mode.title().in_language(view.language));
     let (wide, narrow) = (tables(view, described), tables(view, |mode| mode.to_string()));
@@ -61,7 +61,7 @@ fn write_table(document: &mut Document, view: &View) {
         document.line(&block.text());
     }
     if has_legend {
-        view.report.against.iter().for_each(|mode| document.line(&format!("{DIM}{}{DIM:#}", described(*mode))));
+        view.report.faults.iter().for_each(|mode| document.line(&format!("{DIM}{}{DIM:#}", described(*mode))));
         document.line("");
     }
     view.notes().iter().for_each(|note| document.paragraph(note));
@@ -73,7 +73,7 @@ fn tables(view: &View, label: impl Fn(FailureMode) -> String) -> Vec<Table> {
     let headings = view.headings();
     let bold = |text: &str| format!("{BOLD}{text}{BOLD:#}");
     table.push(bold(messages::fault_heading().in_language(view.language)), headings.iter().map(|(name, _)| bold(name)));
-    table.push("(--against)", headings.iter().map(|(_, detail)| *detail));
+    table.push("(--faults)", headings.iter().map(|(_, detail)| *detail));
     view.push_rows(&mut table, label, |verdict, label| styled(verdict, &label));
     table.split(terminal::width())
 }
@@ -81,7 +81,7 @@ fn tables(view: &View, label: impl Fn(FailureMode) -> String) -> Vec<Table> {
 fn write_cell(document: &mut Document, row: &CompareRow, cell: &CompareCell) {
     document.heading(&messages::cell_heading(row, cell));
     document.line(&format!("  {}", styled(&cell.result.verdict, document.localize(&cell.result.summary()))));
-    for line in cell.result.details(cell.against) {
+    for line in cell.result.details(cell.fault) {
         document.item("  ", &line);
     }
     if let Some(code) = &cell.replay_code {

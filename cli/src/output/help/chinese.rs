@@ -75,22 +75,24 @@ fn arg_help(command: &str, flag: &str) -> Option<&'static str> {
             "要对比的锁名或 .lock 文件，如 token-lua,fenced+fencing；\
              + 后为资源防护机制：nothing、fencing、version、unique-key、atomic 或 script"
         }
-        ("compare", "against") => "要测试的故障模式，如 pause,failover（见 locklab list failure-modes）",
+        ("compare", "faults") => "要测试的故障模式，如 pause,failover（见 locklab list failure-modes）",
 
         ("compare" | "advise", "ttl") => "锁的 TTL，100ms 到 1h（默认：3s）",
         ("compare", "work") => "临界区的最长耗时（默认：短于和长于 TTL 的都测试）",
-        ("advise", "task") => "操作类型：update（读后写）、once（仅一次）、counter、several（多个资源）或 job",
-        ("advise", "stakes") => "重复执行的后果：waste（浪费资源）、harm（数据损坏）或 money（资金损失）",
-        ("advise", "check") => "资源支持的校验：nothing、condition（条件写入）或 token（防护令牌）",
+        ("advise", "task") => "操作类型：update（读后写）、once（仅一次）、counter、multi-resource（多个资源）或 job",
+        ("advise", "impact") => {
+            "重复执行的后果：wasted-work（浪费资源）、data-corruption（数据损坏）或 financial-loss（资金损失）"
+        }
+        ("advise", "check") => "资源支持的校验：none、conditional-write（条件写入）或 fencing-token（防护令牌）",
         ("advise", "work") => "临界区的最长耗时，如 200ms；未知则写 unknown",
         ("advise", "servers") => {
             "可用的服务：redis、redlock（独立节点）、zookeeper、etcd、consul、kubernetes、database"
         }
 
         ("explore", "property") => "要检查的性质（可重复；默认：全部）",
-        ("explore", "swarm") => "不穷举，改为随机运行 N 次，并最小化找到的反例",
-        ("explore", "seed") => "--swarm 的随机种子",
-        ("explore", "budget") => "每把锁的搜索时限",
+        ("explore", "random_runs") => "不穷举，改为随机运行 N 次，并最小化找到的反例",
+        ("explore", "seed") => "--random-runs 的随机种子",
+        ("explore", "timeout") => "每把锁的搜索时限",
         ("explore", "split-after") => "配合 --shard：搜索到这么多状态后，将剩余工作拆分给各分片",
         ("explore", "shard") => "只运行 N 个分片中的第 I 个，结果用 locklab merge 合并",
         ("merge", POSITIONAL) => "同一任务的分片文件，顺序不限",
@@ -99,10 +101,10 @@ fn arg_help(command: &str, flag: &str) -> Option<&'static str> {
         ("envelope", "from") => "最小值，如 1ms 或 0ppm",
         ("envelope", "to") => "最大值",
         ("envelope", "step") => "初始网格的间距（默认：范围的 1/16）",
-        ("envelope", "against") => "第二个参数，用于生成二维图",
+        ("envelope", "also_vary") => "第二个参数，用于生成二维图",
         ("envelope", "rows") => "第二个参数的取值个数",
         ("envelope", "scripted-faults") => "保持场景中的故障时机，只搜索事件顺序",
-        ("envelope", "budget") => "总时限",
+        ("envelope", "timeout") => "总时限",
 
         ("risk", "model") => "描述故障率的 TOML 文件",
         ("risk", "runs") => "采样次数；TTL 曲线上的每个点另需 N/4 次",

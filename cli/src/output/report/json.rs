@@ -25,21 +25,21 @@ struct Document {
 pub struct Run {
     scenario: String,
     lock: String,
-    conclusion: Option<RunVerdict>,
-    verdicts: Vec<PropertyVerdict>,
+    verdict: Option<RunVerdict>,
+    properties: Vec<PropertyVerdict>,
     metrics: Map<String, Value>,
     passed: Option<bool>,
     expected: Option<bool>,
     differences: Vec<Text>,
     ineffective_faults: Vec<Value>,
     root_causes: Vec<RootCause>,
-    cause: Vec<Text>,
+    explanation: Vec<Text>,
     not_applicable: Option<Text>,
     #[serde(skip_serializing_if = "Option::is_none")]
     untracked: Option<Text>,
     environment: Option<String>,
     digest: Option<String>,
-    replay: Option<String>,
+    replay_code: Option<String>,
 }
 
 impl Run {
@@ -55,17 +55,17 @@ impl Run {
         match &result.outcome {
             Outcome::NotApplicable { reason, .. } => Run { not_applicable: Some(reason.clone()), ..base },
             Outcome::Checked(run) => Run {
-                conclusion: Some(run.report.run_verdict),
-                verdicts: verdicts(run),
+                verdict: Some(run.report.run_verdict),
+                properties: verdicts(run),
                 metrics: metrics(run),
                 untracked: run.report.untracked.clone(),
                 differences: run.expectation.differences().to_vec(),
                 ineffective_faults: run.report.ineffective_faults.iter().map(ineffective_fault).collect(),
                 root_causes: run.explanation.causes.clone(),
-                cause: run.explanation.texts(),
+                explanation: run.explanation.texts(),
                 environment: Some(run.history.header.environment.to_string()),
                 digest: Some(run.history.digest().to_string()),
-                replay: run.replay_code.as_ref().map(ToString::to_string),
+                replay_code: run.replay_code.as_ref().map(ToString::to_string),
                 ..base
             },
         }
@@ -139,7 +139,7 @@ fn metric_value(amount: &Amount) -> Value {
         Amount::Intervals(intervals) => {
             intervals.iter().map(|(from, until)| json!([from.0, end_time(*until)])).collect()
         }
-        Amount::Ratio(ratio) => json!({ "of": ratio.numerator, "by": ratio.denominator }),
+        Amount::Ratio(ratio) => json!({ "numerator": ratio.numerator, "denominator": ratio.denominator }),
     }
 }
 

@@ -300,7 +300,7 @@ fn control_characters_in_input_are_escaped() {
         &["run", hostile],
         &["run", GC_PAUSE, "--lock", hostile],
         &["run", GC_PAUSE, "--set", hostile],
-        &["compare", "--locks", hostile],
+        &["compare", "--lock", hostile],
         &["replay", hostile],
         &["advise", "--task", hostile],
         &["list", hostile],
@@ -326,11 +326,11 @@ fn value_constraints_are_described_in_chinese() {
     for (args, rule) in [
         (&["explore", GC_PAUSE, "--shard", "-1/3"][..], "提示：分片格式为 I/N"),
         (&["risk", GC_PAUSE, "--model", "m.toml", "--shard", "4/3"], "N <= 1,000"),
-        (&["explore", GC_PAUSE, "--budget", "10"], "提示：时长必须以单位结尾"),
-        (&["explore", GC_PAUSE, "--budget", "-1s"], "提示：时长必须以数字开头"),
+        (&["explore", GC_PAUSE, "--timeout", "10"], "提示：时长必须以单位结尾"),
+        (&["explore", GC_PAUSE, "--timeout", "-1s"], "提示：时长必须以数字开头"),
         (&["explore", GC_PAUSE, "--memory", "1"], "提示：应为整数加单位"),
         (&["run", GC_PAUSE, "--runs", "0"], "提示：应为 1 到 1000000 之间的整数"),
-        (&["explore", GC_PAUSE, "--swarm", "0"], "提示：应为 1 到 1000000000 之间的整数"),
+        (&["explore", GC_PAUSE, "--random-runs", "0"], "提示：应为 1 到 1000000000 之间的整数"),
         (&["run", GC_PAUSE, "--seed", "-1"], "提示：应为 64 位无符号整数"),
         (&["run", GC_PAUSE, "--live=yes"], "--live 不接受值，但收到了 \"yes\""),
         (&["advise", "--work", "long"], "提示：应为时长"),
@@ -388,7 +388,7 @@ fn invalid_advise_option_lists_allowed_values() {
 fn unsupported_output_extension_is_rejected() {
     for (args, supported) in [
         (&["explore", GC_PAUSE, "-o", "x.svg"][..], "text, json"),
-        (&["compare", "--locks", "none", "--against", "pause", "-o", "x.svg"], "text, html, json, csv, md"),
+        (&["compare", "--lock", "none", "--faults", "pause", "-o", "x.svg"], "text, html, json, csv, md"),
         (&["run", GC_PAUSE, "--lock", "none", "-o", "x.csv"], "text, json, junit, mermaid, svg, html, history"),
     ] {
         let result = locklab(args);

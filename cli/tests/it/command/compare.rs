@@ -7,7 +7,7 @@ use super::{GC_PAUSE, locklab, locklab_with};
 
 /// Renders one unsafe and one safe cell.
 fn compare(format: &str) -> String {
-    let output = locklab(&["compare", "--locks", "fenced", "--against", "pause-after-check", "--format", format]);
+    let output = locklab(&["compare", "--lock", "fenced", "--faults", "pause-after-check", "--format", format]);
     assert_eq!((output.code, output.stderr.as_str()), (Some(0), ""), "{format}");
     output.stdout
 }
@@ -31,11 +31,11 @@ fn small_comparisons_include_details_and_replay_codes() {
 fn all_formats_agree() {
     let document: Value = serde_json::from_str(&compare("json")).expect("it is JSON");
     let rows = document["rows"].as_array().expect("rows");
-    let verdicts: Vec<&str> = rows.iter().filter_map(|row| row["cells"][0]["answer"].as_str()).collect();
-    assert_eq!(verdicts, ["broken", "held"]);
+    let verdicts: Vec<&str> = rows.iter().filter_map(|row| row["cells"][0]["verdict"].as_str()).collect();
+    assert_eq!(verdicts, ["corrupted", "safe"]);
     let threshold = |row: usize| &rows[row]["cells"][0]["threshold"];
     let micros = |name: &str| threshold(0)[name].as_u64().expect("a duration");
-    assert!(0 < micros("held_micros") && micros("held_micros") < micros("broken_micros"), "{}", threshold(0));
+    assert!(0 < micros("safe_micros") && micros("safe_micros") < micros("unsafe_micros"), "{}", threshold(0));
     assert!(threshold(1).is_null(), "a safe cell has no threshold");
 
     let csv = compare("csv");
@@ -68,7 +68,7 @@ fn the_default_table_summarizes_the_classic_locks() {
 
 #[test]
 fn details_show_the_threshold_of_each_unsafe_cell() {
-    let args = ["compare", "--locks", "token-lua,set-nx-ex,fenced+fencing", "--against", "pause,long-work"];
+    let args = ["compare", "--lock", "token-lua,set-nx-ex,fenced+fencing", "--faults", "pause,long-work"];
     let text = locklab(&args).stdout;
     let counts = ["pauses of up to 1.6 s", "work of up to 3 s", "Threshold:"].map(|part| text.matches(part).count());
     assert_eq!(counts, [2, 2, 4], "{text}");
@@ -78,22 +78,22 @@ fn details_show_the_threshold_of_each_unsafe_cell() {
 
 #[test]
 fn locks_are_compared_on_a_scenario_with_its_own_faults() {
-    let output = locklab(&["compare", GC_PAUSE, "--locks", "token-lua,fenced", "--format", "csv"]);
+    let output = locklab(&["compare", GC_PAUSE, "--lock", "token-lua,fenced", "--format", "csv"]);
     assert_eq!(output.code, Some(0), "{}", output.stderr);
     let expected = "expiry/gc-pause,token-lua,fenced\nverdict,Data corrupted,\"Lock property violated, data safe\"\n";
     assert!(output.stdout.starts_with(expected), "{}", output.stdout);
     assert!(output.stdout.contains("\nstale_writes,1,0\n"), "{}", output.stdout);
-    assert_eq!(locklab(&["compare", GC_PAUSE, "--against", "pause"]).code, Some(2));
+    assert_eq!(locklab(&["compare", GC_PAUSE, "--faults", "pause"]).code, Some(2));
 }
 
 #[test]
 fn unknown_names_get_suggestions() {
     for (option, wrong, suggestion) in [
-        ("--locks", "tokn-lua", "token-lua"),
-        ("--locks", "fenced+fensing", "fencing"),
-        ("--against", "pasue", "pause"),
-        ("--locks", "", "locklab list locks"),
-        ("--locks", "something else entirely", "locklab list locks"),
+        ("--lock", "tokn-lua", "token-lua"),
+        ("--lock", "fenced+fensing", "fencing"),
+        ("--faults", "pasue", "pause"),
+        ("--lock", "", "locklab list locks"),
+        ("--lock", "something else entirely", "locklab list locks"),
     ] {
         let output = locklab(&["compare", option, wrong]);
         assert_eq!((output.code, output.stdout.as_str()), (Some(2), ""), "{wrong}");
@@ -104,8 +104,18 @@ fn unknown_names_get_suggestions() {
 
 #[test]
 fn flags_and_prompts_give_the_same_advice() {
-    let flags =
-        ["--task", "once", "--stakes", "harm", "--check", "condition", "--work", "3s", "--servers", "redis,database"];
+    let flags = [
+        "--task",
+        "once",
+        "--impact",
+        "data-corruption",
+        "--check",
+        "conditional-write",
+        "--work",
+        "3s",
+        "--servers",
+        "redis,database",
+    ];
     let by_flags = locklab(&[&["advise", "--format", "json"][..], &flags].concat());
     assert_eq!((by_flags.code, by_flags.stderr.as_str()), (Some(0), ""));
     let document: Value = serde_json::from_str(&by_flags.stdout).expect("it is JSON");
@@ -120,7 +130,7 @@ fn flags_and_prompts_give_the_same_advice() {
 
 #[test]
 fn end_of_input_names_the_missing_option() {
-    let output = locklab_with(&["advise", "--stakes", "harm", "--lang", "en"], &[], b"update\n");
+    let output = locklab_with(&["advise", "--impact", "data-corruption", "--lang", "en"], &[], b"update\n");
     assert_eq!((output.code, output.stdout.as_str()), (Some(2), ""));
     let error_start = output.stderr.find("error: ").expect("an error");
     expect![[r#"
@@ -143,9 +153,8 @@ fn prompts_give_up_on_endless_invalid_input() {
 #[test]
 fn overrides_apply_to_a_scenario_comparison() {
     let compare = |extra_args: &[&str]| {
-        let output = locklab(
-            &[&["compare", "expiry/gc-pause", "--locks", "token-lua", "--lang", "en"][..], extra_args].concat(),
-        );
+        let output =
+            locklab(&[&["compare", "expiry/gc-pause", "--lock", "token-lua", "--lang", "en"][..], extra_args].concat());
         assert_eq!((output.code, output.stderr.as_str()), (Some(0), ""));
         output.stdout
     };
@@ -159,7 +168,7 @@ fn overrides_apply_to_a_scenario_comparison() {
 
 #[test]
 fn the_users_ttl_and_work_time_decide_a_cell() {
-    let cell = |ttl| locklab(&["compare", "--locks", "v5", "--against", "cut-off", "--work", "20s", "--ttl", ttl]);
+    let cell = |ttl| locklab(&["compare", "--lock", "v5", "--faults", "cut-off", "--work", "20s", "--ttl", ttl]);
     assert!(cell("1m").stdout.contains("ok in all"));
     assert!(cell("15s").stdout.contains("data corrupted in"));
     let invalid = cell("0s");

@@ -30,7 +30,7 @@ fn replay_does_not_need_the_lock_file() {
 
 #[test]
 fn compare_mixes_custom_and_built_in_locks() {
-    let result = locklab(&["compare", GC_PAUSE, "--locks", &format!("{CUSTOM_LOCK},fenced")]);
+    let result = locklab(&["compare", GC_PAUSE, "--lock", &format!("{CUSTOM_LOCK},fenced")]);
     assert_eq!((result.code, result.stderr.as_str()), (Some(0), ""), "{}", result.stdout);
     let columns: Vec<&str> = result.stdout.lines().nth(2).unwrap_or_default().split_whitespace().collect();
     assert_eq!(columns, ["our-lock", "fenced"]);
@@ -61,7 +61,7 @@ fn explain_shows_code_timeline_and_next_steps() {
 
 #[test]
 fn comparison_cell_has_a_replay_code() {
-    let result = locklab(&["compare", "--locks", CUSTOM_LOCK, "--against", "pause"]);
+    let result = locklab(&["compare", "--lock", CUSTOM_LOCK, "--faults", "pause"]);
     assert_eq!((result.code, result.stderr.as_str()), (Some(0), ""));
     assert!(result.stdout.starts_with("our-lock: client pauses (GC)\n  data corrupted in "), "{}", result.stdout);
     let replayed = locklab(&["replay", &replay_code(&result)]);
@@ -93,7 +93,7 @@ fn only_run_and_compare_accept_multiple_lock_files() {
     let path = dir.path().join("theirs.lock");
     fs::copy(workspace().join(CUSTOM_LOCK), &path).unwrap();
     let path = path.to_str().unwrap();
-    let result = locklab(&["compare", GC_PAUSE, "--locks", &format!("{CUSTOM_LOCK},fenced,{path}")]);
+    let result = locklab(&["compare", GC_PAUSE, "--lock", &format!("{CUSTOM_LOCK},fenced,{path}")]);
     assert_eq!((result.code, result.stderr.as_str()), (Some(0), ""), "{}", result.stdout);
     let columns: Vec<&str> = result.stdout.lines().nth(2).unwrap_or_default().split_whitespace().collect();
     assert_eq!(columns, ["our-lock", "fenced", "theirs"]);
@@ -176,7 +176,7 @@ fn every_command_rejects_a_nonterminating_script() {
     for args in [
         &["run", GC_PAUSE, "--lock", path][..],
         &["explore", GC_PAUSE, "--lock", path],
-        &["compare", "--locks", path],
+        &["compare", "--lock", path],
         &["explain", path],
     ] {
         let result = locklab(args);

@@ -36,14 +36,14 @@ fn reports_the_threshold_to_the_millisecond_with_a_replay_code() {
 
 #[test]
 fn second_parameter_gives_one_row_per_value() {
-    let output = envelope(&["--against", "ttl=10s..10200ms", "--rows", "3", "--format", "json"]);
+    let output = envelope(&["--also-vary", "ttl=10s..10200ms", "--rows", "3", "--format", "json"]);
     let document: serde_json::Value = serde_json::from_str(&output.stdout).expect("valid JSON");
     let rows = document["rows"].as_array().expect("rows");
     let thresholds: Vec<(u64, u64)> = rows
         .iter()
         .map(|row| {
             let interval = &row["properties"][0]["intervals"][0];
-            (row["against"]["value"].as_u64().unwrap_or(0), interval["to"].as_u64().unwrap_or(0))
+            (row["second_axis"]["value"].as_u64().unwrap_or(0), interval["to"].as_u64().unwrap_or(0))
         })
         .collect();
     // A longer TTL raises the threshold by the same amount, up to the end of the range.
@@ -69,7 +69,7 @@ fn rejects_invalid_parameters_with_a_hint() {
         (&["--vary", "pause", "--from", "3s", "--to", "1s"], "the range is empty"),
         (&["--vary", "pause", "--step", "0s"], "this step gives more than 10,000 points"),
         (&["--vary", "clock-step", "--scripted-faults"], "--scripted-faults"),
-        (&["--vary", "pause", "--against", "pause"], "the same"),
+        (&["--vary", "pause", "--also-vary", "pause"], "the same"),
         (&["--vary", "puase"], "did you mean \"pause\"?"),
         (&["--vary", "pause", "--faults", "none"], "add pause=1 to the faults"),
         (&["--vary", "ttl", "--from", "0s"], "allowed: 1ms to 2400h"),
@@ -83,7 +83,7 @@ fn rejects_invalid_parameters_with_a_hint() {
 
 #[test]
 fn time_limit_gives_unknown_intervals() {
-    let output = envelope(&["--budget", "1us"]);
+    let output = envelope(&["--timeout", "1us"]);
     assert_eq!(output.code, Some(1));
     assert!(output.stdout.contains("no-overrun: unknown from 7.9s to 8.1s"), "{}", output.stdout);
     assert!(output.stdout.contains("\nChecked 0 points"), "{}", output.stdout);

@@ -24,7 +24,7 @@ fn chinese_report_matches_the_snapshot() {
 /// Returns the (property, verdict) pairs of the first run in a JSON report.
 fn verdicts(report: &Value) -> Vec<(String, String)> {
     let string = |value: &Value| value.as_str().unwrap().to_owned();
-    let verdicts = report["runs"][0]["verdicts"].as_array().unwrap();
+    let verdicts = report["runs"][0]["properties"].as_array().unwrap();
     verdicts.iter().map(|verdict| (string(&verdict["property"]), string(&verdict["verdict"]))).collect()
 }
 
@@ -44,7 +44,7 @@ fn json_lists_the_violations_caused_by_a_pause() {
     assert_eq!((report["version"].as_u64(), run["expected"].as_bool()), (Some(1), Some(true)));
     assert_eq!((run["scenario"].as_str(), run["lock"].as_str()), (Some("expiry/gc-pause"), Some("token-lua")));
     assert_eq!(run["metrics"]["overlap"].as_u64(), Some(2_000_000));
-    assert_eq!(run["verdicts"][0]["evidence"][0]["from"].as_u64(), Some(10_100_000));
+    assert_eq!(run["properties"][0]["evidence"][0]["from"].as_u64(), Some(10_100_000));
 }
 
 #[test]

@@ -40,7 +40,7 @@ impl TestJob {
     }
 
     fn compare() -> TestJob {
-        TestJob::new(&["compare", "--locks", "token-lua,fenced+fencing", "--against", "pause,crash-holding"], 0)
+        TestJob::new(&["compare", "--lock", "token-lua,fenced+fencing", "--faults", "pause,crash-holding"], 0)
     }
 
     /// A run with enough clients and faults to make shrinking slow.
@@ -216,7 +216,7 @@ fn rejects_mismatched_or_corrupt_files() {
     assert_rejected(&[two[0].clone(), two[1].clone(), corrupt], "is corrupt");
     let malformed = modified_copy("malformed.json", "\"cells\": [", "\"cells\": [null,");
     assert_rejected(&[two[0].clone(), malformed], "is not a valid shard file: missing or invalid field (line");
-    let old = modified_copy("old.json", "\"format\": 4", "\"format\": 1");
+    let old = modified_copy("old.json", "\"version\": 4", "\"version\": 1");
     assert_rejected(&[old], "format version 1");
 }
 
@@ -246,7 +246,8 @@ fn interrupted_commands_report_partial_results() {
     let mut risk_args: Vec<&str> = risk.arguments.iter().map(String::as_str).collect();
     let runs = risk_args.iter().position(|argument| *argument == "1003").expect("the --runs value");
     risk_args[runs] = "10000000000";
-    let swarm = ["explore", GC_PAUSE, "--lock", "fenced", "--property", "no-stale-write", "--swarm", "1000000000"];
+    let swarm =
+        ["explore", GC_PAUSE, "--lock", "fenced", "--property", "no-stale-write", "--random-runs", "1000000000"];
     let envelope = ["envelope", "redlock/uncontended", "--vary", "pause", "--faults", "pause=2,crash=1"];
     let shrink_job = TestJob::slow_shrink();
     let shrink = ["shrink", &*shrink_job.arguments[1]];

@@ -1,4 +1,4 @@
-//! Tests of `locklab shrink` and `locklab explore --swarm`.
+//! Tests of `locklab shrink` and `locklab explore --random-runs`.
 
 use super::{GC_PAUSE, locklab, locklab_with, replay_code};
 
@@ -88,8 +88,18 @@ fn rejects_a_run_without_violations() {
 
 #[test]
 fn swarm_is_deterministic_and_shrinks_its_counterexamples() {
-    let arguments =
-        ["explore", GC_PAUSE, "--lock", "token-lua", "--property", "no-overrun", "--swarm", "2000", "--seed", "3"];
+    let arguments = [
+        "explore",
+        GC_PAUSE,
+        "--lock",
+        "token-lua",
+        "--property",
+        "no-overrun",
+        "--random-runs",
+        "2000",
+        "--seed",
+        "3",
+    ];
     let output = locklab(&arguments);
     assert_eq!(output.code, Some(1), "{}", output.stderr);
     assert!(output.stdout.starts_with("Violations in"), "{}", output.stdout);
@@ -97,9 +107,9 @@ fn swarm_is_deterministic_and_shrinks_its_counterexamples() {
     assert_eq!(output.stdout, locklab(&arguments).stdout);
     let json = locklab(&[&arguments[..], &["--format", "json"]].concat());
     let document: serde_json::Value = serde_json::from_str(&json.stdout).expect("valid JSON");
-    assert_eq!(document["swarms"][0]["counterexamples"][0]["property"], "no-overrun");
+    assert_eq!(document["searches"][0]["counterexamples"][0]["property"], "no-overrun");
     let inconclusive =
-        locklab(&["explore", GC_PAUSE, "--lock", "fenced", "--property", "no-stale-write", "--swarm", "50"]);
+        locklab(&["explore", GC_PAUSE, "--lock", "fenced", "--property", "no-stale-write", "--random-runs", "50"]);
     assert!(
         inconclusive.code == Some(1) && inconclusive.stdout.starts_with("Unknown: no violations in 50 random runs"),
         "{}",

@@ -19,7 +19,7 @@ impl EnvelopeReport {
     /// Builds a chart with one strip per property and row.
     pub fn chart(&self, language: Language) -> StripChart {
         let localize = |text: Text| text.in_language(language).to_owned();
-        let strips = self.by_property().map(|(against, result)| {
+        let strips = self.by_property().map(|(second_axis, result)| {
             let segments = result.intervals.iter().map(|interval| StripSegment {
                 from: interval.from,
                 to: interval.to,
@@ -31,7 +31,7 @@ impl EnvelopeReport {
             });
             Strip::new(
                 localize(result.property.label()),
-                against.map(AxisValue::label).map(localize),
+                second_axis.map(AxisValue::label).map(localize),
                 segments.collect(),
             )
         });

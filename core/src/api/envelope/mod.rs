@@ -37,7 +37,7 @@ pub struct EnvelopeJob {
 /// The state of the sweep for one value of the second parameter.
 #[derive(Debug)]
 struct Row {
-    against: Option<AxisValue>,
+    second_axis: Option<AxisValue>,
     envelope: Envelope,
     /// The answer for each property at each searched value.
     answers: BTreeMap<u64, Vec<Answer>>,
@@ -70,14 +70,14 @@ impl EnvelopeJob {
         let (from, to, step) = sweep.grid(request)?;
         let resolution = sweep.resolution(sweep.axis);
         let mut rows = Vec::new();
-        for against in sweep.rows(request.against)? {
+        for second_axis in sweep.rows(request.second_axis)? {
             // Reject out-of-range values before spending time on any search.
-            sweep.search_at(against, from)?;
-            sweep.search_at(against, to)?;
-            let (loaded, search) = sweep.search(against.as_slice())?;
+            sweep.search_at(second_axis, from)?;
+            sweep.search_at(second_axis, to)?;
+            let (loaded, search) = sweep.search(second_axis.as_slice())?;
             let candidates = candidate_thresholds(search.plan(), scenario_durations(&loaded.scenario));
             let envelope = Envelope::new(from, to, step, resolution, &candidates);
-            rows.push(Row { against, envelope, answers: BTreeMap::new() });
+            rows.push(Row { second_axis, envelope, answers: BTreeMap::new() });
         }
         let bounds = sweep.bounds(from)?;
         Ok(EnvelopeJob { sweep, range: (from, to), bounds, rows, retries: Vec::new(), stopped: None, error: None })
@@ -131,7 +131,7 @@ impl Job for EnvelopeJob {
                 stopped,
             });
         }
-        let (_, mut search) = self.sweep.search_at(self.rows[task.row].against, task.value)?;
+        let (_, mut search) = self.sweep.search_at(self.rows[task.row].second_axis, task.value)?;
         let stopped = finish(&mut search, checkpoint);
         let summary = search.summary();
         if let Some(message) = summary.unsupported {

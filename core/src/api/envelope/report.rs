@@ -54,7 +54,7 @@ pub struct AxisValue {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EnvelopeRow {
     /// The value of the second parameter, if any.
-    pub against: Option<AxisValue>,
+    pub second_axis: Option<AxisValue>,
     /// The results, in the order of the request.
     pub properties: Vec<PropertyIntervals>,
 }
@@ -76,7 +76,7 @@ pub struct Threshold {
     /// The value of the varied parameter.
     pub value: u64,
     /// The value of the second parameter, if any.
-    pub against: Option<AxisValue>,
+    pub second_axis: Option<AxisValue>,
     /// The cheapest counterexample found at this point.
     pub counterexample: CounterexampleReport,
 }
@@ -87,10 +87,14 @@ impl EnvelopeReport {
         let scenario = &sweep.loaded.scenario;
         let rows = job.rows.iter().map(|row| {
             let result = |(index, &property)| PropertyIntervals { property, intervals: row.envelope.intervals(index) };
-            EnvelopeRow { against: row.against, properties: sweep.properties.iter().enumerate().map(result).collect() }
+            EnvelopeRow {
+                second_axis: row.second_axis,
+                properties: sweep.properties.iter().enumerate().map(result).collect(),
+            }
         });
         let matches_scenario = |fixed: AxisValue| fixed.axis.scenario_value(scenario) == Some(fixed.value);
-        let main_row = job.rows.iter().find(|row| row.against.is_some_and(matches_scenario)).unwrap_or(&job.rows[0]);
+        let main_row =
+            job.rows.iter().find(|row| row.second_axis.is_some_and(matches_scenario)).unwrap_or(&job.rows[0]);
         Ok(EnvelopeReport {
             scenario: scenario.name.to_string(),
             title: scenario.title.clone(),
@@ -110,7 +114,7 @@ impl EnvelopeReport {
     /// Returns the results of all rows, grouped by property.
     pub fn by_property(&self) -> impl Iterator<Item = (Option<AxisValue>, &PropertyIntervals)> {
         let count = self.rows.first().map_or(0, |row| row.properties.len());
-        (0..count).flat_map(|index| self.rows.iter().map(move |row| (row.against, &row.properties[index])))
+        (0..count).flat_map(|index| self.rows.iter().map(move |row| (row.second_axis, &row.properties[index])))
     }
 
     /// Returns whether every interval has a known verdict.
@@ -126,10 +130,10 @@ fn thresholds(sweep: &Sweep, row: &Row) -> Result<Vec<Threshold>, Error> {
     for (index, &property) in sweep.properties.iter().enumerate() {
         for (&value, answers) in &row.answers {
             let Answer::Violated(found) = &answers[index] else { continue };
-            let (loaded, search) = sweep.search_at(row.against, value)?;
+            let (loaded, search) = sweep.search_at(row.second_axis, value)?;
             let witness = StoredCounterexample::new(found, search.plan(), &loaded.scenario);
             let counterexample = witness.report(property, &loaded, &sweep.lock)?;
-            thresholds.push(Threshold { property, value, against: row.against, counterexample });
+            thresholds.push(Threshold { property, value, second_axis: row.second_axis, counterexample });
             break;
         }
     }

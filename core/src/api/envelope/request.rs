@@ -27,7 +27,7 @@ pub struct EnvelopeRequest {
     /// The spacing of the initial grid. Defaults to 1/16 of the range.
     pub step: Option<u64>,
     /// A second parameter. The sweep is repeated for each of its values.
-    pub against: Option<SecondAxis>,
+    pub second_axis: Option<SecondAxis>,
     /// The faults to inject at each point.
     pub faults: EnvelopeFaults,
     /// The properties to check, or [`Property::DEFAULT`] if empty.
@@ -60,7 +60,16 @@ impl EnvelopeRequest {
     /// Creates a request with the default options.
     pub fn new(spec: RunSpec, axis: Axis) -> EnvelopeRequest {
         let faults = EnvelopeFaults::Default;
-        EnvelopeRequest { spec, axis, from: None, to: None, step: None, against: None, faults, properties: Vec::new() }
+        EnvelopeRequest {
+            spec,
+            axis,
+            from: None,
+            to: None,
+            step: None,
+            second_axis: None,
+            faults,
+            properties: Vec::new(),
+        }
     }
 }
 

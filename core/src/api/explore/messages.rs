@@ -9,11 +9,11 @@ use crate::tr;
 impl ExploreReport {
     /// Returns the one-line conclusion, such as "Data corrupted: stale write, lost update".
     pub fn headline(&self) -> Text {
-        let title = self.conclusion.title();
+        let title = self.run_verdict.title();
         let detail = match (self.verdict, self.stopped) {
             (SearchVerdict::Holds, _) => return tr!("{title} within the search bounds", "搜索范围内{title}", title),
             (SearchVerdict::Violated, _) => {
-                let is_corrupted = self.conclusion == RunVerdict::DataCorrupted;
+                let is_corrupted = self.run_verdict == RunVerdict::DataCorrupted;
                 let causes =
                     self.counterexamples().filter(|(_, counterexample)| counterexample.corrupts_data == is_corrupted);
                 Text::join_clauses(causes.map(|(property, _)| property.violation()))

@@ -22,7 +22,7 @@ pub struct ExploreReport {
     /// The verdict over all requested properties.
     pub verdict: SearchVerdict,
     /// The verdict refined by the effect on the data. "Data safe" covers all runs within the bounds.
-    pub conclusion: RunVerdict,
+    pub run_verdict: RunVerdict,
     /// Whether a client acquired the lock in any run, or no client needs it.
     pub lock_acquired: bool,
     /// The number of states visited. They are distinct unless `states_include_repeats` is set.
@@ -51,7 +51,7 @@ pub struct PropertyResult {
     /// The checked property.
     pub property: Property,
     /// Its verdict.
-    pub answer: SearchVerdict,
+    pub verdict: SearchVerdict,
     /// The cheapest counterexample found, if the property is violated.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub counterexample: Option<CounterexampleReport>,
@@ -81,20 +81,20 @@ impl ExploreReport {
     ) -> Result<Self, Error> {
         let mut properties = Vec::new();
         for (property, answer) in summary.answers {
-            let (answer, witness) = match answer {
+            let (verdict, witness) = match answer {
                 Answer::Violated(witness) => (SearchVerdict::Violated, Some(witness)),
                 Answer::Holds => (SearchVerdict::Holds, None),
                 Answer::NotApplicable => (SearchVerdict::NotApplicable, None),
                 Answer::Unknown => (SearchVerdict::Unknown, None),
             };
             let counterexample = witness.map(|witness| witness.report(property, &job.loaded, &job.lock)).transpose()?;
-            properties.push(PropertyResult { property, answer, counterexample });
+            properties.push(PropertyResult { property, verdict, counterexample });
         }
         properties.sort_by_key(|result| {
             let rank = result.counterexample.as_ref().map(|example| (!example.corrupts_data, example.cost));
             (rank.is_none(), rank)
         });
-        let verdict = properties.iter().map(|result| result.answer).max().unwrap_or(SearchVerdict::NotApplicable);
+        let verdict = properties.iter().map(|result| result.verdict).max().unwrap_or(SearchVerdict::NotApplicable);
         let header = &job.search.plan().header;
         let needs_holders = properties.iter().any(|result| result.property.is_untracked(header));
         Ok(ExploreReport {
@@ -102,7 +102,7 @@ impl ExploreReport {
             title: job.loaded.scenario.title.clone(),
             lock: job.lock.name.to_string(),
             verdict,
-            conclusion: match verdict {
+            run_verdict: match verdict {
                 SearchVerdict::NotApplicable => RunVerdict::NotTested,
                 SearchVerdict::Holds => RunVerdict::NoViolations,
                 SearchVerdict::Unknown => RunVerdict::Unknown,
@@ -122,7 +122,7 @@ impl ExploreReport {
 
     /// Returns the properties that have the given verdict.
     pub fn properties_with(&self, verdict: SearchVerdict) -> Vec<Property> {
-        self.properties.iter().filter(|result| result.answer == verdict).map(|result| result.property).collect()
+        self.properties.iter().filter(|result| result.verdict == verdict).map(|result| result.property).collect()
     }
 
     /// Returns the counterexamples, most important first.
@@ -141,7 +141,7 @@ fn effect_on_data(results: &[PropertyResult], guard: Guard) -> RunVerdict {
     let data_verdict = |property| match results.iter().find(|result| result.property == property) {
         // A version check makes every accepted stale write harmless.
         _ if property == Property::NoStaleWrite && guard == Guard::Version => SearchVerdict::NotApplicable,
-        Some(result) => result.answer,
+        Some(result) => result.verdict,
         None => SearchVerdict::Unknown,
     };
     let is_safe = Property::DATA.into_iter().map(data_verdict).max() == Some(SearchVerdict::Holds);

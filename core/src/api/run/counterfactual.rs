@@ -70,7 +70,7 @@ struct Experiment {
     is_exhaustive: bool,
 }
 
-/// Fills in the conditions of each root cause of `run`, which executed `plan`.
+/// Fills in the trigger of each root cause of `run`, which executed `plan`.
 pub(super) fn add_conditions(run: &mut CheckedRun, loaded: &LoadedScenario, plan: &Plan, choices: &ChoiceSpec) {
     let Some(end) = run.history.events.last().filter(|_| run.report.run_verdict.is_violation()) else { return };
     let time_limit =
@@ -167,7 +167,7 @@ impl Experiment {
         });
         let others = self.other_faults(cause, !faults.is_empty()).filter(|_| !is_partial || !self.has_faults);
         let join = |left: Text, right: Text| tr!("{left} {right}", "{left}{right}", left, right);
-        cause.conditions = [needs, damage, others, caveat].into_iter().flatten().reduce(join);
+        cause.trigger = [needs, damage, others, caveat].into_iter().flatten().reduce(join);
         let options: Vec<&str> = settings.into_iter().filter(|setting| setting.starts_with("`lock.")).collect();
         if !options.is_empty() {
             cause.fix = join(tr!("Reconsider {options}.", "请重新考虑 {options}。", options), cause.fix.clone());

@@ -1,6 +1,6 @@
 //! Derives the candidate mechanisms and their requirements from a [`Situation`].
 
-use super::{Check, Server, Situation, Stakes, Task};
+use super::{Check, Impact, Server, Situation, Task};
 use crate::compare::{FailureMode, Mechanism, Protection};
 use crate::locks::{self, LockCategory, LockSpec, ServerRequirement};
 
@@ -18,7 +18,7 @@ pub(super) struct Requirement {
 pub(super) fn requirements(situation: &Situation) -> Vec<Requirement> {
     // A deadlock is unacceptable even if duplicate work is cheap.
     let mut failure_modes = vec![FailureMode::CrashHolding, FailureMode::CrashBetween, FailureMode::LongWork];
-    if situation.stakes >= Stakes::Harm {
+    if situation.impact >= Impact::DataCorruption {
         failure_modes.extend([
             FailureMode::Pause,
             FailureMode::PauseAfterCheck,
@@ -33,7 +33,7 @@ pub(super) fn requirements(situation: &Situation) -> Vec<Requirement> {
     // A pause defeats mutual exclusion with any lease, so only server failures are held to the strict standard.
     let server_failures =
         [FailureMode::Failover, FailureMode::RestartEmpty, FailureMode::ClockOne, FailureMode::ClockMajority];
-    let server_failures = server_failures.into_iter().filter(|_| situation.stakes == Stakes::Money);
+    let server_failures = server_failures.into_iter().filter(|_| situation.impact == Impact::FinancialLoss);
     requirements.chain(server_failures.map(|failure_mode| Requirement { failure_mode, is_strict: true })).collect()
 }
 
@@ -42,7 +42,7 @@ pub(super) fn candidates(situation: &Situation) -> Vec<Mechanism> {
     let mut candidates = lock_free(situation);
     let locks = available_locks(situation);
     // If correctness is at stake, prefer a lock that is backed by a guard.
-    if situation.stakes > Stakes::Waste {
+    if situation.impact > Impact::WastedWork {
         candidates.extend(locks.iter().filter_map(|lock| with_guard(lock, situation.check)));
     }
     candidates.extend(locks.into_iter().map(|lock| Mechanism { lock, protection: Protection::Nothing }));
@@ -53,7 +53,7 @@ pub(super) fn candidates(situation: &Situation) -> Vec<Mechanism> {
 }
 
 fn lock_free(situation: &Situation) -> Vec<Mechanism> {
-    let supports_conditions = situation.check >= Check::Condition;
+    let supports_conditions = situation.check >= Check::ConditionalWrite;
     let has = |server| situation.servers.contains(&server);
     let script = has(Server::Redis).then_some(Protection::Script);
     let condition = supports_conditions.then_some(Protection::Atomic);
@@ -63,8 +63,8 @@ fn lock_free(situation: &Situation) -> Vec<Mechanism> {
         Task::Counter => condition.into_iter().chain(version).chain(script).collect(),
         Task::Once => supports_conditions.then_some(Protection::UniqueKey).into_iter().collect(),
         // Fencing needs a lock to issue tokens, but a version check does not.
-        Task::Update if situation.stakes > Stakes::Waste => version.into_iter().collect(),
-        Task::Update | Task::Several | Task::Job => Vec::new(),
+        Task::Update if situation.impact > Impact::WastedWork => version.into_iter().collect(),
+        Task::Update | Task::MultiResource | Task::Job => Vec::new(),
     };
     protections.into_iter().filter_map(|protection| mechanism("none", protection)).collect()
 }
@@ -94,9 +94,9 @@ fn available_locks(situation: &Situation) -> Vec<&'static LockSpec> {
 /// Combines a lock with the strongest guard that both the lock and the resource support.
 fn with_guard(lock: &'static LockSpec, check: Check) -> Option<Mechanism> {
     let protection = match check {
-        Check::Nothing => return None,
-        Check::Token if lock.guarantees.fencing => Protection::Fencing,
-        Check::Token | Check::Condition => Protection::Version,
+        Check::None => return None,
+        Check::FencingToken if lock.guarantees.fencing => Protection::Fencing,
+        Check::FencingToken | Check::ConditionalWrite => Protection::Version,
     };
     Some(Mechanism { lock, protection })
 }

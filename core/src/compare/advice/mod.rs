@@ -10,7 +10,7 @@ mod question;
 mod remedy;
 
 use candidates::Requirement;
-pub use question::{Check, Server, Situation, Stakes, Task};
+pub use question::{Check, Impact, Server, Situation, Task};
 pub use remedy::Remedy;
 
 use super::{Cell, CellResult, CellVerdict, FailureMode, Inapplicable, Mechanism, Timing};

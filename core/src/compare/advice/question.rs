@@ -14,7 +14,7 @@ pub struct Situation {
     /// The kind of operation to protect.
     pub task: Task,
     /// The cost of a duplicate execution.
-    pub stakes: Stakes,
+    pub impact: Impact,
     /// The checks that the resource supports.
     pub check: Check,
     /// The TTL and the maximum duration of the work.
@@ -80,31 +80,31 @@ question! {
     /// An increment or decrement.
     Counter = "counter", tr!("a change to a counter, such as stock or a balance", "扣减库存、修改余额");
     /// An update of several resources.
-    Several = "several", tr!("an update of several resources together", "一次操作要改动多个资源");
+    MultiResource = "multi-resource", tr!("an update of several resources together", "一次操作要改动多个资源");
     /// A singleton scheduled job.
     Job = "job", tr!("a scheduled job that must run on only one machine", "定时任务只能在一台机器上运行");
 }
 
 question! {
     /// The cost of a duplicate execution: efficiency or correctness, in Kleppmann's terms.
-    Stakes, "cost of a double execution", tr!("What happens if the operation runs twice?", "万一执行了两次，代价是什么？");
+    Impact, "cost of a double execution", tr!("What happens if the operation runs twice?", "万一执行了两次，代价是什么？");
     /// Wasted work.
-    Waste = "waste", tr!("some wasted work: the lock is for efficiency", "浪费一点资源：加锁是为了效率");
+    WastedWork = "wasted-work", tr!("some wasted work: the lock is for efficiency", "浪费一点资源：加锁是为了效率");
     /// Corrupted data.
-    Harm = "harm", tr!("corrupted data: the lock is for correctness", "数据出错：加锁是为了正确性");
+    DataCorruption = "data-corruption", tr!("corrupted data: the lock is for correctness", "数据出错：加锁是为了正确性");
     /// Financial loss, which calls for strong consistency.
-    Money = "money", tr!("financial loss: it must never happen, even if servers fail", "资金损失：即使服务器故障也绝不允许发生");
+    FinancialLoss = "financial-loss", tr!("financial loss: it must never happen, even if servers fail", "资金损失：即使服务器故障也绝不允许发生");
 }
 
 question! {
     /// The checks that the resource can enforce.
     Check, "check at the resource", tr!("Which checks can the resource enforce?", "资源支持哪些校验？");
     /// No checks.
-    Nothing = "nothing", tr!("none, as with a third-party API or a plain file", "不支持校验，如第三方接口、普通文件");
+    None = "none", tr!("none, as with a third-party API or a plain file", "不支持校验，如第三方接口、普通文件");
     /// Conditional writes and unique keys.
-    Condition = "condition", tr!("conditional writes, versions and unique keys, as in a database", "条件写入、版本号和唯一键，如数据库");
+    ConditionalWrite = "conditional-write", tr!("conditional writes, versions and unique keys, as in a database", "条件写入、版本号和唯一键，如数据库");
     /// Fencing tokens as well.
-    Token = "token", tr!("all of those, and fencing tokens issued by the lock", "以上全部，以及锁发放的防护令牌");
+    FencingToken = "fencing-token", tr!("all of those, and fencing tokens issued by the lock", "以上全部，以及锁发放的防护令牌");
 }
 
 question! {

@@ -43,13 +43,13 @@ impl Evidence {
             };
         }
         match (self.cell.failure_mode, self.cell.mechanism.protection) {
-            (FailureMode::Duplicate, _) if check == Check::Nothing => Remedy::IdempotencyTable,
+            (FailureMode::Duplicate, _) if check == Check::None => Remedy::IdempotencyTable,
             (FailureMode::Duplicate, _) => Remedy::IdempotencyKey,
             (FailureMode::Failover | FailureMode::RestartEmpty, Protection::Script) => Remedy::DurableCounter,
             (FailureMode::Failover | FailureMode::RestartEmpty, Protection::Fencing) => Remedy::DurableTokens,
             (FailureMode::Eviction, _) => Remedy::DisableEviction,
             (FailureMode::ForeignDelete, _) => Remedy::ForbidManualDeletes,
-            (_, Protection::Nothing) if check == Check::Nothing => Remedy::AddValidationLayer,
+            (_, Protection::Nothing) if check == Check::None => Remedy::AddValidationLayer,
             (_, Protection::Nothing) => Remedy::AddGuard,
             _ => Remedy::AddSecondGuard,
         }

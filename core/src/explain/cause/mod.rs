@@ -54,16 +54,16 @@ pub struct RootCause {
     /// The cited lines of the lock definition, starting at 1.
     pub lines: Vec<u16>,
     /// The faults and settings that re-runs showed to be necessary, if the run could be repeated.
-    pub conditions: Option<Text>,
+    pub trigger: Option<Text>,
 }
 
 impl RootCause {
-    /// Returns the summary, the conditions and the fix, each after its label.
+    /// Returns the summary, the trigger and the fix, each after its label.
     pub fn labelled(&self) -> Vec<(Text, Text)> {
         let label =
             if self.properties.is_empty() { tr!("Warning", "警告") } else { tr!("Root cause", "根本原因") };
         let mut parts = vec![(label, self.summary.clone())];
-        parts.extend(self.conditions.clone().map(|conditions| (tr!("Trigger", "触发条件"), conditions)));
+        parts.extend(self.trigger.clone().map(|trigger| (tr!("Trigger", "触发条件"), trigger)));
         parts.push((tr!("Fix", "修复方法"), self.fix.clone()));
         parts
     }
@@ -112,7 +112,7 @@ impl<'a> Finding<'a> {
             event: event.min(trace.history.events.len().saturating_sub(1)),
             commands: calls.iter().map(Call::position).collect(),
             lines: lines.into_iter().collect(),
-            conditions: None,
+            trigger: None,
         }
     }
 }

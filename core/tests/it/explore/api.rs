@@ -69,9 +69,9 @@ fn data_is_reported_safe_only_if_every_data_property_was_checked() {
         complete(ExploreJob::new(&ExploreRequest { properties: properties.to_vec(), ..one_pause(lock) }).unwrap())
     };
     let unfenced = search("token-lua", &[]);
-    assert_eq!(unfenced.conclusion, RunVerdict::DataCorrupted);
+    assert_eq!(unfenced.run_verdict, RunVerdict::DataCorrupted);
     assert_eq!(unfenced.properties[0].property, Property::NoStaleWrite, "corruption ranks before earlier violations");
-    assert_eq!(search("fenced", &[]).conclusion, RunVerdict::DataSafe);
-    assert_eq!(search("fenced", &[Property::NoOverrun, Property::NoStaleWrite]).conclusion, RunVerdict::LockViolated);
-    assert_eq!(search("fenced", &[Property::NoStaleWrite]).conclusion, RunVerdict::NoViolations);
+    assert_eq!(search("fenced", &[]).run_verdict, RunVerdict::DataSafe);
+    assert_eq!(search("fenced", &[Property::NoOverrun, Property::NoStaleWrite]).run_verdict, RunVerdict::LockViolated);
+    assert_eq!(search("fenced", &[Property::NoStaleWrite]).run_verdict, RunVerdict::NoViolations);
 }

@@ -169,7 +169,7 @@ fn summary(search: &Search) -> String {
                 format!(
                     "violated at {} by {faults} {choices:?} until {:?}",
                     counterexample.cost.time(),
-                    counterexample.until
+                    counterexample.time_limit
                 )
             }
         };

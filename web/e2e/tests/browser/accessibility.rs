@@ -88,9 +88,10 @@ fn search_and_matrix_pass_axe() -> anyhow::Result<()> {
                 if language == Language::Chinese {
                     page.browser().set_width(360).await?;
                 }
-                for (route, selector) in
-                    [("search", ".fault-budget"), ("matrix", ".matrix-card td.cell-held, .matrix-card td.cell-broken")]
-                {
+                for (route, selector) in [
+                    ("search", ".fault-budget"),
+                    ("matrix", ".matrix-card td.cell-safe, .matrix-card td.cell-corrupted"),
+                ] {
                     page.goto("about:blank").await?;
                     page.open(&format!("?lang={}#{route}", language.tag())).await?;
                     page.query(By::Css(selector)).first().await?;

@@ -81,11 +81,11 @@ fn envelope_form(properties: &AnalysisProperties) -> Html {
             </label>
             <label>
                 <span class="muted label">{ messages.against }</span>
-                <select key={format!("against-{}-{}", analysis.axis.name(), analysis.against.map_or("", Axis::name))}
+                <select key={format!("against-{}-{}", analysis.axis.name(), analysis.second_axis.map_or("", Axis::name))}
                     class="against"
                     onchange={on_select(|axis| Some(AnalysisAction::SetSecondAxis(axis)))}>
-                    <option value="" selected={analysis.against.is_none()}>{ messages.no_second_axis }</option>
-                    { for others.map(|axis| option(axis, analysis.against)) }
+                    <option value="" selected={analysis.second_axis.is_none()}>{ messages.no_second_axis }</option>
+                    { for others.map(|axis| option(axis, analysis.second_axis)) }
                 </select>
             </label>
             { start_or_cancel_button(properties, AnalysisKind::Envelope, messages.find_threshold) }

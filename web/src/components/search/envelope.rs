@@ -53,8 +53,8 @@ pub fn EnvelopeResults(properties: &EnvelopeResultsProperties) -> Html {
 }
 
 fn intervals(report: &EnvelopeReport, language: Language) -> Html {
-    let items = report.by_property().map(|(against, result)| {
-        let name = with_second_axis(result.property.title(), against);
+    let items = report.by_property().map(|(second_axis, result)| {
+        let name = with_second_axis(result.property.title(), second_axis);
         let line = tr!(
             "{name}: {ranges}",
             "{name}：{ranges}",
@@ -67,7 +67,7 @@ fn intervals(report: &EnvelopeReport, language: Language) -> Html {
 }
 
 fn threshold_link(report: &EnvelopeReport, threshold: &Threshold, language: Language) -> Html {
-    let point = with_second_axis(report.axis.label(threshold.value), threshold.against);
+    let point = with_second_axis(report.axis.label(threshold.value), threshold.second_axis);
     html! {
         <li>
             <a href={format!("#{}", threshold.counterexample.replay_code)}>
@@ -78,6 +78,6 @@ fn threshold_link(report: &EnvelopeReport, threshold: &Threshold, language: Lang
     }
 }
 
-fn with_second_axis(label: Text, against: Option<AxisValue>) -> Text {
-    Text::join_clauses([label].into_iter().chain(against.map(AxisValue::label)))
+fn with_second_axis(label: Text, second_axis: Option<AxisValue>) -> Text {
+    Text::join_clauses([label].into_iter().chain(second_axis.map(AxisValue::label)))
 }

@@ -21,7 +21,7 @@ pub struct SearchResultsProperties {
 #[component]
 pub fn SearchResults(properties: &SearchResultsProperties) -> Html {
     let (language, report) = (properties.language, &properties.report);
-    let (symbol, color) = verdict_style(report.conclusion);
+    let (symbol, color) = verdict_style(report.run_verdict);
     let first = use_memo(report.clone(), |report| {
         let (_, counterexample) = report.counterexamples().next()?;
         LoadedRun::replay(&counterexample.replay_code.to_string())
