@@ -10,6 +10,7 @@ mod header;
 mod jsonl;
 mod lock;
 mod messages;
+mod step;
 mod validate;
 
 use serde::{Deserialize, Serialize};
@@ -25,6 +26,7 @@ pub use grant::{GrantEnd, GrantEvent, GrantId};
 pub use header::{ClientInfo, Guarantees, Guard, Header, LockInfo, NodeInfo, NodeRole, ResourceInfo, ResourceKind};
 pub use jsonl::{HistoryError, HistoryErrorKind};
 pub use lock::{LockEvent, LockFailure, Mode};
+pub use step::{InvalidStep, Step};
 
 /// The version of the history format that this build writes.
 pub const VERSION: u32 = 1;

@@ -1,8 +1,7 @@
 //! Lock-independent client events that can trigger faults.
 
+use crate::history::Step;
 use std::fmt;
-
-use crate::worker::Step;
 
 /// A point in a client's execution, as in `at = "A.acquired"`. A milestone has the same meaning for every lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -90,6 +89,16 @@ impl Milestone {
         Milestone::ALL.iter().find(|(known, _)| *known == name).map(|(_, milestone)| *milestone)
     }
 
+    /// Returns the milestone that a client reaches when it begins `step`, if there is one.
+    pub fn before(step: Step) -> Option<Milestone> {
+        match step {
+            Step::Read => Some(Milestone::BeforeRead),
+            Step::Write | Step::Atomic | Step::Call => Some(Milestone::BeforeWrite),
+            Step::Unlock { .. } => Some(Milestone::BeforeUnlock),
+            Step::Lock { .. } | Step::Extend { .. } | Step::Check { .. } | Step::Work(_) => None,
+        }
+    }
+
     /// Returns whether a client with these steps can reach the milestone.
     pub fn is_reachable(self, steps: &[Step]) -> bool {
         let any = |predicate: fn(&Step) -> bool| steps.iter().any(predicate);
@@ -107,9 +116,7 @@ impl Milestone {
             | Milestone::Lost => any(|step| matches!(step, Step::Lock { .. })),
             Milestone::OwnershipChecked => any(|step| matches!(step, Step::Check { .. })),
             Milestone::BeforeRead | Milestone::Read => any(|step| matches!(step, Step::Read)),
-            Milestone::BeforeWrite | Milestone::WriteSent | Milestone::Wrote => {
-                any(|step| matches!(step, Step::Write | Step::Atomic | Step::Call))
-            }
+            Milestone::BeforeWrite | Milestone::WriteSent | Milestone::Wrote => any(|step| step.is_write()),
             // A client that aborts releases its locks, even without an `unlock` step.
             Milestone::ReleaseSent | Milestone::ReleaseExecuted | Milestone::Released => {
                 any(|step| matches!(step, Step::Lock { .. }))

@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::{FailoverMode, Replication};
-use crate::history::{CellId, Guard, Machine, Mode, ResourceKind};
+use crate::history::{CellId, Guard, Machine, Mode, ResourceKind, Step};
 use crate::locks::{ConnectionPolicy, LockSpec, ServerRequirement, TokenFormat, Value};
 use crate::servers::redis::Version;
 use crate::time::{Span, Time};
 use crate::wire::{LockId, NodeId, slot_shard};
-use crate::worker::{Reaction, Step};
+use crate::worker::Reaction;
 
 /// The server configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]

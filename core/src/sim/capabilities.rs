@@ -1,11 +1,11 @@
 //! Rejects a scenario whose clients use a lock in a way that its model does not support.
 
 use super::NotApplicable;
+use crate::history::Step;
 use crate::i18n::Text;
 use crate::locks::{Capability, Identity, LockClient, LockSpec, Params, ServerRequirement};
 use crate::scenario::{ClientSettings, FaultKind, Scenario, Topology};
 use crate::tr;
-use crate::worker::Step;
 
 /// Checks the connection settings, and the steps and settings of every client.
 pub(super) fn check(scenario: &Scenario, lock: &LockSpec, params: &Params) -> Result<(), NotApplicable> {

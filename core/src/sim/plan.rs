@@ -7,7 +7,7 @@ use super::process::Threads;
 use super::shards::assign_shard;
 use super::{FaultBudget, FaultClass};
 use crate::history::{
-    CellId, ClientInfo, Environment, Guard, Header, LockInfo, Machine, NodeInfo, NodeRole, ResourceInfo, VERSION,
+    CellId, ClientInfo, Environment, Guard, Header, LockInfo, Machine, NodeInfo, NodeRole, ResourceInfo, Step, VERSION,
 };
 use crate::i18n::Text;
 use crate::locks::{
@@ -116,7 +116,7 @@ impl Plan {
     /// Returns whether any client has a `lock` step.
     pub fn uses_lock(&self) -> bool {
         let steps = self.clients.iter().flat_map(|client| &client.worker.steps);
-        steps.into_iter().any(|step| matches!(step, worker::Step::Lock { .. }))
+        steps.into_iter().any(|step| matches!(step, Step::Lock { .. }))
     }
 
     /// Returns whether any clients share a process.
@@ -527,7 +527,6 @@ fn client_plan(
     let starts = threads.iter().map(|id| scenario.clients[usize::from(id.0)].starts).fold(client.starts, Time::min);
     let plan = worker::Plan {
         name: client.name.clone(),
-        labels: client.steps.iter().map(|step| Arc::from(step.to_string())).collect(),
         steps: client.steps.clone(),
         runs: client.runs,
         every: client.every,

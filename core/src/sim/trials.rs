@@ -9,14 +9,13 @@ use std::sync::Arc;
 use super::lock_spec::is_killed_script;
 use super::{Model, Plan, Progress, Recorder, World};
 use crate::choices::Choices;
-use crate::history::{ClientEvent, Event, EventKind, History, Mode};
+use crate::history::{ClientEvent, Event, EventKind, History, Mode, Step};
 use crate::i18n::Text;
 use crate::locks::{TokenFormat, Trial};
 use crate::scenario::{ClientSettings, Fault, FaultKind, FaultTime, Memory, Scenario, Trigger};
 use crate::time::{Span, Time};
 use crate::tr;
 use crate::wire::{ClientId, Command, LockId};
-use crate::worker::Step;
 
 /// Supplies the default settings of a client.
 const TEMPLATE: &str =

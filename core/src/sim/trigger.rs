@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::hash::{Hash, Hasher};
 
-use crate::history::{ClientEvent, Event, EventKind, LockEvent, Operation, Phase};
+use crate::history::{ClientEvent, Event, EventKind, LockEvent, Operation, Phase, Step};
 use crate::scenario::{Milestone, Trigger};
 use crate::wire::{ClientId, Command};
 
@@ -125,11 +125,7 @@ impl TriggerMatcher {
             (Milestone::Started, ClientEvent::Started { .. })
             | (Milestone::Acquired, ClientEvent::Entered { .. })
             | (Milestone::Finished, ClientEvent::Finished { .. }) => true,
-            (Milestone::BeforeRead, ClientEvent::Step { step }) => step.as_ref() == "read",
-            (Milestone::BeforeWrite, ClientEvent::Step { step }) => {
-                matches!(step.as_ref(), "write" | "atomic" | "call")
-            }
-            (Milestone::BeforeUnlock, ClientEvent::Step { step }) => step.starts_with("unlock"),
+            (_, ClientEvent::Step { step }) => Milestone::before(*step) == Some(milestone),
             (Milestone::WriteSent, ClientEvent::ResourceRequest { operation, .. }) => *operation != Operation::Read,
             (Milestone::Read, ClientEvent::ResourceReply { request, accepted: true }) => {
                 is_reply_to(request.0, Operation::Read)
@@ -149,7 +145,7 @@ pub(super) fn is_milestone(event: &ClientEvent) -> bool {
     match event {
         ClientEvent::Lock { event, .. } => lock_milestone(event).is_some(),
         ClientEvent::Started { .. } | ClientEvent::Entered { .. } | ClientEvent::Finished { .. } => true,
-        ClientEvent::Step { step } => step.starts_with("unlock"),
+        ClientEvent::Step { step } => matches!(step, Step::Unlock { .. }),
         ClientEvent::ResourceRequest { operation, .. } => *operation != Operation::Read,
         ClientEvent::ResourceReply { accepted, .. } => *accepted,
         ClientEvent::Left { .. } | ClientEvent::ResourceTimeout { .. } => false,
@@ -212,12 +208,7 @@ fn client_milestone(event: &ClientEvent, client: ClientId, events: &[Event]) -> 
         ClientEvent::Started { .. } => Milestone::Started,
         ClientEvent::Entered { .. } => Milestone::Acquired,
         ClientEvent::Finished { .. } => Milestone::Finished,
-        ClientEvent::Step { step } => match step.as_ref() {
-            "read" => Milestone::BeforeRead,
-            "write" | "atomic" | "call" => Milestone::BeforeWrite,
-            step if step.starts_with("unlock") => Milestone::BeforeUnlock,
-            _ => return None,
-        },
+        ClientEvent::Step { step } => Milestone::before(*step)?,
         ClientEvent::ResourceRequest { operation, .. } if *operation != Operation::Read => Milestone::WriteSent,
         ClientEvent::ResourceReply { request, accepted: true } => {
             let operation = events.iter().rev().find_map(|event| match &event.kind {

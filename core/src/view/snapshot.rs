@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use crate::history::{
     CellId, ClientEvent, CodeLocation, Event, EventKind, FaultEvent, GrantEvent, GrantId, Header, History, LockEvent,
-    Machine, NodeRole, Outcome, Token,
+    Machine, NodeRole, Outcome, Step, Token,
 };
 use crate::time::{Span, Time};
 use crate::wire::{ClientId, LockId, NodeId, Record, Records};
@@ -45,7 +45,7 @@ pub struct ClientSnapshot {
     /// The last line of the lock definition that it executed, if known.
     pub location: Option<CodeLocation>,
     /// The current step, as written in the scenario.
-    pub step: Option<Arc<str>>,
+    pub step: Option<Step>,
     /// The expiry that the client expects, if any, in run time rather than on its own clock.
     pub valid_until: Option<Time>,
     /// The fencing token of its last acquisition, if any.
@@ -200,7 +200,7 @@ impl Snapshot {
         let Some(client) = self.client(client) else { return };
         match event {
             ClientEvent::Started { .. } => (client.belief, client.step, client.location) = (Belief::Idle, None, None),
-            ClientEvent::Step { step } => client.step = Some(step.clone()),
+            ClientEvent::Step { step } => client.step = Some(*step),
             ClientEvent::Entered { .. } => (client.belief, client.sections) = (Belief::Holding, client.sections + 1),
             ClientEvent::Left { .. } if client.sections > 1 => client.sections -= 1,
             ClientEvent::Left { .. } => {

@@ -3,9 +3,8 @@
 use super::LaneOwner;
 use super::scene::{Names, clock_offset, value};
 use super::snapshot::{Belief, CellSnapshot, ClientSnapshot, NodeSnapshot, Snapshot};
-use crate::history::{CellId, Header};
+use crate::history::{CellId, Header, Step};
 use crate::i18n::{Short, Text};
-use crate::time::Span;
 use crate::tr;
 use crate::wire::{ClientId, NodeId, Record, RecordValue};
 
@@ -89,10 +88,10 @@ impl Snapshot {
         if let Some(since) = client.paused_since {
             parts.push(tr!("paused since {since}", "从 {since}起暂停", since));
         }
-        if let Some(step) = &client.step {
-            parts.push(match step.parse::<Span>() {
-                Ok(work) => tr!("step: work for {work}", "步骤：工作 {work}", work),
-                Err(_) => tr!("step: {step}", "步骤：{step}", step = step.to_string()),
+        if let Some(step) = client.step {
+            parts.push(match step {
+                Step::Work(work) => tr!("step: work for {work}", "步骤：工作 {work}", work),
+                _ => tr!("step: {step}", "步骤：{step}", step = step.to_string()),
             });
         }
         parts.extend(clock(client.clock_offset));

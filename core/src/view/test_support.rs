@@ -6,7 +6,7 @@ use crate::check::Property;
 use crate::history::{
     CellId, ClientEvent, ClientInfo, Effect, EndReason, Event, EventKind, FaultEvent, GrantEnd, GrantEvent, GrantId,
     Guarantees, Guard, Header, History, KeyChange, LeaveReason, LockEvent, LockFailure, LockInfo, LossReason, Machine,
-    Mode, NodeInfo, NodeRole, Operation, Outcome, Phase, ResourceInfo, ResourceKind, VERSION, VersionedValue,
+    Mode, NodeInfo, NodeRole, Operation, Outcome, Phase, ResourceInfo, ResourceKind, Step, VERSION, VersionedValue,
 };
 use crate::i18n::Text;
 use crate::time::{Span, Time};
@@ -57,8 +57,8 @@ impl HistoryBuilder {
         self.client(millis, client, ClientEvent::Lock { lock: LOCK, event });
     }
 
-    pub fn step(&mut self, millis: u64, client: ClientId, step: &str) {
-        self.client(millis, client, ClientEvent::Step { step: step.into() });
+    pub fn step(&mut self, millis: u64, client: ClientId, step: Step) {
+        self.client(millis, client, ClientEvent::Step { step });
     }
 
     pub fn fault(&mut self, millis: u64, fault: FaultEvent) {
@@ -155,7 +155,7 @@ impl HistoryBuilder {
     pub fn effect(&mut self, millis: u64, client: ClientId, operation: Operation, value: &str) {
         let request = RequestId(self.requests);
         self.requests += 1;
-        self.step(millis, client, if operation == Operation::Read { "read" } else { "write" });
+        self.step(millis, client, if operation == Operation::Read { Step::Read } else { Step::Write });
         self.client(millis, client, ClientEvent::ResourceRequest { request, operation, cell: CellId(0) });
         let base = self.version;
         self.version += u32::from(operation != Operation::Read);
@@ -166,7 +166,7 @@ impl HistoryBuilder {
     }
 
     pub fn release(&mut self, millis: u64, client: ClientId, node: NodeId, grant: Option<u32>) {
-        self.step(millis, client, "unlock");
+        self.step(millis, client, Step::unlock(0));
         self.lock(millis, client, LockEvent::Releasing);
         self.client(millis, client, ClientEvent::Left { lock: LOCK, hold: 1, reason: LeaveReason::Releasing });
         let name = self.history.header.clients[usize::from(client.0)].name.clone();
@@ -195,7 +195,7 @@ impl HistoryBuilder {
 
     pub fn begin(&mut self, millis: u64, client: ClientId) {
         self.client(millis, client, ClientEvent::Started { run: 1 });
-        self.step(millis, client, "lock");
+        self.step(millis, client, Step::lock(0));
         self.lock(millis, client, LockEvent::Acquiring);
     }
 
@@ -213,7 +213,7 @@ pub fn gc_pause() -> History {
     builder.begin(0, A);
     builder.acquire(0, A, redis, 1);
     builder.effect(0, A, Operation::Read, "(empty)");
-    builder.step(0, A, "3s");
+    builder.step(0, A, Step::Work(Span::from_secs(3)));
     builder.begin(1_000, B);
     for try_at in (1_000..=10_000).step_by(100) {
         if try_at == 2_000 {
@@ -227,7 +227,7 @@ pub fn gc_pause() -> History {
     builder.end_lease(10_001, redis, 1, GrantEnd::Expired);
     builder.acquire(10_100, B, redis, 2);
     builder.effect(10_100, B, Operation::Read, "(empty)");
-    builder.step(10_100, B, "2s");
+    builder.step(10_100, B, Step::Work(Span::from_secs(2)));
     builder.effect(12_100, B, Operation::Write, "B");
     builder.release(12_100, B, redis, Some(2));
     builder.fault(17_000, FaultEvent::Resumed { client: A });
@@ -276,7 +276,7 @@ pub fn failover() -> History {
     let mut builder = HistoryBuilder::new(&["A", "B"], &[("master", NodeRole::Master), ("replica", NodeRole::Replica)]);
     builder.begin(0, A);
     builder.acquire(0, A, master, 1);
-    builder.step(0, A, "5s");
+    builder.step(0, A, Step::Work(Span::from_secs(5)));
     builder.begin(500, B);
     builder.failed_acquire(500, B, master);
     builder.fault(550, FaultEvent::Down { node: master });

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use super::connection::{Connection, Failure};
 use super::slot::{Cancellation, RESOURCE_SLOT, Slot, request_id, split_request};
-use super::{Input, Output, Plan, Reaction, Step};
-use crate::history::{ClientEvent, LeaveReason, LockEvent, LossReason};
+use super::{Input, Output, Plan, Reaction};
+use crate::history::{ClientEvent, LeaveReason, LockEvent, LossReason, Step};
 use crate::locks::{self, LockClient};
 use crate::time::{LocalTime, Span, add_span};
 use crate::wire::{Reply, RequestId};
@@ -304,7 +304,6 @@ impl<L: LockClient> Worker<L> {
         };
         if self.state == State::Ready {
             self.state = State::Announced;
-            let step = self.plan.labels[self.step_index].clone();
             self.outputs.push_back(Output::Event(ClientEvent::Step { step }));
             return;
         }

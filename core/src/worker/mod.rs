@@ -9,9 +9,7 @@ mod plan;
 mod resource;
 mod slot;
 mod state_hash;
-mod step;
 
 pub use io::{Input, Output};
 pub use machine::Worker;
 pub use plan::{Plan, Reaction, ResourceLocation};
-pub use step::Step;

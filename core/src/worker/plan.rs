@@ -2,8 +2,7 @@
 
 use std::sync::Arc;
 
-use super::Step;
-use crate::history::{CellId, Mode, ResourceKind};
+use crate::history::{CellId, Mode, ResourceKind, Step};
 use crate::locks::ConnectionPolicy;
 use crate::resource::Statements;
 use crate::time::Span;
@@ -16,8 +15,6 @@ pub struct Plan {
     pub name: Arc<str>,
     /// The steps of one run.
     pub steps: Vec<Step>,
-    /// The steps in scenario syntax, for the history.
-    pub labels: Vec<Arc<str>>,
     /// The number of times to run the steps.
     pub runs: u32,
     /// The interval between run starts. Zero runs them back to back.

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use super::machine::{State, Worker};
 use super::slot::{RESOURCE_SLOT, request_id};
-use super::{Output, Reaction, ResourceLocation, Step};
-use crate::history::{ClientEvent, Operation, Outcome, Phase, ResourceKind, VersionedValue};
+use super::{Output, Reaction, ResourceLocation};
+use crate::history::{ClientEvent, Operation, Outcome, Phase, ResourceKind, Step, VersionedValue};
 use crate::locks::{LockClient, LockRequestId};
 use crate::resource::{self, ATOMIC_SCRIPT, ResourceRequest, Statements, initial_value, is_sold_out, next_value};
 use crate::time::LocalTime;

@@ -7,7 +7,7 @@ use expect_test::expect_file;
 use locklab_core::history::{
     CellId, ClientEvent, CodeLocation, Effect, EndReason, EventKind, FaultEvent, GrantEnd, GrantId, History,
     HistoryErrorKind, KeyChange, LeaveReason, LockEvent, LockFailure, LossReason, Machine, MessageFault, Operation,
-    Outcome, Phase, Section, Token,
+    Outcome, Phase, Section, Step, Token,
 };
 use locklab_core::time::{Span, Time};
 use locklab_core::wire::{ClientId, Command, NodeId, Record, RecordValue, Reply, RequestId};
@@ -73,7 +73,8 @@ fn all_events() -> History {
         .grant_ends(1, GrantEnd::Removed, Some(B))
         .grant_ends(1, GrantEnd::Lost, None)
         .expires(1);
-    run.client(A, ClientEvent::Started { run: 1 }).client(A, ClientEvent::Step { step: "3s".into() });
+    run.client(A, ClientEvent::Started { run: 1 })
+        .client(A, ClientEvent::Step { step: Step::Work(Span::from_secs(3)) });
     run.enters_with_token(A, Some(Token::Fencing(u64::MAX))).enters_with_token(B, Some(Token::Opaque("f00d".into())));
     for reason in [LeaveReason::Releasing, LeaveReason::Crashed, LeaveReason::Aborted] {
         run.leaves(A, reason);

@@ -1,13 +1,12 @@
 //! Resolves a scenario for a real program, and rejects what the adapter protocol cannot express.
 
-use locklab_core::history::{Machine, MessageFault};
+use locklab_core::history::{Machine, MessageFault, Step};
 use locklab_core::i18n::Text;
 use locklab_core::locks::LockSpec;
 use locklab_core::scenario::{FaultKind, ResourceStore, Scenario, Topology};
 use locklab_core::sim::{self, Plan};
 use locklab_core::time::{Span, Time};
 use locklab_core::tr;
-use locklab_core::worker::Step;
 
 use super::calibration::Calibration;
 use crate::error::LiveError;

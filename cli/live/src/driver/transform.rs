@@ -2,11 +2,10 @@
 
 use std::sync::Arc;
 
-use locklab_core::history::MessageFault;
+use locklab_core::history::{MessageFault, Step};
 use locklab_core::locks::Value;
 use locklab_core::scenario::{Fault, FaultKind, LinkSettings, Scenario, Topology};
 use locklab_core::time::{Span, Time};
-use locklab_core::worker::Step;
 use serde::{Deserialize, Serialize};
 
 /// The adjustments that the driver and every client process apply to the scenario.

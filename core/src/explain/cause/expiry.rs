@@ -6,7 +6,7 @@ use super::{CauseKind, Finding, command, liveness, loss};
 use crate::check::state::RunState;
 use crate::explain::names;
 use crate::explain::trace::{Call, Hold, Lease, NEVER, Trace};
-use crate::history::{ClientEvent, EventKind, FaultEvent, LockEvent, Machine, MessageFault, Phase};
+use crate::history::{ClientEvent, EventKind, FaultEvent, LockEvent, Machine, MessageFault, Phase, Step};
 use crate::i18n::Text;
 use crate::time::{Span, Time};
 use crate::tr;
@@ -110,7 +110,7 @@ pub fn wrong_unit<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> {
         );
         let sets_own_ttl = |(_, kind): (usize, &EventKind)| {
             let EventKind::Client { event: ClientEvent::Step { step }, .. } = kind else { return false };
-            step.contains(&actual.to_string()) && step.contains(' ')
+            step.ttl() == Some(actual)
         };
         let is_intended = trace.events(0..term.position).any(sets_own_ttl);
         (!is_intended).then(|| CauseKind::WrongTtl.at(term.position, claim).citing(call))
@@ -264,8 +264,7 @@ fn renewal_starved<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> 
 fn requested_ttl(trace: &Trace, of: ClientId, position: usize) -> Option<Span> {
     trace.events(0..position).fold(trace.header.ttl, |current, (_, kind)| match kind {
         EventKind::Client { client, event: ClientEvent::Step { step } } if *client == of => {
-            let option = step.split(' ').find_map(|word| word.strip_prefix("ttl=")?.parse().ok());
-            option.or(if step.starts_with("lock") { trace.header.ttl } else { current })
+            step.ttl().or(if matches!(step, Step::Lock { .. }) { trace.header.ttl } else { current })
         }
         _ => current,
     })
@@ -404,7 +403,7 @@ fn is_manual(trace: &Trace, call: &Call) -> bool {
         EventKind::Client { client, event: ClientEvent::Step { step } } if *client == call.client => Some(step),
         _ => None,
     });
-    step.is_some_and(|step| step.starts_with("extend"))
+    matches!(step, Some(Step::Extend { .. }))
 }
 
 /// Describes the last pause of a client that began before `end`.

@@ -3,13 +3,12 @@
 use super::client::MODES;
 use super::lock::{KeyScheme, ParsedLock};
 use crate::config::{Diagnostics, Fields, SpannedStr, YEAR, excerpt, span};
-use crate::history::Mode;
+use crate::history::{Mode, Step};
 use crate::i18n::{Text, nearest};
 use crate::locks::MAX_TTL;
 use crate::time::{Span, SpanError};
 use crate::tr;
 use crate::wire::LockId;
-use crate::worker::Step;
 
 const MAX_STEPS: usize = 100;
 

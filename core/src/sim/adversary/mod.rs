@@ -64,7 +64,7 @@ use super::state::{Pending, Recovery};
 use super::trigger;
 use super::world::{Progress, World};
 use crate::choices::ChoiceKind;
-use crate::history::{ClientEvent, EndReason, Machine};
+use crate::history::{ClientEvent, EndReason, Machine, Step};
 use crate::scenario::FaultKind;
 use crate::time::{Span, Time};
 use crate::wire::{ClientId, NodeId};
@@ -152,7 +152,7 @@ impl InjectionPoint {
     /// Returns the injection point that follows a client event.
     pub fn after(client: ClientId, event: &ClientEvent) -> InjectionPoint {
         match event {
-            ClientEvent::Step { step } if matches!(step.as_ref(), "read" | "write" | "atomic" | "call") => {
+            ClientEvent::Step { step } if *step == Step::Read || step.is_write() => {
                 InjectionPoint::BeforeResourceRequest(client)
             }
             event if trigger::is_milestone(event) => InjectionPoint::Client(client),

@@ -3,7 +3,7 @@
 use super::build::{BarKey, Builder};
 use super::messages;
 use super::{BarKind, Element, LaneOwner, MarkKind, Point, Prominence, Tone};
-use crate::history::{ClientEvent, LeaveReason, LockEvent, LockFailure};
+use crate::history::{ClientEvent, LeaveReason, LockEvent, LockFailure, Step};
 use crate::i18n::{Short, Text};
 use crate::time::Span;
 use crate::tr;
@@ -23,7 +23,7 @@ impl Builder<'_> {
             ),
             ClientEvent::Step { step } => {
                 self.close(BarKey::Work(client), point);
-                if let Ok(span) = step.parse() {
+                if let Step::Work(span) = *step {
                     let duration = Short(span);
                     let description = tr!("{name} works for {duration}", "{name} 工作 {duration}", name, duration);
                     return self.open(
@@ -37,7 +37,12 @@ impl Builder<'_> {
                         description,
                     );
                 }
-                self.add_note(owner, point, Prominence::Low, tr!("{name}: {step}", "{name}：{step}", name, step))
+                self.add_note(
+                    owner,
+                    point,
+                    Prominence::Low,
+                    tr!("{name}: {step}", "{name}：{step}", name, step = step.to_string()),
+                )
             }
             ClientEvent::Entered { lock, hold, .. } => self.on_enter(point, client, *lock, *hold),
             ClientEvent::Left { lock, hold, reason } => {

@@ -8,7 +8,7 @@ use std::mem::{Discriminant, discriminant};
 use super::messages::{self, Names};
 use super::{Element, ExchangeTarget, LaneId, MarkKind, Prominence, Scene};
 use crate::history::{
-    CellId, ClientEvent, CodeLocation, EventKind, History, LockEvent, LockFailure, LossReason, Outcome, Phase,
+    CellId, ClientEvent, CodeLocation, EventKind, History, LockEvent, LockFailure, LossReason, Outcome, Phase, Step,
 };
 use crate::wire::Command;
 
@@ -25,10 +25,11 @@ pub(super) struct Content {
     /// The command or script name, and its first key.
     command: Option<(String, String)>,
     cell: Option<CellId>,
-    /// The reply, resource value or scenario step, without digits.
+    /// The reply or resource value, without digits.
     value: Option<String>,
     outcome: Option<Discriminant<Outcome>>,
     client_event: Option<Discriminant<ClientEvent>>,
+    step: Option<Discriminant<Step>>,
     lock_event: Option<Discriminant<LockEvent>>,
     failure: Option<LockFailure>,
 }
@@ -102,7 +103,7 @@ impl Content {
         self.client_event.get_or_insert(discriminant(event));
         match event {
             ClientEvent::ResourceRequest { cell, .. } => self.cell = Some(*cell),
-            ClientEvent::Step { step } => self.value = Some(without_digits(step)),
+            ClientEvent::Step { step } => self.step = Some(discriminant(step)),
             ClientEvent::Lock { event, .. } => {
                 self.lock_event = Some(discriminant(event));
                 if let LockEvent::AcquireFailed { reason }
