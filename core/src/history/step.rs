@@ -63,6 +63,11 @@ impl Step {
         Step::Unlock { slot, cancel: None }
     }
 
+    /// Returns the usual steps of a client: lock, read, work for `work`, write and unlock.
+    pub const fn read_modify_write(work: Span) -> [Step; 5] {
+        [Step::lock(0), Step::Read, Step::Work(work), Step::Write, Step::unlock(0)]
+    }
+
     /// Returns whether the step has an effect on the resource.
     pub fn is_write(self) -> bool {
         matches!(self, Step::Write | Step::Atomic | Step::Call)

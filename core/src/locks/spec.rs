@@ -10,6 +10,7 @@ use super::{
 use crate::history::{Guarantees, Mode};
 use crate::i18n::{Text, nearest};
 use crate::time::Span;
+use crate::wire::NodeId;
 
 /// A lock that a scenario can select, either built in or user-defined.
 #[derive(Clone, Debug)]
@@ -278,6 +279,11 @@ impl LockSpec {
             }
         }
         params.extra.iter().try_for_each(|(name, value)| self.parameter(name)?.check(value))
+    }
+
+    /// Returns the names of the common parameters that have no effect on this lock.
+    pub fn ignored_params(&self) -> &'static [&'static str] {
+        self.build(&self.default_params("lock".into(), vec![NodeId(0)]), Identity::new("A")).ignored_params()
     }
 
     /// Looks up a lock-specific parameter.

@@ -11,6 +11,8 @@ use crate::i18n::Text;
 pub struct Expectation {
     /// The lock's canonical name.
     pub lock: Arc<str>,
+    /// Whether this is a plain `[expect]` table, which also applies to a lock that replaces the scenario's.
+    pub is_plain: bool,
     /// The properties that must be violated. All other applicable properties must hold.
     pub violated: Vec<Property>,
     /// The properties whose verdict may be unknown.

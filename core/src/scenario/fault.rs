@@ -16,6 +16,42 @@ pub struct Fault {
     pub at: FaultTime,
 }
 
+impl Fault {
+    /// Iterates over the clients that the fault or its trigger refers to.
+    pub fn clients_mut(&mut self) -> impl Iterator<Item = &mut ClientId> {
+        fn client_of(machine: &mut Machine) -> Option<&mut ClientId> {
+            if let Machine::Client(client) = machine { Some(client) } else { None }
+        }
+        let targets = match &mut self.kind {
+            FaultKind::Pause { client, .. }
+            | FaultKind::Crash { client, .. }
+            | FaultKind::Message { client, .. }
+            | FaultKind::Reset { client, .. }
+            | FaultKind::StarveRenewal { client, .. } => [Some(client), None],
+            FaultKind::Partition { from, to, .. } | FaultKind::SilentPartition { from, to, .. } => {
+                [client_of(from), client_of(to)]
+            }
+            FaultKind::ClockJump { machine, .. } | FaultKind::ClockDrift { machine, .. } => [client_of(machine), None],
+            FaultKind::Down { .. }
+            | FaultKind::Failover { .. }
+            | FaultKind::Promote { .. }
+            | FaultKind::RefuseWrites { .. }
+            | FaultKind::Slow { .. }
+            | FaultKind::Evict { .. }
+            | FaultKind::FlushScripts { .. }
+            | FaultKind::Operator { .. } => [None, None],
+        };
+        let trigger = match &mut self.at.trigger {
+            Trigger::Client { client, .. } | Trigger::Sent { client, .. } | Trigger::Received { client, .. } => {
+                Some(client)
+            }
+            Trigger::Executed { client, .. } => client.as_mut(),
+            Trigger::Start => None,
+        };
+        targets.into_iter().chain([trigger]).flatten()
+    }
+}
+
 /// The type and parameters of a fault. A `duration` or `restart` of `None` makes the fault permanent.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 #[expect(missing_docs, reason = "the variants document their fields")]

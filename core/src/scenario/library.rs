@@ -11,6 +11,13 @@ pub struct BuiltIn {
     pub text: &'static str,
 }
 
+impl BuiltIn {
+    /// Parses the scenario.
+    pub fn scenario(&self) -> super::Scenario {
+        super::Scenario::parse(self.name, self.text).expect("built-in scenarios are valid")
+    }
+}
+
 /// Returns all built-in scenarios.
 pub fn all() -> &'static [BuiltIn] {
     SCENARIOS

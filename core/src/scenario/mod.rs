@@ -1,18 +1,20 @@
 //! Scenarios: the servers, lock, resource, clients, network and faults of a run. See `docs/scenario.md`.
 
+mod build;
 mod complete;
 mod custom_lock;
 mod edit;
 mod expectation;
 mod fault;
-mod format;
 pub mod library;
 mod milestone;
 mod parse;
 mod replication;
 mod set;
 mod settings;
+mod validate;
 mod verify;
+mod write;
 
 pub use crate::config::{Diagnostic, FileErrors};
 pub use complete::{Completion, complete};
@@ -20,7 +22,6 @@ pub use custom_lock::{parse_custom_lock, with_custom_lock};
 pub use edit::{fault_table_number, with_fault, without_fault};
 pub use expectation::Expectation;
 pub use fault::{Fault, FaultKind, FaultTime, MessageDirection, Trigger};
-pub use format::{format_fault_time, format_faults};
 pub use milestone::Milestone;
 pub use parse::{MAX_LATENCY, fault_keys, file_keys};
 pub use replication::{FailoverMode, MAX_SHARDS, Replication};
@@ -29,15 +30,20 @@ pub use settings::{
     ClientSettings, ConnectionSettings, DatabaseSettings, LinkSettings, LockSettings, Memory, NetworkSettings,
     Persistence, ResourceSettings, ResourceStore, ServerSettings, Topology,
 };
+pub use validate::InvalidScenario;
 pub use verify::ExpectationDiff;
+pub use write::{format_fault_time, format_faults};
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use crate::history::Mode;
 use crate::i18n::Text;
+use crate::locks::LockSpec;
 use crate::time::{Span, Time};
 
-/// A validated scenario. Parsing guarantees that all values are in range and all ids are valid.
+/// A scenario, from [`Scenario::parse`] or [`Scenario::new`]. Change it through its fields, and write it as a file with
+/// [`Scenario::to_toml`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Scenario {
     /// Topic and file stem, such as `expiry/gc-pause`.
@@ -76,6 +82,31 @@ pub struct Scenario {
 }
 
 impl Scenario {
+    /// Returns the servers on which `lock` runs: the scenario's if they suit it, and otherwise the lock's default.
+    pub fn topology_for(&self, lock: &LockSpec) -> Topology {
+        let default = Topology::default_for(lock);
+        let Some(configured) = &self.servers.topology else { return default };
+        let needs_more_nodes = matches!((configured, &default), (Topology::Single, Topology::Independent { .. }));
+        if lock.is_no_op() || configured.can_host(lock) && !needs_more_nodes { configured.clone() } else { default }
+    }
+
+    /// Returns the name and the client indices of each `[[client]]` table.
+    ///
+    /// Consecutive clients `NAME-1`, `NAME-2` and so on are one table with a `count` if nothing else differs.
+    pub fn client_groups(&self) -> Vec<(&str, Range<usize>)> {
+        let (mut groups, mut start) = (Vec::new(), 0);
+        while let Some(first) = self.clients.get(start) {
+            let stem = first.name.strip_suffix("-1").unwrap_or(&first.name);
+            let copies =
+                (1..).map(|number| ClientSettings { name: format!("{stem}-{number}").into(), ..first.clone() });
+            let count = self.clients[start..].iter().zip(copies).take_while(|(client, copy)| *client == copy).count();
+            let (name, count) = if count > 1 { (stem, count) } else { (&*first.name, 1) };
+            groups.push((name, start..start + count));
+            start += count;
+        }
+        groups
+    }
+
     /// Returns the first client that takes a lock in shared mode.
     pub fn first_reader(&self) -> Option<&ClientSettings> {
         self.clients.iter().find(|client| client.locks.iter().any(|(_, mode)| *mode == Mode::Shared))

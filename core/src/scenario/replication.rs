@@ -36,6 +36,9 @@ pub struct Replication {
 }
 
 impl Replication {
+    /// The default lag of a replica. It is not zero, because Redis replicates asynchronously.
+    pub const DEFAULT_LAG: Span = Span::from_millis(1);
+
     /// Returns the defaults of `redis.conf` and `sentinel.conf`, with the smallest cluster that can fail over.
     pub fn new(failover: FailoverMode) -> Replication {
         let is_cluster = failover == FailoverMode::Cluster;

@@ -57,6 +57,10 @@ pub fn set(text: &str, setting: &str) -> Result<String, SetError> {
             table.insert(name, Item::Value(value));
         }
     }
+    if name == "steps" {
+        // `work` is a shorthand for the steps that were just replaced.
+        table.remove("work");
+    }
     if key == "fault" {
         clear_ineffective_faults(&mut document);
     }

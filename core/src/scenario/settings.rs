@@ -12,7 +12,7 @@ use crate::wire::{LockId, NodeId, slot_shard};
 use crate::worker::Reaction;
 
 /// The server configuration.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ServerSettings {
     /// The topology. `None` selects the lock's default, such as five nodes for Redlock.
     pub topology: Option<Topology>,
@@ -46,6 +46,11 @@ pub struct DatabaseSettings {
     pub keep_alive: Span,
 }
 
+impl DatabaseSettings {
+    /// The default session age in a pooler, which is PgBouncer's default `server_lifetime`.
+    pub const DEFAULT_POOL_LIFETIME: Span = Span::from_secs(3_600);
+}
+
 /// The set of servers. Each variant documents the names that a scenario uses for them.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Topology {
@@ -77,6 +82,19 @@ pub enum Topology {
 }
 
 impl Topology {
+    /// Returns the servers of a scenario that does not specify any.
+    pub fn default_for(lock: &LockSpec) -> Topology {
+        match lock.requires {
+            ServerRequirement::Redis => Topology::Single,
+            ServerRequirement::IndependentRedis { nodes } => Topology::Independent { nodes },
+            ServerRequirement::ZooKeeper => Topology::ZooKeeper,
+            ServerRequirement::Etcd => Topology::Etcd,
+            ServerRequirement::Kubernetes => Topology::Kubernetes,
+            ServerRequirement::Consul => Topology::Consul,
+            ServerRequirement::Database => Topology::Database,
+        }
+    }
+
     /// Returns whether the servers are Redis.
     pub fn is_redis(&self) -> bool {
         matches!(self, Topology::Single | Topology::Replicated { .. } | Topology::Independent { .. })
@@ -84,14 +102,8 @@ impl Topology {
 
     /// Returns whether the topology consists of the kind of server that `lock` uses.
     pub fn can_host(&self, lock: &LockSpec) -> bool {
-        match lock.requires {
-            ServerRequirement::Redis | ServerRequirement::IndependentRedis { .. } => self.is_redis(),
-            ServerRequirement::ZooKeeper => *self == Topology::ZooKeeper,
-            ServerRequirement::Etcd => *self == Topology::Etcd,
-            ServerRequirement::Kubernetes => *self == Topology::Kubernetes,
-            ServerRequirement::Consul => *self == Topology::Consul,
-            ServerRequirement::Database => *self == Topology::Database,
-        }
+        let default = Topology::default_for(lock);
+        *self == default || self.is_redis() && default.is_redis()
     }
 
     /// Returns the replication settings, which are the defaults for a topology without replication.
@@ -180,6 +192,9 @@ pub struct LockSettings {
 }
 
 impl LockSettings {
+    /// The key of a scenario that does not name one.
+    pub const DEFAULT_KEY: &str = "lock";
+
     /// Returns the `timeout` for `lock`. A library with its own Redis client does not inherit another lock's default.
     pub fn timeout_for(&self, lock: &LockSpec) -> Option<Span> {
         self.timeout.filter(|_| self.connection.has_explicit_timeout || !lock.defaults.connection.is_active())
@@ -290,6 +305,14 @@ pub struct ClientSettings {
     pub write_attempts: Option<u32>,
     /// The reaction to a resource timeout. Defaults to [`Reaction::Stop`].
     pub on_resource_timeout: Reaction,
+}
+
+impl ClientSettings {
+    /// Returns shared mode if the client takes all of its locks in that mode, and otherwise exclusive mode.
+    pub fn mode(&self) -> Mode {
+        let is_reader = !self.locks.is_empty() && self.locks.iter().all(|(_, mode)| *mode == Mode::Shared);
+        if is_reader { Mode::Shared } else { Mode::Exclusive }
+    }
 }
 
 /// The network configuration.

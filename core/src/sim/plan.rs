@@ -128,15 +128,16 @@ impl Plan {
     ///
     /// # Errors
     ///
-    /// Returns [`NotApplicable`] if the lock rejects the parameters, its servers cannot store the resource, or a fault
-    /// refers to a server or command that the lock does not use.
+    /// Returns [`NotApplicable`] if the scenario is invalid, the lock rejects the parameters, its servers cannot store the
+    /// resource, or a fault refers to a server or command that the lock does not use.
     pub fn new(scenario: &Scenario, spec: &LockSpec) -> Result<Plan, NotApplicable> {
         Plan::without_holder_rules(scenario, spec)?.with_holder_rules(scenario)
     }
 
     /// Like [`Plan::new`], but runs of the plan have no grants.
     pub(super) fn without_holder_rules(scenario: &Scenario, spec: &LockSpec) -> Result<Plan, NotApplicable> {
-        let topology = topology(scenario, spec)?;
+        scenario.validate().map_err(|error| NotApplicable { reason: error.reason })?;
+        let topology = scenario.topology_for(spec);
         let names = topology.names();
         check_faults(scenario, spec, &topology)?;
         let mut params = params(scenario, spec, &topology);
@@ -272,24 +273,6 @@ impl Plan {
     }
 }
 
-/// Returns the scenario's topology if it can host the lock, and otherwise the lock's default.
-fn topology(scenario: &Scenario, spec: &LockSpec) -> Result<Topology, NotApplicable> {
-    let default = match spec.requires {
-        ServerRequirement::Redis => Topology::Single,
-        ServerRequirement::IndependentRedis { nodes } => Topology::Independent { nodes },
-        ServerRequirement::ZooKeeper => Topology::ZooKeeper,
-        ServerRequirement::Etcd => Topology::Etcd,
-        ServerRequirement::Kubernetes => Topology::Kubernetes,
-        ServerRequirement::Consul => Topology::Consul,
-        ServerRequirement::Database => Topology::Database,
-    };
-    let Some(configured) = &scenario.servers.topology else { return Ok(default) };
-    if spec.is_no_op() {
-        return Ok(configured.clone());
-    }
-    Ok(if configured.can_host(spec) && !needs_more_nodes(configured, spec) { configured.clone() } else { default })
-}
-
 /// Creates the observer for a colocated resource.
 fn resource_observer(
     scenario: &Scenario,
@@ -332,11 +315,6 @@ fn database_settings(scenario: &Scenario) -> database::Settings {
         None => database::ConnectionMode::Direct,
     };
     database::Settings { connection_mode, keep_alive: settings.keep_alive, ..database::Settings::default() }
-}
-
-/// Returns whether a multi-node lock must replace the scenario's single Redis with its default nodes.
-fn needs_more_nodes(configured: &Topology, spec: &LockSpec) -> bool {
-    matches!((configured, spec.requires), (Topology::Single, ServerRequirement::IndependentRedis { .. }))
 }
 
 /// Rejects faults that cannot occur with this lock and topology.

@@ -65,6 +65,20 @@ impl LoadedScenario {
         LoadedScenario::new(&self.source, self.overrides.iter().cloned().chain(extra).collect(), &[&lock.name])
     }
 
+    /// Returns `changed`, a modified copy of this scenario, ready to run with `lock`. Expectations no longer apply.
+    ///
+    /// Its replay codes hold the differences as overrides if they can, which is much shorter than the whole scenario.
+    pub fn with_changes(&self, changed: Scenario, lock: &LockSpec) -> LoadedScenario {
+        let without_expectations = |scenario| Scenario { expectations: Vec::new(), ..scenario };
+        let changed = without_expectations(changed);
+        let overrides =
+            changed.overrides_from(&self.scenario, lock).into_iter().map(|(key, value)| Override { key, value });
+        let derived = self.with_overrides(overrides, lock).ok();
+        derived
+            .filter(|derived| without_expectations(derived.scenario.clone()) == changed)
+            .unwrap_or_else(|| changed.into())
+    }
+
     /// Returns the TOML text with the overrides applied.
     pub fn text(&self) -> &str {
         &self.text
@@ -123,13 +137,9 @@ impl LoadedScenario {
     pub fn program_result(&self, history: Result<History, Text>) -> RunResult {
         let outcome = match history {
             Ok(history) => {
-                let document: toml_edit::DocumentMut = self.text.parse().unwrap_or_default();
-                let is_plain =
-                    document.get("expect").is_some_and(|table| table.get("violated").or(table.get("events")).is_some());
-                let plain =
-                    self.scenario.expectations.iter().find(|expectation| expectation.lock == self.scenario.lock.kind);
+                let plain = self.scenario.expectations.iter().find(|expectation| expectation.is_plain);
                 let mut run = CheckedRun { timing: Timing::WallClock, ..CheckedRun::new(history) };
-                run.expectation = self.compare_with(plain.filter(|_| is_plain && self.overrides.is_empty()), &run);
+                run.expectation = self.compare_with(plain.filter(|_| self.overrides.is_empty()), &run);
                 Outcome::Checked(Box::new(run))
             }
             Err(reason) => Outcome::NotApplicable { reason, expected_to_run: false },
@@ -183,6 +193,14 @@ impl LoadedScenario {
         let mut names: Vec<&str> = self.scenario.expectations.iter().map(|expectation| &*expectation.lock).collect();
         names.sort_by_key(|&name| (name != primary, locks::all_specs().iter().position(|lock| *lock.name == *name)));
         names
+    }
+}
+
+/// Prepares a scenario that was built as a value. Its replay codes embed it as TOML.
+impl From<Scenario> for LoadedScenario {
+    fn from(scenario: Scenario) -> LoadedScenario {
+        let source = ScenarioSource::from(&scenario);
+        LoadedScenario { scenario, text: source.text.clone(), source, overrides: Vec::new() }
     }
 }
 

@@ -136,6 +136,12 @@ impl ScenarioSource {
     }
 }
 
+impl From<&Scenario> for ScenarioSource {
+    fn from(scenario: &Scenario) -> ScenarioSource {
+        ScenarioSource::new(&scenario.name, &scenario.to_toml())
+    }
+}
+
 /// A sign that a replay does not reproduce the original run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ReplayWarning {

@@ -37,10 +37,14 @@ pub(super) const KEYS: [&str; 18] = [
     "on_resource_timeout",
 ];
 
-pub(super) const MODES: [(&str, Mode); 2] = [("exclusive", Mode::Exclusive), ("shared", Mode::Shared)];
+pub(in crate::scenario) const MODES: [(&str, Mode); 2] = [("exclusive", Mode::Exclusive), ("shared", Mode::Shared)];
 
 const REACTIONS: [(&str, Reaction); 3] =
     [("stop", Reaction::Stop), ("continue", Reaction::Continue), ("retry", Reaction::Retry)];
+
+/// The reactions to a failed acquisition.
+pub(in crate::scenario) const ACQUIRE_REACTIONS: [(&str, Reaction); 4] =
+    [REACTIONS[0], REACTIONS[1], REACTIONS[2], ("unlock", Reaction::Unlock)];
 
 pub(super) const MAX_CLIENTS: usize = 64;
 
@@ -90,7 +94,8 @@ pub(super) fn clients(
 }
 
 fn client(fields: &Fields, context: &Context, diagnostics: &mut Diagnostics) -> Option<ClientSettings> {
-    let runs = fields.integer("runs", 1..=MAX_RUNS, diagnostics).unwrap_or(1);
+    let default = ClientSettings::default();
+    let runs = fields.integer("runs", 1..=MAX_RUNS, diagnostics).map_or(default.runs, |runs| runs as u32);
     let every = fields.span("every", Span(1)..=YEAR, diagnostics).unwrap_or_default();
     if every > Span::ZERO && fields.value("runs").is_none() {
         diagnostics
@@ -109,14 +114,14 @@ fn client(fields: &Fields, context: &Context, diagnostics: &mut Diagnostics) -> 
     }
     let mode = fields.one_of("mode", &MODES, diagnostics).unwrap_or_default();
     let steps = steps::steps(fields, context.lock, mode, diagnostics);
-    let refusals = [REACTIONS[0], REACTIONS[1], REACTIONS[2], ("unlock", Reaction::Unlock)];
-    let on_acquire_failure = fields.one_of("on_acquire_failure", &refusals, diagnostics).unwrap_or_default();
+    let on_acquire_failure =
+        fields.one_of("on_acquire_failure", &ACQUIRE_REACTIONS, diagnostics).unwrap_or(default.on_acquire_failure);
     let (process, shares_token) = process(fields, diagnostics);
     let mut reaction = |key, default| fields.one_of(key, &REACTIONS, diagnostics).unwrap_or(default);
 
-    let on_lock_lost = reaction("on_lock_lost", Reaction::Continue);
-    let on_write_rejected = reaction("on_write_rejected", Reaction::Stop);
-    let on_resource_timeout = reaction("on_resource_timeout", Reaction::Stop);
+    let on_lock_lost = reaction("on_lock_lost", default.on_lock_lost);
+    let on_write_rejected = reaction("on_write_rejected", default.on_write_rejected);
+    let on_resource_timeout = reaction("on_resource_timeout", default.on_resource_timeout);
     let write_attempts =
         fields.integer("write_attempts", 1..=1_000, diagnostics).map(|write_attempts| write_attempts as u32);
     if write_attempts.is_some() && on_write_rejected != Reaction::Retry {
@@ -140,17 +145,17 @@ fn client(fields: &Fields, context: &Context, diagnostics: &mut Diagnostics) -> 
     };
     let locks = slots.into_iter().map(|(lock, mode)| (lock.unwrap_or(default_lock), mode)).collect();
     Some(ClientSettings {
-        name: Arc::from(""),
+        name: default.name,
         process,
         shares_token,
         starts,
-        runs: runs as u32,
+        runs,
         every,
         steps,
         locks,
         wait,
         cell: crate::history::CellId(cell),
-        amount: amount.unwrap_or(1),
+        amount: amount.unwrap_or(default.amount),
         on_acquire_failure,
         on_lock_lost,
         on_write_rejected,

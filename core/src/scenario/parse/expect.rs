@@ -120,7 +120,16 @@ impl Parser<'_> {
                     example
                 ));
         }
-        Some(Expectation { lock: Arc::from(lock), violated, unknown, events, metrics, ineffective_faults, skip_live })
+        Some(Expectation {
+            lock: Arc::from(lock),
+            is_plain: is_top_level,
+            violated,
+            unknown,
+            events,
+            metrics,
+            ineffective_faults,
+            skip_live,
+        })
     }
 
     fn events(&self, fields: &Fields, diagnostics: &mut Diagnostics) -> Vec<Arc<str>> {

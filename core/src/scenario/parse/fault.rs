@@ -79,7 +79,7 @@ pub(super) fn fault(
     let Some(input) = fields.string(syntax.key, diagnostics) else { return Vec::new() };
     // Continue with a placeholder if `at` is invalid, to report the table's other errors too.
     let valid_time = time.clone();
-    let at = time.unwrap_or(FaultTime { trigger: Trigger::Start, occurrence: 1, delay: Span::ZERO });
+    let at = time.unwrap_or(FaultTime::at(Span::ZERO));
     let parser = Parser { fields, names, topology, at };
     let parsed = (syntax.parse)(&parser, &input, diagnostics);
     let (Some(at), Some(kinds)) = (valid_time, parsed) else { return Vec::new() };

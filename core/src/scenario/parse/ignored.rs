@@ -6,18 +6,15 @@
 use super::lock::ParsedLock;
 use crate::config::{Diagnostics, Fields};
 use crate::i18n::nearest;
-use crate::locks::{Identity, LockSpec};
+use crate::locks::LockSpec;
 use crate::scenario::Topology;
 use crate::servers::redis::command_names;
 use crate::tr;
-use crate::wire::NodeId;
 
 /// Reports the keys of `[lock]` that none of `specs` uses.
 pub(super) fn lock_keys(lock: &ParsedLock, specs: &[&LockSpec], diagnostics: &mut Diagnostics) {
-    let client = |spec: &LockSpec| spec.build(&spec.default_params("lock".into(), vec![NodeId(0)]), Identity::new("A"));
-    let ignored: Vec<_> = specs.iter().map(|spec| client(spec).ignored_params()).collect();
     for (key, at) in &lock.ranges {
-        if ignored.iter().all(|names| names.contains(&key.as_str())) {
+        if specs.iter().all(|spec| spec.ignored_params().contains(&key.as_str())) {
             report(key, at.clone(), &lock.spec, diagnostics);
         }
     }

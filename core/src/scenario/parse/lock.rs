@@ -44,7 +44,7 @@ const MAX_TTL: Span = Span::from_secs(100 * 24 * 3_600);
 /// The maximum retry delay and timeout.
 const MAX_DELAY: Span = Span::from_secs(3_600);
 
-const TOKEN_FORMATS: [(&str, TokenFormat); 3] =
+pub(in crate::scenario) const TOKEN_FORMATS: [(&str, TokenFormat); 3] =
     [("unique", TokenFormat::Unique), ("per-client", TokenFormat::PerClient), ("fixed", TokenFormat::Fixed)];
 
 const MAX_KEYS: usize = 15;
@@ -132,7 +132,7 @@ fn connection(fields: &Fields, diagnostics: &mut Diagnostics) -> ConnectionSetti
         resends: count("resends"),
         reconnect_delay: fields.span("reconnect_delay", Span::ZERO..=MAX_DELAY, diagnostics),
         has_explicit_timeout: fields.value("timeout").is_some(),
-        time_scale: 1,
+        ..ConnectionSettings::default()
     }
 }
 
@@ -168,7 +168,7 @@ fn keys(fields: &Fields, cells: &[Arc<str>], diagnostics: &mut Diagnostics) -> (
         return (keys, KeyScheme::Named);
     }
     let Some(input) = fields.string("key", diagnostics).filter(|input| validate_key(input, diagnostics)) else {
-        return (vec![Arc::from("lock")], KeyScheme::One);
+        return (vec![Arc::from(LockSettings::DEFAULT_KEY)], KeyScheme::One);
     };
     if input.text.contains("{cell}") {
         return (cells.iter().map(|cell| Arc::from(input.text.replace("{cell}", cell))).collect(), KeyScheme::PerCell);

@@ -4,18 +4,18 @@
 //! adds a diagnostic and returns `None` or a default.
 
 mod amount;
-mod client;
+pub(super) mod client;
 mod clock;
 mod consistency;
 mod expect;
 mod fault;
 mod ignored;
 mod kind;
-mod lock;
+pub(super) mod lock;
 mod names;
 mod network;
-mod resource;
-mod servers;
+pub(super) mod resource;
+pub(super) mod servers;
 mod steps;
 mod trigger;
 

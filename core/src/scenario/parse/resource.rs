@@ -11,14 +11,14 @@ use crate::tr;
 
 pub(super) const KEYS: [&str; 6] = ["kind", "guard", "initial", "cells", "stored_in", "resolution"];
 
-const KINDS: [(&str, ResourceKind); 4] = [
+pub(in crate::scenario) const KINDS: [(&str, ResourceKind); 4] = [
     ("register", ResourceKind::Register),
     ("stock", ResourceKind::Stock),
     ("ledger", ResourceKind::Ledger),
     ("job", ResourceKind::Job),
 ];
 
-const GUARDS: [(&str, Guard); 6] = [
+pub(in crate::scenario) const GUARDS: [(&str, Guard); 6] = [
     ("none", Guard::None),
     ("fencing", Guard::Fencing),
     ("version", Guard::Version),
@@ -27,31 +27,24 @@ const GUARDS: [(&str, Guard); 6] = [
     ("state-machine", Guard::StateMachine),
 ];
 
-const STORES: [(&str, ResourceStore); 3] =
+pub(in crate::scenario) const STORES: [(&str, ResourceStore); 3] =
     [("separate", ResourceStore::Separate), ("redis", ResourceStore::Redis), ("database", ResourceStore::Database)];
 
 const MAX_CELLS: usize = 64;
 
 /// Parses the table. The default resource is a register.
 pub(super) fn resource(fields: Option<Fields>, diagnostics: &mut Diagnostics) -> ResourceSettings {
-    let mut settings = ResourceSettings {
-        kind: ResourceKind::Register,
-        guard: None,
-        initial: 0,
-        cells: Vec::new(),
-        stored_in: ResourceStore::Separate,
-        resolution: Span::from_millis(1),
-    };
+    let mut settings = ResourceSettings::default();
     if let Some(fields) = &fields {
         let kind = fields.one_of("kind", &KINDS, diagnostics);
-        settings.kind = kind.unwrap_or_default();
+        settings = ResourceSettings::new(kind.unwrap_or_default());
         settings.guard = fields.one_of("guard", &GUARDS, diagnostics);
         settings.stored_in = fields.one_of("stored_in", &STORES, diagnostics).unwrap_or_default();
         // Skip `initial` if `kind` is invalid, to avoid a follow-up error.
         if kind.is_some() || fields.value("kind").is_none() {
             settings.initial = initial(settings.kind, fields, diagnostics);
         }
-        settings.cells = cells(fields, diagnostics);
+        settings.cells = Some(cells(fields, diagnostics)).filter(|cells| !cells.is_empty()).unwrap_or(settings.cells);
         let range = Span::from_millis(1)..=Span::from_secs(3_600);
         settings.resolution = fields.span("resolution", range, diagnostics).unwrap_or(settings.resolution);
         validate_timestamp_guard(&settings, fields, diagnostics);
@@ -84,9 +77,6 @@ pub(super) fn resource(fields: Option<Fields>, diagnostics: &mut Diagnostics) ->
                 ));
         }
     }
-    if settings.cells.is_empty() {
-        settings.cells.push(Arc::from(kind_name(settings.kind)));
-    }
     settings
 }
 
@@ -113,7 +103,7 @@ fn validate_timestamp_guard(settings: &ResourceSettings, fields: &Fields, diagno
     }
 }
 
-fn kind_name(kind: ResourceKind) -> &'static str {
+pub(in crate::scenario) fn kind_name(kind: ResourceKind) -> &'static str {
     KINDS.iter().find(|(_, known)| *known == kind).map_or("register", |(name, _)| name)
 }
 

@@ -33,7 +33,7 @@ pub(super) const KEYS: [&str; 17] = [
 
 const REDIS_TOPOLOGIES: [&str; 5] = ["single", "replicated", "sentinel", "cluster", "independent"];
 
-const SERVICES: [(&str, Topology); 5] = [
+pub(in crate::scenario) const SERVICES: [(&str, Topology); 5] = [
     ("zookeeper", Topology::ZooKeeper),
     ("etcd", Topology::Etcd),
     ("kubernetes", Topology::Kubernetes),
@@ -41,27 +41,23 @@ const SERVICES: [(&str, Topology); 5] = [
     ("database", Topology::Database),
 ];
 
+pub(in crate::scenario) const PERSISTENCE_MODES: [(&str, Persistence); 2] =
+    [("none", Persistence::None), ("always", Persistence::Always)];
+
+pub(in crate::scenario) const MEMORY_STATES: [(&str, Memory); 2] =
+    [("available", Memory::Available), ("full", Memory::Full)];
+
 const MAX_REPLICAS: usize = 5;
 /// Per shard. The largest cluster then has 15 nodes.
 const MAX_CLUSTER_REPLICAS: usize = 2;
 
 /// Parses the table. By default, the lock determines the topology.
 pub(super) fn servers(fields: Option<&Fields>, diagnostics: &mut Diagnostics) -> ServerSettings {
-    let mut settings = ServerSettings {
-        topology: None,
-        persistence: Persistence::None,
-        version: Version::Unspecified,
-        memory: Memory::Available,
-        database: DatabaseSettings::default(),
-        clocks: Vec::new(),
-        delayed_restart: Span::ZERO,
-    };
+    let mut settings = ServerSettings::default();
     let Some(fields) = fields else { return settings };
     settings.topology = topology(fields, diagnostics);
-    let persistence = [("none", Persistence::None), ("always", Persistence::Always)];
-    settings.persistence = fields.one_of("persistence", &persistence, diagnostics).unwrap_or_default();
-    let memory = [("available", Memory::Available), ("full", Memory::Full)];
-    settings.memory = fields.one_of("memory", &memory, diagnostics).unwrap_or_default();
+    settings.persistence = fields.one_of("persistence", &PERSISTENCE_MODES, diagnostics).unwrap_or_default();
+    settings.memory = fields.one_of("memory", &MEMORY_STATES, diagnostics).unwrap_or_default();
     settings.delayed_restart = fields.span("delayed_restart", Span::ZERO..=YEAR, diagnostics).unwrap_or_default();
     settings.version = version(fields, diagnostics).unwrap_or_default();
     settings.database = database(fields, settings.topology.as_ref(), diagnostics);
@@ -83,7 +79,7 @@ fn version(fields: &Fields, diagnostics: &mut Diagnostics) -> Option<Version> {
     version
 }
 
-/// Parses the database options. `pool_lifetime` defaults to one hour, like PgBouncer's `server_lifetime`.
+/// Parses the database options.
 fn database(fields: &Fields, topology: Option<&Topology>, diagnostics: &mut Diagnostics) -> DatabaseSettings {
     if topology != Some(&Topology::Database) {
         reject_keys(fields, &["pooler", "pool_lifetime", "keep_alive"], "service = \"database\"", diagnostics);
@@ -94,7 +90,8 @@ fn database(fields: &Fields, topology: Option<&Topology>, diagnostics: &mut Diag
     if !pooled {
         reject_keys(fields, &["pool_lifetime"], "pooler = \"transaction\"", diagnostics);
     }
-    let lifetime = fields.span("pool_lifetime", Span(1)..=YEAR, diagnostics).unwrap_or(Span::from_secs(3_600));
+    let lifetime =
+        fields.span("pool_lifetime", Span(1)..=YEAR, diagnostics).unwrap_or(DatabaseSettings::DEFAULT_POOL_LIFETIME);
     let keep_alive = fields.span("keep_alive", Span::ZERO..=YEAR, diagnostics).unwrap_or_default();
     DatabaseSettings { pool_lifetime: pooled.then_some(lifetime), keep_alive }
 }
@@ -176,9 +173,6 @@ fn replicated(failover: FailoverMode, fields: &Fields, diagnostics: &mut Diagnos
     Some(Topology::Replicated { lags: lags(fields, counts, diagnostics)?, replication })
 }
 
-/// Nonzero, because Redis replicates asynchronously.
-const DEFAULT_LAG: Span = Span::from_millis(1);
-
 /// Returns the lag of each replica. `lag` is either one value for all replicas or an array.
 fn lags(fields: &Fields, counts: RangeInclusive<usize>, diagnostics: &mut Diagnostics) -> Option<Vec<Span>> {
     let (min, max) = counts.into_inner();
@@ -187,7 +181,7 @@ fn lags(fields: &Fields, counts: RangeInclusive<usize>, diagnostics: &mut Diagno
         None => None,
     };
     let Some(items) = fields.strings("lag", diagnostics) else {
-        return Some(vec![DEFAULT_LAG; replicas.unwrap_or(1)]);
+        return Some(vec![Replication::DEFAULT_LAG; replicas.unwrap_or(1)]);
     };
     let lags: Vec<Span> = items.iter().filter_map(|input| span(input, Span::ZERO..=YEAR, diagnostics)).collect();
     if lags.len() < items.len() {

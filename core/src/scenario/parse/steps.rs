@@ -67,8 +67,7 @@ fn shorthand(fields: &Fields, lock: Option<&ParsedLock>, mode: Mode, diagnostics
             ));
         return None;
     }
-    let steps = vec![Step::lock(0), Step::Read, Step::Work(span), Step::Write, Step::unlock(0)];
-    Some(Steps { steps, slots: vec![(None, mode)] })
+    Some(Steps { steps: Step::read_modify_write(span).to_vec(), slots: vec![(None, mode)] })
 }
 
 fn explicit_steps(

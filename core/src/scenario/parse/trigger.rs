@@ -23,7 +23,7 @@ pub(super) fn fault_time(input: &SpannedStr, names: &Names, diagnostics: &mut Di
     };
     if head.trim().starts_with(|first: char| first.is_ascii_digit() || first == '-') {
         let delay = config::span(input, Span::ZERO..=YEAR, diagnostics)?;
-        return Some(FaultTime { trigger: Trigger::Start, occurrence: 1, delay });
+        return Some(FaultTime::at(delay));
     }
     let delay = match delay {
         Some(delay) => config::span(&delay, Span::ZERO..=YEAR, diagnostics),

@@ -1,0 +1,115 @@
+//! Writes `[[fault]]` tables.
+
+use super::names::Names;
+use super::servers::signed_span;
+use super::table::{Table, ToToml};
+use crate::history::{Header, MessageFault};
+use crate::scenario::{Fault, FaultKind, FaultTime, MessageDirection, Trigger};
+use crate::time::Span;
+
+/// Formats faults as a TOML array of inline tables, as in `--set fault=[...]`. `header` supplies the machine names.
+pub fn format_faults(faults: &[Fault], header: &Header) -> String {
+    let names = Names::from_header(header);
+    faults.iter().map(|each| fault(each, &names)).collect::<Vec<_>>().to_toml().to_string()
+}
+
+/// Formats an injection time, such as `A.acquired + 2s`.
+pub fn format_fault_time(time: &FaultTime, header: &Header) -> String {
+    fault_time(time, &Names::from_header(header))
+}
+
+pub(super) fn fault(Fault { kind, at }: &Fault, names: &Names) -> Table {
+    let mut table = Table::default();
+    match kind {
+        FaultKind::Pause { client, worker_only, duration } => {
+            table.add("pause", names.client(*client));
+            table.add_some("for", *duration);
+            table.add_some("stops", worker_only.then_some("work"));
+        }
+        FaultKind::StarveRenewal { client, duration } => {
+            table.add("pause", names.client(*client));
+            table.add_some("for", *duration);
+            table.add("stops", "renewal");
+        }
+        FaultKind::Crash { client, restart } => {
+            table.add("crash", names.client(*client));
+            table.add_some("restart_after", *restart);
+        }
+        FaultKind::Down { node, restart, data_kept } => {
+            table.add("crash", names.node(*node));
+            table.add_some("restart_after", *restart);
+            table.add_some("data", data_kept.map(|is_kept| if is_kept { "kept" } else { "lost" }));
+        }
+        FaultKind::Failover { to, after } => {
+            table.add("failover", names.node(*to));
+            table.add("after", after);
+        }
+        FaultKind::Promote { to } => table.add("promote", names.node(*to)),
+        FaultKind::Partition { from, to, duration } | FaultKind::SilentPartition { from, to, duration } => {
+            table.add("partition", names.machine(*from));
+            table.add("from", names.machine(*to));
+            table.add_or("silent", matches!(kind, FaultKind::SilentPartition { .. }), false);
+            table.add_some("for", *duration);
+        }
+        FaultKind::Reset { client, node } => {
+            table.add("reset", names.client(*client));
+            table.add_some("on", node.map(|node| names.node(node)));
+        }
+        FaultKind::RefuseWrites { node, error, duration } => {
+            table.add("refuse_writes", names.node(*node));
+            table.add("error", error.code());
+            table.add_some("for", *duration);
+        }
+        FaultKind::Message { client, direction, fault } => {
+            let (key, delay) = match fault {
+                MessageFault::Lost => ("lose", None),
+                MessageFault::Delayed(by) => ("delay", Some(by)),
+                MessageFault::Duplicated => ("duplicate", None),
+            };
+            table.add(key, if *direction == MessageDirection::Request { "request" } else { "reply" });
+            table.add("of", names.client(*client));
+            table.add_some("by", delay);
+        }
+        FaultKind::ClockJump { machine, by } => {
+            table.add("clock", names.machine(*machine));
+            table.add("step", signed_span(*by));
+        }
+        FaultKind::ClockDrift { machine, ppm, duration } => {
+            table.add("clock", names.machine(*machine));
+            table.add("drift", format!("{ppm}ppm"));
+            table.add_some("for", *duration);
+        }
+        FaultKind::Slow { node, by, duration } => {
+            table.add("slow", names.node(*node));
+            table.add("by", by);
+            table.add_some("for", *duration);
+        }
+        FaultKind::Evict { node, key } => {
+            table.add("evict", key);
+            table.add("on", names.node(*node));
+        }
+        FaultKind::FlushScripts { node } => table.add("flush_scripts", names.node(*node)),
+        FaultKind::Operator { node, command } => {
+            table.add("operator", command.to_string());
+            table.add("on", names.node(*node));
+        }
+    }
+    table.add("at", fault_time(at, names));
+    table
+}
+
+fn fault_time(FaultTime { trigger, occurrence, delay }: &FaultTime, names: &Names) -> String {
+    let event = match trigger {
+        Trigger::Start => return delay.to_string(),
+        Trigger::Client { client, milestone } => format!("{}.{milestone}", names.client(*client)),
+        Trigger::Sent { client, command } => format!("{}.sent {command}", names.client(*client)),
+        Trigger::Received { client, command } => format!("{}.received {command}", names.client(*client)),
+        Trigger::Executed { node, command, client } => {
+            let by = client.map_or(String::new(), |client| format!(" by {}", names.client(client)));
+            format!("{}.executed {command}{by}", names.node(*node))
+        }
+    };
+    let occurrence = if *occurrence > 1 { format!(" #{occurrence}") } else { String::new() };
+    let delay = if *delay > Span::ZERO { format!(" + {delay}") } else { String::new() };
+    format!("{event}{occurrence}{delay}")
+}
