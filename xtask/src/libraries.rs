@@ -33,7 +33,12 @@ const LIBRARIES: [Library; 7] = [
     Library::new("python-redis-lock", "requirements.txt", &["python-redis-lock", "redis"]),
     Library::new("node-redlock", "package.json", &["redlock", "ioredis"]),
     REDISSON,
-    Library { name: "redisson-red-lock", arguments: &["--nodes", "3"], only: Some("dead,silent"), ..REDISSON },
+    Library {
+        name: "redisson-red-lock",
+        arguments: &["--nodes", "3"],
+        only: Some("crash-server,partition-silent"),
+        ..REDISSON
+    },
     Library::new("redsync", "go.mod", &["github.com/go-redsync/redsync/v4", "github.com/redis/go-redis/v9"]),
 ];
 

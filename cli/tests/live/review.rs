@@ -46,7 +46,7 @@ fn broken_program_shows_its_textbook_defect_repeatedly() {
 
 #[test]
 fn crash_and_error_before_a_separate_expire_are_one_defect() {
-    let (_, report) = review(&["--exec", &classic("v2"), "--only", "acquire-1/kill,acquire-2/reset-request"]);
+    let (_, report) = review(&["--exec", &classic("v2"), "--only", "acquire-1/crash,acquire-2/reset-request"]);
     let defects: Vec<_> = report.findings_of(FindingClass::Defect).map(|finding| &finding.id).collect();
     assert_eq!(defects, ["separate-expiry"]);
 }
@@ -76,8 +76,8 @@ fn lock_in_another_database_is_tracked() {
 #[test]
 fn adapter_that_a_fault_brings_down_is_reported_with_the_trial() {
     let adapter = patched("v4", "import client; client.OSError = RuntimeError");
-    let output = locklab(&["review", "--exec", &adapter, "--only", "rejects-writes"]);
-    assert!(output.code == Some(2) && output.stderr.contains("server/rejects-writes"), "{}", output.stderr);
+    let output = locklab(&["review", "--exec", &adapter, "--only", "refuse-writes"]);
+    assert!(output.code == Some(2) && output.stderr.contains("server/refuse-writes"), "{}", output.stderr);
 }
 
 #[test]

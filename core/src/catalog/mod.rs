@@ -1,8 +1,5 @@
 //! An index of the names that scenarios and commands accept, with a short description of each.
 
-mod faults;
-pub use faults::{FaultInfo, fault};
-
 mod guards;
 pub use guards::{GuardInfo, guard};
 
@@ -13,7 +10,7 @@ use serde::Serialize;
 use crate::check::{METRICS, Property, event_names};
 use crate::compare::FailureMode;
 use crate::i18n::{Language, Text, nearest};
-use crate::scenario::{Scenario, library};
+use crate::scenario::{FaultType, Scenario, library};
 use crate::{locks, tr};
 
 /// A section of the catalog.
@@ -96,9 +93,9 @@ impl Topic {
                 .map(|guard| Entry { aliases: guard.aliases, ..Entry::new(guard.name, guard.summary()) })
                 .collect(),
             Topic::Scenarios => library::all().iter().map(scenario_entry).collect(),
-            Topic::Faults => faults::ALL.iter().map(|fault| Entry::new(fault.key, fault.summary())).collect(),
+            Topic::Faults => FaultType::ALL.iter().map(|fault| Entry::new(fault.key(), fault.description())).collect(),
             Topic::FailureModes => {
-                FailureMode::ALL.iter().map(|mode| Entry::new(mode.name(), mode.description())).collect()
+                FailureMode::ALL.iter().map(|mode| Entry::new(&mode.name(), mode.description())).collect()
             }
             Topic::Properties => Property::ALL.into_iter().map(property_entry).collect(),
             Topic::Milestones => milestones::all().map(|(name, summary)| Entry::new(name, summary)).collect(),

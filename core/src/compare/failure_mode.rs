@@ -6,15 +6,17 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 
 use crate::check::UnknownName;
+use crate::scenario::FaultType;
+use crate::sim::FaultClass;
 
-/// A kind of fault or misuse that a mechanism may have to tolerate.
+/// A case of a [`FaultType`], or a workload without a fault, that a mechanism may have to tolerate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum FailureMode {
     /// The client crashes in the critical section.
     CrashHolding,
     /// The client crashes while acquiring or releasing the lock.
-    CrashBetween,
+    CrashMidCall,
     /// The work takes longer than the lease.
     LongWork,
     /// The client's process is paused.
@@ -22,38 +24,37 @@ pub enum FailureMode {
     /// The client is paused between an ownership check and its write.
     PauseAfterCheck,
     /// A request arrives late.
-    LateRequest,
+    DelayRequest,
     /// A release arrives after another client has acquired the lock.
-    LateRelease,
+    DelayRelease,
     /// A reply never arrives.
-    LostReply,
+    DropReply,
     /// The client is partitioned from the lock servers, but can still reach the resource.
-    #[serde(rename = "cut-off")]
     Partition,
     /// The same, but packets are dropped without an error, so requests hang.
-    SilentPartition,
+    PartitionSilent,
     /// The client's connections are reset, and it can reconnect at once.
     Reset,
     /// The master crashes and a lagging replica is promoted.
     Failover,
     /// A server restarts without its data.
-    RestartEmpty,
+    CrashDataLoss,
     /// The wall clock of one server jumps.
-    ClockOne,
+    ClockServer,
     /// The wall clocks of a majority of the servers jump.
     ClockMajority,
     /// The client's wall clock jumps.
     ClockClient,
     /// One server is down.
-    OneDown,
+    CrashServer,
     /// A majority of the servers are down.
-    MajorityDown,
+    CrashMajority,
     /// A server evicts a key.
-    Eviction,
+    Evict,
     /// An operator deletes a key.
-    ForeignDelete,
+    CommandDelete,
     /// The holder acquires the lock again.
-    ReEntry,
+    Reentry,
     /// A request arrives twice.
     Duplicate,
 }
@@ -62,61 +63,69 @@ impl FailureMode {
     /// All failure modes, in display order.
     pub const ALL: [FailureMode; 22] = [
         FailureMode::CrashHolding,
-        FailureMode::CrashBetween,
+        FailureMode::CrashMidCall,
         FailureMode::LongWork,
         FailureMode::Pause,
         FailureMode::PauseAfterCheck,
-        FailureMode::LateRequest,
-        FailureMode::LateRelease,
-        FailureMode::LostReply,
+        FailureMode::DelayRequest,
+        FailureMode::DelayRelease,
+        FailureMode::DropReply,
         FailureMode::Partition,
-        FailureMode::SilentPartition,
+        FailureMode::PartitionSilent,
         FailureMode::Reset,
         FailureMode::Failover,
-        FailureMode::RestartEmpty,
-        FailureMode::ClockOne,
+        FailureMode::CrashDataLoss,
+        FailureMode::ClockServer,
         FailureMode::ClockMajority,
         FailureMode::ClockClient,
-        FailureMode::OneDown,
-        FailureMode::MajorityDown,
-        FailureMode::Eviction,
-        FailureMode::ForeignDelete,
-        FailureMode::ReEntry,
+        FailureMode::CrashServer,
+        FailureMode::CrashMajority,
+        FailureMode::Evict,
+        FailureMode::CommandDelete,
+        FailureMode::Reentry,
         FailureMode::Duplicate,
     ];
 
-    /// Returns the name used by `--faults`.
-    pub const fn name(self) -> &'static str {
-        match self {
-            FailureMode::CrashHolding => "crash-holding",
-            FailureMode::CrashBetween => "crash-between",
-            FailureMode::LongWork => "long-work",
-            FailureMode::Pause => "pause",
-            FailureMode::PauseAfterCheck => "pause-after-check",
-            FailureMode::LateRequest => "late-request",
-            FailureMode::LateRelease => "late-release",
-            FailureMode::LostReply => "lost-reply",
-            FailureMode::Partition => "cut-off",
-            FailureMode::SilentPartition => "silent-partition",
-            FailureMode::Reset => "reset",
-            FailureMode::Failover => "failover",
-            FailureMode::RestartEmpty => "restart-empty",
-            FailureMode::ClockOne => "clock-one",
-            FailureMode::ClockMajority => "clock-majority",
-            FailureMode::ClockClient => "clock-client",
-            FailureMode::OneDown => "one-down",
-            FailureMode::MajorityDown => "majority-down",
-            FailureMode::Eviction => "eviction",
-            FailureMode::ForeignDelete => "foreign-delete",
-            FailureMode::ReEntry => "re-entry",
-            FailureMode::Duplicate => "duplicate",
+    /// Returns the name used on the command line and in JSON, such as `crash-holding`.
+    pub fn name(self) -> String {
+        match self.case() {
+            Some((fault, qualifier)) => fault.qualified(qualifier),
+            None if self == FailureMode::LongWork => "long-work".to_owned(),
+            None => "reentry".to_owned(),
         }
+    }
+
+    /// Returns the fault type and the qualifier of this case, or `None` if no fault is injected.
+    pub fn case(self) -> Option<(FaultType, &'static str)> {
+        Some(match self {
+            FailureMode::LongWork | FailureMode::Reentry => return None,
+            FailureMode::CrashHolding => (FaultType::Crash, "holding"),
+            FailureMode::CrashMidCall => (FaultType::Crash, "mid-call"),
+            FailureMode::CrashServer => FaultClass::CrashServer.case(),
+            FailureMode::CrashMajority => (FaultType::Crash, "majority"),
+            FailureMode::CrashDataLoss => FaultClass::CrashDataLoss.case(),
+            FailureMode::Pause => FaultClass::Pause.case(),
+            FailureMode::PauseAfterCheck => (FaultType::Pause, "after-check"),
+            FailureMode::DelayRequest => (FaultType::Delay, "request"),
+            FailureMode::DelayRelease => (FaultType::Delay, "release"),
+            FailureMode::DropReply => FaultClass::DropReply.case(),
+            FailureMode::Duplicate => FaultClass::Duplicate.case(),
+            FailureMode::Partition => FaultClass::Partition.case(),
+            FailureMode::PartitionSilent => FaultClass::PartitionSilent.case(),
+            FailureMode::Reset => FaultClass::Reset.case(),
+            FailureMode::Failover => FaultClass::Failover.case(),
+            FailureMode::ClockServer => (FaultType::Clock, "server"),
+            FailureMode::ClockMajority => (FaultType::Clock, "majority"),
+            FailureMode::ClockClient => (FaultType::Clock, "client"),
+            FailureMode::Evict => (FaultType::Evict, ""),
+            FailureMode::CommandDelete => (FaultType::Command, "delete"),
+        })
     }
 }
 
 impl fmt::Display for FailureMode {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.name())
+        f.write_str(&self.name())
     }
 }
 

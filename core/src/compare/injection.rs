@@ -39,20 +39,20 @@ fn expand(baseline: &Baseline, durations: &[Span], clock_jump: Span) -> Result<V
     let everywhere = points_where(|_| true);
     let jumps = [signed(clock_jump), -signed(clock_jump)];
     let (points, fault_sets): (Vec<InjectionPoint>, FaultSets) = match failure_mode {
-        FailureMode::LongWork | FailureMode::ReEntry => return Ok(vec![Vec::new()]),
+        FailureMode::LongWork | FailureMode::Reentry => return Ok(vec![Vec::new()]),
         FailureMode::CrashHolding => (points_where(|point| point.phase == ClientPhase::Holding), crashes(setup)),
-        FailureMode::CrashBetween => (points_where(|point| point.phase != ClientPhase::Holding), crashes(setup)),
+        FailureMode::CrashMidCall => (points_where(|point| point.phase != ClientPhase::Holding), crashes(setup)),
         FailureMode::Pause => (everywhere, pauses(durations)),
         FailureMode::PauseAfterCheck => (points_where(|point| point.phase == ClientPhase::Checked), pauses(durations)),
-        FailureMode::LateRequest => (
+        FailureMode::DelayRequest => (
             points_where(|point| matches!(point.activity, Activity::Sent | Activity::SentToResource)),
             durations.iter().map(|by| vec![message(MessageDirection::Request, MessageFault::Delayed(*by))]).collect(),
         ),
-        FailureMode::LateRelease => (
+        FailureMode::DelayRelease => (
             points_where(|point| point.phase == ClientPhase::Releasing && point.activity == Activity::Sent),
             durations.iter().map(|by| vec![message(MessageDirection::Request, MessageFault::Delayed(*by))]).collect(),
         ),
-        FailureMode::LostReply => (
+        FailureMode::DropReply => (
             points_where(|point| matches!(point.activity, Activity::Executed | Activity::SentToResource)),
             vec![vec![message(MessageDirection::Reply, MessageFault::Lost)]],
         ),
@@ -60,7 +60,7 @@ fn expand(baseline: &Baseline, durations: &[Span], clock_jump: Span) -> Result<V
             points_where(|point| matches!(point.activity, Activity::Sent | Activity::SentToResource)),
             vec![vec![message(MessageDirection::Request, MessageFault::Duplicated)]],
         ),
-        FailureMode::Partition | FailureMode::SilentPartition => {
+        FailureMode::Partition | FailureMode::PartitionSilent => {
             let partition = |duration| nodes.iter().map(|node| partition(failure_mode, *node, duration)).collect();
             (everywhere, durations.iter().copied().map(Some).chain([None]).map(partition).collect())
         }
@@ -70,8 +70,8 @@ fn expand(baseline: &Baseline, durations: &[Span], clock_jump: Span) -> Result<V
             let promoted = replicas.map(|index| NodeId(index as u8));
             (everywhere, promoted.map(|to| vec![FaultKind::Failover { to, after: downtime(setup) }]).collect())
         }
-        FailureMode::RestartEmpty => (everywhere, restarts(&nodes, setup)),
-        FailureMode::ClockOne => {
+        FailureMode::CrashDataLoss => (everywhere, restarts(&nodes, setup)),
+        FailureMode::ClockServer => {
             let each = nodes.iter().flat_map(|node| jumps.map(|by| vec![jump(Machine::Node(*node), by)]));
             (everywhere, each.collect())
         }
@@ -84,17 +84,17 @@ fn expand(baseline: &Baseline, durations: &[Span], clock_jump: Span) -> Result<V
             let jumps = [(FAULTY_CLIENT, jumps[0]), (FAULTY_CLIENT, jumps[1]), (HEALTHY_CLIENT, jumps[0])];
             (everywhere, jumps.map(|(client, by)| vec![jump(Machine::Client(client), by)]).to_vec())
         }
-        FailureMode::OneDown => {
+        FailureMode::CrashServer => {
             (everywhere, nodes.iter().flat_map(|node| outages(slice::from_ref(node), setup)).collect())
         }
-        FailureMode::MajorityDown => (everywhere, outages(majority(&nodes), setup)),
-        FailureMode::Eviction => {
+        FailureMode::CrashMajority => (everywhere, outages(majority(&nodes), setup)),
+        FailureMode::Evict => {
             let evict = |key: &Arc<str>, node: NodeId| vec![FaultKind::Evict { node, key: key.clone() }];
             let keys = keys(baseline);
             let each = keys.iter().flat_map(|key| nodes.iter().map(|node| evict(key, *node)));
             (everywhere, each.collect())
         }
-        FailureMode::ForeignDelete => {
+        FailureMode::CommandDelete => {
             let delete = |key: &Arc<str>, node: NodeId| FaultKind::Operator {
                 node,
                 command: Arc::new(Command::new(["DEL", key])),
@@ -106,7 +106,7 @@ fn expand(baseline: &Baseline, durations: &[Span], clock_jump: Span) -> Result<V
     if points.is_empty() || fault_sets.is_empty() {
         return Err(match failure_mode {
             FailureMode::PauseAfterCheck => Inapplicable::NoOwnershipCheck,
-            FailureMode::Eviction | FailureMode::ForeignDelete => Inapplicable::NoRedisKeys,
+            FailureMode::Evict | FailureMode::CommandDelete => Inapplicable::NoRedisKeys,
             _ => Inapplicable::NoInjectionPoint,
         });
     }
@@ -132,31 +132,31 @@ fn check_applicable(failure_mode: FailureMode, baseline: &Baseline) -> Result<()
     let is_server_fault = matches!(
         failure_mode,
         FailureMode::Partition
-            | FailureMode::SilentPartition
+            | FailureMode::PartitionSilent
             | FailureMode::Reset
             | FailureMode::Failover
-            | FailureMode::RestartEmpty
-            | FailureMode::ClockOne
+            | FailureMode::CrashDataLoss
+            | FailureMode::ClockServer
             | FailureMode::ClockMajority
-            | FailureMode::OneDown
-            | FailureMode::MajorityDown
-            | FailureMode::Eviction
-            | FailureMode::ForeignDelete
+            | FailureMode::CrashServer
+            | FailureMode::CrashMajority
+            | FailureMode::Evict
+            | FailureMode::CommandDelete
     );
     if is_server_fault && !uses_servers {
         return Err(Inapplicable::NoServer);
     }
     match failure_mode {
-        FailureMode::ReEntry | FailureMode::PauseAfterCheck | FailureMode::LateRelease if !has_lock => {
+        FailureMode::Reentry | FailureMode::PauseAfterCheck | FailureMode::DelayRelease if !has_lock => {
             Err(Inapplicable::NoLock)
         }
         FailureMode::Failover if matches!(plan.lock.requires, ServerRequirement::IndependentRedis { .. }) => {
             Err(Inapplicable::NoReplicas)
         }
-        FailureMode::Failover | FailureMode::RestartEmpty if !is_redis => Err(Inapplicable::Durable),
-        FailureMode::Eviction | FailureMode::ForeignDelete if !is_redis => Err(Inapplicable::NoRedisKeys),
-        FailureMode::OneDown if is_cluster => Err(Inapplicable::Cluster),
-        FailureMode::MajorityDown if is_single_server => Err(Inapplicable::SingleServer),
+        FailureMode::Failover | FailureMode::CrashDataLoss if !is_redis => Err(Inapplicable::Durable),
+        FailureMode::Evict | FailureMode::CommandDelete if !is_redis => Err(Inapplicable::NoRedisKeys),
+        FailureMode::CrashServer if is_cluster => Err(Inapplicable::Cluster),
+        FailureMode::CrashMajority if is_single_server => Err(Inapplicable::SingleServer),
         _ => Ok(()),
     }
 }
@@ -202,7 +202,7 @@ fn message(direction: MessageDirection, fault: MessageFault) -> FaultKind {
 fn partition(failure_mode: FailureMode, node: NodeId, duration: Option<Span>) -> FaultKind {
     let (from, to) = (Machine::Client(FAULTY_CLIENT), Machine::Node(node));
     match failure_mode {
-        FailureMode::SilentPartition => FaultKind::SilentPartition { from, to, duration },
+        FailureMode::PartitionSilent => FaultKind::SilentPartition { from, to, duration },
         _ => FaultKind::Partition { from, to, duration },
     }
 }

@@ -30,26 +30,26 @@ impl FailureMode {
     pub fn title(self) -> Text {
         match self {
             FailureMode::CrashHolding => tr!("client crashes holding the lock", "客户端持锁时崩溃"),
-            FailureMode::CrashBetween => tr!("client crashes between commands", "客户端在命令之间崩溃"),
+            FailureMode::CrashMidCall => tr!("client crashes between commands", "客户端在命令之间崩溃"),
             FailureMode::LongWork => tr!("work outlasts the lease", "工作时间超过租约"),
             FailureMode::Pause => tr!("client pauses (GC)", "客户端暂停（GC）"),
             FailureMode::PauseAfterCheck => tr!("pause between check and write", "检查与写入之间暂停"),
-            FailureMode::LateRequest => tr!("write or lock command delayed", "写入或锁命令延迟"),
-            FailureMode::LateRelease => tr!("release is delayed", "释放请求延迟"),
-            FailureMode::LostReply => tr!("reply is lost", "回复丢失"),
+            FailureMode::DelayRequest => tr!("write or lock command delayed", "写入或锁命令延迟"),
+            FailureMode::DelayRelease => tr!("release is delayed", "释放请求延迟"),
+            FailureMode::DropReply => tr!("reply is lost", "回复丢失"),
             FailureMode::Partition => tr!("client is partitioned", "客户端网络分区"),
-            FailureMode::SilentPartition => tr!("client's packets are dropped", "客户端静默丢包"),
+            FailureMode::PartitionSilent => tr!("client's packets are dropped", "客户端静默丢包"),
             FailureMode::Reset => tr!("connection is reset", "连接被重置"),
             FailureMode::Failover => tr!("failover before replication", "复制完成前故障转移"),
-            FailureMode::RestartEmpty => tr!("servers restart without data", "服务器重启并丢失数据"),
-            FailureMode::ClockOne => tr!("clock jumps on one server", "一台服务器时钟跳变"),
+            FailureMode::CrashDataLoss => tr!("servers restart without data", "服务器重启并丢失数据"),
+            FailureMode::ClockServer => tr!("clock jumps on one server", "一台服务器时钟跳变"),
             FailureMode::ClockMajority => tr!("clock jumps on most servers", "多数服务器时钟跳变"),
             FailureMode::ClockClient => tr!("clock jumps on the client", "客户端时钟跳变"),
-            FailureMode::OneDown => tr!("one server is down", "一台服务器宕机"),
-            FailureMode::MajorityDown => tr!("most servers are down", "多数服务器宕机"),
-            FailureMode::Eviction => tr!("key is evicted", "键被淘汰"),
-            FailureMode::ForeignDelete => tr!("operator deletes the key", "键被手工删除"),
-            FailureMode::ReEntry => tr!("holder locks again (reentry)", "持有者再次加锁（重入）"),
+            FailureMode::CrashServer => tr!("one server is down", "一台服务器宕机"),
+            FailureMode::CrashMajority => tr!("most servers are down", "多数服务器宕机"),
+            FailureMode::Evict => tr!("key is evicted", "键被淘汰"),
+            FailureMode::CommandDelete => tr!("operator deletes the key", "键被手工删除"),
+            FailureMode::Reentry => tr!("holder locks again (reentry)", "持有者再次加锁（重入）"),
             FailureMode::Duplicate => tr!("request is delivered twice", "请求重复投递"),
         }
     }
@@ -60,7 +60,7 @@ impl FailureMode {
             FailureMode::CrashHolding => {
                 tr!("The holder crashes at any point in its critical section.", "持有者在临界区内的任意时刻崩溃。")
             }
-            FailureMode::CrashBetween => tr!(
+            FailureMode::CrashMidCall => tr!(
                 "A client crashes between any two commands of an acquisition or a release.",
                 "客户端在获取或释放锁的任意两条命令之间崩溃。"
             ),
@@ -75,15 +75,15 @@ impl FailureMode {
                 "A client confirms that it still holds the lock, and is paused before it writes.",
                 "客户端确认自己仍持有锁，随后在写入之前暂停。"
             ),
-            FailureMode::LateRequest => tr!(
+            FailureMode::DelayRequest => tr!(
                 "A write, a read or a lock command is delayed until its sender no longer holds the lock.",
                 "读写请求或锁命令被延迟，到达时发送者已不再持有锁。"
             ),
-            FailureMode::LateRelease => tr!(
+            FailureMode::DelayRelease => tr!(
                 "A release is delayed until another client holds the lock, while a third client is waiting.",
                 "释放请求被延迟，到达时锁已由另一个客户端持有，且第三个客户端正在等待。"
             ),
-            FailureMode::LostReply => tr!(
+            FailureMode::DropReply => tr!(
                 "A server executes a request, but the reply is lost, so the client does not know the outcome.",
                 "服务器执行了请求，但回复丢失，客户端无法得知结果。"
             ),
@@ -91,7 +91,7 @@ impl FailureMode {
                 "A client is partitioned from the lock servers, but can still reach a separate resource.",
                 "客户端与锁服务之间发生网络分区，但仍能访问独立部署的资源。"
             ),
-            FailureMode::SilentPartition => tr!(
+            FailureMode::PartitionSilent => tr!(
                 "All packets between a client and the lock servers are dropped, so its requests hang.",
                 "客户端与锁服务之间的数据包全部被丢弃，请求一直得不到响应。"
             ),
@@ -103,10 +103,10 @@ impl FailureMode {
                 "The master crashes before replicating its latest writes, and a replica is promoted.",
                 "主节点在复制最近的写入之前崩溃，副本被提升为主节点。"
             ),
-            FailureMode::RestartEmpty => {
+            FailureMode::CrashDataLoss => {
                 tr!("One or all servers restart and lose their data.", "一台或全部服务器重启，数据全部丢失。")
             }
-            FailureMode::ClockOne => {
+            FailureMode::ClockServer => {
                 tr!("The wall clock of one server jumps forward or backward.", "一台服务器的时钟向前或向后跳变。")
             }
             FailureMode::ClockMajority => {
@@ -115,22 +115,22 @@ impl FailureMode {
             FailureMode::ClockClient => {
                 tr!("A client's wall clock jumps forward or backward.", "客户端的时钟向前或向后跳变。")
             }
-            FailureMode::OneDown => tr!(
+            FailureMode::CrashServer => tr!(
                 "One server is down, temporarily or permanently. This blocks a single-server lock, but not a quorum.",
                 "一台服务器暂时或永久宕机。单节点锁因此不可用，多数派锁不受影响。"
             ),
-            FailureMode::MajorityDown => tr!(
+            FailureMode::CrashMajority => tr!(
                 "More than half of the servers are down, temporarily or permanently.",
                 "超过半数的服务器暂时或永久宕机。"
             ),
-            FailureMode::Eviction => {
+            FailureMode::Evict => {
                 tr!("A server runs out of memory and evicts a key.", "服务器内存不足，淘汰了一个键。")
             }
-            FailureMode::ForeignDelete => tr!(
+            FailureMode::CommandDelete => tr!(
                 "An operator deletes the key of a lock that appears to be stuck.",
                 "运维人员误以为锁已卡住，手工删除了锁的键。"
             ),
-            FailureMode::ReEntry => tr!(
+            FailureMode::Reentry => tr!(
                 "The holder acquires the same lock again, as in a nested function call.",
                 "持有者再次获取同一把锁，例如在嵌套的函数调用中。"
             ),
@@ -202,7 +202,7 @@ impl Inapplicable {
                 "集群可以容忍一台服务器宕机，模型将其视为一个整体"
             ),
             Inapplicable::SingleServer => {
-                tr!("there is only one server (see one-down)", "只有一台服务器（见 one-down）")
+                tr!("there is only one server (see crash-server)", "只有一台服务器（见 crash-server）")
             }
             Inapplicable::NoOwnershipCheck => tr!("the lock has no ownership check", "该锁不支持检查是否仍被持有"),
             Inapplicable::NoInjectionPoint => {
@@ -286,8 +286,8 @@ impl Threshold {
     pub fn describe(&self, failure_mode: FailureMode) -> Text {
         let quantity = match failure_mode {
             FailureMode::LongWork => tr!("work", "工作时间"),
-            FailureMode::LateRequest | FailureMode::LateRelease => tr!("delays", "延迟"),
-            FailureMode::ClockOne | FailureMode::ClockMajority | FailureMode::ClockClient => {
+            FailureMode::DelayRequest | FailureMode::DelayRelease => tr!("delays", "延迟"),
+            FailureMode::ClockServer | FailureMode::ClockMajority | FailureMode::ClockClient => {
                 tr!("clock jumps", "时钟跳变")
             }
             _ => tr!("pauses", "暂停"),
@@ -347,43 +347,45 @@ fn faults(setup: &Setup) -> Text {
     let spans = durations(setup).to_vec();
     let variants = match setup.cell.failure_mode {
         FailureMode::LongWork => return tr!("no fault", "无故障"),
-        FailureMode::ReEntry => return tr!("a nested acquisition by the holder", "持有者嵌套获取同一把锁"),
-        FailureMode::CrashHolding | FailureMode::CrashBetween => tr!("with and without a restart", "重启或不重启"),
-        FailureMode::Pause | FailureMode::PauseAfterCheck | FailureMode::LateRequest | FailureMode::LateRelease => {
+        FailureMode::Reentry => return tr!("a nested acquisition by the holder", "持有者嵌套获取同一把锁"),
+        FailureMode::CrashHolding | FailureMode::CrashMidCall => {
+            tr!("with and without a restart", "重启或不重启")
+        }
+        FailureMode::Pause | FailureMode::PauseAfterCheck | FailureMode::DelayRequest | FailureMode::DelayRelease => {
             tr!("durations of {spans}", "时长 {spans}", spans)
         }
-        FailureMode::Partition | FailureMode::SilentPartition => {
+        FailureMode::Partition | FailureMode::PartitionSilent => {
             tr!("for {spans}, and permanently", "时长 {spans}，以及永久", spans)
         }
         FailureMode::Reset => tr!("one reset of all connections", "重置一次全部连接"),
-        FailureMode::LostReply => tr!("one lost reply", "丢失一条回复"),
+        FailureMode::DropReply => tr!("one lost reply", "丢失一条回复"),
         FailureMode::Duplicate => tr!("one duplicated request", "重复一条请求"),
         FailureMode::Failover => tr!(
             "failover to a fast and to a slow replica within {time}",
             "在 {time}内分别切换到低延迟和高延迟的副本",
             time = downtime(setup)
         ),
-        FailureMode::RestartEmpty => {
+        FailureMode::CrashDataLoss => {
             tr!(
                 "each server, and all together, for {time}",
                 "每台服务器分别重启，以及全部同时重启，历时 {time}",
                 time = downtime(setup)
             )
         }
-        FailureMode::ClockOne | FailureMode::ClockMajority | FailureMode::ClockClient => {
+        FailureMode::ClockServer | FailureMode::ClockMajority | FailureMode::ClockClient => {
             tr!("{jump} forward and backward", "向前、向后各跳变 {jump}", jump = clock_jump(setup))
         }
-        FailureMode::OneDown => {
+        FailureMode::CrashServer => {
             tr!(
                 "each server, for {outage}, and permanently",
                 "每台服务器，时长 {outage}，以及永久",
                 outage = outage_durations(setup).to_vec()
             )
         }
-        FailureMode::MajorityDown => {
+        FailureMode::CrashMajority => {
             tr!("for {outage}, and permanently", "时长 {outage}，以及永久", outage = outage_durations(setup).to_vec())
         }
-        FailureMode::Eviction | FailureMode::ForeignDelete => tr!("each key", "每个键"),
+        FailureMode::Evict | FailureMode::CommandDelete => tr!("each key", "每个键"),
     };
     tr!(
         "{variants}, injected at each applicable event of client A",

@@ -81,7 +81,7 @@ impl Setup {
         let at_most =
             |leases: u64| self.timing.work().map(|work| work.clamp(short, Span(self.blocking_time().0 * leases)));
         let mut work_times = match (self.cell.failure_mode, at_most(MAX_LEASES)) {
-            (FailureMode::ReEntry, _) => return vec![self.contended(short)[0]],
+            (FailureMode::Reentry, _) => return vec![self.contended(short)[0]],
             // B starts after the end, so that only the duplicated message can cause a second effect.
             (FailureMode::Duplicate, _) => {
                 return vec![Variant { work: short, stagger: self.until(short), timeout: None }];
@@ -99,7 +99,7 @@ impl Setup {
         let is_quorum = matches!(lock.requires, ServerRequirement::IndependentRedis { .. });
         variants.retain(|variant| is_quorum || variant.stagger > Span::ZERO || variant.work == work_times[0]);
         // With its own timeout, or without any, a lock may wait for a lost reply until its lease has expired.
-        if self.cell.failure_mode == FailureMode::LostReply {
+        if self.cell.failure_mode == FailureMode::DropReply {
             let own = lock.defaults.timeout.or(lock.defaults.connection.read_timeout).unwrap_or(MAX_TIMEOUT);
             variants.push(Variant { timeout: Some(own.min(self.long_time())), ..variants[variants.len() - 1] });
         }
@@ -148,7 +148,7 @@ impl Setup {
     pub fn workload(&self) -> Workload {
         match self.cell.failure_mode {
             FailureMode::Duplicate => Workload::Once,
-            FailureMode::LateRelease => Workload::Queue,
+            FailureMode::DelayRelease => Workload::Queue,
             _ => self.cell.mechanism.protection.workload(),
         }
     }
@@ -172,7 +172,7 @@ impl Setup {
         let Cell { mechanism, failure_mode } = self.cell;
         let (lock, check, unlock) = match failure_mode {
             FailureMode::PauseAfterCheck => (r#""lock""#, r#""check", "#, r#""unlock""#),
-            FailureMode::ReEntry => (r#""lock", "lock""#, "", r#""unlock", "unlock""#),
+            FailureMode::Reentry => (r#""lock", "lock""#, "", r#""unlock", "unlock""#),
             _ => (r#""lock""#, "", r#""unlock""#),
         };
         let task = if self.workload() == Workload::Queue { Workload::Queue } else { mechanism.protection.workload() };

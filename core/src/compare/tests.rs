@@ -13,21 +13,21 @@ use crate::sim;
 /// Returns the phrases, one of which must occur in the explanation.
 fn expected_phrases(failure_mode: FailureMode) -> &'static [&'static str] {
     match failure_mode {
-        FailureMode::CrashHolding | FailureMode::CrashBetween => &["A crashed"],
+        FailureMode::CrashHolding | FailureMode::CrashMidCall => &["A crashed"],
         FailureMode::LongWork => &["work took longer than its lease"],
         FailureMode::Pause | FailureMode::PauseAfterCheck => &["A was paused"],
-        FailureMode::LateRequest | FailureMode::LateRelease => &["was delayed"],
-        FailureMode::LostReply => &["was lost"],
+        FailureMode::DelayRequest | FailureMode::DelayRelease => &["was delayed"],
+        FailureMode::DropReply => &["was lost"],
         FailureMode::Partition => &["a network partition separated"],
-        FailureMode::SilentPartition => &["began to drop all packets"],
+        FailureMode::PartitionSilent => &["began to drop all packets"],
         FailureMode::Reset => &["connections were reset"],
         FailureMode::Failover => &["was promoted to master"],
-        FailureMode::RestartEmpty => &["restarted without its data"],
-        FailureMode::ClockOne | FailureMode::ClockMajority | FailureMode::ClockClient => &["clock jumped"],
-        FailureMode::OneDown | FailureMode::MajorityDown => &["went down"],
-        FailureMode::Eviction => &["evicted"],
-        FailureMode::ForeignDelete => &["an operator ran"],
-        FailureMode::ReEntry => &["while already in the critical section"],
+        FailureMode::CrashDataLoss => &["restarted without its data"],
+        FailureMode::ClockServer | FailureMode::ClockMajority | FailureMode::ClockClient => &["clock jumped"],
+        FailureMode::CrashServer | FailureMode::CrashMajority => &["went down"],
+        FailureMode::Evict => &["evicted"],
+        FailureMode::CommandDelete => &["an operator ran"],
+        FailureMode::Reentry => &["while already in the critical section"],
         FailureMode::Duplicate => &["delivered twice"],
     }
 }

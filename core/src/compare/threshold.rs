@@ -32,14 +32,14 @@ impl Baseline {
     /// Returns the lowest threshold, or `None` if the failure mode has no duration or no duration is safe.
     pub(super) fn threshold(&self) -> Result<Option<Threshold>, Rejection> {
         use FailureMode::{
-            ClockClient, ClockMajority, ClockOne, LateRelease, LateRequest, LongWork, Pause, PauseAfterCheck,
+            ClockClient, ClockMajority, ClockServer, DelayRelease, DelayRequest, LongWork, Pause, PauseAfterCheck,
         };
         let resolution = self.setup.timing.scale(RESOLUTION.as_millis());
         let longest = self.setup.long_time().0 / resolution.0;
         let mut last_hit = 0;
         match self.setup.cell.failure_mode {
             LongWork => first_threshold(longest, resolution, |work| self.work_corrupts(work)),
-            Pause | PauseAfterCheck | LateRequest | LateRelease | ClockOne | ClockMajority | ClockClient => {
+            Pause | PauseAfterCheck | DelayRequest | DelayRelease | ClockServer | ClockMajority | ClockClient => {
                 first_threshold(longest, resolution, |duration| self.fault_corrupts(duration, &mut last_hit))
             }
             _ => Ok(None),

@@ -73,9 +73,9 @@ pub fn scenario_budget(scenario: &Scenario) -> Result<FaultBudget, BudgetError> 
 /// Returns the longest duration of each fault class in the scenario. A class with a permanent fault is unconstrained.
 pub fn scenario_durations(scenario: &Scenario) -> FaultDurations {
     let mut durations = FaultDurations::default();
-    for (_, class) in FaultClass::ALL {
+    for class in FaultClass::ALL {
         let matching = classify_faults(scenario).filter(|(_, other)| *other == Some(class));
-        let longest = matching.map(|(fault, _)| fault_duration(&fault.kind)).collect::<Option<Vec<Span>>>();
+        let longest = matching.map(|(fault, _)| fault_size(&fault.kind)).collect::<Option<Vec<Span>>>();
         if let Some(longest) = longest.and_then(|all| all.into_iter().max()) {
             durations = durations.with(class, longest);
         }
@@ -83,16 +83,11 @@ pub fn scenario_durations(scenario: &Scenario) -> FaultDurations {
     durations
 }
 
-fn fault_duration(kind: &FaultKind) -> Option<Span> {
+/// Returns the size of a clock jump, or the duration of another fault.
+fn fault_size(kind: &FaultKind) -> Option<Span> {
     match kind {
-        FaultKind::Pause { duration, .. }
-        | FaultKind::Partition { duration, .. }
-        | FaultKind::SilentPartition { duration, .. } => *duration,
-        FaultKind::Failover { after, .. } => Some(*after),
-        FaultKind::Down { restart, .. } => *restart,
         FaultKind::ClockJump { by, .. } => Some(Span(by.unsigned_abs())),
-        FaultKind::Message { fault: MessageFault::Delayed(by), .. } => Some(*by),
-        _ => None,
+        _ => kind.duration(),
     }
 }
 
@@ -111,29 +106,20 @@ pub fn fault_class(fault: &Fault, keeps_data: bool) -> Option<FaultClass> {
         FaultKind::ClockJump { .. } => FaultClass::ClockStep,
         FaultKind::Failover { .. } => FaultClass::Failover,
         FaultKind::Down { data_kept, .. } => match data_kept.unwrap_or(keeps_data) {
-            true => FaultClass::Restart,
-            false => FaultClass::RestartEmpty,
+            true => FaultClass::CrashServer,
+            false => FaultClass::CrashDataLoss,
         },
         FaultKind::Partition { .. } => FaultClass::Partition,
-        FaultKind::SilentPartition { .. } => FaultClass::SilentPartition,
+        FaultKind::SilentPartition { .. } => FaultClass::PartitionSilent,
         FaultKind::Reset { .. } => FaultClass::Reset,
         FaultKind::Message { direction, fault, .. } => match (direction, fault) {
-            (MessageDirection::Request, MessageFault::Lost) => FaultClass::LostRequest,
-            (MessageDirection::Reply, MessageFault::Lost) => FaultClass::LostReply,
+            (MessageDirection::Request, MessageFault::Lost) => FaultClass::DropRequest,
+            (MessageDirection::Reply, MessageFault::Lost) => FaultClass::DropReply,
             (_, MessageFault::Delayed(_)) => FaultClass::Delay,
             (MessageDirection::Request, MessageFault::Duplicated) => FaultClass::Duplicate,
             (MessageDirection::Reply, MessageFault::Duplicated) => return None,
         },
-        FaultKind::Pause { worker_only: true, .. }
-        | FaultKind::Crash { restart: Some(_), .. }
-        | FaultKind::Promote { .. }
-        | FaultKind::ClockDrift { .. }
-        | FaultKind::Slow { .. }
-        | FaultKind::StarveRenewal { .. }
-        | FaultKind::RefuseWrites { .. }
-        | FaultKind::Evict { .. }
-        | FaultKind::FlushScripts { .. }
-        | FaultKind::Operator { .. } => return None,
+        _ => return None,
     })
 }
 

@@ -170,9 +170,10 @@ impl Cost {
 }
 
 pub(super) fn unknown_class(name: &str) -> BudgetError {
+    let names = FaultClass::ALL.map(FaultClass::name);
     BudgetError {
         message: tr!("unknown fault kind \"{name}\"", "未知的故障类型 \"{name}\"", name),
-        hint: suggest_or_list(name, &FaultClass::ALL.map(|(known, _)| known)),
+        hint: suggest_or_list(name, &names.each_ref().map(String::as_str)),
     }
 }
 
@@ -206,7 +207,7 @@ pub(super) fn unsupported_fault() -> BudgetError {
         hint: tr!(
             "choose the faults explicitly, such as --faults pause=1; supported kinds: {all}",
             "请明确指定故障，例如 --faults pause=1；支持的类型：{all}",
-            all = Text::list(FaultClass::ALL.map(|(name, _)| name))
+            all = Text::list(FaultClass::ALL.map(FaultClass::name))
         ),
     }
 }

@@ -257,7 +257,7 @@ fn simpler_values(key: &str, item: &Item, property: Property) -> Vec<Option<Valu
             let (sign, span) = text.split_at(text.len() - text.trim_start_matches(['+', '-']).len());
             shorter_durations(span).into_iter().map(|span| Some(format!("{sign}{span}").into())).collect()
         }
-        ("starts" | "runs" | "every" | "wait" | "amount" | "stops" | "mode", _) => vec![None],
+        ("starts" | "runs" | "every" | "wait" | "amount" | "scope" | "mode", _) => vec![None],
         (key, _) if key.starts_with("on_") => vec![None],
         _ => Vec::new(),
     }

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use super::Milestone;
-use crate::history::{Machine, MessageFault, WriteError};
+use super::{FaultType, Milestone};
+use crate::history::{FaultEvent, Machine, MessageFault, WriteError};
 use crate::time::Span;
 use crate::wire::{ClientId, Command, NodeId};
 
@@ -92,7 +92,43 @@ pub enum FaultKind {
     Operator { node: NodeId, command: Arc<Command> },
 }
 
+impl Fault {
+    /// Divides all times of the fault by `divisor`, for a run that is that much faster.
+    pub fn scale_down(&mut self, divisor: u64) {
+        self.at.delay.0 /= divisor;
+        if let Some(duration) = self.kind.duration_mut() {
+            duration.0 /= divisor;
+        }
+        match &mut self.kind {
+            FaultKind::Slow { by, .. } => by.0 /= divisor,
+            FaultKind::ClockJump { by, .. } => *by /= divisor.cast_signed(),
+            _ => {}
+        }
+    }
+}
+
 impl FaultKind {
+    /// Returns the type under which a scenario lists the fault.
+    pub fn fault_type(&self) -> FaultType {
+        match self {
+            FaultKind::Pause { .. } | FaultKind::StarveRenewal { .. } => FaultType::Pause,
+            FaultKind::Crash { .. } | FaultKind::Down { .. } => FaultType::Crash,
+            FaultKind::Failover { .. } => FaultType::Failover,
+            FaultKind::Promote { .. } => FaultType::Promote,
+            FaultKind::Partition { .. } | FaultKind::SilentPartition { .. } => FaultType::Partition,
+            FaultKind::Reset { .. } => FaultType::Reset,
+            FaultKind::RefuseWrites { .. } => FaultType::RefuseWrites,
+            FaultKind::Message { fault: MessageFault::Lost, .. } => FaultType::Drop,
+            FaultKind::Message { fault: MessageFault::Delayed(_), .. } => FaultType::Delay,
+            FaultKind::Message { fault: MessageFault::Duplicated, .. } => FaultType::Duplicate,
+            FaultKind::ClockJump { .. } | FaultKind::ClockDrift { .. } => FaultType::Clock,
+            FaultKind::Slow { .. } => FaultType::Slow,
+            FaultKind::Evict { .. } => FaultType::Evict,
+            FaultKind::FlushScripts { .. } => FaultType::FlushScripts,
+            FaultKind::Operator { .. } => FaultType::Command,
+        }
+    }
+
     /// Returns the machine that must be running for the fault to take effect, if any.
     pub fn target(&self) -> Option<Machine> {
         match self {
@@ -116,9 +152,92 @@ impl FaultKind {
         }
     }
 
+    /// Returns the machines that the fault names.
+    pub fn machines(&self) -> Vec<Machine> {
+        match *self {
+            FaultKind::Failover { to, .. } | FaultKind::Promote { to } => vec![Machine::Node(to)],
+            FaultKind::Partition { from, to, .. } | FaultKind::SilentPartition { from, to, .. } => vec![from, to],
+            FaultKind::Reset { client, node: Some(node) } => vec![Machine::Client(client), Machine::Node(node)],
+            FaultKind::ClockJump { machine, .. } | FaultKind::ClockDrift { machine, .. } => vec![machine],
+            _ => self.target().into_iter().collect(),
+        }
+    }
+
+    /// Returns the time until the fault is over, or `None` if it is permanent or instantaneous.
+    pub fn duration(&self) -> Option<Span> {
+        self.clone().duration_mut().copied()
+    }
+
+    /// Like [`FaultKind::duration`], but allows changing it.
+    pub fn duration_mut(&mut self) -> Option<&mut Span> {
+        match self {
+            FaultKind::Pause { duration, .. }
+            | FaultKind::Crash { restart: duration, .. }
+            | FaultKind::Down { restart: duration, .. }
+            | FaultKind::Partition { duration, .. }
+            | FaultKind::SilentPartition { duration, .. }
+            | FaultKind::StarveRenewal { duration, .. }
+            | FaultKind::RefuseWrites { duration, .. }
+            | FaultKind::ClockDrift { duration, .. }
+            | FaultKind::Slow { duration, .. } => duration.as_mut(),
+            FaultKind::Failover { after: duration, .. }
+            | FaultKind::Message { fault: MessageFault::Delayed(duration), .. } => Some(duration),
+            FaultKind::Message { .. }
+            | FaultKind::Promote { .. }
+            | FaultKind::Reset { .. }
+            | FaultKind::ClockJump { .. }
+            | FaultKind::Evict { .. }
+            | FaultKind::FlushScripts { .. }
+            | FaultKind::Operator { .. } => None,
+        }
+    }
+
+    /// Returns whether the fault changes a server itself. The others can be injected at a client or in the network, and
+    /// therefore also work with servers that Locklab does not control.
+    pub fn changes_server(&self) -> bool {
+        match self.fault_type() {
+            FaultType::Partition | FaultType::Reset | FaultType::Slow => false,
+            _ => self.machines().iter().any(|machine| matches!(machine, Machine::Node(_))),
+        }
+    }
+
     /// Returns whether the fault crashes its target.
     pub fn is_crash(&self) -> bool {
         matches!(self, FaultKind::Crash { .. } | FaultKind::Down { .. } | FaultKind::Failover { .. })
+    }
+
+    /// Returns whether `event` can be the start of this fault. Faults that leave no such event never match.
+    pub fn matches_event(&self, event: &FaultEvent) -> bool {
+        match (self, event) {
+            (
+                FaultKind::Pause { client, duration, .. },
+                FaultEvent::Paused { client: target, duration: actual, .. },
+            ) => client == target && duration == actual,
+            (FaultKind::Crash { client, .. }, FaultEvent::Crashed { client: target }) => client == target,
+            (FaultKind::Down { node, .. }, FaultEvent::Down { node: target }) => node == target,
+            (FaultKind::ClockJump { machine, by }, FaultEvent::ClockJumped { machine: target, by: offset }) => {
+                machine == target && by == offset
+            }
+            (FaultKind::Reset { client, .. }, FaultEvent::Reset { client: target, .. })
+            | (FaultKind::StarveRenewal { client, .. }, FaultEvent::RenewalStarved { client: target, active: true }) => {
+                client == target
+            }
+            (FaultKind::RefuseWrites { node, .. }, FaultEvent::WritesRefused { node: target, error: Some(_) }) => {
+                node == target
+            }
+            (
+                FaultKind::Partition { from, to, .. } | FaultKind::SilentPartition { from, to, .. },
+                FaultEvent::Partitioned { from: one, to: other, .. },
+            ) => {
+                let pair = |one: Machine, other: Machine| (one.min(other), one.max(other));
+                pair(*from, *to) == pair(*one, *other)
+            }
+            (FaultKind::Slow { node, by, .. }, FaultEvent::Slowed { node: target, by: duration }) => {
+                node == target && by == duration
+            }
+            (FaultKind::Promote { to }, FaultEvent::Promoted { node }) => to == node,
+            _ => false,
+        }
     }
 }
 

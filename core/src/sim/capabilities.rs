@@ -71,7 +71,7 @@ fn describe(capability: Capability) -> Text {
             "`shares_token`，因为它按线程或会话识别持有者"
         ),
         Capability::Watchdog => {
-            tr!("`stops = \"renewal\"`, because it has no watchdog", "`stops = \"renewal\"`，因为它没有看门狗")
+            tr!("`scope = \"renewal\"`, because it has no watchdog", "`scope = \"renewal\"`，因为它没有看门狗")
         }
         Capability::Threads => {
             tr!("`process`, because its local mutex is not modelled", "`process`，因为其进程内互斥锁未建模")

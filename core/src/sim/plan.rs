@@ -322,37 +322,12 @@ fn check_faults(scenario: &Scenario, spec: &LockSpec, topology: &Topology) -> Re
     let nodes = topology.names().len();
     let missing_node = |node: NodeId| usize::from(node.0) >= nodes;
     for fault in &scenario.faults {
-        let needs_redis = matches!(
-            fault.kind,
-            FaultKind::Evict { .. } | FaultKind::FlushScripts { .. } | FaultKind::RefuseWrites { .. }
-        );
-        if needs_redis && !topology.is_redis() {
-            return Err(NotApplicable {
-                reason: Text::new(
-                    "`evict`, `flush_scripts` and `refuse_writes` require Redis",
-                    "`evict`、`flush_scripts` 和 `refuse_writes` 仅适用于 Redis",
-                ),
-            });
+        let fault_type = fault.kind.fault_type();
+        if fault_type.requires_redis() && !topology.is_redis() {
+            let reason = tr!("`{key}` requires Redis", "`{key}` 仅适用于 Redis", key = fault_type.key());
+            return Err(NotApplicable { reason });
         }
-        let machines = match &fault.kind {
-            FaultKind::Down { node, .. }
-            | FaultKind::Failover { to: node, .. }
-            | FaultKind::Promote { to: node }
-            | FaultKind::Slow { node, .. }
-            | FaultKind::RefuseWrites { node, .. }
-            | FaultKind::Reset { node: Some(node), .. }
-            | FaultKind::Evict { node, .. }
-            | FaultKind::FlushScripts { node }
-            | FaultKind::Operator { node, .. } => vec![Machine::Node(*node)],
-            FaultKind::Partition { from, to, .. } | FaultKind::SilentPartition { from, to, .. } => vec![*from, *to],
-            FaultKind::ClockJump { machine, .. } | FaultKind::ClockDrift { machine, .. } => vec![*machine],
-            FaultKind::Pause { .. }
-            | FaultKind::Crash { .. }
-            | FaultKind::Message { .. }
-            | FaultKind::Reset { node: None, .. }
-            | FaultKind::StarveRenewal { .. } => Vec::new(),
-        };
-        if machines.iter().any(|machine| matches!(machine, Machine::Node(node) if missing_node(*node))) {
+        if fault.kind.machines().iter().any(|machine| matches!(machine, Machine::Node(node) if missing_node(*node))) {
             return Err(NotApplicable {
                 reason: Text::new(
                     "a fault targets a server that this lock does not use",

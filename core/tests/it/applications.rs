@@ -132,7 +132,7 @@ fn faults_affect_every_thread_of_a_process() {
         results("kind = 'token-lua'", clients, &format!("{{ {fault}, at = '1s' }}"))
     };
     assert_eq!(with("pause = 'A', for = '4s'"), "B acquired 5000, B released 6000");
-    assert_eq!(with("pause = 'A', stops = 'work'"), "B acquired 2000, B released 3000");
+    assert_eq!(with("pause = 'A', scope = 'work'"), "B acquired 2000, B released 3000");
     assert_eq!(with("crash = 'A'"), "");
     assert_eq!(with("partition = 'A', from = 'redis'"), "B Disconnected 2000");
 }
@@ -204,7 +204,7 @@ fn invalid_step_options_are_errors() {
 
 #[test]
 fn formatted_faults_parse_again() {
-    let faults = "{ reset = 'A', on = 'redis', at = '1s' }, { pause = 'A', stops = 'renewal', at = '1s', for = '2s' },
+    let faults = "{ reset = 'A', on = 'redis', at = '1s' }, { pause = 'A', scope = 'renewal', at = '1s', for = '2s' },
         { partition = 'A', from = 'redis', silent = true, at = '1s' }, { refuse_writes = 'redis', at = '1s' }";
     let parse = |faults: &str| support::scenario("test", &source("kind = 'watchdog'", ALONE, faults)).faults;
     let formatted = format_faults(&parse(faults), &run("kind = 'watchdog'", ALONE, "").header);

@@ -42,12 +42,12 @@ fn cells_have_the_expected_verdicts() {
         ("none+atomic", FailureMode::LongWork, CellVerdict::Safe),
         ("none+script", FailureMode::Failover, CellVerdict::Corrupted),
         ("setnx-del", FailureMode::CrashHolding, CellVerdict::Unavailable),
-        ("setnx-expire", FailureMode::CrashBetween, CellVerdict::Unavailable),
+        ("setnx-expire", FailureMode::CrashMidCall, CellVerdict::Unavailable),
         ("token-lua", FailureMode::CrashHolding, CellVerdict::Safe),
         ("token-lua", FailureMode::LongWork, CellVerdict::Corrupted),
-        ("token-lua", FailureMode::ReEntry, CellVerdict::Unavailable),
-        ("token-lua", FailureMode::OneDown, CellVerdict::Unavailable),
-        ("lease-row", FailureMode::OneDown, CellVerdict::Unavailable),
+        ("token-lua", FailureMode::Reentry, CellVerdict::Unavailable),
+        ("token-lua", FailureMode::CrashServer, CellVerdict::Unavailable),
+        ("lease-row", FailureMode::CrashServer, CellVerdict::Unavailable),
         ("watchdog", FailureMode::LongWork, CellVerdict::Safe),
         ("watchdog", FailureMode::Pause, CellVerdict::Corrupted),
         ("fenced+fencing", FailureMode::Pause, CellVerdict::Safe),
@@ -56,18 +56,18 @@ fn cells_have_the_expected_verdicts() {
         ("fenced+nothing", FailureMode::Pause, CellVerdict::Corrupted),
         ("watchdog", FailureMode::Partition, CellVerdict::Corrupted),
         ("token-lua", FailureMode::Partition, CellVerdict::Safe),
-        ("watchdog", FailureMode::LostReply, CellVerdict::Corrupted),
-        ("advisory-lock", FailureMode::OneDown, CellVerdict::Corrupted),
+        ("watchdog", FailureMode::DropReply, CellVerdict::Corrupted),
+        ("advisory-lock", FailureMode::CrashServer, CellVerdict::Corrupted),
         ("setnx-timestamp", FailureMode::CrashHolding, CellVerdict::Safe),
-        ("redlock", FailureMode::ClockOne, CellVerdict::Corrupted),
-        ("redlock", FailureMode::OneDown, CellVerdict::Safe),
-        ("redlock", FailureMode::MajorityDown, CellVerdict::Unavailable),
+        ("redlock", FailureMode::ClockServer, CellVerdict::Corrupted),
+        ("redlock", FailureMode::CrashServer, CellVerdict::Safe),
+        ("redlock", FailureMode::CrashMajority, CellVerdict::Unavailable),
         // The outage stops the renewals, and the work outlasts it.
-        ("redisson-multi", FailureMode::OneDown, CellVerdict::Corrupted),
-        ("advisory-lock", FailureMode::CrashBetween, CellVerdict::Safe),
+        ("redisson-multi", FailureMode::CrashServer, CellVerdict::Corrupted),
+        ("advisory-lock", FailureMode::CrashMidCall, CellVerdict::Safe),
         ("for-update+nothing", FailureMode::Partition, CellVerdict::Corrupted),
         ("for-update+transaction", FailureMode::Partition, CellVerdict::Safe),
-        ("advisory-xact+transaction", FailureMode::LateRequest, CellVerdict::Safe),
+        ("advisory-xact+transaction", FailureMode::DelayRequest, CellVerdict::Safe),
         ("redlock", FailureMode::ClockMajority, CellVerdict::Corrupted),
         ("token-lua", FailureMode::Duplicate, CellVerdict::Corrupted),
     ];
@@ -111,11 +111,11 @@ fn inapplicable_cells_give_a_reason() {
         CellVerdict::NotApplicable { reason } => reason,
         other => panic!("{name} against {failure_mode}: {other:?}"),
     };
-    assert_eq!(reason("none", FailureMode::MajorityDown), Inapplicable::NoServer);
-    assert_eq!(reason("none", FailureMode::ReEntry), Inapplicable::NoLock);
+    assert_eq!(reason("none", FailureMode::CrashMajority), Inapplicable::NoServer);
+    assert_eq!(reason("none", FailureMode::Reentry), Inapplicable::NoLock);
     assert_eq!(reason("redlock", FailureMode::Failover), Inapplicable::NoReplicas);
-    assert_eq!(reason("token-lua", FailureMode::MajorityDown), Inapplicable::SingleServer);
-    assert_eq!(reason("etcd", FailureMode::OneDown), Inapplicable::Cluster);
+    assert_eq!(reason("token-lua", FailureMode::CrashMajority), Inapplicable::SingleServer);
+    assert_eq!(reason("etcd", FailureMode::CrashServer), Inapplicable::Cluster);
 }
 
 #[test]
@@ -172,7 +172,7 @@ fn overhead_is_measured_without_faults() {
 fn a_stopped_job_keeps_its_results_and_round_trips_through_json() {
     let request = CompareRequest {
         locks: vec![LockSelector::BuiltIn("v4".into())],
-        faults: vec![FailureMode::LongWork, FailureMode::MajorityDown, FailureMode::Pause],
+        faults: vec![FailureMode::LongWork, FailureMode::CrashMajority, FailureMode::Pause],
         timing: Timing::default(),
     };
     let mut job = CompareJob::new(&request).expect("valid request");

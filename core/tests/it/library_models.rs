@@ -67,7 +67,7 @@ impl<'a> Library<'a> {
     /// Returns the id of the model's trial that injects the same fault at the same command.
     fn counterpart(&self, id: &str) -> String {
         let (place, fault) = id.split_once('/').expect("an id has two halves");
-        if fault == "script-flush" {
+        if fault == "flush-scripts" {
             // A model either sends EVAL or starts with an empty cache, so it predicts that a flush changes nothing.
             return format!("no-fault/{}", if place.starts_with("renew") { "renewals" } else { "contended" });
         }

@@ -37,23 +37,23 @@ impl Matrix {
 fn failure_modes(fault: &FaultKind) -> &'static [FailureMode] {
     match fault {
         FaultKind::Pause { worker_only: false, .. } => &[FailureMode::Pause],
-        FaultKind::Crash { .. } => &[FailureMode::CrashHolding, FailureMode::CrashBetween],
+        FaultKind::Crash { .. } => &[FailureMode::CrashHolding, FailureMode::CrashMidCall],
         FaultKind::Down { data_kept: Some(true), .. } | FaultKind::Down { restart: None, .. } => {
-            &[FailureMode::OneDown, FailureMode::MajorityDown]
+            &[FailureMode::CrashServer, FailureMode::CrashMajority]
         }
-        FaultKind::Down { .. } => &[FailureMode::RestartEmpty, FailureMode::OneDown, FailureMode::MajorityDown],
+        FaultKind::Down { .. } => &[FailureMode::CrashDataLoss, FailureMode::CrashServer, FailureMode::CrashMajority],
         FaultKind::Failover { .. } | FaultKind::Promote { .. } => &[FailureMode::Failover],
         FaultKind::Partition { .. } => &[FailureMode::Partition],
-        FaultKind::SilentPartition { .. } => &[FailureMode::SilentPartition],
+        FaultKind::SilentPartition { .. } => &[FailureMode::PartitionSilent],
         FaultKind::ClockJump { machine: Machine::Client(_), .. } => &[FailureMode::ClockClient],
-        FaultKind::ClockJump { .. } => &[FailureMode::ClockOne],
+        FaultKind::ClockJump { .. } => &[FailureMode::ClockServer],
         FaultKind::Reset { .. } => &[FailureMode::Reset],
-        FaultKind::Evict { .. } => &[FailureMode::Eviction],
-        FaultKind::Operator { command, .. } if command.arg(0) == Some("DEL") => &[FailureMode::ForeignDelete],
+        FaultKind::Evict { .. } => &[FailureMode::Evict],
+        FaultKind::Operator { command, .. } if command.arg(0) == Some("DEL") => &[FailureMode::CommandDelete],
         FaultKind::Message { direction, fault, .. } => match (direction, fault) {
-            (MessageDirection::Request, MessageFault::Delayed(_)) => &[FailureMode::LateRequest],
+            (MessageDirection::Request, MessageFault::Delayed(_)) => &[FailureMode::DelayRequest],
             (MessageDirection::Request, MessageFault::Duplicated) => &[FailureMode::Duplicate],
-            (MessageDirection::Reply, MessageFault::Lost) => &[FailureMode::LostReply],
+            (MessageDirection::Reply, MessageFault::Lost) => &[FailureMode::DropReply],
             _ => &[],
         },
         _ => &[],
@@ -151,7 +151,7 @@ fn no_search_contradicts_the_matrix() {
         ["setnx-del", "token-lua", "watchdog", "fenced+fencing", "redlock", "zookeeper+nothing", "advisory-lock"]
     {
         let mechanism = find_mechanisms(name).expect("a mechanism")[0];
-        for faults in ["pause", "crash", "partition", "clock-step", "lost-reply", "restart", "reset"] {
+        for faults in ["pause", "crash", "partition", "clock-step", "drop-reply", "crash-server", "reset"] {
             for work in ["2s", "11s"] {
                 let (scenario, budget) = (workload(mechanism, work), parse_budget(faults).expect("valid budget"));
                 let mut search =

@@ -109,11 +109,11 @@ const CASES: &[(&str, &str)] = &[
     ("at = \"A.acquired + 2s\"", "att = \"A.acquired\""),
     ("pause = \"A\"\nat = \"A.acquired + 2s\"\nfor = \"15s\"", "failover = \"replica-1\"\nat = \"A.acquired\""),
     ("pause = \"A\"\nat = \"A.acquired + 2s\"\nfor = \"15s\"", "partition = \"A\"\nfrom = \"B\"\nat = \"A.acquired\""),
-    ("pause = \"A\"\nat = \"A.acquired + 2s\"\nfor = \"15s\"", "lose = \"everything\"\nat = \"3s\""),
+    ("pause = \"A\"\nat = \"A.acquired + 2s\"\nfor = \"15s\"", "drop = \"everything\"\nat = \"3s\""),
     ("pause = \"A\"\nat = \"A.acquired + 2s\"\nfor = \"15s\"", "delay = \"reply\"\nat = \"A.sent SET\""),
     ("pause = \"A\"\nat = \"A.acquired + 2s\"\nfor = \"15s\"", "clock = \"redis\"\nstep = \"30\"\nat = \"3s\""),
     ("pause = \"A\"\nat = \"A.acquired + 2s\"\nfor = \"15s\"", "clock = \"redis\"\nat = \"3s\""),
-    ("pause = \"A\"\nat = \"A.acquired + 2s\"\nfor = \"15s\"", "operator = \"\"\nat = \"3s\""),
+    ("pause = \"A\"\nat = \"A.acquired + 2s\"\nfor = \"15s\"", "command = \"\"\nat = \"3s\""),
     ("[[fault]]", "[[fault]]\ncrash = \"A\"\nat = \"A.acquired\"\n\n[[fault]]"),
     (
         "title = \"A good scenario\"",

@@ -59,7 +59,7 @@ fn there_is_no_failover_without_a_quorum() {
 
 #[test]
 fn the_replica_with_the_most_data_is_promoted() {
-    let faults = "{ operator = 'SET a 1', at = '500ms' }, { crash = 'redis', at = '1s' }";
+    let faults = "{ command = 'SET a 1', at = '500ms' }, { crash = 'redis', at = '1s' }";
     assert_eq!(outline(&format!("{SENTINEL}, lag = ['1s', '1ms']"), faults), "replica-2 promoted 4s, entered 5.5s");
 }
 

@@ -75,7 +75,7 @@ fn script_cannot_hide_an_unsupported_feature() {
 #[test]
 fn every_server_reports_an_unknown_injected_command() {
     for lock in locks::all_specs() {
-        let scenario = scenario(&lock.name, r#"{ operator = "FROBNICATE lock", at = "1ms" }"#);
+        let scenario = scenario(&lock.name, r#"{ command = "FROBNICATE lock", at = "1ms" }"#);
         if sim::Plan::new(&scenario, lock).is_ok() {
             assert_unsupported(&scenario, lock, "cannot execute FROBNICATE lock");
         }
@@ -127,7 +127,7 @@ fn the_server_version_determines_the_available_commands() {
 #[test]
 fn input_without_effect_is_rejected_at_its_line() {
     for (lock, line, expected) in [
-        ("v4", "fault = [{ operator = 'UNLNK lock', at = '2s' }]", "did you mean UNLINK?"),
+        ("v4", "fault = [{ command = 'UNLNK lock', at = '2s' }]", "did you mean UNLINK?"),
         ("v4", "servers.service = 'etcd'", "`service` setting has no effect"),
         ("v4", "servers.version = 'redis 6.2'", "unsupported server version"),
         ("etcd", "servers.redis = 'replicated'", "`redis` setting has no effect"),

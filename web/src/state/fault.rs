@@ -1,10 +1,10 @@
 //! Editing faults on the timeline: maps timeline elements to scenario faults, and edits to scenario changes.
 
 use locklab_core::api::Error;
-use locklab_core::history::{EventKind, FaultEvent, Machine};
+use locklab_core::history::EventKind;
 use locklab_core::i18n::Text;
 use locklab_core::replay::Override;
-use locklab_core::scenario::{self, FaultKind, FaultTime, Trigger};
+use locklab_core::scenario::{self, FaultKind, FaultTime, FaultType, Trigger};
 use locklab_core::time::{Span, Time};
 use locklab_core::tr;
 use locklab_core::view::{BarKind, Element, LaneOwner};
@@ -97,7 +97,7 @@ impl LoadedRun {
         }
         for (event_index, event) in (0..).zip(&run.history.events) {
             let EventKind::Fault(fault_event) = &event.kind else { continue };
-            let is_match = |index: &usize| unmatched[*index] && matches_event(&faults[*index].kind, fault_event);
+            let is_match = |index: &usize| unmatched[*index] && faults[*index].kind.matches_event(fault_event);
             let exact = |index: &usize| {
                 faults[*index].at.trigger == Trigger::Start && Time(faults[*index].at.delay.0) == event.at
             };
@@ -212,53 +212,14 @@ impl LoadedRun {
     }
 }
 
-/// Returns whether a scenario fault could have produced `event`.
-fn matches_event(kind: &FaultKind, event: &FaultEvent) -> bool {
-    match (kind, event) {
-        (FaultKind::Pause { client, duration, .. }, FaultEvent::Paused { client: target, duration: actual, .. }) => {
-            client == target && duration == actual
-        }
-        (FaultKind::Crash { client, .. }, FaultEvent::Crashed { client: target }) => client == target,
-        (FaultKind::Down { node, .. }, FaultEvent::Down { node: target }) => node == target,
-        (FaultKind::ClockJump { machine, by }, FaultEvent::ClockJumped { machine: target, by: offset }) => {
-            machine == target && by == offset
-        }
-        (FaultKind::Reset { client, .. }, FaultEvent::Reset { client: target, .. })
-        | (FaultKind::StarveRenewal { client, .. }, FaultEvent::RenewalStarved { client: target, active: true }) => {
-            client == target
-        }
-        (FaultKind::RefuseWrites { node, .. }, FaultEvent::WritesRefused { node: target, error: Some(_) }) => {
-            node == target
-        }
-        (
-            FaultKind::Partition { from, to, .. } | FaultKind::SilentPartition { from, to, .. },
-            FaultEvent::Partitioned { from: one, to: other, .. },
-        ) => {
-            let pair = |one: Machine, other: Machine| (one.min(other), one.max(other));
-            pair(*from, *to) == pair(*one, *other)
-        }
-        (FaultKind::Slow { node, by, .. }, FaultEvent::Slowed { node: target, by: duration }) => {
-            node == target && by == duration
-        }
-        (FaultKind::Promote { to }, FaultEvent::Promoted { node }) => to == node,
-        _ => false,
-    }
-}
-
-/// Returns the TOML key and value of a fault's duration, if it has one.
+/// Returns the TOML key and value of a fault's duration, if the timeline shows it as a bar that can be resized.
 fn duration_field(kind: &FaultKind) -> Option<(&'static str, Span)> {
-    match kind {
-        FaultKind::Pause { duration, .. }
-        | FaultKind::Partition { duration, .. }
-        | FaultKind::SilentPartition { duration, .. }
-        | FaultKind::StarveRenewal { duration, .. }
-        | FaultKind::RefuseWrites { duration, .. }
-        | FaultKind::Slow { duration, .. } => duration.map(|duration| ("for", duration)),
-        FaultKind::Crash { restart, .. } | FaultKind::Down { restart, .. } => {
-            restart.map(|restart| ("restart_after", restart))
-        }
-        _ => None,
-    }
+    let key = match kind.fault_type() {
+        FaultType::Failover | FaultType::Delay | FaultType::Clock => return None,
+        FaultType::Crash => "restart_after",
+        _ => "for",
+    };
+    Some((key, kind.duration()?))
 }
 
 /// Shifts a trigger's offset so that it fires at `to`. Falls back to an absolute time if the offset would be negative.

@@ -148,7 +148,7 @@ impl State {
         let nodes = || header.nodes.iter().map(|node| node.name.to_string());
         match class {
             FaultClass::ClockStep => nodes().chain(clients()).collect(),
-            FaultClass::Restart | FaultClass::RestartEmpty => nodes().collect(),
+            FaultClass::CrashServer | FaultClass::CrashDataLoss => nodes().collect(),
             FaultClass::Failover => nodes().skip(1).collect(),
             _ => clients().collect(),
         }
@@ -193,17 +193,17 @@ fn fault_fields<'k>(class: FaultClass, target: &'k str, at: &'k str) -> Vec<(&'s
         FaultClass::Crash => vec![("crash", target)],
         FaultClass::ClockStep => vec![("clock", target), ("step", "+11s")],
         FaultClass::Failover => vec![("failover", target), ("after", "500ms")],
-        FaultClass::Restart => vec![("crash", target), ("restart_after", "10ms"), ("data", "kept")],
-        FaultClass::RestartEmpty => vec![("crash", target), ("restart_after", "10ms"), ("data", "lost")],
+        FaultClass::CrashServer => vec![("crash", target), ("restart_after", "10ms"), ("data", "kept")],
+        FaultClass::CrashDataLoss => vec![("crash", target), ("restart_after", "10ms"), ("data", "lost")],
         FaultClass::Partition => vec![("partition", target), ("from", "redis"), ("for", "20s")],
-        FaultClass::SilentPartition => {
+        FaultClass::PartitionSilent => {
             vec![("partition", target), ("from", "redis"), ("for", "20s"), ("silent", "true")]
         }
         FaultClass::Reset => vec![("reset", target)],
-        FaultClass::LostRequest => vec![("lose", "request"), ("of", target)],
-        FaultClass::LostReply => vec![("lose", "reply"), ("of", target)],
-        FaultClass::Duplicate => vec![("duplicate", "request"), ("of", target)],
-        FaultClass::Delay => vec![("delay", "request"), ("of", target), ("by", "15s")],
+        FaultClass::DropRequest => vec![("drop", "request"), ("client", target)],
+        FaultClass::DropReply => vec![("drop", "reply"), ("client", target)],
+        FaultClass::Duplicate => vec![("duplicate", "request"), ("client", target)],
+        FaultClass::Delay => vec![("delay", "request"), ("client", target), ("by", "15s")],
     };
     fields.push(("at", at));
     fields

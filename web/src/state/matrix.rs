@@ -17,8 +17,8 @@ const MAIN_MECHANISMS: [&str; 7] = ["v1", "v2", "v3", "v4", "v5", "redlock", "fe
 /// The columns of the small table, in the order in which the main story meets them.
 const MAIN_FAILURE_MODES: [FailureMode; 7] = [
     FailureMode::CrashHolding,
-    FailureMode::CrashBetween,
-    FailureMode::LateRelease,
+    FailureMode::CrashMidCall,
+    FailureMode::DelayRelease,
     FailureMode::LongWork,
     FailureMode::Pause,
     FailureMode::Failover,

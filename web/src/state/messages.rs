@@ -25,7 +25,7 @@ pub fn changes(spec: &RunSpec, scenario: &Scenario) -> Text {
 /// Lists the changed fault counts, or a generic note if there are none.
 fn text_edits(original: &Scenario, edited: &Scenario) -> Vec<Text> {
     let mut clauses = Vec::new();
-    for (_, class) in FaultClass::ALL {
+    for class in FaultClass::ALL {
         let [before, after] = [original, edited]
             .map(|scenario| scenario.faults.iter().filter(|fault| fault_class(fault, true) == Some(class)).count());
         if before != after {

@@ -120,7 +120,7 @@ fn matrix_cells_are_streamed_with_replay_codes() {
     let keys = vec![
         ("token-lua".to_owned(), FailureMode::Pause),
         ("no such lock".to_owned(), FailureMode::Pause),
-        ("token-lua".to_owned(), FailureMode::MajorityDown),
+        ("token-lua".to_owned(), FailureMode::CrashMajority),
     ];
     let mut cells = Vec::new();
     for message in run_job(&Job::Compare(keys)) {

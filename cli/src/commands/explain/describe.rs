@@ -2,14 +2,15 @@
 
 use std::path::Path;
 
-use locklab_core::catalog::{Entry, FaultInfo, GuardInfo, Topic};
+use locklab_core::catalog::{Entry, GuardInfo, Topic};
 use locklab_core::check::Property;
 use locklab_core::compare::FailureMode;
 use locklab_core::explain::CauseKind;
 use locklab_core::i18n::{Language, Text};
 use locklab_core::locks::{self, LockSpec, Preset, PresetOverride};
 use locklab_core::replay::Override;
-use locklab_core::scenario::{Scenario, library};
+use locklab_core::scenario::{FaultType, Scenario, library};
+use locklab_core::sim::FaultClass;
 use locklab_core::tr;
 
 use super::markdown;
@@ -53,12 +54,20 @@ pub fn property(doc: &mut Document, property: Property) {
     });
 }
 
-/// Describes a fault, followed by the failure mode of the same name if there is one.
-pub fn fault(doc: &mut Document, fault: &FaultInfo) {
-    title(doc, fault.key, &fault.summary());
-    code_section(doc, &tr!("Example", "示例"), &format!("[[fault]]\n{}", fault.example));
-    if let Ok(mode) = fault.key.parse() {
-        failure_mode(doc, mode);
+/// Describes a fault type, followed by its cases in a search and in the comparison.
+pub fn fault(doc: &mut Document, fault: FaultType) {
+    title(doc, fault.key(), &fault.description());
+    code_section(doc, &tr!("Example", "示例"), &format!("[[fault]]\n{}", fault.example()));
+    let classes = FaultClass::ALL.into_iter().filter(|class| class.case().0 == fault);
+    let searches: Vec<_> =
+        classes.map(|class| format!("locklab explore SCENARIO --faults {}=1", class.name())).collect();
+    if !searches.is_empty() {
+        code_section(doc, &tr!("Search for a counterexample", "搜索反例"), &searches.join("\n"));
+    }
+    for mode in FailureMode::ALL {
+        if mode.case().is_some_and(|(injected, _)| injected == fault) {
+            failure_mode(doc, mode);
+        }
     }
 }
 

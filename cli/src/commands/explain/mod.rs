@@ -11,7 +11,8 @@ use locklab_core::check::Property;
 use locklab_core::compare::FailureMode;
 use locklab_core::i18n::{Language, did_you_mean};
 use locklab_core::locks::{self, LockSpec};
-use locklab_core::scenario::library;
+use locklab_core::scenario::{FaultType, library};
+use locklab_core::sim::FaultClass;
 use locklab_core::tr;
 
 use crate::error::{CliError, Exit};
@@ -44,10 +45,12 @@ fn describe_name(doc: &mut Document, name: &str) -> Result<(), CliError> {
         describe::guard(doc, guard);
     } else if let Some(property) = find_property(name) {
         describe::property(doc, property);
-    } else if let Some(fault) = catalog::fault(name) {
+    } else if let Some(fault) = FaultType::from_name(name) {
         describe::fault(doc, fault);
     } else if let Ok(mode) = name.parse::<FailureMode>() {
         describe::failure_mode(doc, mode);
+    } else if let Some((fault, _)) = FaultClass::from_name(name).map(FaultClass::case) {
+        describe::fault(doc, fault);
     } else if let Some(scenario) = library::find(name) {
         describe::built_in_scenario(doc, scenario)?;
     } else if Path::new(name).extension().is_some_and(|extension| extension == "toml") {

@@ -12,7 +12,7 @@ struct Record<'a> {
     mechanism: &'a str,
     lock: &'a str,
     resource: &'a str,
-    fault: &'a str,
+    fault: String,
     verdict: &'a str,
     runs: u32,
     corrupted: u32,

@@ -168,7 +168,7 @@ fn overrides_apply_to_a_scenario_comparison() {
 
 #[test]
 fn the_users_ttl_and_work_time_decide_a_cell() {
-    let cell = |ttl| locklab(&["compare", "--lock", "v5", "--faults", "cut-off", "--work", "20s", "--ttl", ttl]);
+    let cell = |ttl| locklab(&["compare", "--lock", "v5", "--faults", "partition", "--work", "20s", "--ttl", ttl]);
     assert!(cell("1m").stdout.contains("ok in all"));
     assert!(cell("15s").stdout.contains("data corrupted in"));
     let invalid = cell("0s");

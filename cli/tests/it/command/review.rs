@@ -78,7 +78,7 @@ fn what_a_fault_does_to_any_lock_is_not_a_defect() {
         ("redisson", "release-1/failover"),
         ("redisson-fair", "acquire-1/reset-reply"),
         ("redisson-multi", "acquire-1/pause"),
-        ("redisson-red-lock", "wait-2@node-1/restart"),
+        ("redisson-red-lock", "wait-2@node-1/crash-data-loss"),
         ("zookeeper", "release-1"),
     ] {
         let (code, report) = review(&[lock, "--only", trial]);
@@ -89,7 +89,7 @@ fn what_a_fault_does_to_any_lock_is_not_a_defect() {
 #[test]
 fn waiter_must_not_wait_for_a_silent_node() {
     for (lock, code) in [("redlock", 0), ("redsync", 1)] {
-        assert_eq!(review(&[lock, "--ttl", "2s", "--only", "silent-to-waiter"]).0, Some(code), "{lock}");
+        assert_eq!(review(&[lock, "--ttl", "2s", "--only", "partition-silent-waiter"]).0, Some(code), "{lock}");
     }
 }
 
@@ -127,14 +127,14 @@ fn waiter_that_sleeps_through_an_expiry_is_a_defect() {
     let definition = "acquire:\n SET {key} {token} NX PX {ttl_ms} -> OK: done, nil: next\n BLPOP {key}:wake 0 -> *: retry\n\
         release:\n DEL {key}\n LPUSH {key}:wake 1\n";
     fs::write(&file, definition).unwrap();
-    let (_, report) = review(&[file.to_str().unwrap(), "--only", "holding/kill"]);
+    let (_, report) = review(&[file.to_str().unwrap(), "--only", "holding/crash"]);
     assert_eq!(ids(&report, FindingClass::Defect), ["missed-wakeup"]);
 }
 
 #[test]
 fn quorum_lock_must_tolerate_one_failed_node() {
     let is_blocked = |lock| {
-        ids(&review(&[lock, "--nodes", "3", "--only", "dead"]).1, FindingClass::Defect)
+        ids(&review(&[lock, "--nodes", "3", "--only", "crash-server"]).1, FindingClass::Defect)
             .contains(&"failed-node-blocks-quorum")
     };
     assert_eq!((is_blocked("redlock"), is_blocked("redlock-py")), (false, true));
@@ -174,7 +174,7 @@ fn invalid_options_are_rejected() {
         (&["v4", "--set", "lock.ttl=3s"], "use --ttl"),
         (&["v4", "--nodes", "3"], "only one node"),
         (&["etcd", "--replicas", "1"], "only to Redis"),
-        (&["v4", "--only", "pauze"], "late-reply"),
+        (&["v4", "--only", "pauze"], "delay-reply"),
         (&["v4", "--exec", "true"], "--exec"),
     ] {
         let output = locklab(&[&["review"], args].concat());

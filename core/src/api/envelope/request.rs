@@ -103,7 +103,7 @@ impl Sweep {
             (EnvelopeFaults::Default, Some(class)) => searched(FaultBudget::default().with(class, 1)),
             (EnvelopeFaults::Default, None) => searched(scenario_budget(&loaded.scenario)?),
             (EnvelopeFaults::Budget(budget), Some(class)) if budget.count(class) == 0 => {
-                return Err(messages::class_not_in_budget(class.name()));
+                return Err(messages::class_not_in_budget(&class.name()));
             }
             (EnvelopeFaults::Budget(budget), _) => searched(budget),
         };

@@ -13,7 +13,7 @@ use crate::time::Span;
 use crate::tr;
 
 /// The id of the trial in which the holder crashes.
-pub(super) const HOLDER_CRASH: &str = "holding/kill";
+pub(super) const HOLDER_CRASH: &str = "holding/crash";
 
 /// The age of A's lease at the end of a long fault, in percent of the TTL. With the default TTL of 2 s, this must not
 /// coincide with a common client timeout such as 3 s.
@@ -87,7 +87,7 @@ pub(super) fn extensions(settings: Settings) -> [Trial; 2] {
 pub(super) fn searches(settings: Settings) -> Vec<Trial> {
     let budgets = [
         ("pause", "pause=1", tr!("Search with one pause", "搜索：一次暂停")),
-        ("kill", "crash=1", tr!("Search with one client crash", "搜索：一次客户端崩溃")),
+        ("crash", "crash=1", tr!("Search with one client crash", "搜索：一次客户端崩溃")),
     ];
     let search = |(name, budget, title)| {
         let mut trial = Trial::new(format!("search/{name}"), title, settings).working(settings.work);
@@ -160,7 +160,7 @@ impl Planner {
             trials.push(Trial { lag: Some(self.percent(50)), ..failover });
             let title = tr!("The server answers writes with an error", "服务器对写命令返回错误");
             let fault = format!("refuse_writes = '{server}'\nfor = '{}'", self.percent(30));
-            trials.push(self.trial("server", "rejects-writes", title).with_fault(&fault, "0s"));
+            trials.push(self.trial("server", "refuse-writes", title).with_fault(&fault, "0s"));
         }
         trials
     }
@@ -178,11 +178,11 @@ impl Planner {
         let reset = format!("reset = 'A'\non = '{node}'");
         let partition = |client| format!("partition = '{client}'\nfrom = '{node}'\nsilent = true");
         let title = tr!("{node} does not answer a waiter", "{node} 对等待者无响应", node);
-        let mut waiter = self.trial(node, "silent-to-waiter", title).with_fault(&partition('B'), "0s");
+        let mut waiter = self.trial(node, "partition-silent-waiter", title).with_fault(&partition('B'), "0s");
         waiter.clients[1] = Client { starts: self.percent(10), wait: self.percent(150), ..waiter.clients[0] };
         let slowdown = format!("slow = '{node}'\nby = '{}'", self.percent(20));
         vec![
-            lone("dead", failed, tr!("{node} is down", "{node} 宕机", node), crash.clone(), "0s"),
+            lone("crash-server", failed, tr!("{node} is down", "{node} 宕机", node), crash.clone(), "0s"),
             lone(
                 "reset",
                 failed,
@@ -190,7 +190,13 @@ impl Planner {
                 reset,
                 &first.executed,
             ),
-            lone("silent", silent, tr!("{node} does not answer", "{node} 无响应", node), partition('A'), "0s"),
+            lone(
+                "partition-silent",
+                silent,
+                tr!("{node} does not answer", "{node} 无响应", node),
+                partition('A'),
+                "0s",
+            ),
             Trial { kind: silent, ..waiter },
             lone("slow", silent, tr!("{node} is slow", "{node} 响应缓慢", node), slowdown, "0s"),
             Trial {
@@ -198,7 +204,7 @@ impl Planner {
                 ..self
                     .trial(
                         node,
-                        "dies",
+                        "crash-server-holding",
                         tr!("{node} goes down while A holds the lock", "A 持有锁期间 {node} 宕机", node),
                     )
                     .working(self.percent(if self.renews { 150 } else { 25 }))
@@ -223,7 +229,7 @@ impl Planner {
         let reset = format!("reset = '{client}'\non = '{node}'");
         let pause = |length: Span| format!("pause = '{client}'\nfor = '{length}'");
         let mut trials = vec![
-            trial("kill", tr!("A crash after {title}", "{title}执行后客户端崩溃", title))
+            trial("crash", tr!("A crash after {title}", "{title}执行后客户端崩溃", title))
                 .with_fault(&format!("crash = '{client}'"), executed),
             trial("pause", tr!("A long pause after {title}", "{title}执行后客户端长时间暂停", title))
                 .with_fault(&pause(after), executed),
@@ -231,33 +237,33 @@ impl Planner {
                 .with_fault(&reset, sent),
             trial("reset-reply", tr!("A connection reset after {title}", "{title}执行后连接被重置", title))
                 .with_fault(&reset, executed),
-            trial("late-request", tr!("{title} arrives late", "{title}延迟到达", title))
+            trial("delay-request", tr!("{title} arrives late", "{title}延迟到达", title))
                 .with_fault(&format!("delay = 'request'\nby = '{before}'"), sent),
-            trial("late-reply", tr!("The reply to {title} arrives late", "{title}的回复延迟到达", title))
-                .with_fault(&format!("delay = 'reply'\nof = '{client}'\nby = '{after}'"), executed),
+            trial("delay-reply", tr!("The reply to {title} arrives late", "{title}的回复延迟到达", title))
+                .with_fault(&format!("delay = 'reply'\nclient = '{client}'\nby = '{after}'"), executed),
         ];
         // The other services tie the lock to a session, which does not go on after losing a message.
         if self.is_redis {
             trials.extend([
-                trial("lost-request", tr!("{title} is lost", "{title}丢失", title))
-                    .with_fault("lose = 'request'", sent),
-                trial("lost-reply", tr!("The reply to {title} is lost", "{title}的回复丢失", title))
-                    .with_fault(&format!("lose = 'reply'\nof = '{client}'"), executed),
+                trial("drop-request", tr!("{title} is lost", "{title}丢失", title))
+                    .with_fault("drop = 'request'", sent),
+                trial("drop-reply", tr!("The reply to {title} is lost", "{title}的回复丢失", title))
+                    .with_fault(&format!("drop = 'reply'\nclient = '{client}'"), executed),
             ]);
         }
         if *operation == Operation::Acquire {
             // B runs between two of A's commands, and is still inside when A continues.
             let title = tr!("A short pause after {title}", "{title}执行后客户端短暂暂停", title);
-            trials.push(trial("short-pause", title).with_fault(&pause(self.percent(35)), executed));
+            trials.push(trial("pause-short", title).with_fault(&pause(self.percent(35)), executed));
         }
         if point.uses_script_cache {
             let title = tr!("The script cache is flushed before {title}", "{title}执行前脚本缓存被清空", title);
-            trials.push(trial("script-flush", title).with_fault(&format!("flush_scripts = '{node}'"), sent));
+            trials.push(trial("flush-scripts", title).with_fault(&format!("flush_scripts = '{node}'"), sent));
         }
         if self.settings.nodes > 1 {
             let title = tr!("The node restarts empty after {title}", "{title}执行后节点重启并丢失数据", title);
             let restart = format!("crash = '{node}'\nrestart_after = '{}'\ndata = 'lost'", self.percent(2));
-            trials.push(trial("restart", title).with_fault(&restart, executed));
+            trials.push(trial("crash-data-loss", title).with_fault(&restart, executed));
         } else if self.is_redis {
             let title = tr!("A failover after {title}", "{title}执行后发生故障转移", title);
             trials.push(trial("failover", title).with_failover(executed));
@@ -269,12 +275,12 @@ impl Planner {
         let skew = self.percent(200);
         let clocks = [
             (
-                "ahead",
+                "clock-ahead",
                 format!("B = '+{skew}'"),
                 tr!("The waiter's clock is {skew} ahead", "等待者的时钟快 {skew}", skew),
             ),
             (
-                "behind",
+                "clock-behind",
                 format!("A = '-{skew}'"),
                 tr!("The holder's clock is {skew} behind", "持有者的时钟慢 {skew}", skew),
             ),
@@ -282,7 +288,7 @@ impl Planner {
         let [ahead, mut behind] = clocks.map(|(name, clock, title)| Trial {
             kind: TrialKind::Fault,
             tables: format!("\n[clocks]\n{clock}\n"),
-            ..self.trial("clock", name, title).working(self.percent(50))
+            ..self.trial("client", name, title).working(self.percent(50))
         });
         // Start later, so that a simulated slow clock never reads a time before the Unix epoch.
         behind.clients.iter_mut().for_each(|client| client.starts += self.percent(250));

@@ -17,13 +17,13 @@ pub(super) struct Requirement {
 
 pub(super) fn requirements(situation: &Situation) -> Vec<Requirement> {
     // A deadlock is unacceptable even if duplicate work is cheap.
-    let mut failure_modes = vec![FailureMode::CrashHolding, FailureMode::CrashBetween, FailureMode::LongWork];
+    let mut failure_modes = vec![FailureMode::CrashHolding, FailureMode::CrashMidCall, FailureMode::LongWork];
     if situation.impact >= Impact::DataCorruption {
         failure_modes.extend([
             FailureMode::Pause,
             FailureMode::PauseAfterCheck,
-            FailureMode::LateRequest,
-            FailureMode::LostReply,
+            FailureMode::DelayRequest,
+            FailureMode::DropReply,
         ]);
     }
     if situation.task == Task::Once {
@@ -32,7 +32,7 @@ pub(super) fn requirements(situation: &Situation) -> Vec<Requirement> {
     let requirements = failure_modes.into_iter().map(|failure_mode| Requirement { failure_mode, is_strict: false });
     // A pause defeats mutual exclusion with any lease, so only server failures are held to the strict standard.
     let server_failures =
-        [FailureMode::Failover, FailureMode::RestartEmpty, FailureMode::ClockOne, FailureMode::ClockMajority];
+        [FailureMode::Failover, FailureMode::CrashDataLoss, FailureMode::ClockServer, FailureMode::ClockMajority];
     let server_failures = server_failures.into_iter().filter(|_| situation.impact == Impact::FinancialLoss);
     requirements.chain(server_failures.map(|failure_mode| Requirement { failure_mode, is_strict: true })).collect()
 }

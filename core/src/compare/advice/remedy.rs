@@ -37,18 +37,18 @@ impl Evidence {
     pub fn remedy(&self, check: Check) -> Remedy {
         if self.result.verdict == CellVerdict::Unavailable {
             return match self.cell.failure_mode {
-                FailureMode::ReEntry => Remedy::AvoidReentry,
-                FailureMode::CrashHolding | FailureMode::CrashBetween => Remedy::SetTtl,
+                FailureMode::Reentry => Remedy::AvoidReentry,
+                FailureMode::CrashHolding | FailureMode::CrashMidCall => Remedy::SetTtl,
                 _ => Remedy::PlanForOutage,
             };
         }
         match (self.cell.failure_mode, self.cell.mechanism.protection) {
             (FailureMode::Duplicate, _) if check == Check::None => Remedy::IdempotencyTable,
             (FailureMode::Duplicate, _) => Remedy::IdempotencyKey,
-            (FailureMode::Failover | FailureMode::RestartEmpty, Protection::Script) => Remedy::DurableCounter,
-            (FailureMode::Failover | FailureMode::RestartEmpty, Protection::Fencing) => Remedy::DurableTokens,
-            (FailureMode::Eviction, _) => Remedy::DisableEviction,
-            (FailureMode::ForeignDelete, _) => Remedy::ForbidManualDeletes,
+            (FailureMode::Failover | FailureMode::CrashDataLoss, Protection::Script) => Remedy::DurableCounter,
+            (FailureMode::Failover | FailureMode::CrashDataLoss, Protection::Fencing) => Remedy::DurableTokens,
+            (FailureMode::Evict, _) => Remedy::DisableEviction,
+            (FailureMode::CommandDelete, _) => Remedy::ForbidManualDeletes,
             (_, Protection::Nothing) if check == Check::None => Remedy::AddValidationLayer,
             (_, Protection::Nothing) => Remedy::AddGuard,
             _ => Remedy::AddSecondGuard,

@@ -116,11 +116,13 @@ pub(super) fn bounds(plan: &Plan, faults: FaultModel, truncation: ProfileTruncat
 }
 
 fn fault_bounds(plan: &Plan, budget: FaultBudget, durations: FaultDurations) -> Vec<Bound> {
-    use FaultClass::{ClockStep, Crash, Delay, Failover, Partition, Pause, Restart, RestartEmpty, SilentPartition};
+    use FaultClass::{
+        ClockStep, Crash, CrashDataLoss, CrashServer, Delay, Failover, Partition, PartitionSilent, Pause,
+    };
     let allows = |class| budget.count(class) > 0;
     let varies = |class| allows(class) && durations.bounds(class).is_none();
     let is_automatic = plan.is_replicated && plan.replication.is_automatic();
-    let end_varies = [Pause, Restart, RestartEmpty, Partition, SilentPartition].into_iter().any(varies)
+    let end_varies = [Pause, CrashServer, CrashDataLoss, Partition, PartitionSilent].into_iter().any(varies)
         || (varies(Failover) && !is_automatic);
     let partitions =
         if is_automatic && allows(Partition) { Bound::ClientAndMasterPartitions } else { Bound::ClientPartitions };
@@ -131,7 +133,7 @@ fn fault_bounds(plan: &Plan, budget: FaultBudget, durations: FaultDurations) -> 
         end_varies.then_some(Bound::PermanentFaults),
         allows(Pause).then_some(Bound::ProcessPauses),
         allows(Crash).then_some(Bound::PermanentCrashes),
-        (allows(Partition) || allows(SilentPartition)).then_some(partitions),
+        (allows(Partition) || allows(PartitionSilent)).then_some(partitions),
         is_automatic.then_some(Bound::AutomaticFailover(plan.replication.down_after)),
         varies(ClockStep).then_some(Bound::ClockSteps(plan.max_delay_and_clock_step())),
         varies(Delay).then_some(Bound::MaxDelay(plan.max_delay_and_clock_step())),

@@ -10,34 +10,34 @@ use super::{clock, network, trigger};
 use crate::config::{Diagnostics, Fields, SpannedStr, YEAR, unknown_key, unknown_name};
 use crate::history::{MessageFault, WriteError};
 use crate::i18n::Text;
-use crate::scenario::{Fault, FaultKind, FaultTime, MessageDirection, Topology, Trigger};
+use crate::scenario::{Fault, FaultKind, FaultTime, FaultType, MessageDirection, Topology, Trigger};
 use crate::time::Span;
 use crate::tr;
 use crate::wire::{ClientId, Command, NodeId, hash_slot, key_slots};
 
-/// The syntax of one fault type: its identifying key, its other keys and its parser.
+/// The syntax of one fault type: the keys that its table can have besides its own, and its parser.
 struct FaultSyntax {
-    key: &'static str,
+    fault: FaultType,
     options: &'static [&'static str],
     parse: fn(&Parser, &SpannedStr, &mut Diagnostics) -> Option<Vec<FaultKind>>,
 }
 
 const SYNTAXES: [FaultSyntax; 15] = [
-    FaultSyntax { key: "pause", options: &["for", "stops"], parse: pause },
-    FaultSyntax { key: "crash", options: &["restart_after", "data"], parse: crash },
-    FaultSyntax { key: "failover", options: &["after"], parse: failover },
-    FaultSyntax { key: "promote", options: &[], parse: promote },
-    FaultSyntax { key: "partition", options: &["from", "for", "silent"], parse: partition },
-    FaultSyntax { key: "reset", options: &["on"], parse: reset },
-    FaultSyntax { key: "refuse_writes", options: &["error", "for"], parse: refuse_writes },
-    FaultSyntax { key: "lose", options: &["of"], parse: lose },
-    FaultSyntax { key: "delay", options: &["of", "by"], parse: delay },
-    FaultSyntax { key: "duplicate", options: &["of"], parse: duplicate },
-    FaultSyntax { key: "clock", options: &["step", "drift", "for"], parse: clock_fault },
-    FaultSyntax { key: "slow", options: &["by", "for"], parse: slow },
-    FaultSyntax { key: "evict", options: &["on"], parse: evict },
-    FaultSyntax { key: "flush_scripts", options: &[], parse: flush_scripts },
-    FaultSyntax { key: "operator", options: &["on"], parse: operator },
+    FaultSyntax { fault: FaultType::Pause, options: &["for", "scope"], parse: pause },
+    FaultSyntax { fault: FaultType::Crash, options: &["restart_after", "data"], parse: crash },
+    FaultSyntax { fault: FaultType::Failover, options: &["after"], parse: failover },
+    FaultSyntax { fault: FaultType::Promote, options: &[], parse: promote },
+    FaultSyntax { fault: FaultType::Partition, options: &["from", "for", "silent"], parse: partition },
+    FaultSyntax { fault: FaultType::Reset, options: &["on"], parse: reset },
+    FaultSyntax { fault: FaultType::RefuseWrites, options: &["error", "for"], parse: refuse_writes },
+    FaultSyntax { fault: FaultType::Drop, options: &["client"], parse: drop_message },
+    FaultSyntax { fault: FaultType::Delay, options: &["client", "by"], parse: delay },
+    FaultSyntax { fault: FaultType::Duplicate, options: &["client"], parse: duplicate },
+    FaultSyntax { fault: FaultType::Clock, options: &["step", "drift", "for"], parse: clock_fault },
+    FaultSyntax { fault: FaultType::Slow, options: &["by", "for"], parse: slow },
+    FaultSyntax { fault: FaultType::Evict, options: &["on"], parse: evict },
+    FaultSyntax { fault: FaultType::FlushScripts, options: &[], parse: flush_scripts },
+    FaultSyntax { fault: FaultType::Command, options: &["on"], parse: command },
 ];
 
 /// The context for parsing one fault table.
@@ -50,7 +50,7 @@ struct Parser<'a> {
 
 /// Returns the keys that identify the fault types.
 pub fn fault_keys() -> impl Iterator<Item = &'static str> {
-    SYNTAXES.iter().map(|syntax| syntax.key)
+    SYNTAXES.iter().map(|syntax| syntax.fault.key())
 }
 
 /// Parses one table. A partition from several machines expands to several faults.
@@ -62,13 +62,13 @@ pub(super) fn fault(
     diagnostics: &mut Diagnostics,
 ) -> Vec<Fault> {
     let matching: Vec<&FaultSyntax> =
-        SYNTAXES.iter().filter(|syntax| table.keys().any(|key| key.get_ref() == syntax.key)).collect();
+        SYNTAXES.iter().filter(|syntax| table.keys().any(|key| key.get_ref() == syntax.fault.key())).collect();
     let [syntax] = matching[..] else {
         report_invalid_type(table, at, &matching, diagnostics);
         return Vec::new();
     };
-    let keys: Vec<&str> = [syntax.key, "at"].iter().chain(syntax.options).copied().collect();
-    let fields = Fields::new(table, at, &format!("[[fault]] {}", syntax.key), &keys, diagnostics);
+    let keys: Vec<&str> = [syntax.fault.key(), "at"].iter().chain(syntax.options).copied().collect();
+    let fields = Fields::new(table, at, &format!("[[fault]] {}", syntax.fault.key()), &keys, diagnostics);
     let time = match fields.value("at") {
         Some(_) => fields.string("at", diagnostics).and_then(|input| trigger::fault_time(&input, names, diagnostics)),
         None => {
@@ -76,7 +76,7 @@ pub(super) fn fault(
             None
         }
     };
-    let Some(input) = fields.string(syntax.key, diagnostics) else { return Vec::new() };
+    let Some(input) = fields.string(syntax.fault.key(), diagnostics) else { return Vec::new() };
     // Continue with a placeholder if `at` is invalid, to report the table's other errors too.
     let valid_time = time.clone();
     let at = time.unwrap_or(FaultTime::at(Span::ZERO));
@@ -88,8 +88,8 @@ pub(super) fn fault(
 
 fn report_invalid_type(table: &DeTable, at: Range<usize>, kinds: &[&FaultSyntax], diagnostics: &mut Diagnostics) {
     if let [_, second, ..] = kinds {
-        let key = table.keys().find(|key| key.get_ref() == second.key).map_or(at, toml::Spanned::span);
-        let all: Vec<String> = kinds.iter().map(|syntax| format!("`{}`", syntax.key)).collect();
+        let key = table.keys().find(|key| key.get_ref() == second.fault.key()).map_or(at, toml::Spanned::span);
+        let all: Vec<String> = kinds.iter().map(|syntax| format!("`{}`", syntax.fault.key())).collect();
         diagnostics
             .add(key, tr!("conflicting fault types: {kinds}", "故障类型冲突：{kinds}", kinds = Text::list(all)))
             .hint(tr!("use a separate [[fault]] for each", "每种各写一个 [[fault]]"));
@@ -121,9 +121,9 @@ impl Parser<'_> {
         self.fields.span(key, Span(1)..=YEAR, diagnostics)
     }
 
-    /// Returns the client whose message is affected: `of` if given, otherwise the trigger's client.
+    /// Returns the client whose message is affected: `client` if given, otherwise the trigger's client.
     fn message_client(&self, diagnostics: &mut Diagnostics) -> Option<ClientId> {
-        if let Some(input) = self.fields.string("of", diagnostics) {
+        if let Some(input) = self.fields.string("client", diagnostics) {
             return self.names.client(&input, diagnostics);
         }
         let trigger_client = match &self.at.trigger {
@@ -133,8 +133,8 @@ impl Parser<'_> {
             Trigger::Executed { client, .. } => *client,
             Trigger::Start => None,
         };
-        if trigger_client.is_none() && self.fields.value("of").is_none() {
-            self.fields.report_missing("of", "of = \"A\"", diagnostics);
+        if trigger_client.is_none() && self.fields.value("client").is_none() {
+            self.fields.report_missing("client", "client = \"A\"", diagnostics);
         }
         trigger_client
     }
@@ -176,7 +176,7 @@ impl Parser<'_> {
 
 fn pause(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
     let duration = parser.duration(diagnostics);
-    let stops = parser.fields.one_of("stops", &["process", "work", "renewal"].map(|part| (part, part)), diagnostics);
+    let scope = parser.fields.one_of("scope", &["process", "work", "renewal"].map(|part| (part, part)), diagnostics);
     if parser.names.find_node(input.text).is_some() {
         diagnostics
             .add(input.at.clone(), Text::new("only clients can be paused", "只能暂停客户端"))
@@ -184,9 +184,9 @@ fn pause(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> 
         return None;
     }
     let client = parser.names.client(input, diagnostics)?;
-    Some(vec![match stops {
+    Some(vec![match scope {
         Some("renewal") => FaultKind::StarveRenewal { client, duration },
-        _ => FaultKind::Pause { client, worker_only: stops == Some("work"), duration },
+        _ => FaultKind::Pause { client, worker_only: scope == Some("work"), duration },
     }])
 }
 
@@ -265,7 +265,7 @@ fn message(
     Some(vec![FaultKind::Message { client, direction: direction?, fault }])
 }
 
-fn lose(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
+fn drop_message(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
     message(parser, input, MessageFault::Lost, diagnostics)
 }
 
@@ -333,11 +333,11 @@ fn flush_scripts(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnost
     Some(vec![FaultKind::FlushScripts { node: parser.names.node(input, diagnostics)? }])
 }
 
-fn operator(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
+fn command(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
     let Some(command) = Command::parse(input.text).filter(|_| input.text.len() <= 1_000) else {
         diagnostics
             .add(input.at.clone(), Text::new("invalid command", "命令无效"))
-            .hint(tr!("for example: `operator = \"DEL lock\"`", "例如写成 `operator = \"DEL lock\"`"));
+            .hint(tr!("for example: `command = \"DEL lock\"`", "例如写成 `command = \"DEL lock\"`"));
         return None;
     };
     let node = parser.target_node(key_slots(command.args()).next(), diagnostics)?;

@@ -7,7 +7,7 @@ use super::lock::ParsedLock;
 use crate::config::{Diagnostics, Fields};
 use crate::i18n::nearest;
 use crate::locks::LockSpec;
-use crate::scenario::Topology;
+use crate::scenario::{FaultType, Topology};
 use crate::servers::redis::command_names;
 use crate::tr;
 
@@ -41,7 +41,7 @@ pub(super) fn server_keys(
 /// and ends the run when a server rejects it.
 pub(super) fn mistyped_commands(root: &Fields, diagnostics: &mut Diagnostics) {
     let Some(faults) = root.value("fault").and_then(|faults| faults.get_ref().as_array()) else { return };
-    for command in faults.iter().filter_map(|fault| fault.get_ref().get("operator")) {
+    for command in faults.iter().filter_map(|fault| fault.get_ref().get(FaultType::Command.key())) {
         if let Some(name) = command.get_ref().as_str().and_then(|text| text.split_whitespace().next())
             && let Some(known) = nearest(name, command_names())
             && !known.eq_ignore_ascii_case(name)

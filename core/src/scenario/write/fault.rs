@@ -3,7 +3,7 @@
 use super::names::Names;
 use super::servers::signed_span;
 use super::table::{Table, ToToml};
-use crate::history::{Header, MessageFault};
+use crate::history::Header;
 use crate::scenario::{Fault, FaultKind, FaultTime, MessageDirection, Trigger};
 use crate::time::Span;
 
@@ -19,78 +19,73 @@ pub fn format_fault_time(time: &FaultTime, header: &Header) -> String {
 }
 
 pub(super) fn fault(Fault { kind, at }: &Fault, names: &Names) -> Table {
-    let mut table = Table::default();
+    let (mut table, key) = (Table::default(), kind.fault_type().key());
     match kind {
         FaultKind::Pause { client, worker_only, duration } => {
-            table.add("pause", names.client(*client));
+            table.add(key, names.client(*client));
             table.add_some("for", *duration);
-            table.add_some("stops", worker_only.then_some("work"));
+            table.add_some("scope", worker_only.then_some("work"));
         }
         FaultKind::StarveRenewal { client, duration } => {
-            table.add("pause", names.client(*client));
+            table.add(key, names.client(*client));
             table.add_some("for", *duration);
-            table.add("stops", "renewal");
+            table.add("scope", "renewal");
         }
         FaultKind::Crash { client, restart } => {
-            table.add("crash", names.client(*client));
+            table.add(key, names.client(*client));
             table.add_some("restart_after", *restart);
         }
         FaultKind::Down { node, restart, data_kept } => {
-            table.add("crash", names.node(*node));
+            table.add(key, names.node(*node));
             table.add_some("restart_after", *restart);
             table.add_some("data", data_kept.map(|is_kept| if is_kept { "kept" } else { "lost" }));
         }
         FaultKind::Failover { to, after } => {
-            table.add("failover", names.node(*to));
+            table.add(key, names.node(*to));
             table.add("after", after);
         }
-        FaultKind::Promote { to } => table.add("promote", names.node(*to)),
+        FaultKind::Promote { to } => table.add(key, names.node(*to)),
         FaultKind::Partition { from, to, duration } | FaultKind::SilentPartition { from, to, duration } => {
-            table.add("partition", names.machine(*from));
+            table.add(key, names.machine(*from));
             table.add("from", names.machine(*to));
             table.add_or("silent", matches!(kind, FaultKind::SilentPartition { .. }), false);
             table.add_some("for", *duration);
         }
         FaultKind::Reset { client, node } => {
-            table.add("reset", names.client(*client));
+            table.add(key, names.client(*client));
             table.add_some("on", node.map(|node| names.node(node)));
         }
         FaultKind::RefuseWrites { node, error, duration } => {
-            table.add("refuse_writes", names.node(*node));
+            table.add(key, names.node(*node));
             table.add("error", error.code());
             table.add_some("for", *duration);
         }
-        FaultKind::Message { client, direction, fault } => {
-            let (key, delay) = match fault {
-                MessageFault::Lost => ("lose", None),
-                MessageFault::Delayed(by) => ("delay", Some(by)),
-                MessageFault::Duplicated => ("duplicate", None),
-            };
+        FaultKind::Message { client, direction, .. } => {
             table.add(key, if *direction == MessageDirection::Request { "request" } else { "reply" });
-            table.add("of", names.client(*client));
-            table.add_some("by", delay);
+            table.add("client", names.client(*client));
+            table.add_some("by", kind.duration());
         }
         FaultKind::ClockJump { machine, by } => {
-            table.add("clock", names.machine(*machine));
+            table.add(key, names.machine(*machine));
             table.add("step", signed_span(*by));
         }
         FaultKind::ClockDrift { machine, ppm, duration } => {
-            table.add("clock", names.machine(*machine));
+            table.add(key, names.machine(*machine));
             table.add("drift", format!("{ppm}ppm"));
             table.add_some("for", *duration);
         }
         FaultKind::Slow { node, by, duration } => {
-            table.add("slow", names.node(*node));
+            table.add(key, names.node(*node));
             table.add("by", by);
             table.add_some("for", *duration);
         }
-        FaultKind::Evict { node, key } => {
-            table.add("evict", key);
+        FaultKind::Evict { node, key: evicted } => {
+            table.add(key, evicted);
             table.add("on", names.node(*node));
         }
-        FaultKind::FlushScripts { node } => table.add("flush_scripts", names.node(*node)),
+        FaultKind::FlushScripts { node } => table.add(key, names.node(*node)),
         FaultKind::Operator { node, command } => {
-            table.add("operator", command.to_string());
+            table.add(key, command.to_string());
             table.add("on", names.node(*node));
         }
     }

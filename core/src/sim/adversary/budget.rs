@@ -2,7 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
-/// A kind of fault that a search can inject.
+use crate::scenario::FaultType;
+
+/// A case of a [`FaultType`] that a search can inject.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum FaultClass {
@@ -15,51 +17,71 @@ pub enum FaultClass {
     /// The master crashes and a replica is promoted.
     Failover,
     /// A request is lost.
-    LostRequest,
+    DropRequest,
     /// A reply is lost.
-    LostReply,
+    DropReply,
     /// A request arrives twice.
     Duplicate,
     /// A request or a reply is delayed.
     Delay,
     /// A server crashes and restarts with its data.
-    Restart,
+    CrashServer,
     /// A server crashes and restarts without its data.
-    RestartEmpty,
+    CrashDataLoss,
     /// A client is partitioned from one server.
     Partition,
     /// All packets between a client and one server are dropped, without a reset.
-    SilentPartition,
+    PartitionSilent,
     /// A client's connection to one server is reset.
     Reset,
 }
 
 impl FaultClass {
-    /// Every class with its name, in declaration order.
-    pub const ALL: [(&'static str, FaultClass); 13] = [
-        ("pause", FaultClass::Pause),
-        ("crash", FaultClass::Crash),
-        ("clock-step", FaultClass::ClockStep),
-        ("failover", FaultClass::Failover),
-        ("lost-request", FaultClass::LostRequest),
-        ("lost-reply", FaultClass::LostReply),
-        ("duplicate", FaultClass::Duplicate),
-        ("delay", FaultClass::Delay),
-        ("restart", FaultClass::Restart),
-        ("restart-empty", FaultClass::RestartEmpty),
-        ("partition", FaultClass::Partition),
-        ("silent-partition", FaultClass::SilentPartition),
-        ("reset", FaultClass::Reset),
+    /// Every class, in declaration order.
+    pub const ALL: [FaultClass; 13] = [
+        FaultClass::Pause,
+        FaultClass::Crash,
+        FaultClass::ClockStep,
+        FaultClass::Failover,
+        FaultClass::DropRequest,
+        FaultClass::DropReply,
+        FaultClass::Duplicate,
+        FaultClass::Delay,
+        FaultClass::CrashServer,
+        FaultClass::CrashDataLoss,
+        FaultClass::Partition,
+        FaultClass::PartitionSilent,
+        FaultClass::Reset,
     ];
 
     /// Returns the name used on the command line, such as `clock-step`.
-    pub fn name(self) -> &'static str {
-        FaultClass::ALL[self as usize].0
+    pub fn name(self) -> String {
+        let (fault, qualifier) = self.case();
+        fault.qualified(qualifier)
+    }
+
+    /// Returns the fault type, and the qualifier that tells this class from the type's other cases.
+    pub fn case(self) -> (FaultType, &'static str) {
+        match self {
+            FaultClass::Pause => (FaultType::Pause, ""),
+            FaultClass::Crash => (FaultType::Crash, ""),
+            FaultClass::ClockStep => (FaultType::Clock, "step"),
+            FaultClass::Failover => (FaultType::Failover, ""),
+            FaultClass::DropRequest => (FaultType::Drop, "request"),
+            FaultClass::DropReply => (FaultType::Drop, "reply"),
+            FaultClass::Duplicate => (FaultType::Duplicate, ""),
+            FaultClass::Delay => (FaultType::Delay, ""),
+            FaultClass::CrashServer => (FaultType::Crash, "server"),
+            FaultClass::CrashDataLoss => (FaultType::Crash, "data-loss"),
+            FaultClass::Partition => (FaultType::Partition, ""),
+            FaultClass::PartitionSilent => (FaultType::Partition, "silent"),
+            FaultClass::Reset => (FaultType::Reset, ""),
+        }
     }
 
     /// Looks up a class by its name.
     pub fn from_name(name: &str) -> Option<FaultClass> {
-        FaultClass::ALL.iter().find(|(known, _)| *known == name).map(|(_, class)| *class)
+        FaultClass::ALL.into_iter().find(|class| class.name() == name)
     }
 }
 
@@ -81,7 +103,7 @@ impl FaultBudget {
 
     /// Iterates over the classes with a non-zero count.
     pub fn iter(&self) -> impl Iterator<Item = (FaultClass, u8)> + '_ {
-        FaultClass::ALL.iter().map(|(_, class)| (*class, self.count(*class))).filter(|(_, count)| *count > 0)
+        FaultClass::ALL.into_iter().map(|class| (class, self.count(class))).filter(|(_, count)| *count > 0)
     }
 
     /// Iterates over every other budget whose count for each class lies between this budget's and `max`'s.
@@ -101,5 +123,17 @@ impl FaultBudget {
     /// Returns whether the budget allows no faults.
     pub fn is_empty(&self) -> bool {
         self.0.iter().all(|count| *count == 0)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn json_uses_the_command_line_names() {
+        for class in FaultClass::ALL {
+            assert_eq!(serde_json::json!(class), class.name());
+        }
     }
 }

@@ -136,14 +136,14 @@ impl<B: Backend, S: Sink> World<B, S> {
     }
 
     fn offer_link_faults(&self, client: ClientId, offer: &mut Offer<'_>) {
-        let classes = [FaultClass::Partition, FaultClass::SilentPartition, FaultClass::Reset];
+        let classes = [FaultClass::Partition, FaultClass::PartitionSilent, FaultClass::Reset];
         for class in classes.into_iter().filter(|class| self.allows(*class)) {
             for node in (0..self.nodes.len()).map(|node| NodeId(node as u8)) {
                 let (from, to) = (Machine::Client(client), Machine::Node(node));
                 let kind = match class {
                     _ if self.is_partitioned(from, to) => continue,
                     FaultClass::Partition => FaultKind::Partition { from, to, duration: None },
-                    FaultClass::SilentPartition => FaultKind::SilentPartition { from, to, duration: None },
+                    FaultClass::PartitionSilent => FaultKind::SilentPartition { from, to, duration: None },
                     _ => FaultKind::Reset { client, node: Some(node) },
                 };
                 offer(class, kind);
@@ -160,8 +160,8 @@ impl<B: Backend, S: Sink> World<B, S> {
                 offer(class, FaultKind::Message { client, direction, fault });
             }
         };
-        message(FaultClass::LostRequest, MessageDirection::Request, MessageFault::Lost);
-        message(FaultClass::LostReply, MessageDirection::Reply, MessageFault::Lost);
+        message(FaultClass::DropRequest, MessageDirection::Request, MessageFault::Lost);
+        message(FaultClass::DropReply, MessageDirection::Reply, MessageFault::Lost);
         message(FaultClass::Duplicate, MessageDirection::Request, MessageFault::Duplicated);
         let by = self.fixed_size(FaultClass::Delay).unwrap_or(self.plan.max_delay_and_clock_step());
         if self.allows(FaultClass::Delay) && by > Span::ZERO {
@@ -172,7 +172,7 @@ impl<B: Backend, S: Sink> World<B, S> {
 
     /// Returns all servers, or none if the budget has no server faults left.
     fn faultable_nodes(&self) -> impl Iterator<Item = NodeId> + use<B, S> {
-        let classes = [FaultClass::ClockStep, FaultClass::Failover, FaultClass::Restart, FaultClass::RestartEmpty];
+        let classes = [FaultClass::ClockStep, FaultClass::Failover, FaultClass::CrashServer, FaultClass::CrashDataLoss];
         let may_partition = self.plan.replication.is_automatic() && self.allows(FaultClass::Partition);
         let count =
             if may_partition || classes.into_iter().any(|class| self.allows(class)) { self.nodes.len() } else { 0 };
@@ -188,7 +188,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         if !self.nodes[usize::from(node.0)].up {
             return;
         }
-        for (class, data_kept) in [(FaultClass::Restart, true), (FaultClass::RestartEmpty, false)] {
+        for (class, data_kept) in [(FaultClass::CrashServer, true), (FaultClass::CrashDataLoss, false)] {
             if self.allows(class) {
                 offer(class, FaultKind::Down { node, restart: None, data_kept: Some(data_kept) });
             }

@@ -31,7 +31,7 @@ impl FaultDurations {
 
     /// Iterates over the bounded classes with their maximum size.
     pub fn iter(&self) -> impl Iterator<Item = (FaultClass, Span)> + '_ {
-        FaultClass::ALL.iter().filter_map(|(_, class)| Some((*class, self.bounds(*class)?.1)))
+        FaultClass::ALL.into_iter().filter_map(|class| Some((class, self.bounds(class)?.1)))
     }
 }
 

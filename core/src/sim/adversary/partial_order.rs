@@ -33,11 +33,11 @@ pub(in crate::sim) struct LocalCandidate {
 
 /// The fault classes that affect message delivery. With any of them, the order of sends matters and no step is local.
 pub(in crate::sim) const DELIVERY_FAULTS: [FaultClass; 7] = [
-    FaultClass::Restart,
-    FaultClass::RestartEmpty,
+    FaultClass::CrashServer,
+    FaultClass::CrashDataLoss,
     FaultClass::Failover,
     FaultClass::Partition,
-    FaultClass::SilentPartition,
+    FaultClass::PartitionSilent,
     FaultClass::Reset,
     FaultClass::Delay,
 ];

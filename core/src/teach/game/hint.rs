@@ -15,7 +15,7 @@ impl Level {
     /// Returns hints in increasing detail, ending with the solution. `plan` must be the plan that was searched.
     pub fn hints(&self, counterexample: &Counterexample, plan: &Plan) -> Vec<Hint> {
         let mut hints = Vec::new();
-        let classes: Vec<&str> = counterexample
+        let classes: Vec<String> = counterexample
             .faults
             .iter()
             .filter_map(|fault| fault_class(fault, false))

@@ -132,7 +132,7 @@ pub const LEVELS: &[Level] = &[
         lock: "redlock",
         servers: THREE_NODES,
         work: "3s",
-        budget: "restart-empty=1,clock-step=1",
+        budget: "crash-data-loss=1,clock-step=1",
         goal: Property::NoStaleWrite,
     },
     Level {

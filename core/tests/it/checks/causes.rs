@@ -71,7 +71,7 @@ fn a_search_without_faults_finds_leaks() {
 #[test]
 fn a_resent_acquire_meets_its_own_key() {
     let run = field(include_str!("../../field/resent-set-meets-own-key.toml"));
-    assert_cause(&run, CauseKind::OwnKey, &["its own key", "→ nil (line 3)", "Requires `lose = \"reply\""]);
+    assert_cause(&run, CauseKind::OwnKey, &["its own key", "→ nil (line 3)", "Requires `drop = \"reply\""]);
 }
 
 #[test]
@@ -106,7 +106,7 @@ fn a_lock_that_expired_on_the_replica_did_reach_it() {
 #[test]
 fn an_undelivered_release_leaks_only_if_renewal_goes_on() {
     let leaks = |scenario| {
-        let lost = r#"fault=[{ lose = "request", at = "A.release-sent" }]"#;
+        let lost = r#"fault=[{ drop = "request", at = "A.release-sent" }]"#;
         built_in(scenario, &[lost, "time_limit=60s"]).report.verdict(Property::NoLeak).is_violated()
     };
     assert!(leaks("etcd/uncontended"));

@@ -19,7 +19,7 @@ const TRIALS: [(&str, &str); 9] = [
     ("3s", r#"{ pause = "A", for = "15s", at = "A.acquired" }"#),
     ("3s", r#"{ pause = "A", for = "12s", at = "A.release-executed" }"#),
     ("3s", r#"{ delay = "reply", by = "15s", at = "A.acquire-executed" }"#),
-    ("3s", r#"{ lose = "request", at = "A.release-sent" }"#),
+    ("3s", r#"{ drop = "request", at = "A.release-sent" }"#),
     ("3s", r#"{ pause = "A", for = "2s", at = "A.acquire-executed" }"#),
     ("25s", r#"{ pause = "A", for = "15s", at = "A.acquired" }"#),
     ("25s", r#"{ crash = "A", at = "5s" }"#),

@@ -291,7 +291,7 @@ fn fencing_protects_data_from_pauses_and_crashes() {
 #[test]
 fn fencing_protects_data_from_message_faults_and_clock_jumps() {
     let data = [Property::NoStaleWrite, Property::NoLostUpdate];
-    for faults in ["delay=1", "clock-step=1", "lost-reply=1,lost-request=1"] {
+    for faults in ["delay=1", "clock-step=1", "drop-reply=1,drop-request=1"] {
         let search = search("fenced", faults, &data);
         assert!(search.answers().all(|(_, answer)| answer == Answer::Holds), "{faults}: {}", summary(&search));
     }
@@ -351,7 +351,7 @@ fn minimal_counterexample_is_independent_of_other_properties() {
 
 #[test]
 fn lost_reply_violates_progress() {
-    let answers = search_gc_pause("watchdog", "lost-reply=1", &[Property::Progress]);
+    let answers = search_gc_pause("watchdog", "drop-reply=1", &[Property::Progress]);
     assert!(matches!(answers[..], [(_, Answer::Violated(_))]), "{answers:?}");
 }
 
@@ -365,7 +365,8 @@ fn finds_violations_after_tens_of_thousands_of_steps() {
 
 #[test]
 fn server_can_restart_while_no_message_is_in_flight() {
-    let answers = search_built_in("redisson/resent-acquire", "", "redisson", "restart-empty=1", &[Property::NoOverrun]);
+    let answers =
+        search_built_in("redisson/resent-acquire", "", "redisson", "crash-data-loss=1", &[Property::NoOverrun]);
     assert!(matches!(answers[..], [(_, Answer::Violated(_))]), "{answers:?}");
 }
 

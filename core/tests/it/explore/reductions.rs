@@ -106,12 +106,12 @@ fn reductions_change_no_answer_on_one_node() {
         "pause=1",
         "crash=1",
         "clock-step=1",
-        "lost-reply=1",
+        "drop-reply=1",
         "duplicate=1",
         "partition=1",
-        "silent-partition=1",
+        "partition-silent=1",
         "reset=1",
-        "restart-empty=1",
+        "crash-data-loss=1",
     ];
     let (mut full_states, mut reduced_states, mut violated) = (0, 0, 0);
     // Redisson publishes its release, so one client's step can wake another.
@@ -145,7 +145,7 @@ fn reductions_change_no_answer_with_frequent_polling() {
         ("get-then-del", "partition=1"),
         ("fenced", "pause=1"),
         ("redisson", "delay=1"),
-        ("watchdog", "restart=1"),
+        ("watchdog", "crash-server=1"),
     ] {
         let text = SINGLE_NODE.replace("@lock", lock).replace("@latency", "300us").replace("@starts", "2500us");
         let [unreduced, reduced, violations] =
@@ -175,7 +175,7 @@ fn reductions_change_no_answer_on_three_nodes() {
     let (mut full_states, mut reduced_states, mut violated) = (0, 0, 0);
     let skewed_clock = "[clocks]\nnode-2 = \"+1s\"";
     for (sends, clocks) in [("", ""), (sequential, ""), ("", skewed_clock)] {
-        for faults in ["none", "clock-step=1", "crash=1", "lost-request=1"] {
+        for faults in ["none", "clock-step=1", "crash=1", "drop-request=1"] {
             let text = THREE_NODES.replace("@sends", sends).replace("@clocks", clocks).replace("@starts", "0ms");
             let [unreduced, reduced, violations] = compare(&text, "redlock", faults);
             (full_states, reduced_states, violated) =

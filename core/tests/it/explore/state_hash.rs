@@ -170,12 +170,12 @@ fn assert_sound(servers: &str, locks: &[&str], budgets: &[&str], max_states: usi
 #[test]
 fn merged_states_are_equivalent_for_every_built_in_lock() {
     let locks: Vec<&str> = locks::all_specs().iter().map(|lock| &*lock.name).collect();
-    assert_sound("", &locks, &["pause=1", "lost-reply=1", "restart-empty=1"], MAX_STATES_EVERY_LOCK);
+    assert_sound("", &locks, &["pause=1", "drop-reply=1", "crash-data-loss=1"], MAX_STATES_EVERY_LOCK);
 }
 
 #[test]
 fn merged_states_are_equivalent_deeper_into_a_run() {
-    let faults = ["pause=1", "crash=1", "lost-reply=1", "restart-empty=1", "delay=1"];
+    let faults = ["pause=1", "crash=1", "drop-reply=1", "crash-data-loss=1", "delay=1"];
     assert_sound("", &["token-lua", "fenced", "watchdog"], &faults, MAX_STATES);
 }
 
@@ -193,11 +193,16 @@ fn merged_states_are_equivalent_with_several_servers() {
         assert_sound(&servers, &["token-lua"], &["failover=1", "partition=1"], MAX_STATES);
     }
     let independent = "[servers]\nredis = \"independent\"\nnodes = 3";
-    assert_sound(independent, &["redlock", "redlock-py"], &["pause=1", "clock-step=1", "restart-empty=1"], MAX_STATES);
+    assert_sound(
+        independent,
+        &["redlock", "redlock-py"],
+        &["pause=1", "clock-step=1", "crash-data-loss=1"],
+        MAX_STATES,
+    );
 }
 
 #[test]
 fn connection_state_is_hashed() {
-    let faults = ["silent-partition=1", "reset=1"];
+    let faults = ["partition-silent=1", "reset=1"];
     assert_sound("", &["watchdog", "bsm-redislock", "redisson"], &faults, MAX_STATES_EVERY_LOCK);
 }

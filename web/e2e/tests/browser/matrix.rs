@@ -14,7 +14,7 @@ fn the_matrix_fills_in_and_cells_link_to_runs() -> anyhow::Result<()> {
         page.element("input.filter").await?.send_keys("token-lua").await?;
         let cell = page.query(By::Css("[data-cell='token-lua-crash-holding']")).first().await?;
         page.query(By::Css("[data-cell='token-lua-pause']")).first().await?;
-        // The columns are crash-holding, crash-between, long-work and pause.
+        // The columns are crash-holding, crash-mid-call, long-work and pause.
         cell.send_keys(RIGHT).await?;
         page.active_element().await?.send_keys(RIGHT).await?;
         page.active_element().await?.send_keys(RIGHT).await?;

@@ -39,7 +39,7 @@ pub fn Form(properties: &FormProperties) -> Html {
         <section class="card search-form">
             <fieldset class="fault-budget">
                 <legend>{ messages.fault_budget }</legend>
-                { for FaultClass::ALL.map(|(name, class)| budget_select(properties, name, class)) }
+                { for FaultClass::ALL.map(|class| budget_select(properties, class)) }
             </fieldset>
             <p class="form-row">
                 <label>
@@ -63,7 +63,8 @@ pub fn Form(properties: &FormProperties) -> Html {
 }
 
 /// Renders the budget selector for one fault class.
-fn budget_select(properties: &FormProperties, name: &'static str, class: FaultClass) -> Html {
+fn budget_select(properties: &FormProperties, class: FaultClass) -> Html {
+    let name = class.name();
     let FormProperties { language, search, dispatch } = properties;
     let count = search.faults.count(class);
     let on_change = {

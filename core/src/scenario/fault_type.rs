@@ -1,0 +1,202 @@
+//! The vocabulary of faults.
+//!
+//! A [`FaultType`] is the key of a `[[fault]]` table. The search, the comparison and the review inject particular cases
+//! of these types, and name each case by [adding a qualifier](FaultType::qualified) for its target or moment:
+//! `drop-reply`, `crash-holding`, `clock-majority`.
+
+use crate::i18n::Text;
+use crate::tr;
+
+/// A type of fault, without its target and parameters.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum FaultType {
+    /// A client stops running for a while.
+    Pause,
+    /// A client or a server crashes, and may restart.
+    Crash,
+    /// The master crashes and a replica takes over.
+    Failover,
+    /// A replica is promoted beside a running master.
+    Promote,
+    /// Two machines cannot reach each other.
+    Partition,
+    /// A client's connections are reset.
+    Reset,
+    /// Redis rejects writes.
+    RefuseWrites,
+    /// One message is lost.
+    Drop,
+    /// One message arrives late.
+    Delay,
+    /// One message arrives twice.
+    Duplicate,
+    /// A wall clock jumps or drifts.
+    Clock,
+    /// A server answers slowly.
+    Slow,
+    /// A server evicts a key.
+    Evict,
+    /// A server's script cache is cleared.
+    FlushScripts,
+    /// An operator runs a command on a server.
+    Command,
+}
+
+impl FaultType {
+    /// All types, in display order.
+    pub const ALL: [FaultType; 15] = [
+        FaultType::Pause,
+        FaultType::Crash,
+        FaultType::Failover,
+        FaultType::Promote,
+        FaultType::Partition,
+        FaultType::Reset,
+        FaultType::RefuseWrites,
+        FaultType::Drop,
+        FaultType::Delay,
+        FaultType::Duplicate,
+        FaultType::Clock,
+        FaultType::Slow,
+        FaultType::Evict,
+        FaultType::FlushScripts,
+        FaultType::Command,
+    ];
+
+    /// Returns the key that selects this type in a `[[fault]]` table, such as `flush_scripts`.
+    pub const fn key(self) -> &'static str {
+        match self {
+            FaultType::Pause => "pause",
+            FaultType::Crash => "crash",
+            FaultType::Failover => "failover",
+            FaultType::Promote => "promote",
+            FaultType::Partition => "partition",
+            FaultType::Reset => "reset",
+            FaultType::RefuseWrites => "refuse_writes",
+            FaultType::Drop => "drop",
+            FaultType::Delay => "delay",
+            FaultType::Duplicate => "duplicate",
+            FaultType::Clock => "clock",
+            FaultType::Slow => "slow",
+            FaultType::Evict => "evict",
+            FaultType::FlushScripts => "flush_scripts",
+            FaultType::Command => "command",
+        }
+    }
+
+    /// Returns the key as it is written on the command line and in ids, such as `flush-scripts`.
+    pub fn name(self) -> String {
+        self.key().replace('_', "-")
+    }
+
+    /// Returns the name of a particular case, such as `drop-reply`. An empty qualifier gives the plain name.
+    pub fn qualified(self, qualifier: &str) -> String {
+        if qualifier.is_empty() { self.name() } else { format!("{}-{qualifier}", self.name()) }
+    }
+
+    /// Looks up a type by its key or its name.
+    pub fn from_name(name: &str) -> Option<FaultType> {
+        FaultType::ALL.into_iter().find(|fault| fault.key() == name || fault.name() == name)
+    }
+
+    /// Returns whether the fault exists only on Redis servers.
+    pub fn requires_redis(self) -> bool {
+        matches!(self, FaultType::RefuseWrites | FaultType::Evict | FaultType::FlushScripts)
+    }
+
+    /// Returns a short description.
+    pub fn description(self) -> Text {
+        match self {
+            FaultType::Pause => tr!(
+                "Pauses a client's whole process (as in a GC or VM pause), only its task, or only its renewal timer.",
+                "暂停客户端的整个进程（如垃圾回收、虚拟机挂起），或只暂停业务线程，或只暂停续期定时器。"
+            ),
+            FaultType::Crash => tr!(
+                "Crashes a client or server and optionally restarts it. A server may lose its data.",
+                "使客户端或服务器崩溃，并可选择重启。服务器可能丢失数据。"
+            ),
+            FaultType::Failover => tr!("Crashes the master and promotes a replica.", "主节点宕机，副本接管。"),
+            FaultType::Promote => tr!(
+                "Promotes a replica while the old master keeps running.",
+                "副本被提升为主节点，而旧主节点仍在运行。"
+            ),
+            FaultType::Partition => tr!(
+                "Blocks traffic between two machines. Connections fail immediately, or hang with silent = true.",
+                "两台机器之间发生网络分区。连接立即失败；silent = true 时则没有任何响应。"
+            ),
+            FaultType::Reset => tr!(
+                "Resets a client's connections. It cannot tell whether a command in flight was executed.",
+                "重置客户端的连接。客户端无法得知进行中的命令是否已执行。"
+            ),
+            FaultType::RefuseWrites => tr!(
+                "Makes Redis reject all writes (NOREPLICAS) or those that need memory (OOM).",
+                "Redis 拒绝所有写入（NOREPLICAS）或需要内存的写入（OOM）。"
+            ),
+            FaultType::Drop => tr!(
+                "Drops one request, or drops the reply after the server has executed the request.",
+                "丢失一条消息：请求丢失，或服务器执行之后回复丢失。"
+            ),
+            FaultType::Delay => tr!("Delays one message.", "一条消息延迟到达。"),
+            FaultType::Duplicate => tr!("Delivers one message twice.", "一条消息重复到达。"),
+            FaultType::Clock => tr!("Makes a machine's wall clock jump or drift.", "某台机器的时钟跳变或漂移。"),
+            FaultType::Slow => {
+                tr!("Increases the time that a server takes for each command.", "服务器执行每条命令都变慢。")
+            }
+            FaultType::Evict => {
+                tr!("Evicts a key, as a server does under memory pressure.", "服务器内存不足，淘汰了一个键。")
+            }
+            FaultType::FlushScripts => tr!("Clears a server's script cache.", "服务器的脚本缓存被清空。"),
+            FaultType::Command => {
+                tr!("Runs a command on a server, as an operator would.", "运维人员手动执行一条命令。")
+            }
+        }
+    }
+
+    /// Returns the body of an example `[[fault]]` table.
+    pub fn example(self) -> &'static str {
+        match self {
+            FaultType::Pause => "pause = \"A\"\nat    = \"A.acquired + 2s\"\nfor   = \"15s\"",
+            FaultType::Crash => "crash         = \"A\"\nat            = \"A.acquired\"\nrestart_after = \"5s\"",
+            FaultType::Failover => "failover = \"replica-1\"\nat       = \"A.acquired\"\nafter    = \"1s\"",
+            FaultType::Promote => "promote = \"replica-1\"\nat      = \"A.acquired\"",
+            FaultType::Partition => {
+                "partition = \"redis\"\nfrom      = \"A\"\nat        = \"A.acquired\"\nfor       = \"20s\""
+            }
+            FaultType::Reset => "reset = \"A\"\nat    = \"A.acquire-executed\"",
+            FaultType::RefuseWrites => {
+                "refuse_writes = \"redis\"\nat            = \"A.acquired\"\nfor           = \"12s\""
+            }
+            FaultType::Drop => "drop = \"reply\"\nat   = \"A.acquire-executed\"",
+            FaultType::Delay => "delay = \"request\"\nat    = \"A.write-sent\"\nby    = \"12s\"",
+            FaultType::Duplicate => "duplicate = \"request\"\nat        = \"A.write-sent\"",
+            FaultType::Clock => "clock = \"redis\"\nstep  = \"+8s\"\nat    = \"A.acquired\"",
+            FaultType::Slow => "slow = \"redis\"\nby   = \"2s\"\nat   = \"A.acquired\"\nfor  = \"10s\"",
+            FaultType::Evict => "evict = \"lock\"\nat    = \"A.acquired\"",
+            FaultType::FlushScripts => "flush_scripts = \"redis\"\nat            = \"A.acquired\"",
+            FaultType::Command => "command = \"DEL lock\"\nat      = \"A.acquired\"",
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::scenario::{Scenario, fault_keys};
+
+    #[test]
+    fn every_type_has_a_syntax() {
+        assert!(fault_keys().eq(FaultType::ALL.map(FaultType::key)));
+    }
+
+    #[test]
+    fn every_example_parses_as_its_type() {
+        let preamble = "title = \"an example\"\n[servers]\nredis = \"replicated\"\nreplicas = 1\n\
+            [lock]\nkind = \"token-lua\"\n\
+            [resource]\nkind = \"register\"\n[[client]]\nname = \"A\"\nwork = \"3s\"\n\
+            [expect]\nevents = [\"A.acquired\"]\n";
+        for fault in FaultType::ALL {
+            let text = format!("{preamble}[[fault]]\n{}\n", fault.example());
+            let scenario = Scenario::parse("example", &text).unwrap_or_else(|errors| panic!("{fault:?}:\n{errors}"));
+            assert_eq!(scenario.faults[0].kind.fault_type(), fault);
+        }
+    }
+}
