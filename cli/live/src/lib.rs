@@ -15,8 +15,6 @@
 mod adapter;
 mod client;
 mod clock;
-#[cfg(test)]
-mod conformance;
 mod deadline;
 mod driver;
 mod error;
@@ -28,8 +26,6 @@ mod probe;
 mod process;
 mod proxy;
 mod redis;
-mod sql;
-mod sqlite;
 #[doc(hidden)]
 pub mod testing;
 mod zookeeper;

@@ -24,8 +24,6 @@ pub struct Capabilities {
     pub redis: Result<(PathBuf, String), LiveError>,
     /// The result of testing `redis-server` with the virtual clock.
     pub virtual_clock: Result<(), LiveError>,
-    /// The version of the bundled SQLite.
-    pub sqlite: &'static str,
     /// The directory of the PostgreSQL binaries.
     pub postgresql: Result<PathBuf, LiveError>,
     /// The PgBouncer version.
@@ -43,9 +41,9 @@ pub fn probe() -> Capabilities {
     let redis = program.map(|program| (program.path().to_owned(), program.version().to_owned()));
     let etcd = EtcdProgram::find().and_then(|program| program.version());
     let zookeeper = ZooKeeperProgram::find().map(|program| program.version());
-    let (sqlite, postgresql) = (rusqlite::version(), find_bin_dir().ok_or(NOT_INSTALLED));
+    let postgresql = find_bin_dir().ok_or(NOT_INSTALLED);
     let pgbouncer = PgBouncerProgram::find().and_then(|program| program.version());
-    Capabilities { redis, virtual_clock, etcd, zookeeper, sqlite, postgresql, pgbouncer }
+    Capabilities { redis, virtual_clock, etcd, zookeeper, postgresql, pgbouncer }
 }
 
 /// Checks that a key's TTL follows the virtual clock up to and past its expiry.

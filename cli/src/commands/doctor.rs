@@ -56,7 +56,7 @@ fn risks(doc: &mut Document, mark: &str, risks: &[Risk]) {
 
 /// Adds the status of each server, with an install command for missing ones.
 fn installed_servers(doc: &mut Document) {
-    let Capabilities { redis, virtual_clock, etcd, zookeeper, sqlite, postgresql, pgbouncer } = live::probe();
+    let Capabilities { redis, virtual_clock, etcd, zookeeper, postgresql, pgbouncer } = live::probe();
 
     doc.heading(&tr!("Simulation", "模拟运行"));
     status(doc, "locklab run", Ok(tr!("no server required", "无需服务器")), None);
@@ -71,7 +71,6 @@ fn installed_servers(doc: &mut Document) {
     let wall_clock = |version: String| tr!("{version}, wall clock only", "{version}，仅支持真实时钟", version);
     status(doc, "etcd", etcd.map(wall_clock), None);
     status(doc, "ZooKeeper", zookeeper.map(wall_clock), None);
-    status(doc, "SQLite", Ok(tr!("{sqlite}, built in", "{sqlite}，已内置", sqlite)), None);
     status(doc, "PostgreSQL", postgresql.map(|path| Text::same(path.display().to_string())), Some("postgresql"));
     status(doc, "PgBouncer", pgbouncer.map(Text::same), None);
     for name in ["Kubernetes", "Consul"] {

@@ -1,4 +1,4 @@
-//! Live runs on local SQLite, PostgreSQL and PgBouncer.
+//! Live runs on local PostgreSQL and PgBouncer.
 
 use std::fs;
 use std::os::unix::process::CommandExt;
@@ -8,39 +8,39 @@ use std::process::Stdio;
 use crate::cleanup::wait_until;
 use crate::support::{command, locklab, locklab_with};
 
-/// Asserts that a live run meets its expectation and uses the given database.
-fn assert_runs_on(database: &str, arguments: &[&str]) {
+/// Asserts that a live run meets its expectation and uses PostgreSQL.
+fn assert_runs(arguments: &[&str]) {
     let output = locklab(&[&["run", "--live", "-v"][..], arguments].concat());
     assert_eq!(output.code, Some(0), "{arguments:?}: {}{}", output.stdout, output.stderr);
-    assert!(output.stdout.contains(&format!("Ran on {database} ")), "{arguments:?}: {}", output.stdout);
+    assert!(output.stdout.contains("Ran on PostgreSQL "), "{arguments:?}: {}", output.stdout);
 }
 
 #[test]
-fn single_statement_techniques_run_on_sqlite() {
-    assert_runs_on("SQLite", &["scenarios/database/unique-key.toml"]);
-    assert_runs_on("SQLite", &["scenarios/database/version-column.toml"]);
+fn single_statement_techniques_run_on_postgresql() {
+    assert_runs(&["scenarios/database/unique-key.toml"]);
+    assert_runs(&["scenarios/database/version-column.toml"]);
 }
 
 #[test]
 fn row_locks_and_client_crashes_run_on_postgresql() {
-    assert_runs_on("PostgreSQL", &["scenarios/database/for-update.toml", "--lock", "for-update"]);
-    assert_runs_on("PostgreSQL", &["scenarios/database/crash-in-transaction.toml"]);
+    assert_runs(&["scenarios/database/for-update.toml", "--lock", "for-update"]);
+    assert_runs(&["scenarios/database/crash-in-transaction.toml"]);
 }
 
 #[test]
 fn advisory_lock_is_lost_on_disconnect_or_restart() {
-    assert_runs_on("PostgreSQL", &["scenarios/database/connection-lost.toml", "--lock", "advisory-lock"]);
-    assert_runs_on("PostgreSQL", &["scenarios/database/server-restart.toml", "--lock", "advisory-lock"]);
+    assert_runs(&["scenarios/database/connection-lost.toml", "--lock", "advisory-lock"]);
+    assert_runs(&["scenarios/database/server-restart.toml", "--lock", "advisory-lock"]);
 }
 
 #[test]
 fn postgresql_supports_clock_jumps() {
-    assert_runs_on("PostgreSQL", &["scenarios/database/lease-clock-jump.toml"]);
+    assert_runs(&["scenarios/database/lease-clock-jump.toml"]);
 }
 
 #[test]
 fn client_clock_lease_runs_on_postgresql() {
-    assert_runs_on("PostgreSQL", &["scenarios/database/app-clock-skew.toml", "--lock", "shedlock-app-clock"]);
+    assert_runs(&["scenarios/database/app-clock-skew.toml", "--lock", "shedlock-app-clock"]);
 }
 
 #[test]

@@ -39,7 +39,7 @@ impl ExternalServers {
         match (service, &self.redis) {
             _ if !self.any() => return Ok(()),
             (None, Some(redis)) => return redis.endpoint.check_plan(plan),
-            (Some(service), _) if service.is_database() && self.postgres.is_some() => {
+            (Some(ServiceKind::Postgres), _) if self.postgres.is_some() => {
                 return allow_list::check_plan(plan);
             }
             _ => {}

@@ -24,7 +24,7 @@ use locklab_core::wire::{ClientId, Command, Records, Reply};
 use crate::clock::{adjustable_clock, has_clock_faults};
 use crate::error::LiveError;
 use crate::heartbeat::Heartbeat;
-use crate::{etcd, postgres, sql, sqlite, zookeeper};
+use crate::{etcd, postgres, zookeeper};
 
 /// An adapter for a real server.
 ///
@@ -97,15 +97,10 @@ pub trait LiveService: fmt::Debug {
 pub enum ServiceKind {
     Etcd,
     ZooKeeper,
-    Sqlite,
     Postgres,
 }
 
 impl ServiceKind {
-    pub fn is_database(self) -> bool {
-        matches!(self, ServiceKind::Sqlite | ServiceKind::Postgres)
-    }
-
     /// Returns the service that a plan needs, or `None` for Redis. Fails if the service can only be simulated.
     pub fn for_plan(plan: &Plan) -> Result<Option<ServiceKind>, LiveError> {
         match plan.topology {
@@ -116,7 +111,7 @@ impl ServiceKind {
             ))),
             Topology::Etcd => Ok(Some(ServiceKind::Etcd)),
             Topology::ZooKeeper => Ok(Some(ServiceKind::ZooKeeper)),
-            Topology::Database => Ok(Some(sql::choose_database(plan))),
+            Topology::Database => Ok(Some(ServiceKind::Postgres)),
         }
     }
 
@@ -129,7 +124,6 @@ impl ServiceKind {
         Ok(match self {
             ServiceKind::Etcd => Box::new(etcd::Etcd::start(dir)?),
             ServiceKind::ZooKeeper => Box::new(zookeeper::ZooKeeper::start(dir)?),
-            ServiceKind::Sqlite => Box::new(sqlite::Sqlite::start(dir, plan.clients.len())?),
             ServiceKind::Postgres => {
                 let clock = has_clock_faults(plan).then(|| adjustable_clock(dir)).transpose()?;
                 Box::new(postgres::Postgres::start(dir, plan.database_settings, clock, plan.clients.len())?)

@@ -11,8 +11,8 @@ use locklab_core::servers::database::sql::{Advisory, AdvisoryKey, Statement};
 use locklab_core::sim::Plan;
 use locklab_core::tr;
 
+use super::sql_text;
 use crate::error::LiveError;
-use crate::sql::sql_text;
 
 /// Allows only statements in the model's grammar, on tables that the run created and advisory locks with its prefix.
 #[derive(Debug)]

@@ -245,12 +245,18 @@ impl Response {
             return Reply::Error(error);
         }
         if self.column_types.is_some() {
-            return crate::sql::rows_to_reply(self.rows);
+            return rows_to_reply(self.rows);
         }
         // Tags such as `UPDATE 1` and `INSERT 0 1` end in the row count.
         let count = self.command_tag.rsplit(' ').next().and_then(|word| word.parse().ok());
         count.map_or(Reply::Status(self.command_tag), Reply::Integer)
     }
+}
+
+/// Converts a result set to the model's format: nil, a single value, a single row or an array of rows.
+fn rows_to_reply(rows: Vec<Vec<Reply>>) -> Reply {
+    let flatten = |mut items: Vec<Reply>| if items.len() == 1 { items.remove(0) } else { Reply::Array(items) };
+    if rows.is_empty() { Reply::Nil } else { flatten(rows.into_iter().map(flatten).collect()) }
 }
 
 /// Connects, and negotiates TLS if the endpoint requires it.

@@ -5,11 +5,14 @@
 //! waiter before it sends its own reply.
 
 pub mod allow_list;
+#[cfg(test)]
+mod conformance;
 pub mod connection;
 pub mod endpoint;
 pub mod install;
 mod observer;
 pub mod pooler;
+mod record_ids;
 pub mod schema;
 pub mod server;
 mod session;
@@ -38,7 +41,6 @@ use crate::deadline::IO_TIMEOUT;
 use crate::driver::service::LiveService;
 use crate::error::{LiveError, Timeout};
 use crate::heartbeat::Heartbeat;
-use crate::sql::sql_text;
 
 /// The time to wait for a reply before checking whether the statement is blocked.
 const REPLY_WAIT: Duration = Duration::from_millis(2);
@@ -478,6 +480,12 @@ impl Drop for Postgres {
     fn drop(&mut self) {
         self.crash();
     }
+}
+
+/// Joins a command's arguments back into SQL text.
+fn sql_text(command: &Command) -> String {
+    let args: Vec<_> = command.args().iter().map(|arg| String::from_utf8_lossy(arg)).collect();
+    args.join(" ")
 }
 
 /// Reads the error with which the server terminated a connection.

@@ -10,7 +10,7 @@ use locklab_core::time::{Span, Time};
 use locklab_core::wire::{ClientId, Record, RecordValue, Records, Reply};
 
 use super::connection::Connection;
-use crate::sql::record_ids::RecordIds;
+use super::record_ids::RecordIds;
 
 /// Added to a lease's expiry to allow for query latency.
 const EXPIRY_SLACK: Span = Span(2_000);

@@ -74,7 +74,7 @@ fn completions_include_subcommands() {
 fn doctor_checks_every_supported_server() {
     let result = locklab(&["doctor"]);
     assert_eq!(result.code, Some(0));
-    for program in ["redis-server", "--clock virtual", "etcd", "ZooKeeper", "SQLite", "PostgreSQL"] {
+    for program in ["redis-server", "--clock virtual", "etcd", "ZooKeeper", "PostgreSQL"] {
         assert!(result.stdout.contains(program), "{program}: {}", result.stdout);
     }
 }

@@ -1,5 +1,7 @@
 //! Compares the database model with PostgreSQL: replies, blocking and wake-up order.
 
+mod cases;
+
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -8,7 +10,7 @@ use locklab_core::servers::{Delivery, Outcome, Service};
 use locklab_core::time::{LocalClock, LocalTime, Span, Time};
 use locklab_core::wire::{ClientId, Command, Reply};
 
-use super::sql_cases::{CASES, SETUP, random_case, sorted};
+use self::cases::{CASES, SETUP, random_case, sorted};
 use crate::postgres::connection::Connection;
 use crate::testing::TestPostgres;
 

@@ -1,5 +1,0 @@
-//! Differential tests of the database model against real servers.
-
-mod postgres;
-mod sql_cases;
-mod sqlite;
