@@ -5,12 +5,13 @@ use locklab_core::i18n::Language;
 use locklab_core::tr;
 
 use crate::commands::{
-    advise, check_history, compare, completions, doctor, envelope, explain, explore, init, list, merge, replay, review,
-    risk, run, serve, shrink,
+    advise, check_history, compare, completions, envelope, explain, explore, init, list, merge, replay, review, risk,
+    run, serve, shrink,
 };
 use crate::error::{CliError, Exit};
 use crate::input::external::ExternalArgs;
 use crate::input::options::InvalidValue;
+use crate::live;
 
 const EXAMPLES: &str = "Examples:
   locklab run expiry/gc-pause                   See how a GC pause causes a lost update
@@ -91,7 +92,7 @@ impl Command {
             Command::List(args) => list::list(args, language),
             Command::Explain(args) => explain::explain(args, language),
             Command::Serve(args) => serve::serve(args),
-            Command::Doctor(args) => doctor::doctor(args, language),
+            Command::Doctor(args) => live::doctor(args, language),
             Command::Completions(args) => completions::completions(args, Cli::command()),
         }
     }

@@ -117,6 +117,7 @@ impl From<api::Error> for CliError {
         match error {
             api::Error::File(errors) => CliError::File(errors),
             api::Error::Invalid { message, hint } => CliError::Input { message, hint },
+            api::Error::Server { message, hint } => CliError::Server { message, hint },
         }
     }
 }

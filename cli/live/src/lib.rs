@@ -11,6 +11,10 @@
 //!
 //! [`run`] executes a scenario, and [`probe()`] reports which servers are installed. Clients and the cleanup supervisor
 //! are copies of the current executable, so its `main` must call [`run_helper_process`] first.
+//!
+//! The driver needs Unix processes and signals, so this crate is empty on other systems.
+
+#![cfg(unix)]
 
 mod adapter;
 mod client;

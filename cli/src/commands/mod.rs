@@ -1,10 +1,9 @@
-//! One module per subcommand. Commands do not import each other.
+//! One module per subcommand, except for `doctor`, which is in [`crate::live`]. Commands do not import each other.
 
 pub mod advise;
 pub mod check_history;
 pub mod compare;
 pub mod completions;
-pub mod doctor;
 pub mod envelope;
 pub mod explain;
 pub mod explore;

@@ -26,7 +26,7 @@ pub fn replay(args: &ReplayArgs, language: Language) -> Result<Exit, CliError> {
     let (spec, code) = input::replay::load(&args.code, language)?;
     let (loaded, lock) = spec.load()?;
     let mode = RunMode::new(&args.live, language)?;
-    let result = mode.run(&loaded, &lock, spec.resolve_choices(&loaded))?;
+    let result = mode.run(&loaded, &lock, spec.resolve_choices(&loaded), language)?;
     if let Some(warning) = result.verify_replay(&code) {
         note(&warning.message(), language);
     }

@@ -91,6 +91,13 @@ pub struct LiveArgs {
     pub postgres: Option<String>,
 }
 
+impl LiveArgs {
+    /// Returns whether the options ask for real servers.
+    pub fn is_live(&self) -> bool {
+        self.live || self.server_binary.is_some() || self.external.is_given() || self.postgres.is_some()
+    }
+}
+
 /// The clock of a live run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum ClockKind {

@@ -2,6 +2,8 @@
 //!
 //! Run them with `cargo test --test live`, or with `cargo xtask test --all`, which also installs the servers.
 
+#![cfg(unix)]
+
 mod cleanup;
 mod database;
 mod exact;

@@ -9,7 +9,7 @@ use crate::replay::ReplayCodeError;
 use crate::scenario::{FileErrors, SetError};
 use crate::sim::{InvalidLock, NotApplicable};
 
-/// The reason that a request was rejected.
+/// The reason that a request failed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum Error {
     /// A scenario, lock definition or risk model has errors at known source locations.
@@ -18,6 +18,14 @@ pub enum Error {
     /// Another part of the request is invalid.
     #[error("{}", message.in_language(Language::English))]
     Invalid {
+        /// A description of the problem.
+        message: Text,
+        /// A suggested fix.
+        hint: Option<Text>,
+    },
+    /// A real server could not be started or reached, so the review of a program cannot continue.
+    #[error("{}", message.in_language(Language::English))]
+    Server {
         /// A description of the problem.
         message: Text,
         /// A suggested fix.
@@ -35,6 +43,7 @@ impl Error {
     pub fn hint(self, hint: Text) -> Error {
         match self {
             Error::Invalid { message, .. } => Error::Invalid { message, hint: Some(hint) },
+            Error::Server { message, .. } => Error::Server { message, hint: Some(hint) },
             Error::File(_) => self,
         }
     }

@@ -2,8 +2,6 @@
 
 use std::time::{Duration, Instant};
 
-use rustix::time::{ClockId, clock_gettime};
-
 /// Measures process CPU time across all threads, which depends less on background load than wall-clock time does.
 #[derive(Clone, Copy, Debug)]
 pub struct Stopwatch {
@@ -28,7 +26,15 @@ impl Stopwatch {
     }
 }
 
+#[cfg(unix)]
 fn cpu_time() -> Duration {
+    use rustix::time::{ClockId, clock_gettime};
+
     let time = clock_gettime(ClockId::ProcessCPUTime);
     Duration::new(time.tv_sec as u64, time.tv_nsec as u32)
+}
+
+#[cfg(not(unix))]
+fn cpu_time() -> Duration {
+    panic!("the benchmarks measure CPU time, which needs Linux, macOS or WSL")
 }

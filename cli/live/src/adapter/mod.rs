@@ -21,7 +21,6 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
-use locklab_core::api;
 use locklab_core::api::review::{Program, ProgramRun, TrialError};
 use locklab_core::choices::Choices;
 use locklab_core::history::{Environment, Event, EventKind, GrantEvent};
@@ -80,7 +79,7 @@ impl Adapter {
     }
 
     /// Returns the first failure of the adapter or the servers, after which no further run starts.
-    pub fn failure(&self) -> Option<&LiveError> {
+    fn failure(&self) -> Option<&LiveError> {
         self.failure.get()
     }
 
@@ -199,7 +198,7 @@ impl Program for Adapter {
         self.run_scenario(scenario, 1, &Choices::defaults()).map_err(|error| match error {
             LiveError::NotApplicable(reason) => TrialError::NotTried(reason),
             LiveError::Late { .. } => TrialError::Inconclusive(error.message()),
-            _ => TrialError::Fatal(api::Error::Invalid { message: error.message(), hint: error.hint() }),
+            _ => TrialError::Fatal(error.into()),
         })
     }
 }

@@ -14,7 +14,8 @@ use rustix::process::{Pid, Signal, kill_process_group};
 use super::protocol::{self, Answer, Message, excerpt};
 use crate::driver::current_executable;
 use crate::error::{AdapterProblem, LiveError, SystemOperation};
-use crate::process::supervisor::{CleanupItem, Supervisor};
+use crate::process::supervisor::Supervisor;
+use crate::process::table;
 use crate::process::tree::{self, EXITED, STARTED};
 
 const MAX_OUTPUT_MEGABYTES: u64 = 4;
@@ -49,7 +50,7 @@ impl AdapterProcess {
         let (stdout, stderr, mut reaper) =
             spawn().map_err(LiveError::system(SystemOperation::Spawn(tree::SUBCOMMAND)))?;
         let stdin = reaper.stdin.take().expect("stdin is piped");
-        supervisor.register(&CleanupItem::tree(reaper.id()))?;
+        supervisor.register_tree(reaper.id())?;
         let mut process =
             AdapterProcess { reaper, group: None, stdin, stdout, stderr, log: VecDeque::new(), is_busy: false };
         process.write_line("");
@@ -74,7 +75,7 @@ impl AdapterProcess {
                 return Err(self.error(AdapterProblem::Exited(excerpt(status))));
             }
             if let Some(id) = line.strip_prefix(STARTED).filter(|_| self.group.is_none()) {
-                self.group = id.parse().ok().and_then(tree::pid);
+                self.group = id.parse().ok().and_then(table::pid);
                 continue;
             }
             match protocol::parse(&line) {
@@ -132,7 +133,7 @@ impl AdapterProcess {
 
     /// Returns the innermost process, which is the adapter itself if shells and launchers started it.
     pub fn innermost(&self) -> Option<u32> {
-        tree::descendants(self.reaper.id()).pop()
+        table::descendants(self.reaper.id()).pop()
     }
 
     /// Sends a signal to the adapter's process group.
@@ -150,8 +151,7 @@ impl Drop for AdapterProcess {
         while matches!(self.reaper.try_wait(), Ok(None)) {
             match self.group.take() {
                 Some(group) => _ = kill_process_group(group, Signal::KILL),
-                None if cfg!(target_os = "linux") => tree::kill_tree(self.reaper.id()),
-                None => _ = self.reaper.kill(),
+                None => tree::kill_tree(self.reaper.id()),
             }
             // After a flood, the reaper needs room in the pipe for its last line.
             let _ = self.stdout.reader.get_mut().get_mut().read(&mut [0; 16 * 1024]);

@@ -17,7 +17,7 @@ use crate::adapter::group::AdapterGroup;
 use crate::client::{RemoteClient, Setup};
 use crate::clock::source::ClockSource;
 use crate::error::LiveError;
-use crate::process::supervisor::{CleanupItem, Supervisor};
+use crate::process::supervisor::Supervisor;
 use crate::proxy::client::LiveClient;
 use crate::proxy::link::Link;
 
@@ -95,7 +95,7 @@ impl LiveContext {
         let (nodes, resource) = (state.links.iter().map(Link::address).collect(), state.resource.address());
         let setup = Setup { client: client.0, incarnation, holds, nodes, resource, ..self.setup.clone() };
         let process = RemoteClient::start(&self.program, setup)?;
-        self.supervisor.register(&CleanupItem::process(process.process_id()))?;
+        self.supervisor.register_processes([process.process_id()])?;
         self.client(client).process = Some(process);
         Ok(())
     }

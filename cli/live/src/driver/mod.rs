@@ -35,7 +35,7 @@ use crate::clock::has_clock_faults;
 use crate::clock::source::{Clock, ClockSource, MaxLag};
 use crate::error::{LiveError, SystemOperation};
 use crate::net::endpoint::shell_word;
-use crate::process::supervisor::{CleanupItem, Supervisor};
+use crate::process::supervisor::Supervisor;
 use crate::redis::backend::RedisBackend;
 use crate::redis::external::namespace::unique_prefix;
 use crate::redis::server_group::ServerGroup;
@@ -269,9 +269,7 @@ fn run_on_service(
         Some(server) => connect_external_postgres(&server.endpoint, &spec, options.language, &plan, &mut supervisor)?,
         None => service.start(&supervisor.create_temp_dir()?, &plan)?,
     };
-    for id in server.process_ids() {
-        supervisor.register(&CleanupItem::process(id))?;
-    }
+    supervisor.register_processes(server.process_ids())?;
     let name = server.name();
     let setup = Setup::new(&request.scenario.name, request.source, request.lock, spec.transform.clone());
     let clock_source = ClockSource::wall();

@@ -14,7 +14,6 @@ use locklab_core::worker::{Input, Output};
 use super::context::{LiveContext, delegate_to_context};
 use super::service::LiveService;
 use crate::error::LiveError;
-use crate::process::supervisor::CleanupItem;
 
 /// Runs commands on a [`LiveService`] and derives key changes from its snapshots.
 #[derive(Debug)]
@@ -194,9 +193,7 @@ impl Backend for ServiceBackend {
         self.service.restart(data_kept)?;
         self.is_up = true;
         self.context.clock.skip(start.elapsed());
-        for id in self.service.process_ids() {
-            self.context.supervisor.register(&CleanupItem::process(id))?;
-        }
+        self.context.supervisor.register_processes(self.service.process_ids())?;
         Ok(())
     }
 

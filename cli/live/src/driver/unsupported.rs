@@ -9,7 +9,7 @@ use locklab_core::{sim, tr};
 
 use super::{LiveOptions, LiveRequest, current_executable};
 use crate::error::LiveError;
-use crate::process::supervisor::{CleanupItem, Supervisor};
+use crate::process::supervisor::Supervisor;
 use crate::redis::server::{Persistence, RedisProgram, RedisServer};
 
 /// The beginnings of the errors for an unknown command, option or database, in lower case.
@@ -56,9 +56,7 @@ fn probe(options: &LiveOptions, command: &Command) -> Result<Reply, LiveError> {
     let program = RedisProgram::select(options.server_binary.as_deref())?;
     let args = ["--databases", "1"].map(String::from).into();
     let server = RedisServer::start(&program, supervisor.create_temp_dir()?, Persistence::Disabled, args, None)?;
-    if let Some(id) = server.process_id() {
-        supervisor.register(&CleanupItem::process(id))?;
-    }
+    supervisor.register_processes(server.process_id())?;
     let script = Command::new(["EVAL", "return redis.pcall(unpack(ARGV))", "0"]);
     server.connect()?.run(&Command::new(script.args().iter().chain(command.args())))
 }

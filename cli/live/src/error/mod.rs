@@ -11,6 +11,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use std::{fmt, io};
 
+use locklab_core::api;
 use locklab_core::i18n::Text;
 
 pub use self::redis::{RedisProblem, is_deployment_error};
@@ -166,6 +167,13 @@ impl LiveError {
 
     pub(crate) fn incompatible(server: impl fmt::Display, reason: Incompatibility) -> LiveError {
         LiveError::Incompatible { server: server.to_string(), reason }
+    }
+}
+
+impl From<LiveError> for api::Error {
+    fn from(error: LiveError) -> api::Error {
+        let (message, hint) = (error.message(), error.hint());
+        if error.is_bad_input() { api::Error::Invalid { message, hint } } else { api::Error::Server { message, hint } }
     }
 }
 

@@ -3,6 +3,7 @@
 pub mod ports;
 pub mod server;
 pub mod supervisor;
+pub mod table;
 pub mod tree;
 
 use std::fs;

@@ -9,9 +9,9 @@ use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, Command, Stdio};
 
-use rustix::process::{Signal, kill_process};
 use serde::{Deserialize, Serialize};
 
+use super::table::{self, ProcessIdentity};
 use super::tree;
 use crate::error::{LiveError, SystemOperation};
 use crate::postgres::schema::Schema;
@@ -29,45 +29,22 @@ pub enum CleanupItem {
     Keys(RunKeys),
     /// A schema on an external PostgreSQL server.
     Schema(Schema),
-    Process {
-        id: u32,
-        /// The start time in clock ticks, which guards against pid reuse.
-        started: Option<u64>,
-    },
+    Process(ProcessIdentity),
     /// A [reaper](tree) and all its descendants.
-    Tree {
-        id: u32,
-        started: Option<u64>,
-    },
+    Tree(ProcessIdentity),
 }
 
 impl CleanupItem {
-    /// Identifies a running process.
-    pub fn process(id: u32) -> CleanupItem {
-        CleanupItem::Process { id, started: start_time(id) }
-    }
-
-    /// Identifies a running reaper.
-    pub fn tree(id: u32) -> CleanupItem {
-        CleanupItem::Tree { id, started: start_time(id) }
-    }
-
     fn remove(&self) {
         match self {
-            CleanupItem::Tree { id, started } if start_time(*id) == *started => tree::kill_tree(*id),
-            CleanupItem::Tree { .. } => {}
             // The run may have removed it already.
             CleanupItem::Directory(dir) => drop(fs::remove_dir_all(dir)),
             // If the server is unreachable, the user can run the printed cleanup command.
             CleanupItem::Keys(keys) => keys.remove(),
             CleanupItem::Schema(schema) => drop(schema.remove()),
-            CleanupItem::Process { id, started } => {
-                let process = tree::pid(*id);
-                if let Some(process) = process.filter(|_| start_time(*id) == *started) {
-                    // The process may have just exited.
-                    let _ = kill_process(process, Signal::KILL);
-                }
-            }
+            CleanupItem::Process(process) if process.is_running() => table::kill(process.id),
+            CleanupItem::Tree(reaper) if reaper.is_running() => tree::kill_tree(reaper.id),
+            CleanupItem::Process(_) | CleanupItem::Tree(_) => {}
         }
     }
 }
@@ -98,6 +75,17 @@ impl Supervisor {
         Ok(dir)
     }
 
+    /// Registers processes for cleanup, unless they have exited.
+    pub fn register_processes(&mut self, ids: impl IntoIterator<Item = u32>) -> Result<(), LiveError> {
+        let mut processes = ids.into_iter().filter_map(ProcessIdentity::of);
+        processes.try_for_each(|process| self.register(&CleanupItem::Process(process)))
+    }
+
+    /// Registers a [reaper](tree) and its descendants for cleanup, unless it has exited.
+    pub fn register_tree(&mut self, reaper: u32) -> Result<(), LiveError> {
+        ProcessIdentity::of(reaper).map_or(Ok(()), |reaper| self.register(&CleanupItem::Tree(reaper)))
+    }
+
     /// Registers an item for cleanup. Call this before or immediately after creating it.
     pub fn register(&mut self, item: &CleanupItem) -> Result<(), LiveError> {
         let mut line = serde_json::to_string(item).expect("cleanup items are serializable");
@@ -122,11 +110,6 @@ pub fn supervise(pipe: impl io::Read) {
     items.iter().rev().for_each(CleanupItem::remove);
 }
 
-/// Returns a process's start time in clock ticks since boot, or `None` if `/proc` has no entry for it.
-fn start_time(id: u32) -> Option<u64> {
-    tree::stat(id)?.get(19)?.parse().ok()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -137,8 +120,9 @@ mod tests {
         fs::write(dir.join("file"), "content").unwrap();
         let mut sleeper = Command::new("sleep").arg("600").spawn().unwrap();
         let mut bystander = Command::new("sleep").arg("600").spawn().unwrap();
-        let wrong_start = CleanupItem::Process { id: bystander.id(), started: Some(1) };
-        let items = [CleanupItem::Directory(dir.clone()), CleanupItem::process(sleeper.id()), wrong_start];
+        let wrong_start = CleanupItem::Process(ProcessIdentity { id: bystander.id(), started: "earlier".into() });
+        let running = CleanupItem::Process(ProcessIdentity::of(sleeper.id()).unwrap());
+        let items = [CleanupItem::Directory(dir.clone()), running, wrong_start];
         let lines: Vec<String> = items.iter().map(|item| serde_json::to_string(item).unwrap()).collect();
 
         supervise(lines.join("\n").as_bytes());

@@ -1,14 +1,15 @@
 //! Runs a user's shell command so that none of its descendants can outlive the run.
 //!
 //! A helper process, the reaper, starts the command. On Linux it adopts every orphan, so even a daemon remains its
-//! descendant and [`kill_tree`] finds it.
+//! descendant and [`kill_tree`] finds it. Other systems give orphans to `init`, so a daemon escapes there.
 
-use std::io::Write;
+use std::io::{self, Write};
 use std::os::unix::process::CommandExt;
 use std::process::Command;
-use std::{fs, io};
 
-use rustix::process::{Pid, Signal, WaitOptions, kill_process, wait};
+use rustix::process::{WaitOptions, wait};
+
+use super::table::{descendants, kill};
 
 /// The hidden subcommand that starts a reaper.
 pub const SUBCOMMAND: &str = "live-reaper";
@@ -46,34 +47,6 @@ pub fn kill_tree(reaper: u32) {
         if victims.is_empty() {
             return;
         }
-        // A process may have just exited.
-        victims.into_iter().filter_map(pid).for_each(|victim| _ = kill_process(victim, Signal::KILL));
+        victims.into_iter().for_each(kill);
     }
-}
-
-/// Returns the live descendants of a process, parents first. Without `/proc`, there are none.
-pub fn descendants(root: u32) -> Vec<u32> {
-    let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
-    let ids = entries.filter_map(|entry| entry.file_name().to_str()?.parse::<u32>().ok());
-    let parent = |id| match stat(id)?.as_slice() {
-        [state, parent, ..] if state != "Z" => Some((id, parent.parse::<u32>().ok()?)),
-        _ => None,
-    };
-    let mut others: Vec<(u32, u32)> = ids.filter_map(parent).collect();
-    let mut found = vec![root];
-    while let Some(index) = others.iter().position(|(_, parent)| found.contains(parent)) {
-        found.push(others.remove(index).0);
-    }
-    found.split_off(1)
-}
-
-/// Returns the fields of `/proc/ID/stat`, starting with the third.
-pub fn stat(id: u32) -> Option<Vec<String>> {
-    let stat = fs::read_to_string(format!("/proc/{id}/stat")).ok()?;
-    // The second field is the parenthesized program name, which can contain spaces and parentheses.
-    Some(stat.rsplit_once(')')?.1.split_whitespace().take(20).map(str::to_owned).collect())
-}
-
-pub fn pid(id: u32) -> Option<Pid> {
-    i32::try_from(id).ok().and_then(Pid::from_raw)
 }

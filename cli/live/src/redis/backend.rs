@@ -24,7 +24,6 @@ use crate::deadline::{Deadline, IO_TIMEOUT};
 use crate::driver::context::{LiveContext, delegate_to_context};
 use crate::error::LiveError;
 use crate::heartbeat::Heartbeat;
-use crate::process::supervisor::CleanupItem;
 use crate::proxy::client::LiveClient;
 use crate::proxy::link::ConnectionId;
 
@@ -407,9 +406,7 @@ impl Backend for RedisBackend {
             self.with_deployment(|deployment, nodes| deployment.join(at.node, &mut nodes[usize::from(at.node.0)]))?;
             self.node(at.node).process_id().into_iter().collect()
         };
-        for id in process_ids {
-            self.context.supervisor.register(&CleanupItem::process(id))?;
-        }
+        self.context.supervisor.register_processes(process_ids)?;
         self.with_deployment(Deployment::expect_reaction)
     }
 

@@ -17,7 +17,7 @@ use crate::clock::shim::{ServerClock, Shim};
 use crate::clock::source::{Clock, ClockSource};
 use crate::clock::{epoch, has_clock_faults, install_shim, shim_unavailable};
 use crate::error::LiveError;
-use crate::process::supervisor::{CleanupItem, Supervisor};
+use crate::process::supervisor::Supervisor;
 
 /// Running servers with replication established.
 #[derive(Debug)]
@@ -50,15 +50,11 @@ impl ServerGroup {
         }
         let mut deployment = plan.replication.is_automatic().then(|| Deployment::new(plan, epoch(plan))).transpose()?;
         let mut nodes = start_nodes(&redis, &dir, plan, shim.as_ref(), &clock_source, deployment.as_ref())?;
-        for id in nodes.iter().filter_map(Node::process_id) {
-            supervisor.register(&CleanupItem::process(id))?;
-        }
+        supervisor.register_processes(nodes.iter().filter_map(Node::process_id))?;
         connect_replicas(plan, &mut nodes, deployment.as_ref())?;
         if let (Some(deployment), Some(shim), Some(_)) = (&mut deployment, &shim, plan.sentinels()) {
             deployment.start_sentinels(&redis, &dir, shim)?;
-            for id in deployment.sentinels.iter().flat_map(Sentinels::process_ids) {
-                supervisor.register(&CleanupItem::process(id))?;
-            }
+            supervisor.register_processes(deployment.sentinels.iter().flat_map(Sentinels::process_ids))?;
         }
         if plan.redis_settings.memory == Memory::Full {
             for node in &mut nodes {

@@ -6,7 +6,6 @@ mod junit;
 mod text;
 
 use std::path::Path;
-use std::sync::Arc;
 
 use locklab_core::api::review::{ReviewJob, ReviewReport, ReviewRequest, ReviewVerdict, Subject};
 use locklab_core::api::{self, Job};
@@ -18,7 +17,7 @@ use crate::error::{CliError, Exit};
 use crate::input::lock_file;
 use crate::jobs::Executor;
 use crate::jobs::interrupt::Interrupt;
-use crate::live::Adapter;
+use crate::live;
 use crate::output::{Output, format};
 
 /// A real trial mostly sleeps, so many can share a CPU.
@@ -69,9 +68,8 @@ fn execute(args: &ReviewArgs, request: &ReviewRequest, language: Language) -> Re
         Executor::new(args.threads, Interrupt::install(), language).run(&mut job, &unit);
         return Ok(job.report()?);
     };
-    let adapter = Arc::new(Adapter::new(command, args.server_binary.clone()));
-    let mut job = ReviewJob::for_program(request, adapter.clone())?;
+    let mut job = ReviewJob::for_program(request, live::review_program(command, args.server_binary.clone())?)?;
     // Ctrl-C also kills the servers, so it ends the command at once. The supervisors clean up.
     Executor::new(args.threads.or(Some(REAL_TRIALS_AT_ONCE)), Interrupt::default(), language).run(&mut job, &unit);
-    adapter.failure().map_or_else(|| Ok(job.report()?), |error| Err(error.clone().into()))
+    Ok(job.report()?)
 }

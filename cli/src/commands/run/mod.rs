@@ -35,7 +35,7 @@ pub fn run(args: &RunArgs, language: Language) -> Result<Exit, CliError> {
         for lock in locks {
             for repetition in 0..u64::from(args.runs) {
                 let seed = args.seed.map(|seed| seed.wrapping_add(repetition));
-                match mode.run(loaded, lock, loaded.choices(seed)) {
+                match mode.run(loaded, lock, loaded.choices(seed), language) {
                     Ok(result) => {
                         last_code = result.replay_code().cloned();
                         executed += usize::from(result.checked().is_some());

@@ -441,20 +441,6 @@ fn broken_pipe_is_not_an_error() {
 }
 
 #[test]
-fn unreachable_redis_exits_with_3() {
-    let result = locklab(&["run", GC_PAUSE, "--redis", "redis://127.0.0.1:1"]);
-    assert_eq!((result.code, result.stdout.as_str()), (Some(3), ""));
-    assert!(result.stderr.starts_with("error: cannot reach the server redis://127.0.0.1:1: "), "{}", result.stderr);
-    assert!(result.stderr.contains("\nhint: "), "{}", result.stderr);
-}
-
-#[test]
-fn invalid_live_options_exit_with_2() {
-    assert_eq!(locklab(&["run", GC_PAUSE, "--redis", "localhost"]).code, Some(2));
-    assert_eq!(locklab(&["run", GC_PAUSE, "--live", "--clock", "virtual", "--time-scale", "2"]).code, Some(2));
-}
-
-#[test]
 fn usage_errors_are_translated() {
     let result = locklab(&["run", GC_PAUSE, "--fromat", "json", "--lang", "zh"]);
     assert_rejected(

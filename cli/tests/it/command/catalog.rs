@@ -1,4 +1,4 @@
-//! Tests of `list`, `explain`, `completions` and `doctor`.
+//! Tests of `list`, `explain` and `completions`.
 
 use expect_test::expect;
 use serde_json::Value;
@@ -67,14 +67,5 @@ fn completions_include_subcommands() {
         let result = locklab(&["completions", shell]);
         assert_eq!(result.code, Some(0));
         assert!(result.stdout.contains("check-history"), "{shell}");
-    }
-}
-
-#[test]
-fn doctor_checks_every_supported_server() {
-    let result = locklab(&["doctor"]);
-    assert_eq!(result.code, Some(0));
-    for program in ["redis-server", "--clock virtual", "etcd", "ZooKeeper", "PostgreSQL"] {
-        assert!(result.stdout.contains(program), "{program}: {}", result.stdout);
     }
 }

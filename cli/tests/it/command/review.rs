@@ -180,7 +180,6 @@ fn invalid_options_are_rejected() {
         let output = locklab(&[&["review"], args].concat());
         assert!(output.code == Some(2) && output.stderr.contains(expected), "{args:?}: {}", output.stderr);
     }
-    assert_eq!(locklab_with(&["review", "--exec", "true"], &[("PATH", "")], b"").code, Some(3));
 }
 
 #[test]

@@ -329,7 +329,7 @@ pub(super) fn event_limit() -> Text {
 
 pub(super) fn first_error(error: Error) -> Text {
     match error {
-        Error::Invalid { message, .. } => message,
+        Error::Invalid { message, .. } | Error::Server { message, .. } => message,
         Error::File(errors) => errors.diagnostics.into_iter().next().map(|first| first.message).unwrap_or_default(),
     }
 }

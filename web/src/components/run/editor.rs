@@ -124,7 +124,7 @@ pub fn Editor(properties: &EditorProperties) -> Html {
                         let rendered = errors.render(*language);
                         html! { <pre tabindex="0">{ for rendered.split_inclusive('\n').map(diagnostic_line) }</pre> }
                     }
-                    Some(Error::Invalid { message, .. }) => html! { <p>{ message.in_language(*language) }</p> },
+                    Some(Error::Invalid { message, .. } | Error::Server { message, .. }) => html! { <p>{ message.in_language(*language) }</p> },
                     None => Html::default(),
                 } }
             </div>

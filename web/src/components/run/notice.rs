@@ -22,7 +22,7 @@ pub fn notice(language: Language, error: &Error, dispatch: &Callback<Action>) ->
 pub fn error_message(error: &Error, language: Language) -> Html {
     match error {
         Error::File(errors) => html! { <pre class="diagnostics" tabindex="0">{ errors.render(language) }</pre> },
-        Error::Invalid { message, hint } => html! {
+        Error::Invalid { message, hint } | Error::Server { message, hint } => html! {
             <div tabindex="0">
                 <p>{ message.in_language(language) }</p>
                 if let Some(hint) = hint {

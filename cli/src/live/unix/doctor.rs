@@ -2,10 +2,11 @@
 
 use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
+use locklab_live::{Capabilities, Diagnosis, LiveError, Risk, probe};
 
+use super::external::external_servers;
 use crate::error::{CliError, Exit};
 use crate::input::external::ExternalArgs;
-use crate::live::{self, Capabilities, Diagnosis, LiveError, Risk};
 use crate::output::Output;
 use crate::output::document::{Document, pad};
 use crate::output::terminal::{DIM, ERROR, SUCCESS};
@@ -13,7 +14,7 @@ use crate::output::terminal::{DIM, ERROR, SUCCESS};
 /// Prints the report. Missing servers and risks are not errors, but an unreachable deployment is.
 pub fn doctor(args: &ExternalArgs, language: Language) -> Result<Exit, CliError> {
     let mut doc = Document::new(language);
-    match args.servers(None)?.redis {
+    match external_servers(args, None)?.redis {
         Some(redis) => redis.endpoint.diagnose()?.iter().for_each(|diagnosis| deployment(&mut doc, diagnosis)),
         None => installed_servers(&mut doc),
     }
@@ -56,7 +57,7 @@ fn risks(doc: &mut Document, mark: &str, risks: &[Risk]) {
 
 /// Adds the status of each server, with an install command for missing ones.
 fn installed_servers(doc: &mut Document) {
-    let Capabilities { redis, virtual_clock, etcd, zookeeper, postgresql, pgbouncer } = live::probe();
+    let Capabilities { redis, virtual_clock, etcd, zookeeper, postgresql, pgbouncer } = probe();
 
     doc.heading(&tr!("Simulation", "模拟运行"));
     status(doc, "locklab run", Ok(tr!("no server required", "无需服务器")), None);

@@ -1,0 +1,132 @@
+//! Connects the live driver to the command line.
+
+mod doctor;
+pub use doctor::doctor;
+
+mod external;
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use locklab_core::api::review::Program;
+use locklab_core::api::{LoadedScenario, PreparedRun, RunResult, Timing};
+use locklab_core::i18n::Language;
+use locklab_core::locks::LockSpec;
+use locklab_core::replay::ChoiceSpec;
+use locklab_core::scenario::Topology;
+use locklab_core::time::Span;
+use locklab_core::tr;
+pub use locklab_live::run_helper_process;
+use locklab_live::{Adapter, Clock, LiveError, LiveOptions, LiveRequest};
+
+use self::external::external_servers;
+use crate::error::CliError;
+use crate::input::options::{ClockKind, LiveArgs};
+
+/// Executes runs on real servers.
+#[derive(Debug)]
+pub enum LiveRunner {
+    /// Each client is a process that runs one of Locklab's locks.
+    Lock(Box<LiveOptions>),
+    /// The user's program takes the place of the lock.
+    Program { adapter: Box<Adapter>, nodes: Option<u8>, scale: u32 },
+}
+
+impl LiveRunner {
+    /// Selects the servers and the clock. Fails on an invalid URL or on conflicting clock options.
+    pub fn new(args: &LiveArgs, language: Language) -> Result<LiveRunner, CliError> {
+        let external = external_servers(&args.external, args.postgres.as_deref())?;
+        let needs_wall_clock = external.any() || args.time_scale.is_some();
+        let clock = match (args.clock, needs_wall_clock) {
+            (None, false) => None,
+            (Some(ClockKind::Wall), _) | (None, true) => Some(Clock::Wall { scale: args.time_scale.unwrap_or(1) }),
+            (Some(ClockKind::Virtual), false) => Some(Clock::Virtual),
+            (Some(ClockKind::Virtual), true) => {
+                return Err(CliError::input(tr!(
+                    "--redis, --postgres and --time-scale require the wall clock",
+                    "--redis、--postgres 和 --time-scale 需要使用真实时钟"
+                ))
+                .hint(tr!("remove --clock virtual", "请去掉 --clock virtual")));
+            }
+        };
+        let server_binary = args.server_binary.clone();
+        Ok(LiveRunner::Lock(Box::new(LiveOptions { clock, external, server_binary, language })))
+    }
+
+    /// Selects the user's program. `nodes` replaces the servers of each scenario.
+    pub fn for_program(command: &str, nodes: Option<u8>, args: &LiveArgs) -> Result<LiveRunner, CliError> {
+        if args.clock == Some(ClockKind::Virtual) {
+            return Err(CliError::input(tr!("--exec requires the wall clock", "--exec 需要使用真实时钟"))
+                .hint(tr!("remove --clock virtual", "请去掉 --clock virtual")));
+        }
+        let adapter = Box::new(Adapter::new(command, args.server_binary.clone()));
+        Ok(LiveRunner::Program { adapter, nodes, scale: args.time_scale.unwrap_or(1) })
+    }
+
+    /// Executes and checks one run. Calls `on_wall_clock` with its duration if it is known to take real time.
+    pub fn run(
+        &self,
+        loaded: &LoadedScenario,
+        lock: &LockSpec,
+        choices: ChoiceSpec,
+        on_wall_clock: impl FnOnce(Span),
+    ) -> Result<RunResult, CliError> {
+        match self {
+            LiveRunner::Lock(options) => run_lock(options, loaded, lock, choices, on_wall_clock),
+            LiveRunner::Program { adapter, nodes, scale } => {
+                let mut scenario = loaded.scenario.clone();
+                if let Some(nodes) = *nodes {
+                    scenario.servers.topology = Some(Topology::Independent { nodes });
+                }
+                match adapter.run_scenario(&scenario, *scale, &choices.choices()) {
+                    Err(LiveError::NotApplicable(reason)) => Ok(loaded.program_result(Err(reason))),
+                    run => Ok(loaded.program_result(Ok(run?.history))),
+                }
+            }
+        }
+    }
+
+    /// Returns the flags that select these servers in `locklab replay`, each preceded by a space.
+    pub fn replay_flags(&self) -> String {
+        match self {
+            LiveRunner::Lock(options) => options.cli_flags(),
+            LiveRunner::Program { .. } => String::new(),
+        }
+    }
+}
+
+/// Prepares the user's program for a review.
+pub fn review_program(command: &str, server_binary: Option<PathBuf>) -> Result<Arc<dyn Program>, CliError> {
+    Ok(Arc::new(Adapter::new(command, server_binary)))
+}
+
+impl From<LiveError> for CliError {
+    fn from(error: LiveError) -> CliError {
+        locklab_core::api::Error::from(error).into()
+    }
+}
+
+fn run_lock(
+    options: &LiveOptions,
+    loaded: &LoadedScenario,
+    lock: &LockSpec,
+    choices: ChoiceSpec,
+    on_wall_clock: impl FnOnce(Span),
+) -> Result<RunResult, CliError> {
+    let prepared = match PreparedRun::new(loaded, lock, choices.clone()) {
+        Ok(prepared) => prepared,
+        Err(error) => return Ok(loaded.not_applicable(lock, error.reason)),
+    };
+    let plan = prepared.plan();
+    let timing = match options.clock(plan) {
+        Clock::Virtual => Timing::Deterministic,
+        Clock::Wall { .. } => Timing::WallClock,
+    };
+    let request =
+        LiveRequest { source: loaded.text(), scenario: &loaded.scenario, lock, reorders_events: plan.reorders_events };
+    match locklab_live::run(request, options, choices.choices(), on_wall_clock) {
+        Ok(run) => Ok(prepared.finish(run.history, timing)),
+        Err(LiveError::NotApplicable(reason)) => Ok(prepared.skip(reason)),
+        Err(error) => Err(error.into()),
+    }
+}

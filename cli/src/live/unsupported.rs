@@ -1,0 +1,70 @@
+//! The entry points of live runs on systems that the live driver does not support, such as Windows.
+
+use std::path::PathBuf;
+use std::process::ExitCode;
+use std::sync::Arc;
+
+use locklab_core::api::review::Program;
+use locklab_core::api::{LoadedScenario, RunResult};
+use locklab_core::i18n::Language;
+use locklab_core::locks::LockSpec;
+use locklab_core::replay::ChoiceSpec;
+use locklab_core::time::Span;
+use locklab_core::tr;
+
+use crate::error::{CliError, Exit};
+use crate::input::external::ExternalArgs;
+use crate::input::options::LiveArgs;
+
+/// A runner that cannot be created.
+#[derive(Debug)]
+pub enum LiveRunner {}
+
+impl LiveRunner {
+    pub fn new(_args: &LiveArgs, _language: Language) -> Result<LiveRunner, CliError> {
+        Err(unsupported())
+    }
+
+    pub fn for_program(_command: &str, _nodes: Option<u8>, _args: &LiveArgs) -> Result<LiveRunner, CliError> {
+        Err(unsupported())
+    }
+
+    pub fn run(
+        &self,
+        _loaded: &LoadedScenario,
+        _lock: &LockSpec,
+        _choices: ChoiceSpec,
+        _on_wall_clock: impl FnOnce(Span),
+    ) -> Result<RunResult, CliError> {
+        match *self {}
+    }
+
+    pub fn replay_flags(&self) -> String {
+        match *self {}
+    }
+}
+
+pub fn review_program(_command: &str, _server_binary: Option<PathBuf>) -> Result<Arc<dyn Program>, CliError> {
+    Err(unsupported())
+}
+
+pub fn doctor(_args: &ExternalArgs, _language: Language) -> Result<Exit, CliError> {
+    Err(unsupported())
+}
+
+pub fn run_helper_process(_arguments: impl Iterator<Item = String>) -> Option<ExitCode> {
+    None
+}
+
+fn unsupported() -> CliError {
+    CliError::Server {
+        message: tr!(
+            "runs on real servers or real programs need Linux, macOS or WSL",
+            "使用真实服务器或真实程序运行需要 Linux、macOS 或 WSL"
+        ),
+        hint: Some(tr!(
+            "on Windows, run `wsl --install` and install Locklab there; simulations work without it",
+            "在 Windows 上，请执行 `wsl --install` 并在其中安装 Locklab；模拟运行不需要 WSL"
+        )),
+    }
+}
