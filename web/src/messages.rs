@@ -381,7 +381,6 @@ pub fn topic(name: &str, language: Language) -> &str {
         "zookeeper" => ("ZooKeeper", "ZooKeeper"),
         "etcd" => ("etcd", "etcd"),
         "kubernetes" => ("Kubernetes", "Kubernetes"),
-        "consul" => ("Consul", "Consul"),
         "database" => ("Databases", "数据库"),
         "redisson" => ("Redisson", "Redisson"),
         "compare" => ("Comparison workloads", "矩阵所用的场景"),

@@ -81,7 +81,7 @@ fn missing_server_is_reported_with_an_install_hint() {
 #[test]
 fn unsupported_live_run_fails_with_a_reason() {
     for (arguments, reason) in [
-        (&["kubernetes/paused-leader"][..], "Kubernetes and Consul are simulated only"),
+        (&["kubernetes/paused-leader"][..], "Kubernetes is simulated only"),
         (&["etcd/stale-leader"], "up to 500 ms late"),
         (&["etcd/contended", "--clock", "virtual"], "only Redis supports the virtual clock"),
     ] {

@@ -122,10 +122,7 @@ fn check_applicable(failure_mode: FailureMode, baseline: &Baseline) -> Result<()
     let is_redis = matches!(plan.lock.requires, ServerRequirement::Redis | ServerRequirement::IndependentRedis { .. });
     let is_cluster = matches!(
         plan.lock.requires,
-        ServerRequirement::ZooKeeper
-            | ServerRequirement::Etcd
-            | ServerRequirement::Kubernetes
-            | ServerRequirement::Consul
+        ServerRequirement::ZooKeeper | ServerRequirement::Etcd | ServerRequirement::Kubernetes
     );
     let is_single_server = matches!(plan.lock.requires, ServerRequirement::Redis | ServerRequirement::Database);
     let has_lock = plan.lock.guarantees.exclusion;
@@ -164,7 +161,7 @@ fn check_applicable(failure_mode: FailureMode, baseline: &Baseline) -> Result<()
 /// Returns fault durations that end during the next holder's work, counted from the end and from the start of A's
 /// work, and one that ends after it.
 pub(super) fn durations(setup: &Setup) -> [Span; 3] {
-    let past_expiry = setup.blocking_time() + setup.timing.scale(500);
+    let past_expiry = setup.ttl + setup.timing.scale(500);
     [past_expiry - setup.timing.short_work(), past_expiry, setup.long_time()]
 }
 

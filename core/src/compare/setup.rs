@@ -78,8 +78,7 @@ impl Setup {
     /// Returns the variants that decide the cell, simplest first. There is at least one.
     pub fn variants(&self) -> Vec<Variant> {
         let short = self.timing.short_work();
-        let at_most =
-            |leases: u64| self.timing.work().map(|work| work.clamp(short, Span(self.blocking_time().0 * leases)));
+        let at_most = |leases: u64| self.timing.work().map(|work| work.clamp(short, Span(self.ttl.0 * leases)));
         let mut work_times = match (self.cell.failure_mode, at_most(MAX_LEASES)) {
             (FailureMode::Reentry, _) => return vec![self.contended(short)[0]],
             // B starts after the end, so that only the duplicated message can cause a second effect.
@@ -88,7 +87,7 @@ impl Setup {
             }
             (FailureMode::LongWork, Some(work)) => vec![work],
             (FailureMode::LongWork, None) => {
-                vec![self.long_time(), Span(self.blocking_time().0 * MAX_LEASES_WITH_FAULTS)]
+                vec![self.long_time(), Span(self.ttl.0 * MAX_LEASES_WITH_FAULTS)]
             }
             _ => vec![short, at_most(MAX_LEASES_WITH_FAULTS).unwrap_or(self.long_time())],
         };
@@ -153,19 +152,14 @@ impl Setup {
         }
     }
 
-    /// Returns how long an unresponsive holder blocks other clients: the TTL plus any lock delay (Consul).
-    pub fn blocking_time(&self) -> Span {
-        self.ttl + self.cell.mechanism.lock.lock_delay()
-    }
-
     /// Returns a time that outlasts both the lease and the next holder's work.
     pub fn long_time(&self) -> Span {
-        Span::from_millis(self.blocking_time().as_millis() * 5 / 3)
+        Span::from_millis(self.ttl.as_millis() * 5 / 3)
     }
 
     /// Returns the time limit of a run, which lets A work twice, in case it restarts.
     fn until(&self, work: Span) -> Span {
-        FIRST_START + Span(self.blocking_time().0 * 6) + work + work
+        FIRST_START + Span(self.ttl.0 * 6) + work + work
     }
 
     fn overrides(&self, Variant { work, stagger, timeout }: Variant) -> Overrides {
@@ -182,12 +176,12 @@ impl Setup {
             setting("B.starts", FIRST_START + stagger),
             setting("time_limit", self.until(work)),
         ]);
-        if self.blocking_time() != Timing::DEFAULT_TTL {
+        if self.ttl != Timing::DEFAULT_TTL {
             overrides.extend(self.scaled_times());
         }
         if let Some(timeout) = timeout {
             // The fault lasts until the request times out.
-            let within = Span(self.blocking_time().0 * 2) + timeout;
+            let within = Span(self.ttl.0 * 2) + timeout;
             overrides.extend([setting("timeout", timeout), setting("liveness_timeout", within)]);
         }
         if self.is_replicated {
@@ -203,7 +197,7 @@ impl Setup {
     fn scaled_times(&self) -> Overrides {
         let (workload, scale) = (self.workload(), |millis| self.timing.scale(millis));
         let steps = |millis| workload.steps(r#""lock""#, scale(millis), "", r#""unlock""#);
-        let within = |leases: u64| setting("liveness_timeout", Span(self.blocking_time().0 * leases));
+        let within = |leases: u64| setting("liveness_timeout", Span(self.ttl.0 * leases));
         let mut overrides =
             vec![setting("ttl", self.ttl), setting("retry", scale(200)), setting("timeout", scale(500))];
         match workload {

@@ -4,8 +4,7 @@ use std::hash::Hasher;
 use std::sync::Arc;
 
 use super::{
-    Capability, Consul, Etcd, Input, Interpreter, Kubernetes, LockClient, MultiLock, Output, Redisson, Redlock,
-    ZooKeeper,
+    Capability, Etcd, Input, Interpreter, Kubernetes, LockClient, MultiLock, Output, Redisson, Redlock, ZooKeeper,
 };
 use crate::time::LocalTime;
 
@@ -78,7 +77,7 @@ impl Client {
         match self {
             Client::Interpreted(_) | Client::Redlock(_) => &[],
             Client::Redisson(_) | Client::Multi(_) => &["backoff", "jitter", "token"],
-            Client::ZooKeeper(_) | Client::Etcd(_) | Client::Consul(_) => &["backoff", "jitter"],
+            Client::ZooKeeper(_) | Client::Etcd(_) => &["backoff", "jitter"],
             Client::Kubernetes(_) => &["backoff"],
         }
     }
@@ -89,12 +88,9 @@ impl Client {
         match self {
             Client::Interpreted(client) => client.depends_on_wall_clock(),
             Client::Redlock(client) => client.depends_on_wall_clock(),
-            Client::Redisson(_)
-            | Client::Multi(_)
-            | Client::ZooKeeper(_)
-            | Client::Etcd(_)
-            | Client::Kubernetes(_)
-            | Client::Consul(_) => true,
+            Client::Redisson(_) | Client::Multi(_) | Client::ZooKeeper(_) | Client::Etcd(_) | Client::Kubernetes(_) => {
+                true
+            }
         }
     }
 }
@@ -114,6 +110,4 @@ clients! {
     Etcd(Etcd),
     /// Leader election on a Kubernetes Lease.
     Kubernetes(Kubernetes),
-    /// A session that acquires a key on Consul.
-    Consul(Consul),
 }

@@ -16,7 +16,6 @@
 
 mod client;
 mod connection;
-mod consul;
 #[cfg(test)]
 mod contract_tests;
 mod dispatch;
@@ -41,7 +40,6 @@ mod zookeeper;
 
 pub use client::{Capability, Input, LockClient, LockRequestId, Output};
 pub use connection::ConnectionPolicy;
-pub use consul::Consul;
 pub use dispatch::Client;
 pub use dsl::interpreter::{Interpreter, MAX_RENEWALS, RENEW_EVERY};
 pub use etcd::Etcd;

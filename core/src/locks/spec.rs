@@ -67,8 +67,6 @@ pub enum ServerRequirement {
     Etcd,
     /// A Kubernetes API server.
     Kubernetes,
-    /// A Consul cluster.
-    Consul,
     /// A relational database.
     Database,
 }
@@ -152,9 +150,6 @@ pub enum Implementation {
         holder_rule: fn(&Params) -> HolderRule,
     },
 }
-
-/// The name of the parameter that keeps a lock unavailable after its holder's session is lost.
-pub(super) const LOCK_DELAY: &str = "lock_delay";
 
 /// The maximum lease duration: 100 days.
 pub const MAX_TTL: Span = Span::from_secs(100 * 86_400);
@@ -307,15 +302,6 @@ impl LockSpec {
         }
         let mut words = self.source.split(|char: char| !char.is_ascii_alphanumeric() && char != '-' && char != '_');
         self.source.is_empty() || words.any(|word| word.eq_ignore_ascii_case(name))
-    }
-
-    /// Returns the default lock-delay (Consul), or zero if the lock has none.
-    pub fn lock_delay(&self) -> Span {
-        let parameter = self.parameters.iter().find(|parameter| parameter.name == LOCK_DELAY);
-        match parameter.and_then(|parameter| parameter.default.as_ref()) {
-            Some(Value::Span(delay)) => *delay,
-            _ => Span::ZERO,
-        }
     }
 
     /// Returns whether the lock sends no commands at all, like the `none` baseline.

@@ -75,8 +75,6 @@ pub enum Topology {
     Etcd,
     /// A Kubernetes API server: `kubernetes`.
     Kubernetes,
-    /// A Consul cluster: `consul`.
-    Consul,
     /// A relational database: `database`.
     Database,
 }
@@ -90,7 +88,6 @@ impl Topology {
             ServerRequirement::ZooKeeper => Topology::ZooKeeper,
             ServerRequirement::Etcd => Topology::Etcd,
             ServerRequirement::Kubernetes => Topology::Kubernetes,
-            ServerRequirement::Consul => Topology::Consul,
             ServerRequirement::Database => Topology::Database,
         }
     }
@@ -136,7 +133,6 @@ impl Topology {
             Topology::ZooKeeper => vec![Arc::from("zookeeper")],
             Topology::Etcd => vec![Arc::from("etcd")],
             Topology::Kubernetes => vec![Arc::from("kubernetes")],
-            Topology::Consul => vec![Arc::from("consul")],
             Topology::Database => vec![Arc::from("database")],
         }
     }

@@ -1,4 +1,4 @@
-//! Leases tracked by a cluster leader: etcd leases, and ZooKeeper and Consul sessions.
+//! Leases tracked by a cluster leader: etcd leases and ZooKeeper sessions.
 //!
 //! All times are microseconds on the leader's monotonic clock.
 
@@ -11,32 +11,25 @@ use crate::time::{Span, add_span};
 /// A lease id, starting at 1.
 pub(super) type LeaseId = u64;
 
-/// The active leases of a cluster. `T` is service-specific data attached to each lease.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Leases<T = ()> {
+/// The active leases of a cluster.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Leases {
     last_id: LeaseId,
-    active: LiteMap<LeaseId, Lease<T>>,
+    active: LiteMap<LeaseId, Lease>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Lease<T> {
+struct Lease {
     ttl: Span,
     /// `None` while the cluster has no leader.
     expiry: Option<i64>,
-    data: T,
 }
 
-impl<T> Default for Leases<T> {
-    fn default() -> Leases<T> {
-        Leases { last_id: 0, active: LiteMap::new() }
-    }
-}
-
-impl<T: Hash> Leases<T> {
+impl Leases {
     /// Grants a new lease.
-    pub fn grant(&mut self, now: i64, ttl: Span, data: T) -> LeaseId {
+    pub fn grant(&mut self, now: i64, ttl: Span) -> LeaseId {
         self.last_id += 1;
-        self.active.insert(self.last_id, Lease { ttl, expiry: Some(add_span(now, ttl)), data });
+        self.active.insert(self.last_id, Lease { ttl, expiry: Some(add_span(now, ttl)) });
         self.last_id
     }
 
@@ -47,17 +40,17 @@ impl<T: Hash> Leases<T> {
         Some(lease.ttl)
     }
 
-    /// Revokes a lease and returns its data, or `None` if it has already ended.
-    pub fn revoke(&mut self, lease: LeaseId) -> Option<T> {
-        self.active.remove(&lease).map(|lease| lease.data)
+    /// Revokes a lease. Returns `false` if it has already ended.
+    pub fn revoke(&mut self, lease: LeaseId) -> bool {
+        self.active.remove(&lease).is_some()
     }
 
     /// Removes and returns the expired leases.
-    pub fn remove_expired(&mut self, now: i64) -> Vec<(LeaseId, T)> {
-        let is_expired = |lease: &Lease<T>| lease.expiry.is_some_and(|expiry| expiry <= now);
-        let expired: Vec<LeaseId> =
-            self.active.iter().filter(|(_, lease)| is_expired(lease)).map(|(id, _)| *id).collect();
-        expired.into_iter().filter_map(|id| Some((id, self.revoke(id)?))).collect()
+    pub fn remove_expired(&mut self, now: i64) -> Vec<LeaseId> {
+        let is_expired = |lease: &Lease| lease.expiry.is_some_and(|expiry| expiry <= now);
+        let expired = self.active.iter().filter(|(_, lease)| is_expired(lease)).map(|(id, _)| *id).collect();
+        self.active.retain(|_, lease| !is_expired(lease));
+        expired
     }
 
     /// Returns whether the lease still exists.
@@ -73,11 +66,6 @@ impl<T: Hash> Leases<T> {
     /// Returns the expiries of all leases. Empty while there is no leader.
     pub fn expiries(&self) -> impl Iterator<Item = i64> {
         self.active.values().filter_map(|lease| lease.expiry)
-    }
-
-    /// Iterates over the id, TTL and data of each active lease.
-    pub fn iter(&self) -> impl Iterator<Item = (LeaseId, Span, &T)> {
-        self.active.iter().map(|(id, lease)| (*id, lease.ttl, &lease.data))
     }
 
     /// Suspends expiry. The remaining times are lost with the leader.
@@ -98,8 +86,8 @@ impl<T: Hash> Leases<T> {
     pub fn hash_state<H: Hasher>(&self, now: i64, hasher: &mut H) {
         let Leases { last_id, active } = self;
         last_id.hash(hasher);
-        for (id, Lease { ttl, expiry, data }) in active.iter() {
-            (id, ttl, data, expiry.map(|expiry| expiry - now)).hash(hasher);
+        for (id, Lease { ttl, expiry }) in active.iter() {
+            (id, ttl, expiry.map(|expiry| expiry - now)).hash(hasher);
         }
         hasher.write_u8(0xff);
     }

@@ -1,4 +1,4 @@
-//! The common interface of the etcd, ZooKeeper, Kubernetes, Consul and database models.
+//! The common interface of the etcd, ZooKeeper, Kubernetes and database models.
 //!
 //! Redis has a separate interface, because the simulator also controls its replication, script cache and eviction.
 

@@ -10,7 +10,6 @@ use super::backend::{Delivery, Executed, RecordChange, Response};
 use super::plan::Plan;
 use crate::history::KeyChange;
 use crate::scenario::Topology;
-use crate::servers::consul::Consul;
 use crate::servers::database::Database;
 use crate::servers::etcd::Etcd;
 use crate::servers::kubernetes::Kubernetes;
@@ -28,7 +27,6 @@ pub(super) enum Service {
     Etcd(Etcd),
     Database(Database),
     Kubernetes(Kubernetes),
-    Consul(Consul),
 }
 
 impl Service {
@@ -37,7 +35,6 @@ impl Service {
         match plan.topology {
             Topology::ZooKeeper => Service::ZooKeeper(ZooKeeper::default()),
             Topology::Etcd => Service::Etcd(Etcd::default()),
-            Topology::Consul => Service::Consul(Consul::default()),
             Topology::Database => Service::Database(Database::new(plan.database_settings)),
             Topology::Kubernetes => Service::Kubernetes(Kubernetes::default()),
             _ => Service::Redis(Redis::new(plan.redis_settings.clone(), plan.scripting.clone())),
@@ -78,7 +75,6 @@ impl Service {
             Service::Etcd(service) => service.records(at.clock, at.now),
             Service::Database(service) => service.records(at.clock, at.now),
             Service::Kubernetes(service) => service.records(at.clock, at.now),
-            Service::Consul(service) => service.records(at.clock, at.now),
         }
     }
 
@@ -89,7 +85,6 @@ impl Service {
             Service::Etcd(service) => service.hash_state(at.local(), hasher),
             Service::Database(service) => service.hash_state(at.local(), hasher),
             Service::Kubernetes(service) => service.hash_state(at.local(), hasher),
-            Service::Consul(service) => service.hash_state(at.local(), hasher),
         }
     }
 
@@ -100,7 +95,6 @@ impl Service {
             Service::Etcd(service) => service.next_deadline(at.clock, at.now),
             Service::Database(service) => service.next_deadline(at.clock, at.now),
             Service::Kubernetes(service) => service.next_deadline(at.clock, at.now),
-            Service::Consul(service) => service.next_deadline(at.clock, at.now),
         }
     }
 
@@ -111,7 +105,6 @@ impl Service {
             Service::Etcd(service) => service.hidden_expiries(at.clock, at.now),
             Service::Database(service) => service.hidden_expiries(at.clock, at.now),
             Service::Kubernetes(service) => service.hidden_expiries(at.clock, at.now),
-            Service::Consul(service) => service.hidden_expiries(at.clock, at.now),
         }
     }
 
@@ -122,7 +115,6 @@ impl Service {
             Service::Etcd(service) => action.apply_to(service, at),
             Service::Database(service) => action.apply_to(service, at),
             Service::Kubernetes(service) => action.apply_to(service, at),
-            Service::Consul(service) => action.apply_to(service, at),
         }
     }
 }

@@ -21,16 +21,13 @@ fn long_timeline_omits_middle_rows() {
 }
 
 #[test]
-fn repeated_local_failures_are_folded() {
+fn repeated_events_without_requests_are_folded() {
     let built_in = scenario::library::find("compare/update").expect("a built-in scenario");
-    let settings =
-        ["A.steps=[\"lock\", \"lock\", \"read\", \"write\", \"unlock\", \"unlock\"]", "ttl=10s", "time_limit=80s"];
-    let text = settings
-        .iter()
-        .fold(built_in.text.to_owned(), |text, setting| scenario::set(&text, setting).expect("a valid override"));
-    // The Consul client rejects re-entry locally, without a request, while it keeps renewing its session.
-    let run = support::run(&support::scenario(built_in.name, &text), "consul");
-    let timeline = view::timeline(&view::scene(&run.history, Vec::new()), Language::English, 100).lines;
-    let failures = timeline.iter().filter(|line| line.to_string().contains("A fails to acquire")).count();
-    assert_eq!(failures, 2, "one row for the first failure and one for the repeats");
+    // The ZooKeeper client counts nested acquires locally, without a request.
+    let steps = format!(r#"A.steps=["lock", {} "unlock"]"#, r#""lock", "unlock", "100ms","#.repeat(5));
+    let text = scenario::set(built_in.text, &steps).expect("a valid override");
+    let run = support::run(&support::scenario(built_in.name, &text), "zookeeper");
+    let timeline = view::timeline(&view::scene(&run.history, Vec::new()), Language::English, 200).lines;
+    let rows = timeline.iter().filter(|line| line.to_string().contains("A re-enters")).count();
+    assert_eq!(rows, 2, "one row for the first nested acquire and one for the repeats");
 }

@@ -105,10 +105,9 @@ impl ServiceKind {
     pub fn for_plan(plan: &Plan) -> Result<Option<ServiceKind>, LiveError> {
         match plan.topology {
             Topology::Single | Topology::Replicated { .. } | Topology::Independent { .. } => Ok(None),
-            Topology::Kubernetes | Topology::Consul => Err(LiveError::NotApplicable(tr!(
-                "Kubernetes and Consul are simulated only",
-                "Kubernetes 和 Consul 只能模拟"
-            ))),
+            Topology::Kubernetes => {
+                Err(LiveError::NotApplicable(tr!("Kubernetes is simulated only", "Kubernetes 只能模拟")))
+            }
             Topology::Etcd => Ok(Some(ServiceKind::Etcd)),
             Topology::ZooKeeper => Ok(Some(ServiceKind::ZooKeeper)),
             Topology::Database => Ok(Some(ServiceKind::Postgres)),

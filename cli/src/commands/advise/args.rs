@@ -25,7 +25,7 @@ pub struct AdviseArgs {
     /// The lock's TTL, from 100ms to 1h [default: 3s].
     #[arg(long, allow_hyphen_values = true, value_name = "TIME")]
     pub ttl: Option<Span>,
-    /// Available servers: redis, redlock (independent nodes), zookeeper, etcd, consul, kubernetes, database.
+    /// Available servers: redis, redlock (independent nodes), zookeeper, etcd, kubernetes, database.
     #[arg(long, value_name = "NAME,...", value_delimiter = ',')]
     pub servers: Vec<Server>,
     /// Output format.

@@ -74,9 +74,7 @@ fn installed_servers(doc: &mut Document) {
     status(doc, "ZooKeeper", zookeeper.map(wall_clock), None);
     status(doc, "PostgreSQL", postgresql.map(|path| Text::same(path.display().to_string())), Some("postgresql"));
     status(doc, "PgBouncer", pgbouncer.map(Text::same), None);
-    for name in ["Kubernetes", "Consul"] {
-        row(doc, &format!("{DIM}-{DIM:#}"), name, &tr!("simulation only", "仅支持模拟"));
-    }
+    row(doc, &format!("{DIM}-{DIM:#}"), "Kubernetes", &tr!("simulation only", "仅支持模拟"));
 }
 
 /// Adds the result of one probe. `package` is the Debian package to suggest if the error does not name one.

@@ -85,9 +85,7 @@ fn arg_help(command: &str, flag: &str) -> Option<&'static str> {
         }
         ("advise", "check") => "资源支持的校验：none、conditional-write（条件写入）或 fencing-token（防护令牌）",
         ("advise", "work") => "临界区的最长耗时，如 200ms；未知则写 unknown",
-        ("advise", "servers") => {
-            "可用的服务：redis、redlock（独立节点）、zookeeper、etcd、consul、kubernetes、database"
-        }
+        ("advise", "servers") => "可用的服务：redis、redlock（独立节点）、zookeeper、etcd、kubernetes、database",
 
         ("explore", "property") => "要检查的性质（可重复；默认：全部）",
         ("explore", "random_runs") => "不穷举，改为随机运行 N 次，并最小化找到的反例",

@@ -118,8 +118,6 @@ question! {
     ZooKeeper = "zookeeper", tr!("ZooKeeper", "ZooKeeper");
     /// etcd.
     Etcd = "etcd", tr!("etcd", "etcd");
-    /// Consul.
-    Consul = "consul", tr!("Consul", "Consul");
     /// Kubernetes.
     Kubernetes = "kubernetes", tr!("Kubernetes", "Kubernetes");
     /// A relational database.
@@ -135,7 +133,6 @@ impl Server {
             ServerRequirement::ZooKeeper => Server::ZooKeeper,
             ServerRequirement::Etcd => Server::Etcd,
             ServerRequirement::Kubernetes => Server::Kubernetes,
-            ServerRequirement::Consul => Server::Consul,
             ServerRequirement::Database => Server::Database,
         };
         self == required

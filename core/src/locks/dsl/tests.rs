@@ -378,7 +378,6 @@ fn built_in_locks_have_the_expected_guarantees_and_parameters() {
         zookeeper: exclusion true, fencing true, lease true, parameters ["renew_every", "listens"]
         etcd: exclusion true, fencing true, lease true, parameters ["renew_every", "reread", "retake"]
         kubernetes: exclusion true, fencing false, lease true, parameters ["renew_every", "renew_deadline", "assumes", "judges", "release_on_cancel"]
-        consul: exclusion true, fencing true, lease true, parameters ["renew_every", "lock_delay"]
         delex: exclusion true, fencing false, lease true, parameters ["renew_every", "max_renewals"]
         delifeq: exclusion true, fencing false, lease true, parameters ["renew_every", "max_renewals"]
         distlock: exclusion true, fencing false, lease true, parameters ["renew_every", "max_renewals"]

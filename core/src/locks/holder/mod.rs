@@ -9,7 +9,6 @@ mod oldest;
 mod pattern;
 mod replay;
 mod session;
-mod session_ref;
 mod writers;
 
 pub use entry::EntryPattern;
@@ -82,11 +81,6 @@ pub enum HolderRule {
         /// The key prefix.
         prefix: Arc<str>,
     },
-    /// The holder is the client that created the session referenced by the key (Consul).
-    SessionRef {
-        /// The lock's key.
-        key: Arc<str>,
-    },
     /// The holder is the leader named in the record, for the recorded lease duration (Kubernetes).
     LeaderRecord {
         /// The lock's key.
@@ -114,7 +108,6 @@ impl HolderRule {
             HolderRule::Entries(rule) => return rule.holders(seen, writers),
             HolderRule::Session { key } => session::find_holder(now, key, nodes),
             HolderRule::Oldest { prefix } => oldest::find_holder(now, prefix, nodes),
-            HolderRule::SessionRef { key } => session_ref::find_holder(now, key, nodes),
             HolderRule::LeaderRecord { key, token } => leader_record::find_holder(now, key, *token, nodes, names),
         };
         holder.into_iter().collect()

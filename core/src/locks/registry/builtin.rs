@@ -3,7 +3,7 @@
 use super::libraries::PRESETS;
 use crate::history::Guarantees;
 use crate::locks::explanation::explanation;
-use crate::locks::{LockSpec, consul, etcd, kubernetes, redisson, redlock, zookeeper};
+use crate::locks::{LockSpec, etcd, kubernetes, redisson, redlock, zookeeper};
 
 /// Builds the specs of all built-in locks and presets.
 pub(super) fn build_specs() -> Vec<LockSpec> {
@@ -13,7 +13,7 @@ pub(super) fn build_specs() -> Vec<LockSpec> {
     }
     specs.push(redlock::spec());
     specs.extend(redisson::specs());
-    specs.extend([zookeeper::spec(), etcd::spec(), kubernetes::spec(), consul::spec()]);
+    specs.extend([zookeeper::spec(), etcd::spec(), kubernetes::spec()]);
     let databases: Vec<LockSpec> = DATABASE_LOCKS.iter().map(BuiltInLock::spec).collect();
     for preset in PRESETS {
         let base = specs.iter().chain(&databases).find(|spec| *spec.name == *preset.base);

@@ -1,4 +1,4 @@
-//! The generic client for locks on a single coordination service: etcd, ZooKeeper, Consul and Kubernetes.
+//! The generic client for locks on a single coordination service: etcd, ZooKeeper and Kubernetes.
 //!
 //! [`ServiceClient`] handles retries, timeouts and reentrancy. Each lock supplies its commands and interprets their
 //! replies by implementing [`Protocol`], and also [`SessionProtocol`] if it depends on a session with heartbeats.
@@ -90,15 +90,9 @@ impl<P: Protocol> ServiceClient<P> {
             self.hold = None;
             self.protocol_state.clear_hold();
         }
-        match (&mut self.hold, P::REENTRANCY) {
-            (Some(_), Reentrancy::Refused) => {
-                return self.pending.emit(LockEvent::AcquireFailed { reason: LockFailure::Held });
-            }
-            (Some(hold), Reentrancy::Counted) => {
-                hold.depth += 1;
-                return self.pending.emit(LockEvent::Reentered { count: hold.depth });
-            }
-            (Some(_), Reentrancy::Forwarded) | (None, _) => {}
+        if let (Some(hold), Reentrancy::Counted) = (&mut self.hold, P::REENTRANCY) {
+            hold.depth += 1;
+            return self.pending.emit(LockEvent::Reentered { count: hold.depth });
         }
         self.acquisitions += 1;
         let deadline = wait.map(|wait| add_span(now.monotonic, wait));

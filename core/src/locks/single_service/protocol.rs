@@ -102,8 +102,6 @@ pub trait ProtocolState: Clone + Debug + Default + Eq {
 /// The behavior of an acquire by a client that already holds the lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reentrancy {
-    /// The acquire fails.
-    Refused,
     /// The client increments a local hold count.
     Counted,
     /// The client sends the same requests as for a first acquire.

@@ -301,9 +301,7 @@ fn nodes(topology: Option<&Topology>) -> Vec<(Arc<str>, NodeId)> {
         None => {
             let mut nodes = numbered(Topology::Single.names());
             nodes.extend(numbered(Topology::Independent { nodes: 5 }.names()));
-            for service in
-                [Topology::ZooKeeper, Topology::Etcd, Topology::Kubernetes, Topology::Consul, Topology::Database]
-            {
+            for service in [Topology::ZooKeeper, Topology::Etcd, Topology::Kubernetes, Topology::Database] {
                 nodes.extend(numbered(service.names()));
             }
             nodes

@@ -33,11 +33,10 @@ pub(super) const KEYS: [&str; 17] = [
 
 const REDIS_TOPOLOGIES: [&str; 5] = ["single", "replicated", "sentinel", "cluster", "independent"];
 
-pub(in crate::scenario) const SERVICES: [(&str, Topology); 5] = [
+pub(in crate::scenario) const SERVICES: [(&str, Topology); 4] = [
     ("zookeeper", Topology::ZooKeeper),
     ("etcd", Topology::Etcd),
     ("kubernetes", Topology::Kubernetes),
-    ("consul", Topology::Consul),
     ("database", Topology::Database),
 ];
 

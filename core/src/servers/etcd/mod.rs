@@ -56,14 +56,14 @@ impl Etcd {
         let reply = match request {
             Request::Grant { seconds } => {
                 let seconds = seconds.clamp(MIN_TTL_SECONDS, MAX_TTL_SECONDS);
-                let lease = self.leases.grant(now.monotonic, Span::from_secs(seconds.cast_unsigned()), ());
+                let lease = self.leases.grant(now.monotonic, Span::from_secs(seconds.cast_unsigned()));
                 Reply::Array(vec![Reply::bulk(lease.to_string()), Reply::Integer(seconds)])
             }
             Request::KeepAlive { lease } => {
                 let seconds = |ttl: Span| Reply::Integer((ttl.as_millis() / 1_000).cast_signed());
                 self.leases.renew(now.monotonic, lease).map_or_else(lease_not_found, seconds)
             }
-            Request::Revoke { lease } if self.leases.revoke(lease).is_some() => {
+            Request::Revoke { lease } if self.leases.revoke(lease) => {
                 self.store.delete_attached(lease);
                 Reply::ok()
             }
@@ -112,7 +112,7 @@ impl Etcd {
     }
 
     fn expire_leases(&mut self, now: LocalTime) {
-        for (lease, ()) in self.leases.remove_expired(now.monotonic) {
+        for lease in self.leases.remove_expired(now.monotonic) {
             self.store.delete_attached(lease);
         }
     }

@@ -115,7 +115,7 @@ impl ZooKeeper {
     fn connect(&mut self, now: LocalTime, timeout: u64) -> Reply {
         self.zxid += 1;
         let timeout = Span(timeout.saturating_mul(1_000));
-        Reply::bulk(self.sessions.grant(now.monotonic, timeout, ()).to_string())
+        Reply::bulk(self.sessions.grant(now.monotonic, timeout).to_string())
     }
 
     fn create(&mut self, path: &str, data: &str, created_by: Option<ClientId>, owner: Option<SessionId>) -> Reply {
@@ -148,7 +148,7 @@ impl ZooKeeper {
     }
 
     fn expire_sessions(&mut self, now: LocalTime) {
-        for (session, ()) in self.sessions.remove_expired(now.monotonic) {
+        for session in self.sessions.remove_expired(now.monotonic) {
             self.end_session(session);
         }
     }

@@ -22,7 +22,7 @@ title = "two clients"
 @servers
 [lock]
 kind = "@lock"
-ttl = "@ttl"
+ttl = "1s"
 retry = "300ms"
 [resource]
 kind = "register"
@@ -144,9 +144,7 @@ fn compare_merged_states(plan: &Arc<Plan>, faults: &str, max_states: usize) -> u
 }
 
 fn plan(servers: &str, lock: &str, latency: &str, starts: &str) -> Arc<Plan> {
-    // Consul rejects session TTLs below 10 s.
-    let ttl = if lock == "consul" { "10s" } else { "1s" };
-    let values = [("@servers", servers), ("@lock", lock), ("@ttl", ttl), ("@latency", latency), ("@starts", starts)];
+    let values = [("@servers", servers), ("@lock", lock), ("@latency", latency), ("@starts", starts)];
     let text =
         values.iter().fold(TWO_CLIENTS.to_owned(), |text, (placeholder, value)| text.replace(placeholder, value));
     let scenario =
