@@ -40,7 +40,7 @@ pub enum Protection {
 impl Protection {
     /// All protections with their names.
     pub const ALL: [(&'static str, Protection); 7] = [
-        ("nothing", Protection::Nothing),
+        ("none", Protection::Nothing),
         ("fencing", Protection::Fencing),
         ("version", Protection::Version),
         ("unique-key", Protection::UniqueKey),
@@ -67,7 +67,7 @@ impl Protection {
 }
 
 impl Mechanism {
-    /// Returns the name, such as `token-lua` or `fenced+fencing`. The suffix `+nothing` appears only for locks that are
+    /// Returns the name, such as `token-lua` or `fenced+fencing`. The suffix `+none` appears only for locks that are
     /// meant to be used with a protection.
     pub fn name(&self) -> String {
         match self.protection {

@@ -118,7 +118,7 @@ mod tests {
 
     #[test]
     fn work_threshold_is_near_the_ttl() {
-        let threshold = threshold("token-lua+nothing", FailureMode::LongWork).expect("short work is safe");
+        let threshold = threshold("token-lua+none", FailureMode::LongWork).expect("short work is safe");
         assert!(
             threshold.safe < Span::from_millis(3_200) && threshold.corrupting <= Span::from_millis(3_200),
             "{threshold:?}"
@@ -128,7 +128,7 @@ mod tests {
 
     #[test]
     fn a_pause_is_harmless_while_work_and_pause_fit_into_the_lease() {
-        let threshold = threshold("token-lua+nothing", FailureMode::Pause).expect("a short pause is safe");
+        let threshold = threshold("token-lua+none", FailureMode::Pause).expect("a short pause is safe");
         assert!(
             Span::from_millis(1_000) < threshold.safe && threshold.corrupting < Span::from_secs(2),
             "{threshold:?}"
@@ -137,6 +137,6 @@ mod tests {
 
     #[test]
     fn failover_has_no_threshold() {
-        assert_eq!(threshold("token-lua+nothing", FailureMode::Failover), None);
+        assert_eq!(threshold("token-lua+none", FailureMode::Failover), None);
     }
 }

@@ -53,7 +53,7 @@ fn cells_have_the_expected_verdicts() {
         ("fenced+fencing", FailureMode::Pause, CellVerdict::Safe),
         ("fenced+fencing", FailureMode::PauseAfterCheck, CellVerdict::Safe),
         ("fenced+fencing", FailureMode::Failover, CellVerdict::Corrupted),
-        ("fenced+nothing", FailureMode::Pause, CellVerdict::Corrupted),
+        ("fenced+none", FailureMode::Pause, CellVerdict::Corrupted),
         ("watchdog", FailureMode::Partition, CellVerdict::Corrupted),
         ("token-lua", FailureMode::Partition, CellVerdict::Safe),
         ("watchdog", FailureMode::DropReply, CellVerdict::Corrupted),
@@ -65,7 +65,7 @@ fn cells_have_the_expected_verdicts() {
         // The outage stops the renewals, and the work outlasts it.
         ("redisson-multi", FailureMode::CrashServer, CellVerdict::Corrupted),
         ("advisory-lock", FailureMode::CrashMidCall, CellVerdict::Safe),
-        ("for-update+nothing", FailureMode::Partition, CellVerdict::Corrupted),
+        ("for-update+none", FailureMode::Partition, CellVerdict::Corrupted),
         ("for-update+transaction", FailureMode::Partition, CellVerdict::Safe),
         ("advisory-xact+transaction", FailureMode::DelayRequest, CellVerdict::Safe),
         ("redlock", FailureMode::ClockMajority, CellVerdict::Corrupted),
@@ -131,11 +131,11 @@ fn locks_are_paired_with_their_protections() {
             rows.iter().filter(|row| row.lock.name == spec.name).map(|row| row.protection.name()).collect();
         match (spec.category, spec.guarantees.exclusion, spec.guarantees.fencing) {
             (LockCategory::Preset, ..) => assert!(protections.is_empty(), "{}", spec.name),
-            (_, true, true) => assert_eq!(protections, ["nothing", "fencing"], "{}", spec.name),
+            (_, true, true) => assert_eq!(protections, ["none", "fencing"], "{}", spec.name),
             (_, true, false) if spec.is_transaction_scoped() => {
-                assert_eq!(protections, ["nothing", "transaction"], "{}", spec.name)
+                assert_eq!(protections, ["none", "transaction"], "{}", spec.name)
             }
-            (_, true, false) => assert_eq!(protections, ["nothing"], "{}", spec.name),
+            (_, true, false) => assert_eq!(protections, ["none"], "{}", spec.name),
             (_, false, _) => assert!(protections.contains(&"version"), "{}", spec.name),
         }
     }
@@ -200,7 +200,7 @@ fn verdicts_do_not_depend_on_the_scale_of_the_ttl() {
     for failure_mode in FailureMode::ALL {
         let verdict = |ttl: &str| {
             let timing = Timing::new(ttl.parse().ok(), None).expect("valid TTL");
-            Cell { mechanism: mechanism("fixed-value"), failure_mode }
+            Cell { mechanism: mechanism("constant-token"), failure_mode }
                 .decide(timing)
                 .expect("supported commands")
                 .verdict

@@ -147,9 +147,7 @@ fn workload(mechanism: Mechanism, work: &str) -> Scenario {
 fn no_search_contradicts_the_matrix() {
     const MAX_STATES: usize = 5_000;
     let (mut matrix, mut checked, mut contradictions) = (Matrix::default(), 0, Vec::new());
-    for name in
-        ["setnx-del", "token-lua", "watchdog", "fenced+fencing", "redlock", "zookeeper+nothing", "advisory-lock"]
-    {
+    for name in ["setnx-del", "token-lua", "watchdog", "fenced+fencing", "redlock", "zookeeper+none", "advisory-lock"] {
         let mechanism = find_mechanisms(name).expect("a mechanism")[0];
         for faults in ["pause", "crash", "partition", "clock-step", "drop-reply", "crash-server", "reset"] {
             for work in ["2s", "11s"] {

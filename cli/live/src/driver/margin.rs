@@ -195,7 +195,7 @@ mod tests {
         };
         let message = rejection("expiry/gc-pause", "token-lua", 1_000);
         assert!(message.ends_with("; use --time-scale 20"), "{message}");
-        let message = rejection("libraries/renewal-restarts-after-release", "distlock-as-printed", 10);
+        let message = rejection("libraries/renewal-restarts-after-release", "distlock-naive", 10);
         assert!(message.contains("would change the outcome; use --time-scale 5"), "{message}");
         // This scenario depends on a 1 ms timeout.
         let message = rejection("libraries/token-cleared-before-release", "redis-py", 10);

@@ -46,7 +46,7 @@ fn all_formats_agree() {
     }
 
     let markdown = compare("md");
-    assert!(markdown.starts_with("| Fault | fenced +nothing | fenced +fencing |\n"), "{markdown}");
+    assert!(markdown.starts_with("| Fault | fenced +none | fenced +fencing |\n"), "{markdown}");
     assert!(
         markdown.contains("| pause between check and write (`pause-after-check`) | **unsafe** | ok |"),
         "{markdown}"

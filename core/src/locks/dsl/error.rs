@@ -141,8 +141,8 @@ impl ErrorKind {
                 tr!("missing section `{section}:` (it may be empty)", "缺少小节 `{section}:`（可以为空）", section)
             }
             ErrorKind::InvalidQuorum => tr!(
-                "a lock on a quorum needs Redis commands in `acquire` and `release`, and cannot use `shared`, `counting entries` or a renewal modifier",
-                "多数派锁的 `acquire` 和 `release` 必须包含 Redis 命令，且不能使用 `shared`、`counting entries` 或续期修饰语"
+                "a lock on a quorum needs Redis commands in `acquire` and `release`, and cannot use `shared`, `reentrant` or a renewal modifier",
+                "多数派锁的 `acquire` 和 `release` 必须包含 Redis 命令，且不能使用 `shared`、`reentrant` 或续期修饰语"
             ),
             ErrorKind::InvalidInterval { found } => tr!(
                 "invalid renewal interval \"{found}\"; use `renew every {{ttl}}/3:` or `renew every 2s:`",

@@ -87,10 +87,10 @@ pub enum RenewalMode {
     /// The timer stops when the lock is released.
     #[default]
     UntilRelease,
-    /// `re-arming itself`: a renewal that is in flight during the release restarts the timer, which then runs until a
+    /// `unconditionally`: a renewal that is in flight during the release restarts the timer, which then runs until a
     /// renewal ends in `lost` or `stop`.
-    ReArming,
-    /// `while the lease lasts`: the timer also stops once the lease has expired by the client's clock.
+    Unconditional,
+    /// `until expiry`: the timer also stops once the lease has expired by the client's clock.
     UntilExpiry,
 }
 

@@ -349,7 +349,7 @@ fn is_script(title: &str) -> bool {
 }
 
 /// The `release` header of a reentrant lock.
-const REENTRANT_RELEASE: &str = "release, counting entries";
+const REENTRANT_RELEASE: &str = "release, reentrant";
 
 /// The `release` header of a client that sends nothing after a failed acquire.
 const GUARDED_RELEASE: &str = "release, if acquired";
@@ -390,8 +390,8 @@ fn parse_renew_header(block: &Block) -> Result<(RenewalInterval, RenewalMode), D
     let interval = found.strip_prefix("every ").ok_or_else(invalid)?.trim();
     let (interval, renewal_mode) =
         match interval.split_once(',').map(|(interval, renewal_mode)| (interval.trim_end(), renewal_mode.trim())) {
-            Some((interval, "re-arming itself")) => (interval, RenewalMode::ReArming),
-            Some((interval, "while the lease lasts")) => (interval, RenewalMode::UntilExpiry),
+            Some((interval, "unconditionally")) => (interval, RenewalMode::Unconditional),
+            Some((interval, "until expiry")) => (interval, RenewalMode::UntilExpiry),
             _ => (interval, RenewalMode::UntilRelease),
         };
     if let Some(fraction) = interval.strip_prefix("{ttl}") {

@@ -24,9 +24,9 @@ pub enum Operation {
     Reread,
     /// Renew the lease.
     KeepAlive,
-    /// Replace an expired lease in the background (`retake`).
+    /// Replace an expired lease in the background (`reacquire`).
     Regrant,
-    /// Enqueue with the replacement lease in the background (`retake`).
+    /// Enqueue with the replacement lease in the background (`reacquire`).
     Requeue,
     /// Delete the client's key.
     Delete,
@@ -69,17 +69,17 @@ impl ServiceOperation for Operation {
 pub struct Config {
     pub common: CommonConfig,
     /// Whether the client verifies its key after waiting.
-    pub reread: bool,
+    pub verify_key: bool,
     /// Whether a holder silently reacquires the lock after its lease has expired.
-    pub retake: bool,
+    pub reacquire: bool,
 }
 
 impl Config {
     pub fn new(params: &Params, identity: Identity) -> Config {
         Config {
             common: CommonConfig::new(params, identity, Span(params.ttl.micros() / 3)),
-            reread: params.flag("reread").unwrap_or(true),
-            retake: params.flag("retake").unwrap_or(false),
+            verify_key: params.flag("verify_key").unwrap_or(true),
+            reacquire: params.flag("reacquire").unwrap_or(false),
         }
     }
 

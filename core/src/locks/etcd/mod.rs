@@ -96,7 +96,7 @@ impl Protocol for Config {
                 Some((predecessor, revision)) => {
                     client.pending.send(now, Operation::Watch, client.config.watch(&predecessor, revision));
                 }
-                None if client.config.reread => client.send_in_session(now, Operation::Reread, Config::read),
+                None if client.config.verify_key => client.send_in_session(now, Operation::Reread, Config::read),
                 None => on_queue_head(client, now, attempt),
             },
             Operation::Watch => {
@@ -126,7 +126,7 @@ impl Protocol for Config {
 
     fn on_renew_response(client: &mut Etcd, now: LocalTime, operation: Operation, response: &Response) {
         if operation != Operation::KeepAlive {
-            on_retake_response(client, now, operation, response);
+            on_reacquire_response(client, now, operation, response);
         } else if client.protocol_state.is_some() {
             client.on_heartbeat_response(now, response);
         }
@@ -174,14 +174,14 @@ impl SessionProtocol for Config {
         self.revoke(lease)
     }
 
-    /// With `retake`, the client relies on etcd to report expiry instead of timing out locally.
+    /// With `reacquire`, the client relies on etcd to report expiry instead of timing out locally.
     fn session_timeout(client: &Etcd) -> Option<Span> {
-        (!client.config.retake).then_some(client.config.common.params.ttl)
+        (!client.config.reacquire).then_some(client.config.common.params.ttl)
     }
 
     /// A waiter does not start over. It detects the expiry when it rereads its key.
     fn on_session_expired(client: &mut Etcd, now: LocalTime) {
-        if client.config.retake && client.holds_lock() {
+        if client.config.reacquire && client.holds_lock() {
             return client.pending.send(now, Operation::Regrant, client.config.grant());
         }
         client.stop_heartbeats();
@@ -203,7 +203,7 @@ fn on_queue_head(client: &mut Etcd, now: LocalTime, attempt: Attempt) {
 }
 
 /// Continues to replace an expired lease. If the queue is empty, the application only sees a successful renewal.
-fn on_retake_response(client: &mut Etcd, now: LocalTime, operation: Operation, response: &Response) {
+fn on_reacquire_response(client: &mut Etcd, now: LocalTime, operation: Operation, response: &Response) {
     let held = client.hold.filter(|_| client.holds_lock());
     let (Some(hold), Some(reply)) = (held, response.ok()) else { return client.mark_lost() };
     if operation == Operation::Regrant {

@@ -49,7 +49,7 @@ fn parameters() -> Vec<Parameter> {
             summary: Text::new("Keep-alive interval. Defaults to TTL/3.", "keep-alive 间隔，默认为 TTL/3。"),
         },
         flag(
-            "reread",
+            "verify_key",
             true,
             Text::new(
                 "Verify that the client's key still exists after waiting. etcd 3.4.3 did not.",
@@ -57,7 +57,7 @@ fn parameters() -> Vec<Parameter> {
             ),
         ),
         flag(
-            "retake",
+            "reacquire",
             false,
             Text::new(
                 "Silently reacquire an expired lock if it is free, as Patroni does with its leader key.",

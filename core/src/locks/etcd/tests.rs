@@ -68,12 +68,12 @@ fn waiter_watches_each_predecessor_then_rereads_its_key() {
 
 #[test]
 fn waiter_detects_its_expired_key_only_with_reread() {
-    let result_after_wait = |reread| {
-        let mut harness = new_harness(&[("reread", reread)]);
+    let result_after_wait = |verify_key| {
+        let mut harness = new_harness(&[("verify_key", verify_key)]);
         harness.acquire(None).reply_to("lease grant", array(&["7", "10"]));
         harness.reply_to("txn", enqueue_reply("5", "3")).reply_to("get", array(&["lock/2", "B-1", "3", "3"]));
         harness.reply_to("watch", array(&["DELETE", "lock/2"])).reply_to("get", Reply::Nil);
-        if reread {
+        if verify_key {
             harness.reply_to("get lock/7", Reply::Nil);
         }
         harness.log.lines().last().expect("the line exists").to_owned()
@@ -124,8 +124,8 @@ fn lease_expiry_loses_the_lock_but_release_still_succeeds() {
 
 #[test]
 fn retake_succeeds_only_if_the_lock_is_free() {
-    let retake = |first: &str| {
-        let mut harness = holding(&[("retake", true)]);
+    let reacquire = |first: &str| {
+        let mut harness = holding(&[("reacquire", true)]);
         harness.pause_until(66_000).reply_to("lease keep-alive", error("NotFound"));
         harness.reply_to("lease grant", array(&["2", "10"])).reply_to("txn", enqueue_reply("9", first));
         harness.log
@@ -136,8 +136,8 @@ fn retake_succeeds_only_if_the_lock_is_free() {
         66s txn if create(lock/2)=0 then put lock/2 A-1 --lease=2 get lock/ --first else get lock/2 get lock/ --first
         66s Renewed { valid_for: Some(Span(10000000)) }
     "#]]
-    .assert_eq(&retake("9"));
-    assert!(retake("8").ends_with("66s Lost\n66s lease revoke 2\n"), "{}", retake("8"));
+    .assert_eq(&reacquire("9"));
+    assert!(reacquire("8").ends_with("66s Lost\n66s lease revoke 2\n"), "{}", reacquire("8"));
 }
 
 #[test]

@@ -61,7 +61,7 @@ pub enum ExpiryBasis {
     RenewTime,
 }
 
-/// The values of the `judges` parameter, which selects the [`ExpiryBasis`].
+/// The values of the `expiry_from` parameter, which selects the [`ExpiryBasis`].
 pub(super) const EXPIRY_BASES: &[&str] = &["observed", "renew-time"];
 
 /// The immutable configuration of a candidate.
@@ -71,19 +71,19 @@ pub struct Config {
     pub renew_deadline: Span,
     pub expiry_basis: ExpiryBasis,
     /// Overrides the Lease's `leaseDurationSeconds` when checking for expiry.
-    pub assumed_duration: Option<Span>,
+    pub assumed_ttl: Option<Span>,
     /// Whether a release updates the Lease instead of letting it expire.
     pub release_on_cancel: bool,
 }
 
 impl Config {
     pub fn new(params: &Params, identity: Identity) -> Config {
-        let uses_renew_time = params.keyword("judges") == Some("renew-time");
+        let uses_renew_time = params.keyword("expiry_from") == Some("renew-time");
         Config {
             common: CommonConfig::new(params, identity, params.retry),
             renew_deadline: params.span("renew_deadline").unwrap_or(Span(params.ttl.micros() / 3 * 2)),
             expiry_basis: if uses_renew_time { ExpiryBasis::RenewTime } else { ExpiryBasis::Observed },
-            assumed_duration: params.span("assumes"),
+            assumed_ttl: params.span("assumed_ttl"),
             release_on_cancel: params.flag("release_on_cancel").unwrap_or(true),
         }
     }

@@ -48,7 +48,7 @@ impl ObservedLease {
 
     /// Returns whether this candidate considers the lease unexpired.
     pub fn is_valid(&self, config: &Config, now: LocalTime) -> bool {
-        let duration = config.assumed_duration.unwrap_or(self.duration);
+        let duration = config.assumed_ttl.unwrap_or(self.duration);
         match config.expiry_basis {
             ExpiryBasis::Observed => add_span(self.observed_at, duration) > now.monotonic,
             ExpiryBasis::RenewTime => add_span(self.renew_time, duration) > now.wall,

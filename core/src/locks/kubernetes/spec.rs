@@ -14,7 +14,7 @@ use crate::time::Span;
 pub(in crate::locks) fn spec() -> LockSpec {
     LockSpec {
         name: "kubernetes".into(),
-        aliases: &["k8s", "lease", "leader-election"],
+        aliases: &["k8s", "leader-election"],
         summary: Text::new(
             "Leader election on a Lease object. A candidate takes over if the Lease is unchanged for its full duration.",
             "基于 Lease 对象选主：Lease 在整个租期内没有变化时，候选者即可接管。",
@@ -56,14 +56,14 @@ fn parameters() -> Vec<Parameter> {
             ),
         ),
         span(
-            "assumes",
+            "assumed_ttl",
             Text::new(
                 "Lease duration that candidates assume. Defaults to the duration stored in the Lease.",
                 "候选者假定的租期，默认使用 Lease 中记录的租期。",
             ),
         ),
         Parameter {
-            name: "judges".into(),
+            name: "expiry_from".into(),
             range: Range::Keyword(EXPIRY_BASES),
             default: Some(Value::Keyword("observed".into())),
             summary: Text::new(

@@ -66,7 +66,7 @@ fn candidate_takes_over_a_lease_unchanged_for_its_duration() {
 fn clock_jump_only_affects_expiry_based_on_renew_time() {
     let takes_over = |expiry_basis: &str| {
         let mut harness =
-            new_harness(|params| drop(params.extra.insert("judges".into(), Value::Keyword(expiry_basis.into()))));
+            new_harness(|params| drop(params.extra.insert("expiry_from".into(), Value::Keyword(expiry_basis.into()))));
         harness.acquire(None).reply_to("get", lease_reply("B-1", 4, "0s"));
         harness.wall_offset = 3_600_000_000;
         harness.advance_to(2_000).reply_to("get", lease_reply("B-1", 4, "0s"));
@@ -80,7 +80,7 @@ fn clock_jump_only_affects_expiry_based_on_renew_time() {
 fn shorter_assumed_duration_preempts_a_healthy_leader() {
     let mut harness = new_harness(|params| {
         params.retry = Span::from_secs(10);
-        params.extra.insert("assumes".into(), Value::Span(Span::from_secs(10)));
+        params.extra.insert("assumed_ttl".into(), Value::Span(Span::from_secs(10)));
     });
     harness.acquire(None).reply_to("get", lease_reply("B-1", 4, "0s")).advance_to(10_000);
     harness.reply_to("get", lease_reply("B-1", 4, "0s"));

@@ -140,7 +140,7 @@ pub(super) struct Config {
     pub lease: Option<Span>,
     /// Whether an acquire or release is resent after a timeout.
     pub resends: bool,
-    pub watchdog_stops: WatchdogStop,
+    pub stop_watchdog_on: WatchdogStop,
     /// Whether a failed renewal stops the timer but leaves the lock registered with the watchdog.
     pub stale_registration: bool,
     /// Whether a nested unlock resets the TTL to the watchdog timeout, even with an explicit lease.
@@ -156,7 +156,7 @@ pub(super) struct Config {
     pub sync_timeout: Span,
     pub sync_delay: Span,
     /// Whether an attempt fails if no replica acknowledges it.
-    pub sync_checked: bool,
+    pub check_sync: bool,
     /// Whether an unacknowledged attempt is rolled back.
     pub sync_rollback: bool,
     pub waiter_timeout: Span,
@@ -170,17 +170,21 @@ impl Config {
         Config {
             lease: params.span("lease"),
             resends: flag("resend", false),
-            watchdog_stops: if is_set_to("watchdog_stops", "free") { WatchdogStop::Free } else { WatchdogStop::Unlock },
+            stop_watchdog_on: if is_set_to("stop_watchdog_on", "confirmed-release") {
+                WatchdogStop::Free
+            } else {
+                WatchdogStop::Unlock
+            },
             stale_registration: flag("stale_registration", false),
-            unlock_sets_watchdog: is_set_to("unlock_sets", "watchdog"),
+            unlock_sets_watchdog: is_set_to("nested_unlock_ttl", "watchdog"),
             unlocks_from_other_thread: is_set_to("unlock_thread", "another"),
-            uses_plain_lock: is_set_to("exclusive_as", "plain"),
+            uses_plain_lock: is_set_to("exclusive_lock", "plain"),
             unlock_latch: flag("unlock_latch", false),
             wait_replicas: u32::try_from(replicas).unwrap_or(0),
             sync_timeout: params.span("sync_timeout").unwrap_or(SYNC_TIMEOUT),
             sync_delay: params.span("sync_delay").unwrap_or(SYNC_DELAY),
-            sync_checked: flag("sync_checked", true),
-            sync_rollback: flag("sync_undone", true),
+            check_sync: flag("check_sync", true),
+            sync_rollback: flag("sync_rollback", true),
             waiter_timeout: params.span("waiter_timeout").unwrap_or(WAITER_TIMEOUT),
             flavor,
             params: params.clone(),
@@ -278,7 +282,7 @@ impl Config {
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct RequestContext {
     pub now: LocalTime,
-    /// Overrides the lease time for a multi-lock's child. May be negative (`unbounded_wait = minus-one`).
+    /// Overrides the lease time for a multi-lock's child. May be negative (`negative_lease_bug`).
     pub lease_ms: Option<i64>,
     /// Whether the request comes from a thread that does not own the lock.
     pub other_thread: bool,

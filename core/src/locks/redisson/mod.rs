@@ -172,7 +172,7 @@ impl Redisson {
             Response::Timeout | Response::Disconnected => 0,
         };
         // Redisson accepts a single acknowledgment, regardless of the number of replicas.
-        if replicas > 0 || !self.config.sync_checked {
+        if replicas > 0 || !self.config.check_sync {
             return self.finish_acquire(now, attempt, token);
         }
         attempt.sync_failures += 1;
@@ -337,7 +337,7 @@ impl Redisson {
         if self.config.unlocks_from_other_thread {
             return;
         }
-        self.registered = match (self.config.watchdog_stops, response) {
+        self.registered = match (self.config.stop_watchdog_on, response) {
             (WatchdogStop::Unlock, _) => self.registered.saturating_sub(1),
             (WatchdogStop::Free, Response::Reply(Reply::Integer(1))) => 0,
             (WatchdogStop::Free, _) => self.registered,

@@ -46,7 +46,7 @@ struct Policy {
     /// The delay after a failed round.
     retry: Span,
     /// Reproduces an old bug that computed the provisional lease from a wait time of -1 ms (meaning "forever").
-    negative_wait_bug: bool,
+    negative_lease_bug: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -133,7 +133,7 @@ impl MultiLock {
             ttl: params.ttl,
             timeout: params.timeout,
             retry: params.retry.max(Span(1)),
-            negative_wait_bug: params.keyword("unbounded_wait") == Some("minus-one"),
+            negative_lease_bug: params.flag("negative_lease_bug").unwrap_or(false),
         };
         let children = children.into_iter().map(child).collect();
         MultiLock {
@@ -215,7 +215,7 @@ impl MultiLock {
         let budget = Span(WAIT_PER_CHILD.micros() * self.children.len() as u64);
         let until = deadline.unwrap_or_else(|| add_span(now.monotonic, budget));
         let wait_ms = match deadline {
-            None if self.policy.negative_wait_bug => -1,
+            None if self.policy.negative_lease_bug => -1,
             _ => (until - now.monotonic) / 1_000,
         };
         let lease_ms = self.policy.lease.map(|lease| if wait_ms == 0 { millis(lease) } else { 2 * wait_ms });

@@ -134,7 +134,7 @@ fn read_write_rule(params: &Params) -> HolderRule {
     let plain = field(&params.key, owner("", &[]));
     let reader = Layout { mode: Mode::Shared, expiry: Some(timeout), ..plain.clone() };
     let mut layouts = vec![field(&params.key, owner("", &[Piece::text(":write")])), reader];
-    layouts.extend((params.keyword("exclusive_as") == Some("plain")).then_some(plain));
+    layouts.extend((params.keyword("exclusive_lock") == Some("plain")).then_some(plain));
     HolderRule::Entries(EntryRule::new(layouts, &[]))
 }
 
@@ -194,7 +194,7 @@ fn parameters(flavor: Flavor) -> Vec<Parameter> {
         }
         Flavor::ReadWrite => {
             parameters.extend(common_parameters());
-            parameters.push(keyword("exclusive_as", &["write", "plain"], EXCLUSIVE_AS_SUMMARY));
+            parameters.push(keyword("exclusive_lock", &["write", "plain"], EXCLUSIVE_AS_SUMMARY));
         }
         Flavor::Fenced | Flavor::Spin => parameters.extend(common_parameters()),
         Flavor::MultiLockChild => {
@@ -206,7 +206,7 @@ fn parameters(flavor: Flavor) -> Vec<Parameter> {
                 default,
                 summary: Text::new("Number of child locks.", "子锁的数量。"),
             });
-            parameters.push(keyword("unbounded_wait", &["budget", "minus-one"], UNBOUNDED_WAIT_SUMMARY));
+            parameters.push(flag("negative_lease_bug", false, UNBOUNDED_WAIT_SUMMARY));
         }
         Flavor::RedLockChild => {}
     }
@@ -222,8 +222,8 @@ fn common_parameters() -> Vec<Parameter> {
             ["Resend an acquire or release command after a timeout.", "获取或释放命令超时后是否重发。"],
         ),
         keyword(
-            "watchdog_stops",
-            &["unlock", "free"],
+            "stop_watchdog_on",
+            &["unlock", "confirmed-release"],
             [
                 "When the watchdog stops: after the last unlock call, even if it fails, or only once the server reports the lock free (old versions).",
                 "看门狗何时停止：最后一次解锁调用之后（无论成败），或仅在服务器确认锁已空闲之后（旧版本）。",
@@ -238,7 +238,7 @@ fn common_parameters() -> Vec<Parameter> {
             ],
         ),
         keyword(
-            "unlock_sets",
+            "nested_unlock_ttl",
             &["lease", "watchdog"],
             [
                 "TTL set by a nested unlock: the last requested lease time, or the watchdog timeout (old versions).",
@@ -286,12 +286,12 @@ fn rlock_parameters() -> Vec<Parameter> {
             ],
         ),
         flag(
-            "sync_checked",
+            "check_sync",
             true,
             ["Fail the attempt if no replica acknowledges the lock.", "没有副本确认时，是否视为获取失败。"],
         ),
         flag(
-            "sync_undone",
+            "sync_rollback",
             true,
             [
                 "Release an unacknowledged lock before retrying. Some versions do not.",
@@ -314,8 +314,8 @@ const EXCLUSIVE_AS_SUMMARY: [&str; 2] = [
     "独占客户端使用的锁：写锁，或同名的普通锁。",
 ];
 const UNBOUNDED_WAIT_SUMMARY: [&str; 2] = [
-    "Wait time used to compute provisional leases when there is no deadline: 1.5 s per child, or -1 ms (old versions).",
-    "无限等待时，计算子锁临时租约所用的等待时间：每把子锁 1.5 秒，或 -1 毫秒（旧版本）。",
+    "Without a deadline, compute the provisional leases from a wait time of -1 ms instead of 1.5 s per child (old versions).",
+    "无限等待时，按 -1 毫秒而非每把子锁 1.5 秒的等待时间计算临时租约（旧版本）。",
 ];
 
 fn flag(name: &str, default: bool, [en, zh]: [&str; 2]) -> Parameter {

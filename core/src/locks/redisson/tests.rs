@@ -86,10 +86,10 @@ fn pseudocode_defines_every_operation() {
 
 #[test]
 fn read_write_lock_selects_commands_by_mode() {
-    let line = |mode, exclusive_as: &str| {
+    let line = |mode, exclusive_lock: &str| {
         let spec = find("redisson-read-write").expect("the lock is built in");
         let mut params = spec.default_params("lock".into(), vec![NodeId(0)]);
-        params.extra.insert("exclusive_as".into(), Value::Keyword(exclusive_as.into()));
+        params.extra.insert("exclusive_lock".into(), Value::Keyword(exclusive_lock.into()));
         let config = Config::new(Flavor::ReadWrite, &params, Identity { mode, ..Identity::new("A") });
         let line = |operation| {
             config.command(operation, &RequestContext::default()).expect("the pseudocode defines this operation").0.line

@@ -93,7 +93,7 @@ pub(super) enum QuorumBasis {
 
 /// The condition that ends a round.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum DecidedBy {
+pub(super) enum WaitFor {
     /// All nodes have responded.
     All,
     /// A quorum is reached or impossible.
@@ -104,11 +104,11 @@ pub(super) enum DecidedBy {
 
 /// The policy for releasing the keys of a failed attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum CleanUp {
+pub(super) enum Rollback {
     /// Release on all nodes, since a node may have set the key even though its reply was lost.
-    Everywhere,
+    AllNodes,
     /// Release only on the nodes that granted the lock.
-    Granted,
+    GrantedNodes,
     /// Release on all nodes, but only after the final attempt.
     AfterLastAttempt,
     /// Leave the keys to expire.
@@ -163,10 +163,10 @@ pub(super) struct Config {
     /// Whether only the retry delays use up the wait, as in a library that limits the number of attempts.
     pub counts_only_delays: bool,
     pub quorum_basis: QuorumBasis,
-    pub decided_by: DecidedBy,
+    pub wait_for: WaitFor,
     /// Whether an error from any node fails the attempt, even with a quorum.
     pub error_is_fatal: bool,
-    pub clean_up: CleanUp,
+    pub rollback: Rollback,
     /// Whether a release without a quorum is a failure.
     pub release_needs_quorum: bool,
     /// The number of times that a release without a quorum is repeated.
@@ -182,42 +182,42 @@ impl Config {
             percent: params.integer("renew_percent").unwrap_or(33),
             before: params.span("renew_before"),
             recreates_missing_keys: keyword("renew") == "recreate",
-            on_failure: match keyword("not_renewed") {
-                "lost" => OnFailure::ReportLost,
-                "lost-at-the-end" => OnFailure::RetryUntilExpiry,
+            on_failure: match keyword("on_renew_failure") {
+                "report-lost" => OnFailure::ReportLost,
+                "retry-until-expiry" => OnFailure::RetryUntilExpiry,
                 _ => OnFailure::Retry,
             },
         };
         Config {
             program: None,
             acquires_with_script: keyword("acquire_with") == "script",
-            parallel: keyword("sends") != "sequential",
-            starts_at_random_node: keyword("order") == "rotated",
-            checks_validity: params.flag("checked").unwrap_or(true),
+            parallel: keyword("dispatch") != "sequential",
+            starts_at_random_node: keyword("node_order") == "random-start",
+            checks_validity: params.flag("check_validity").unwrap_or(true),
             drift: params.span("drift").map_or((1, drift_base), |drift| (0, drift)),
-            min_validity_percent: params.integer("least_percent").unwrap_or(0),
+            min_validity_percent: params.integer("min_validity_percent").unwrap_or(0),
             uses_wall_clock: keyword("clock") == "wall",
-            from_first_attempt: keyword("counted_from") == "first-try",
-            counts_only_delays: keyword("wait_counts") == "delays",
-            quorum_basis: if keyword("quorum") == "answering" {
+            from_first_attempt: keyword("validity_start") == "first-attempt",
+            counts_only_delays: keyword("wait_includes") == "retry-delays",
+            quorum_basis: if keyword("quorum") == "responding" {
                 QuorumBasis::Responding
             } else {
                 QuorumBasis::Configured
             },
-            decided_by: match keyword("decided_by") {
-                "quorum" => DecidedBy::Quorum,
-                "majority" => DecidedBy::Majority,
-                _ => DecidedBy::All,
+            wait_for: match keyword("wait_for") {
+                "quorum" => WaitFor::Quorum,
+                "majority" => WaitFor::Majority,
+                _ => WaitFor::All,
             },
             error_is_fatal: keyword("errors") == "fatal",
-            clean_up: match keyword("clean_up") {
-                "granted" => CleanUp::Granted,
-                "at-the-end" => CleanUp::AfterLastAttempt,
-                "never" => CleanUp::Never,
-                _ => CleanUp::Everywhere,
+            rollback: match keyword("rollback") {
+                "granted-nodes" => Rollback::GrantedNodes,
+                "after-last-attempt" => Rollback::AfterLastAttempt,
+                "never" => Rollback::Never,
+                _ => Rollback::AllNodes,
             },
-            release_needs_quorum: keyword("release") != "ignored",
-            release_retries: if keyword("release") == "retried" { RELEASE_RETRIES } else { 0 },
+            release_needs_quorum: keyword("on_release_failure") != "ignore",
+            release_retries: if keyword("on_release_failure") == "retry" { RELEASE_RETRIES } else { 0 },
             renewal: matches!(keyword("renew"), "extend" | "recreate").then_some(renewal),
             params: params.clone(),
             identity,

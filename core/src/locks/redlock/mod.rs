@@ -19,7 +19,7 @@ mod state;
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
-use config::{CleanUp, Config, OnFailure, Operation, RenewalConfig};
+use config::{Config, OnFailure, Operation, RenewalConfig, Rollback};
 use round::QuorumRound;
 pub(super) use spec::{on_quorum, spec};
 use state::{Attempt, Hold, Lease, State};
@@ -186,10 +186,10 @@ impl Redlock {
     }
 
     fn roll_back(&mut self, now: LocalTime, attempt: Attempt, reason: LockFailure, round: QuorumRound) {
-        let nodes = match self.config.clean_up {
-            CleanUp::Everywhere => self.config.nodes_from(0),
-            CleanUp::Granted => round.granted,
-            CleanUp::AfterLastAttempt | CleanUp::Never => Vec::new(),
+        let nodes = match self.config.rollback {
+            Rollback::AllNodes => self.config.nodes_from(0),
+            Rollback::GrantedNodes => round.granted,
+            Rollback::AfterLastAttempt | Rollback::Never => Vec::new(),
         };
         if nodes.is_empty() {
             return self.schedule_retry(now, attempt, reason);
@@ -224,7 +224,7 @@ impl Redlock {
     }
 
     fn fail_acquire(&mut self, now: LocalTime, attempt: &Attempt, reason: LockFailure) {
-        if self.config.clean_up != CleanUp::AfterLastAttempt {
+        if self.config.rollback != Rollback::AfterLastAttempt {
             return self.emit(LockEvent::AcquireFailed { reason });
         }
         let round = self.start_round(now, Operation::Release, attempt.lease(), self.config.nodes_from(0));

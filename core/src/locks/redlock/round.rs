@@ -3,7 +3,7 @@
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
-use super::config::{Config, DecidedBy, Operation, QuorumBasis, Vote};
+use super::config::{Config, Operation, QuorumBasis, Vote, WaitFor};
 use super::definition::Cursor;
 use super::state::Lease;
 use crate::history::LockFailure;
@@ -138,12 +138,12 @@ impl QuorumRound {
     pub fn is_complete(&self, config: &Config) -> bool {
         let all_responded = self.pending.is_empty() && self.sent_count == self.nodes.len();
         let possible = config.node_count() - self.against - self.unknown;
-        match config.decided_by {
-            DecidedBy::All => all_responded,
-            DecidedBy::Majority if self.nodes.len() == config.node_count() => {
+        match config.wait_for {
+            WaitFor::All => all_responded,
+            WaitFor::Majority if self.nodes.len() == config.node_count() => {
                 self.has_quorum(config) || self.against + self.unknown >= config.quorum()
             }
-            DecidedBy::Quorum | DecidedBy::Majority => {
+            WaitFor::Quorum | WaitFor::Majority => {
                 all_responded || self.has_quorum(config) || possible < config.quorum()
             }
         }

@@ -36,7 +36,7 @@ pub(in crate::locks) fn spec() -> LockSpec {
 /// Adapts the spec of a lock definition to run on a quorum, with Redlock's servers, defaults and parameters.
 pub(in crate::locks) fn on_quorum(mut definition: LockSpec) -> LockSpec {
     /// The parameters for which the definition's own sections take over.
-    const REPLACED: [&str; 5] = ["acquire_with", "renew", "renew_percent", "renew_before", "not_renewed"];
+    const REPLACED: [&str; 5] = ["acquire_with", "renew", "renew_percent", "renew_before", "on_renew_failure"];
     let LockSpec { requires, defaults, mut parameters, .. } = spec();
     parameters
         .retain(|Parameter { name, .. }| !REPLACED.contains(&name.as_str()) && definition.parameter(name).is_err());
@@ -61,7 +61,7 @@ fn parameters() -> Vec<Parameter> {
             ),
         ),
         keyword(
-            "sends",
+            "dispatch",
             &["parallel", "sequential"],
             Text::new(
                 "Send requests to all nodes in parallel, or to one node at a time.",
@@ -69,8 +69,8 @@ fn parameters() -> Vec<Parameter> {
             ),
         ),
         keyword(
-            "order",
-            &["listed", "rotated"],
+            "node_order",
+            &["listed", "random-start"],
             Text::new(
                 "Contact the nodes in the listed order, or start each attempt at a random node.",
                 "按配置顺序访问节点，或每次尝试随机选择起始节点。",
@@ -78,14 +78,14 @@ fn parameters() -> Vec<Parameter> {
         ),
         keyword(
             "quorum",
-            &["configured", "answering"],
+            &["configured", "responding"],
             Text::new(
                 "Require a majority of all configured nodes, or only of the nodes that replied.",
                 "多数派的计算基数：配置的全部节点，或本轮有回复的节点。",
             ),
         ),
         keyword(
-            "decided_by",
+            "wait_for",
             &["all", "quorum", "majority"],
             Text::new(
                 "Wait for all nodes, until a quorum is reached or impossible, or until a majority agrees (a tie hangs).",
@@ -94,38 +94,38 @@ fn parameters() -> Vec<Parameter> {
         ),
         keyword(
             "errors",
-            &["outvoted", "fatal"],
+            &["tolerated", "fatal"],
             Text::new(
                 "Ignore node errors if there is a quorum, or fail on any error without releasing the keys.",
                 "达到多数派时忽略个别节点的错误，或遇错即失败且不释放已获取的锁。",
             ),
         ),
         keyword(
-            "clean_up",
-            &["everywhere", "granted", "at-the-end", "never"],
+            "rollback",
+            &["all-nodes", "granted-nodes", "after-last-attempt", "never"],
             Text::new(
                 "Release a failed attempt on all nodes, only on nodes that granted it, only after the last attempt, or never.",
                 "失败的尝试如何清理：在所有节点释放、仅在加锁成功的节点释放、最后一次尝试后才释放，或从不释放。",
             ),
         ),
         keyword(
-            "wait_counts",
-            &["all", "delays"],
+            "wait_includes",
+            &["all-time", "retry-delays"],
             Text::new(
                 "The wait limits the total time, or only the retry delays, like a limit on the number of attempts.",
                 "等待上限计入全部耗时，或只计入重试间隔（相当于限制尝试次数）。",
             ),
         ),
         flag(
-            "checked",
+            "check_validity",
             Text::new(
                 "Check the remaining validity after the replies arrive. Some libraries skip this step.",
                 "收到回复后是否检查剩余有效期；有些库省略这一步。",
             ),
         ),
         keyword(
-            "counted_from",
-            &["try", "first-try"],
+            "validity_start",
+            &["last-attempt", "first-attempt"],
             Text::new(
                 "Measure validity from the successful attempt, or from the first attempt.",
                 "有效期从哪里算起：成功的那次尝试，还是第一次尝试。",
@@ -147,7 +147,7 @@ fn parameters() -> Vec<Parameter> {
             summary: Text::new("Constant part of the default clock drift allowance.", "漂移余量中不随租约增长的部分。"),
         },
         percent(
-            "least_percent",
+            "min_validity_percent",
             0,
             Text::new(
                 "Minimum remaining validity for an acquire to succeed, as a percentage of the TTL.",
@@ -163,8 +163,8 @@ fn parameters() -> Vec<Parameter> {
             ),
         ),
         keyword(
-            "release",
-            &["counted", "ignored", "retried"],
+            "on_release_failure",
+            &["report", "ignore", "retry"],
             Text::new(
                 "If no quorum confirms a release: report a failure, ignore it, or retry 10 times first.",
                 "释放未获多数派确认时（例如锁已过期）报告失败、忽略，或先重试 10 次。",
@@ -193,8 +193,8 @@ fn parameters() -> Vec<Parameter> {
             ),
         },
         keyword(
-            "not_renewed",
-            &["retry", "lost", "lost-at-the-end"],
+            "on_renew_failure",
+            &["retry", "report-lost", "retry-until-expiry"],
             Text::new(
                 "After a failed renewal: keep retrying, report the lock lost immediately, or report it lost on expiry.",
                 "续期失败后：继续重试、立即报告锁丢失，或到租约过期时才报告丢失。",

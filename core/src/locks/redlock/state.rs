@@ -23,13 +23,13 @@ pub(super) enum State {
     ChoosingJitter(Attempt, LockFailure),
     /// Waiting to retry at the given time.
     BackingOff(Attempt, i64),
-    /// Releasing the keys of all attempts after the last one failed (`clean_up = at-the-end`).
+    /// Releasing the keys of all attempts after the last one failed (`rollback = after-last-attempt`).
     Aborting(LockFailure, QuorumRound),
     /// A release is waiting for the renewal in flight (`renew_before`).
     AwaitingRenewal,
     /// Releasing the lock, after the given number of retries.
     Releasing(u8, QuorumRound),
-    /// Waiting to start this retry of a release at the given time (`release = retried`).
+    /// Waiting to start this retry of a release at the given time (`on_release_failure = retry`).
     RetryingRelease(u8, Lease, i64),
     Checking(QuorumRound),
 }
@@ -66,10 +66,10 @@ pub(super) struct Attempt {
     pub wait: Option<Span>,
     /// The latest time at which a retry may start.
     pub deadline: Option<i64>,
-    /// What is left for retry delays, in place of a deadline (`wait_counts = delays`).
+    /// What is left for retry delays, in place of a deadline (`wait_includes = retry-delays`).
     pub delay_budget: Option<Span>,
     /// The start of the validity period, on the configured clock. Cleared between attempts, unless
-    /// `counted_from = first-try`.
+    /// `validity_start = first-attempt`.
     pub started_at: Option<i64>,
     /// The retry delay if this attempt fails.
     pub delay: Span,

@@ -101,7 +101,7 @@ fn parallel_requests_time_out_together() {
 
 #[test]
 fn unresponsive_node_delays_sequential_requests() {
-    let mut harness = new_harness(set("sends", Value::Keyword("sequential".into())));
+    let mut harness = new_harness(set("dispatch", Value::Keyword("sequential".into())));
     harness.acquire(None).reply_from([0], &Reply::ok()).advance_to(50).reply_from([2, 3, 4], &Reply::ok());
     harness.assert_log(expect![[r#"
         0s Acquiring
@@ -118,7 +118,7 @@ fn unresponsive_node_delays_sequential_requests() {
 
 #[test]
 fn rotated_order_starts_at_the_chosen_node() {
-    let mut harness = new_harness(set("order", Value::Keyword("rotated".into())));
+    let mut harness = new_harness(set("node_order", Value::Keyword("random-start".into())));
     harness.choose = |_| 3;
     harness.acquire(None);
     assert_eq!(harness.in_flight.iter().map(|sent| sent.to.0).collect::<Vec<_>>(), [3, 4, 0, 1, 2]);
@@ -149,7 +149,7 @@ fn drift_allowance_reduces_validity() {
 
 #[test]
 fn skipping_the_validity_check_returns_an_expired_lock() {
-    let mut harness = new_harness(set("checked", Value::Bool(false)));
+    let mut harness = new_harness(set("check_validity", Value::Bool(false)));
     harness.acquire(None);
     harness.now = 15_000_000;
     harness.reply_from([0, 1, 2, 3, 4], &Reply::ok());
@@ -284,7 +284,7 @@ fn config_fallbacks_match_the_declared_defaults() {
 #[test]
 fn round_can_complete_before_all_nodes_reply() {
     for (reply, expected) in [(Reply::ok(), "Acquired"), (Reply::Nil, "AcquireFailed { reason: Held }")] {
-        let mut harness = new_harness(set("decided_by", Value::Keyword("quorum".into())));
+        let mut harness = new_harness(set("wait_for", Value::Keyword("quorum".into())));
         harness.acquire(Some(Span::ZERO)).reply_from([0, 1], &reply);
         assert!(!harness.log.contains(expected));
         harness.reply_from([2], &reply);
@@ -299,7 +299,7 @@ fn round_can_complete_before_all_nodes_reply() {
 
 #[test]
 fn quorum_of_responding_nodes_accepts_a_minority() {
-    for (keyword, expected) in [("configured", "AcquireFailed { reason: NoQuorum }"), ("answering", "Acquired")] {
+    for (keyword, expected) in [("configured", "AcquireFailed { reason: NoQuorum }"), ("responding", "Acquired")] {
         let mut harness = new_harness(set("quorum", Value::Keyword(keyword.into())));
         harness.acquire(Some(Span::ZERO)).reply_from([0, 1], &Reply::ok()).disconnect_from([2, 3, 4]);
         harness.advance_to(60);
@@ -322,7 +322,7 @@ fn fatal_node_error_fails_the_attempt_without_cleanup() {
 #[test]
 fn clean_up_policy_selects_the_nodes_to_release() {
     let released = |keyword: &str| {
-        let mut harness = new_harness(set("clean_up", Value::Keyword(keyword.into())));
+        let mut harness = new_harness(set("rollback", Value::Keyword(keyword.into())));
         harness
             .acquire(Some(Span::from_millis(150)))
             .reply_from([0, 1], &Reply::ok())
@@ -335,21 +335,21 @@ fn clean_up_policy_selects_the_nodes_to_release() {
         (between, at_the_end)
     };
     let all = || vec![0, 1, 2, 3, 4];
-    assert_eq!(released("everywhere"), (all(), all()));
-    assert_eq!(released("granted"), (vec![0, 1], vec![]));
-    assert_eq!(released("at-the-end"), (vec![], all()));
+    assert_eq!(released("all-nodes"), (all(), all()));
+    assert_eq!(released("granted-nodes"), (vec![0, 1], vec![]));
+    assert_eq!(released("after-last-attempt"), (vec![], all()));
     assert_eq!(released("never"), (vec![], vec![]));
 }
 
 #[test]
 fn validity_measured_from_the_first_attempt_can_be_zero() {
-    for (keyword, validity) in [("try", 888_000), ("first-try", 0)] {
+    for (keyword, validity) in [("last-attempt", 888_000), ("first-attempt", 0)] {
         let mut harness = new_harness(|params| {
             params.ttl = Span::from_secs(1);
             params.retry = Span::from_millis(1_100);
             params.timeout = None;
-            params.extra.insert("checked".into(), Value::Bool(false));
-            params.extra.insert("counted_from".into(), Value::Keyword(keyword.into()));
+            params.extra.insert("check_validity".into(), Value::Bool(false));
+            params.extra.insert("validity_start".into(), Value::Keyword(keyword.into()));
         });
         harness.acquire(None).reply_from(0..5, &Reply::Nil).reply_from(0..5, &Reply::Integer(0));
         harness.advance_to(1_100).advance_to(1_200).reply_from(0..5, &Reply::ok());
@@ -358,9 +358,9 @@ fn validity_measured_from_the_first_attempt_can_be_zero() {
 }
 
 /// Returns a harness whose client holds a 10 s lease and renews it every 5 s.
-fn renewing(not_renewed: &'static str) -> Harness {
+fn renewing(on_renew_failure: &'static str) -> Harness {
     let mut harness = new_harness(|params| {
-        for (name, keyword) in [("renew", "extend"), ("not_renewed", not_renewed)] {
+        for (name, keyword) in [("renew", "extend"), ("on_renew_failure", on_renew_failure)] {
             params.extra.insert(name.into(), Value::Keyword(keyword.into()));
         }
         params.extra.insert("renew_percent".into(), Value::Integer(50));
@@ -385,8 +385,8 @@ fn renewal_needs_a_quorum_and_remaining_validity() {
 
 #[test]
 fn failed_renewal_follows_the_configured_policy() {
-    let fails = |not_renewed, rejected: bool| {
-        let mut harness = renewing(not_renewed);
+    let fails = |on_renew_failure, rejected: bool| {
+        let mut harness = renewing(on_renew_failure);
         for at in [5_000, 10_000, 15_000] {
             harness.advance_to(at);
             let targets: Vec<u8> = harness.in_flight.iter().map(|sent| sent.to.0).collect();
@@ -404,7 +404,7 @@ fn failed_renewal_follows_the_configured_policy() {
         5s Lost
         5s RenewFailed { reason: NoQuorum }; 9.898s Lost"#]]
     .assert_eq(
-        &[fails("retry", true), fails("lost", false), fails("lost-at-the-end", true), fails("lost-at-the-end", false)]
+        &[fails("retry", true), fails("report-lost", false), fails("retry-until-expiry", true), fails("retry-until-expiry", false)]
             .join("\n"),
     );
 }
@@ -422,7 +422,7 @@ fn release_ignores_an_in_flight_renewal() {
 
 #[test]
 fn release_never_fails_if_replies_are_ignored() {
-    let mut harness = new_harness(set("release", Value::Keyword("ignored".into())));
+    let mut harness = new_harness(set("on_release_failure", Value::Keyword("ignore".into())));
     harness.acquire(None).reply_from(0..5, &Reply::ok()).release().reply_from(0..5, &Reply::Integer(0));
     assert!(harness.log.ends_with("0s Released\n"), "{}", harness.log);
 }

@@ -98,14 +98,14 @@ const REDIS_LOCKS: &[BuiltInLock] = &[
         explanation: explanation!("get-then-del"),
     },
     BuiltInLock {
-        name: "fixed-value",
+        name: "constant-token",
         aliases: &[],
-        source: include_str!("definitions/fixed-value.lock"),
+        source: include_str!("definitions/constant-token.lock"),
         summary: [
             "Atomic compare-and-delete, but all clients use the same value, so the owner check always passes.",
             "用脚本原子地比较并删除，但所有客户端写入同一个值，持有者校验不起作用。",
         ],
-        explanation: explanation!("fixed-value"),
+        explanation: explanation!("constant-token"),
     },
     BuiltInLock {
         name: "token-lua",
@@ -128,24 +128,24 @@ const REDIS_LOCKS: &[BuiltInLock] = &[
         explanation: explanation!("watchdog"),
     },
     BuiltInLock {
-        name: "watchdog-as-printed",
+        name: "watchdog-naive",
         aliases: &[],
-        source: include_str!("definitions/watchdog-as-printed.lock"),
+        source: include_str!("definitions/watchdog-naive.lock"),
         summary: [
             "The watchdog as commonly published: it stops renewing after its first error.",
             "常见写法的看门狗：第一次出错后就停止续期。",
         ],
-        explanation: explanation!("watchdog-as-printed"),
+        explanation: explanation!("watchdog-naive"),
     },
     BuiltInLock {
-        name: "wait",
+        name: "wait-replicas",
         aliases: &[],
-        source: include_str!("definitions/wait.lock"),
+        source: include_str!("definitions/wait-replicas.lock"),
         summary: [
             "token-lua with WAIT for replica acknowledgments. A failover is less likely to lose the lock, but still can.",
             "在 token-lua 之上用 WAIT 等待副本确认：降低故障转移丢锁的概率，但不能杜绝。",
         ],
-        explanation: explanation!("wait"),
+        explanation: explanation!("wait-replicas"),
     },
     BuiltInLock {
         name: "fenced",

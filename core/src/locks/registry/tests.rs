@@ -61,8 +61,8 @@ fn parameter_errors_describe_the_valid_values() {
         check("token-lua", &|params| params.ttl = Span(1_001)),
         check("token-lua", &|params| params.retry = Span::ZERO),
         check("token-lua", &extra("renew_every", Value::Integer(1))),
-        check("wait", &extra("wait_replica", Value::Integer(1))),
-        check("wait", &extra("wait_replicas", Value::Bool(true))),
+        check("wait-replicas", &extra("wait_replica", Value::Integer(1))),
+        check("wait-replicas", &extra("wait_replicas", Value::Bool(true))),
     ];
     let errors: Vec<String> = errors.into_iter().map(|result| result.expect_err("the parameter is invalid")).collect();
     expect_test::expect![[r#"
@@ -71,14 +71,14 @@ fn parameter_errors_describe_the_valid_values() {
         "ttl" must be whole milliseconds, the finest TTL resolution that servers support
         "retry" must be a duration from 1us to 1h
         lock token-lua has no parameter "renew_every"; it takes no lock-specific parameters
-        lock wait has no parameter "wait_replica"; expected one of wait_replicas, wait_timeout
+        lock wait-replicas has no parameter "wait_replica"; expected one of wait_replicas, wait_timeout
         "wait_replicas" must be an integer"#]]
     .assert_eq(&errors.join("\n"));
 }
 
 #[test]
 fn parses_command_line_values() {
-    let wait = find("wait").expect("the lock is built in");
+    let wait = find("wait-replicas").expect("the lock is built in");
     assert_eq!(wait.parameter("wait_replicas").expect("the parameter exists").parse("2"), Ok(Value::Integer(2)));
     assert_eq!(
         wait.parameter("wait_timeout").expect("the parameter exists").parse("1s"),

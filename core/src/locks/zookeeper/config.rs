@@ -61,14 +61,14 @@ pub struct Config {
     pub loss_timeout: Span,
 }
 
-/// The values of the `listens` parameter: Curator connection states.
+/// The values of the `lost_on` parameter: Curator connection states.
 pub(super) const CONNECTION_STATES: &[&str] = &["lost", "suspended"];
 
 impl Config {
     pub fn new(params: &Params, identity: Identity) -> Config {
         // Curator reports SUSPENDED after 2/3 of the session timeout without a reply, and LOST one full timeout later.
         let suspended = Span::from_millis(params.ttl.as_millis() * 2 / 3);
-        let stops_on_suspended = params.keyword("listens") == Some("suspended");
+        let stops_on_suspended = params.keyword("lost_on") == Some("suspended");
         Config {
             common: CommonConfig::new(params, identity, Span(params.ttl.micros() / 3)),
             loss_timeout: if stops_on_suspended { suspended } else { suspended + params.ttl },

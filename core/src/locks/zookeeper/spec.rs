@@ -37,7 +37,7 @@ pub(in crate::locks) fn spec() -> LockSpec {
                 ),
             },
             Parameter {
-                name: "listens".into(),
+                name: "lost_on".into(),
                 range: Range::Keyword(CONNECTION_STATES),
                 default: Some(Value::Keyword("lost".into())),
                 summary: Text::new(

@@ -9,9 +9,9 @@ const CLIENT_ZNODE: &str = "A-1-0000000003";
 const PREDECESSOR: &str = "B-1-0000000002";
 const FIRST: &str = "C-1-0000000001";
 
-fn new_harness(listens: &str) -> Harness {
+fn new_harness(lost_on: &str) -> Harness {
     Harness::new("zookeeper", |params| {
-        params.extra.insert("listens".into(), Value::Keyword(listens.into()));
+        params.extra.insert("lost_on".into(), Value::Keyword(lost_on.into()));
     })
 }
 
@@ -20,8 +20,8 @@ fn create_reply() -> Reply {
 }
 
 /// Returns a harness whose client acquired the lock at time 0 with czxid 9.
-fn holding(listens: &str) -> Harness {
-    let mut harness = new_harness(listens);
+fn holding(lost_on: &str) -> Harness {
+    let mut harness = new_harness(lost_on);
     harness.acquire(None).reply_to("connect", Reply::bulk("1")).reply_to("create", create_reply());
     harness.reply_to("ls", array(&[CLIENT_ZNODE])).clear_log();
     harness

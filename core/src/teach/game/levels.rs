@@ -103,7 +103,7 @@ pub const LEVELS: &[Level] = &[
             "A waits until one of two replicas has the key. One of them is slow.",
             "A 等待两个副本之一确认写入，其中一个副本延迟很高。",
         ],
-        lock: "wait",
+        lock: "wait-replicas",
         servers: "redis    = \"replicated\"\nreplicas = 2\nlag      = [\"50ms\", \"5s\"]",
         work: "5s",
         budget: "failover=1",

@@ -10,7 +10,7 @@ use locklab_core::sim;
 use crate::support;
 
 const SOUND: [&str; 7] =
-    ["token-lua", "watchdog", "fenced", "wait", "python-redis-lock", "spring-registry", "bsm-redislock"];
+    ["token-lua", "watchdog", "fenced", "wait-replicas", "python-redis-lock", "spring-registry", "bsm-redislock"];
 
 /// A's work time and one fault. B starts at 1 s and works for 9 s; the TTL is 10 s.
 const TRIALS: [(&str, &str); 9] = [
@@ -29,7 +29,7 @@ const TRIALS: [(&str, &str); 9] = [
 fn defects(name: &str, definition: &str) -> impl Iterator<Item = RootCause> + use<> {
     let lock =
         LockSpec::from_definition("mutant", definition).unwrap_or_else(|error| panic!("{error:?}\n{definition}"));
-    let servers = if name == "wait" { r#"servers = { redis = "replicated" }"# } else { "" };
+    let servers = if name == "wait-replicas" { r#"servers = { redis = "replicated" }"# } else { "" };
     TRIALS.into_iter().flat_map(move |(work, fault)| {
         let text = format!(
             r#"title = "trial"
@@ -111,7 +111,7 @@ fn split_script() {
 #[test]
 fn split_set() {
     let (locks, set) =
-        (["token-lua", "watchdog", "wait"], "SET {key} {token} NX PX {ttl_ms}     -> OK: next, nil: retry");
+        (["token-lua", "watchdog", "wait-replicas"], "SET {key} {token} NX PX {ttl_ms}     -> OK: next, nil: retry");
     let expire_later = "SETNX {key} {token} -> 1: next, 0: retry\n    PEXPIRE {key} {ttl_ms}";
     assert_found(&locks, CauseKind::SeparateExpiry, &[(set, expire_later)]);
     let check_first = "EXISTS {key} -> 0: next, 1: retry\n    SET {key} {token} PX {ttl_ms}";

@@ -359,7 +359,7 @@ fn lost_reply_violates_progress() {
 fn finds_violations_after_tens_of_thousands_of_steps() {
     // A polls every millisecond while waiting for its own 30 s lease.
     let name = "redisson/nested-unlock-wrong-ttl";
-    let answers = search_built_in(name, "", "fixed-value", "pause=0", &[Property::NoOverrun, Property::NoDeadlock]);
+    let answers = search_built_in(name, "", "constant-token", "pause=0", &[Property::NoOverrun, Property::NoDeadlock]);
     assert!(matches!(answers[..], [(_, Answer::Violated(_)), (_, Answer::Violated(_))]), "{answers:?}");
 }
 

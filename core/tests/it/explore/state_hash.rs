@@ -185,7 +185,7 @@ fn merged_states_are_equivalent_after_two_faults() {
 #[test]
 fn merged_states_are_equivalent_with_several_servers() {
     let replicated = "[servers]\nredis = \"replicated\"\nreplicas = 1\nlag = \"5ms\"";
-    assert_sound(replicated, &["token-lua", "wait"], &["failover=1", "pause=1"], MAX_STATES);
+    assert_sound(replicated, &["token-lua", "wait-replicas"], &["failover=1", "pause=1"], MAX_STATES);
     for redis in ["sentinel", "cluster"] {
         let servers = format!("[servers]\nredis = \"{redis}\"\ndown_after = \"1s\"");
         assert_sound(&servers, &["token-lua"], &["failover=1", "partition=1"], MAX_STATES);

@@ -2,7 +2,7 @@
 //!
 //! One foreground operation (acquire, release or check) runs at a time, and each hold is renewed concurrently in the
 //! background. A release does not wait for an in-flight renewal. That renewal's reply is ignored, unless the
-//! definition's timer is `re-arming itself`.
+//! definition renews `unconditionally`.
 
 pub(in crate::locks) mod program;
 mod renewal;
@@ -257,7 +257,7 @@ impl Interpreter {
         let Some(hold) = self.holds.pop_if(|hold| !hold.released) else { return self.release_without_hold(now) };
         let first = self.program.definition.section(Section::Release).start;
         let acquisition = hold.acquisition.clone();
-        if self.program.definition.renewal_mode == RenewalMode::ReArming
+        if self.program.definition.renewal_mode == RenewalMode::Unconditional
             && matches!(hold.renewal, Renewal::Running { .. })
         {
             self.holds.insert(0, Hold { released: true, ..hold });

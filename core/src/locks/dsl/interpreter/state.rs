@@ -61,7 +61,7 @@ pub(super) struct PendingRequest {
 pub(super) struct Hold {
     pub acquisition: Acquisition,
     pub lost: bool,
-    /// Whether the lock was released while a re-arming renewal was in flight, leaving its timer running.
+    /// Whether the lock was released while an unconditional renewal was in flight, leaving its timer running.
     pub released: bool,
     pub renewal: Renewal,
     /// The requested TTL, while the running renewal is an `extend` step.

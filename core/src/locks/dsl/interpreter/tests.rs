@@ -207,7 +207,7 @@ fn only_the_corrected_watchdog_retries_after_an_error() {
     "#]],
         ),
         (
-            "watchdog-as-printed",
+            "watchdog-naive",
             expect![[r#"
         0s Acquiring
         0s #0 Acquire line 3: SET lock A-1 NX PX 10000
@@ -268,7 +268,7 @@ fn disconnected_acquire_is_rolled_back() {
 
 #[test]
 fn wait_releases_and_retries_if_too_few_replicas_acknowledge() {
-    let mut harness = new_harness("wait");
+    let mut harness = new_harness("wait-replicas");
     harness.acquire(None).reply(ok()).reply(int(0)).reply(int(1)).advance_to(100).reply(ok()).reply(int(2)).assert_log(
         expect![[r#"
         0s Acquiring
@@ -519,7 +519,7 @@ fn client_retries_after_losing_the_getset_race() {
 
 #[test]
 fn re_arming_timer_survives_a_release_during_renewal() {
-    let mut harness = new_harness("distlock-as-printed");
+    let mut harness = new_harness("distlock-naive");
     harness.acquire(None).reply(ok()).advance_to(10_000).release().reply(int(1));
     // The renewal completes after the release has started, so the timer keeps running without emitting events.
     harness.reply(int(1)).advance_to(20_000).disconnect().advance_to(30_000).assert_log(expect![[r#"
@@ -537,7 +537,7 @@ fn re_arming_timer_survives_a_release_during_renewal() {
 
 #[test]
 fn re_arming_timer_stops_on_a_release_between_renewals() {
-    let mut harness = new_harness("distlock-as-printed");
+    let mut harness = new_harness("distlock-naive");
     harness.acquire(None).reply(ok()).advance_to(10_000).reply(int(0)).advance_to(11_000).release().reply(int(1));
     assert_eq!(harness.until, None);
     assert!(!harness.log.contains("Lost"), "{}", harness.log);
