@@ -80,7 +80,7 @@ const CASES: &[(&str, &str)] = &[
     ("name = \"A\"\nwork = \"3s\"", "name = \"A\"\ncount = 1000000\nwork = \"3s\""),
     ("name = \"A\"\nwork = \"3s\"", "name = \"A\""),
     ("name = \"A\"\nwork = \"3s\"", "name = \"A\"\nwork = \"3s\"\nsteps = [\"lock\"]"),
-    ("name = \"A\"\nwork = \"3s\"", "name = \"A\"\nwork = \"3s\"\nevery = \"1s\"\nwhen_lost = \"panic\""),
+    ("name = \"A\"\nwork = \"3s\"", "name = \"A\"\nwork = \"3s\"\nevery = \"1s\"\non_lock_lost = \"panic\""),
     ("name = \"A\"\nwork = \"3s\"", "name = \"A\"\nwork = \"3s\"\namount = 5\ncell = \"order-1\""),
     ("[[client]]\nname = \"A\"", "[client]\nname = \"A\""),
     ("\"2s\", \"write\"", "\"2s\", \"wirte\""),

@@ -95,7 +95,7 @@ fn all_errors_are_reported_with_locations() {
         26 | at    = "A.aquired + 2s"
            |            ^^^^^^^
            |
-           = allowed: started, acquire-sent, acquire-executed, checked, acquired, refused, renew-sent, renew-executed, renewed, renew-failed, lost, looked, before-read, read, before-write, write-sent, wrote, before-unlock, release-sent, release-executed, released, finished, sent, got
+           = allowed: started, acquire-sent, acquire-executed, validity-checked, acquired, acquire-failed, renew-sent, renew-executed, renewed, renew-failed, lost, ownership-checked, before-read, read, before-write, write-sent, wrote, before-unlock, release-sent, release-executed, released, finished, sent, received
            = hint: did you mean "acquired"?"#]].assert_eq(&errors.to_string());
 }
 

@@ -100,7 +100,7 @@ mod tests {
 
     #[test]
     fn a_bilingual_scenario_passes() {
-        let other_keys = "question = { en = \"b?\", zh = \"乙？\" }\nlesson.en = \"c\"\nlesson.zh = \"丙\"\n";
+        let other_keys = "question = { en = \"b?\", zh = \"乙？\" }\ntakeaway.en = \"c\"\ntakeaway.zh = \"丙\"\n";
         assert_eq!(lines(&format!("title = {{ en = \"a\", zh = \"甲\" }}\n{other_keys}")), Vec::<String>::new());
     }
 

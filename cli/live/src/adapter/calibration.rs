@@ -16,7 +16,7 @@ const LIMIT_SECONDS: u64 = 4;
 const LOCK: &str = "title = 'calibration'\n[lock]\nkind = 'token-lua'\nttl = '2s'\nwait = '4s'\n";
 const HOLDER: &str = "[[client]]\nname = 'A'\nwork = '500ms'\n";
 const LONG_HOLDER: &str = "[[client]]\nname = 'A'\nwork = '1900ms'\n";
-const WAITER: &str = "[[client]]\nname = 'B'\nstarts = '200ms'\nwork = '200ms'\nwhen_refused = 'retry'\n";
+const WAITER: &str = "[[client]]\nname = 'B'\nstarts = '200ms'\nwork = '200ms'\non_acquire_failure = 'retry'\n";
 const CRASH: &str = "[[fault]]\ncrash = 'A'\nat = 'A.acquired + 100ms'\n";
 
 /// What the checker must know about a program.

@@ -334,7 +334,7 @@ fn value_constraints_are_described_in_chinese() {
         (&["run", GC_PAUSE, "--seed", "-1"], "提示：应为 64 位无符号整数"),
         (&["run", GC_PAUSE, "--live=yes"], "--live 不接受值，但收到了 \"yes\""),
         (&["advise", "--work", "long"], "提示：应为时长"),
-        (&["advise", "--task", "foo"], "提示：可选值：update、once、counter、several 和 job"),
+        (&["advise", "--task", "foo"], "提示：可选值：update、once、counter、multi-resource 和 job"),
         (&["advise", "--servers", "reids"], "提示：是不是想写 \"redis\"？"),
     ] {
         let result = locklab(&[args, &["--lang", "zh"]].concat());
@@ -372,7 +372,7 @@ fn invalid_advise_option_lists_allowed_values() {
         &locklab(&["advise", "--task", "foo"]),
         expect![[r#"
             error: invalid value "foo" for --task <TASK>
-            hint: expected one of: update, once, counter, several and job
+            hint: expected one of: update, once, counter, multi-resource and job
         "#]],
     );
     assert_rejected(

@@ -122,7 +122,7 @@ fn flags_and_prompts_give_the_same_advice() {
     assert_eq!((&document["needs_no_lock"], &document["is_sufficient"]), (&Value::Bool(true), &Value::Bool(true)));
 
     // Answer by number and by name, with retries after invalid answers.
-    let answers = b"2\nhram\nharm\ncondition\nlong\n3s\n1, database\n";
+    let answers = b"2\ndata-curruption\ndata-corruption\nconditional-write\nlong\n3s\n1, database\n";
     let by_answers = locklab_with(&["advise", "--format", "json"], &[], answers);
     assert_eq!(by_answers.code, Some(0), "{}", by_answers.stderr);
     assert_eq!(by_answers.stdout, by_flags.stdout);
@@ -135,7 +135,7 @@ fn end_of_input_names_the_missing_option() {
     let error_start = output.stderr.find("error: ").expect("an error");
     expect![[r#"
         error: unexpected end of input: no value for --check
-        hint: possible values for --check: nothing, condition, token
+        hint: possible values for --check: none, conditional-write, fencing-token
     "#]]
     .assert_eq(&output.stderr[error_start..]);
     assert_eq!(locklab(&["advise", "--task", "updtae"]).code, Some(2));
