@@ -7,9 +7,9 @@ use locklab_core::api;
 use locklab_core::i18n::{Language, Text};
 use locklab_core::scenario::FileErrors;
 use locklab_core::tr;
+use locklab_core::view::document::{Tone, escape_controls};
 
 use crate::output::note::labeled;
-use crate::output::terminal::{ERROR, HINT};
 
 /// The exit status of a command that ran to completion.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -18,6 +18,13 @@ pub enum Exit {
     Success,
     /// Exit code 1: a run failed, or a search did not confirm its properties.
     Failure,
+}
+
+impl Exit {
+    /// Returns `Success` if the condition holds, and `Failure` otherwise.
+    pub fn success_if(condition: bool) -> Exit {
+        if condition { Exit::Success } else { Exit::Failure }
+    }
 }
 
 impl From<Exit> for ExitCode {
@@ -89,8 +96,8 @@ impl CliError {
     fn render(&self, language: Language) -> String {
         match self {
             CliError::Input { message, hint } | CliError::Server { message, hint } => {
-                let mut rendered = labeled(&tr!("error: ", "错误："), ERROR, message, language);
-                rendered.extend(hint.iter().map(|hint| labeled(&tr!("hint: ", "提示："), HINT, hint, language)));
+                let mut rendered = labeled(&tr!("error: ", "错误："), Tone::Error, message, language);
+                rendered.extend(hint.iter().map(|hint| labeled(&tr!("hint: ", "提示："), Tone::Hint, hint, language)));
                 rendered
             }
             CliError::File(errors) => render_diagnostics(errors, language),
@@ -141,29 +148,9 @@ pub fn describe_io_error(error: &io::Error) -> Text {
     }
 }
 
-/// Escapes control and bidirectional formatting characters as `\u{..}`, so that untrusted text is safe to print.
-pub fn escape_controls(text: &str) -> String {
-    let is_bidi_control =
-        |char: char| matches!(char, '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
-    let needs_escape = |char: char| (char.is_control() && char != '\n' && char != '\t') || is_bidi_control(char);
-    let escape = |char: char| if needs_escape(char) { char.escape_unicode().to_string() } else { char.to_string() };
-    text.chars().map(escape).collect()
-}
-
 /// Renders diagnostics in color, unless they contain characters that need escaping, which would also escape the colors.
 fn render_diagnostics(errors: &FileErrors, language: Language) -> String {
     let plain = errors.render(language);
     let escaped = escape_controls(&plain);
     format!("{}\n", if escaped == plain { errors.render_styled(language) } else { escaped })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn control_and_bidi_characters_are_escaped() {
-        assert_eq!(escape_controls("a\u{1b}[31mb\r\u{202e}c\n\td"), "a\\u{1b}[31mb\\u{d}\\u{202e}c\n\td");
-        assert_eq!(escape_controls("锁 é"), "锁 é");
-    }
 }

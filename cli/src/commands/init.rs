@@ -6,10 +6,10 @@ use std::path::{Path, PathBuf};
 use clap::{Args, ValueEnum};
 use locklab_core::i18n::Language;
 use locklab_core::tr;
+use locklab_core::view::document::Document;
 
 use crate::error::{CliError, Exit, describe_io_error};
-use crate::output::Output;
-use crate::output::document::Document;
+use crate::output::terminal;
 
 /// Arguments of `locklab init`.
 #[derive(Debug, Args)]
@@ -65,8 +65,8 @@ pub fn init(args: &InitArgs, language: Language) -> Result<Exit, CliError> {
             CliError::input(tr!("cannot write to {path}: {reason}", "无法写入 {path}：{reason}", path, reason))
         })?;
     }
-    let mut doc = Document::new(language);
-    doc.paragraph(&tr!(
+    let mut doc = Document::default();
+    doc.paragraph(tr!(
         "Wrote {paths}. Put your own lock into {main}, or try the starter as it is:",
         "已生成 {paths}。请在 {main} 中换成你自己的锁，也可以直接试运行：",
         paths,
@@ -78,6 +78,5 @@ pub fn init(args: &InitArgs, language: Language) -> Result<Exit, CliError> {
         // The commands in the report are relative to the adapter's directory.
         _ => format!("cd {} && sh review.sh", shlex::try_quote(&args.dir.to_string_lossy()).unwrap_or_default()),
     });
-    Output::stdout().write(&doc.finish())?;
-    Ok(Exit::Success)
+    terminal::print(&doc, language)
 }

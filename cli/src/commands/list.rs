@@ -5,12 +5,12 @@ use clap::builder::{PossibleValuesParser, TypedValueParser};
 use locklab_core::catalog::{Entry, Topic};
 use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
+use locklab_core::view::document::{Document, Table};
 use serde_json::{Value, json};
 
 use crate::error::{CliError, Exit};
 use crate::input::options::PlainFormat;
-use crate::output::Output;
-use crate::output::document::Document;
+use crate::output::{Output, data, terminal};
 
 /// Arguments of `locklab list`.
 #[derive(Debug, Args)]
@@ -26,14 +26,12 @@ pub struct ListArgs {
 /// Lists the selected topic, or all topics.
 pub fn list(args: &ListArgs, language: Language) -> Result<Exit, CliError> {
     let topics = if args.topic.is_some() { args.topic.as_slice() } else { &Topic::ALL };
-    let text = match args.format {
-        PlainFormat::Text => render_text(topics, language),
+    Output::stdout().finish(&match args.format {
+        PlainFormat::Text => terminal::render(&document(topics), language),
         PlainFormat::Json => {
-            let lists: Value = topics.iter().map(|topic| (topic.name(), json!(topic.entries()))).collect();
-            format!("{lists:#}\n")
+            data::json(&topics.iter().map(|topic| (topic.name(), json!(topic.entries()))).collect::<Value>())
         }
-    };
-    Output::stdout().write(&text)?;
+    })?;
     Ok(Exit::Success)
 }
 
@@ -42,19 +40,18 @@ fn topic_parser() -> impl TypedValueParser<Value = Topic> {
         .map(|name| Topic::ALL.into_iter().find(|topic| topic.name() == name).expect("clap validated the name"))
 }
 
-fn render_text(topics: &[Topic], language: Language) -> String {
-    let mut doc = Document::new(language);
+fn document(topics: &[Topic]) -> Document {
+    let mut doc = Document::default();
     for topic in topics {
-        doc.heading(&topic.heading());
-        let entries = topic.entries();
-        let width = entries.iter().map(|entry| entry.name.len()).max().unwrap_or(0);
-        for Entry { name, aliases, mut summary } in entries {
+        let mut table = Table::listing();
+        for Entry { name, aliases, mut summary } in topic.entries() {
             if !aliases.is_empty() {
                 let names = Text::list(aliases);
                 summary = tr!("{summary} (aliases: {names})", "{summary}（别名：{names}）", summary, names);
             }
-            doc.item(&format!("  {name:<width$}  "), &summary);
+            table.row(name, [summary]);
         }
+        doc.section(topic.heading(), |doc| doc.table(table));
     }
-    doc.finish()
+    doc
 }

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use crate::error::{CliError, Exit};
-use crate::output::Output;
+use crate::output::{Output, data};
 
 /// The only supported version of the file format.
 pub const FORMAT_VERSION: u32 = 4;
@@ -57,10 +57,9 @@ impl<R: Serialize, T: Serialize + ShardResult> ShardFile<R, T> {
     }
 
     /// Writes the file. The command succeeds if the shard is complete, even if it found violations.
-    pub fn write(&self, mut output: Output) -> Result<Exit, CliError> {
-        output.write(&(serde_json::to_string_pretty(self).expect("shards serialize to JSON") + "\n"))?;
-        output.finish()?;
-        Ok(if self.result.is_complete() { Exit::Success } else { Exit::Failure })
+    pub fn write(&self, output: Output) -> Result<Exit, CliError> {
+        output.finish(&data::json(self))?;
+        Ok(Exit::success_if(self.result.is_complete()))
     }
 
     fn compute_checksum(&self) -> String {

@@ -2,15 +2,14 @@
 
 pub mod analysis;
 pub mod compare;
-pub mod document;
+pub mod data;
 pub mod format;
 pub mod help;
+pub mod junit;
 pub mod note;
 pub mod page;
 pub mod progress;
 pub mod report;
-pub mod subject;
-pub mod table;
 pub mod terminal;
 
 use std::env;
@@ -111,8 +110,9 @@ impl Output {
         }
     }
 
-    /// Flushes the output and moves the temporary file into place.
-    pub fn finish(self) -> Result<(), CliError> {
+    /// Writes the last of the text, flushes the output and moves the temporary file into place.
+    pub fn finish(mut self, text: &str) -> Result<(), CliError> {
+        self.write(text)?;
         match self {
             Output::Stdout { .. } => Ok(()),
             Output::Device { path, mut device } => device.flush().map_err(|error| file_error(&path, &error)),

@@ -37,7 +37,7 @@ pub use properties::parse_properties;
 mod run;
 pub use run::{
     CheckedRun, ExpectationResult, LoadedScenario, Outcome, PreparedRun, ReplayWarning, RunResult, RunSpec,
-    ScenarioSource, Timing, history_checksum, parse_overrides, run,
+    ScenarioSource, Timing, Verdicts, history_checksum, parse_overrides, run, subject,
 };
 
 mod shard;

@@ -1,11 +1,11 @@
-//! Renders a history as a text timeline, an SVG image or a standalone HTML page.
+//! Renders a history as a text timeline or an SVG image, and a report as text, Markdown or HTML.
 //!
 //! ```text
 //! History --- scene ---> Scene (lanes, bars, marks and exchanges)
 //!    |                     +-- text ---> swimlanes for terminals and golden files
 //!    |                     +-- axis ---> mapping between time and pixels
 //!    |                     +-- svg  ---> an image styled by CSS classes
-//!    |                     +-- html ---> a single file with the image and playback controls
+//!    |                     +-- document --> a report that includes the timeline
 //!    +-- snapshot -----> the state of every machine at one instant --- diagram ---> an image of that state
 //! ```
 //!
@@ -15,8 +15,8 @@ mod axis;
 pub mod chart;
 mod diagram;
 mod difference;
+pub mod document;
 mod highlight;
-mod html;
 mod markup;
 pub mod mermaid;
 mod scene;
@@ -32,9 +32,6 @@ mod wrap;
 pub use axis::{Axis, AxisMode};
 pub use diagram::Diagram;
 pub use difference::{Difference, differences};
-pub use html::html;
-pub(crate) use html::open_page;
-pub(crate) use markup::Markup;
 pub use markup::escape;
 pub use scene::{
     Bar, BarKind, Element, Exchange, ExchangeTarget, Fan, Fold, Highlight, Lane, LaneId, LaneOwner, Mark, MarkKind,

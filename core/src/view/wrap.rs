@@ -34,7 +34,7 @@ pub(super) fn wrap(text: &str, first: usize, rest: usize) -> Vec<String> {
 }
 
 /// Splits `text` at line break opportunities, keeping trailing spaces.
-fn segments(text: &str) -> Vec<&str> {
+pub(super) fn segments(text: &str) -> Vec<&str> {
     let mut segments = Vec::new();
     let mut start = 0;
     let mut previous: Option<char> = None;
@@ -43,7 +43,7 @@ fn segments(text: &str) -> Vec<&str> {
         let between_wide = previous.is_some_and(is_wide) && !forbidden_at_start(char) && char != ' ';
         let before_wide =
             is_wide(char) && previous.is_some_and(|previous| previous != ' ') && !forbidden_at_start(char);
-        if index > start && (after_space || between_wide || before_wide) {
+        if index > start && (after_space || between_wide || before_wide) && !previous.is_some_and(forbidden_at_end) {
             segments.push(&text[start..index]);
             start = index;
         }
@@ -59,7 +59,12 @@ fn is_wide(char: char) -> bool {
 
 /// Returns whether `char` is punctuation that must not start a line.
 fn forbidden_at_start(char: char) -> bool {
-    matches!(char, '，' | '。' | '；' | '：' | '！' | '？' | '）' | '」' | '、' | ',' | '.' | ';' | ':' | ')')
+    matches!(char, '，' | '。' | '；' | '：' | '！' | '？' | '）' | '」' | '”' | '、' | ',' | '.' | ';' | ':' | ')')
+}
+
+/// Returns whether `char` is punctuation that must not end a line.
+fn forbidden_at_end(char: char) -> bool {
+    matches!(char, '（' | '「' | '“')
 }
 
 /// Truncates `text` to `width` columns, including an ellipsis.

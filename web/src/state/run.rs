@@ -4,14 +4,14 @@
 
 use std::rc::Rc;
 
-use locklab_core::api::{CheckedRun, Error, Outcome, PreparedRun, Timing};
+use locklab_core::api::{CheckedRun, Error, Outcome, PreparedRun, RunResult, Timing};
 use locklab_core::check::Report;
 use locklab_core::explain::Explanation;
 use locklab_core::history::{EndReason, EventKind, History};
-use locklab_core::i18n::Text;
+use locklab_core::i18n::{Language, Text};
 use locklab_core::replay::Checksum;
 use locklab_core::scenario::{Scenario, library};
-use locklab_core::view::{self, Axis, AxisMode, Element, Highlight, Lane, Scene, Snapshots, Step};
+use locklab_core::view::{self, Axis, AxisMode, Element, Lane, Scene, Snapshots, Step};
 
 use super::{RunSource, TRACK_LENGTH, messages};
 
@@ -149,9 +149,10 @@ impl PartialEq for LoadedRun {
 }
 
 impl Run {
-    fn new(CheckedRun { history, report, explanation, replay_code, .. }: CheckedRun) -> Run {
+    fn new(run: CheckedRun) -> Run {
+        let scene = run.scene();
+        let CheckedRun { history, report, explanation, replay_code, .. } = run;
         let history = Rc::new(history);
-        let scene = view::scene(&history, Highlight::from_report(&report, &history.header));
         Run {
             steps: view::steps(&scene),
             snapshots: Snapshots::new(history.clone()),
@@ -168,6 +169,16 @@ impl Run {
             explanation,
             scene,
         }
+    }
+
+    /// Renders the report of the run as a self-contained HTML page.
+    pub fn html(&self, language: Language) -> String {
+        let mut result = RunResult::from_history(History::clone(&self.history));
+        if let Outcome::Checked(run) = &mut result.outcome {
+            // The history alone does not show which faults and settings were necessary.
+            run.explanation = self.explanation.clone();
+        }
+        result.document(true, "").html(language)
     }
 
     /// Returns the lane of a step's timeline element.

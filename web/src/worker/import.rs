@@ -4,7 +4,7 @@ use locklab_core::api::review::ReviewReport;
 use locklab_core::api::{CheckedRun, Error};
 use locklab_core::history::History;
 use locklab_core::i18n::Language;
-use locklab_core::view::{self, Highlight};
+use locklab_core::view;
 
 use super::{JobError, Message};
 
@@ -41,7 +41,6 @@ fn validate_history(history: History) -> Result<(), Error> {
     if events > MAX_EVENTS || lanes > MAX_LANES {
         return Err(JobError::HistoryTooLarge { events, lanes }.into());
     }
-    let CheckedRun { history, report, .. } = CheckedRun::new(history);
-    let scene = view::scene(&history, Highlight::from_report(&report, &history.header));
+    let scene = CheckedRun::new(history).scene();
     if view::steps(&scene).is_empty() { Err(JobError::EmptyHistory.into()) } else { Ok(()) }
 }

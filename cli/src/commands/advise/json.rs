@@ -4,12 +4,13 @@ use locklab_core::compare::Mechanism;
 use locklab_core::compare::advice::{Advice, Check, Evidence, Server, Situation};
 use serde_json::{Value, json};
 
+use crate::output::data;
+
 /// Returns the JSON document.
 pub fn render(situation: &Situation, advice: &Advice) -> String {
     let servers: Vec<&str> = situation.servers.iter().copied().map(Server::name).collect();
     let risks: Vec<Value> = advice.remaining_risks.iter().map(|risk| risk_json(risk, situation.check)).collect();
-    let document = json!({
-        "version": 1,
+    data::versioned_json(&json!({
         "situation": {
             "task": situation.task.name(),
             "impact": situation.impact.name(),
@@ -25,8 +26,7 @@ pub fn render(situation: &Situation, advice: &Advice) -> String {
         "reasons": advice.reasons.iter().map(evidence_json).collect::<Vec<_>>(),
         "rejected": advice.rejected.iter().map(evidence_json).collect::<Vec<_>>(),
         "remaining_risks": risks,
-    });
-    format!("{document:#}\n")
+    }))
 }
 
 fn mechanism_json(mechanism: &Mechanism) -> Value {

@@ -7,10 +7,11 @@ use locklab_core::compare::advice::{Check, Impact, Server, Situation, Task};
 use locklab_core::i18n::{Language, Text};
 use locklab_core::time::Span;
 use locklab_core::tr;
+use locklab_core::view::document::Document;
 
 use super::args::{AdviseArgs, WorkDuration, parse_work};
 use crate::error::CliError;
-use crate::output::terminal::BOLD;
+use crate::output::terminal;
 
 /// Builds the situation from the arguments, reading one line of stdin for each missing option.
 pub fn situation(args: &AdviseArgs, language: Language) -> Result<Situation, CliError> {
@@ -120,7 +121,8 @@ impl Prompter {
     }
 
     fn heading(&self, text: &Text) {
-        let _ = writeln!(anstream::stderr(), "\n{BOLD}{}{BOLD:#}", text.in_language(self.language));
+        let heading = terminal::render(&Document::build(|doc| doc.heading(text)), self.language);
+        let _ = write!(anstream::stderr(), "\n{heading}");
     }
 
     fn print(&self, text: &Text) {

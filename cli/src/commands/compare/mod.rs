@@ -21,10 +21,9 @@ use crate::output::{self, Output, format};
 /// Runs the comparison and writes its report or shard file.
 pub fn compare(args: &CompareArgs, language: Language) -> Result<Exit, CliError> {
     let format = format::resolve_sharded(args.format, args.output.as_deref(), args.shard)?;
-    let mut output = Output::create(args.output.as_deref())?;
+    let output = Output::create(args.output.as_deref())?;
     if let Some(file) = &args.file {
-        output.write(&scenario::compare(file, args, format, language)?)?;
-        output.finish()?;
+        output.finish(&scenario::compare(file, args, format, language)?)?;
         return Ok(Exit::Success);
     }
     let executor = Executor::new(None, Interrupt::install(), language);

@@ -4,19 +4,18 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use locklab_core::api::{self, LoadedScenario, Outcome, RunResult, ScenarioSource};
-use locklab_core::check::{METRICS, Property, Report, RunVerdict};
+use locklab_core::check::{Amount, METRICS, Property, Report, RunVerdict};
 use locklab_core::i18n::{Language, Localize, Text};
 use locklab_core::replay::Override;
 use locklab_core::tr;
+use locklab_core::view::document::{Document, Inline, Table, Tone};
 use serde_json::{Value, json};
 
 use super::CompareArgs;
 use crate::error::CliError;
 use crate::input::{self, lock_file};
-use crate::output::compare::{CompareFormat, html};
-use crate::output::document::Document;
-use crate::output::table::Table;
-use crate::output::terminal;
+use crate::output::compare::CompareFormat;
+use crate::output::{data, terminal};
 
 /// The metrics that are always shown. Safety metrics are shown only if they are nonzero for some lock.
 const OVERHEAD_METRICS: [&str; 5] = ["messages_per_acquisition", "commands", "wait_time", "longest_wait", "idle_time"];
@@ -42,58 +41,47 @@ pub fn compare(file: &Path, args: &CompareArgs, format: CompareFormat, language:
     let name = Text::list([first.scenario.clone()].into_iter().chain(assignments));
     let heading = tr!("{title} ({name})", "{title}（{name}）", title = first.title, name);
     Ok(match format {
-        CompareFormat::Text => render_text(&heading, &runs, language),
-        CompareFormat::Md => table(name.in_language(language), &runs, language).markdown(),
-        CompareFormat::Csv => table(name.in_language(language), &runs, language).csv(),
-        CompareFormat::Html => {
-            let body = format!("<div class=\"scroll\">{}</div>\n", table("", &runs, language).html());
-            html::page(&heading, &body, language)
-        }
+        CompareFormat::Text => terminal::render(&document(heading, &runs), language),
+        CompareFormat::Md => document(heading, &runs).markdown(language),
+        CompareFormat::Html => document(heading, &runs).html(language),
+        CompareFormat::Csv => data::csv(table(name, &runs).records(language)),
         CompareFormat::Json => {
             let overrides: BTreeMap<_, _> = overrides.iter().map(|Override { key, value }| (key, value)).collect();
             let locks: Vec<Value> = runs.iter().map(run_json).collect();
-            format!(
-                "{:#}\n",
-                json!({ "version": 1, "scenario": first.scenario, "overrides": overrides, "locks": locks })
-            )
+            data::versioned_json(&json!({ "scenario": first.scenario, "overrides": overrides, "locks": locks }))
         }
     })
 }
 
-fn render_text(heading: &Text, runs: &[RunResult], language: Language) -> String {
-    let mut document = Document::new(language);
-    document.heading(heading);
-    document.line("");
-    for block in table("", runs, language).split(terminal::width()) {
-        document.line(&block.text());
-    }
+fn document(title: Text, runs: &[RunResult]) -> Document {
+    let mut doc = Document::default();
+    doc.title(title);
+    doc.gap();
+    doc.table(table(Text::default(), runs));
     for run in runs {
         if let Some(reason) = skip_reason(run) {
-            document.paragraph(&tr!("{lock}: {reason}", "{lock}：{reason}", lock = run.lock, reason));
+            doc.paragraph(tr!("{lock}: {reason}", "{lock}：{reason}", lock = run.lock, reason));
         }
     }
-    document.paragraph(&tr!(
+    doc.paragraph(tr!(
         "Each lock was run once with the scenario's faults. To try other faults, use locklab explore.",
         "每把锁按场景中的故障各运行一次。要尝试其他故障，请使用 locklab explore。"
     ));
-    document.finish()
+    doc
 }
 
 /// Builds a table with a column per lock, and rows for the verdict, the violated properties and the metrics.
-fn table(corner: &str, runs: &[RunResult], language: Language) -> Table {
+fn table(corner: Text, runs: &[RunResult]) -> Table {
     let reports: Vec<Option<&Report>> = runs.iter().map(|run| Some(&run.checked()?.report)).collect();
-    let mut table = Table::default();
-    table.push(corner, runs.iter().map(|run| &run.lock));
-    let mut push = |label: String, cell: &dyn Fn(&Report) -> String| {
-        table.push(
-            label,
-            reports.iter().map(|report| report.map_or_else(|| tr!("n/a", "不适用").localize(language), cell)),
-        );
+    let mut table = Table::matrix();
+    table.header(corner, runs.iter().map(|run| &run.lock));
+    let mut push = |label: Text, cell: &dyn Fn(&Report) -> Inline| {
+        table.row(label, reports.iter().map(|report| report.map_or_else(|| tr!("n/a", "不适用").into(), cell)));
     };
-    push(tr!("verdict", "结论").localize(language), &|report| report.run_verdict.title().localize(language));
+    push(tr!("verdict", "结论"), &|report| Tone::from(report.run_verdict).text(report.run_verdict.title()));
     for property in Property::ALL {
         if reports.iter().flatten().any(|report| report.verdict(property).is_violated()) {
-            push(property.title().localize(language), &|report| report.verdict(property).title().localize(language));
+            push(property.title(), &|report| report.verdict(property).title().into());
         }
     }
     let nonzero: Vec<_> = reports
@@ -105,7 +93,7 @@ fn table(corner: &str, runs: &[RunResult], language: Language) -> Table {
     let safety =
         METRICS.iter().map(|info| info.name).filter(|name| nonzero.contains(name) && !OVERHEAD_METRICS.contains(name));
     for name in safety.chain(OVERHEAD_METRICS) {
-        push(name.to_owned(), &|report| metric(report, name, language));
+        push(Text::same(name), &|report| metric(report, name).into());
     }
     table
 }
@@ -115,7 +103,7 @@ fn run_json(run: &RunResult) -> Value {
     let (mut verdicts, mut metrics) = (BTreeMap::new(), BTreeMap::new());
     if let Some(report) = report {
         verdicts.extend(report.verdicts.iter().map(|(property, verdict)| (property.name(), verdict.name())));
-        metrics.extend(METRICS.iter().map(|info| (info.name, metric(report, info.name, Language::English))));
+        metrics.extend(METRICS.iter().map(|info| (info.name, metric(report, info.name).localize(Language::English))));
     }
     let verdict = match report.map(|report| report.run_verdict) {
         Some(RunVerdict::DataCorrupted | RunVerdict::DataSafe | RunVerdict::LockViolated) => "violated",
@@ -134,8 +122,8 @@ fn run_json(run: &RunResult) -> Value {
     })
 }
 
-fn metric(report: &Report, name: &str, language: Language) -> String {
-    report.metrics.by_name(name).expect("known metric").localize(language)
+fn metric(report: &Report, name: &str) -> Amount {
+    report.metrics.by_name(name).expect("known metric")
 }
 
 fn skip_reason(run: &RunResult) -> Option<&Text> {

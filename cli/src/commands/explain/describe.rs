@@ -12,22 +12,21 @@ use locklab_core::replay::Override;
 use locklab_core::scenario::{FaultType, Scenario, library};
 use locklab_core::sim::FaultClass;
 use locklab_core::tr;
+use locklab_core::view::document::{Document, Tone};
 
 use super::markdown;
 use crate::error::CliError;
 use crate::input::{self, lock_file};
-use crate::output::document::Document;
-use crate::output::terminal::DIM;
 
-pub fn lock(doc: &mut Document, lock: &LockSpec) {
+pub fn lock(doc: &mut Document, lock: &LockSpec, language: Language) {
     title(doc, &lock.name, &lock.summary);
     if let Some(preset) = locks::preset(&lock.name) {
         preset_differences(doc, preset);
     }
-    markdown::append(doc, &lock.explanation);
-    code_section(doc, &tr!("Code", "代码"), &lock.source);
+    markdown::append(doc, lock.explanation.in_language(language));
+    code_section(doc, tr!("Code", "代码"), &lock.source);
     if !lock.parameters.is_empty() {
-        doc.heading(&tr!("Parameters", "参数"));
+        doc.heading(tr!("Parameters", "参数"));
     }
     for parameter in &lock.parameters {
         let (summary, range) = (&parameter.summary, parameter.range.describe());
@@ -36,9 +35,9 @@ pub fn lock(doc: &mut Document, lock: &LockSpec) {
     related_scenarios(doc, |scenario| scenario.expectations.iter().any(|expected| expected.lock == lock.name));
 }
 
-pub fn guard(doc: &mut Document, info: &GuardInfo) {
+pub fn guard(doc: &mut Document, info: &GuardInfo, language: Language) {
     title(doc, info.name, &info.summary());
-    markdown::append(doc, &info.explanation());
+    markdown::append(doc, info.explanation().in_language(language));
     related_scenarios(doc, |scenario| match info.guard {
         Some(guard) => scenario.resource.guard == Some(guard),
         None => scenario.clients.iter().flat_map(|client| &client.steps).any(|step| step.to_string() == info.name),
@@ -47,8 +46,8 @@ pub fn guard(doc: &mut Document, info: &GuardInfo) {
 
 pub fn property(doc: &mut Document, property: Property) {
     let id = property.name();
-    doc.heading(&Text::new(id, format!("{id} ({})", property.title().in_language(Language::Chinese))));
-    doc.paragraph(&property.description());
+    doc.heading(Text::new(id, format!("{id} ({})", property.title().in_language(Language::Chinese))));
+    doc.paragraph(property.description());
     related_scenarios(doc, |scenario| {
         scenario.expectations.iter().any(|expected| expected.violated.contains(&property))
     });
@@ -57,12 +56,12 @@ pub fn property(doc: &mut Document, property: Property) {
 /// Describes a fault type, followed by its cases in a search and in the comparison.
 pub fn fault(doc: &mut Document, fault: FaultType) {
     title(doc, fault.key(), &fault.description());
-    code_section(doc, &tr!("Example", "示例"), &format!("[[fault]]\n{}", fault.example()));
+    code_section(doc, tr!("Example", "示例"), &format!("[[fault]]\n{}", fault.example()));
     let classes = FaultClass::ALL.into_iter().filter(|class| class.case().0 == fault);
     let searches: Vec<_> =
         classes.map(|class| format!("locklab explore SCENARIO --faults {}=1", class.name())).collect();
     if !searches.is_empty() {
-        code_section(doc, &tr!("Search for a counterexample", "搜索反例"), &searches.join("\n"));
+        code_section(doc, tr!("Search for a counterexample", "搜索反例"), &searches.join("\n"));
     }
     for mode in FailureMode::ALL {
         if mode.case().is_some_and(|(injected, _)| injected == fault) {
@@ -73,8 +72,8 @@ pub fn fault(doc: &mut Document, fault: FaultType) {
 
 pub fn failure_mode(doc: &mut Document, mode: FailureMode) {
     let (id, label) = (mode.name(), mode.title());
-    doc.heading(&tr!("{id} (failure mode: {label})", "{id}（故障模式：{label}）", id, label));
-    doc.paragraph(&mode.description());
+    doc.heading(tr!("{id} (failure mode: {label})", "{id}（故障模式：{label}）", id, label));
+    doc.paragraph(mode.description());
     doc.code(&format!("locklab compare --faults {id}"));
 }
 
@@ -82,8 +81,8 @@ pub fn built_in_scenario(doc: &mut Document, built_in: &library::BuiltIn) -> Res
     let scenario = Scenario::parse(built_in.name, built_in.text).map_err(CliError::File)?;
     title(doc, built_in.name, &scenario.title);
     doc.paragraph(&scenario.question);
-    code_section(doc, &tr!("Source", "源文件"), built_in.text);
-    code_section(doc, &tr!("Run it", "运行"), &format!("locklab run {}", built_in.name));
+    code_section(doc, tr!("Source", "源文件"), built_in.text);
+    code_section(doc, tr!("Run it", "运行"), &format!("locklab run {}", built_in.name));
     Ok(())
 }
 
@@ -93,7 +92,7 @@ pub fn custom_scenario(doc: &mut Document, path: &str) -> Result<(), CliError> {
     title(doc, &scenario.name, &scenario.title);
     doc.paragraph(&scenario.question);
     if let Some(definition) = &scenario.lock.definition {
-        code_section(doc, &tr!("Lock definition: {name}", "锁定义：{name}", name = &*scenario.lock.kind), definition);
+        code_section(doc, tr!("Lock definition: {name}", "锁定义：{name}", name = &*scenario.lock.kind), definition);
     }
     next_steps(doc, path);
     Ok(())
@@ -103,15 +102,15 @@ pub fn custom_scenario(doc: &mut Document, path: &str) -> Result<(), CliError> {
 pub fn custom_lock(doc: &mut Document, path: &str) -> Result<(), CliError> {
     let lock = lock_file::read(path)?;
     title(doc, &lock.name, &lock.summary);
-    code_section(doc, &tr!("Code", "代码"), &lock.source);
+    code_section(doc, tr!("Code", "代码"), &lock.source);
     // Long enough to show a renewal at half the TTL, but short enough to finish without one.
     let work = Override { key: "A.work".to_owned(), value: "5500ms".to_owned() };
     let loaded = lock_file::trial_scenario(&lock)?.with_overrides([work], &lock)?;
     if let Some(run) = loaded.run(&lock, loaded.choices(None))?.checked() {
-        doc.heading(&tr!("Timeline with one client and no faults", "单个客户端、无故障时的时间线"));
-        doc.timeline(run);
+        doc.heading(tr!("Timeline with one client and no faults", "单个客户端、无故障时的时间线"));
+        doc.timeline(run.scene());
         if let Some(warning) = run.explanation.causes.iter().find(|cause| cause.kind == CauseKind::WrongTtl) {
-            doc.heading(&tr!("Possible unit mismatch", "时间单位可能有误"));
+            doc.heading(tr!("Possible unit mismatch", "时间单位可能有误"));
             doc.paragraph(&warning.summary);
         }
     }
@@ -121,14 +120,14 @@ pub fn custom_lock(doc: &mut Document, path: &str) -> Result<(), CliError> {
 
 pub fn entry(doc: &mut Document, topic: Topic, entry: &Entry) {
     title(doc, &entry.name, &entry.summary);
-    doc.line(&format!("{DIM}{}{DIM:#}", doc.localize(&topic.heading())));
+    doc.line(Tone::Muted.text(topic.heading()));
 }
 
 /// Lists how a library preset differs from its base lock.
 fn preset_differences(doc: &mut Document, preset: &Preset) {
     let base = preset.base;
     let differences = preset.overrides();
-    doc.heading(&match (preset.has_custom_definition(), differences.is_empty()) {
+    doc.heading(match (preset.has_custom_definition(), differences.is_empty()) {
         (true, _) => tr!("Based on {base}, with different commands", "基于 {base}，但命令不同", base),
         (false, false) => tr!("Differences from {base}", "与 {base} 的区别", base),
         (false, true) => tr!("Identical to {base}", "与 {base} 相同", base),
@@ -142,7 +141,7 @@ fn related_scenarios(doc: &mut Document, is_related: impl Fn(&Scenario) -> bool)
     let scenarios = library::all().iter().filter_map(|built_in| Scenario::parse(built_in.name, built_in.text).ok());
     let related: Vec<Scenario> = scenarios.filter(is_related).collect();
     if !related.is_empty() {
-        doc.heading(&tr!("Related scenarios (locklab run NAME)", "相关场景（locklab run 名称）"));
+        doc.heading(tr!("Related scenarios (locklab run NAME)", "相关场景（locklab run 名称）"));
     }
     for scenario in related {
         bullet(doc, &scenario.name, &scenario.title);
@@ -150,24 +149,25 @@ fn related_scenarios(doc: &mut Document, is_related: impl Fn(&Scenario) -> bool)
 }
 
 fn next_steps(doc: &mut Document, args: &str) {
-    code_section(doc, &tr!("Run it", "运行"), &format!("locklab run {args}"));
-    code_section(doc, &tr!("Search for a counterexample", "搜索反例"), &format!("locklab explore {args}"));
+    code_section(doc, tr!("Run it", "运行"), &format!("locklab run {args}"));
+    code_section(doc, tr!("Search for a counterexample", "搜索反例"), &format!("locklab explore {args}"));
 }
 
 fn title(doc: &mut Document, name: &str, summary: &Text) {
-    doc.heading(&Text::same(name));
+    doc.heading(name);
     doc.paragraph(summary);
 }
 
-fn code_section(doc: &mut Document, heading: &Text, code: &str) {
+fn code_section(doc: &mut Document, heading: Text, code: &str) {
     doc.heading(heading);
     doc.code(code);
 }
 
 fn bullet(doc: &mut Document, term: &str, details: &Text) {
-    if doc.localize(details).is_empty() {
-        doc.item("- ", &Text::same(term));
+    let has_details = *details != Text::default();
+    doc.bullets([if has_details {
+        tr!("{term}: {details}", "{term}：{details}", term, details)
     } else {
-        doc.item("- ", &tr!("{term}: {details}", "{term}：{details}", term, details));
-    }
+        Text::same(term)
+    }]);
 }

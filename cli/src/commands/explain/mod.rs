@@ -14,11 +14,11 @@ use locklab_core::locks::{self, LockSpec};
 use locklab_core::scenario::{FaultType, library};
 use locklab_core::sim::FaultClass;
 use locklab_core::tr;
+use locklab_core::view::document::Document;
 
 use crate::error::{CliError, Exit};
 use crate::input::lock_file;
-use crate::output::Output;
-use crate::output::document::Document;
+use crate::output::terminal;
 
 /// Arguments of `locklab explain`.
 #[derive(Debug, Args)]
@@ -29,20 +29,19 @@ pub struct ExplainArgs {
 
 /// Looks up the name and prints its description.
 pub fn explain(args: &ExplainArgs, language: Language) -> Result<Exit, CliError> {
-    let mut doc = Document::new(language);
-    describe_name(&mut doc, &args.name)?;
-    Output::stdout().write(&doc.finish())?;
-    Ok(Exit::Success)
+    let mut doc = Document::default();
+    describe_name(&mut doc, &args.name, language)?;
+    terminal::print(&doc, language)
 }
 
-fn describe_name(doc: &mut Document, name: &str) -> Result<(), CliError> {
+fn describe_name(doc: &mut Document, name: &str, language: Language) -> Result<(), CliError> {
     if let Ok(lock) = locks::find(name) {
-        describe::lock(doc, lock);
+        describe::lock(doc, lock, language);
     } else if let Some(guard) = catalog::guard(&name.to_lowercase()) {
-        describe::guard(doc, guard);
+        describe::guard(doc, guard, language);
     } else if let Some((lock, guard)) = find_lock_and_guard(name) {
-        describe::lock(doc, lock);
-        describe::guard(doc, guard);
+        describe::lock(doc, lock, language);
+        describe::guard(doc, guard, language);
     } else if let Some(property) = find_property(name) {
         describe::property(doc, property);
     } else if let Some(fault) = FaultType::from_name(name) {

@@ -1,22 +1,20 @@
 //! `locklab explore --random-runs N`: checks random runs and shrinks the counterexamples.
 
-use locklab_core::api::Job;
 use locklab_core::api::explore::{ExploreRequest, SearchVerdict};
 use locklab_core::api::shrink::ShrinkReport;
 use locklab_core::api::swarm::{SwarmJob, SwarmReport};
+use locklab_core::api::{Job, subject};
 use locklab_core::explore::Swarm;
 use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
+use locklab_core::view::document::{Document, Tone};
 use serde_json::{Value, json};
 
 use crate::error::{CliError, Exit};
 use crate::input::options::PlainFormat;
 use crate::jobs::Executor;
-use crate::output::Output;
-use crate::output::analysis::{shrink, styled, to_json};
-use crate::output::document::Document;
-use crate::output::subject::subject;
-use crate::output::terminal::{DIM, ERROR, WARNING};
+use crate::output::analysis::shrink;
+use crate::output::{Output, data, terminal};
 
 /// Samples random runs for each request. Never exits with success, because sampling cannot show that a property holds.
 pub fn run(
@@ -38,52 +36,54 @@ pub fn run(
             shrunk.push((*run, executor.shrink(counterexample, report.counterexamples.len() as u32)?));
         }
         match format {
-            PlainFormat::Text => output.write(&render(&report, &shrunk, seed, language))?,
+            PlainFormat::Text => output.write(&terminal::render(&document(&report, &shrunk, seed), language))?,
             PlainFormat::Json => swarms.push(json_entry(&report, &shrunk)),
         }
         if executor.is_interrupted() {
             break;
         }
     }
-    if format == PlainFormat::Json {
-        let scenario = requests.first().map(|request| &request.spec.scenario.name);
-        output.write(&to_json(&json!({ "scenario": scenario, "seed": seed, "searches": swarms })))?;
-    }
-    output.finish()?;
+    let scenario = requests.first().map(|request| &request.spec.scenario.name);
+    output.finish(&match format {
+        PlainFormat::Text => String::new(),
+        PlainFormat::Json => data::versioned_json(&json!({ "scenario": scenario, "seed": seed, "searches": swarms })),
+    })?;
     Ok(Exit::Failure)
 }
 
-fn render(report: &SwarmReport, shrunk: &[(u64, ShrinkReport)], seed: u64, language: Language) -> String {
+fn document(report: &SwarmReport, shrunk: &[(u64, ShrinkReport)], seed: u64) -> Document {
     let runs = report.runs;
-    let (style, mut headline) = if shrunk.is_empty() {
-        (WARNING, tr!("Unknown: no violations in {runs} random runs", "无法判定：{runs} 次随机运行中未发现违例", runs))
+    let (tone, mut headline) = if shrunk.is_empty() {
+        (
+            Tone::Warning,
+            tr!("Unknown: no violations in {runs} random runs", "无法判定：{runs} 次随机运行中未发现违例", runs),
+        )
     } else {
         let names = Text::join_clauses(shrunk.iter().map(|(_, counterexample)| counterexample.property.violation()));
-        (ERROR, tr!("Violations in {runs} random runs: {names}", "{runs} 次随机运行中发现违例：{names}", runs, names))
+        (
+            Tone::Error,
+            tr!("Violations in {runs} random runs: {names}", "{runs} 次随机运行中发现违例：{names}", runs, names),
+        )
     };
     if let Some(reason) = report.stopped {
         headline = tr!("{headline} ({reason})", "{headline}（{reason}）", headline, reason = reason.description());
     }
-    let mut doc = Document::new(language);
-    styled(&mut doc, style, &headline);
-    doc.line(&subject(&report.title, &report.scenario, &report.lock, language));
+    let mut doc = Document::default();
+    doc.title(tone.text(headline));
+    doc.line(subject(&report.title, &report.scenario, &report.lock));
     if report.truncated > 0 {
         let (count, steps) = (report.truncated, Swarm::MAX_STEPS);
         let warning =
             tr!("Runs cut off after {steps} steps: {count}", "在 {steps} 步后被截断的运行：{count} 次", steps, count);
-        styled(&mut doc, WARNING, &warning);
+        doc.paragraph(Tone::Warning.text(warning));
     }
     let seed = seed.to_string();
     for (run, counterexample) in shrunk {
-        doc.line("");
-        doc.line(shrink::render(counterexample, language).trim_end());
-        styled(
-            &mut doc,
-            DIM,
-            &tr!("Found in run {run} with seed {seed}.", "发现于种子 {seed} 的第 {run} 次运行。", run, seed),
-        );
+        doc.append(shrink::document(counterexample));
+        let origin = tr!("Found in run {run} with seed {seed}.", "发现于种子 {seed} 的第 {run} 次运行。", run, seed);
+        doc.paragraph(Tone::Muted.text(origin));
     }
-    doc.finish()
+    doc
 }
 
 fn json_entry(report: &SwarmReport, shrunk: &[(u64, ShrinkReport)]) -> Value {

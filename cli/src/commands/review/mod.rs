@@ -3,7 +3,6 @@
 mod args;
 pub use args::ReviewArgs;
 mod junit;
-mod text;
 
 use std::path::Path;
 
@@ -18,7 +17,7 @@ use crate::input::lock_file;
 use crate::jobs::Executor;
 use crate::jobs::interrupt::Interrupt;
 use crate::live;
-use crate::output::{Output, format};
+use crate::output::{Output, format, terminal};
 
 /// A real trial mostly sleeps, so many can share a CPU.
 const REAL_TRIALS_AT_ONCE: u16 = 12;
@@ -35,17 +34,15 @@ pub fn review(args: &ReviewArgs, language: Language) -> Result<Exit, CliError> {
 
     let report = execute(args, &request, language)?;
     for (path, format) in paths.into_iter().zip(formats) {
-        let mut output = Output::create(path)?;
-        output.write(&match format {
-            ReviewFormat::Text => text::render(&report, args.verbose || !args.only.is_empty(), language),
+        Output::create(path)?.finish(&match format {
+            ReviewFormat::Text => terminal::render(&report.document(args.verbose || !args.only.is_empty()), language),
             ReviewFormat::Md => report.markdown(language),
             ReviewFormat::Html => report.html(language),
             ReviewFormat::Junit => junit::render(&report, language),
             ReviewFormat::Json => report.to_json(),
         })?;
-        output.finish()?;
     }
-    Ok(if report.verdict == ReviewVerdict::NoDefects { Exit::Success } else { Exit::Failure })
+    Ok(Exit::success_if(report.verdict == ReviewVerdict::NoDefects))
 }
 
 fn request(args: &ReviewArgs) -> Result<ReviewRequest, CliError> {

@@ -15,12 +15,12 @@ use crate::jobs::Executor;
 use crate::jobs::interrupt::Interrupt;
 use crate::jobs::request::run_spec;
 use crate::output::note::note;
-use crate::output::{Output, analysis};
+use crate::output::{Output, analysis, terminal};
 
 /// Shrinks the run and prints a report or, with `-o`, writes the reduced scenario.
 pub fn shrink(args: &ShrinkArgs, language: Language) -> Result<Exit, CliError> {
     let executor = Executor::new(Some(1), Interrupt::install(), language);
-    let mut output = Output::create(args.output.as_deref())?;
+    let output = Output::create(args.output.as_deref())?;
     let report = executor.shrink(&request(args, language)?, 1)?;
     if args.output.is_some() {
         if let Some(code) = report.result.replay_code().filter(|_| report.needs_replay_code()) {
@@ -31,12 +31,11 @@ pub fn shrink(args: &ShrinkArgs, language: Language) -> Result<Exit, CliError> {
             );
             note(&warning, language);
         }
-        output.write(&report.scenario)?;
+        output.finish(&report.scenario)?;
     } else {
-        output.write(&analysis::shrink::render(&report, language))?;
+        output.finish(&terminal::render(&analysis::shrink::document(&report), language))?;
     }
-    output.finish()?;
-    Ok(if report.is_minimal { Exit::Success } else { Exit::Failure })
+    Ok(Exit::success_if(report.is_minimal))
 }
 
 /// Builds the request from a replay code, a history file or a scenario.

@@ -2,56 +2,51 @@
 
 use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
+use locklab_core::view::document::{Document, Inline, Tone};
 use locklab_live::{Capabilities, Diagnosis, LiveError, Risk, probe};
 
 use super::external::external_servers;
 use crate::error::{CliError, Exit};
 use crate::input::external::ExternalArgs;
-use crate::output::Output;
-use crate::output::document::{Document, pad};
-use crate::output::terminal::{DIM, ERROR, SUCCESS};
+use crate::output::terminal;
 
 /// Prints the report. Missing servers and risks are not errors, but an unreachable deployment is.
 pub fn doctor(args: &ExternalArgs, language: Language) -> Result<Exit, CliError> {
-    let mut doc = Document::new(language);
+    let mut doc = Document::default();
     match external_servers(args, None)?.redis {
         Some(redis) => redis.endpoint.diagnose()?.iter().for_each(|diagnosis| deployment(&mut doc, diagnosis)),
         None => installed_servers(&mut doc),
     }
-    Output::stdout().write(&doc.finish())?;
-    Ok(Exit::Success)
+    terminal::print(&doc, language)
 }
 
 fn deployment(doc: &mut Document, diagnosis: &Diagnosis) {
-    doc.heading(&Text::same(&diagnosis.server));
-    for (label, values) in &diagnosis.facts {
-        for (index, value) in values.iter().enumerate() {
-            let label = if index == 0 { doc.localize(label) } else { "" };
-            doc.item(&format!("  {}", pad(label, 23)), value);
+    doc.section(&diagnosis.server, |doc| {
+        for (label, values) in &diagnosis.facts {
+            doc.field_with(label, |doc| values.iter().for_each(|value| doc.paragraph(value)));
         }
-    }
-    doc.heading(&tr!("Risks, each with a simulation that demonstrates it", "风险及演示它的模拟命令"));
-    risks(doc, &format!("  {ERROR}!{ERROR:#} "), &diagnosis.risks);
-    if diagnosis.forbidden.is_empty() && diagnosis.unchecked.is_empty() {
-        return;
-    }
-    doc.heading(&tr!("Could not be checked", "无法检查的项目"));
-    if !diagnosis.forbidden.is_empty() {
-        let advice = tr!(
-            "The server restricts {commands}. Look up the settings marked \"not visible\" in its configuration or your \
-             provider's console.",
-            "服务器限制了 {commands}。请在其配置文件或服务商的控制台中查看标为“无法查看”的设置。",
-            commands = Text::list(&diagnosis.forbidden)
-        );
-        doc.item("  ", &advice);
-    }
-    risks(doc, "  ? ", &diagnosis.unchecked);
+    });
+    let heading = tr!("Risks, each with a simulation that demonstrates it", "风险及演示它的模拟命令");
+    doc.section(heading, |doc| risks(doc, &diagnosis.risks));
+    doc.section(tr!("Could not be checked", "无法检查的项目"), |doc| {
+        if !diagnosis.forbidden.is_empty() {
+            doc.paragraph(tr!(
+                "The server restricts {commands}. Look up the settings marked \"not visible\" in its configuration or \
+                 your provider's console.",
+                "服务器限制了 {commands}。请在其配置文件或服务商的控制台中查看标为“无法查看”的设置。",
+                commands = Text::list(&diagnosis.forbidden)
+            ));
+        }
+        risks(doc, &diagnosis.unchecked);
+    });
 }
 
-fn risks(doc: &mut Document, mark: &str, risks: &[Risk]) {
+fn risks(doc: &mut Document, risks: &[Risk]) {
     for Risk { description, scenario } in risks {
-        doc.item(mark, description);
-        doc.line(&format!("      locklab run {scenario}"));
+        doc.bullet(|doc| {
+            doc.paragraph(description);
+            doc.code(&format!("locklab run {scenario}"));
+        });
     }
 }
 
@@ -59,37 +54,37 @@ fn risks(doc: &mut Document, mark: &str, risks: &[Risk]) {
 fn installed_servers(doc: &mut Document) {
     let Capabilities { redis, virtual_clock, etcd, zookeeper, postgresql, pgbouncer } = probe();
 
-    doc.heading(&tr!("Simulation", "模拟运行"));
+    doc.heading(tr!("Simulation", "模拟运行"));
     status(doc, "locklab run", Ok(tr!("no server required", "无需服务器")), None);
 
-    doc.heading(&tr!("Live runs with Redis (--live)", "Redis 真实运行（--live）"));
+    doc.heading(tr!("Live runs with Redis (--live)", "Redis 真实运行（--live）"));
     let redis = redis.map(|(path, version)| Text::same(format!("{version}, {}", path.display())));
     status(doc, "redis-server", redis, Some("redis-server"));
     let clock = virtual_clock.map(|()| tr!("supported, with millisecond precision", "支持，精确到毫秒"));
     status(doc, "--clock virtual", clock, None);
 
-    doc.heading(&tr!("Live runs with other servers (optional)", "其他服务器的真实运行（可选）"));
+    doc.heading(tr!("Live runs with other servers (optional)", "其他服务器的真实运行（可选）"));
     let wall_clock = |version: String| tr!("{version}, wall clock only", "{version}，仅支持真实时钟", version);
     status(doc, "etcd", etcd.map(wall_clock), None);
     status(doc, "ZooKeeper", zookeeper.map(wall_clock), None);
     status(doc, "PostgreSQL", postgresql.map(|path| Text::same(path.display().to_string())), Some("postgresql"));
     status(doc, "PgBouncer", pgbouncer.map(Text::same), None);
-    row(doc, &format!("{DIM}-{DIM:#}"), "Kubernetes", &tr!("simulation only", "仅支持模拟"));
+    row(doc, Tone::Muted.text("-"), "Kubernetes", &tr!("simulation only", "仅支持模拟"));
 }
 
 /// Adds the result of one probe. `package` is the Debian package to suggest if the error does not name one.
 fn status(doc: &mut Document, name: &str, probe: Result<Text, LiveError>, package: Option<&str>) {
     let (problem, packages) = match probe {
-        Ok(details) => return row(doc, &format!("{SUCCESS}✓{SUCCESS:#}"), name, &details),
+        Ok(details) => return row(doc, Tone::Success.text("✓"), name, &details),
         Err(LiveError::NotInstalled { packages, .. }) => (tr!("not installed", "未安装"), Some(packages)),
         Err(error) => (error.message(), package),
     };
-    row(doc, &format!("{ERROR}✗{ERROR:#}"), name, &problem);
+    row(doc, Tone::Error.text("✗"), name, &problem);
     if let Some(packages) = packages {
-        row(doc, " ", "", &Text::same(format!("Debian/Ubuntu: apt-get install {packages}")));
+        row(doc, " ".into(), "", &Text::same(format!("Debian/Ubuntu: apt-get install {packages}")));
     }
 }
 
-fn row(doc: &mut Document, mark: &str, name: &str, details: &Text) {
-    doc.line(&format!("  {mark} {name:<16} {}", doc.localize(details)));
+fn row(doc: &mut Document, mark: Inline, name: &str, details: &Text) {
+    doc.line(Inline::from("  ") + mark + format!(" {name:<16} ") + details);
 }

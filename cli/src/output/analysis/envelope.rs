@@ -1,18 +1,17 @@
 //! Renders a parameter sweep: the intervals, a chart, a counterexample for each threshold and the bounds.
 
 use locklab_core::api::envelope::{AxisValue, EnvelopeReport};
+use locklab_core::api::subject;
 use locklab_core::explore::envelope::Outcome;
 use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
+use locklab_core::view::document::{Document, Tone};
 use locklab_core::view::svg::StyleSheet;
 
-use super::{finish, reproduction, styled, to_json};
+use super::reproduction;
 use crate::error::{CliError, Exit};
 use crate::input::options::ChartFormat;
-use crate::output::Output;
-use crate::output::document::Document;
-use crate::output::subject::subject;
-use crate::output::terminal::{self, DIM, ERROR, SUCCESS, WARNING};
+use crate::output::{Output, data, terminal};
 
 const SVG_WIDTH: u64 = 1_000;
 
@@ -23,65 +22,69 @@ pub fn write(
     output: Output,
     language: Language,
 ) -> Result<Exit, CliError> {
-    let text = match format {
-        ChartFormat::Text => render(report, language),
+    output.finish(&match format {
+        ChartFormat::Text => terminal::render(&document(report, language), language),
         ChartFormat::Json => {
             let mut json = serde_json::json!(report);
             json["unit"] = if report.axis.is_time() { "microseconds" } else { "ppm" }.into();
-            to_json(&json)
+            data::versioned_json(&json)
         }
         ChartFormat::Svg => report.chart(language).svg(language, SVG_WIDTH, StyleSheet::Embedded),
-    };
-    finish(output, &text, report.is_complete())
+    })?;
+    Ok(Exit::success_if(report.is_complete()))
 }
 
-fn render(report: &EnvelopeReport, language: Language) -> String {
-    let mut doc = Document::new(language);
-    intervals(&mut doc, report);
-    doc.line("");
-    doc.line(&subject(&report.title, &report.scenario, &report.lock, language));
-    doc.line("");
-    doc.line(report.chart(language).text(language, terminal::width()).trim_end());
+fn document(report: &EnvelopeReport, language: Language) -> Document {
+    let mut doc = Document::default();
+    doc.section(tr!("Verdicts by {axis}", "各{axis}下的结论", axis = report.axis.title()), |doc| {
+        intervals(doc, report)
+    });
+    doc.gap();
+    doc.line(subject(&report.title, &report.scenario, &report.lock));
+    doc.gap();
+    doc.figure(&report.chart(language).text(language, terminal::width()));
     for note in report.notes() {
-        doc.line("");
-        doc.paragraph(&note);
+        doc.gap();
+        doc.paragraph(note);
     }
-    if !report.thresholds.is_empty() {
-        doc.heading(&tr!("Counterexamples at the lowest violating value", "发生违例的最小取值及其反例"));
-    }
-    for threshold in &report.thresholds {
-        let values =
-            [report.axis.label(threshold.value)].into_iter().chain(threshold.second_axis.map(AxisValue::label));
-        let (name, values) = (threshold.property.violation(), Text::join_clauses(values));
-        doc.item("  ", &tr!("{name}: {values}", "{name}：{values}", name, values));
-        reproduction(&mut doc, &threshold.counterexample);
-    }
-    doc.heading(&tr!("Search bounds at each point", "每个点的搜索范围"));
-    report.bounds.iter().for_each(|bound| doc.item("  - ", &bound.description()));
-    styled(&mut doc, DIM, &report.coverage());
+    doc.section(
+        tr!("Counterexamples at the lowest violating value", "发生违例的最小取值及其反例"),
+        |doc| {
+            for threshold in &report.thresholds {
+                let values =
+                    [report.axis.label(threshold.value)].into_iter().chain(threshold.second_axis.map(AxisValue::label));
+                let (name, values) = (threshold.property.violation(), Text::join_clauses(values));
+                doc.paragraph(tr!("{name}: {values}", "{name}：{values}", name, values));
+                reproduction(doc, &threshold.counterexample);
+            }
+        },
+    );
+    let bounds = report.bounds.iter().map(|bound| bound.description());
+    doc.section(tr!("Search bounds at each point", "每个点的搜索范围"), |doc| doc.bullets(bounds));
+    doc.paragraph(Tone::Muted.text(report.coverage()));
     if let Some(reason) = report.stopped {
-        let warning = tr!(
+        doc.paragraph(Tone::Warning.text(tr!(
             "Incomplete ({reason}): some points were not fully searched.",
             "未完成（{reason}）：部分点尚未搜索完毕。",
             reason = reason.description()
-        );
-        styled(&mut doc, WARNING, &warning);
+        )));
     }
-    doc.finish()
+    doc
 }
 
 fn intervals(doc: &mut Document, report: &EnvelopeReport) {
-    doc.heading(&tr!("Verdicts by {axis}", "各{axis}下的结论", axis = report.axis.title()));
     for (second_axis, result) in report.by_property() {
-        let style =
-            if result.intervals.iter().all(|interval| interval.outcome == Outcome::Holds) { SUCCESS } else { ERROR };
-        let line = tr!(
-            "{property}{row}: {verdicts}",
-            "{property}{row}：{verdicts}",
-            property = format!("{style}{}{style:#}", doc.localize(&result.property.label())),
+        let tone = if result.intervals.iter().all(|interval| interval.outcome == Outcome::Holds) {
+            Tone::Success
+        } else {
+            Tone::Error
+        };
+        let verdicts = tr!(
+            "{row}: {verdicts}",
+            "{row}：{verdicts}",
             row = second_axis.map(|fixed| tr!(" ({label})", "（{label}）", label = fixed.label())).unwrap_or_default(),
             verdicts = report.axis.describe_intervals(&result.intervals)
         );
-        doc.item("  ", &line);
+        doc.paragraph(tone.text(result.property.label()) + verdicts);
     }
 }

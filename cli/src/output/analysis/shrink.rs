@@ -1,24 +1,19 @@
 //! Renders a shrunk counterexample: its run, its scenario and its replay code.
 
 use locklab_core::api::shrink::ShrinkReport;
-use locklab_core::i18n::Language;
 use locklab_core::tr;
+use locklab_core::view::document::{Document, Tone};
 
-use super::styled;
-use crate::output::document::Document;
-use crate::output::report::render_run;
-use crate::output::terminal::DIM;
-
-/// Renders the report as text.
-pub fn render(report: &ShrinkReport, language: Language) -> String {
-    let mut doc = Document::new(language);
-    doc.heading(&tr!("Shrunk counterexample: {name}", "最小化后的反例：{name}", name = report.property.violation()));
-    doc.line(render_run(&report.result, language).trim_end());
-    doc.heading(&tr!("Scenario", "场景"));
+/// Builds the report.
+pub fn document(report: &ShrinkReport) -> Document {
+    let mut doc = Document::default();
+    doc.heading(tr!("Shrunk counterexample: {name}", "最小化后的反例：{name}", name = report.property.violation()));
+    doc.append(report.result.document(false, ""));
+    doc.heading(tr!("Scenario", "场景"));
     doc.code(report.scenario.trim());
-    doc.line("");
+    doc.gap();
     if report.needs_replay_code() {
-        doc.paragraph(&tr!(
+        doc.paragraph(tr!(
             "Only the replay code reproduces this violation: a scenario file cannot express its event order.",
             "只有重放码能复现此违例：场景文件无法表达它的事件顺序。"
         ));
@@ -40,6 +35,6 @@ pub fn render(report: &ShrinkReport, language: Language) -> String {
             attempts
         )
     };
-    styled(&mut doc, DIM, &footer);
-    doc.finish()
+    doc.paragraph(Tone::Muted.text(footer));
+    doc
 }

@@ -5,7 +5,7 @@ use locklab_core::compare::CellVerdict;
 use locklab_core::i18n::{Language, Localize};
 use serde::Serialize;
 
-use crate::output::table::to_csv;
+use crate::output::data;
 
 #[derive(Serialize)]
 struct Record<'a> {
@@ -26,7 +26,7 @@ struct Record<'a> {
 }
 
 pub(super) fn render(report: &CompareReport, language: Language) -> String {
-    to_csv(report.cells().map(|(row, cell)| Record {
+    data::csv(report.cells().map(|(row, cell)| Record {
         mechanism: &row.mechanism,
         lock: &row.lock,
         resource: row.resource.name(),

@@ -4,10 +4,6 @@ use locklab_core::api::compare::{CompareCell, CompareReport, CompareRow};
 use locklab_core::i18n::Text;
 use locklab_core::tr;
 
-pub fn fault_heading() -> Text {
-    tr!("Fault", "故障")
-}
-
 pub fn cell_heading(row: &CompareRow, cell: &CompareCell) -> Text {
     tr!("{mechanism}: {fault}", "{mechanism}：{fault}", mechanism = row.title, fault = cell.fault.title())
 }

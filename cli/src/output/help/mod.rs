@@ -9,9 +9,10 @@ use std::process::ExitCode;
 
 use clap::{Command, CommandFactory, FromArgMatches};
 use locklab_core::i18n::Language;
+use locklab_core::view::document::escape_controls;
 
 use crate::args::Cli;
-use crate::error::{escape_controls, hide_password};
+use crate::error::hide_password;
 
 /// Parses the arguments. For `--help`, `--version` or a usage error, prints the text and returns the exit code.
 pub fn parse(language: Language) -> Result<Cli, ExitCode> {

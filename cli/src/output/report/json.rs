@@ -9,6 +9,8 @@ use locklab_core::time::Time;
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
+use crate::output::data;
+
 /// The version of this format.
 const VERSION: u32 = 1;
 
@@ -94,10 +96,12 @@ struct Evidence {
 
 /// Renders the JSON document.
 pub fn render(runs: Vec<Run>) -> String {
-    let document =
-        Document { version: VERSION, locklab: env!("CARGO_PKG_VERSION"), history_version: HISTORY_VERSION, runs };
-    let text = serde_json::to_string_pretty(&document).expect("the report has only string keys");
-    format!("{text}\n")
+    data::json(&Document {
+        version: VERSION,
+        locklab: env!("CARGO_PKG_VERSION"),
+        history_version: HISTORY_VERSION,
+        runs,
+    })
 }
 
 fn verdicts(run: &CheckedRun) -> Vec<PropertyVerdict> {

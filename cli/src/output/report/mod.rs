@@ -1,33 +1,29 @@
 //! Writes run results in each output format.
 
 mod brief;
-mod full;
-pub use full::cause_and_timeline;
-
 mod json;
-pub mod junit;
-
-mod messages;
-pub use messages::property_list;
 
 use locklab_core::api::{CheckedRun, Outcome, RunResult};
 use locklab_core::i18n::Language;
 use locklab_core::tr;
-use locklab_core::view::{self, Highlight, svg};
+use locklab_core::view::document::Document;
+use locklab_core::view::{mermaid, svg};
 
 use crate::error::{CliError, Exit};
 use crate::input::options::{Format, OutputArgs};
-use crate::output::{Output, format};
+use crate::output::{Output, format, junit, terminal};
 
 /// Reports runs as they finish. JSON and JUnit output is buffered until [`Reporter::finish`].
 pub struct Reporter {
     output: Output,
     format: Format,
-    options: Options,
+    language: Language,
+    verbose: bool,
+    replay_flags: String,
     batch: Batch,
     counts: Counts,
     json_runs: Vec<json::Run>,
-    test_cases: Vec<quick_junit::TestCase>,
+    test_cases: Vec<junit::Case>,
 }
 
 /// The size of a batch of runs, which determines the layout of its text report.
@@ -41,18 +37,6 @@ pub struct Batch {
     pub scenario_width: usize,
     /// The width of the longest lock name, in terminal columns.
     pub lock_width: usize,
-}
-
-struct Options {
-    language: Language,
-    verbose: bool,
-    replay_flags: String,
-}
-
-impl Options {
-    fn replay_command(&self, run: &CheckedRun) -> Option<String> {
-        run.replay_code.as_ref().map(|code| format!("locklab replay {code}{}", self.replay_flags))
-    }
 }
 
 #[derive(Default)]
@@ -82,11 +66,11 @@ impl Reporter {
     ) -> Result<Reporter, CliError> {
         let format = format::resolve(args.format, args.output.as_deref())?;
         if matches!(format, Format::Svg | Format::Html | Format::Mermaid | Format::History) && batch.runs != 1 {
-            return Err(messages::single_run_format(batch.runs));
+            return Err(single_run_format(batch.runs));
         }
-        let options = Options { language, verbose: args.verbose, replay_flags };
-        let counts = Counts::default();
-        Ok(Reporter { output, format, options, batch, counts, json_runs: Vec::new(), test_cases: Vec::new() })
+        let (counts, json_runs, test_cases) = Default::default();
+        let verbose = args.verbose;
+        Ok(Reporter { output, format, language, verbose, replay_flags, batch, counts, json_runs, test_cases })
     }
 
     /// Adds a run to the report.
@@ -97,59 +81,60 @@ impl Reporter {
             None if result.checked().is_some() => self.counts.without_expectation += 1,
             None => self.counts.not_applicable += 1,
         }
-        let language = self.options.language;
+        let language = self.language;
         match self.format {
             Format::Text => self.output.write(&self.render_text(result))?,
             Format::Json => self.json_runs.push(json::Run::new(result)),
-            Format::Junit => self.test_cases.push(junit::test_case(result, &self.options)),
+            Format::Junit => self.test_cases.push(brief::test_case(result, &self.replay_flags)),
             Format::Svg => {
                 let run = require_checked(result)?;
                 let options =
                     svg::Options { language, headline: Some(run.report.headline()), ..svg::Options::default() };
-                self.output.write(&svg::svg(&scene(run), &options))?;
+                self.output.write(&svg::svg(&run.scene(), &options))?;
             }
             Format::Html => {
-                let run = require_checked(result)?;
-                self.output.write(&view::html(&run.history, &run.report, &run.explanation, language))?;
+                require_checked(result)?;
+                self.output.write(&result.document(true, &self.replay_flags).html(language))?;
             }
-            Format::Mermaid => self.output.write(&view::mermaid::render(&scene(require_checked(result)?), language))?,
+            Format::Mermaid => self.output.write(&mermaid::render(&require_checked(result)?.scene(), language))?,
             Format::History => self.output.write(&require_checked(result)?.history.to_jsonl())?,
         }
         Ok(())
     }
 
     /// Completes the report and returns the exit status.
-    pub fn finish(mut self) -> Result<Exit, CliError> {
-        match self.format {
+    pub fn finish(self) -> Result<Exit, CliError> {
+        self.output.finish(&match self.format {
             Format::Text if self.batch.runs > 1 => {
-                self.output.write(&brief::summary(&self.batch, &self.counts, &self.options))?
+                let summary = Document::build(|doc| doc.line(brief::summary(&self.batch, &self.counts, self.verbose)));
+                format!("\n{}", terminal::render(&summary, self.language))
             }
-            Format::Json => self.output.write(&json::render(self.json_runs))?,
-            Format::Junit => self.output.write(&junit::render(self.test_cases))?,
-            Format::Text | Format::Svg | Format::Html | Format::Mermaid | Format::History => {}
-        }
-        self.output.finish()?;
-        Ok(if self.counts.failed == 0 { Exit::Success } else { Exit::Failure })
+            Format::Json => json::render(self.json_runs),
+            Format::Junit => junit::render(self.test_cases, self.language),
+            Format::Text | Format::Svg | Format::Html | Format::Mermaid | Format::History => String::new(),
+        })?;
+        Ok(Exit::success_if(self.counts.failed == 0))
     }
 
     /// Renders failed runs, and the first run of a single scenario, in full. Other runs get one line without `-v`.
     fn render_text(&self, result: &RunResult) -> String {
         let single_scenario = self.batch.scenarios == 1;
         let position = self.counts.total();
-        if self.options.verbose || (single_scenario && position == 1) || result.passed() == Some(false) {
+        if self.verbose || (single_scenario && position == 1) || result.passed() == Some(false) {
             let before = if position > 1 { "\n" } else { "" };
             let after = if position < self.batch.runs { "\n" } else { "" };
-            return format!("{before}{}{after}", full::render(result, &self.options));
+            let report = terminal::render(&result.document(self.verbose, &self.replay_flags), self.language);
+            return format!("{before}{report}{after}");
         }
-        let mut text = String::new();
+        let mut doc = Document::default();
         if single_scenario && position == 2 {
-            text += tr!("Other runs of this scenario\n", "该场景的其他运行\n").in_language(self.options.language);
+            doc.heading(tr!("Other runs of this scenario", "该场景的其他运行"));
         }
-        text += &brief::line(result, &self.batch, self.options.language);
+        doc.line(brief::line(result, &self.batch));
         if single_scenario {
-            text.extend(brief::safety_metrics(result, self.options.language));
+            brief::safety_metrics(&mut doc, result);
         }
-        text
+        terminal::render(&doc, self.language)
     }
 }
 
@@ -166,13 +151,14 @@ pub fn write_one(
     reporter.finish()
 }
 
-/// Renders the full text report of a simulated run, for inclusion in another report.
-pub fn render_run(result: &RunResult, language: Language) -> String {
-    full::render(result, &Options { language, verbose: false, replay_flags: String::new() })
-}
-
-fn scene(run: &CheckedRun) -> view::Scene {
-    view::scene(&run.history, Highlight::from_report(&run.report, &run.history.header))
+/// Returns the error for several runs in a format that supports only one.
+fn single_run_format(runs: usize) -> CliError {
+    CliError::input(tr!(
+        "this format supports only one run, but {runs} were selected",
+        "此格式只支持单次运行，但选择了 {runs} 次",
+        runs = runs as u64
+    ))
+    .hint(tr!("pass one scenario and select one lock with --lock", "请只指定一个场景，并用 --lock 选择一把锁"))
 }
 
 fn require_checked(result: &RunResult) -> Result<&CheckedRun, CliError> {

@@ -7,8 +7,8 @@
 //! Every trial is an ordinary scenario. The simulator runs it for a built-in lock or a definition, and the caller's
 //! [`Program`] runs it for real code. Only simulated locks are also searched, and only real runs are repeated.
 
+mod document;
 mod evidence;
-mod export;
 mod findings;
 mod messages;
 mod observation;

@@ -9,6 +9,9 @@
 
 mod counterfactual;
 
+mod document;
+pub use document::{Verdicts, subject};
+
 mod loaded;
 pub use loaded::LoadedScenario;
 

@@ -8,6 +8,7 @@ use crate::explain::{Explanation, explain};
 use crate::history::History;
 use crate::i18n::Text;
 use crate::replay::ReplayCode;
+use crate::view::{self, Highlight, Scene};
 
 /// The result of running one scenario with one lock.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -134,6 +135,16 @@ impl CheckedRun {
             replay_code: None,
             timing: Timing::Deterministic,
         }
+    }
+
+    /// Lays out the timeline, with the violations highlighted.
+    pub fn scene(&self) -> Scene {
+        view::scene(&self.history, Highlight::from_report(&self.report, &self.history.header))
+    }
+
+    /// Returns the command that repeats the run. `flags` is empty or starts with a space.
+    pub fn replay_command(&self, flags: &str) -> Option<String> {
+        self.replay_code.as_ref().map(|code| format!("locklab replay {code}{flags}"))
     }
 }
 

@@ -50,7 +50,7 @@ impl ExportFormat {
             ExportFormat::Svg => {
                 svg(&run.scene, &Options { language, headline: Some(run.report.headline()), ..Options::default() })
             }
-            ExportFormat::Html => view::html(&run.history, &run.report, &run.explanation, language),
+            ExportFormat::Html => run.html(language),
             ExportFormat::Mermaid => view::mermaid::render(&run.scene, language),
             ExportFormat::Json => run.history.to_jsonl(),
             ExportFormat::Toml => loaded.text.clone(),

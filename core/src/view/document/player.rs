@@ -1,92 +1,38 @@
-//! Exports a run as a self-contained HTML file with playback controls.
+//! A timeline with playback controls, for an HTML page.
 //!
-//! The file needs no network access or WebAssembly. It embeds a wide and a narrow SVG timeline, the state at each step
-//! as JSON, and a small script that moves the cursor.
+//! It needs no network access or WebAssembly. It embeds a wide and a narrow SVG timeline, the state at each step as
+//! JSON, and a small script that moves the cursor.
 
-use super::markup::Markup;
-use super::svg::{Options, STYLE, StyleSheet, axis_of, svg};
-
-use super::{Highlight, LaneOwner, Scene, Snapshots, scene};
-use crate::check::Report;
-use crate::explain::{Explanation, RootCause, Sentence};
 use crate::history::History;
 use crate::i18n::{Language, Localize, Text};
 use crate::tr;
+use crate::view::markup::Markup;
+use crate::view::svg::{Options, StyleSheet, axis_of, svg};
+use crate::view::{self, LaneOwner, Scene, Snapshots};
 
 /// The maximum number of playback steps. Later events are still drawn.
 const MAX_STEPS: usize = 2_000;
 
-/// Renders the verdict, timeline, playback controls and explanation as an HTML document.
-pub fn html(history: &History, report: &Report, explanation: &Explanation, language: Language) -> String {
-    let scene = scene(history, Highlight::from_report(report, &history.header));
+/// Writes the timelines, the controls and their script.
+pub(super) fn write(page: &mut Markup, scene: &Scene, history: &History, language: Language) {
     let wide =
         Options { language, width: 1_160, style: StyleSheet::External, prefix: "wide-".into(), ..Options::default() };
     let narrow = Options { width: 380, prefix: "narrow-".into(), ..wide.clone() };
-    let localize = |text: &Text| text.in_language(language).to_owned();
-    let title = localize(&scene.title);
-    let mut page = open_page(&format!("{title} ({})", scene.lock), "", language);
-    page.text("h1", &[], &title);
-    let subtitle = format!(
-        "{} · {} · {}",
-        history.header.scenario,
-        scene.lock,
-        history.header.environment.description().in_language(language)
+    let caption = tr!(
+        "Recorded on {environment}.",
+        "运行环境：{environment}。",
+        environment = history.header.environment.description()
     );
-    page.text("p", &[("class", &"meta")], &subtitle);
-    page.text("p", &[("class", &"question")], &localize(&history.header.question));
-    verdict(&mut page, history, report, language);
-    root_causes(&mut page, &explanation.causes, language);
+    page.text("p", &[("class", &"muted")], caption.in_language(language));
     for (class, options) in [("wide", &wide), ("narrow", &narrow)] {
         page.open("div", &[("class", &format!("drawing {class}"))]);
-        page.raw(&svg(&scene, options));
+        page.raw(&svg(scene, options));
         page.close();
     }
-    controls(&mut page, &scene, history, language);
-    narrative(&mut page, &explanation.steps, language);
-    page.close();
-    let data = steps(history, &scene, language, (&wide, &narrow));
-    page.raw("<script type=\"application/json\" id=\"steps\">");
-    page.raw(&data);
-    page.raw("</script>\n<script>\n");
-    page.raw(include_str!("page.js"));
-    page.raw("</script>\n");
-    page.finish()
-}
-
-/// Starts a self-contained document, up to its open `main` element. `style` is added to the common style sheet.
-pub(crate) fn open_page(title: &str, style: &str, language: Language) -> Markup {
-    let mut page = Markup::default();
-    page.raw("<!doctype html>\n");
-    page.open("html", &[("lang", &language.tag())]);
-    page.open("head", &[]);
-    page.raw("<meta charset=\"utf-8\">\n<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n");
-    page.raw("<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'\">\n");
-    page.text("title", &[], title);
-    page.raw("<style>\n");
-    page.raw(STYLE);
-    page.raw(include_str!("page.css"));
-    page.raw(style);
-    page.raw("</style>\n");
-    page.close();
-    page.open("body", &[]);
-    page.open("main", &[]);
-    page
-}
-
-fn verdict(page: &mut Markup, history: &History, report: &Report, language: Language) {
-    page.text("h2", &[], report.headline().in_language(language));
-    if let Some(summary) = report.data_summary(history) {
-        page.text("p", &[], summary.in_language(language));
-    }
-    page.open("ul", &[("class", &"verdict")]);
-    for property in report.violated() {
-        page.open("li", &[("class", &"broken")]);
-        page.text("b", &[], &format!("✗ {}", property.violation().in_language(language)));
-        let expected = tr!("Expected: {rule}", "应满足：{rule}", rule = property.description());
-        page.text("span", &[], expected.in_language(language));
-        page.close();
-    }
-    page.close();
+    controls(page, scene, history, language);
+    let data = steps(history, scene, language, (&wide, &narrow));
+    page.raw(&format!("<script type=\"application/json\" id=\"steps\">{data}</script>\n"));
+    page.raw(&format!("<script>\n{}</script>\n", include_str!("player.js")));
 }
 
 /// Writes the playback controls, the step description and the machine states.
@@ -103,7 +49,7 @@ fn controls(page: &mut Markup, scene: &Scene, history: &History, language: Langu
         let name = label(name);
         page.text("button", &[("id", &id), ("type", &"button"), ("aria-label", &name), ("title", &name)], symbol);
     }
-    let step_count = super::steps(scene).len();
+    let step_count = view::steps(scene).len();
     let last_step = step_count.min(MAX_STEPS).saturating_sub(1);
     let name = label(tr!("Step", "步骤"));
     page.raw(&format!(
@@ -125,40 +71,17 @@ fn controls(page: &mut Markup, scene: &Scene, history: &History, language: Langu
     if step_count > MAX_STEPS {
         let max = MAX_STEPS.to_string();
         let note = tr!("Playback is limited to the first {max} steps.", "可以逐步查看前 {max} 步。", max);
-        page.text("p", &[("class", &"meta")], note.in_language(language));
+        page.text("p", &[("class", &"muted")], note.in_language(language));
     }
     page.close();
 }
 
-fn root_causes(page: &mut Markup, causes: &[RootCause], language: Language) {
-    for (label, text) in causes.iter().flat_map(RootCause::labelled) {
-        page.open("p", &[]);
-        page.text("b", &[], tr!("{label}: ", "{label}：", label).in_language(language));
-        page.text("span", &[], text.in_language(language));
-        page.close();
-    }
-}
-
-fn narrative(page: &mut Markup, sentences: &[Sentence], language: Language) {
-    if sentences.is_empty() {
-        return;
-    }
-    page.open("section", &[("class", &"explanation")]);
-    page.text("h2", &[], tr!("What happened", "发生了什么").in_language(language));
-    page.open("ol", &[]);
-    for sentence in sentences {
-        page.text("li", &[], sentence.text.in_language(language));
-    }
-    page.close();
-    page.close();
-}
-
-/// Serializes the playback steps as JSON for `page.js`.
+/// Serializes the playback steps as JSON for `player.js`.
 fn steps(history: &History, scene: &Scene, language: Language, (wide, narrow): (&Options, &Options)) -> String {
     let snapshots = Snapshots::new(history);
     let (wide, narrow) = (axis_of(scene, wide), axis_of(scene, narrow));
     let mut list = Vec::new();
-    for step in super::steps(scene).into_iter().take(MAX_STEPS) {
+    for step in view::steps(scene).into_iter().take(MAX_STEPS) {
         let snapshot = snapshots.after(step.events);
         let state: Vec<String> =
             snapshot.lines(&history.header).iter().map(|line| line.state().in_language(language).to_owned()).collect();
@@ -180,11 +103,15 @@ fn steps(history: &History, scene: &Scene, language: Language, (wide, narrow): (
 mod tests {
     use super::*;
     use crate::check::check;
+    use crate::view::Highlight;
+    use crate::view::document::Document;
     use crate::view::test_support::gc_pause;
 
     fn page(history: &History, language: Language) -> String {
-        let report = check(history);
-        html(history, &report, &crate::explain::explain(history, &report), language)
+        let mut doc = Document::default();
+        doc.title(&history.header.title);
+        doc.player(view::scene(history, Highlight::from_report(&check(history), &history.header)), history.clone());
+        doc.html(language)
     }
 
     #[test]

@@ -1,45 +1,37 @@
-//! Renders a recommendation with its evidence, alternatives and remaining risks.
+//! A recommendation as a document, with its evidence, alternatives and remaining risks.
 
 use locklab_core::compare::advice::{Advice, Check, Evidence, Impact, Situation};
 use locklab_core::compare::{CellVerdict, Protection, workload_note};
-use locklab_core::i18n::{Language, Text};
+use locklab_core::i18n::Text;
 use locklab_core::tr;
+use locklab_core::view::document::{Document, Tone};
 
 use crate::output::analysis::group_by_key;
-use crate::output::document::Document;
-use crate::output::terminal::{ERROR, HINT, SUCCESS};
 
-const BULLET: &str = "  - ";
-
-/// Renders the advice for the terminal.
-pub fn render(situation: &Situation, advice: &Advice, language: Language) -> String {
-    let mut document = Document::new(language);
-    let style = if advice.is_sufficient() { SUCCESS } else { ERROR };
-    document.line(&format!("{style}{}{style:#}", headline(advice).in_language(language)));
+/// Builds the report.
+pub fn build(situation: &Situation, advice: &Advice) -> Document {
+    let mut doc = Document::default();
+    doc.title(if advice.is_sufficient() { Tone::Success } else { Tone::Error }.text(headline(advice)));
     if !advice.needs_no_lock() {
-        document.paragraph(&advice.choice.lock.summary);
+        doc.paragraph(&advice.choice.lock.summary);
     }
-    document.paragraph(&rationale(situation));
-    write_evidence(&mut document, advice);
-    write_other_candidates(&mut document, advice);
-    if !advice.remaining_risks.is_empty() {
-        document.heading(&tr!("Remaining risks and mitigations", "剩余风险与对策"));
-    }
-    for (remedy, risks) in group_by_key(advice.remaining_risks.iter().map(|risk| (risk.remedy(situation.check), risk)))
-    {
-        document.item(BULLET, &remedy.message());
-        risks.into_iter().for_each(|risk| document.item("      ", &describe(risk)));
-    }
-    document.line("");
-    document.paragraph(&workload_note(situation.timing));
+    doc.paragraph(rationale(situation));
+    doc.section(tr!("Evidence", "依据"), |doc| evidence(doc, advice));
+    doc.section(tr!("Rejected", "已排除的方案"), |doc| rejected(doc, advice));
+    let alternatives = advice.alternatives.iter().map(|mechanism| mechanism.title());
+    doc.section(tr!("Equally good alternatives", "同样可行的方案"), |doc| doc.bullets(alternatives));
+    doc.section(tr!("Remaining risks and mitigations", "剩余风险与对策"), |doc| {
+        remaining_risks(doc, advice, situation.check)
+    });
+    doc.gap();
+    doc.paragraph(workload_note(situation.timing));
     if let Some(example) = advice.remaining_risks.first().or(advice.reasons.first()) {
         let (choice, fault, ttl) = (advice.choice, example.cell.failure_mode, situation.timing.ttl());
         let work = situation.timing.work().map_or(String::new(), |work| format!(" --work {work}"));
         let command = format!("locklab compare --lock {choice} --faults {fault} --ttl {ttl}{work}");
-        let hint = tr!("To see the runs: {command}", "查看相关运行：{command}", command);
-        document.line(&format!("{HINT}{}{HINT:#}", hint.in_language(language)));
+        doc.line(Tone::Hint.text(tr!("To see the runs: {command}", "查看相关运行：{command}", command)));
     }
-    document.finish()
+    doc
 }
 
 fn headline(advice: &Advice) -> Text {
@@ -81,41 +73,42 @@ fn rationale(situation: &Situation) -> Text {
     }
 }
 
-fn write_evidence(document: &mut Document, advice: &Advice) {
-    document.heading(&tr!("Evidence", "依据"));
+fn evidence(doc: &mut Document, advice: &Advice) {
     let mut inapplicable = Vec::new();
     for evidence in advice.reasons.iter().filter(|evidence| evidence.passes()) {
         if let CellVerdict::NotApplicable { reason } = &evidence.result.verdict {
             inapplicable.push((reason, evidence.cell.failure_mode.title()));
         } else if evidence.result.runs > 0 {
-            document.item(BULLET, &describe(evidence));
+            doc.bullets([describe(evidence)]);
         }
     }
     for (cause, faults) in group_by_key(inapplicable.into_iter()) {
         let (cause, faults) = (cause.message(), Text::join_clauses(faults));
-        document.item(BULLET, &tr!("{faults}: not applicable ({cause})", "{faults}：不适用（{cause}）", faults, cause));
+        doc.bullets([tr!("{faults}: not applicable ({cause})", "{faults}：不适用（{cause}）", faults, cause)]);
     }
 }
 
-fn write_other_candidates(document: &mut Document, advice: &Advice) {
-    if !advice.rejected.is_empty() {
-        document.heading(&tr!("Rejected", "已排除的方案"));
-    }
+fn rejected(doc: &mut Document, advice: &Advice) {
     for evidence in &advice.rejected {
         let (mechanism, failure) = (evidence.cell.mechanism.title(), describe(evidence));
-        document.item(BULLET, &tr!("{mechanism}: {failure}", "{mechanism}：{failure}", mechanism, failure));
         let chosen = advice.reasons.iter().find(|chosen| chosen.cell.failure_mode == evidence.cell.failure_mode);
-        if let Some(chosen) = chosen.filter(|chosen| !chosen.passes()) {
-            document.item(
-                "    ",
-                &tr!("(closest option: {summary})", "（最接近的方案：{summary}）", summary = chosen.result.summary()),
-            );
-        }
+        doc.bullet(|doc| {
+            doc.paragraph(tr!("{mechanism}: {failure}", "{mechanism}：{failure}", mechanism, failure));
+            if let Some(summary) = chosen.filter(|chosen| !chosen.passes()).map(|chosen| chosen.result.summary()) {
+                doc.paragraph(tr!("(closest option: {summary})", "（最接近的方案：{summary}）", summary));
+            }
+        });
     }
-    if !advice.alternatives.is_empty() {
-        document.heading(&tr!("Equally good alternatives", "同样可行的方案"));
+}
+
+fn remaining_risks(doc: &mut Document, advice: &Advice, check: Check) {
+    for (remedy, risks) in group_by_key(advice.remaining_risks.iter().map(|risk| (risk.remedy(check), describe(risk))))
+    {
+        doc.bullet(|doc| {
+            doc.paragraph(remedy.message());
+            doc.bullets(risks);
+        });
     }
-    advice.alternatives.iter().for_each(|mechanism| document.item(BULLET, &mechanism.title()));
 }
 
 fn describe(evidence: &Evidence) -> Text {

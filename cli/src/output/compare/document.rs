@@ -1,0 +1,153 @@
+//! A comparison as a document: a table with a row per failure mode and a column per mechanism, then its cells.
+
+use locklab_core::api;
+use locklab_core::api::compare::{CompareCell, CompareReport, CompareRequest, CompareRow};
+use locklab_core::check::Amount;
+use locklab_core::compare::{CellVerdict, Timing, workload_note};
+use locklab_core::i18n::Language;
+use locklab_core::tr;
+use locklab_core::view::document::{Document, Inline, Table, Tone};
+
+use super::messages;
+use crate::error::CliError;
+use crate::input::replay;
+
+/// The maximum number of cells whose details are printed in a terminal.
+const MAX_DETAILED_CELLS: usize = 24;
+
+/// A finished comparison.
+pub struct Comparison<'a> {
+    report: &'a CompareReport,
+    timing: Timing,
+    /// The summary labels its columns v1 to v5 and omits the overhead.
+    is_summary: bool,
+}
+
+impl<'a> Comparison<'a> {
+    /// Pairs a report with its request.
+    pub fn new(request: &CompareRequest, report: &'a CompareReport) -> Comparison<'a> {
+        let timing = request.timing;
+        Comparison { report, timing, is_summary: *request == CompareRequest { timing, ..CompareRequest::summary() } }
+    }
+
+    /// Returns the table and its notes. `option` is the command-line option that selects a row, to show in the corner.
+    pub fn overview(&self, option: Option<&str>) -> Document {
+        let mut doc = self.warning();
+        doc.table(self.table(option));
+        doc.paragraph(messages::verdict_note());
+        doc.paragraph(workload_note(self.timing));
+        if !self.is_summary {
+            doc.paragraph(messages::overhead_note());
+        }
+        doc
+    }
+
+    /// Returns the overview and every cell with its explanation.
+    pub fn page(&self) -> Document {
+        let mut doc = Document::default();
+        doc.title(tr!("Lock comparison", "锁的对比"));
+        doc.append(self.overview(None));
+        self.report.cells().for_each(|(row, cell)| details(&mut doc, row, cell, true));
+        doc
+    }
+
+    /// Returns the overview and, if there are few cells, their details. A single cell is shown with its example run.
+    pub fn screen(&self, language: Language) -> Result<Document, CliError> {
+        let cells: Vec<_> = self.report.cells().collect();
+        if let [(row, cell)] = cells[..] {
+            let mut doc = self.warning();
+            details(&mut doc, row, cell, false);
+            if let Some(code) = &cell.replay_code {
+                doc.gap();
+                doc.append(api::run(&replay::load(code, language)?.0)?.document(false, ""));
+            }
+            return Ok(doc);
+        }
+        let mut doc = self.overview(Some("--faults"));
+        if cells.len() <= MAX_DETAILED_CELLS {
+            cells.into_iter().for_each(|(row, cell)| details(&mut doc, row, cell, false));
+        } else {
+            doc.gap();
+            doc.paragraph(tr!(
+                "Details of one cell:  locklab compare --lock v4 --faults pause",
+                "查看单元格详情：locklab compare --lock v4 --faults pause"
+            ));
+        }
+        if self.is_summary {
+            doc.paragraph(tr!("All locks and faults: locklab compare --all", "全部的锁和故障：locklab compare --all"));
+        }
+        Ok(doc)
+    }
+
+    /// Starts a document, with a warning if the comparison was stopped early.
+    fn warning(&self) -> Document {
+        let mut doc = Document::default();
+        doc.paragraph(Tone::Error.text(messages::stopped(self.report).unwrap_or_default()));
+        doc.gap();
+        doc
+    }
+
+    fn table(&self, option: Option<&str>) -> Table {
+        let rows = &self.report.rows;
+        let headings: Vec<(&str, &str)> = match self.is_summary {
+            true => CompareRequest::SUMMARY_LOCKS.map(|(_, label, technique)| (label, technique)).to_vec(),
+            false => rows.iter().map(|row| row.mechanism.split_at(row.lock.len())).collect(),
+        };
+        let mut table = Table::matrix();
+        table.header(tr!("Fault", "故障"), headings.iter().map(|(name, _)| name));
+        table.header(
+            option.map(|option| format!("({option})")).unwrap_or_default(),
+            headings.iter().map(|(_, detail)| detail),
+        );
+        for (index, mode) in self.report.faults.iter().enumerate() {
+            let cells = rows.iter().map(|row| {
+                let cell = &row.cells[index];
+                tone(cell).text(cell.result.verdict.title()).link(anchor(row, cell), cell.result.summary())
+            });
+            table.row_with_id(&mode.name(), mode.title(), cells);
+        }
+        if !self.is_summary {
+            for (index, label) in messages::overhead_labels().into_iter().enumerate() {
+                table.row(label, rows.iter().map(|row| overhead(row)[index].clone()));
+            }
+        }
+        table
+    }
+}
+
+fn overhead(row: &CompareRow) -> [Inline; 3] {
+    let Some(cost) = &row.cost else { return ["-"; 3].map(Inline::from) };
+    [
+        Amount::from(cost.messages).into(),
+        (cost.round_trips_in_hundredths() as f64 / 100.0).to_string().into(),
+        cost.handover.map_or("-".into(), Inline::from),
+    ]
+}
+
+/// Adds the result of a cell. `verbose` adds the steps of its example run.
+fn details(doc: &mut Document, row: &CompareRow, cell: &CompareCell, verbose: bool) {
+    doc.anchor(anchor(row, cell));
+    doc.section(messages::cell_heading(row, cell), |doc| {
+        doc.line(tone(cell).text(cell.result.summary()));
+        cell.result.details(cell.fault).into_iter().for_each(|text| doc.paragraph(text));
+        if verbose {
+            cell.explanation.iter().for_each(|step| doc.step(|doc| doc.paragraph(step)));
+        }
+        if let Some(code) = &cell.replay_code {
+            doc.command(&format!("locklab replay {code}"));
+        }
+    });
+}
+
+fn tone(cell: &CompareCell) -> Tone {
+    match cell.result.verdict {
+        CellVerdict::Safe => Tone::Success,
+        CellVerdict::Corrupted => Tone::Error,
+        CellVerdict::Unavailable => Tone::Warning,
+        CellVerdict::NotApplicable { .. } | CellVerdict::Unknown => Tone::Muted,
+    }
+}
+
+fn anchor(row: &CompareRow, cell: &CompareCell) -> String {
+    format!("{}-{}", row.mechanism.replace('+', "-"), cell.fault)
+}

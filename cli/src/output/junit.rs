@@ -1,0 +1,67 @@
+//! Writes JUnit XML for CI systems.
+
+use locklab_core::i18n::{Language, Text};
+use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
+
+/// A test case, such as a run or a finding.
+#[derive(Debug, Default)]
+pub struct Case {
+    /// The name under which CI systems group cases.
+    pub class: String,
+    /// The name of the case.
+    pub name: String,
+    /// The result.
+    pub status: Status,
+    /// The reason in one line. It is omitted for a case that passed, as are the details.
+    pub message: Text,
+    /// The lines of the full description.
+    pub details: Vec<Text>,
+    /// The case's standard output.
+    pub output: Option<Text>,
+}
+
+/// The result of a test case.
+#[derive(Clone, Copy, Debug, Default)]
+pub enum Status {
+    Passed,
+    Failed,
+    #[default]
+    Skipped,
+}
+
+/// Renders the XML document.
+pub fn render(cases: impl IntoIterator<Item = Case>, language: Language) -> String {
+    let mut suite = TestSuite::new("locklab");
+    suite.add_test_cases(cases.into_iter().map(|case| test_case(case, language)));
+    let xml = Report::new("locklab").add_test_suite(suite).to_string().expect("writing XML to memory cannot fail");
+    // XML forbids these two noncharacters, but `quick_junit` removes only control characters.
+    xml.replace(['\u{fffe}', '\u{ffff}'], "")
+}
+
+fn test_case(Case { class, name, status, message, details, output }: Case, language: Language) -> TestCase {
+    let mut status = match status {
+        Status::Passed => TestCaseStatus::success(),
+        Status::Failed => TestCaseStatus::non_success(NonSuccessKind::Failure),
+        Status::Skipped => TestCaseStatus::skipped(),
+    };
+    status.set_message(message.in_language(language));
+    if !details.is_empty() {
+        status.set_description(details.iter().map(|line| line.in_language(language)).collect::<Vec<_>>().join("\n"));
+    }
+    let mut case = TestCase::new(name, status);
+    case.set_classname(class);
+    case.system_out = output.map(|output| output.in_language(language).into());
+    case
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn markup_is_escaped_and_forbidden_characters_are_removed() {
+        let name = "a<b> & \"c\"\u{1b}[0m\u{ffff}锁".to_owned();
+        let xml = render([Case { name, ..Case::default() }], Language::English);
+        assert!(xml.contains("name=\"a&lt;b&gt; &amp; &quot;c&quot;锁\""), "{xml}");
+    }
+}

@@ -1,0 +1,210 @@
+//! A run as a document: the conclusion and its cause, then the evidence, then the key point.
+
+use super::{CheckedRun, Outcome, RunResult, Timing};
+use crate::check::{Property, RunVerdict, Verdict};
+use crate::explain::Explanation;
+use crate::history::Environment;
+use crate::i18n::Text;
+use crate::replay::Override;
+use crate::tr;
+use crate::view::document::{Document, Inline, Table, Tone};
+
+impl RunResult {
+    /// Returns the conclusion in a few words, and its tone.
+    pub fn headline(&self) -> (Text, Tone) {
+        match self.checked() {
+            Some(run) => (run.report.headline(), run.report.run_verdict.into()),
+            None => (tr!("Not applicable", "不适用"), Tone::Muted),
+        }
+    }
+
+    /// Builds the report. `verbose` adds the definitions of violated properties and of metrics, and `replay_flags` is
+    /// appended to the replay command.
+    pub fn document(&self, verbose: bool, replay_flags: &str) -> Document {
+        let mut doc = Document::default();
+        doc.title(title(self));
+        doc.line(subject(&self.title, &self.scenario, &self.lock));
+        match &self.outcome {
+            Outcome::NotApplicable { reason, .. } => doc.paragraph(reason),
+            Outcome::Checked(run) => {
+                setup(&mut doc, run);
+                findings(&mut doc, run, verbose);
+                doc.append(run.cause_and_timeline());
+                metrics(&mut doc, run, verbose);
+                key_point(&mut doc, self);
+                replay(&mut doc, run, replay_flags);
+            }
+        }
+        doc
+    }
+}
+
+impl CheckedRun {
+    /// Builds the part of a report that explains the run.
+    pub fn cause_and_timeline(&self) -> Document {
+        let Explanation { causes, steps } = &self.explanation;
+        let heading =
+            if self.report.run_verdict.is_violation() { tr!("Cause", "原因") } else { tr!("Summary", "概要") };
+        let mut doc = Document::default();
+        doc.section(heading, |doc| {
+            for cause in causes {
+                cause.labelled().into_iter().for_each(|(label, text)| doc.field(label, text));
+                if causes.len() > 1 {
+                    let names = Text::join_clauses(cause.properties.iter().map(|property| property.violation()));
+                    doc.field(tr!("Explains", "导致"), names);
+                }
+                doc.gap();
+            }
+            steps.iter().for_each(|step| doc.step(|doc| doc.paragraph(&step.text)));
+        });
+        doc.heading(tr!("Timeline", "时间线"));
+        doc.player(self.scene(), self.history.clone());
+        doc
+    }
+}
+
+/// The properties of a run or a search, by verdict.
+#[derive(Clone, Debug)]
+pub struct Verdicts<'a> {
+    /// The violated properties.
+    pub violated: Vec<Property>,
+    /// The properties that could not be decided.
+    pub unknown: Vec<Property>,
+    /// The reason why the holders of the lock are not known, if they are not.
+    pub untracked: Option<&'a Text>,
+    /// The properties that hold.
+    pub holding: Vec<Property>,
+    /// The properties that no run exercised.
+    pub untested: Vec<Property>,
+}
+
+impl Verdicts<'_> {
+    /// Adds a field for each violation and for each other verdict. `verbose` adds the violated properties' definitions.
+    pub fn write(&self, doc: &mut Document, verbose: bool) {
+        doc.gap();
+        for property in &self.violated {
+            doc.field_with(Tone::Error.text(tr!("Violation", "违例")), |doc| {
+                doc.paragraph(tr!("{name} [{id}]", "{name} [{id}]", name = property.violation(), id = property.name()));
+                if verbose {
+                    doc.paragraph(tr!("Property: {rule}", "性质：{rule}", rule = property.description()));
+                }
+            });
+        }
+        doc.field_with(Tone::Warning.text(tr!("Unknown", "无法判定")), |doc| {
+            doc.paragraph(property_list(&self.unknown));
+            self.untracked.into_iter().for_each(|reason| doc.paragraph(reason));
+        });
+        doc.field(Tone::Success.text(tr!("Holds", "成立")), property_list(&self.holding));
+        doc.field(Tone::Muted.text(tr!("Not tested", "未经检验")), property_list(&self.untested));
+    }
+}
+
+/// Returns the line that identifies a report's scenario and lock.
+pub fn subject(title: &Text, scenario: &str, lock: &str) -> Text {
+    tr!(
+        "Scenario: {title} ({scenario}), lock: {lock}",
+        "场景：{title}（{scenario}），锁：{lock}",
+        title,
+        scenario,
+        lock
+    )
+}
+
+fn title(result: &RunResult) -> Inline {
+    let (mut text, tone) = result.headline();
+    if let Some(details) = result.checked().and_then(title_details) {
+        text = tr!("{text}: {details}", "{text}：{details}", text, details);
+    }
+    match result.as_expected() {
+        Some(true) => tone.text(text) + Tone::Muted.text(tr!(" (as expected)", "（符合预期）")),
+        Some(false) => tone.text(text) + Tone::Error.text(tr!(" (not as expected)", "（不符合预期）")),
+        None => tone.text(text),
+    }
+}
+
+/// Returns the damage to the data or, if there is none, the violations and what protected the data.
+fn title_details(run: &CheckedRun) -> Option<Text> {
+    let data = run.report.data_summary(&run.history);
+    if !matches!(run.report.run_verdict, RunVerdict::DataSafe | RunVerdict::LockViolated) {
+        return data;
+    }
+    let names = run.report.violation_names();
+    Some(match data {
+        Some(data) => tr!("{names}; {data}", "{names}；{data}", names, data),
+        None => names,
+    })
+}
+
+fn setup(doc: &mut Document, run: &CheckedRun) {
+    let header = &run.history.header;
+    let overrides: Vec<String> =
+        run.replay_code.iter().flat_map(|code| &code.overrides).map(Override::to_string).collect();
+    // The question quotes the original values, so overrides can make it wrong.
+    if overrides.is_empty() {
+        doc.paragraph(&header.question);
+    } else {
+        doc.paragraph(Override::note(&Text::same(overrides.join(", "))));
+    }
+    if header.environment != Environment::Simulator {
+        doc.paragraph(tr!(
+            "Ran on {environment}. Each client was a separate process.",
+            "运行环境：{environment}。每个客户端都是独立的进程。",
+            environment = header.environment.description()
+        ));
+    }
+}
+
+/// Lists the verdicts of the applicable properties, ineffective faults, and differences from the expectation.
+fn findings(doc: &mut Document, run: &CheckedRun, verbose: bool) {
+    let with_verdict =
+        |verdict| Property::ALL.into_iter().filter(|property| *run.report.verdict(*property) == verdict).collect();
+    let verdicts = Verdicts {
+        violated: run.report.violated().collect(),
+        unknown: with_verdict(Verdict::Unknown),
+        untracked: run.report.untracked.as_ref(),
+        holding: with_verdict(Verdict::Holds),
+        untested: Vec::new(),
+    };
+    verdicts.write(doc, verbose);
+    // Without this warning, a reader could conclude that the lock tolerated the fault.
+    for fault in &run.report.ineffective_faults {
+        doc.field(Tone::Warning.text(tr!("Warning", "警告")), &fault.reason);
+    }
+    for difference in run.expectation.differences() {
+        doc.field(Tone::Error.text(tr!("Mismatch", "不符预期")), difference);
+    }
+}
+
+fn property_list(properties: &[Property]) -> Text {
+    let labels: Vec<Text> = properties.iter().map(|property| property.label()).collect();
+    Text::from_fn(|language| {
+        Text::list(labels.iter().map(|label| label.in_language(language))).in_language(language).to_owned()
+    })
+}
+
+fn metrics(doc: &mut Document, run: &CheckedRun, verbose: bool) {
+    let mut table = Table::listing();
+    for (info, value) in run.report.metrics.notable_metrics() {
+        let definition = verbose.then(|| info.description().into());
+        table.row(info.name, [Inline::from(value)].into_iter().chain(definition));
+    }
+    doc.section(tr!("Metrics", "指标"), |doc| doc.table(table));
+}
+
+fn key_point(doc: &mut Document, result: &RunResult) {
+    // The text describes the scenario's intended result, which other runs may not have.
+    let heading = match result.as_expected() {
+        Some(true) => tr!("Key point", "要点"),
+        Some(false) | None => tr!("About this scenario", "场景说明"),
+    };
+    doc.section(heading, |doc| doc.paragraph(&result.takeaway));
+}
+
+fn replay(doc: &mut Document, run: &CheckedRun, flags: &str) {
+    let Some(command) = run.replay_command(flags) else { return };
+    let digest = match run.timing {
+        Timing::Deterministic => tr!(" (digest {digest})", "（摘要 {digest}）", digest = run.history.digest().short()),
+        Timing::WallClock => Text::default(),
+    };
+    doc.section(Inline::from(tr!("Replay", "重放")) + Tone::Muted.text(digest), |doc| doc.command(&command));
+}

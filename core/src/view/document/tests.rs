@@ -1,0 +1,85 @@
+//! One document in every format.
+
+use expect_test::expect;
+
+use super::*;
+use crate::i18n::Language::English;
+
+fn sample() -> Document {
+    let mut table = Table::matrix();
+    table.header("Fault", ["锁", "x|y"]);
+    table.row_with_id("pause", "client pauses", [Tone::Error.text("unsafe"), "<ok>".into()]);
+    let mut doc = Document::default();
+    doc.title("1 defect");
+    doc.table(table);
+    doc.section("Empty", |doc| doc.bullets([""]));
+    doc.details("Cause", true, |doc| {
+        doc.field("Fix", "Run `DEL <key>` for *no-stale-write*");
+        doc.field_with("Reproduce", |doc| doc.command("locklab review ```"));
+        doc.step(|doc| doc.paragraph("[a](b) `"));
+    });
+    doc
+}
+
+fn unstyled(document: &Document, width: usize) -> String {
+    let text = document.terminal(English, width);
+    text.split('\u{1b}')
+        .map(|part| part.strip_prefix('[').and_then(|part| part.split_once('m')).map_or(part, |(_, text)| text))
+        .collect()
+}
+
+#[test]
+fn a_narrow_terminal_splits_tables_and_wraps_between_words() {
+    expect![[r#"
+        1 defect
+        Fault  锁      x|y
+        pause  unsafe  <ok>
+
+        pause  client pauses
+
+        Cause
+          Fix:       Run `DEL <key>`
+                     for
+                     *no-stale-write*
+          Reproduce: locklab review ```
+          1. [a](b) `
+    "#]]
+    .assert_eq(&unstyled(&sample(), 30));
+    assert!(unstyled(&sample(), 14).contains("Fault  锁\npause  unsafe\n\nFault  x|y\npause  <ok>\n"));
+}
+
+#[test]
+fn markdown_escapes_everything_but_code() {
+    expect![[r#"
+        # 1 defect
+
+        | Fault | 锁 | x\|y |
+        | --- | --- | --- |
+        | client pauses (`pause`) | **unsafe** | \<ok> |
+
+        ## Cause
+
+        - **Fix**: Run `DEL <key>` for \*no-stale-write\*
+        - **Reproduce**:
+          ````sh
+          locklab review ```
+          ````
+
+        1. [a]\(b) \`
+    "#]]
+    .assert_eq(&sample().markdown(English));
+}
+
+#[test]
+fn html_escapes_text_and_code() {
+    let page = sample().html(English);
+    for expected in ["<title>1 defect</title>", "<td>&lt;ok&gt;</td>", "Run <code>DEL &lt;key&gt;</code> for"] {
+        assert!(page.contains(expected), "{expected}: {page}");
+    }
+}
+
+#[test]
+fn control_and_bidi_characters_are_escaped() {
+    let doc = Document::build(|doc| doc.line("a\u{1b}[31mb\r\u{202e}c\n\td 锁 é"));
+    assert_eq!(doc.terminal(English, 80), "a\\u{1b}[31mb\\u{d}\\u{202e}c\n\td 锁 é\n");
+}
