@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 
 use super::metric::{Interval, Ratio};
 use super::orphans::Orphans;
-use super::state::{Lease, RunState};
+use super::state::RunState;
 use super::{Checker, Metrics};
 use crate::check::monitor::Monitor;
 use crate::history::{
-    CellId, ClientEvent, Effect, Event, EventKind, FaultEvent, GrantEvent, Guard, Header, LockEvent, Operation,
-    Outcome, Phase,
+    ActiveLease, CellId, ClientEvent, Effect, Event, EventKind, FaultEvent, GrantEvent, Guard, Header, LockEvent,
+    Operation, Outcome, Phase,
 };
 use crate::time::Time;
 use crate::wire::{ClientId, LockId, NodeId, RecordValue};
@@ -80,15 +80,14 @@ impl MetricsCollector {
         for (lock, lock_state) in state.iter_locks() {
             let holders = state.iter_clients().filter(|(client, _)| state.section(*client, lock).is_some()).count();
             self.metrics.peak_holders = self.metrics.peak_holders.max(holders as u64);
-            let conflicts = |left: &Lease, right: &Lease| {
+            let leases = state.leases.of(lock);
+            let conflicts = |left: &ActiveLease, right: &ActiveLease| {
                 left.holder != right.holder
-                    && lock_state.conflicts([left.mode, right.mode], lock_state.leases.iter().map(|lease| lease.mode))
+                    && lock_state.conflicts([left.mode, right.mode], leases.iter().map(|lease| lease.mode))
             };
-            for (index, left) in lock_state.leases.iter().enumerate() {
-                for right in lock_state.leases[index + 1..].iter().filter(|right| conflicts(left, right)) {
-                    let end =
-                        until.min(left.expires_at.unwrap_or(Time::NEVER)).min(right.expires_at.unwrap_or(Time::NEVER));
-                    self.metrics.lease_overlap += end.since(from);
+            for (index, left) in leases.iter().enumerate() {
+                for right in leases[index + 1..].iter().filter(|right| conflicts(left, right)) {
+                    self.metrics.lease_overlap += until.min(left.expiry()).min(right.expiry()).since(from);
                 }
             }
             if state.is_idle(lock) {
@@ -133,7 +132,7 @@ impl MetricsCollector {
                 self.completed[usize::from(client.0)] = None
             }
             EventKind::Grant { event: GrantEvent::ExpiryChanged { by: Some(by), expires_at, grant }, lock } => {
-                let later = before.lease(*lock, *grant).is_some_and(|lease| lease.is_extended_by(*expires_at));
+                let later = before.leases.find(*lock, *grant).is_some_and(|lease| lease.is_extended_by(*expires_at));
                 let renewing = before.client(*by).is_some_and(|client| client.phase == Some(Phase::Renew));
                 self.metrics.renewals += u64::from(later && renewing);
             }
@@ -253,7 +252,7 @@ impl MetricsCollector {
             }
             LockEvent::AcquireFailed { .. } => {
                 state.contacted.clear();
-                let free = before.lock(lock).is_some_and(|lock| lock.leases.is_empty());
+                let free = before.leases.of(lock).is_empty();
                 metrics.false_failure += u64::from(self.has_grants && before.exclusion && (has_lease || free));
             }
             LockEvent::ReleaseFailed { .. } => metrics.false_failure += u64::from(has_lease),

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::metric::Interval;
 use super::metrics_collector::extend;
-use super::state::{Lease, RunState};
-use crate::history::{ClientEvent, Event, EventKind, GrantEvent, GrantId, LeaveReason, LockEvent};
+use super::state::RunState;
+use crate::history::{ActiveLease, ClientEvent, Event, EventKind, GrantEvent, GrantId, LeaveReason, LockEvent};
 use crate::time::Time;
 use crate::wire::{ClientId, LockId};
 
@@ -20,9 +20,8 @@ pub struct Orphans {
 impl Orphans {
     /// Advances time from `state.now` to `until`.
     pub fn elapse(&mut self, state: &RunState, until: Time) {
-        for (lock, lease) in orphaned(state) {
-            let until = until.min(lease.expires_at.unwrap_or(Time::NEVER));
-            extend(self.intervals.entry((lock, lease.grant)).or_default(), state.now, until);
+        for lease in orphaned(state) {
+            extend(self.intervals.entry((lease.lock, lease.grant)).or_default(), state.now, until.min(lease.expiry()));
         }
     }
 
@@ -52,8 +51,8 @@ impl Orphans {
     /// Returns the union of the intervals. One that outlasts the run ends when the lease expires or, if the run was cut
     /// off, is open.
     pub fn finish(&self, state: &RunState) -> Vec<Interval> {
-        let end = |lease: &Lease| lease.expires_at.filter(|_| !state.is_cut_off()).unwrap_or(Time::NEVER);
-        let remaining = orphaned(state).map(|(_, lease)| (state.now, end(lease)));
+        let end = |lease: &ActiveLease| lease.expires_at.filter(|_| !state.is_cut_off()).unwrap_or(Time::NEVER);
+        let remaining = orphaned(state).map(|lease| (state.now, end(lease)));
         let sorted: BTreeSet<Interval> = self.intervals.values().flatten().copied().chain(remaining).collect();
         let mut union = Vec::new();
         sorted.into_iter().for_each(|(from, until)| extend(&mut union, from, until));
@@ -62,9 +61,6 @@ impl Orphans {
 }
 
 /// Returns the leases that are valid although their holder is neither in the critical section nor acquiring.
-fn orphaned(state: &RunState) -> impl Iterator<Item = (LockId, &Lease)> {
-    let leases = state.iter_locks().flat_map(|(id, lock)| lock.leases.iter().map(move |lease| (id, lease)));
-    leases.filter(|(lock, lease)| {
-        lease.expires_at.is_none_or(|expiry| expiry > state.now) && state.is_holder_gone(*lock, lease)
-    })
+fn orphaned(state: &RunState) -> impl Iterator<Item = &ActiveLease> {
+    state.leases.iter().filter(|lease| lease.is_valid(state.now) && state.is_holder_gone(lease))
 }

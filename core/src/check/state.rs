@@ -9,7 +9,8 @@ use smallvec::{SmallVec, smallvec};
 
 use super::active_faults::ActiveFaults;
 use crate::history::{
-    ClientEvent, EndReason, Event, EventKind, FaultEvent, GrantEvent, GrantId, Header, LockEvent, Mode, Phase,
+    ActiveLease, ActiveLeases, ClientEvent, EndReason, Event, EventKind, FaultEvent, GrantEvent, GrantId, Header,
+    LockEvent, Mode, Phase,
 };
 use crate::time::{Span, Time};
 use crate::wire::{ClientId, LockId};
@@ -36,19 +37,6 @@ pub struct Waiting {
     pub since: Time,
 }
 
-/// An active lease, as recorded by the lock service.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Lease {
-    pub grant: GrantId,
-    pub holder: ClientId,
-    pub mode: Mode,
-    pub since: Time,
-    /// The first instant at which the lease is expired, or `None` if it has no TTL.
-    pub expires_at: Option<Time>,
-    /// The time at which the holder crashed, if it did.
-    pub holder_crashed_at: Option<Time>,
-}
-
 /// The checker's view of one client.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct ClientState {
@@ -67,8 +55,6 @@ pub struct ClientState {
 /// The checker's view of one lock.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct LockState {
-    /// The active leases, oldest first.
-    pub leases: SmallVec<[Lease; 1]>,
     /// Each client's most recent grant, indexed by client id.
     pub latest_by_client: SmallVec<[Option<GrantId>; 4]>,
     /// The most recent grant to any client.
@@ -93,6 +79,7 @@ pub struct RunState {
     pub clients: Vec<ClientState>,
     /// The locks, by id.
     pub locks: Vec<LockState>,
+    pub leases: ActiveLeases,
     pub faults: ActiveFaults,
     /// The reason that the run ended, once it has.
     pub end_reason: Option<EndReason>,
@@ -108,6 +95,7 @@ impl RunState {
             wait_limit: header.liveness_timeout,
             clients: vec![ClientState::default(); header.clients.len()],
             locks: header.locks.iter().map(|info| LockState { permits: info.permits, ..lock.clone() }).collect(),
+            leases: ActiveLeases::default(),
             faults: ActiveFaults::new(header),
             end_reason: None,
         }
@@ -117,6 +105,7 @@ impl RunState {
     pub fn step(&mut self, event: &Event) {
         self.now = self.now.max(event.at);
         self.event_count += 1;
+        self.leases.step(self.now, &event.kind);
         self.faults.step(event);
         match &event.kind {
             EventKind::Executed { client: Some(client), phase, .. } => {
@@ -125,7 +114,9 @@ impl RunState {
                 }
             }
             EventKind::Client { client, event } => self.on_client_event(*client, event),
-            EventKind::Grant { lock, event } => self.on_grant_event(*lock, event),
+            EventKind::Grant { lock, event: GrantEvent::Granted { grant, holder, .. } } => {
+                self.on_grant(*lock, *grant, *holder)
+            }
             EventKind::Fault(fault) => self.on_fault_event(fault),
             EventKind::End(reason) => self.end_reason = Some(*reason),
             _ => {}
@@ -149,23 +140,21 @@ impl RunState {
     }
 
     /// Returns the client's valid lease on `lock`. If there are several, returns the last to expire.
-    pub fn valid_lease(&self, client: ClientId, lock: LockId) -> Option<&Lease> {
-        let leases = &self.lock(lock)?.leases;
-        let is_valid =
-            |lease: &&Lease| lease.holder == client && lease.expires_at.is_none_or(|expiry| expiry > self.now);
-        leases.iter().filter(is_valid).max_by_key(|lease| lease.expires_at.unwrap_or(Time::NEVER))
+    pub fn valid_lease(&self, client: ClientId, lock: LockId) -> Option<&ActiveLease> {
+        let valid = self.leases.held_by(client).filter(|lease| lease.lock == lock && lease.is_valid(self.now));
+        valid.max_by_key(|lease| lease.expiry())
     }
 
-    /// Returns an active lease by its grant.
-    pub fn lease(&self, lock: LockId, grant: GrantId) -> Option<&Lease> {
-        self.lock(lock)?.leases.iter().find(|lease| lease.grant == grant)
+    /// Returns the client's most recent grant of `lock`, even if it has ended.
+    pub fn latest_grant(&self, client: ClientId, lock: LockId) -> Option<GrantId> {
+        *self.lock(lock)?.latest_by_client.get(usize::from(client.0))?
     }
 
     /// Returns whether the holder has crashed, or is neither in the critical section nor acquiring.
-    pub fn is_holder_gone(&self, lock: LockId, lease: &Lease) -> bool {
+    pub fn is_holder_gone(&self, lease: &ActiveLease) -> bool {
         let Some(owner) = self.client(lease.holder) else { return true };
-        let acquiring = owner.waiting.is_some_and(|waiting| waiting.lock == lock);
-        lease.holder_crashed_at.is_some() || (self.section(lease.holder, lock).is_none() && !acquiring)
+        let acquiring = owner.waiting.is_some_and(|waiting| waiting.lock == lease.lock);
+        lease.holder_crashed_at.is_some() || (self.section(lease.holder, lease.lock).is_none() && !acquiring)
     }
 
     /// Returns whether more could have happened after the last event.
@@ -240,13 +229,14 @@ impl RunState {
             // A client that enters without a lease is attributed to its most recent grant.
             let latest = lock.latest_by_client.iter();
             latest.for_each(|grant| grant.map(|grant| lock.newest.0 - grant.0).hash(hasher));
-            lock.leases.len().hash(hasher);
-            for lease in &lock.leases {
+            let leases = self.leases.of(id);
+            leases.len().hash(hasher);
+            for lease in leases {
                 let remaining = lease.expires_at.map(|expiry| expiry.since(now));
                 (lock.newest.0 - lease.grant.0, lease.holder, lease.mode, remaining, lease.holder_crashed_at.is_some())
                     .hash(hasher);
                 // The deadlock monitor reads this when a lease without a TTL is lost.
-                (lease.expires_at.is_none() && self.is_reply_pending(id, lease)).hash(hasher);
+                (lease.expires_at.is_none() && self.is_reply_pending(lease)).hash(hasher);
             }
         }
         self.faults.hash_state(hasher);
@@ -258,10 +248,10 @@ impl RunState {
     }
 
     /// Returns whether the holder is still waiting for the reply to the acquire that created `lease`.
-    pub fn is_reply_pending(&self, lock: LockId, lease: &Lease) -> bool {
+    pub fn is_reply_pending(&self, lease: &ActiveLease) -> bool {
         let waiting = self.client(lease.holder).and_then(|client| client.waiting);
-        self.section(lease.holder, lock).is_none()
-            && waiting.is_some_and(|waiting| waiting.lock == lock && waiting.since <= lease.since)
+        self.section(lease.holder, lease.lock).is_none()
+            && waiting.is_some_and(|waiting| waiting.lock == lease.lock && waiting.since <= lease.since)
     }
 
     /// Returns the number of clients that have waited longer. Only this order matters, not the start times.
@@ -301,26 +291,13 @@ impl RunState {
         }
     }
 
-    fn on_grant_event(&mut self, lock: LockId, event: &GrantEvent) {
-        let now = self.now;
+    fn on_grant(&mut self, lock: LockId, grant: GrantId, holder: ClientId) {
         let Some(state) = self.locks.get_mut(usize::from(lock.0)) else { return };
-        match event {
-            GrantEvent::Granted { grant, holder, mode, expires_at } => {
-                let (grant, holder, mode, expires_at) = (*grant, *holder, *mode, *expires_at);
-                state.leases.push(Lease { grant, holder, mode, since: now, expires_at, holder_crashed_at: None });
-                state.newest = state.newest.max(grant);
-                let Some(client) = self.clients.get_mut(usize::from(holder.0)) else { return };
-                state.latest_by_client[usize::from(holder.0)] = Some(grant);
-                for section in client.sections.iter_mut().filter(|section| section.lock == lock) {
-                    section.grant = Some(grant);
-                }
-            }
-            GrantEvent::ExpiryChanged { grant, expires_at, .. } => {
-                for lease in state.leases.iter_mut().filter(|lease| lease.grant == *grant) {
-                    lease.expires_at = *expires_at;
-                }
-            }
-            GrantEvent::Ended { grant, .. } => state.leases.retain(|lease| lease.grant != *grant),
+        state.newest = state.newest.max(grant);
+        let Some(client) = self.clients.get_mut(usize::from(holder.0)) else { return };
+        state.latest_by_client[usize::from(holder.0)] = Some(grant);
+        for section in client.sections.iter_mut().filter(|section| section.lock == lock) {
+            section.grant = Some(grant);
         }
     }
 
@@ -339,9 +316,6 @@ impl RunState {
                 state.exited = true;
                 state.waiting = None;
                 state.leave(|_| true);
-                let now = self.now;
-                let leases = self.locks.iter_mut().flat_map(|lock| &mut lock.leases);
-                leases.filter(|lease| lease.holder == *client).for_each(|lease| lease.holder_crashed_at = Some(now));
             }
             FaultEvent::Restarted { .. } => state.exited = false,
             _ => {}
@@ -359,13 +333,6 @@ impl LockState {
             }
             _ => true,
         }
-    }
-}
-
-impl Lease {
-    /// Returns whether `expires_at` is later than the current expiry. `None` means no expiry.
-    pub fn is_extended_by(&self, expires_at: Option<Time>) -> bool {
-        expires_at.unwrap_or(Time::NEVER) > self.expires_at.unwrap_or(Time::NEVER)
     }
 }
 

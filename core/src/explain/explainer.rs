@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use super::scope::Scope;
-use super::trace::{Call, NEVER, Trace};
+use super::trace::{Call, Trace};
 use super::{Sentence, effect, fault, lease, lock};
 use crate::check::state::RunState;
 use crate::history::{
-    ClientEvent, Effect, Event, EventKind, FaultEvent, Header, History, LockEvent, LockFailure, Operation, Outcome,
-    Phase,
+    ClientEvent, Effect, Event, EventKind, FaultEvent, Header, History, LockEvent, LockFailure, NEVER, Operation,
+    Outcome, Phase,
 };
 use crate::i18n::Text;
 use crate::time::{Span, Time};

@@ -329,15 +329,12 @@ fn describe_pause(
 }
 
 fn has_pending_grant(explainer: &Explainer, client: ClientId) -> bool {
-    let mut leases =
-        explainer.state.iter_locks().flat_map(|(id, lock)| lock.leases.iter().map(move |lease| (id, lease)));
-    leases.any(|(lock, lease)| lease.holder == client && explainer.state.is_reply_pending(lock, lease))
+    explainer.state.leases.held_by(client).any(|lease| explainer.state.is_reply_pending(lease))
 }
 
 fn describe_crash(explainer: &Explainer, at: Time, client: ClientId) -> Text {
     let name = names::client(explainer.header, client);
-    let leases = explainer.state.locks.iter().flat_map(|lock| &lock.leases);
-    match leases.filter(|lease| lease.holder == client).map(|lease| lease.expires_at).next() {
+    match explainer.state.leases.held_by(client).next().map(|lease| lease.expires_at) {
         Some(None) => tr!(
             "At {at}, {name} crashed without releasing the lock, which has no TTL.",
             "{at}时，{name} 未释放锁就崩溃了，而锁没有 TTL。",

@@ -2,22 +2,21 @@
 
 use super::explainer::{Explainer, Topic};
 use super::names;
-use super::trace::{Hold, Lease, Term};
-use crate::history::{GrantEnd, GrantEvent, Mode, Phase, Token};
+use super::trace::Hold;
+use crate::history::{GrantEnd, GrantEvent, Lease, Mode, Phase, Term, Token};
 use crate::i18n::Text;
 use crate::tr;
 use crate::wire::{ClientId, LockId};
 
 /// Describes a grant event.
 pub fn describe(explainer: &mut Explainer, position: usize, lock: LockId, event: &GrantEvent) -> Option<Text> {
-    let (GrantEvent::Granted { grant, .. } | GrantEvent::ExpiryChanged { grant, .. } | GrantEvent::Ended { grant, .. }) =
-        event;
     let trace = explainer.trace;
-    let lease = trace.leases.get(&(lock, *grant)).filter(|lease| explainer.is_in_scope(lease.holder))?;
+    let lease = trace.leases.find(lock, event.grant()).filter(|lease| explainer.is_in_scope(lease.holder))?;
     let (clause, call) = match *event {
         GrantEvent::Granted { mode, .. } => (start(explainer, lease, mode)?, trace.creator(lease)),
-        GrantEvent::ExpiryChanged { expires_at, by, .. } => {
-            (change(explainer, lease, Term { position, expires_at, by })?, by.and(trace.origin(position)))
+        GrantEvent::ExpiryChanged { by, .. } => {
+            let term = lease.terms.binary_search_by_key(&position, |term| term.position).ok()?;
+            (change(explainer, lease, lease.terms[term])?, by.and(trace.origin(position)))
         }
         GrantEvent::Ended { reason, by, .. } => (end(explainer, lease, reason, by)?, trace.origin(position)),
     };
@@ -96,8 +95,8 @@ fn change(explainer: &mut Explainer, lease: &Lease, term: Term) -> Option<Text> 
         return Some(tr!("{holder}'s lease was now due {result}", "{holder} 的租约变为{result}", holder, result));
     };
     let last = lease.terms.iter().rfind(|later| later.by == term.by && phase(later) == phase(&term))?;
-    let repeats = match trace.time(last.position) {
-        at if at == trace.time(term.position) => Text::default(),
+    let repeats = match last.since {
+        at if at == term.since => Text::default(),
         at => tr!(" (and moved it again, most recently at {at})", "（此后又有修改，最后一次在 {at}）", at),
     };
     let whose = if by == lease.holder { tr!("its", "自己") } else { tr!("{holder}'s", " {holder} ", holder) };

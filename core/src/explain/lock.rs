@@ -32,8 +32,8 @@ pub fn describe_command(explainer: &mut Explainer, call: Call) -> Option<Text> {
 fn contention(explainer: &mut Explainer, call: Call) -> Option<Text> {
     let (trace, client) = (explainer.trace, call.client);
     let lock = explainer.state.client(client)?.waiting.filter(|_| call.phase == Phase::Acquire)?.lock;
-    let leases = &explainer.state.lock(lock)?.leases;
-    let own = leases.iter().find(|lease| lease.holder == client).and_then(|own| trace.leases.get(&(lock, own.grant)));
+    let leases = explainer.state.leases.of(lock);
+    let own = leases.iter().find(|lease| lease.holder == client).and_then(|own| trace.leases.find(lock, own.grant));
     let mut holders: Vec<ClientId> = leases.iter().map(|lease| lease.holder).collect();
     holders.dedup();
     let key = trace.header.locks.get(usize::from(lock.0))?.key.as_str();

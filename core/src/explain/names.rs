@@ -2,9 +2,8 @@
 
 use unicode_width::UnicodeWidthStr;
 
-use super::trace::Lease;
 use crate::check::Violation;
-use crate::history::{CodeLocation, Header, LockFailure, Machine, Phase};
+use crate::history::{CodeLocation, Header, Lease, LockFailure, Machine, Phase};
 use crate::i18n::Text;
 use crate::time::Time;
 use crate::tr;

@@ -7,16 +7,13 @@ use std::ops::{Range, RangeInclusive};
 
 use super::names;
 use crate::history::{
-    ClientEvent, CodeLocation, EventKind, FaultEvent, GrantEnd, GrantEvent, GrantId, Header, History, LockEvent,
-    LossReason, Mode, NodeRole, Phase, Token,
+    ClientEvent, CodeLocation, EventKind, FaultEvent, GrantEvent, Header, History, Lease, LeaseIndex, LockEvent,
+    LossReason, Mode, NEVER, NodeRole, Phase, Term, Token,
 };
 use crate::i18n::Text;
 use crate::time::{Span, Time};
 use crate::tr;
 use crate::wire::{ClientId, Command, LockId, NodeId, Reply, RequestId};
-
-/// The position of something that does not happen within the history.
-pub const NEVER: usize = usize::MAX;
 
 /// One delivery of a client's command.
 #[derive(Clone, Copy, Debug)]
@@ -34,26 +31,6 @@ pub struct Call<'a> {
     pub failed: usize,
     /// Whether the command changed a record or a lease.
     pub wrote: bool,
-}
-
-/// The life of one grant.
-#[derive(Clone, Debug)]
-pub struct Lease {
-    pub lock: LockId,
-    pub holder: ClientId,
-    pub start: usize,
-    pub end: usize,
-    pub ended_by: Option<(GrantEnd, Option<ClientId>)>,
-    /// The initial expiry, followed by each change.
-    pub terms: Vec<Term>,
-}
-
-/// An expiry time that a lease was given.
-#[derive(Clone, Copy, Debug)]
-pub struct Term {
-    pub position: usize,
-    pub expires_at: Option<Time>,
-    pub by: Option<ClientId>,
 }
 
 /// A critical section and the acquire that preceded it.
@@ -76,7 +53,7 @@ pub struct Trace<'a> {
     pub history: &'a History,
     pub header: &'a Header,
     pub calls: Vec<Call<'a>>,
-    pub leases: BTreeMap<(LockId, GrantId), Lease>,
+    pub leases: LeaseIndex,
     pub holds: Vec<Hold<'a>>,
     /// The index of the call behind each execution, record change and grant event.
     origins: BTreeMap<usize, usize>,
@@ -85,7 +62,7 @@ pub struct Trace<'a> {
 impl<'a> Trace<'a> {
     pub fn new(history: &'a History) -> Trace<'a> {
         let (calls, origins) = index_calls(history);
-        let (leases, holds) = (index_leases(history), index_holds(history));
+        let (leases, holds) = (LeaseIndex::new(history), index_holds(history));
         Trace { history, header: &history.header, calls, leases, holds, origins }
     }
 
@@ -173,15 +150,9 @@ impl<'a> Trace<'a> {
         earlier.iter().rfind(|hold| hold.client == client && lock.is_none_or(|lock| hold.lock == lock))
     }
 
-    /// Returns the leases of a lock that exist at some point of `range`, oldest first.
-    pub fn leases_during(&self, lock: LockId, range: Range<usize>) -> impl DoubleEndedIterator<Item = &Lease> {
-        let overlaps = move |lease: &&Lease| lease.lock == lock && lease.start <= range.end && lease.end > range.start;
-        self.leases.values().filter(overlaps)
-    }
-
     /// Returns how long a term was to last, without the millisecond that servers add by rounding.
     pub fn length(&self, term: &Term) -> Option<Span> {
-        let length = term.expires_at?.since(self.time(term.position));
+        let length = term.expires_at?.since(term.since);
         let rounded = Span::from_millis(length.as_millis() / 10 * 10);
         let is_close = |nominal: &Span| *nominal > Span::ZERO && nominal.0.abs_diff(length.0) <= 2_000;
         Some(self.header.ttl.into_iter().chain([rounded]).find(is_close).unwrap_or(length))
@@ -237,13 +208,6 @@ impl Call<'_> {
         const NAMES: [&str; 10] =
             ["BEGIN", "CLIENT", "HELLO", "INFO", "MULTI", "PUBLISH", "SCRIPT", "SUBSCRIBE", "UNSUBSCRIBE", "UNWATCH"];
         NAMES.contains(&self.command.name().as_str())
-    }
-}
-
-impl Lease {
-    /// Returns the expiry that was set last.
-    pub fn last_term(&self) -> &Term {
-        self.terms.last().expect("a lease has an initial term")
     }
 }
 
@@ -315,28 +279,6 @@ fn index_calls(history: &History) -> (Vec<Call<'_>>, BTreeMap<usize, usize>) {
         origins.extend(executing.map(|index| (position, index)));
     }
     (calls, origins)
-}
-
-fn index_leases(history: &History) -> BTreeMap<(LockId, GrantId), Lease> {
-    let mut leases = BTreeMap::new();
-    for (position, event) in history.events.iter().enumerate() {
-        let EventKind::Grant { lock, ref event } = event.kind else { continue };
-        match *event {
-            GrantEvent::Granted { grant, holder, expires_at, .. } => {
-                let terms = vec![Term { position, expires_at, by: Some(holder) }];
-                leases
-                    .insert((lock, grant), Lease { lock, holder, start: position, end: NEVER, ended_by: None, terms });
-            }
-            GrantEvent::ExpiryChanged { grant, expires_at, by } => {
-                leases.entry((lock, grant)).and_modify(|lease| lease.terms.push(Term { position, expires_at, by }));
-            }
-            GrantEvent::Ended { grant, reason, by } => {
-                let end = (position, Some((reason, by)));
-                leases.entry((lock, grant)).and_modify(|lease| (lease.end, lease.ended_by) = end);
-            }
-        }
-    }
-    leases
 }
 
 fn index_holds(history: &History) -> Vec<Hold<'_>> {

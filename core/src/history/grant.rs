@@ -23,6 +23,25 @@ pub enum GrantEvent {
     Ended { grant: GrantId, reason: GrantEnd, by: Option<ClientId> },
 }
 
+impl GrantEvent {
+    /// Returns the grant that began, changed or ended.
+    pub fn grant(&self) -> GrantId {
+        match *self {
+            GrantEvent::Granted { grant, .. }
+            | GrantEvent::ExpiryChanged { grant, .. }
+            | GrantEvent::Ended { grant, .. } => grant,
+        }
+    }
+
+    /// Returns the new holder, or the client that changed or ended the grant.
+    pub fn client(&self) -> Option<ClientId> {
+        match *self {
+            GrantEvent::Granted { holder, .. } => Some(holder),
+            GrantEvent::ExpiryChanged { by, .. } | GrantEvent::Ended { by, .. } => by,
+        }
+    }
+}
+
 /// The reason that a grant ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]

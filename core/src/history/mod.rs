@@ -8,6 +8,8 @@ mod fault;
 mod grant;
 mod header;
 mod jsonl;
+mod lease;
+mod lease_index;
 mod lock;
 mod messages;
 mod step;
@@ -25,6 +27,8 @@ pub use fault::{FaultEvent, Machine, MessageFault, WriteError};
 pub use grant::{GrantEnd, GrantEvent, GrantId};
 pub use header::{ClientInfo, Guarantees, Guard, Header, LockInfo, NodeInfo, NodeRole, ResourceInfo, ResourceKind};
 pub use jsonl::{HistoryError, HistoryErrorKind};
+pub use lease::{ActiveLease, ActiveLeases};
+pub use lease_index::{Lease, LeaseIndex, NEVER, Term};
 pub use lock::{LockEvent, LockFailure, Mode};
 pub use step::{InvalidStep, Step};
 

@@ -1,6 +1,6 @@
 //! Validates the ids in untrusted events. Checkers and renderers use ids as indexes into the header.
 
-use super::{CellId, ClientEvent, EventKind, FaultEvent, GrantEvent, Header, HistoryErrorKind, Machine};
+use super::{CellId, ClientEvent, EventKind, FaultEvent, Header, HistoryErrorKind, Machine};
 use crate::wire::{ClientId, LockId, NodeId};
 
 type Result = std::result::Result<(), HistoryErrorKind>;
@@ -19,10 +19,7 @@ pub(super) fn check_ids(event: &EventKind, header: &Header) -> Result {
             let creator = record.as_ref().and_then(|record| record.created_by);
             ids.node(*node).and(ids.client(creator)).and(ids.client(*by))
         }
-        EventKind::Grant { lock, event } => ids.lock(*lock).and(match event {
-            GrantEvent::Granted { holder, .. } => ids.client(*holder),
-            GrantEvent::ExpiryChanged { by, .. } | GrantEvent::Ended { by, .. } => ids.client(*by),
-        }),
+        EventKind::Grant { lock, event } => ids.lock(*lock).and(ids.client(event.client())),
         EventKind::Effect(effect) => ids.client(effect.client).and(ids.cell(effect.cell)),
         EventKind::Fault(fault) => ids.fault(fault),
         EventKind::Clock { machine, .. } => ids.machine(*machine),

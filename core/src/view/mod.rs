@@ -37,7 +37,7 @@ pub use scene::{
     Bar, BarKind, Element, Exchange, ExchangeTarget, Fan, Fold, Highlight, Lane, LaneId, LaneOwner, Mark, MarkKind,
     ParseElementError, Point, Prominence, Scene, Tone, scene,
 };
-pub use snapshot::{Belief, CellSnapshot, ClientSnapshot, Lease, NodeSnapshot, Snapshot, Snapshots};
+pub use snapshot::{Belief, CellSnapshot, ClientSnapshot, NodeSnapshot, Snapshot, Snapshots};
 pub use state::StateLine;
 pub use step::{Step, steps};
 pub use text::{Fragment, Line, Style, Timeline, timeline};

@@ -7,11 +7,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crate::history::{
-    CellId, ClientEvent, CodeLocation, Event, EventKind, FaultEvent, GrantEvent, GrantId, Header, History, LockEvent,
-    Machine, NodeRole, Outcome, Step, Token,
+    ActiveLeases, CellId, ClientEvent, CodeLocation, Event, EventKind, FaultEvent, Header, History, LockEvent, Machine,
+    NodeRole, Outcome, Step, Token,
 };
 use crate::time::{Span, Time};
-use crate::wire::{ClientId, LockId, NodeId, Record, Records};
+use crate::wire::{ClientId, NodeId, Record, Records};
 
 /// The number of events between checkpoints.
 const CHECKPOINT_INTERVAL: usize = 128;
@@ -28,7 +28,7 @@ pub struct Snapshot {
     /// The servers, by id.
     pub nodes: Vec<NodeSnapshot>,
     /// The active leases.
-    pub leases: BTreeMap<(LockId, GrantId), Lease>,
+    pub leases: ActiveLeases,
     /// The resource cells that have accepted a request.
     pub cells: BTreeMap<CellId, CellSnapshot>,
     /// The pairs of machines that cannot reach each other, each in ascending order.
@@ -91,15 +91,6 @@ pub struct NodeSnapshot {
     pub clock_offset: i64,
 }
 
-/// An active lease.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Lease {
-    /// The holder.
-    pub holder: ClientId,
-    /// The expiry time, or `None` if the lease has no TTL.
-    pub expires_at: Option<Time>,
-}
-
 /// The state of one resource cell.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CellSnapshot {
@@ -127,7 +118,7 @@ impl Snapshot {
             events: 0,
             clients: vec![ClientSnapshot::default(); header.clients.len()],
             nodes: header.nodes.iter().enumerate().map(|(id, info)| node(id, info.role)).collect(),
-            leases: BTreeMap::new(),
+            leases: ActiveLeases::default(),
             cells: BTreeMap::new(),
             partitions: BTreeSet::new(),
         }
@@ -142,6 +133,7 @@ impl Snapshot {
     pub fn step(&mut self, event: &Event) {
         self.at = event.at;
         self.events += 1;
+        self.leases.step(event.at, &event.kind);
         match &event.kind {
             EventKind::Sent { client, location, .. } => {
                 if let (Some(client), Some(location)) = (self.client(*client), location) {
@@ -164,7 +156,6 @@ impl Snapshot {
                     None => node.records.remove(&**key),
                 };
             }
-            EventKind::Grant { lock, event } => self.grant(*lock, event),
             EventKind::Effect(effect) => {
                 if let Outcome::Accepted(result) = &effect.outcome {
                     let (value, version) = (result.value.clone(), result.version);
@@ -187,6 +178,7 @@ impl Snapshot {
             | EventKind::Received { .. }
             | EventKind::RequestFailed { .. }
             | EventKind::Pushed { .. }
+            | EventKind::Grant { .. }
             | EventKind::IneffectiveFault { .. }
             | EventKind::End(_) => {}
         }
@@ -233,20 +225,6 @@ impl Snapshot {
             ClientEvent::ResourceRequest { .. }
             | ClientEvent::ResourceReply { .. }
             | ClientEvent::ResourceTimeout { .. } => {}
-        }
-    }
-
-    fn grant(&mut self, lock: LockId, event: &GrantEvent) {
-        match event {
-            GrantEvent::Granted { grant, holder, expires_at, .. } => {
-                self.leases.insert((lock, *grant), Lease { holder: *holder, expires_at: *expires_at });
-            }
-            GrantEvent::ExpiryChanged { grant, expires_at, .. } => {
-                self.leases.get_mut(&(lock, *grant)).into_iter().for_each(|lease| lease.expires_at = *expires_at);
-            }
-            GrantEvent::Ended { grant, .. } => {
-                self.leases.remove(&(lock, *grant));
-            }
         }
     }
 

@@ -117,7 +117,7 @@ fn the_state_agrees_with_every_report_of_a_lease_overrun() {
             let step =
                 steps.iter().find(|step| step.at.time == overrun.from && step.description == overrun.description);
             let snapshot = snapshots.after(step.expect("a violation has a step").events);
-            let leases = snapshot.leases.values().filter(|lease| lease.holder == overrun.clients[0]).count();
+            let leases = snapshot.leases.held_by(overrun.clients[0]).count();
             assert!(leases < history.header.locks.len(), "{}: the client still has a lease", built_in.name);
             let mut records = snapshot.nodes.iter().filter(|node| !node.is_down).flat_map(|node| &node.records);
             let expired = records.find(|(_, record)| record.expires_at.is_some_and(|expiry| expiry <= snapshot.at));

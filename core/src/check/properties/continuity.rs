@@ -53,8 +53,7 @@ impl Monitor {
     }
 
     fn on_lease_end(&mut self, state: &RunState, at: Time, lock: LockId, grant: GrantId) {
-        let ended = state.lock(lock).and_then(|lock| lock.leases.iter().find(|lease| lease.grant == grant));
-        let Some(client) = ended.map(|lease| lease.holder) else { return };
+        let Some(client) = state.leases.find(lock, grant).map(|lease| lease.holder) else { return };
         if state.section(client, lock).is_some() {
             self.exercised = true;
             self.lapses.push(Lapse { client, lock, grant, at, granted_to_other: false });

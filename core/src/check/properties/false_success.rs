@@ -45,8 +45,7 @@ impl PropertyMonitor for Monitor {
         if before.valid_lease(*client, *lock).is_none() {
             self.count += 1;
             let violation = Violation::at(Property::NoFalseSuccess, event.at, before.event_count, vec![*client]);
-            let latest = before.lock(*lock).and_then(|lock| *lock.latest_by_client.get(usize::from(client.0))?);
-            self.evidence.add(violation.with_lock(*lock).with_grant(latest));
+            self.evidence.add(violation.with_lock(*lock).with_grant(before.latest_grant(*client, *lock)));
         }
     }
 

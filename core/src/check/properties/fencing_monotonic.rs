@@ -47,7 +47,7 @@ impl PropertyMonitor for Monitor {
             return;
         };
         let Some(token) = token.clone().filter(|_| self.applies) else { return };
-        let latest = || before.lock(*lock).and_then(|lock| *lock.latest_by_client.get(usize::from(client.0))?);
+        let latest = || before.latest_grant(*client, *lock);
         let Some(grant) = before.valid_lease(*client, *lock).map(|lease| lease.grant).or_else(latest) else { return };
         let new = IssuedToken { lock: *lock, client: *client, grant, token };
         for old in self.issued.iter().filter(|old| old.lock == new.lock && old.grant != new.grant) {

@@ -4,10 +4,10 @@ use std::hash::{Hash, Hasher};
 
 use crate::check::evidence::Evidence;
 use crate::check::monitor::{PropertyMonitor, Status, status};
-use crate::check::state::{Lease, RunState};
+use crate::check::state::RunState;
 use crate::check::{Manner, Property, Violation};
-use crate::history::{Event, EventKind, GrantEnd, GrantEvent, Header, Mode, Phase};
-use crate::wire::{ClientId, LockId};
+use crate::history::{ActiveLease, Event, EventKind, GrantEnd, GrantEvent, Header, Mode, Phase};
+use crate::wire::ClientId;
 
 /// Violated if a release or renewal removes or changes another client's grant, or if an operator removes the grant of a
 /// client in the critical section.
@@ -58,19 +58,19 @@ impl Monitor {
         self.evidence.add(violation);
     }
 
-    fn on_change(&mut self, state: &RunState, lock: LockId, lease: &Lease, by: Option<ClientId>, manner: Manner) {
+    fn on_change(&mut self, state: &RunState, lease: &ActiveLease, by: Option<ClientId>, manner: Manner) {
         if by == Some(lease.holder) {
             return;
         }
         let clients = by.into_iter().chain([lease.holder]).collect();
         let violation = Violation::at(Property::NoForeignRelease, state.now, state.event_count, clients);
-        let violation = violation.with_lock(lock).with_grant(Some(lease.grant)).with_manner(manner);
+        let violation = violation.with_lock(lease.lock).with_grant(Some(lease.grant)).with_manner(manner);
         let removed = manner == Manner::Removed;
         match by {
-            None if removed && state.section(lease.holder, lock).is_some() => self.record(violation),
-            Some(by) if is_unauthorized(state, lock, lease, by, removed) => self.record(violation),
+            None if removed && state.section(lease.holder, lease.lock).is_some() => self.record(violation),
+            Some(by) if is_unauthorized(state, lease, by, removed) => self.record(violation),
             Some(_) if manner == Manner::Extended && lease.holder_crashed_at.is_some() => self.record(violation),
-            Some(by) if manner == Manner::Extended && state.valid_lease(by, lock).is_none() => {
+            Some(by) if manner == Manner::Extended && state.valid_lease(by, lease.lock).is_none() => {
                 self.pending.push(violation)
             }
             _ => {}
@@ -92,13 +92,13 @@ impl PropertyMonitor for Monitor {
             GrantEvent::Ended { .. } => return,
             GrantEvent::ExpiryChanged { grant, by, expires_at } => (grant, by, Some(expires_at)),
         };
-        let Some(lease) = before.lease(lock, grant) else { return };
+        let Some(lease) = before.leases.find(lock, grant) else { return };
         let manner = match expiry {
             None => Manner::Removed,
             Some(expires_at) if lease.is_extended_by(expires_at) => Manner::Extended,
             Some(_) => Manner::Shortened,
         };
-        self.on_change(before, lock, lease, by, manner);
+        self.on_change(before, lease, by, manner);
     }
 
     fn status(&self) -> Status {
@@ -115,12 +115,12 @@ impl PropertyMonitor for Monitor {
 }
 
 /// Returns whether client `by`'s change to another client's lease counts as a violation.
-fn is_unauthorized(state: &RunState, lock: LockId, lease: &Lease, by: ClientId, removed: bool) -> bool {
+fn is_unauthorized(state: &RunState, lease: &ActiveLease, by: ClientId, removed: bool) -> bool {
     let phase = state.client(by).and_then(|client| client.phase);
     if phase == Some(Phase::Acquire) {
         return false;
     }
-    let is_semaphore = state.lock(lock).is_some_and(|lock| lock.permits.is_some());
-    let shares = |own: &Lease| is_semaphore || (lease.mode == Mode::Shared && own.mode == Mode::Shared);
-    removed || lease.holder_crashed_at.is_some() || !state.valid_lease(by, lock).is_some_and(shares)
+    let is_semaphore = state.lock(lease.lock).is_some_and(|lock| lock.permits.is_some());
+    let shares = |own: &ActiveLease| is_semaphore || (lease.mode == Mode::Shared && own.mode == Mode::Shared);
+    removed || lease.holder_crashed_at.is_some() || !state.valid_lease(by, lease.lock).is_some_and(shares)
 }

@@ -196,7 +196,7 @@ impl Monitor {
                 self.unused.push(UnusedLease { created_by, ..UnusedLease::new(lock, grant, holder, state.now, stage) });
             }
             GrantEvent::ExpiryChanged { grant, expires_at, by: Some(by) } => {
-                let is_extended = state.lease(lock, grant).is_some_and(|lease| lease.is_extended_by(expires_at));
+                let is_extended = state.leases.find(lock, grant).is_some_and(|lease| lease.is_extended_by(expires_at));
                 for lease in self.leases_of(by).filter(|lease| lease.is(lock, grant)) {
                     match &mut lease.stage {
                         // An acquire that refreshes the lease has recognized it.
@@ -270,7 +270,7 @@ impl PropertyMonitor for Monitor {
             }
             EventKind::End(EndReason::Idle) => {
                 self.confirm_suspects(before);
-                self.close(before, |lease| before.lease(lease.lock, lease.grant)?.expires_at);
+                self.close(before, |lease| before.leases.find(lease.lock, lease.grant)?.expires_at);
             }
             EventKind::End(EndReason::TimeLimit) => {
                 self.confirm_suspects(before);

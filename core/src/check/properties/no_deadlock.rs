@@ -4,11 +4,11 @@ use std::hash::{Hash, Hasher};
 
 use crate::check::evidence::Evidence;
 use crate::check::monitor::{PropertyMonitor, Status, status};
-use crate::check::state::{Lease, RunState};
+use crate::check::state::RunState;
 use crate::check::{Property, Violation};
-use crate::history::{ClientEvent, EndReason, Event, EventKind, GrantEnd, GrantEvent, Header, LockEvent};
+use crate::history::{ActiveLease, ClientEvent, EndReason, Event, EventKind, GrantEnd, GrantEvent, Header, LockEvent};
 use crate::time::Time;
-use crate::wire::{ClientId, LockId};
+use crate::wire::ClientId;
 
 /// Violated if a lock without a TTL is abandoned, or if the wait-for graph has a cycle.
 ///
@@ -41,14 +41,15 @@ impl Monitor {
         self.evidence.add(violation);
     }
 
-    fn check_abandoned(&mut self, state: &RunState, lock: LockId, lease: &Lease, until: Time) {
-        if lease.expires_at.is_none() && state.is_holder_gone(lock, lease) {
+    fn check_abandoned(&mut self, state: &RunState, lease: &ActiveLease, until: Time) {
+        if is_abandoned(state, lease) {
             // The violation starts when a client is first blocked, if any ever is.
-            let matches_lease = |blocked: &Violation| (blocked.lock, blocked.grant) == (Some(lock), Some(lease.grant));
+            let matches_lease =
+                |blocked: &Violation| (blocked.lock, blocked.grant) == (Some(lease.lock), Some(lease.grant));
             let blocked = self.blocked.sorted().into_iter().find(matches_lease).map(|blocked| blocked.from);
             let since = blocked.or(lease.holder_crashed_at).unwrap_or(lease.since);
             let violation = Violation::at(Property::NoDeadlock, since, state.event_count, vec![lease.holder]);
-            self.record_violation(Violation { until, ..violation.with_lock(lock).with_grant(Some(lease.grant)) });
+            self.record_violation(Violation { until, ..violation.with_lock(lease.lock).with_grant(Some(lease.grant)) });
         }
     }
 
@@ -74,14 +75,10 @@ impl Monitor {
 
 impl PropertyMonitor for Monitor {
     fn elapse(&mut self, state: &RunState, until: Time) {
-        for (id, lock) in state.iter_locks() {
-            let is_abandoned = |lease: &&Lease| lease.expires_at.is_none() && state.is_holder_gone(id, lease);
-            for lease in lock.leases.iter().filter(is_abandoned) {
-                if state.waiters(id).any(|(client, _)| client != lease.holder) {
-                    let blocked =
-                        Violation::at(Property::NoDeadlock, state.now, state.event_count - 1, vec![lease.holder]);
-                    self.blocked.extend(Violation { until, ..blocked.with_lock(id).with_grant(Some(lease.grant)) });
-                }
+        for lease in state.leases.iter().filter(|lease| is_abandoned(state, lease)) {
+            if state.waiters(lease.lock).any(|(client, _)| client != lease.holder) {
+                let blocked = Violation::at(Property::NoDeadlock, state.now, state.event_count - 1, vec![lease.holder]);
+                self.blocked.extend(Violation { until, ..blocked.with_lock(lease.lock).with_grant(Some(lease.grant)) });
             }
         }
     }
@@ -90,28 +87,19 @@ impl PropertyMonitor for Monitor {
         match &event.kind {
             EventKind::Client { event: ClientEvent::Lock { event: LockEvent::Acquiring, .. }, .. }
             | EventKind::Client { event: ClientEvent::Entered { .. }, .. } => self.exercised = true,
-            EventKind::Grant { lock, event: GrantEvent::Ended { grant, reason: GrantEnd::Removed, by: None } } => {
-                let lease = before.lock(*lock).and_then(|lock| lock.leases.iter().find(|lease| lease.grant == *grant));
-                if let Some(lease) = lease {
-                    self.check_abandoned(before, *lock, lease, event.at);
-                }
-            }
-            EventKind::Grant {
-                lock,
-                event: GrantEvent::Ended { grant, reason: GrantEnd::Expired | GrantEnd::Lost, .. },
-            } => {
-                let lease = before.lock(*lock).and_then(|lock| lock.leases.iter().find(|lease| lease.grant == *grant));
-                // A client that is awaiting its acquire reply is not waiting for itself.
-                if let Some(lease) = lease.filter(|lease| !before.is_reply_pending(*lock, lease)) {
-                    self.check_cycles(before, event.at, Some(lease.holder));
+            EventKind::Grant { lock, event: GrantEvent::Ended { grant, reason, by } } => {
+                let Some(lease) = before.leases.find(*lock, *grant) else { return };
+                match reason {
+                    GrantEnd::Removed if by.is_none() => self.check_abandoned(before, lease, event.at),
+                    // A client that is awaiting its acquire reply is not waiting for itself.
+                    GrantEnd::Expired | GrantEnd::Lost if !before.is_reply_pending(lease) => {
+                        self.check_cycles(before, event.at, Some(lease.holder));
+                    }
+                    GrantEnd::Removed | GrantEnd::Expired | GrantEnd::Lost => {}
                 }
             }
             EventKind::End(EndReason::Idle | EndReason::TimeLimit) => {
-                for (id, lock) in before.iter_locks() {
-                    for lease in &lock.leases {
-                        self.check_abandoned(before, id, lease, Time::NEVER);
-                    }
-                }
+                before.leases.iter().for_each(|lease| self.check_abandoned(before, lease, Time::NEVER));
                 self.check_cycles(before, Time::NEVER, None);
             }
             _ => {}
@@ -131,15 +119,18 @@ impl PropertyMonitor for Monitor {
     }
 }
 
+fn is_abandoned(state: &RunState, lease: &ActiveLease) -> bool {
+    lease.expires_at.is_none() && state.is_holder_gone(lease)
+}
+
 /// Returns the clients that block `client`. An unused lease that will expire does not count.
 fn waits_for(state: &RunState, client: ClientId) -> Vec<ClientId> {
     let Some(waiting) = state.client(client).and_then(|client| client.waiting) else { return Vec::new() };
-    let leases = state.lock(waiting.lock).map_or(&[][..], |lock| &lock.leases);
-    let blocks = |lease: &&Lease| {
+    let blocks = |lease: &&ActiveLease| {
         lease.holder_crashed_at.is_none()
             && (lease.expires_at.is_none() || state.section(lease.holder, waiting.lock).is_some())
     };
-    leases.iter().filter(blocks).map(|lease| lease.holder).collect()
+    state.leases.of(waiting.lock).iter().filter(blocks).map(|lease| lease.holder).collect()
 }
 
 /// Returns the shortest wait-for cycle through `client`.

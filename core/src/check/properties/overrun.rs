@@ -6,7 +6,7 @@ use crate::check::evidence::Evidence;
 use crate::check::monitor::{PropertyMonitor, Status, status};
 use crate::check::state::RunState;
 use crate::check::{Property, Violation};
-use crate::history::{ClientEvent, Event, EventKind, Header};
+use crate::history::{ActiveLease, ClientEvent, Event, EventKind, Header};
 use crate::time::{Span, Time};
 
 /// Violated if a client spends a nonzero time in the critical section without a lease, whether or not it notices.
@@ -44,10 +44,7 @@ impl PropertyMonitor for Monitor {
         for (client, section) in
             state.iter_clients().flat_map(|(id, client)| client.sections.iter().map(move |section| (id, section)))
         {
-            let from = match state.valid_lease(client, section.lock) {
-                Some(lease) => lease.expires_at.unwrap_or(Time::NEVER),
-                None => state.now,
-            };
+            let from = state.valid_lease(client, section.lock).map_or(state.now, ActiveLease::expiry);
             if from < until {
                 self.overrun += until.since(from);
                 self.evidence.extend(Violation {

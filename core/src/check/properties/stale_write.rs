@@ -65,9 +65,8 @@ impl Monitor {
         if matches!(effect.outcome, Outcome::Accepted(_)) {
             match newest {
                 Some((newest, newer_holder)) if newest > grant => {
-                    let has_permit = state.lock(lock).is_some_and(|lock| {
-                        lock.permits.is_some() && lock.leases.iter().any(|lease| lease.grant == grant)
-                    });
+                    let is_semaphore = state.lock(lock).is_some_and(|lock| lock.permits.is_some());
+                    let has_permit = is_semaphore && state.leases.find(lock, grant).is_some();
                     if is_write && !has_permit {
                         self.stale_writes += 1;
                         let clients = vec![effect.client, newer_holder];

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use super::{CauseKind, Finding, command, expiry, loss};
 use crate::explain::names;
-use crate::explain::trace::{Hold, Lease, Trace};
-use crate::history::{EventKind, KeyChange, Mode, Phase};
+use crate::explain::trace::{Hold, Trace};
+use crate::history::{EventKind, KeyChange, Lease, Mode, Phase};
 use crate::tr;
 use crate::wire::LockId;
 

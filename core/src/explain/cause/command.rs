@@ -2,8 +2,8 @@
 
 use super::{CauseKind, Finding, expiry, loss};
 use crate::explain::names;
-use crate::explain::trace::{Call, Lease, NEVER, Trace};
-use crate::history::{ClientEvent, EventKind, FaultEvent, LockEvent, Machine, Phase};
+use crate::explain::trace::{Call, Trace};
+use crate::history::{ClientEvent, EventKind, FaultEvent, Lease, LockEvent, Machine, NEVER, Phase};
 use crate::time::Span;
 use crate::tr;
 use crate::wire::{ClientId, RecordValue, Reply};

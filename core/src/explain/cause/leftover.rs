@@ -3,8 +3,8 @@
 use super::{CauseKind, Finding, command, expiry};
 use crate::check::{Manner, Property, Report, Violation};
 use crate::explain::names;
-use crate::explain::trace::{Call, Lease, NEVER, Trace};
-use crate::history::{ClientEvent, EventKind, FaultEvent, LeaveReason, LockEvent, LockFailure, Phase};
+use crate::explain::trace::{Call, Trace};
+use crate::history::{ClientEvent, EventKind, FaultEvent, Lease, LeaveReason, LockEvent, LockFailure, NEVER, Phase};
 use crate::i18n::Text;
 use crate::tr;
 use crate::wire::Reply;
@@ -148,7 +148,8 @@ pub fn hung_holder<'a>(trace: &Trace<'a>) -> Option<Finding<'a>> {
         let FaultEvent::Paused { client, worker_only: true, duration: None } = *fault else { return None };
         let hold = trace.hold_at(client, None, position).filter(|hold| hold.left == NEVER)?;
         let lease = trace
-            .leases_during(hold.lock, position..NEVER)
+            .leases
+            .during(hold.lock, position..NEVER)
             .find(|lease| lease.holder == client && lease.end == NEVER)?;
         let renewal = trace
             .origin(lease.last_term().position)
@@ -208,7 +209,7 @@ fn departure(trace: &Trace, lease: &Lease) -> (CauseKind, Text) {
 pub fn abandoned<'a>(trace: &Trace<'a>, report: &Report, lease: &Lease) -> Option<Finding<'a>> {
     let is_about = |violation: &&Violation| {
         let id = violation.lock.zip(violation.grant);
-        id.and_then(|id| trace.leases.get(&id)).is_some_and(|other| other.start == lease.start)
+        id.and_then(|(lock, grant)| trace.leases.find(lock, grant)).is_some_and(|other| other.start == lease.start)
     };
     let about = |property| report.verdict(property).violations().iter().find(is_about);
     if let Some(violation) = about(Property::NoLeak) {

@@ -7,8 +7,8 @@ use super::leftover::{abandoned, leak};
 use super::{CauseKind, Finding, expiry};
 use crate::check::{Property, Report, Violation};
 use crate::explain::names;
-use crate::explain::trace::{Call, Lease, NEVER, Trace};
-use crate::history::{ClientEvent, EndReason, EventKind, FaultEvent, LockEvent, Phase};
+use crate::explain::trace::{Call, Trace};
+use crate::history::{ClientEvent, EndReason, EventKind, FaultEvent, Lease, LockEvent, NEVER, Phase};
 use crate::i18n::Text;
 use crate::time::Time;
 use crate::tr;
@@ -20,7 +20,7 @@ pub fn cycle<'a>(trace: &Trace<'a>, report: &Report, violation: &Violation) -> O
     if trace.holds.iter().any(|hold| hold.client == client && (hold.entered..hold.left).contains(&end)) {
         return Some(circular_wait(trace, &violation.clients, end));
     }
-    let mut leases = trace.leases_during(violation.lock?, end.saturating_sub(1)..end);
+    let mut leases = trace.leases.during(violation.lock?, end.saturating_sub(1)..end);
     abandoned(trace, report, leases.find(|lease| lease.holder == client)?)
 }
 
@@ -74,7 +74,7 @@ fn obstacle<'a>(
     let covered = |lease: &&Lease| trace.span(lease.start.max(range.start)..lease.end.min(range.end)).0;
     let is_leftover =
         |lease: &&Lease| lease.end >= range.end || lease.ended_by.is_some_and(|(_, by)| by != Some(lease.holder));
-    let longest = trace.leases_during(lock, range.clone()).filter(is_leftover).max_by_key(covered);
+    let longest = trace.leases.during(lock, range.clone()).filter(is_leftover).max_by_key(covered);
     let (name, nodes) = (trace.name(client), if trace.is_quorum() { trace.header.nodes.len() } else { 1 });
     let is_over = |call: &Call| call.received.min(call.failed) < range.end;
     let calls = || trace.calls(client, Phase::Acquire, 0..range.end).rev();
@@ -134,7 +134,7 @@ fn obstacle<'a>(
         .violations()
         .iter()
         .find(|leak| leak.lock == Some(lock) && range.contains(&leak.event));
-    let leaked = leaked.and_then(|found| leak(trace, trace.leases.get(&(lock, found.grant?))?, found));
+    let leaked = leaked.and_then(|found| leak(trace, trace.leases.find(lock, found.grant?)?, found));
     if let Some(finding) = leaked.filter(|_| failed.is_empty()).or_else(|| foreign_key(trace, *attempt.first()?)) {
         return Some(finding);
     }

@@ -4,8 +4,8 @@ use std::ops::Range;
 
 use super::{CauseKind, Finding, expiry};
 use crate::explain::names;
-use crate::explain::trace::{Lease, NEVER, Trace};
-use crate::history::{EventKind, FaultEvent, KeyChange, Machine, Phase};
+use crate::explain::trace::Trace;
+use crate::history::{EventKind, FaultEvent, KeyChange, Lease, Machine, NEVER, Phase};
 use crate::i18n::Text;
 use crate::tr;
 use crate::wire::{ClientId, NodeId};

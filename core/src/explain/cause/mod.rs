@@ -22,9 +22,9 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use super::trace::{Call, NEVER, Trace};
+use super::trace::{Call, Trace};
 use crate::check::{Property, Report, Violation};
-use crate::history::Guard;
+use crate::history::{Guard, NEVER};
 use crate::i18n::Text;
 use crate::time::Time;
 use crate::tr;
@@ -135,10 +135,8 @@ pub(super) fn find(trace: &Trace, report: &Report) -> Vec<RootCause> {
         (*kind == CauseKind::Undetermined, kind.class() != CauseClass::Defect, *event)
     });
     let effects: BTreeSet<_> = found.iter().map(|(property, finding)| (finding.kind, *property)).collect();
-    let harmless = trace
-        .leases
-        .values()
-        .find_map(|lease| expiry::wrong_unit(trace, lease).or_else(|| expiry::grown(trace, lease)));
+    let harmless =
+        trace.leases.iter().find_map(|lease| expiry::wrong_unit(trace, lease).or_else(|| expiry::grown(trace, lease)));
     let mut seen = BTreeSet::new();
     let findings = found.into_iter().map(|(_, finding)| finding).chain(harmless).chain(leftover::hung_holder(trace));
     let causes = findings.filter(|finding| seen.insert(finding.kind)).map(|finding| {
@@ -150,7 +148,7 @@ pub(super) fn find(trace: &Trace, report: &Report) -> Vec<RootCause> {
 }
 
 fn diagnose<'a>(trace: &Trace<'a>, report: &Report, violation: &Violation) -> Option<Finding<'a>> {
-    let lease = violation.lock.zip(violation.grant).and_then(|id| trace.leases.get(&id));
+    let lease = violation.lock.zip(violation.grant).and_then(|(lock, grant)| trace.leases.find(lock, grant));
     match violation.property {
         Property::MutualExclusion | Property::NoOverrun => safety::overlap(trace, report, violation),
         Property::NoFalseSuccess => safety::false_success(trace, violation),

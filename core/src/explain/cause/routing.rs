@@ -2,8 +2,8 @@
 
 use super::{CauseKind, Finding};
 use crate::explain::names;
-use crate::explain::trace::{Call, NEVER, Trace};
-use crate::history::{EventKind, FaultEvent};
+use crate::explain::trace::{Call, Trace};
+use crate::history::{EventKind, FaultEvent, NEVER};
 use crate::tr;
 use crate::wire::NodeId;
 

@@ -4,8 +4,10 @@ use std::ops::Range;
 
 use super::{CauseKind, Finding, admission, command, expiry, loss};
 use crate::check::{Property, Report, Violation};
-use crate::explain::trace::{Call, Hold, Lease, NEVER, Trace};
-use crate::history::{Effect, EventKind, GrantEnd, Guard, LockEvent, Mode, Operation, Outcome, Phase, Token};
+use crate::explain::trace::{Call, Hold, Trace};
+use crate::history::{
+    Effect, EventKind, GrantEnd, Guard, Lease, LockEvent, Mode, NEVER, Operation, Outcome, Phase, Token,
+};
 use crate::tr;
 use crate::wire::{ClientId, LockId, Reply};
 
@@ -61,7 +63,7 @@ fn unprotected<'a>(trace: &Trace<'a>, report: &Report, hold: &Hold, position: us
 }
 
 fn last_lease<'t>(trace: &'t Trace, client: ClientId, lock: LockId, range: Range<usize>) -> Option<&'t Lease> {
-    trace.leases_during(lock, range).filter(|lease| lease.holder == client).max_by_key(|lease| lease.end)
+    trace.leases.during(lock, range).filter(|lease| lease.holder == client).max_by_key(|lease| lease.end)
 }
 
 /// Explains why a lease ended before its holder was done.
@@ -78,7 +80,7 @@ fn never_granted<'a>(trace: &Trace<'a>, client: ClientId, lock: LockId, acquire:
     let (name, end) = (trace.name(client), acquire.end);
     let attempt = trace.last_attempt(client, Phase::Acquire, acquire.clone());
     let vote = trace.calls(client, Phase::Acquire, acquire.clone()).rfind(|call| call.wrote && trace.is_quorum());
-    let rival = trace.leases_during(lock, attempt.last().map_or(end, |call| call.position())..end).next();
+    let rival = trace.leases.during(lock, attempt.last().map_or(end, |call| call.position())..end).next();
     // A write with a past expiry emits no key event. If the run has other leases, count a success reply as a write.
     let stored = |call: &Call| call.wrote || (is_accepted(call) && !trace.leases.is_empty());
     let first_write =
@@ -152,14 +154,14 @@ pub fn false_success<'a>(trace: &Trace<'a>, violation: &Violation) -> Option<Fin
         };
     }
     let call = trace.calls(client, Phase::Renew, 0..end).rfind(|call| call.executed < end)?;
-    let changed = trace.leases_during(lock, call.executed..end).find_map(|lease| {
+    let changed = trace.leases.during(lock, call.executed..end).find_map(|lease| {
         let term =
             lease.terms.iter().find(|term| term.by == Some(client) && (call.executed..end).contains(&term.position))?;
         command::interference(trace, lease, term.position).filter(|_| lease.holder != client)
     });
     // The holder may have set the same expiry in the same millisecond, so that nothing changed.
     let unchanged = || {
-        let rival = trace.leases_during(lock, call.executed..call.executed).find(|lease| lease.holder != client)?;
+        let rival = trace.leases.during(lock, call.executed..call.executed).find(|lease| lease.holder != client)?;
         let claim = tr!(
             "The server accepted {name}'s renewal of {holder}'s lock, because no owner check stopped it.",
             "由于没有有效的持有者校验，服务器接受了 {name} 对 {holder} 的锁的续期。",
@@ -189,7 +191,7 @@ pub fn gap<'a>(trace: &Trace<'a>, lease: &Lease, violation: &Violation) -> Optio
     };
     let was_displaced =
         |rival: &&Lease| rival.holder != call.client && rival.ended_by == Some((GrantEnd::Removed, Some(call.client)));
-    if let Some(rival) = trace.leases_during(lease.lock, call.executed..violation.event).find(was_displaced) {
+    if let Some(rival) = trace.leases.during(lease.lock, call.executed..violation.event).find(was_displaced) {
         return lease_end(trace, rival);
     }
     let claim = tr!(
@@ -314,7 +316,7 @@ fn uncovered<'a>(trace: &Trace<'a>, report: &Report, position: usize, effect: &E
         );
         return Some(CauseKind::Unprotected.at(position, claim));
     };
-    let mut own = trace.leases_during(hold.lock, hold.entered..position).filter(|lease| lease.holder == hold.client);
+    let mut own = trace.leases.during(hold.lock, hold.entered..position).filter(|lease| lease.holder == hold.client);
     let first_end = own.next().map_or(NEVER, |lease| lease.end);
     if let Some(finding) = unprotected(trace, report, hold, position.min(first_end)) {
         return Some(finding);

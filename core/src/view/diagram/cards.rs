@@ -103,9 +103,9 @@ impl Diagram<'_> {
         let is_counter = remaining.is_none() && !self.is_lock_key(key) && value.parse::<i64>().is_ok();
         // A client can take over a key that another one created.
         let mut leases = self.snapshot.leases.iter();
-        let lease = leases
-            .find(|((lock, _), _)| self.header.locks.get(usize::from(lock.0)).is_some_and(|lock| lock.key == key));
-        let holder = lease.filter(|_| node.is_master).map(|(_, lease)| lease.holder);
+        let lease =
+            leases.find(|lease| self.header.locks.get(usize::from(lease.lock.0)).is_some_and(|lock| lock.key == key));
+        let holder = lease.filter(|_| node.is_master).map(|lease| lease.holder);
         let owner = holder.or(record.created_by).filter(|_| !is_counter);
         let names = match owner.map(|owner| Names(self.header).client(owner)) {
             Some(owner) if value.contains(&owner) => vec![format!("{key} = {value}"), format!("{key}: {owner}"), owner],
@@ -141,7 +141,7 @@ impl Diagram<'_> {
             Belief::Holding => vec![tr!("in critical section", "在临界区内"), tr!("working", "临界区")],
             Belief::Lost => vec![tr!("knows it lost the lock", "得知锁已丢失"), tr!("lock lost", "锁丢失")],
         };
-        let has_lease = self.snapshot.leases.values().any(|lease| lease.holder == id);
+        let has_lease = self.snapshot.leases.held_by(id).next().is_some();
         let lease = match (is_inside, has_lease) {
             (true, false) if self.header.guarantees.exclusion && self.header.untracked().is_none() => {
                 Row::Note(Tone::Violation, vec![tr!("no lease", "没有租约")])

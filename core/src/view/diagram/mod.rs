@@ -61,7 +61,7 @@ impl Diagram<'_> {
                 majority = total / 2 + 1
             );
         }
-        let mut holders: Vec<String> = self.snapshot.leases.values().map(|lease| names.client(lease.holder)).collect();
+        let mut holders: Vec<String> = self.snapshot.leases.iter().map(|lease| names.client(lease.holder)).collect();
         holders.sort_unstable();
         holders.dedup();
         match holders.is_empty() {

@@ -10,7 +10,7 @@ use super::{
     fold,
 };
 use crate::check::IneffectiveFault;
-use crate::history::{EndReason, Event, EventKind, GrantId, History, Machine};
+use crate::history::{EndReason, Event, EventKind, GrantId, History, LeaseIndex, Machine};
 use crate::i18n::Text;
 use crate::time::Time;
 use crate::tr;
@@ -52,7 +52,7 @@ pub(super) struct Builder<'h> {
     pub(super) scene: Scene,
     /// The index of each bar that has not ended yet.
     pub(super) open: BTreeMap<BarKey, u32>,
-    pub(super) holders: BTreeMap<(LockId, GrantId), ClientId>,
+    pub(super) leases: LeaseIndex,
     /// The index of the mark for each successful acquire, until the client enters the critical section.
     pub(super) acquired: BTreeMap<(ClientId, LockId), u32>,
     /// The lock shown on each row of a client's lane.
@@ -88,7 +88,7 @@ impl<'h> Builder<'h> {
             names: Names(header),
             scene,
             open: BTreeMap::new(),
-            holders: BTreeMap::new(),
+            leases: LeaseIndex::new(history),
             acquired: BTreeMap::new(),
             rows: BTreeMap::new(),
             masters: BTreeMap::new(),

@@ -24,7 +24,6 @@ impl Builder<'_> {
                     key_suffix,
                     expiry
                 );
-                self.holders.insert((lock, *grant), *holder);
                 let key = BarKey::Lease(lock, *grant);
                 let tone = Tone::Client(*holder);
                 let bar =
@@ -46,7 +45,7 @@ impl Builder<'_> {
                 bar
             }
             GrantEvent::ExpiryChanged { grant, expires_at, by } => {
-                let holder = self.holders.get(&(lock, *grant)).copied();
+                let holder = self.leases.find(lock, *grant).map(|lease| lease.holder);
                 let name = holder.map_or_else(String::new, |holder| self.names.client(holder));
                 let expiry = messages::lease_expiry(*expires_at);
                 let description = tr!(
@@ -63,7 +62,7 @@ impl Builder<'_> {
                 self.add_mark(owner, point, MarkKind::Renewed, tone, Prominence::Normal, Text::default(), description)
             }
             GrantEvent::Ended { grant, reason, by } => {
-                let holder = self.holders.get(&(lock, *grant)).copied();
+                let holder = self.leases.find(lock, *grant).map(|lease| lease.holder);
                 let name = holder.map_or_else(String::new, |holder| self.names.client(holder));
                 let tone = holder.map_or(Tone::Plain, Tone::Client);
                 let bar_lane =

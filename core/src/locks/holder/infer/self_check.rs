@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use crate::history::{
-    ClientEvent, Event, EventKind, FaultEvent, GrantEnd, GrantEvent, GrantId, Header, LockEvent, LockFailure, Mode,
+    ActiveLeases, ClientEvent, Event, EventKind, FaultEvent, GrantEnd, GrantEvent, Header, LockEvent, LockFailure, Mode,
 };
 use crate::i18n::Text;
 use crate::tr;
@@ -60,17 +60,17 @@ pub(super) fn check(header: &Header, events: &[Event], is_lease_key: &dyn Fn(&st
         is_lease_key,
         permits: header.locks.first().and_then(|lock| lock.permits).unwrap_or(1) as usize,
         clients: vec![Client::default(); header.clients.len()],
-        leases: BTreeMap::new(),
+        leases: ActiveLeases::default(),
         values: BTreeMap::new(),
     };
-    events.iter().try_for_each(|event| check.step(&event.kind))
+    events.iter().try_for_each(|event| check.step(event))
 }
 
 struct SelfCheck<'a> {
     is_lease_key: &'a dyn Fn(&str) -> bool,
     permits: usize,
     clients: Vec<Client>,
-    leases: BTreeMap<GrantId, (ClientId, Mode)>,
+    leases: ActiveLeases,
     values: BTreeMap<(NodeId, &'a str), &'a RecordValue>,
 }
 
@@ -102,8 +102,8 @@ enum Stage {
 }
 
 impl<'a> SelfCheck<'a> {
-    fn step(&mut self, event: &'a EventKind) -> Result<(), Mismatch> {
-        match event {
+    fn step(&mut self, event: &'a Event) -> Result<(), Mismatch> {
+        match &event.kind {
             EventKind::Key { node, key, record, by, .. } => {
                 let is_side_update =
                     record.is_some() && self.values.contains_key(&(*node, &**key)) && !(self.is_lease_key)(key);
@@ -116,26 +116,25 @@ impl<'a> SelfCheck<'a> {
                     self.client(*by).may_have_lease |= changed && !is_side_update;
                 }
             }
-            EventKind::Grant { event: GrantEvent::Granted { grant, holder, mode, .. }, .. } => {
-                self.leases.insert(*grant, (*holder, *mode));
+            EventKind::Grant { event: GrantEvent::Granted { holder, .. }, .. } => {
                 let Client { stage, displaced, .. } = *self.client(*holder);
                 self.client(*holder).granted = true;
                 require(stage != Stage::Released || displaced.is_none(), Mismatch::LeaseWithoutHolder)?;
             }
-            EventKind::Grant { event: GrantEvent::Ended { grant, reason, by }, .. } => {
-                if let (Some(&(holder, _)), GrantEnd::Expired) = (self.leases.get(grant), reason) {
-                    self.client(holder).expired = true;
-                }
-                if let (Some((holder, _)), GrantEnd::Removed, Some(by)) = (self.leases.remove(grant), reason, *by)
-                    && by != holder
-                {
-                    self.client(by).displaced = Some(self.stage(holder));
+            EventKind::Grant { lock, event: GrantEvent::Ended { grant, reason, by } } => {
+                match (self.leases.find(*lock, *grant).map(|lease| lease.holder), reason, *by) {
+                    (Some(holder), GrantEnd::Expired, _) => self.client(holder).expired = true,
+                    (Some(holder), GrantEnd::Removed, Some(by)) if by != holder => {
+                        self.client(by).displaced = Some(self.stage(holder));
+                    }
+                    _ => {}
                 }
             }
             EventKind::Client { client, event } => self.on_client_event(*client, event)?,
             EventKind::Fault(FaultEvent::Crashed { client }) => self.client(*client).stage = Stage::Crashed,
             _ => {}
         }
+        self.leases.step(event.at, &event.kind);
         Ok(())
     }
 
@@ -170,7 +169,7 @@ impl<'a> SelfCheck<'a> {
     fn check_admission(&mut self, id: ClientId, mode: Mode) -> Result<(), Mismatch> {
         let Client { wrote, may_have_lease, granted, expired, displaced, .. } = *self.client(id);
         let has_room = mode == Mode::Shared || self.count(Stage::Inside) < self.permits;
-        let own: Vec<Mode> = self.leases.values().filter(|(holder, _)| *holder == id).map(|(_, mode)| *mode).collect();
+        let own: Vec<Mode> = self.leases.held_by(id).map(|lease| lease.mode).collect();
         if own.is_empty() {
             // Without having written anything, the client has ignored a refusal, or the lock stores nothing.
             let is_handed_over = self.count(Stage::Inside) == 0 && self.count(Stage::Released) > 0;
@@ -193,7 +192,7 @@ impl<'a> SelfCheck<'a> {
     }
 
     fn has_lease(&self, stage: Stage) -> bool {
-        self.leases.values().any(|(holder, _)| self.stage(*holder) == stage)
+        self.leases.iter().any(|lease| self.stage(lease.holder) == stage)
     }
 
     fn count(&self, stage: Stage) -> usize {
