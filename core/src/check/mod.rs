@@ -10,7 +10,6 @@
 //! - a *critical section*: the period in which the client acts as the holder;
 //! - an *effect*: a request that reached the protected resource.
 
-mod active_faults;
 mod checker;
 mod event_query;
 mod evidence;

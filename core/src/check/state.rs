@@ -7,10 +7,9 @@ use std::hash::{Hash, Hasher};
 use educe::Educe;
 use smallvec::{SmallVec, smallvec};
 
-use super::active_faults::ActiveFaults;
 use crate::history::{
-    ActiveLease, ActiveLeases, ClientEvent, EndReason, Event, EventKind, FaultEvent, GrantEvent, GrantId, Header,
-    LockEvent, Mode, Phase,
+    ActiveFault, ActiveFaults, ActiveLease, ActiveLeases, ClientEvent, EndReason, Event, EventKind, FaultEvent,
+    GrantEvent, GrantId, Header, LockEvent, Mode, Phase,
 };
 use crate::time::{Span, Time};
 use crate::wire::{ClientId, LockId};
@@ -43,7 +42,6 @@ pub struct ClientState {
     /// One critical section for each lock that the client believes it holds.
     pub sections: SmallVec<[CriticalSection; 1]>,
     pub waiting: Option<Waiting>,
-    pub paused: bool,
     /// Whether the client has crashed or finished, and has not restarted.
     pub exited: bool,
     /// The phase of the client's last executed command.
@@ -117,7 +115,12 @@ impl RunState {
             EventKind::Grant { lock, event: GrantEvent::Granted { grant, holder, .. } } => {
                 self.on_grant(*lock, *grant, *holder)
             }
-            EventKind::Fault(fault) => self.on_fault_event(fault),
+            EventKind::Fault(FaultEvent::Crashed { client }) => {
+                self.clients.get_mut(usize::from(client.0)).into_iter().for_each(ClientState::exit);
+            }
+            EventKind::Fault(FaultEvent::Restarted { client }) => {
+                self.clients.get_mut(usize::from(client.0)).into_iter().for_each(|client| client.exited = false);
+            }
             EventKind::End(reason) => self.end_reason = Some(*reason),
             _ => {}
         }
@@ -137,6 +140,10 @@ impl RunState {
 
     pub fn iter_locks(&self) -> impl Iterator<Item = (LockId, &LockState)> {
         (0..).map(LockId).zip(&self.locks)
+    }
+
+    pub fn is_paused(&self, client: ClientId) -> bool {
+        self.faults.contains(ActiveFault::Paused(client))
     }
 
     /// Returns the client's valid lease on `lock`. If there are several, returns the last to expire.
@@ -169,7 +176,7 @@ impl RunState {
 
     /// Returns the running (not paused or crashed) clients that are waiting for `lock`.
     pub fn waiters(&self, lock: LockId) -> impl Iterator<Item = (ClientId, Waiting)> + '_ {
-        self.iter_clients().filter(|(_, client)| !client.paused).filter_map(move |(id, client)| {
+        self.iter_clients().filter(|(id, _)| !self.is_paused(*id)).filter_map(move |(id, client)| {
             let waiting = client.waiting.filter(|waiting| waiting.lock == lock)?;
             Some((id, waiting))
         })
@@ -211,8 +218,8 @@ impl RunState {
 
     /// Hashes the state, with times relative to `now`.
     pub fn hash_state<H: Hasher>(&self, now: Time, hasher: &mut H) {
-        for client in &self.clients {
-            (client.paused, client.exited, client.phase).hash(hasher);
+        for (id, client) in self.iter_clients() {
+            (self.is_paused(id), client.exited, client.phase).hash(hasher);
             client.waiting.map(|waiting| (waiting.lock, self.queue_position(waiting))).hash(hasher);
             // A write from the last acquisition may still be in flight.
             client
@@ -282,11 +289,7 @@ impl RunState {
             }
             ClientEvent::Lock { event: LockEvent::Acquired { .. } | LockEvent::Reentered { .. }, .. }
             | ClientEvent::Lock { event: LockEvent::AcquireFailed { .. }, .. } => client.waiting = None,
-            ClientEvent::Finished { .. } => {
-                client.waiting = None;
-                client.exited = true;
-                client.leave(|_| true);
-            }
+            ClientEvent::Finished { .. } => client.exit(),
             _ => {}
         }
     }
@@ -298,27 +301,6 @@ impl RunState {
         state.latest_by_client[usize::from(holder.0)] = Some(grant);
         for section in client.sections.iter_mut().filter(|section| section.lock == lock) {
             section.grant = Some(grant);
-        }
-    }
-
-    fn on_fault_event(&mut self, fault: &FaultEvent) {
-        let (FaultEvent::Paused { client, .. }
-        | FaultEvent::Resumed { client }
-        | FaultEvent::Crashed { client }
-        | FaultEvent::Restarted { client }) = fault
-        else {
-            return;
-        };
-        let Some(state) = self.clients.get_mut(usize::from(client.0)) else { return };
-        state.paused = matches!(fault, FaultEvent::Paused { .. });
-        match fault {
-            FaultEvent::Crashed { .. } => {
-                state.exited = true;
-                state.waiting = None;
-                state.leave(|_| true);
-            }
-            FaultEvent::Restarted { .. } => state.exited = false,
-            _ => {}
         }
     }
 }
@@ -345,6 +327,11 @@ impl ClientState {
     /// Returns whether the client has ever entered a critical section.
     pub fn has_entered(&self) -> bool {
         !self.sections.is_empty() || !self.past_holds.is_empty()
+    }
+
+    fn exit(&mut self) {
+        (self.waiting, self.exited) = (None, true);
+        self.leave(|_| true);
     }
 
     fn leave(&mut self, predicate: impl Fn(&CriticalSection) -> bool) {

@@ -53,11 +53,6 @@ fn orphaned_lock(metrics: &Metrics) -> Option<Text> {
     })
 }
 
-/// Returns whether the violation's first client is still paused.
-fn is_paused(state: &RunState, violation: &Violation) -> bool {
-    violation.clients.first().and_then(|client| state.client(*client)).is_some_and(|client| client.paused)
-}
-
 /// Describes a client that was still waiting when the run ended.
 fn unserved_waiter(header: &Header, state: &RunState) -> Option<Text> {
     let (waiter, waiting) = state.iter_clients().find_map(|(waiter, client)| Some((waiter, client.waiting?)))?;
@@ -83,6 +78,7 @@ fn summarize_violation(
     let first = clients.first().cloned().unwrap_or_default();
     let second = clients.get(1).cloned().unwrap_or_default();
     let forever = violation.until == Time::NEVER;
+    let is_paused = violation.clients.first().is_some_and(|client| state.is_paused(*client));
     Some(match violation.property {
         Property::MutualExclusion => overlaps(header, violations_of(verdicts, violation.property), metrics)?,
         Property::NoOverrun => overrun(header, verdicts, violation, metrics),
@@ -115,7 +111,7 @@ fn summarize_violation(
             first,
             until = violation.until
         ),
-        Property::NoDeadlock if clients.len() < 2 && forever && is_paused(state, violation) => tr!(
+        Property::NoDeadlock if clients.len() < 2 && forever && is_paused => tr!(
             "The lock is held forever: {first} never resumed from its pause, and the lock has no TTL.",
             "锁被永久占用：{first} 暂停后再未恢复，而锁没有 TTL。",
             first

@@ -11,7 +11,7 @@ use crate::history::{
     Outcome, Phase,
 };
 use crate::i18n::Text;
-use crate::time::{Span, Time};
+use crate::time::Time;
 use crate::tr;
 use crate::wire::{ClientId, LockId};
 
@@ -116,15 +116,6 @@ impl<'a> Explainer<'a> {
         &self.clients[usize::from(client.0)]
     }
 
-    /// Returns the duration of the pause at `position`: the configured one, or else the time until the client resumes.
-    pub fn pause_duration(&self, position: usize, target: ClientId, configured: Option<Span>) -> Option<Span> {
-        let from = self.history.events[position].at;
-        let resumed = self.history.events[position..]
-            .iter()
-            .find(|event| matches!(&event.kind, EventKind::Fault(FaultEvent::Resumed { client }) if *client == target));
-        configured.or_else(|| resumed.map(|event| event.at.since(from)))
-    }
-
     /// Returns whether the run has a lock and `effect` was requested outside its critical section.
     pub fn is_unlocked(&self, effect: &Effect) -> bool {
         self.header.guarantees.exclusion && self.state.hold(effect.client, effect.hold).is_none()
@@ -133,10 +124,10 @@ impl<'a> Explainer<'a> {
     fn describe(&mut self, position: usize, event: &Event) -> Option<Text> {
         match &event.kind {
             EventKind::Fault(fault) if position >= self.scope.faults_from && position < self.scope.events.end => {
-                fault::describe(self, position, event.at, fault)
+                fault::describe(self, position, fault)
             }
             // Later offsets come from faults, which have their own sentences.
-            EventKind::Clock { machine, offset } if self.state.faults.last_change.is_none() => {
+            EventKind::Clock { machine, offset } if self.state.faults.last_change().is_none() => {
                 Some(fault::describe_clock(self.header, *machine, *offset))
             }
             _ if !self.scope.events.contains(&position) => None,

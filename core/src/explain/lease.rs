@@ -116,7 +116,7 @@ fn end(explainer: &mut Explainer, lease: &Lease, reason: GrantEnd, by: Option<Cl
     let trace = explainer.trace;
     let (holder, key) = (trace.name(lease.holder), names::key_suffix(trace.header, lease.lock));
     let client = explainer.state.client(lease.holder)?;
-    let (is_paused, is_waiting) = (client.paused, client.waiting.is_some());
+    let (is_paused, is_waiting) = (explainer.state.is_paused(lease.holder), client.waiting.is_some());
     let is_inside = explainer.state.section(lease.holder, lease.lock).is_some();
     if is_waiting && !is_inside && !explainer.is_new(lease.holder, Topic::UnusedGrantEnd) {
         return None;

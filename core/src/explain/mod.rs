@@ -11,6 +11,7 @@ mod conclusion;
 mod effect;
 mod explainer;
 mod fault;
+pub(crate) mod fault_wording;
 mod lease;
 mod lock;
 pub(crate) mod names;

@@ -4,8 +4,8 @@ use unicode_width::UnicodeWidthStr;
 
 use crate::check::Violation;
 use crate::history::{CodeLocation, Header, Lease, LockFailure, Machine, Phase};
-use crate::i18n::Text;
-use crate::time::Time;
+use crate::i18n::{Short, Text};
+use crate::time::{Span, Time};
 use crate::tr;
 use crate::wire::{ClientId, Command, LockId, NodeId, Reply};
 
@@ -36,6 +36,12 @@ pub fn machine(header: &Header, machine: Machine) -> Text {
 pub fn key_suffix(header: &Header, lock: LockId) -> String {
     let lock = header.locks.get(usize::from(lock.0)).filter(|_| header.locks.len() > 1);
     lock.map_or_else(String::new, |lock| format!(" \"{}\"", lock.key))
+}
+
+/// Formats a signed clock offset, such as `+3s` or `-250ms`.
+pub fn clock_offset(micros: i64) -> Text {
+    let sign = if micros < 0 { "-" } else { "+" };
+    tr!("{sign}{span}", "{sign}{span}", sign, span = Short(Span(micros.unsigned_abs())))
 }
 
 /// Names the operation that a command belongs to.

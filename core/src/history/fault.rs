@@ -76,6 +76,102 @@ pub enum FaultEvent {
     Operator { node: NodeId, command: Arc<Command> },
 }
 
+impl FaultEvent {
+    /// Returns the machine that the event is about, and the other machine that it involves, if any.
+    pub fn machines(&self) -> (Machine, Option<Machine>) {
+        match *self {
+            FaultEvent::Paused { client, .. }
+            | FaultEvent::Resumed { client }
+            | FaultEvent::RenewalStarved { client, .. }
+            | FaultEvent::Crashed { client }
+            | FaultEvent::Restarted { client } => (Machine::Client(client), None),
+            FaultEvent::Down { node }
+            | FaultEvent::Up { node, .. }
+            | FaultEvent::FailureDetected { node }
+            | FaultEvent::Promoted { node }
+            | FaultEvent::Slowed { node, .. }
+            | FaultEvent::WritesRefused { node, .. }
+            | FaultEvent::Evicted { node, .. }
+            | FaultEvent::ScriptsFlushed { node }
+            | FaultEvent::Operator { node, .. } => (Machine::Node(node), None),
+            FaultEvent::Demoted { node, master } => (Machine::Node(node), Some(Machine::Node(master))),
+            FaultEvent::Reset { client, node } => (Machine::Client(client), node.map(Machine::Node)),
+            FaultEvent::Partitioned { from, to, .. } | FaultEvent::Healed { from, to } => (from, Some(to)),
+            FaultEvent::Request { client, to, .. } | FaultEvent::Reply { client, to, .. } => {
+                (Machine::Client(client), Some(to))
+            }
+            FaultEvent::ClockJumped { machine, .. } | FaultEvent::ClockDrifted { machine, .. } => (machine, None),
+        }
+    }
+
+    /// Returns the fault that the event begins or ends, or `None` if it needs no recovery.
+    pub fn change(&self) -> Option<FaultChange> {
+        use FaultChange::{Begin, End};
+        Some(match *self {
+            FaultEvent::Paused { client, .. } => Begin(ActiveFault::Paused(client)),
+            FaultEvent::Resumed { client } => End(ActiveFault::Paused(client)),
+            FaultEvent::Crashed { client } => Begin(ActiveFault::Crashed(client)),
+            FaultEvent::Restarted { client } => End(ActiveFault::Crashed(client)),
+            FaultEvent::Down { node } => Begin(ActiveFault::Down(node)),
+            FaultEvent::Up { node, .. } => End(ActiveFault::Down(node)),
+            FaultEvent::Partitioned { from, to, .. } => Begin(ActiveFault::partition(from, to)),
+            FaultEvent::Healed { from, to } => End(ActiveFault::partition(from, to)),
+            FaultEvent::RenewalStarved { client, active: true } => Begin(ActiveFault::RenewalStarved(client)),
+            FaultEvent::RenewalStarved { client, active: false } => End(ActiveFault::RenewalStarved(client)),
+            FaultEvent::WritesRefused { node, error: Some(_) } => Begin(ActiveFault::WritesRefused(node)),
+            FaultEvent::WritesRefused { node, error: None } => End(ActiveFault::WritesRefused(node)),
+            FaultEvent::Slowed { node, by: Span::ZERO } => End(ActiveFault::Slow(node)),
+            FaultEvent::Slowed { node, .. } => Begin(ActiveFault::Slow(node)),
+            FaultEvent::FailureDetected { .. }
+            | FaultEvent::Promoted { .. }
+            | FaultEvent::Demoted { .. }
+            | FaultEvent::Reset { .. }
+            | FaultEvent::Request { .. }
+            | FaultEvent::Reply { .. }
+            | FaultEvent::ClockJumped { .. }
+            | FaultEvent::ClockDrifted { .. }
+            | FaultEvent::Evicted { .. }
+            | FaultEvent::ScriptsFlushed { .. }
+            | FaultEvent::Operator { .. } => return None,
+        })
+    }
+}
+
+/// The effect of a [`FaultEvent`] on the [`ActiveFaults`](super::ActiveFaults).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FaultChange {
+    /// The fault begins.
+    Begin(ActiveFault),
+    /// The fault ends.
+    End(ActiveFault),
+}
+
+/// A fault that lasts until a recovery event.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum ActiveFault {
+    /// A client is paused.
+    Paused(ClientId),
+    /// A server is down.
+    Down(NodeId),
+    /// Two machines, in ascending order, cannot reach each other.
+    Partition(Machine, Machine),
+    /// A server is slow.
+    Slow(NodeId),
+    /// A server rejects writes.
+    WritesRefused(NodeId),
+    /// A client has crashed.
+    Crashed(ClientId),
+    /// A client's renewal timers do not run.
+    RenewalStarved(ClientId),
+}
+
+impl ActiveFault {
+    /// Returns the partition between two machines, which may be given in either order.
+    pub fn partition(one: Machine, other: Machine) -> ActiveFault {
+        ActiveFault::Partition(one.min(other), one.max(other))
+    }
+}
+
 /// A fault that affects a single message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]

@@ -1,5 +1,6 @@
 //! The record of a run. Checkers, timelines and exports take a [`History`] as their only input.
 
+mod active_faults;
 mod digest;
 mod effect;
 mod environment;
@@ -17,13 +18,14 @@ mod validate;
 
 use serde::{Deserialize, Serialize};
 
+pub use active_faults::ActiveFaults;
 pub use digest::Digest;
 pub use effect::{CellId, Effect, Operation, Outcome, Token, VersionedValue, WriteId};
 pub use environment::{Environment, EnvironmentClock};
 pub use event::{
     ClientEvent, CodeLocation, EndReason, Event, EventKind, KeyChange, LeaveReason, LossReason, Phase, Section,
 };
-pub use fault::{FaultEvent, Machine, MessageFault, WriteError};
+pub use fault::{ActiveFault, FaultChange, FaultEvent, Machine, MessageFault, WriteError};
 pub use grant::{GrantEnd, GrantEvent, GrantId};
 pub use header::{ClientInfo, Guarantees, Guard, Header, LockInfo, NodeInfo, NodeRole, ResourceInfo, ResourceKind};
 pub use jsonl::{HistoryError, HistoryErrorKind};

@@ -1,6 +1,6 @@
 //! Validates the ids in untrusted events. Checkers and renderers use ids as indexes into the header.
 
-use super::{CellId, ClientEvent, EventKind, FaultEvent, Header, HistoryErrorKind, Machine};
+use super::{CellId, ClientEvent, EventKind, Header, HistoryErrorKind, Machine};
 use crate::wire::{ClientId, LockId, NodeId};
 
 type Result = std::result::Result<(), HistoryErrorKind>;
@@ -21,7 +21,10 @@ pub(super) fn check_ids(event: &EventKind, header: &Header) -> Result {
         }
         EventKind::Grant { lock, event } => ids.lock(*lock).and(ids.client(event.client())),
         EventKind::Effect(effect) => ids.client(effect.client).and(ids.cell(effect.cell)),
-        EventKind::Fault(fault) => ids.fault(fault),
+        EventKind::Fault(fault) => {
+            let (subject, peer) = fault.machines();
+            ids.machine(subject).and(peer.map_or(Ok(()), |peer| ids.machine(peer)))
+        }
         EventKind::Clock { machine, .. } => ids.machine(*machine),
         EventKind::IneffectiveFault { .. } | EventKind::End(_) => Ok(()),
     }
@@ -41,36 +44,6 @@ impl Ids<'_> {
             | ClientEvent::ResourceReply { .. }
             | ClientEvent::ResourceTimeout { .. }
             | ClientEvent::Finished { .. } => Ok(()),
-        }
-    }
-
-    fn fault(&self, fault: &FaultEvent) -> Result {
-        match fault {
-            FaultEvent::Paused { client, .. }
-            | FaultEvent::Resumed { client }
-            | FaultEvent::RenewalStarved { client, .. }
-            | FaultEvent::Crashed { client }
-            | FaultEvent::Restarted { client } => self.client(*client),
-            FaultEvent::Demoted { node, master } => self.node(*node).and(self.node(*master)),
-            FaultEvent::Down { node }
-            | FaultEvent::Up { node, .. }
-            | FaultEvent::FailureDetected { node }
-            | FaultEvent::Promoted { node }
-            | FaultEvent::Slowed { node, .. }
-            | FaultEvent::WritesRefused { node, .. }
-            | FaultEvent::Evicted { node, .. }
-            | FaultEvent::ScriptsFlushed { node }
-            | FaultEvent::Operator { node, .. } => self.node(*node),
-            FaultEvent::Reset { client, node } => self.client(*client).and(node.map_or(Ok(()), |node| self.node(node))),
-            FaultEvent::Partitioned { from, to, .. } | FaultEvent::Healed { from, to } => {
-                self.machine(*from).and(self.machine(*to))
-            }
-            FaultEvent::Request { client, to, .. } | FaultEvent::Reply { client, to, .. } => {
-                self.client(*client).and(self.machine(*to))
-            }
-            FaultEvent::ClockJumped { machine, .. } | FaultEvent::ClockDrifted { machine, .. } => {
-                self.machine(*machine)
-            }
         }
     }
 

@@ -3,12 +3,12 @@
 //! [`Snapshots`] stores periodic checkpoints, so seeking replays a bounded number of events.
 
 use std::borrow::Borrow;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::history::{
-    ActiveLeases, CellId, ClientEvent, CodeLocation, Event, EventKind, FaultEvent, Header, History, LockEvent, Machine,
-    NodeRole, Outcome, Step, Token,
+    ActiveFault, ActiveFaults, ActiveLeases, CellId, ClientEvent, CodeLocation, Event, EventKind, FaultEvent, Header,
+    History, LockEvent, Machine, NodeRole, Outcome, Step, Token,
 };
 use crate::time::{Span, Time};
 use crate::wire::{ClientId, NodeId, Record, Records};
@@ -31,8 +31,8 @@ pub struct Snapshot {
     pub leases: ActiveLeases,
     /// The resource cells that have accepted a request.
     pub cells: BTreeMap<CellId, CellSnapshot>,
-    /// The pairs of machines that cannot reach each other, each in ascending order.
-    pub partitions: BTreeSet<(Machine, Machine)>,
+    /// The active faults and the current masters.
+    pub faults: ActiveFaults,
 }
 
 /// The state of one client.
@@ -50,8 +50,6 @@ pub struct ClientSnapshot {
     pub valid_until: Option<Time>,
     /// The fencing token of its last acquisition, if any.
     pub token: Option<u64>,
-    /// The start of the current pause, if any.
-    pub paused_since: Option<Time>,
     /// The clock offset in microseconds.
     pub clock_offset: i64,
 }
@@ -75,14 +73,10 @@ pub enum Belief {
 /// The state of one server.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NodeSnapshot {
-    /// Whether it is the master now; false for independent nodes.
-    pub is_master: bool,
     /// Its shard; see [`Header::shard_of`].
     pub shard: NodeId,
     /// Whether it follows a master. A replaced master is neither until it learns of the failover.
     pub is_replica: bool,
-    /// Whether it is down.
-    pub is_down: bool,
     /// The stored records, by key. See [`Snapshot::remaining`] for their TTLs.
     pub records: Records,
     /// The TTL that each record had when it was created or last extended.
@@ -109,7 +103,6 @@ impl Snapshot {
     pub fn initial(header: &Header) -> Snapshot {
         let node = |id: usize, role: NodeRole| NodeSnapshot {
             shard: header.shard_of(NodeId(id as u8)),
-            is_master: role == NodeRole::Master,
             is_replica: role == NodeRole::Replica,
             ..NodeSnapshot::default()
         };
@@ -120,7 +113,7 @@ impl Snapshot {
             nodes: header.nodes.iter().enumerate().map(|(id, info)| node(id, info.role)).collect(),
             leases: ActiveLeases::default(),
             cells: BTreeMap::new(),
-            partitions: BTreeSet::new(),
+            faults: ActiveFaults::new(header),
         }
     }
 
@@ -129,11 +122,27 @@ impl Snapshot {
         record.expires_at.map(|expiry| expiry.since(self.at))
     }
 
+    /// Returns whether a server is down.
+    pub fn is_down(&self, node: NodeId) -> bool {
+        self.faults.contains(ActiveFault::Down(node))
+    }
+
+    /// Returns whether a server is the master of its shard. Independent nodes are not.
+    pub fn is_master(&self, node: NodeId) -> bool {
+        self.faults.master(node) == Some(node)
+    }
+
+    /// Returns the start of a client's current pause, if any.
+    pub fn paused_since(&self, client: ClientId) -> Option<Time> {
+        self.faults.since(ActiveFault::Paused(client))
+    }
+
     /// Applies one event.
     pub fn step(&mut self, event: &Event) {
         self.at = event.at;
         self.events += 1;
         self.leases.step(event.at, &event.kind);
+        self.faults.step(event);
         match &event.kind {
             EventKind::Sent { client, location, .. } => {
                 if let (Some(client), Some(location)) = (self.client(*client), location) {
@@ -164,7 +173,7 @@ impl Snapshot {
                     self.cells.insert(effect.cell, CellSnapshot { value, version, by: effect.client, highest_token });
                 }
             }
-            EventKind::Fault(fault) => self.fault(event.at, fault),
+            EventKind::Fault(fault) => self.fault(fault),
             EventKind::Clock { machine, offset } => match machine {
                 Machine::Client(client) => {
                     self.client(*client).into_iter().for_each(|client| client.clock_offset = *offset)
@@ -228,14 +237,8 @@ impl Snapshot {
         }
     }
 
-    fn fault(&mut self, at: Time, fault: &FaultEvent) {
+    fn fault(&mut self, fault: &FaultEvent) {
         match fault {
-            FaultEvent::Paused { client, .. } => {
-                self.client(*client).into_iter().for_each(|client| client.paused_since = Some(at))
-            }
-            FaultEvent::Resumed { client } => {
-                self.client(*client).into_iter().for_each(|client| client.paused_since = None)
-            }
             FaultEvent::Crashed { client } => {
                 let Some(client) = self.client(*client) else { return };
                 *client = ClientSnapshot {
@@ -248,41 +251,11 @@ impl Snapshot {
             FaultEvent::Restarted { client } => {
                 self.client(*client).into_iter().for_each(|client| client.belief = Belief::Idle)
             }
-            FaultEvent::Down { node } => {
-                self.nodes.get_mut(usize::from(node.0)).into_iter().for_each(|node| node.is_down = true);
+            FaultEvent::Demoted { node, .. } | FaultEvent::Promoted { node } => {
+                let Some(node) = self.nodes.get_mut(usize::from(node.0)) else { return };
+                node.is_replica = matches!(fault, FaultEvent::Demoted { .. });
             }
-            FaultEvent::Up { node, .. } => {
-                self.nodes.get_mut(usize::from(node.0)).into_iter().for_each(|node| node.is_down = false);
-            }
-            FaultEvent::Demoted { node, .. } => {
-                self.nodes.get_mut(usize::from(node.0)).into_iter().for_each(|node| node.is_replica = true);
-            }
-            FaultEvent::Promoted { node } => {
-                let shard = self.nodes.get(usize::from(node.0)).map(|node| node.shard);
-                for (index, other) in self.nodes.iter_mut().enumerate().filter(|(_, other)| Some(other.shard) == shard)
-                {
-                    other.is_master = index == usize::from(node.0);
-                    other.is_replica &= !other.is_master;
-                }
-            }
-            FaultEvent::Partitioned { from, to, .. } => {
-                self.partitions.insert((*from.min(to), *from.max(to)));
-            }
-            FaultEvent::Healed { from, to } => {
-                self.partitions.remove(&(*from.min(to), *from.max(to)));
-            }
-            FaultEvent::Request { .. }
-            | FaultEvent::FailureDetected { .. }
-            | FaultEvent::Reply { .. }
-            | FaultEvent::ClockJumped { .. }
-            | FaultEvent::ClockDrifted { .. }
-            | FaultEvent::Slowed { .. }
-            | FaultEvent::Reset { .. }
-            | FaultEvent::RenewalStarved { .. }
-            | FaultEvent::WritesRefused { .. }
-            | FaultEvent::Evicted { .. }
-            | FaultEvent::ScriptsFlushed { .. }
-            | FaultEvent::Operator { .. } => {}
+            _ => {}
         }
     }
 }
@@ -351,7 +324,7 @@ mod tests {
         let snapshot = snapshots.at(Time(10_050_000));
         let holder = &snapshot.clients[usize::from(A.0)];
         assert_eq!(holder.belief, Belief::Holding);
-        assert_eq!(holder.paused_since, Some(Time(2_000_000)));
+        assert_eq!(snapshot.paused_since(A), Some(Time(2_000_000)));
         assert_eq!(holder.valid_until, Some(Time(10_000_000)));
         assert!(snapshot.leases.is_empty());
         assert_eq!(snapshot.at, Time(10_050_000));
@@ -361,8 +334,8 @@ mod tests {
     fn tracks_failover_and_clock_jump() {
         let history = failover();
         let last = Snapshots::new(&history).after(usize::MAX);
-        assert!(last.nodes[0].is_down && !last.nodes[0].is_master);
-        assert!(last.nodes[1].is_master);
+        assert!(last.is_down(NodeId(0)) && !last.is_master(NodeId(0)));
+        assert!(last.is_master(NodeId(1)));
         assert_eq!(last.nodes[1].clock_offset, -3_000_000);
     }
 

@@ -1,8 +1,9 @@
 //! Formats a snapshot as one line of text per machine.
 
 use super::LaneOwner;
-use super::scene::{Names, clock_offset, value};
+use super::scene::{Names, value};
 use super::snapshot::{Belief, CellSnapshot, ClientSnapshot, NodeSnapshot, Snapshot};
+use crate::explain::names::clock_offset;
 use crate::history::{CellId, Header, Step};
 use crate::i18n::{Short, Text};
 use crate::tr;
@@ -36,12 +37,12 @@ impl Snapshot {
         let mut lines = Vec::new();
         for (index, client) in self.clients.iter().enumerate() {
             let id = ClientId(index as u16);
-            let (parts, code) = (self.client_state(client), code(client, header));
+            let (parts, code) = (self.client_state(id, client), code(client, header));
             lines.push(StateLine { owner: LaneOwner::Client(id), name: Text::same(names.client(id)), parts, code });
         }
         for (index, node) in self.nodes.iter().enumerate() {
             let id = NodeId(index as u8);
-            let parts = self.node_state(node);
+            let parts = self.node_state(id, node);
             lines.push(StateLine { owner: LaneOwner::Node(id), name: Text::same(names.node(id)), parts, code: None });
         }
         for (index, cell) in header.resource.cells.iter().enumerate() {
@@ -65,7 +66,7 @@ impl Snapshot {
         lines
     }
 
-    fn client_state(&self, client: &ClientSnapshot) -> Vec<Text> {
+    fn client_state(&self, id: ClientId, client: &ClientSnapshot) -> Vec<Text> {
         let mut parts = vec![match client.belief {
             Belief::Idle => tr!("outside the critical section", "在临界区外"),
             Belief::Waiting => tr!("waiting for the lock", "等待锁"),
@@ -85,7 +86,7 @@ impl Snapshot {
                 false => tr!("its lease was valid until {until}", "租约有效期截至 {until}", until),
             });
         }
-        if let Some(since) = client.paused_since {
+        if let Some(since) = self.paused_since(id) {
             parts.push(tr!("paused since {since}", "从 {since}起暂停", since));
         }
         if let Some(step) = client.step {
@@ -98,9 +99,9 @@ impl Snapshot {
         parts
     }
 
-    fn node_state(&self, node: &NodeSnapshot) -> Vec<Text> {
+    fn node_state(&self, id: NodeId, node: &NodeSnapshot) -> Vec<Text> {
         let mut parts = Vec::new();
-        if node.is_down {
+        if self.is_down(id) {
             parts.push(tr!("down", "宕机"));
         }
         match node.records.is_empty() {

@@ -10,6 +10,7 @@ use locklab_core::sim;
 use locklab_core::time::Time;
 use locklab_core::view::svg::{Options, StyleSheet, axis_of, svg, text_width};
 use locklab_core::view::{self, AxisMode, Diagram, Highlight, Scene, Snapshots};
+use locklab_core::wire::NodeId;
 
 fn run(name: &str) -> (History, Scene) {
     let spec = RunSpec::new(ScenarioSource::built_in(name).expect("a built-in scenario"));
@@ -119,7 +120,8 @@ fn the_state_agrees_with_every_report_of_a_lease_overrun() {
             let snapshot = snapshots.after(step.expect("a violation has a step").events);
             let leases = snapshot.leases.held_by(overrun.clients[0]).count();
             assert!(leases < history.header.locks.len(), "{}: the client still has a lease", built_in.name);
-            let mut records = snapshot.nodes.iter().filter(|node| !node.is_down).flat_map(|node| &node.records);
+            let running = (0..).zip(&snapshot.nodes).filter(|(id, _)| !snapshot.is_down(NodeId(*id)));
+            let mut records = running.flat_map(|(_, node)| &node.records);
             let expired = records.find(|(_, record)| record.expires_at.is_some_and(|expiry| expiry <= snapshot.at));
             assert_eq!(expired, None, "{}", built_in.name);
         }

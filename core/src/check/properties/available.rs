@@ -41,7 +41,7 @@ impl Monitor {
     }
 
     fn on_attempt(&mut self, state: &RunState, lock: LockId) {
-        if state.faults.unreachable_since.is_some() && !state.is_occupied(lock) {
+        if state.faults.is_any_unreachable() && !state.is_occupied(lock) {
             self.bound.mark_exercised();
             self.bound.begin(lock, state.now);
         }
@@ -51,7 +51,7 @@ impl Monitor {
 impl PropertyMonitor for Monitor {
     fn elapse(&mut self, state: &RunState, until: Time) {
         for (lock, _) in state.iter_locks() {
-            if state.faults.unreachable_since.is_none() || state.is_occupied(lock) {
+            if !state.faults.is_any_unreachable() || state.is_occupied(lock) {
                 self.bound.end(lock);
             } else if state.waiters(lock).next().is_some() {
                 self.on_attempt(state, lock);
@@ -78,7 +78,7 @@ impl PropertyMonitor for Monitor {
             EventKind::End(_) if self.ran_out_of_time && before.clients.iter().all(|client| client.exited) => {
                 self.is_untested = self.bound.stalls().next().is_some();
             }
-            EventKind::End(reason) if before.faults.unreachable_since.is_some() => {
+            EventKind::End(reason) if before.faults.is_any_unreachable() => {
                 let stalls = self.bound.stalls().collect();
                 self.bound.finish(before, stalls, *reason);
             }

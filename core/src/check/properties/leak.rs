@@ -313,7 +313,7 @@ impl UnusedLease {
 
     /// Returns whether the holder is running and has no release on its way.
     fn is_settled(&self, state: &RunState) -> bool {
-        self.undelivered == 0 && state.client(self.holder).is_some_and(|client| !client.paused)
+        self.undelivered == 0 && !state.is_paused(self.holder)
     }
 
     fn on_sent(&mut self, phase: Phase, command: &Command, fan_out: usize) {

@@ -29,8 +29,8 @@ impl Monitor {
 
     /// Returns the stalls, measured from no earlier than the last fault event. Empty while a fault is active.
     fn fault_free_stalls(&self, state: &RunState) -> impl Iterator<Item = Stall> {
-        let last_change = state.faults.last_change.unwrap_or(Time::START);
-        let is_fault_free = state.faults.is_empty();
+        let last_change = state.faults.last_change().unwrap_or(Time::START);
+        let is_fault_free = state.faults.obstacles().next().is_none();
         self.bound.stalls().filter(move |_| is_fault_free).map(move |(lock, since)| (lock, since.max(last_change)))
     }
 
@@ -42,7 +42,7 @@ impl Monitor {
             } else {
                 self.bound.end(lock);
             }
-            if state.faults.is_empty() && state.waiters(lock).next().is_some() {
+            if state.faults.obstacles().next().is_none() && state.waiters(lock).next().is_some() {
                 self.bound.mark_exercised();
             }
         }

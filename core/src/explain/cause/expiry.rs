@@ -213,7 +213,7 @@ pub fn slow_clock<'a>(trace: &Trace<'a>, call: Call<'a>, shortfall: Span, end: u
 /// Detects a holder that was waiting for a lock when its lease expired.
 fn blocked_inside<'a>(trace: &Trace<'a>, lease: &Lease, entered: usize) -> Option<Finding<'a>> {
     let state = state_before(trace, lease.end);
-    let client = state.client(lease.holder).filter(|client| !client.paused && entered < lease.end)?;
+    let client = state.client(lease.holder).filter(|_| !state.is_paused(lease.holder) && entered < lease.end)?;
     let wanted = client.waiting?.lock;
     let (rival, _) = state.waiters(lease.lock).find(|(rival, _)| state.section(*rival, wanted).is_some())?;
     let clients = if wanted == lease.lock { vec![lease.holder] } else { vec![lease.holder, rival] };
@@ -290,7 +290,7 @@ fn renewal_stopped<'a>(trace: &Trace<'a>, lease: &Lease, left: usize) -> Option<
         name = trace.name(holder),
         at = trace.time(lease.end)
     );
-    (had_time && !was_told && state_before(trace, left).faults.is_empty())
+    (had_time && !was_told && state_before(trace, left).faults.obstacles().next().is_none())
         .then(|| CauseKind::RenewalStopped.at(failed, claim).citing([last]))
 }
 

@@ -1,11 +1,12 @@
 //! The contents of each machine's card.
 
 use super::Diagram;
+use crate::explain::names::clock_offset;
 use crate::history::{CellId, Machine, NodeRole};
 use crate::i18n::{Short, Text};
 use crate::time::Span;
 use crate::tr;
-use crate::view::scene::{Names, clock_offset, value};
+use crate::view::scene::{Names, value};
 use crate::view::state::{highest_token, record_value};
 use crate::view::{Belief, ClientSnapshot, LaneOwner, NodeSnapshot, Tone};
 use crate::wire::{ClientId, NodeId, Record};
@@ -52,18 +53,23 @@ impl Diagram<'_> {
     fn node_card(&self, id: NodeId, node: &NodeSnapshot) -> Card {
         let mut records: Vec<_> = node.records.iter().collect();
         records.sort_by_key(|(key, _)| !self.is_lock_key(key));
-        let keys = records.into_iter().map(|(key, record)| self.key_row(node, key, record)).collect();
+        let keys = records.into_iter().map(|(key, record)| self.key_row(id, node, key, record)).collect();
         let mut rows = fixed_rows(keys, self.max_records);
         if node.records.is_empty() && !self.is_sentinel(id) {
             rows[0] = Row::Note(Tone::Plain, vec![tr!("no keys", "没有键")]);
         }
         rows.push(self.node_status(id, node));
         let name = Text::same(Names(self.header).node(id));
-        Card { machine: Machine::Node(id), name, condition: if node.is_down { "stopped" } else { "running" }, rows }
+        Card {
+            machine: Machine::Node(id),
+            name,
+            condition: if self.snapshot.is_down(id) { "stopped" } else { "running" },
+            rows,
+        }
     }
 
     fn node_status(&self, id: NodeId, node: &NodeSnapshot) -> Row {
-        if node.is_down {
+        if self.snapshot.is_down(id) {
             return Row::Note(Tone::Violation, vec![tr!("down", "宕机")]);
         }
         if node.clock_offset != 0 {
@@ -80,7 +86,7 @@ impl Diagram<'_> {
                     vec![tr!("replica, behind", "副本，尚未同步"), tr!("behind", "未同步")]
                 }
                 Some(_) => vec![tr!("replica", "副本")],
-                None if node.is_master && has_replicas => vec![tr!("master", "主节点")],
+                None if self.snapshot.is_master(id) && has_replicas => vec![tr!("master", "主节点")],
                 None if has_replicas && !self.is_sentinel(id) => {
                     vec![tr!("former master", "原主节点"), tr!("replaced", "原主节点")]
                 }
@@ -97,7 +103,7 @@ impl Diagram<'_> {
         self.header.locks.iter().any(|lock| lock.key == key)
     }
 
-    fn key_row(&self, node: &NodeSnapshot, key: &str, record: &Record) -> Row {
+    fn key_row(&self, id: NodeId, node: &NodeSnapshot, key: &str, record: &Record) -> Row {
         let value = record_value(record);
         let remaining = self.snapshot.remaining(record);
         let is_counter = remaining.is_none() && !self.is_lock_key(key) && value.parse::<i64>().is_ok();
@@ -105,7 +111,7 @@ impl Diagram<'_> {
         let mut leases = self.snapshot.leases.iter();
         let lease =
             leases.find(|lease| self.header.locks.get(usize::from(lease.lock.0)).is_some_and(|lock| lock.key == key));
-        let holder = lease.filter(|_| node.is_master).map(|lease| lease.holder);
+        let holder = lease.filter(|_| self.snapshot.is_master(id)).map(|lease| lease.holder);
         let owner = holder.or(record.created_by).filter(|_| !is_counter);
         let names = match owner.map(|owner| Names(self.header).client(owner)) {
             Some(owner) if value.contains(&owner) => vec![format!("{key} = {value}"), format!("{key}: {owner}"), owner],
@@ -129,7 +135,7 @@ impl Diagram<'_> {
     }
 
     fn client_card(&self, id: ClientId, client: &ClientSnapshot) -> Card {
-        let (is_inside, is_paused) = (client.sections > 0, client.paused_since.is_some());
+        let (is_inside, is_paused) = (client.sections > 0, self.snapshot.paused_since(id).is_some());
         let status = match client.belief {
             Belief::Crashed => vec![tr!("crashed", "已崩溃")],
             _ if is_paused && is_inside => {

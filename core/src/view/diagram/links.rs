@@ -1,7 +1,7 @@
 //! The lines between machines: connections, replication, partitions and messages.
 
 use super::Diagram;
-use crate::history::Machine;
+use crate::history::{ActiveFault, Machine};
 use crate::i18n::Text;
 use crate::tr;
 use crate::view::scene::Names;
@@ -54,19 +54,21 @@ impl Diagram<'_> {
         let clients = (0..self.header.clients.len()).map(|id| Machine::Client(ClientId(id as u16)));
         let connect = |to| clients.clone().map(move |from| Link { from, to, kind: LinkKind::Connection });
         let mut links: Vec<Link> = connect(Machine::Resource).collect();
-        for (index, _) in self.snapshot.nodes.iter().enumerate().filter(|(_, node)| !node.is_down) {
-            let id = NodeId(index as u8);
+        for id in (0..=u8::MAX).map(NodeId).take(self.header.nodes.len()).filter(|id| !self.snapshot.is_down(*id)) {
             match self.master_of(id) {
-                Some(master) if self.snapshot.nodes[usize::from(master.0)].is_down => {}
+                Some(master) if self.snapshot.is_down(master) => {}
                 Some(master) => {
                     links.push(Link { from: Machine::Node(master), to: Machine::Node(id), kind: LinkKind::Replication })
                 }
                 None => links.extend(connect(Machine::Node(id))),
             }
         }
-        let partitions = &self.snapshot.partitions;
-        links.retain(|link| !partitions.contains(&(link.from.min(link.to), link.from.max(link.to))));
-        links.extend(partitions.iter().map(|&(from, to)| Link { from, to, kind: LinkKind::Partition }));
+        links.retain(|link| !self.snapshot.faults.contains(ActiveFault::partition(link.from, link.to)));
+        for fault in self.snapshot.faults.iter() {
+            if let ActiveFault::Partition(from, to) = fault {
+                links.push(Link { from, to, kind: LinkKind::Partition });
+            }
+        }
         links.extend(self.scene.exchanges.iter().filter_map(|exchange| self.in_flight(exchange)));
         links.extend(self.current_message());
         links
@@ -74,12 +76,7 @@ impl Diagram<'_> {
 
     /// Returns the node that `id` replicates, if it is a replica.
     pub(super) fn master_of(&self, id: NodeId) -> Option<NodeId> {
-        let replica = self.snapshot.nodes.get(usize::from(id.0)).filter(|node| node.is_replica)?;
-        self.snapshot
-            .nodes
-            .iter()
-            .position(|node| node.is_master && node.shard == replica.shard)
-            .map(|master| NodeId(master as u8))
+        self.snapshot.faults.master(id).filter(|_| self.snapshot.nodes[usize::from(id.0)].is_replica)
     }
 
     /// Returns the request or reply of `exchange` if it has been sent and arrives later.

@@ -10,7 +10,7 @@ use super::{
     fold,
 };
 use crate::check::IneffectiveFault;
-use crate::history::{EndReason, Event, EventKind, GrantId, History, LeaseIndex, Machine};
+use crate::history::{ActiveFault, ActiveFaults, EndReason, Event, EventKind, GrantId, History, LeaseIndex, Machine};
 use crate::i18n::Text;
 use crate::time::Time;
 use crate::tr;
@@ -34,15 +34,9 @@ pub(super) enum BarKey {
     Waiting(ClientId, LockId),
     Section(ClientId, LockId, u32),
     Work(ClientId),
-    Paused(ClientId),
-    Crashed(ClientId),
     Lease(LockId, GrantId),
     Record(NodeId, u8),
-    Down(NodeId),
-    Slow(NodeId),
-    WritesRefused(NodeId),
-    RenewalStarved(ClientId),
-    Partition(Machine, Machine),
+    Fault(ActiveFault),
     Clock(Machine),
 }
 
@@ -53,12 +47,12 @@ pub(super) struct Builder<'h> {
     /// The index of each bar that has not ended yet.
     pub(super) open: BTreeMap<BarKey, u32>,
     pub(super) leases: LeaseIndex,
+    /// The faults after the current event.
+    pub(super) faults: ActiveFaults,
     /// The index of the mark for each successful acquire, until the client enters the critical section.
     pub(super) acquired: BTreeMap<(ClientId, LockId), u32>,
     /// The lock shown on each row of a client's lane.
     pub(super) rows: BTreeMap<ClientId, Vec<LockId>>,
-    /// The current master of each shard that has failed over.
-    pub(super) masters: BTreeMap<NodeId, NodeId>,
     /// The shard of the latest key change, which is the cause of any grant that follows.
     pub(super) changed_shard: NodeId,
     /// A failover whose surviving leases have not yet moved to the new master's lane.
@@ -89,9 +83,9 @@ impl<'h> Builder<'h> {
             scene,
             open: BTreeMap::new(),
             leases: LeaseIndex::new(history),
+            faults: ActiveFaults::new(header),
             acquired: BTreeMap::new(),
             rows: BTreeMap::new(),
-            masters: BTreeMap::new(),
             changed_shard: NodeId(0),
             promoted: None,
             exchanges: Exchanges::default(),
@@ -122,6 +116,7 @@ impl<'h> Builder<'h> {
         {
             self.move_leases(promoted, master);
         }
+        self.faults.step(event);
         match &event.kind {
             EventKind::Sent { .. }
             | EventKind::Executed { .. }

@@ -174,7 +174,6 @@ impl Builder<'_> {
             return;
         }
         self.changed_shard = self.history.header.shard_of(node);
-        self.masters.insert(self.changed_shard, node);
         if let Some((earlier, master)) = self.promoted.replace((point, node)) {
             self.move_leases(earlier, master);
         }
@@ -212,7 +211,7 @@ impl Builder<'_> {
     fn lease_lane(&self, lock: LockId) -> LaneOwner {
         match uses_quorum(&self.history.header) {
             true => LaneOwner::Lock(lock),
-            false => LaneOwner::Node(*self.masters.get(&self.changed_shard).unwrap_or(&self.changed_shard)),
+            false => LaneOwner::Node(self.faults.master(self.changed_shard).unwrap_or(self.changed_shard)),
         }
     }
 

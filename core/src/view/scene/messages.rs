@@ -3,11 +3,11 @@
 use crate::explain::names::{self, shorten};
 pub(super) use crate::explain::names::{lock_failure, reply};
 use crate::history::{
-    CellId, CodeLocation, Effect, EndReason, FaultEvent, GrantEnd, Guard, Header, KeyChange, LeaveReason, LossReason,
-    Machine, MessageFault, NodeRole, Operation, Outcome, Token,
+    CellId, CodeLocation, Effect, EndReason, GrantEnd, Guard, Header, KeyChange, LeaveReason, LossReason, Machine,
+    Operation, Outcome, Token,
 };
-use crate::i18n::{Short, Text};
-use crate::time::{Span, Time};
+use crate::i18n::Text;
+use crate::time::Time;
 use crate::tr;
 use crate::wire::{ClientId, Command, NodeId};
 
@@ -256,162 +256,5 @@ pub(super) fn run_ended(reason: EndReason) -> Text {
         EndReason::Idle => Text::new("the run ends: no events remain", "运行结束：没有待处理的事件"),
         EndReason::TimeLimit => Text::new("the run ends: time limit reached", "运行结束：达到时间上限"),
         EndReason::EventLimit => Text::new("the run is truncated: limit reached", "运行被截断：达到上限"),
-    }
-}
-
-/// Formats a signed clock offset, such as `+3s` or `-250ms`.
-pub(in crate::view) fn clock_offset(micros: i64) -> Text {
-    let sign = if micros < 0 { "-" } else { "+" };
-    tr!("{sign}{span}", "{sign}{span}", sign, span = Short(Span(micros.unsigned_abs())))
-}
-
-pub(super) fn message_fault(message_fault: MessageFault) -> Text {
-    match message_fault {
-        MessageFault::Lost => Text::new("is lost", "丢失"),
-        MessageFault::Delayed(span) => tr!("is delayed by {span}", "延迟 {span}", span = Short(span)),
-        MessageFault::Duplicated => Text::new("is delivered twice", "到达两次"),
-    }
-}
-
-/// Describes a fault or recovery.
-pub(super) fn fault(names: Names<'_>, fault: &FaultEvent) -> Text {
-    match fault {
-        FaultEvent::Paused { client, worker_only, duration } => {
-            let client = names.client(*client);
-            let duration =
-                duration.map_or(Text::default(), |span| tr!(" for {span}", "，持续 {span}", span = Short(span)));
-            match worker_only {
-                false => tr!("{client} is paused{duration}", "{client} 整个进程暂停{duration}", client, duration),
-                true => tr!(
-                    "{client}'s work is paused{duration}; its timers keep running",
-                    "{client} 的工作暂停{duration}，定时器照常运行",
-                    client,
-                    duration
-                ),
-            }
-        }
-        FaultEvent::Resumed { client } => {
-            let client = names.client(*client);
-            tr!("{client} resumes", "{client} 恢复运行", client)
-        }
-        FaultEvent::Crashed { client } => {
-            let client = names.client(*client);
-            tr!("{client} crashes", "{client} 崩溃", client)
-        }
-        FaultEvent::Restarted { client } => {
-            let client = names.client(*client);
-            tr!("{client} restarts", "{client} 重新启动", client)
-        }
-        FaultEvent::Down { node } => {
-            let node = names.node(*node);
-            tr!("{node} goes down", "{node} 宕机", node)
-        }
-        FaultEvent::Up { node, data_kept } => {
-            let node = names.node(*node);
-            match data_kept {
-                true => tr!("{node} comes back up with its data", "{node} 恢复，数据完好", node),
-                false => tr!("{node} restarts without its data", "{node} 重启，数据丢失", node),
-            }
-        }
-        FaultEvent::FailureDetected { node } => {
-            let node = names.node(*node);
-            match names.0.nodes.iter().any(|node| node.role == NodeRole::Sentinel) {
-                true => tr!("the Sentinels agree that {node} has failed", "Sentinel 判定 {node} 故障", node),
-                false => tr!("the cluster agrees that {node} has failed", "集群判定 {node} 故障", node),
-            }
-        }
-        FaultEvent::Demoted { node, master } => {
-            let (node, master) = (names.node(*node), names.node(*master));
-            tr!("{node} is demoted to a replica of {master}", "{node} 降为 {master} 的副本", node, master)
-        }
-        FaultEvent::Promoted { node } => {
-            let node = names.node(*node);
-            tr!("{node} is promoted to master", "{node} 成为主节点", node)
-        }
-        FaultEvent::Partitioned { from, to, silent: true } => tr!(
-            "all packets between {from} and {to} are dropped",
-            "{from} 与 {to} 之间的数据包被静默丢弃",
-            from = names.machine(*from),
-            to = names.machine(*to)
-        ),
-        FaultEvent::Reset { client, node: Some(node) } => tr!(
-            "{client}'s connection to {node} is reset",
-            "{client} 到 {node} 的连接被重置",
-            client = names.client(*client),
-            node = names.node(*node)
-        ),
-        FaultEvent::Reset { client, node: None } => {
-            tr!("{client}'s connections are reset", "{client} 的连接被重置", client = names.client(*client))
-        }
-        FaultEvent::RenewalStarved { client, active: true } => tr!(
-            "{client}'s renewal timer stops; its work continues",
-            "{client} 的续期定时器停止，工作仍在继续",
-            client = names.client(*client)
-        ),
-        FaultEvent::RenewalStarved { client, active: false } => {
-            tr!("{client}'s renewal timer resumes", "{client} 的续期定时器恢复", client = names.client(*client))
-        }
-        FaultEvent::WritesRefused { node, error: Some(error) } => tr!(
-            "{node} rejects writes with {code}",
-            "{node} 开始以 {code} 拒绝写入",
-            node = names.node(*node),
-            code = error.code()
-        ),
-        FaultEvent::WritesRefused { node, error: None } => {
-            tr!("{node} accepts writes again", "{node} 恢复接受写入", node = names.node(*node))
-        }
-        FaultEvent::Partitioned { from, to, .. } => {
-            let (from, to) = (names.machine(*from), names.machine(*to));
-            tr!("{from} is partitioned from {to}", "{from} 与 {to} 之间发生网络分区", from, to)
-        }
-        FaultEvent::Healed { from, to } => {
-            let (from, to) = (names.machine(*from), names.machine(*to));
-            tr!("the partition between {from} and {to} heals", "{from} 与 {to} 之间网络恢复", from, to)
-        }
-        FaultEvent::Request { client, to, fault: effect, .. } => {
-            let (client, to, effect) = (names.client(*client), names.machine(*to), message_fault(*effect));
-            tr!("a request from {client} to {to} {effect}", "{client} 发给 {to} 的请求{effect}", client, to, effect)
-        }
-        FaultEvent::Reply { client, to, fault: effect, .. } => {
-            let (client, to, effect) = (names.client(*client), names.machine(*to), message_fault(*effect));
-            tr!("a reply from {to} to {client} {effect}", "{to} 给 {client} 的回复{effect}", to, client, effect)
-        }
-        FaultEvent::ClockJumped { machine, by } => {
-            let (machine, by) = (names.machine(*machine), clock_offset(*by));
-            tr!("{machine}'s clock jumps by {by}", "{machine} 的时钟跳变 {by}", machine, by)
-        }
-        FaultEvent::ClockDrifted { machine, ppm: 0 } => {
-            let machine = names.machine(*machine);
-            tr!("{machine}'s clock stops drifting", "{machine} 的时钟恢复正常走速", machine)
-        }
-        FaultEvent::ClockDrifted { machine, ppm } => {
-            let machine = names.machine(*machine);
-            tr!(
-                "{machine}'s clock drifts by {ppm} ppm",
-                "{machine} 的时钟漂移 {ppm} ppm",
-                machine,
-                ppm = ppm.to_string()
-            )
-        }
-        FaultEvent::Slowed { node, by: Span::ZERO } => {
-            let node = names.node(*node);
-            tr!("{node} returns to normal speed", "{node} 恢复正常速度", node)
-        }
-        FaultEvent::Slowed { node, by } => {
-            let node = names.node(*node);
-            tr!("{node} slows to {by} per command", "{node} 变慢：每条命令 {by}", node, by = Short(*by))
-        }
-        FaultEvent::Evicted { node, key } => {
-            let node = names.node(*node);
-            tr!("{node} evicts {key}", "{node} 淘汰了 {key}", node, key)
-        }
-        FaultEvent::ScriptsFlushed { node } => {
-            let node = names.node(*node);
-            tr!("{node}'s script cache is flushed", "{node} 的脚本缓存被清空", node)
-        }
-        FaultEvent::Operator { node, command } => {
-            let (node, command) = (names.node(*node), names.command(command, None));
-            tr!("an operator runs {command} on {node}", "运维人员在 {node} 上执行：{command}", node, command)
-        }
     }
 }

@@ -16,7 +16,7 @@ mod signature;
 pub use build::scene;
 pub use fan::Fan;
 pub(super) use lanes::uses_quorum;
-pub(super) use messages::{Names, clock_offset, loss, value};
+pub(super) use messages::{Names, loss, value};
 
 use crate::check::Property;
 use crate::history::{LossReason, Phase};
