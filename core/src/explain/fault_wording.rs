@@ -77,7 +77,7 @@ fn forms(header: &Header, fault: &FaultEvent) -> [Text; 3] {
         ],
         FaultEvent::FailureDetected { .. } => [
             tr!("failure detected", "判定故障"),
-            match header.nodes.iter().any(|node| node.role == NodeRole::Sentinel) {
+            match header.has_role(NodeRole::Sentinel) {
                 true => tr!("the Sentinels agree that {name} has failed", "Sentinel 判定 {name} 故障", name),
                 false => tr!("the cluster agrees that {name} has failed", "集群判定 {name} 故障", name),
             },

@@ -53,8 +53,11 @@ fn start(explainer: &mut Explainer, lease: &Lease, mode: Mode) -> Option<Text> {
         );
     }
     let (name, key) = (trace.name(lease.holder), names::key_suffix(trace.header, lease.lock));
-    let place =
-        if trace.is_quorum() { tr!(" on a majority of the nodes", "在多数节点上") } else { Text::default() };
+    let place = if trace.header.uses_quorum() {
+        tr!(" on a majority of the nodes", "在多数节点上")
+    } else {
+        Text::default()
+    };
     Some(match hold {
         Some(_) => tr!(
             "{name} acquired the lock{key}{place} with {terms}",
@@ -80,7 +83,7 @@ fn change(explainer: &mut Explainer, lease: &Lease, term: Term) -> Option<Text> 
     let trace = explainer.trace;
     let phase = |term: &Term| trace.origin(term.position).map(|call| call.phase);
     // The expiry of a quorum moves with each vote of the acquire and the release.
-    let is_vote = trace.is_quorum() && term.by == Some(lease.holder) && phase(&term) != Some(Phase::Renew);
+    let is_vote = trace.header.uses_quorum() && term.by == Some(lease.holder) && phase(&term) != Some(Phase::Renew);
     // A stopped server has no expiry times until it restarts.
     let is_suspended = term.by.is_none() && term.expires_at.is_none();
     if is_vote || is_suspended || !explainer.is_new(lease.holder, Topic::Change(lease.lock, term.by, phase(&term))) {

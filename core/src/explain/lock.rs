@@ -83,7 +83,7 @@ pub fn describe(explainer: &mut Explainer, position: usize, client: ClientId, ev
     let call = phase.and_then(|phase| trace.last_attempt(client, phase, since..position).pop());
     // One node's reply does not account for a quorum's result, nor does a final clean-up for a failed release.
     let is_clean_up = |call: &Call| call.phase == Phase::Release && call.reply == Some(&Reply::ok());
-    Some(explainer.sentence(position, &clause, call.filter(|call| !trace.is_quorum() && !is_clean_up(call))))
+    Some(explainer.sentence(position, &clause, call.filter(|call| !trace.header.uses_quorum() && !is_clean_up(call))))
 }
 
 /// Returns a clause about a lock event, and the phase whose last command led to it.

@@ -1,7 +1,5 @@
 //! Selects the violations, clients and events that an explanation covers.
 
-use std::collections::BTreeMap;
-
 use super::RootCause;
 use super::trace::Trace;
 use crate::check::state::RunState;
@@ -19,8 +17,6 @@ const MAX_FAULTS: usize = 12;
 pub struct Scope {
     /// The first violation of each property, plus any overlap caused by a foreign release.
     pub primary: Vec<Violation>,
-    /// The same violations, keyed by the index of the event that revealed them.
-    pub by_event: BTreeMap<usize, Vec<Violation>>,
     /// The clients whose actions are described.
     pub clients: Vec<ClientId>,
     /// The indices of the events that are described.
@@ -69,13 +65,8 @@ impl Scope {
             .position(|(position, event)| !within(position) && until.is_some_and(|until| event.at > until));
         let first = commands.iter().copied().fold(first_relevant_acquire(history, &primary), usize::min);
         let faults = history.events.iter().filter(|event| matches!(event.kind, EventKind::Fault(_))).count();
-        let mut by_event: BTreeMap<usize, Vec<Violation>> = BTreeMap::new();
-        for violation in &primary {
-            by_event.entry(violation.event).or_default().push(violation.clone());
-        }
         Scope {
             primary,
-            by_event,
             clients,
             events: first..end.unwrap_or(history.events.len()),
             faults_from: if faults > MAX_FAULTS { first } else { 0 },
@@ -86,7 +77,7 @@ impl Scope {
 
     /// Returns the in-scope violation of `property` revealed by the event at `position`.
     pub fn violation(&self, position: usize, property: Property) -> Option<&Violation> {
-        self.by_event.get(&position)?.iter().find(|violation| violation.property == property)
+        self.primary.iter().find(|violation| violation.event == position && violation.property == property)
     }
 }
 

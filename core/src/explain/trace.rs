@@ -8,7 +8,7 @@ use std::ops::{Range, RangeInclusive};
 use super::names;
 use crate::history::{
     ClientEvent, CodeLocation, EventKind, FaultEvent, GrantEvent, Header, History, Lease, LeaseIndex, LockEvent,
-    LossReason, Mode, NEVER, NodeRole, Phase, Term, Token,
+    LossReason, Mode, NEVER, Phase, Term, Token,
 };
 use crate::i18n::Text;
 use crate::time::{Span, Time};
@@ -78,10 +78,6 @@ impl<'a> Trace<'a> {
 
     pub fn name(&self, client: ClientId) -> String {
         names::client(self.header, client)
-    }
-
-    pub fn is_quorum(&self) -> bool {
-        self.header.nodes.iter().filter(|node| node.role == NodeRole::Independent).count() > 1
     }
 
     pub fn events(&self, range: Range<usize>) -> impl DoubleEndedIterator<Item = (usize, &'a EventKind)> + use<'a> {

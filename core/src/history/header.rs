@@ -46,6 +46,21 @@ impl Header {
         self.locks.iter().find_map(|lock| lock.untracked.as_ref())
     }
 
+    /// Returns the number of independent nodes.
+    pub fn independent_nodes(&self) -> usize {
+        self.nodes.iter().filter(|node| node.role == NodeRole::Independent).count()
+    }
+
+    /// Returns whether a quorum of independent nodes determines the holder.
+    pub fn uses_quorum(&self) -> bool {
+        self.independent_nodes() > 1
+    }
+
+    /// Returns whether any server starts with this role.
+    pub fn has_role(&self, role: NodeRole) -> bool {
+        self.nodes.iter().any(|node| node.role == role)
+    }
+
     /// Identifies a server's shard by its initial master. Only a Redis Cluster has more than one.
     pub fn shard_of(&self, node: NodeId) -> NodeId {
         let mut up_to_node = self.nodes.iter().take(usize::from(node.0) + 1);

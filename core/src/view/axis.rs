@@ -92,11 +92,6 @@ impl Axis {
         self.knots.last().map_or(Time::START, |knot| knot.at)
     }
 
-    /// Returns the width in pixels at which every event gets its preferred spacing.
-    pub fn preferred_width(&self) -> i64 {
-        self.unscaled_width
-    }
-
     fn scaled_x(&self, knot: Knot) -> i64 {
         knot.x * self.width / self.unscaled_width
     }

@@ -1,8 +1,8 @@
 //! Converts violations into timeline highlights.
 
-use super::scene::Names;
 use super::{BarKind, ExchangeTarget, Highlight, Point, Scene};
 use crate::check::{Manner, Property, Report, Violation};
+use crate::explain::names;
 use crate::history::Header;
 use crate::i18n::{Short, Text};
 use crate::time::Time;
@@ -11,7 +11,7 @@ use crate::tr;
 impl Highlight {
     /// Returns a highlight for each violation in `report`, in the same order.
     pub fn from_report(report: &Report, header: &Header) -> Vec<Highlight> {
-        report.violations.iter().map(|violation| highlight(violation, Names(header))).collect()
+        report.violations.iter().map(|violation| highlight(violation, header)).collect()
     }
 
     /// Returns the point at which the highlight starts.
@@ -46,7 +46,7 @@ pub(super) fn anchor_to_events(scene: &mut Scene) {
     }
 }
 
-fn highlight(violation: &Violation, names: Names<'_>) -> Highlight {
+fn highlight(violation: &Violation, header: &Header) -> Highlight {
     let is_interval = matches!(violation.property, Property::MutualExclusion | Property::NoOverrun);
     let name = violation.property.violation();
     let duration = match violation.duration() {
@@ -55,7 +55,7 @@ fn highlight(violation: &Violation, names: Names<'_>) -> Highlight {
         None if violation.open => tr!(", still open at the end", "，到运行截止时仍未结束"),
         None => tr!(" forever", "，永久持续"),
     };
-    let clients: Vec<String> = violation.clients.iter().map(|client| names.client(*client)).collect();
+    let clients = names::clients(header, &violation.clients);
     let involved = if clients.is_empty() { Text::default() } else { tr!(" ({clients})", "（{clients}）", clients) };
     let detail = tr!("{summary}{duration}", "{summary}{duration}", summary = describe(violation, &clients), duration);
     Highlight {

@@ -1,9 +1,9 @@
 //! Formats a snapshot as one line of text per machine.
 
 use super::LaneOwner;
-use super::scene::{Names, value};
+use super::scene::value;
 use super::snapshot::{Belief, CellSnapshot, ClientSnapshot, NodeSnapshot, Snapshot};
-use crate::explain::names::clock_offset;
+use crate::explain::names::{self, clock_offset};
 use crate::history::{CellId, Header, Step};
 use crate::i18n::{Short, Text};
 use crate::tr;
@@ -33,23 +33,32 @@ impl StateLine {
 impl Snapshot {
     /// Returns a line for each client, server and resource cell, in that order.
     pub fn lines(&self, header: &Header) -> Vec<StateLine> {
-        let names = Names(header);
         let mut lines = Vec::new();
         for (index, client) in self.clients.iter().enumerate() {
             let id = ClientId(index as u16);
             let (parts, code) = (self.client_state(id, client), code(client, header));
-            lines.push(StateLine { owner: LaneOwner::Client(id), name: Text::same(names.client(id)), parts, code });
+            lines.push(StateLine {
+                owner: LaneOwner::Client(id),
+                name: Text::same(names::client(header, id)),
+                parts,
+                code,
+            });
         }
         for (index, node) in self.nodes.iter().enumerate() {
             let id = NodeId(index as u8);
             let parts = self.node_state(id, node);
-            lines.push(StateLine { owner: LaneOwner::Node(id), name: Text::same(names.node(id)), parts, code: None });
+            lines.push(StateLine {
+                owner: LaneOwner::Node(id),
+                name: Text::same(names::node(header, id)),
+                parts,
+                code: None,
+            });
         }
         for (index, cell) in header.resource.cells.iter().enumerate() {
             let part = match self.cells.get(&CellId(index as u8)) {
                 None => tr!("not accessed yet", "尚未被访问"),
                 Some(stored) => {
-                    let (version, by) = (stored.version.to_string(), names.client(stored.by));
+                    let (version, by) = (stored.version.to_string(), names::client(header, stored.by));
                     tr!(
                         "{value}, version {version}, last accessed by {by}",
                         "{value}，版本 {version}，最近由 {by} 访问",

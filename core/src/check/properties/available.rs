@@ -6,7 +6,7 @@ use crate::check::monitor::{PropertyMonitor, Status};
 use crate::check::state::RunState;
 use crate::check::wait_bound::WaitBound;
 use crate::check::{Property, Violation};
-use crate::history::{ClientEvent, Event, EventKind, Header, LockEvent, LockFailure, NodeRole};
+use crate::history::{ClientEvent, Event, EventKind, Header, LockEvent, LockFailure};
 use crate::time::Time;
 use crate::wire::{ClientId, LockId, NodeId};
 
@@ -30,7 +30,7 @@ pub struct Monitor {
 
 impl Monitor {
     pub fn new(header: &Header) -> Monitor {
-        let independent_nodes = header.nodes.iter().filter(|node| node.role == NodeRole::Independent).count() as u8;
+        let independent_nodes = header.independent_nodes() as u8;
         let bound = WaitBound::new(Property::Available, header);
         Monitor { bound, independent_nodes, ran_out_of_time: false, is_untested: false }
     }

@@ -97,9 +97,9 @@ impl Monitor {
             applies: header.guarantees.exclusion,
             exercised: false,
             violated: false,
-            fan_out: header.nodes.iter().filter(|node| node.role == NodeRole::Independent).count().max(1),
+            fan_out: header.independent_nodes().max(1),
             unused: Vec::new(),
-            releasing: header.nodes.iter().any(|node| node.role == NodeRole::Replica).then(BTreeSet::new),
+            releasing: header.has_role(NodeRole::Replica).then(BTreeSet::new),
             executing: None,
             evidence: Evidence::default(),
         }

@@ -351,7 +351,7 @@ fn used_up<'a>(trace: &Trace<'a>, lease: &Lease, since: usize, section: Range<us
     let paused = paused_time(trace, holder, since..section.end);
     let paused_before = paused_time(trace, holder, since..lease.end);
     // The lease of a session or a quorum starts before the grant.
-    let has_head_start = since == lease.start && (trace.is_quorum() || trace.creator(lease).is_none());
+    let has_head_start = since == lease.start && (trace.header.uses_quorum() || trace.creator(lease).is_none());
     let head_start =
         requested_ttl(trace, holder, since).filter(|_| has_head_start).map_or(Span::ZERO, |ttl| ttl - length);
     let acquiring = trace.span(since..section.start) - paused_time(trace, holder, since..section.start);

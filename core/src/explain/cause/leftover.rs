@@ -47,7 +47,7 @@ pub fn leak<'a>(trace: &Trace<'a>, lease: &Lease, violation: &Violation) -> Opti
                 && creator.failed == NEVER
                 && !creator.is_error()
                 && follows_directly
-                && !trace.is_quorum();
+                && !trace.header.uses_quorum();
             if was_misread { finding.with_fix(misread_reply_fix()) } else { finding }
         }
         Manner::FailedAcquire => {

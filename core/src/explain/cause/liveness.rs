@@ -75,7 +75,7 @@ fn obstacle<'a>(
     let is_leftover =
         |lease: &&Lease| lease.end >= range.end || lease.ended_by.is_some_and(|(_, by)| by != Some(lease.holder));
     let longest = trace.leases.during(lock, range.clone()).filter(is_leftover).max_by_key(covered);
-    let (name, nodes) = (trace.name(client), if trace.is_quorum() { trace.header.nodes.len() } else { 1 });
+    let (name, nodes) = (trace.name(client), if trace.header.uses_quorum() { trace.header.nodes.len() } else { 1 });
     let is_over = |call: &Call| call.received.min(call.failed) < range.end;
     let calls = || trace.calls(client, Phase::Acquire, 0..range.end).rev();
     let last = calls().next();
@@ -187,7 +187,7 @@ fn failed_attempt(trace: &Trace, attempt: &[Call], failed: &[Call]) -> (CauseKin
         tr!("it failed although only a minority of the nodes was unreachable", "只有少数节点不可达，它却失败了")
     } else if attempt.iter().any(Call::is_error) {
         tr!("the server answered with an error", "服务器返回了错误")
-    } else if trace.is_quorum() {
+    } else if trace.header.uses_quorum() {
         tr!("none of its attempts won a majority of the nodes in time", "它的尝试都没能及时赢得多数节点")
     } else if let crashed @ [_, ..] = &crashed_waiters(trace, attempt.last().map_or(0, Call::position))[..] {
         tr!(

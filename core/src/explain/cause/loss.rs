@@ -27,13 +27,13 @@ pub fn lost<'a>(trace: &Trace<'a>, lease: &Lease) -> Finding<'a> {
     });
     let entered = trace.hold_at(lease.holder, Some(lease.lock), lease.end).map_or(start, |hold| hold.entered);
     let confirmation = trace.last_attempt(lease.holder, Phase::Acquire, start..entered);
-    finding.citing(creator).citing(confirmation.into_iter().filter(|_| !trace.is_quorum()))
+    finding.citing(creator).citing(confirmation.into_iter().filter(|_| !trace.header.uses_quorum()))
 }
 
 /// Blames the last fault within `range` that can destroy what `client` stored.
 pub fn server_fault<'a>(trace: &Trace<'a>, client: ClientId, range: Range<usize>) -> Option<Finding<'a>> {
     let name = trace.name(client);
-    let consequence = match trace.is_quorum() {
+    let consequence = match trace.header.uses_quorum() {
         true => tr!(", which left {name} without a majority", "，{name} 因此不再占有多数节点", name),
         false => Text::default(),
     };
@@ -111,7 +111,7 @@ fn failover<'a>(trace: &Trace<'a>, client: ClientId, replica: NodeId, range: Ran
 pub fn lost_vote<'a>(trace: &Trace<'a>, client: ClientId, acquire: Range<usize>) -> Option<Finding<'a>> {
     let last_round = trace.calls(client, Phase::Acquire, acquire.clone()).rev().take(trace.header.nodes.len());
     let votes: Vec<_> = last_round.filter(|call| call.wrote && trace.header.nodes.len() > 1).collect();
-    if !trace.is_quorum() {
+    if !trace.header.uses_quorum() {
         let vote = *votes.first()?;
         let promoted = trace.faults(0..acquire.end).rev().find_map(|(position, fault)| match fault {
             FaultEvent::Promoted { node } => Some((position, *node)),

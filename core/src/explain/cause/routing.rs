@@ -9,7 +9,7 @@ use crate::wire::NodeId;
 
 /// Replaces the cause of `finding` if a hash slot, a replica or a replaced master explains a command that it cites.
 pub fn refine<'a>(trace: &Trace<'a>, finding: Finding<'a>) -> Finding<'a> {
-    let mut executed = finding.calls.iter().filter(|call| call.executed != NEVER && !trace.is_quorum());
+    let mut executed = finding.calls.iter().filter(|call| call.executed != NEVER && !trace.header.uses_quorum());
     let refined = executed.find_map(|call| Some(misrouted(trace, call)?.citing([*call])));
     refined.unwrap_or(finding)
 }

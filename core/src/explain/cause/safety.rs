@@ -79,13 +79,15 @@ fn lease_end<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> {
 fn never_granted<'a>(trace: &Trace<'a>, client: ClientId, lock: LockId, acquire: Range<usize>) -> Finding<'a> {
     let (name, end) = (trace.name(client), acquire.end);
     let attempt = trace.last_attempt(client, Phase::Acquire, acquire.clone());
-    let vote = trace.calls(client, Phase::Acquire, acquire.clone()).rfind(|call| call.wrote && trace.is_quorum());
+    let vote =
+        trace.calls(client, Phase::Acquire, acquire.clone()).rfind(|call| call.wrote && trace.header.uses_quorum());
     let rival = trace.leases.during(lock, attempt.last().map_or(end, |call| call.position())..end).next();
     // A write with a past expiry emits no key event. If the run has other leases, count a success reply as a write.
     let stored = |call: &Call| call.wrote || (is_accepted(call) && !trace.leases.is_empty());
     let first_write =
         trace.calls(client, Phase::Acquire, acquire.clone()).find(|call| stored(call) && !call.is_housekeeping());
-    let outlasted = || expiry::slow_acquire(trace, first_write.filter(|_| rival.is_none() && !trace.is_quorum())?, end);
+    let outlasted =
+        || expiry::slow_acquire(trace, first_write.filter(|_| rival.is_none() && !trace.header.uses_quorum())?, end);
     let born_expired = || {
         let call = *attempt.iter().find(|call| stored(call) && rival.is_none())?;
         expiry::slow_clock(trace, call, trace.header.ttl?, call.executed)
@@ -94,7 +96,8 @@ fn never_granted<'a>(trace: &Trace<'a>, client: ClientId, lock: LockId, acquire:
     let overwrite = || {
         let (rival, creator) = (rival?, trace.creator(rival?)?);
         let is_write = |call: &&Call| !call.is_script() && call.command == creator.command && is_accepted(call);
-        let call = *attempt.iter().find(is_write).filter(|call| call.executed > rival.start && !trace.is_quorum())?;
+        let call =
+            *attempt.iter().find(is_write).filter(|call| call.executed > rival.start && !trace.header.uses_quorum())?;
         Some(
             command::race(trace, rival.holder, rival.start, call)
                 .unwrap_or_else(|| command::takeover(trace, rival, call, call.executed)),
@@ -107,7 +110,7 @@ fn never_granted<'a>(trace: &Trace<'a>, client: ClientId, lock: LockId, acquire:
         return finding;
     }
     let claim = match rival.map(|rival| trace.name(rival.holder)) {
-        _ if trace.is_quorum() => tr!(
+        _ if trace.header.uses_quorum() => tr!(
             "{name}'s acquire reported success without holding a majority of the nodes.",
             "{name} 并未占有多数节点，获取操作却返回成功。",
             name
@@ -124,7 +127,7 @@ fn never_granted<'a>(trace: &Trace<'a>, client: ClientId, lock: LockId, acquire:
             name
         ),
     };
-    let was_accepted = rival.is_none() && !trace.is_quorum() && attempt.last().is_some_and(is_accepted);
+    let was_accepted = rival.is_none() && !trace.header.uses_quorum() && attempt.last().is_some_and(is_accepted);
     let finding = CauseKind::FalseSuccess.at(end, claim).citing(attempt).citing(vote);
     if !was_accepted {
         return finding;

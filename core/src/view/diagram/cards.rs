@@ -1,12 +1,12 @@
 //! The contents of each machine's card.
 
 use super::Diagram;
-use crate::explain::names::clock_offset;
+use crate::explain::names::{self, clock_offset};
 use crate::history::{CellId, Machine, NodeRole};
 use crate::i18n::{Short, Text};
 use crate::time::Span;
 use crate::tr;
-use crate::view::scene::{Names, value};
+use crate::view::scene::value;
 use crate::view::state::{highest_token, record_value};
 use crate::view::{Belief, ClientSnapshot, LaneOwner, NodeSnapshot, Tone};
 use crate::wire::{ClientId, NodeId, Record};
@@ -59,7 +59,7 @@ impl Diagram<'_> {
             rows[0] = Row::Note(Tone::Plain, vec![tr!("no keys", "没有键")]);
         }
         rows.push(self.node_status(id, node));
-        let name = Text::same(Names(self.header).node(id));
+        let name = Text::same(names::node(self.header, id));
         Card {
             machine: Machine::Node(id),
             name,
@@ -75,7 +75,7 @@ impl Diagram<'_> {
         if node.clock_offset != 0 {
             return clock_row(node.clock_offset);
         }
-        let has_replicas = self.header.nodes.iter().any(|node| node.role == NodeRole::Replica);
+        let has_replicas = self.header.has_role(NodeRole::Replica);
         let contents = |node: &NodeSnapshot| -> Vec<_> {
             node.records.iter().map(|(key, record)| (key.clone(), record.value.clone())).collect()
         };
@@ -113,7 +113,7 @@ impl Diagram<'_> {
             leases.find(|lease| self.header.locks.get(usize::from(lease.lock.0)).is_some_and(|lock| lock.key == key));
         let holder = lease.filter(|_| self.snapshot.is_master(id)).map(|lease| lease.holder);
         let owner = holder.or(record.created_by).filter(|_| !is_counter);
-        let names = match owner.map(|owner| Names(self.header).client(owner)) {
+        let names = match owner.map(|owner| names::client(self.header, owner)) {
             Some(owner) if value.contains(&owner) => vec![format!("{key} = {value}"), format!("{key}: {owner}"), owner],
             Some(owner) => vec![format!("{key} = {value} ({owner})"), format!("{key}: {owner}"), owner],
             None => vec![format!("{key} = {value}"), value],
@@ -156,7 +156,7 @@ impl Diagram<'_> {
             (_, true) => Row::Note(Tone::Plain, vec![tr!("has the lease", "持有租约"), tr!("holder", "持有者")]),
             (_, false) => Row::Blank,
         };
-        let name = Names(self.header).client(id);
+        let name = names::client(self.header, id);
         let name = match client.token.filter(|_| is_inside) {
             Some(token) => tr!("{name} · token {token}", "{name} · 令牌 {token}", name, token = token.to_string()),
             None => Text::same(name),

@@ -37,7 +37,7 @@ impl Diagram<'_> {
     /// [`Diagram::describe`].
     pub fn svg(&self, language: Language) -> String {
         let tiers = self.tiers();
-        let has_replicas = self.header.nodes.iter().any(|node| node.role == NodeRole::Replica);
+        let has_replicas = self.header.has_role(NodeRole::Replica);
         let levels = if has_replicas { MAX_ARCH_LEVELS.min(self.header.nodes.len() as i64 - 1) } else { 0 };
         let (frames, height) = arrange(&tiers, TITLE_HEIGHT + levels * ARCH_HEIGHT);
         let mut painter = Painter { out: Markup::default(), language };

@@ -1,10 +1,10 @@
 //! The lines between machines: connections, replication, partitions and messages.
 
 use super::Diagram;
-use crate::history::{ActiveFault, Machine};
+use crate::explain::names;
+use crate::history::{ActiveFault, Header, Machine};
 use crate::i18n::Text;
 use crate::tr;
-use crate::view::scene::Names;
 use crate::view::{Element, Exchange, ExchangeTarget, LaneId, LaneOwner, Point, Tone};
 use crate::wire::{ClientId, NodeId};
 
@@ -30,7 +30,7 @@ pub(super) enum Progress {
 }
 
 impl Link {
-    pub fn describe(&self, names: Names<'_>) -> Option<Text> {
+    pub fn describe(&self, header: &Header) -> Option<Text> {
         let state = match &self.kind {
             LinkKind::Connection => return None,
             LinkKind::Replication => tr!("replication", "复制"),
@@ -43,7 +43,7 @@ impl Link {
                 tr!("{label} (not delivered)", "{label}（未送达）", label)
             }
         };
-        let (from, to) = (names.machine(self.from), names.machine(self.to));
+        let (from, to) = (names::machine(header, self.from), names::machine(header, self.to));
         Some(tr!("{from} to {to}: {state}", "{from} 到 {to}：{state}", from, to, state))
     }
 }

@@ -9,8 +9,8 @@ mod links;
 
 use std::collections::BTreeMap;
 
-use super::scene::{Names, uses_quorum};
 use super::{Scene, Snapshot, Step};
+use crate::explain::names;
 use crate::history::Header;
 use crate::i18n::Text;
 use crate::tr;
@@ -39,7 +39,7 @@ impl Diagram<'_> {
             .lines(self.header)
             .into_iter()
             .map(|line| tr!("{name}: {state}", "{name}：{state}", name = line.name, state = line.state()));
-        let links = self.links().into_iter().filter_map(|link| link.describe(Names(self.header)));
+        let links = self.links().into_iter().filter_map(|link| link.describe(self.header));
         [self.heading()].into_iter().chain(machines).chain(links).collect()
     }
 
@@ -48,12 +48,12 @@ impl Diagram<'_> {
         if self.header.untracked().is_some() {
             return tr!("The holder is unknown", "无法确定持有者");
         }
-        let names = Names(self.header);
         let votes = self.votes();
         if !votes.is_empty() {
             let total = self.header.nodes.len() as u64;
-            let counts =
-                votes.iter().map(|(client, count)| Text::same(format!("{} {count}/{total}", names.client(*client))));
+            let counts = votes
+                .iter()
+                .map(|(client, count)| Text::same(format!("{} {count}/{total}", names::client(self.header, *client))));
             return tr!(
                 "Nodes held: {counts} (majority: {majority})",
                 "持有节点：{counts}（多数派：{majority}）",
@@ -61,7 +61,8 @@ impl Diagram<'_> {
                 majority = total / 2 + 1
             );
         }
-        let mut holders: Vec<String> = self.snapshot.leases.iter().map(|lease| names.client(lease.holder)).collect();
+        let mut holders: Vec<String> =
+            self.snapshot.leases.iter().map(|lease| names::client(self.header, lease.holder)).collect();
         holders.sort_unstable();
         holders.dedup();
         match holders.is_empty() {
@@ -74,7 +75,7 @@ impl Diagram<'_> {
     fn votes(&self) -> BTreeMap<ClientId, usize> {
         let mut votes = BTreeMap::new();
         if let [lock] = &self.header.locks[..]
-            && uses_quorum(self.header)
+            && self.header.uses_quorum()
         {
             for owner in self.snapshot.nodes.iter().filter_map(|node| node.records.get(&lock.key)?.created_by) {
                 *votes.entry(owner).or_default() += 1;

@@ -4,13 +4,15 @@ use std::collections::BTreeMap;
 
 use super::exchange::Exchanges;
 use super::lanes::{lane_of, lanes};
-use super::messages::{self, Names};
+use super::messages;
 use super::{
     Bar, BarKind, Element, Highlight, LaneId, LaneOwner, Mark, MarkKind, Point, Prominence, Scene, Tone, fan, fault,
     fold,
 };
 use crate::check::IneffectiveFault;
-use crate::history::{ActiveFault, ActiveFaults, EndReason, Event, EventKind, GrantId, History, LeaseIndex, Machine};
+use crate::history::{
+    ActiveFault, ActiveFaults, EndReason, Event, EventKind, GrantId, Header, History, LeaseIndex, Machine,
+};
 use crate::i18n::Text;
 use crate::time::Time;
 use crate::tr;
@@ -42,7 +44,7 @@ pub(super) enum BarKey {
 
 pub(super) struct Builder<'h> {
     pub(super) history: &'h History,
-    pub(super) names: Names<'h>,
+    pub(super) header: &'h Header,
     pub(super) scene: Scene,
     /// The index of each bar that has not ended yet.
     pub(super) open: BTreeMap<BarKey, u32>,
@@ -79,7 +81,7 @@ impl<'h> Builder<'h> {
         };
         Builder {
             history,
-            names: Names(header),
+            header,
             scene,
             open: BTreeMap::new(),
             leases: LeaseIndex::new(history),
@@ -100,7 +102,7 @@ impl<'h> Builder<'h> {
             bar.open = true;
         }
         fault::assign_rows(&mut self.scene);
-        fan::group(&mut self.scene, &self.history.header);
+        fan::group(&mut self.scene, self.header);
         fold::fold(&mut self.scene, self.history);
         highlight::anchor_to_events(&mut self.scene);
         self.scene

@@ -3,6 +3,7 @@
 use super::build::{BarKey, Builder};
 use super::messages;
 use super::{BarKind, Element, LaneOwner, MarkKind, Point, Prominence, Tone};
+use crate::explain::names;
 use crate::history::{ClientEvent, LeaveReason, LockEvent, LockFailure, Step};
 use crate::i18n::{Short, Text};
 use crate::time::Span;
@@ -11,7 +12,7 @@ use crate::wire::{ClientId, LockId};
 
 impl Builder<'_> {
     pub(super) fn on_client_event(&mut self, point: Point, client: ClientId, event: &ClientEvent) -> Element {
-        let name = self.names.client(client);
+        let name = names::client(self.header, client);
         let owner = LaneOwner::Client(client);
         let tone = Tone::Client(client);
         match event {
@@ -87,7 +88,7 @@ impl Builder<'_> {
     }
 
     fn on_enter(&mut self, point: Point, client: ClientId, lock: LockId, hold: u32) -> Element {
-        let name = self.names.client(client);
+        let name = names::client(self.header, client);
         let (owner, tone) = (LaneOwner::Client(client), Tone::Client(client));
         self.close(BarKey::Waiting(client, lock), point);
         let row = self.row(client, lock);
@@ -126,7 +127,7 @@ impl Builder<'_> {
     }
 
     fn on_lock_event(&mut self, point: Point, client: ClientId, lock: LockId, event: &LockEvent) -> Element {
-        let name = self.names.client(client);
+        let name = names::client(self.header, client);
         let (owner, tone) = (LaneOwner::Client(client), Tone::Client(client));
         let empty = Text::default();
         let validity = |span: Option<Span>| match span {
@@ -174,7 +175,7 @@ impl Builder<'_> {
             ),
             LockEvent::AcquireFailed { reason } => {
                 self.close(BarKey::Waiting(client, lock), point);
-                let reason = messages::lock_failure(reason);
+                let reason = names::lock_failure(reason);
                 let description =
                     tr!("{name} fails to acquire the lock: {reason}", "{name} 获取锁失败：{reason}", name, reason);
                 self.add_mark(
@@ -219,7 +220,7 @@ impl Builder<'_> {
                 )
             }
             LockEvent::RenewFailed { reason } => {
-                let reason = messages::lock_failure(reason);
+                let reason = names::lock_failure(reason);
                 let description = tr!("{name}'s renewal fails: {reason}", "{name} 续期失败：{reason}", name, reason);
                 self.add_mark(
                     owner,
@@ -263,7 +264,7 @@ impl Builder<'_> {
             LockEvent::ReleaseFailed { reason } => {
                 let unknown =
                     matches!(reason, LockFailure::TimedOut | LockFailure::Disconnected | LockFailure::Cancelled);
-                let reason = messages::lock_failure(reason);
+                let reason = names::lock_failure(reason);
                 let description = match unknown {
                     true => tr!(
                         "{name}'s release has an unknown result: {reason}",

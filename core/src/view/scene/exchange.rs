@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use super::build::Builder;
 use super::messages;
 use super::{Element, Exchange, ExchangeTarget, LaneOwner, MarkKind, Point, Prominence, Tone};
+use crate::explain::names;
 use crate::history::{CellId, CodeLocation, Effect, EventKind, LossReason, Operation, Outcome, Phase};
 use crate::i18n::Text;
 use crate::time::Time;
@@ -50,7 +51,8 @@ impl Builder<'_> {
                 Element::Exchange(index)
             }
             EventKind::Executed { client: None, node, command, .. } => {
-                let (node_name, command) = (self.names.node(*node), self.names.command(command, None));
+                let (node_name, command) =
+                    (names::node(self.header, *node), names::command(self.header, command, None));
                 let description =
                     tr!("{node_name} executes {command}", "{node_name} 执行 {command}", node_name, command);
                 self.exchanges.last_by_node.remove(node);
@@ -65,7 +67,7 @@ impl Builder<'_> {
                     return Element::Exchange(index);
                 }
                 self.exchanges.executed(point.time, *client, Some(*node), index);
-                let reply_text = reply.as_ref().map(|reply| Text::same(messages::reply(reply)));
+                let reply_text = reply.as_ref().map(|reply| Text::same(names::reply(reply)));
                 let exchange = &mut self.scene.exchanges[index as usize];
                 let is_duplicate = exchange.executed.is_some() && exchange.reply.is_some();
                 if is_duplicate {
@@ -101,7 +103,8 @@ impl Builder<'_> {
             }
             EventKind::Received { client, request, node, reply, .. } => {
                 let Some(index) = self.exchanges.by_request.get(&(*client, *request)).copied() else {
-                    let (client_name, node_name) = (self.names.client(*client), self.names.node(*node));
+                    let (client_name, node_name) =
+                        (names::client(self.header, *client), names::node(self.header, *node));
                     let description = tr!(
                         "{client_name} receives a reply from {node_name}: {reply}",
                         "{client_name} 收到 {node_name} 的回复：{reply}",
@@ -114,7 +117,7 @@ impl Builder<'_> {
                 let exchange = &mut self.scene.exchanges[index as usize];
                 exchange.received.get_or_insert(point);
                 if !self.targets_resource(index) {
-                    self.scene.exchanges[index as usize].reply = Some(Text::same(messages::reply(reply)));
+                    self.scene.exchanges[index as usize].reply = Some(Text::same(names::reply(reply)));
                     self.describe(index);
                 }
                 Element::Exchange(index)
@@ -124,7 +127,7 @@ impl Builder<'_> {
             }
             EventKind::Pushed { client, node, message } => {
                 let (client_name, node_name, message) =
-                    (self.names.client(*client), self.names.node(*node), messages::reply(message));
+                    (names::client(self.header, *client), names::node(self.header, *node), names::reply(message));
                 let description = tr!(
                     "{node_name} notifies {client_name}: {message}",
                     "{node_name} 通知 {client_name}：{message}",
@@ -181,7 +184,7 @@ impl Builder<'_> {
             .unwrap_or_else(|| self.begin_resource_request(point, effect.client, effect.operation, effect.cell));
         self.exchanges.executed(point.time, effect.client, None, index);
         let accepted = matches!(effect.outcome, Outcome::Accepted(_));
-        let reply_text = messages::outcome(self.names.0.resource.guard, effect);
+        let reply_text = messages::outcome(self.header.resource.guard, effect);
         let token = self.display_token(effect.token.as_ref());
         let exchange = &mut self.scene.exchanges[index as usize];
         if exchange.executed.is_some() {
@@ -230,7 +233,7 @@ impl Builder<'_> {
             return self.on_no_reply(point, client, request, LossReason::TimedOut);
         }
         let Some(index) = self.exchanges.by_request.get(&(client, request)).copied() else {
-            let name = self.names.client(client);
+            let name = names::client(self.header, client);
             let description = tr!("{name} receives the resource's reply", "{name} 收到资源的回复", name);
             return self.add_note(LaneOwner::Client(client), point, Prominence::Low, description);
         };
@@ -240,7 +243,7 @@ impl Builder<'_> {
 
     fn on_no_reply(&mut self, point: Point, client: ClientId, request: RequestId, reason: LossReason) -> Element {
         let Some(index) = self.exchanges.by_request.get(&(client, request)).copied() else {
-            let (name, reason) = (self.names.client(client), messages::loss(reason));
+            let (name, reason) = (names::client(self.header, client), messages::loss(reason));
             return self.add_note(
                 LaneOwner::Client(client),
                 point,
@@ -264,20 +267,20 @@ impl Builder<'_> {
         location: Option<CodeLocation>,
         command: &Command,
     ) -> u32 {
-        let request_text = Text::same(self.names.command(command, location));
-        let label = Text::same(self.names.command_label(command, location));
+        let request_text = Text::same(names::command(self.header, command, location));
+        let label = Text::same(messages::command_label(self.header, command, location));
         self.begin(sent, client, LaneOwner::Node(node), ExchangeTarget::Service(phase), label, request_text)
     }
 
     fn begin_resource_request(&mut self, sent: Point, client: ClientId, operation: Operation, cell: CellId) -> u32 {
-        let request_text = messages::operation(operation, self.names.cell(cell));
+        let request_text = messages::operation(self.header, operation, cell);
         self.begin(sent, client, LaneOwner::Resource, target(operation), request_text.clone(), request_text)
     }
 
     /// Redirects a command's exchange to the resource lane, for a resource that the server hosts.
     fn redirect_to_resource(&mut self, index: u32, operation: Operation, cell: CellId) {
         let resource = self.lane(LaneOwner::Resource);
-        let label = messages::operation(operation, self.names.cell(cell));
+        let label = messages::operation(self.header, operation, cell);
         let exchange = &mut self.scene.exchanges[index as usize];
         exchange.server = resource;
         exchange.target = target(operation);
@@ -325,7 +328,7 @@ impl Builder<'_> {
         let exchange = &self.scene.exchanges[index as usize];
         let client = &self.scene.lanes[usize::from(exchange.client.0)].name;
         let server = &self.scene.lanes[usize::from(exchange.server.0)].name;
-        let needs_server_name = matches!(exchange.target, ExchangeTarget::Service(_)) && self.names.0.nodes.len() > 1;
+        let needs_server_name = matches!(exchange.target, ExchangeTarget::Service(_)) && self.header.nodes.len() > 1;
         let route = match needs_server_name {
             true => tr!("{client} to {server}", "{client} → {server}", client, server),
             false => client.clone(),

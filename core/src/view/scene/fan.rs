@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Exchange, ExchangeTarget, Point, Scene, uses_quorum};
+use super::{Exchange, ExchangeTarget, Point, Scene};
 use crate::history::Header;
 use crate::i18n::Text;
 use crate::tr;
@@ -21,7 +21,7 @@ pub struct Fan {
 /// A copy counts as OK if it changed a key and its reply was not lost. The reply itself cannot decide, because its
 /// meaning depends on the lock: nil is a failure for `SET NX` and a success for Redisson.
 pub(super) fn group(scene: &mut Scene, header: &Header) {
-    if !uses_quorum(header) {
+    if !header.uses_quorum() {
         return;
     }
     let writes: BTreeSet<Text> =

@@ -12,7 +12,7 @@ use crate::wire::{LockId, NodeId};
 
 impl Builder<'_> {
     pub(super) fn on_fault(&mut self, point: Point, fault: &FaultEvent) -> Element {
-        let FaultWording { label, present: description, .. } = FaultWording::new(&self.history.header, fault);
+        let FaultWording { label, present: description, .. } = FaultWording::new(self.header, fault);
         let has_ended = |key: &BarKey| matches!(key, BarKey::Fault(fault) if !self.faults.contains(*fault));
         for key in self.open.keys().copied().filter(has_ended).collect::<Vec<_>>() {
             self.close(key, point);
@@ -30,13 +30,13 @@ impl Builder<'_> {
         match *fault {
             FaultEvent::Crashed { client } => {
                 self.close(BarKey::Work(client), point);
-                for lock in 0..self.history.header.locks.len() as u8 {
+                for lock in 0..self.header.locks.len() as u8 {
                     self.close(BarKey::Waiting(client, LockId(lock)), point);
                 }
             }
             FaultEvent::Restarted { client } => self.on_restart(client),
             FaultEvent::FailureDetected { node } => {
-                let sentinels = self.history.header.nodes.iter().position(|node| node.role == NodeRole::Sentinel);
+                let sentinels = self.header.nodes.iter().position(|node| node.role == NodeRole::Sentinel);
                 owner = LaneOwner::Node(sentinels.map_or(node, |index| NodeId(index as u8)));
             }
             FaultEvent::Demoted { .. } => kind = MarkKind::Recovery,
@@ -52,7 +52,7 @@ impl Builder<'_> {
 
     pub(super) fn on_clock_change(&mut self, point: Point, machine: Machine, error: i64) -> Element {
         self.close(BarKey::Clock(machine), point);
-        let name = self.names.machine(machine);
+        let name = names::machine(self.header, machine);
         if error == 0 {
             let description = tr!("{name}'s clock is accurate", "{name} 的时钟准确", name);
             return self.add_note(lane_owner(machine), point, Prominence::Low, description);

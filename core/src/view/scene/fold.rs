@@ -3,7 +3,7 @@
 //! When a block of requests and marks repeats at least three times, the first occurrence is kept and the rest become
 //! one [`Fold`]. A fold never includes an accepted write or crosses the start or end of a critical section.
 
-use super::messages::{self, Names};
+use super::messages;
 use super::signature::{Signature, Signatures};
 use super::{
     Bar, BarKind, Element, Exchange, ExchangeTarget, Fold, LaneId, LaneOwner, Mark, MarkKind, Point, Prominence, Scene,
@@ -26,14 +26,13 @@ struct Item {
 
 /// Folds each client's repetitions and renumbers the remaining elements.
 pub(super) fn fold(scene: &mut Scene, history: &History) {
-    let names = Names(&history.header);
     let mut folded_exchanges = vec![None; scene.exchanges.len()];
     let mut folded_marks = vec![None; scene.marks.len()];
-    for (client, items) in items_by_client(scene, history).into_iter().enumerate() {
+    for items in items_by_client(scene, history) {
         for items in streams(&items, scene) {
             for (start, block, repeats) in repetitions(&items) {
                 let folded = &items[start + block..start + block * repeats];
-                let Some(summary) = summarize(scene, names, client, folded, block) else { continue };
+                let Some(summary) = summarize(scene, folded, block) else { continue };
                 let index = scene.folds.len() as u32;
                 scene.folds.push(summary);
                 for item in folded {
@@ -162,7 +161,7 @@ fn repeats_at(items: &[Item], start: usize, block: usize) -> usize {
 }
 
 /// Builds the fold for `folded`, or returns `None` if there is nothing to display.
-fn summarize(scene: &Scene, names: Names<'_>, client: usize, folded: &[Item], block: usize) -> Option<Fold> {
+fn summarize(scene: &Scene, folded: &[Item], block: usize) -> Option<Fold> {
     let requests: Vec<&Exchange> = folded
         .iter()
         .filter_map(|item| match item.element {
@@ -175,7 +174,7 @@ fn summarize(scene: &Scene, names: Names<'_>, client: usize, folded: &[Item], bl
     };
     let count = (folded.len() / block) as u32;
     let requests_per_block = requests.len() / count as usize;
-    let name = names.client(crate::wire::ClientId(client as u16));
+    let name = &scene.lanes[usize::from(first.client.0)].name;
     let every = interval(requests.iter().step_by(requests_per_block.max(1)).map(|request| request.sent.time))
         .map_or_else(Text::default, |span| tr!(", every {span}", "，每 {span}一次", span = Short(span)));
     let until = requests.iter().map(|request| request.last()).fold(last.last(), Point::max);

@@ -1,9 +1,9 @@
 //! Scene elements for leases and for lock keys on individual servers.
 
 use super::build::{BarKey, Builder};
-use super::lanes::uses_quorum;
 use super::messages::{self, Remover};
 use super::{BarKind, Element, LaneOwner, MarkKind, Point, Prominence, Tone};
+use crate::explain::names;
 use crate::history::{EventKind, GrantEnd, GrantEvent, Guard, KeyChange, Phase, Token};
 use crate::i18n::Text;
 use crate::tr;
@@ -15,7 +15,7 @@ impl Builder<'_> {
         let key_suffix = self.lock_key(lock).map_or_else(Text::default, |key| tr!(" on {key}", "（{key}）", key));
         match event {
             GrantEvent::Granted { grant, holder, expires_at, .. } => {
-                let name = self.names.client(*holder);
+                let name = names::client(self.header, *holder);
                 let expiry = messages::lease_expiry(*expires_at);
                 let description = tr!(
                     "{name}'s lease{key_suffix} {expiry}",
@@ -46,7 +46,7 @@ impl Builder<'_> {
             }
             GrantEvent::ExpiryChanged { grant, expires_at, by } => {
                 let holder = self.leases.find(lock, *grant).map(|lease| lease.holder);
-                let name = holder.map_or_else(String::new, |holder| self.names.client(holder));
+                let name = holder.map_or_else(String::new, |holder| names::client(self.header, holder));
                 let expiry = messages::lease_expiry(*expires_at);
                 let description = tr!(
                     "{name}'s lease{key_suffix} now {expiry}",
@@ -63,13 +63,13 @@ impl Builder<'_> {
             }
             GrantEvent::Ended { grant, reason, by } => {
                 let holder = self.leases.find(lock, *grant).map(|lease| lease.holder);
-                let name = holder.map_or_else(String::new, |holder| self.names.client(holder));
+                let name = holder.map_or_else(String::new, |holder| names::client(self.header, holder));
                 let tone = holder.map_or(Tone::Plain, Tone::Client);
                 let bar_lane =
                     self.open.get(&BarKey::Lease(lock, *grant)).map(|index| self.scene.bars[*index as usize].lane);
                 let owner = bar_lane.map_or(owner, |lane| self.scene.lanes[usize::from(lane.0)].owner);
                 self.close(BarKey::Lease(lock, *grant), point);
-                let other = by.map(|by| self.names.client(by));
+                let other = by.map(|by| names::client(self.header, by));
                 let remover = self.remover(point, *by == holder, other.as_deref());
                 let description = messages::lease_ended(&name, &key_suffix, *reason, remover);
                 if let (GrantEnd::Removed, true) = (reason, *by == holder)
@@ -119,18 +119,17 @@ impl Builder<'_> {
         change: KeyChange,
         creator: Option<ClientId>,
     ) -> Element {
-        let lock =
-            self.history.header.locks.iter().position(|lock| key.starts_with(&lock.key) || key.ends_with(&lock.key));
+        let lock = self.header.locks.iter().position(|lock| key.starts_with(&lock.key) || key.ends_with(&lock.key));
         let owner = LaneOwner::Node(node);
         let tone = creator.map_or(Tone::Plain, Tone::Client);
-        let description = messages::key_changed(&self.names.node(node), key, change);
+        let description = messages::key_changed(&names::node(self.header, node), key, change);
         let causing_exchange = self.exchanges.just_executed(point.time, node);
-        self.changed_shard = self.history.header.shard_of(node);
+        self.changed_shard = self.header.shard_of(node);
         let is_authoritative = self.lease_lane(LockId(0)) == owner;
         if let (Some(lock), false) = (lock, is_authoritative) {
             let bar_key = BarKey::Record(node, lock as u8);
             if matches!(change, KeyChange::Created | KeyChange::Changed) && !self.open.contains_key(&bar_key) {
-                let name = creator.map_or_else(String::new, |client| self.names.client(client));
+                let name = creator.map_or_else(String::new, |client| names::client(self.header, client));
                 self.open(
                     bar_key,
                     owner,
@@ -170,21 +169,21 @@ impl Builder<'_> {
 
     /// Switches to a new master. The remaining events of this instant determine which leases survive.
     pub(super) fn promote(&mut self, point: Point, node: NodeId) {
-        if uses_quorum(&self.history.header) {
+        if self.header.uses_quorum() {
             return;
         }
-        self.changed_shard = self.history.header.shard_of(node);
+        self.changed_shard = self.header.shard_of(node);
         if let Some((earlier, master)) = self.promoted.replace((point, node)) {
             self.move_leases(earlier, master);
         }
-        for lock in 0..self.history.header.locks.len() as u8 {
+        for lock in 0..self.header.locks.len() as u8 {
             self.close(BarKey::Record(node, lock), point);
         }
     }
 
     /// Continues the leases that survived a failover on the new master's lane.
     pub(super) fn move_leases(&mut self, promoted: Point, master: NodeId) {
-        let header = &self.history.header;
+        let header = self.header;
         let leases: Vec<BarKey> =
             self.open.keys().copied().filter(|bar_key| matches!(bar_key, BarKey::Lease(..))).collect();
         for lease in leases {
@@ -209,7 +208,7 @@ impl Builder<'_> {
 
     /// Returns the lane that shows the leases of `lock`.
     fn lease_lane(&self, lock: LockId) -> LaneOwner {
-        match uses_quorum(&self.history.header) {
+        match self.header.uses_quorum() {
             true => LaneOwner::Lock(lock),
             false => LaneOwner::Node(self.faults.master(self.changed_shard).unwrap_or(self.changed_shard)),
         }
@@ -217,7 +216,7 @@ impl Builder<'_> {
 
     /// Returns the key of `lock` if the run has several locks to tell apart.
     pub(super) fn lock_key(&self, lock: LockId) -> Option<&str> {
-        let locks = &self.history.header.locks;
+        let locks = &self.header.locks;
         locks.get(usize::from(lock.0)).filter(|_| locks.len() > 1).map(|info| info.key.as_str())
     }
 
@@ -230,7 +229,7 @@ impl Builder<'_> {
 
     /// Formats `token` if it is numeric or the resource checks fencing tokens.
     pub(super) fn display_token(&self, token: Option<&Token>) -> Option<String> {
-        let guarded = self.history.header.resource.guard == Guard::Fencing;
+        let guarded = self.header.resource.guard == Guard::Fencing;
         token.filter(|token| guarded || matches!(token, Token::Fencing(_))).map(messages::token)
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::{Lane, LaneId, LaneOwner};
-use crate::history::{EventKind, FaultEvent, Guard, Header, History, Machine, NodeRole, ResourceKind};
+use crate::history::{EventKind, FaultEvent, Guard, History, Machine, NodeRole, ResourceKind};
 use crate::i18n::Text;
 use crate::tr;
 use crate::wire::{ClientId, LockId, NodeId};
@@ -29,7 +29,7 @@ pub(super) fn lanes(history: &History) -> Vec<Lane> {
             ),
         ));
     }
-    if uses_quorum(header) {
+    if header.uses_quorum() {
         for (index, lock) in header.locks.iter().enumerate() {
             let key = &lock.key;
             lanes.push(lane(
@@ -76,11 +76,6 @@ fn active_shards(history: &History) -> BTreeSet<NodeId> {
         _ => None,
     });
     nodes.map(|node| history.header.shard_of(node)).collect()
-}
-
-/// Returns whether the holder is determined by a quorum of independent nodes.
-pub(in crate::view) fn uses_quorum(header: &Header) -> bool {
-    header.nodes.iter().filter(|node| node.role == NodeRole::Independent).count() > 1
 }
 
 /// Returns the lane of `owner`, or the fault lane if there is none.

@@ -1,7 +1,6 @@
 //! Labels and descriptions for scene elements.
 
 use crate::explain::names::{self, shorten};
-pub(super) use crate::explain::names::{lock_failure, reply};
 use crate::history::{
     CellId, CodeLocation, Effect, EndReason, GrantEnd, Guard, Header, KeyChange, LeaveReason, LossReason, Machine,
     Operation, Outcome, Token,
@@ -9,51 +8,18 @@ use crate::history::{
 use crate::i18n::Text;
 use crate::time::Time;
 use crate::tr;
-use crate::wire::{ClientId, Command, NodeId};
+use crate::wire::Command;
 
-/// Looks up client and server names, with a placeholder for unknown ids.
-#[derive(Clone, Copy)]
-pub(in crate::view) struct Names<'h>(pub &'h Header);
-
-impl Names<'_> {
-    pub fn client(self, id: ClientId) -> String {
-        self.0.clients.get(usize::from(id.0)).map_or_else(|| format!("client-{}", id.0), |client| client.name.clone())
-    }
-
-    pub fn node(self, id: NodeId) -> String {
-        self.0.nodes.get(usize::from(id.0)).map_or_else(|| format!("node-{}", id.0), |node| node.name.clone())
-    }
-
-    pub fn machine(self, machine: Machine) -> Text {
-        match machine {
-            Machine::Client(id) => Text::same(self.client(id)),
-            Machine::Node(id) => Text::same(self.node(id)),
-            Machine::Resource => Text::new("the resource", "资源"),
-        }
-    }
-
-    /// Returns the cell's name if the resource has several cells.
-    pub fn cell(&self, id: CellId) -> Option<&str> {
-        let cells = &self.0.resource.cells;
-        cells.get(usize::from(id.0)).filter(|_| cells.len() > 1).map(String::as_str)
-    }
-
-    /// Formats a command, replacing a script with its name and truncating long arguments.
-    pub fn command(self, command: &Command, location: Option<CodeLocation>) -> String {
-        names::command(self.0, command, location)
-    }
-
-    /// Returns a short label, such as `SET NX` or `@release`.
-    pub fn command_label(self, command: &Command, location: Option<CodeLocation>) -> String {
-        let name = command.name();
-        let flag = |flag: &str| command.args().iter().skip(1).any(|arg| arg.eq_ignore_ascii_case(flag.as_bytes()));
-        match name.as_str() {
-            "SET" if flag("NX") => "SET NX".into(),
-            "SELECT" if flag("FOR") => "SELECT FOR UPDATE".into(),
-            "SELECT" if command.is_sql() => pg_function(command).unwrap_or(name),
-            "EVAL" | "EVALSHA" => names::script(self.0, command, location).unwrap_or(name),
-            _ => shorten(&name),
-        }
+/// Returns a short label, such as `SET NX` or `@release`.
+pub(super) fn command_label(header: &Header, command: &Command, location: Option<CodeLocation>) -> String {
+    let name = command.name();
+    let flag = |flag: &str| command.args().iter().skip(1).any(|arg| arg.eq_ignore_ascii_case(flag.as_bytes()));
+    match name.as_str() {
+        "SET" if flag("NX") => "SET NX".into(),
+        "SELECT" if flag("FOR") => "SELECT FOR UPDATE".into(),
+        "SELECT" if command.is_sql() => pg_function(command).unwrap_or(name),
+        "EVAL" | "EVALSHA" => names::script(header, command, location).unwrap_or(name),
+        _ => shorten(&name),
     }
 }
 
@@ -70,15 +36,16 @@ pub(super) fn token(token: &Token) -> String {
     }
 }
 
-/// Names a resource operation and, if given, its cell.
-pub(super) fn operation(operation: Operation, cell: Option<&str>) -> Text {
+/// Names a resource operation and, if the resource has several, its cell.
+pub(super) fn operation(header: &Header, operation: Operation, cell: CellId) -> Text {
     let verb = match operation {
         Operation::Read => tr!("read", "读取"),
         Operation::Write => tr!("write", "写入"),
         Operation::Atomic => tr!("atomic update", "原子更新"),
         Operation::Call => tr!("call", "调用"),
     };
-    match cell {
+    let cells = &header.resource.cells;
+    match cells.get(usize::from(cell.0)).filter(|_| cells.len() > 1) {
         Some(cell) => tr!("{verb} {cell}", "{verb} {cell}", verb, cell),
         None => verb,
     }

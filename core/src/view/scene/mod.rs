@@ -15,8 +15,7 @@ mod signature;
 
 pub use build::scene;
 pub use fan::Fan;
-pub(super) use lanes::uses_quorum;
-pub(super) use messages::{Names, loss, value};
+pub(super) use messages::{loss, value};
 
 use crate::check::Property;
 use crate::history::{LossReason, Phase};

@@ -5,10 +5,12 @@
 use std::collections::BTreeMap;
 use std::mem::{Discriminant, discriminant};
 
-use super::messages::{self, Names};
+use super::messages;
 use super::{Element, ExchangeTarget, LaneId, MarkKind, Prominence, Scene};
+use crate::explain::names;
 use crate::history::{
-    CellId, ClientEvent, CodeLocation, EventKind, History, LockEvent, LockFailure, LossReason, Outcome, Phase, Step,
+    CellId, ClientEvent, CodeLocation, EventKind, Header, History, LockEvent, LockFailure, LossReason, Outcome, Phase,
+    Step,
 };
 use crate::wire::Command;
 
@@ -43,7 +45,7 @@ impl<'s> Signatures<'s> {
     pub fn new(scene: &'s Scene, history: &History) -> Signatures<'s> {
         let mut contents: BTreeMap<Element, Content> = BTreeMap::new();
         for (event, element) in history.events.iter().zip(&scene.owners) {
-            contents.entry(*element).or_default().add(Names(&history.header), &event.kind);
+            contents.entry(*element).or_default().add(&history.header, &event.kind);
         }
         Signatures { scene, contents }
     }
@@ -75,15 +77,15 @@ impl<'s> Signatures<'s> {
 }
 
 impl Content {
-    fn add(&mut self, names: Names<'_>, event: &EventKind) {
+    fn add(&mut self, header: &Header, event: &EventKind) {
         match event {
-            EventKind::Sent { command, location, .. } => self.command = Some(name_and_key(names, command, *location)),
+            EventKind::Sent { command, location, .. } => self.command = Some(name_and_key(header, command, *location)),
             EventKind::Executed { command, reply, .. } if self.cell.is_none() => {
-                self.command.get_or_insert_with(|| name_and_key(names, command, None));
-                self.value = reply.as_ref().map(|reply| reply_pattern(&messages::reply(reply)));
+                self.command.get_or_insert_with(|| name_and_key(header, command, None));
+                self.value = reply.as_ref().map(|reply| reply_pattern(&names::reply(reply)));
             }
             EventKind::Received { reply, .. } | EventKind::Pushed { message: reply, .. } if self.cell.is_none() => {
-                self.value = Some(reply_pattern(&messages::reply(reply)));
+                self.value = Some(reply_pattern(&names::reply(reply)));
             }
             EventKind::Effect(effect) => {
                 self.cell = Some(effect.cell);
@@ -118,9 +120,9 @@ impl Content {
     }
 }
 
-fn name_and_key(names: Names<'_>, command: &Command, location: Option<CodeLocation>) -> (String, String) {
+fn name_and_key(header: &Header, command: &Command, location: Option<CodeLocation>) -> (String, String) {
     let key_index = if command.name().starts_with("EVAL") { 3 } else { 1 };
-    (names.command_label(command, location), command.arg(key_index).unwrap_or_default().to_owned())
+    (messages::command_label(header, command, location), command.arg(key_index).unwrap_or_default().to_owned())
 }
 
 /// Ignores TTLs and tokens in a reply, but keeps single-digit status codes such as 0 and 1.
