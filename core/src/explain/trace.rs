@@ -169,11 +169,12 @@ impl<'a> Trace<'a> {
         let was_blocked = matches!(self.history.events[call.position()].kind, EventKind::Executed { reply: None, .. });
         let answered = (was_blocked && call.received != NEVER)
             .then(|| tr!("answered at {at}", "{at}时得到回复", at = self.time(call.received)));
-        let notes = Text::join_clauses([node, line, script, unheard, answered].into_iter().flatten());
-        match notes.english() {
-            "" => tr!("`{command}` → {reply}", "`{command}` → {reply}", command, reply),
-            _ => tr!("`{command}` → {reply} ({notes})", "`{command}` → {reply}（{notes}）", command, reply, notes),
+        let notes: Vec<Text> = [node, line, script, unheard, answered].into_iter().flatten().collect();
+        if notes.is_empty() {
+            return tr!("`{command}` → {reply}", "`{command}` → {reply}", command, reply);
         }
+        let notes = Text::join_clauses(notes);
+        tr!("`{command}` → {reply} ({notes})", "`{command}` → {reply}（{notes}）", command, reply, notes)
     }
 
     /// Returns the definition lines of the script that a command runs.

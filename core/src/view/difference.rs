@@ -4,9 +4,10 @@
 //! because they always differ, as are small time shifts such as an extra round trip.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use super::{Bar, BarKind, Element, Exchange, ExchangeTarget, LaneId, LaneOwner, Mark, MarkKind, Scene, Tone};
-use crate::i18n::Text;
+use crate::history::Outcome;
 use crate::time::Time;
 use crate::wire::ClientId;
 
@@ -86,9 +87,13 @@ struct Occurrence {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Kind {
     Bar(BarKind),
-    /// A resource request and the result drawn next to it.
-    Request(ExchangeTarget, Text),
-    Failure(Text),
+    Failure(MarkKind),
+    /// A request that did not reach the resource.
+    Unanswered(ExchangeTarget),
+    /// A request that the resource accepted, and the resulting value.
+    Accepted(ExchangeTarget, Arc<str>),
+    Rejected(ExchangeTarget),
+    SoldOut(ExchangeTarget),
 }
 
 /// Groups the scene's elements by key, each group in time order.
@@ -135,16 +140,19 @@ fn bar_key(scene: &Scene, bar: &Bar) -> Option<Key> {
 }
 
 fn exchange_key(scene: &Scene, exchange: &Exchange) -> Option<Key> {
-    let kind = match exchange.target {
-        ExchangeTarget::Service(_) => return None,
-        target => Kind::Request(target, exchange.label.clone()),
+    let kind = match (exchange.target, &exchange.outcome) {
+        (ExchangeTarget::Service(_), _) => return None,
+        (target, None) => Kind::Unanswered(target),
+        (target, Some(Outcome::Accepted(result))) => Kind::Accepted(target, result.value.clone()),
+        (target, Some(Outcome::Rejected { .. })) => Kind::Rejected(target),
+        (target, Some(Outcome::SoldOut)) => Kind::SoldOut(target),
     };
     Some(Key { client: client_of(scene, exchange.client), kind })
 }
 
 fn mark_key(scene: &Scene, mark: &Mark) -> Option<Key> {
-    let client = client_of(scene, mark.lane).filter(|_| mark.kind == MarkKind::Failed)?;
-    Some(Key { client: Some(client), kind: Kind::Failure(mark.label.clone()) })
+    let client = client_of(scene, mark.lane).filter(|_| matches!(mark.kind, MarkKind::Failed(_)))?;
+    Some(Key { client: Some(client), kind: Kind::Failure(mark.kind) })
 }
 
 fn client_of(scene: &Scene, lane: LaneId) -> Option<ClientId> {

@@ -9,7 +9,7 @@ use crate::tr;
 use crate::view::scene::value;
 use crate::view::state::{highest_token, record_value};
 use crate::view::{Belief, ClientSnapshot, LaneOwner, NodeSnapshot, Tone};
-use crate::wire::{ClientId, NodeId, Record};
+use crate::wire::{ClientId, NodeId, Record, RecordValue};
 
 /// The maximum number of keys or resource cells on a card.
 const MAX_ENTRIES: usize = 3;
@@ -106,7 +106,8 @@ impl Diagram<'_> {
     fn key_row(&self, id: NodeId, node: &NodeSnapshot, key: &str, record: &Record) -> Row {
         let value = record_value(record);
         let remaining = self.snapshot.remaining(record);
-        let is_counter = remaining.is_none() && !self.is_lock_key(key) && value.parse::<i64>().is_ok();
+        let is_number = matches!(&record.value, RecordValue::Text(stored) if stored.parse::<i64>().is_ok());
+        let is_counter = remaining.is_none() && !self.is_lock_key(key) && is_number;
         // A client can take over a key that another one created.
         let mut leases = self.snapshot.leases.iter();
         let lease =

@@ -102,7 +102,7 @@ impl<'h> Builder<'h> {
             bar.open = true;
         }
         fault::assign_rows(&mut self.scene);
-        fan::group(&mut self.scene, self.header);
+        fan::group(&mut self.scene, self.history);
         fold::fold(&mut self.scene, self.history);
         highlight::anchor_to_events(&mut self.scene);
         self.scene

@@ -4,7 +4,7 @@ use super::build::{BarKey, Builder};
 use super::messages;
 use super::{BarKind, Element, LaneOwner, MarkKind, Point, Prominence, Tone};
 use crate::explain::names;
-use crate::history::{ClientEvent, LeaveReason, LockEvent, LockFailure, Step};
+use crate::history::{ClientEvent, LeaveReason, LockEvent, LockFailure, Phase, Step};
 use crate::i18n::{Short, Text};
 use crate::time::Span;
 use crate::tr;
@@ -68,21 +68,11 @@ impl Builder<'_> {
             ClientEvent::ResourceTimeout { request } => self.on_resource_reply(point, client, *request, false),
             ClientEvent::Finished { done } => {
                 self.close(BarKey::Work(client), point);
-                match done {
-                    true => self.add_note(owner, point, Prominence::Low, tr!("{name} finishes", "{name} 完成", name)),
-                    false => {
-                        let description = tr!("{name} gives up", "{name} 放弃工作", name);
-                        self.add_mark(
-                            owner,
-                            point,
-                            MarkKind::Failed,
-                            tone,
-                            Prominence::Normal,
-                            Text::new("gives up", "放弃"),
-                            description,
-                        )
-                    }
+                if *done {
+                    return self.add_note(owner, point, Prominence::Low, tr!("{name} finishes", "{name} 完成", name));
                 }
+                let (label, description) = (tr!("gives up", "放弃"), tr!("{name} gives up", "{name} 放弃工作", name));
+                self.add_mark(owner, point, MarkKind::Failed(None), tone, Prominence::Normal, label, description)
             }
         }
     }
@@ -127,162 +117,113 @@ impl Builder<'_> {
     }
 
     fn on_lock_event(&mut self, point: Point, client: ClientId, lock: LockId, event: &LockEvent) -> Element {
-        let name = names::client(self.header, client);
         let (owner, tone) = (LaneOwner::Client(client), Tone::Client(client));
-        let empty = Text::default();
-        let validity = |span: Option<Span>| match span {
+        let (waiting, description) = (BarKey::Waiting(client, lock), self.describe_lock_event(client, lock, event));
+        let failed = |phase| MarkKind::Failed(Some(phase));
+        let (kind, prominence, label) = match event {
+            LockEvent::Acquiring => {
+                let row = self.row(client, lock);
+                return self.open(waiting, owner, row, BarKind::Waiting, tone, point, Text::default(), description);
+            }
+            LockEvent::ValidityChecked
+            | LockEvent::Releasing
+            | LockEvent::ReleasedNested { .. }
+            | LockEvent::Released => {
+                return self.add_note(owner, point, Prominence::Low, description);
+            }
+            LockEvent::Reentered { .. } | LockEvent::OwnershipChecked { is_owner: true } => {
+                return self.add_note(owner, point, Prominence::Normal, description);
+            }
+            LockEvent::Acquired { .. } => {
+                self.close(waiting, point);
+                self.acquired.insert((client, lock), self.scene.marks.len() as u32);
+                (MarkKind::Note, Prominence::Normal, Text::default())
+            }
+            LockEvent::AcquireFailed { .. } => {
+                self.close(waiting, point);
+                (failed(Phase::Acquire), Prominence::High, tr!("acquire fails", "获取失败"))
+            }
+            LockEvent::OwnershipChecked { is_owner: false } => {
+                (failed(Phase::Check), Prominence::High, tr!("check fails", "检查失败"))
+            }
+            LockEvent::Renewed { .. } => (MarkKind::Renewed, Prominence::Low, tr!("renewed", "续期")),
+            LockEvent::RenewFailed { .. } => {
+                (failed(Phase::Renew), Prominence::Normal, tr!("renewal fails", "续期失败"))
+            }
+            LockEvent::Lost => (MarkKind::Lost, Prominence::High, tr!("lock lost", "锁丢失")),
+            LockEvent::ReleaseFailed { .. } => {
+                (failed(Phase::Release), Prominence::Normal, tr!("release fails", "释放失败"))
+            }
+        };
+        self.add_mark(owner, point, kind, tone, prominence, label, description)
+    }
+
+    fn describe_lock_event(&self, client: ClientId, lock: LockId, event: &LockEvent) -> Text {
+        let name = names::client(self.header, client);
+        let validity = |span: &Option<Span>| match *span {
             Some(span) => tr!(" (lease valid for {span})", "（租约有效期 {span}）", span = Short(span)),
             None => Text::default(),
         };
         match event {
-            LockEvent::Acquiring => {
-                let description = tr!("{name} waits for the lock", "{name} 等待锁", name);
-                let row = self.row(client, lock);
-                self.open(BarKey::Waiting(client, lock), owner, row, BarKind::Waiting, tone, point, empty, description)
-            }
-            LockEvent::ValidityChecked => self.add_note(
-                owner,
-                point,
-                Prominence::Low,
-                tr!("{name} checks its clock", "{name} 检查本地时钟", name),
-            ),
+            LockEvent::Acquiring => tr!("{name} waits for the lock", "{name} 等待锁", name),
+            LockEvent::ValidityChecked => tr!("{name} checks its clock", "{name} 检查本地时钟", name),
             LockEvent::Acquired { token, valid_for } => {
-                self.close(BarKey::Waiting(client, lock), point);
                 let key = self.lock_key(lock).map_or_else(Text::default, |key| tr!(" of {key}", "（{key}）", key));
                 let token = self
                     .display_token(token.as_ref())
                     .map_or_else(Text::default, |token| tr!(" with token {token}", "，令牌为 {token}", token));
-                let validity = validity(*valid_for);
-                let description = tr!(
+                tr!(
                     "{name} enters the critical section{key}{token}{validity}",
                     "{name} 进入临界区{key}{token}{validity}",
                     name,
                     key,
                     token,
-                    validity
-                );
-                let element = self.add_mark(owner, point, MarkKind::Note, tone, Prominence::Normal, empty, description);
-                if let Element::Mark(index) = element {
-                    self.acquired.insert((client, lock), index);
-                }
-                element
+                    validity = validity(valid_for)
+                )
             }
-            LockEvent::Reentered { count } => self.add_note(
-                owner,
-                point,
-                Prominence::Normal,
-                tr!("{name} re-enters the lock (depth {count})", "{name} 重入（深度 {count}）", name, count),
-            ),
+            LockEvent::Reentered { count } => {
+                tr!("{name} re-enters the lock (depth {count})", "{name} 重入（深度 {count}）", name, count)
+            }
             LockEvent::AcquireFailed { reason } => {
-                self.close(BarKey::Waiting(client, lock), point);
                 let reason = names::lock_failure(reason);
-                let description =
-                    tr!("{name} fails to acquire the lock: {reason}", "{name} 获取锁失败：{reason}", name, reason);
-                self.add_mark(
-                    owner,
-                    point,
-                    MarkKind::Failed,
-                    tone,
-                    Prominence::High,
-                    Text::new("acquire fails", "获取失败"),
-                    description,
-                )
+                tr!("{name} fails to acquire the lock: {reason}", "{name} 获取锁失败：{reason}", name, reason)
             }
-            LockEvent::OwnershipChecked { is_owner: true } => self.add_note(
-                owner,
-                point,
-                Prominence::Normal,
-                tr!("{name}'s ownership check passes", "{name} 的持有者检查通过", name),
-            ),
+            LockEvent::OwnershipChecked { is_owner: true } => {
+                tr!("{name}'s ownership check passes", "{name} 的持有者检查通过", name)
+            }
             LockEvent::OwnershipChecked { is_owner: false } => {
-                let description = tr!("{name}'s ownership check fails", "{name} 的持有者检查失败", name);
-                self.add_mark(
-                    owner,
-                    point,
-                    MarkKind::Failed,
-                    tone,
-                    Prominence::High,
-                    Text::new("check fails", "检查失败"),
-                    description,
-                )
+                tr!("{name}'s ownership check fails", "{name} 的持有者检查失败", name)
             }
-            LockEvent::Renewed { valid_for } => {
-                let validity = validity(*valid_for);
-                let description = tr!("{name} renews the lock{validity}", "{name} 续期成功{validity}", name, validity);
-                self.add_mark(
-                    owner,
-                    point,
-                    MarkKind::Renewed,
-                    tone,
-                    Prominence::Low,
-                    Text::new("renewed", "续期"),
-                    description,
-                )
-            }
+            LockEvent::Renewed { valid_for } => tr!(
+                "{name} renews the lock{validity}",
+                "{name} 续期成功{validity}",
+                name,
+                validity = validity(valid_for)
+            ),
             LockEvent::RenewFailed { reason } => {
                 let reason = names::lock_failure(reason);
-                let description = tr!("{name}'s renewal fails: {reason}", "{name} 续期失败：{reason}", name, reason);
-                self.add_mark(
-                    owner,
-                    point,
-                    MarkKind::Failed,
-                    tone,
-                    Prominence::Normal,
-                    Text::new("renewal fails", "续期失败"),
-                    description,
-                )
+                tr!("{name}'s renewal fails: {reason}", "{name} 续期失败：{reason}", name, reason)
             }
-            LockEvent::Lost => {
-                let description = tr!("{name} learns that it lost the lock", "{name} 得知锁已丢失", name);
-                self.add_mark(
-                    owner,
-                    point,
-                    MarkKind::Lost,
-                    tone,
-                    Prominence::High,
-                    Text::new("lock lost", "锁丢失"),
-                    description,
-                )
+            LockEvent::Lost => tr!("{name} learns that it lost the lock", "{name} 得知锁已丢失", name),
+            LockEvent::Releasing => tr!("{name} starts to release", "{name} 开始释放锁", name),
+            LockEvent::ReleasedNested { count } => {
+                tr!("{name} releases a nested lock (depth {count})", "{name} 退出一层重入（深度 {count}）", name, count)
             }
-            LockEvent::Releasing => {
-                self.add_note(owner, point, Prominence::Low, tr!("{name} starts to release", "{name} 开始释放锁", name))
-            }
-            LockEvent::ReleasedNested { count } => self.add_note(
-                owner,
-                point,
-                Prominence::Low,
+            LockEvent::Released => tr!("{name} releases the lock", "{name} 已释放锁", name),
+            LockEvent::ReleaseFailed {
+                reason: reason @ (LockFailure::TimedOut | LockFailure::Disconnected | LockFailure::Cancelled),
+            } => {
+                let reason = names::lock_failure(reason);
                 tr!(
-                    "{name} releases a nested lock (depth {count})",
-                    "{name} 退出一层重入（深度 {count}）",
+                    "{name}'s release has an unknown result: {reason}",
+                    "{name} 不知道释放是否成功：{reason}",
                     name,
-                    count
-                ),
-            ),
-            LockEvent::Released => {
-                self.add_note(owner, point, Prominence::Low, tr!("{name} releases the lock", "{name} 已释放锁", name))
+                    reason
+                )
             }
             LockEvent::ReleaseFailed { reason } => {
-                let unknown =
-                    matches!(reason, LockFailure::TimedOut | LockFailure::Disconnected | LockFailure::Cancelled);
                 let reason = names::lock_failure(reason);
-                let description = match unknown {
-                    true => tr!(
-                        "{name}'s release has an unknown result: {reason}",
-                        "{name} 不知道释放是否成功：{reason}",
-                        name,
-                        reason
-                    ),
-                    false => tr!("{name}'s release fails: {reason}", "{name} 的释放失败：{reason}", name, reason),
-                };
-                self.add_mark(
-                    owner,
-                    point,
-                    MarkKind::Failed,
-                    tone,
-                    Prominence::Normal,
-                    Text::new("release fails", "释放失败"),
-                    description,
-                )
+                tr!("{name}'s release fails: {reason}", "{name} 的释放失败：{reason}", name, reason)
             }
         }
     }

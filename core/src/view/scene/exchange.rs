@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::build::Builder;
+use super::command::CommandKind;
 use super::messages;
 use super::{Element, Exchange, ExchangeTarget, LaneOwner, MarkKind, Point, Prominence, Tone};
 use crate::explain::names;
@@ -77,15 +78,7 @@ impl Builder<'_> {
                         request_text = exchange.request,
                         reply_text = reply_text.unwrap_or_default()
                     );
-                    return self.add_mark(
-                        LaneOwner::Node(*node),
-                        point,
-                        MarkKind::Note,
-                        Tone::Fault,
-                        Prominence::Normal,
-                        Text::default(),
-                        description,
-                    );
+                    return self.add_duplicate(LaneOwner::Node(*node), point, description);
                 }
                 exchange.executed.get_or_insert(point);
                 let blocks = reply_text.is_none();
@@ -190,17 +183,9 @@ impl Builder<'_> {
         if exchange.executed.is_some() {
             let description =
                 tr!("the request is delivered again: {reply_text}", "请求被重复送达：{reply_text}", reply_text);
-            return self.add_mark(
-                LaneOwner::Resource,
-                point,
-                MarkKind::Note,
-                Tone::Fault,
-                Prominence::Normal,
-                Text::default(),
-                description,
-            );
+            return self.add_duplicate(LaneOwner::Resource, point, description);
         }
-        exchange.executed = Some(point);
+        (exchange.executed, exchange.outcome) = (Some(point), Some(effect.outcome.clone()));
         if let (Some(token), false) = (token, effect.operation == Operation::Call) {
             exchange.request = tr!(
                 "{request_text} with token {token}",
@@ -258,6 +243,11 @@ impl Builder<'_> {
         Element::Exchange(index)
     }
 
+    /// Adds the mark for the second delivery of a request.
+    fn add_duplicate(&mut self, owner: LaneOwner, at: Point, description: Text) -> Element {
+        self.add_mark(owner, at, MarkKind::Note, Tone::Fault, Prominence::Normal, Text::default(), description)
+    }
+
     fn begin_command(
         &mut self,
         sent: Point,
@@ -268,7 +258,7 @@ impl Builder<'_> {
         command: &Command,
     ) -> u32 {
         let request_text = Text::same(names::command(self.header, command, location));
-        let label = Text::same(messages::command_label(self.header, command, location));
+        let label = Text::same(CommandKind::new(self.header, command, location).label());
         self.begin(sent, client, LaneOwner::Node(node), ExchangeTarget::Service(phase), label, request_text)
     }
 
@@ -308,6 +298,7 @@ impl Builder<'_> {
             received: None,
             failure: None,
             target,
+            outcome: None,
             tone: Tone::Client(client),
             label,
             request: request_text,

@@ -10,7 +10,7 @@ use super::{
 };
 use crate::history::{History, Phase};
 use crate::i18n::{Short, Text};
-use crate::time::{Span, Time};
+use crate::time::Time;
 use crate::tr;
 
 /// The maximum number of items in a repeating block. Enough to acquire and release on five nodes.
@@ -45,18 +45,12 @@ pub(super) fn fold(scene: &mut Scene, history: &History) {
             }
         }
     }
-    let exchanges = renumber(&folded_exchanges);
-    let marks = renumber(&folded_marks);
-    let remap = |index: u32, kept: &[Option<u32>], folded: &[Option<u32>], make: fn(u32) -> Element| match kept
-        [index as usize]
-    {
-        Some(index) => make(index),
-        None => Element::Fold(folded[index as usize].unwrap_or_default()),
-    };
+    let exchanges = renumber(&folded_exchanges, Element::Exchange);
+    let marks = renumber(&folded_marks, Element::Mark);
     for owner in &mut scene.owners {
         *owner = match *owner {
-            Element::Exchange(index) => remap(index, &exchanges, &folded_exchanges, Element::Exchange),
-            Element::Mark(index) => remap(index, &marks, &folded_marks, Element::Mark),
+            Element::Exchange(index) => exchanges[index as usize],
+            Element::Mark(index) => marks[index as usize],
             other => other,
         };
     }
@@ -121,7 +115,7 @@ fn streams(items: &[Item], scene: &Scene) -> [Vec<Item>; 2] {
 
 /// Returns whether a mark reports the result of a renewal or release.
 fn is_outcome(mark: &Mark) -> bool {
-    mark.kind == MarkKind::Renewed || (mark.kind == MarkKind::Failed && mark.prominence < Prominence::High)
+    matches!(mark.kind, MarkKind::Renewed | MarkKind::Failed(None | Some(Phase::Renew | Phase::Release)))
 }
 
 /// Returns the events of `bar` that a fold must not cross.
@@ -175,8 +169,7 @@ fn summarize(scene: &Scene, folded: &[Item], block: usize) -> Option<Fold> {
     let count = (folded.len() / block) as u32;
     let requests_per_block = requests.len() / count as usize;
     let name = &scene.lanes[usize::from(first.client.0)].name;
-    let every = interval(requests.iter().step_by(requests_per_block.max(1)).map(|request| request.sent.time))
-        .map_or_else(Text::default, |span| tr!(", every {span}", "，每 {span}一次", span = Short(span)));
+    let every = every(requests.iter().step_by(requests_per_block.max(1)).map(|request| request.sent.time));
     let until = requests.iter().map(|request| request.last()).fold(last.last(), Point::max);
     let block_text = match requests_per_block {
         1 => with_result(first, &first.request),
@@ -254,8 +247,7 @@ fn summarize_marks(scene: &Scene, folded: &[Item], block: usize) -> Option<Fold>
     }
     let count = (folded.len() / block) as u32;
     let marks_per_block = (marks.clone().count() / count as usize).max(1);
-    let every = interval(marks.step_by(marks_per_block).map(|mark| mark.at.time))
-        .map_or_else(Text::default, |span| tr!(", every {span}", "，每 {span}一次", span = Short(span)));
+    let every = every(marks.step_by(marks_per_block).map(|mark| mark.at.time));
     Some(Fold {
         client: first.lane,
         server: first.lane,
@@ -274,24 +266,18 @@ fn summarize_marks(scene: &Scene, folded: &[Item], block: usize) -> Option<Fold>
     })
 }
 
-/// Returns the interval between repetitions, if it is constant.
-fn interval(starts: impl Iterator<Item = Time>) -> Option<Span> {
+/// Describes the interval between repetitions, if it is constant.
+fn every(starts: impl Iterator<Item = Time>) -> Text {
     let starts: Vec<Time> = starts.collect();
     let mut gaps = starts.windows(2).map(|pair| pair[1].since(pair[0]));
-    let gap = gaps.next()?;
-    gaps.all(|other| other == gap).then_some(gap)
+    let gap = gaps.next().filter(|gap| gaps.all(|other| other == *gap));
+    gap.map_or_else(Text::default, |span| tr!(", every {span}", "，每 {span}一次", span = Short(span)))
 }
 
-/// Returns the new index of each element that was not folded.
-fn renumber(folded: &[Option<u32>]) -> Vec<Option<u32>> {
-    let mut next = 0;
-    let mut number = |fold: &Option<u32>| {
-        let stays = fold.is_none();
-        let index = next;
-        next += u32::from(stays);
-        stays.then_some(index)
-    };
-    folded.iter().map(&mut number).collect()
+/// Returns what becomes of each element: its fold, or the `kept` element with its new index.
+fn renumber(folded: &[Option<u32>], kept: fn(u32) -> Element) -> Vec<Element> {
+    let mut kept = (0..).map(kept);
+    folded.iter().filter_map(|fold| fold.map(Element::Fold).or_else(|| kept.next())).collect()
 }
 
 fn remove_folded<T>(elements: &mut Vec<T>, folded: &[Option<u32>]) {

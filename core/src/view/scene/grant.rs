@@ -11,84 +11,56 @@ use crate::wire::{ClientId, LockId, NodeId};
 
 impl Builder<'_> {
     pub(super) fn on_grant_event(&mut self, point: Point, lock: LockId, event: &GrantEvent) -> Element {
-        let owner = self.lease_lane(lock);
-        let key_suffix = self.lock_key(lock).map_or_else(Text::default, |key| tr!(" on {key}", "（{key}）", key));
-        match event {
-            GrantEvent::Granted { grant, holder, expires_at, .. } => {
-                let name = names::client(self.header, *holder);
-                let expiry = messages::lease_expiry(*expires_at);
-                let description = tr!(
-                    "{name}'s lease{key_suffix} {expiry}",
-                    "{name} 的租约{key_suffix}{expiry}",
-                    name,
-                    key_suffix,
-                    expiry
-                );
-                let key = BarKey::Lease(lock, *grant);
-                let tone = Tone::Client(*holder);
-                let bar =
-                    self.open(key, owner, lock.0, BarKind::Lease, tone, point, Text::same(&name), description.clone());
-                match self.attach_effect(point, Some(*holder), description.clone()) {
+        let (owner, key) = (self.lease_lane(lock), BarKey::Lease(lock, event.grant()));
+        let holder = self.leases.find(lock, event.grant()).map(|lease| lease.holder);
+        let name = holder.map_or_else(String::new, |holder| names::client(self.header, holder));
+        let tone = holder.map_or(Tone::Plain, Tone::Client);
+        let lease = match self.lock_key(lock) {
+            Some(key) => tr!("{name}'s lease on {key}", "{name} 的租约（{key}）", name, key),
+            None => tr!("{name}'s lease", "{name} 的租约", name),
+        };
+        match *event {
+            GrantEvent::Granted { expires_at, .. } => {
+                let expiry = messages::lease_expiry(expires_at);
+                let description = tr!("{lease} {expiry}", "{lease}{expiry}", lease, expiry);
+                match self.attach_effect(point, holder, description.clone()) {
                     Some(exchange) => self.scene.exchanges[exchange as usize].changed_holder = true,
                     None => {
-                        self.add_mark(
-                            owner,
-                            point,
-                            MarkKind::Note,
-                            tone,
-                            Prominence::Normal,
-                            Text::default(),
-                            description,
-                        );
+                        let (label, description) = (Text::default(), description.clone());
+                        self.add_mark(owner, point, MarkKind::Note, tone, Prominence::Normal, label, description);
                     }
                 }
-                bar
+                self.open(key, owner, lock.0, BarKind::Lease, tone, point, Text::same(name), description)
             }
-            GrantEvent::ExpiryChanged { grant, expires_at, by } => {
-                let holder = self.leases.find(lock, *grant).map(|lease| lease.holder);
-                let name = holder.map_or_else(String::new, |holder| names::client(self.header, holder));
-                let expiry = messages::lease_expiry(*expires_at);
-                let description = tr!(
-                    "{name}'s lease{key_suffix} now {expiry}",
-                    "{name} 的租约{key_suffix}改为{expiry}",
-                    name,
-                    key_suffix,
-                    expiry
-                );
-                let tone = holder.map_or(Tone::Plain, Tone::Client);
-                if let Some(exchange) = self.attach_effect(point, *by, description.clone()) {
+            GrantEvent::ExpiryChanged { expires_at, by, .. } => {
+                let expiry = messages::lease_expiry(expires_at);
+                let description = tr!("{lease} now {expiry}", "{lease}改为{expiry}", lease, expiry);
+                if let Some(exchange) = self.attach_effect(point, by, description.clone()) {
                     return Element::Exchange(exchange);
                 }
                 self.add_mark(owner, point, MarkKind::Renewed, tone, Prominence::Normal, Text::default(), description)
             }
-            GrantEvent::Ended { grant, reason, by } => {
-                let holder = self.leases.find(lock, *grant).map(|lease| lease.holder);
-                let name = holder.map_or_else(String::new, |holder| names::client(self.header, holder));
-                let tone = holder.map_or(Tone::Plain, Tone::Client);
-                let bar_lane =
-                    self.open.get(&BarKey::Lease(lock, *grant)).map(|index| self.scene.bars[*index as usize].lane);
+            GrantEvent::Ended { reason, by, .. } => {
+                let bar_lane = self.open.get(&key).map(|index| self.scene.bars[*index as usize].lane);
                 let owner = bar_lane.map_or(owner, |lane| self.scene.lanes[usize::from(lane.0)].owner);
-                self.close(BarKey::Lease(lock, *grant), point);
+                self.close(key, point);
                 let other = by.map(|by| names::client(self.header, by));
-                let remover = self.remover(point, *by == holder, other.as_deref());
-                let description = messages::lease_ended(&name, &key_suffix, *reason, remover);
-                if let (GrantEnd::Removed, true) = (reason, *by == holder)
-                    && let Some(exchange) = self.attach_effect(point, *by, description.clone())
+                let remover = self.remover(point, by == holder, other.as_deref());
+                let description = messages::lease_ended(&lease, reason, remover);
+                if (reason, remover) == (GrantEnd::Removed, Remover::Holder)
+                    && let Some(exchange) = self.attach_effect(point, by, description.clone())
                 {
                     self.scene.exchanges[exchange as usize].changed_holder = true;
                     return Element::Exchange(exchange);
                 }
-                let (kind, prominence, label) = match reason {
-                    GrantEnd::Expired => (MarkKind::Expired, Prominence::High, Text::new("expired", "到期")),
-                    GrantEnd::Lost => (MarkKind::Lost, Prominence::High, Text::new("lost", "丢失")),
-                    GrantEnd::Removed if *by == holder => (MarkKind::Removed, Prominence::Normal, Text::default()),
-                    GrantEnd::Removed => match remover {
-                        Remover::Successor(_) => {
-                            (MarkKind::Removed, Prominence::High, Text::new("taken over", "被抢占"))
-                        }
-                        Remover::Server => (MarkKind::Removed, Prominence::Normal, Text::default()),
-                        _ => (MarkKind::Removed, Prominence::High, Text::new("deleted", "被删除")),
-                    },
+                let (kind, prominence, label) = match (reason, remover) {
+                    (GrantEnd::Expired, _) => (MarkKind::Expired, Prominence::High, tr!("expired", "到期")),
+                    (GrantEnd::Lost, _) => (MarkKind::Lost, Prominence::High, tr!("lost", "丢失")),
+                    (_, Remover::Holder | Remover::Server) => (MarkKind::Removed, Prominence::Normal, Text::default()),
+                    (_, Remover::Successor(_)) => (MarkKind::Removed, Prominence::High, tr!("taken over", "被抢占")),
+                    (_, Remover::Client(_) | Remover::Operator) => {
+                        (MarkKind::Removed, Prominence::High, tr!("deleted", "被删除"))
+                    }
                 };
                 self.add_mark(owner, point, kind, tone, prominence, label, description)
             }
@@ -128,20 +100,11 @@ impl Builder<'_> {
         let is_authoritative = self.lease_lane(LockId(0)) == owner;
         if let (Some(lock), false) = (lock, is_authoritative) {
             let bar_key = BarKey::Record(node, lock as u8);
-            if matches!(change, KeyChange::Created | KeyChange::Changed) && !self.open.contains_key(&bar_key) {
-                let name = creator.map_or_else(String::new, |client| names::client(self.header, client));
-                self.open(
-                    bar_key,
-                    owner,
-                    lock as u8,
-                    BarKind::Record,
-                    tone,
-                    point,
-                    Text::same(name),
-                    description.clone(),
-                );
-            } else if !matches!(change, KeyChange::Created | KeyChange::Changed) {
+            if !matches!(change, KeyChange::Created | KeyChange::Changed) {
                 self.close(bar_key, point);
+            } else if !self.open.contains_key(&bar_key) {
+                let label = Text::same(creator.map_or_else(String::new, |client| names::client(self.header, client)));
+                self.open(bar_key, owner, lock as u8, BarKind::Record, tone, point, label, description.clone());
             }
         }
         match causing_exchange {

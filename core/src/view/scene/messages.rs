@@ -1,33 +1,12 @@
 //! Labels and descriptions for scene elements.
 
-use crate::explain::names::{self, shorten};
+use crate::explain::names::shorten;
 use crate::history::{
-    CellId, CodeLocation, Effect, EndReason, GrantEnd, Guard, Header, KeyChange, LeaveReason, LossReason, Machine,
-    Operation, Outcome, Token,
+    CellId, Effect, EndReason, GrantEnd, Guard, Header, KeyChange, LeaveReason, LossReason, Operation, Outcome, Token,
 };
 use crate::i18n::Text;
 use crate::time::Time;
 use crate::tr;
-use crate::wire::Command;
-
-/// Returns a short label, such as `SET NX` or `@release`.
-pub(super) fn command_label(header: &Header, command: &Command, location: Option<CodeLocation>) -> String {
-    let name = command.name();
-    let flag = |flag: &str| command.args().iter().skip(1).any(|arg| arg.eq_ignore_ascii_case(flag.as_bytes()));
-    match name.as_str() {
-        "SET" if flag("NX") => "SET NX".into(),
-        "SELECT" if flag("FOR") => "SELECT FOR UPDATE".into(),
-        "SELECT" if command.is_sql() => pg_function(command).unwrap_or(name),
-        "EVAL" | "EVALSHA" => names::script(header, command, location).unwrap_or(name),
-        _ => shorten(&name),
-    }
-}
-
-/// Returns the function name in `SELECT pg_...(...)`.
-fn pg_function(command: &Command) -> Option<String> {
-    let (function, _) = command.arg(1)?.split_once('(')?;
-    function.starts_with("pg_").then(|| shorten(function))
-}
 
 pub(super) fn token(token: &Token) -> String {
     match token {
@@ -151,52 +130,16 @@ pub(super) enum Remover<'a> {
     Server,
 }
 
-/// Describes the end of a lease. `key_suffix` names the lock if the run has several.
-pub(super) fn lease_ended(holder: &str, key_suffix: &Text, reason: GrantEnd, by: Remover<'_>) -> Text {
+/// Describes the end of `lease`, which is a phrase such as "A's lease".
+pub(super) fn lease_ended(lease: &Text, reason: GrantEnd, by: Remover<'_>) -> Text {
     match (reason, by) {
-        (GrantEnd::Expired, _) => {
-            tr!("{holder}'s lease{key_suffix} expires", "{holder} 的租约{key_suffix}到期", holder, key_suffix)
-        }
-        (GrantEnd::Lost, _) => {
-            tr!("{holder}'s lease{key_suffix} is lost", "{holder} 的租约{key_suffix}丢失", holder, key_suffix)
-        }
-        (GrantEnd::Removed, Remover::Holder) => {
-            tr!("{holder}'s lease{key_suffix} is released", "{holder} 的租约{key_suffix}已释放", holder, key_suffix)
-        }
-        (GrantEnd::Removed, Remover::Successor(by)) => {
-            tr!(
-                "{by} takes over {holder}'s lease{key_suffix}",
-                "{by} 抢占了 {holder} 的租约{key_suffix}",
-                by,
-                holder,
-                key_suffix
-            )
-        }
-        (GrantEnd::Removed, Remover::Client(by)) => {
-            tr!(
-                "{by} deletes {holder}'s lease{key_suffix}",
-                "{by} 删除了 {holder} 的租约{key_suffix}",
-                by,
-                holder,
-                key_suffix
-            )
-        }
-        (GrantEnd::Removed, Remover::Server) => {
-            tr!(
-                "{holder}'s lease{key_suffix} is deleted",
-                "{holder} 的租约{key_suffix}结束：记录已被删除",
-                holder,
-                key_suffix
-            )
-        }
-        (GrantEnd::Removed, Remover::Operator) => {
-            tr!(
-                "an operator deletes {holder}'s lease{key_suffix}",
-                "运维人员删除了 {holder} 的租约{key_suffix}",
-                holder,
-                key_suffix
-            )
-        }
+        (GrantEnd::Expired, _) => tr!("{lease} expires", "{lease}到期", lease),
+        (GrantEnd::Lost, _) => tr!("{lease} is lost", "{lease}丢失", lease),
+        (GrantEnd::Removed, Remover::Holder) => tr!("{lease} is released", "{lease}已释放", lease),
+        (GrantEnd::Removed, Remover::Successor(by)) => tr!("{by} takes over {lease}", "{by} 抢占了 {lease}", by, lease),
+        (GrantEnd::Removed, Remover::Client(by)) => tr!("{by} deletes {lease}", "{by} 删除了 {lease}", by, lease),
+        (GrantEnd::Removed, Remover::Server) => tr!("{lease} is deleted", "{lease}结束：记录已被删除", lease),
+        (GrantEnd::Removed, Remover::Operator) => tr!("an operator deletes {lease}", "运维人员删除了 {lease}", lease),
     }
 }
 

@@ -4,6 +4,7 @@
 
 mod build;
 mod client;
+mod command;
 mod exchange;
 mod fan;
 mod fault;
@@ -18,7 +19,7 @@ pub use fan::Fan;
 pub(super) use messages::{loss, value};
 
 use crate::check::Property;
-use crate::history::{LossReason, Phase};
+use crate::history::{LossReason, Outcome, Phase};
 use crate::i18n::Text;
 use crate::time::Time;
 use crate::wire::{ClientId, LockId, NodeId};
@@ -268,8 +269,8 @@ pub enum MarkKind {
     Entered,
     /// A client leaves the critical section.
     Left,
-    /// A lock operation fails, or a client gives up.
-    Failed,
+    /// The lock operation of this phase fails or, without a phase, a client gives up.
+    Failed(Option<Phase>),
     /// A lease is renewed.
     Renewed,
     /// A key or lease expires.
@@ -307,6 +308,8 @@ pub struct Exchange {
     pub failure: Option<(Point, LossReason)>,
     /// The kind of request.
     pub target: ExchangeTarget,
+    /// The result of a request that reached the resource.
+    pub outcome: Option<Outcome>,
     /// The color.
     pub tone: Tone,
     /// A short label.

@@ -4,15 +4,16 @@
 
 use std::collections::BTreeMap;
 use std::mem::{Discriminant, discriminant};
+use std::ops::RangeInclusive;
 
-use super::messages;
+use super::command::CommandKind;
 use super::{Element, ExchangeTarget, LaneId, MarkKind, Prominence, Scene};
-use crate::explain::names;
 use crate::history::{
     CellId, ClientEvent, CodeLocation, EventKind, Header, History, LockEvent, LockFailure, LossReason, Outcome, Phase,
-    Step,
+    ResourceKind, Step,
 };
-use crate::wire::Command;
+use crate::time::Span;
+use crate::wire::{Command, Reply};
 
 /// Actions with equal signatures can be folded together.
 #[derive(Clone, PartialEq, Eq)]
@@ -24,11 +25,12 @@ pub(super) enum Signature {
 /// The parts of an element's events that must stay the same between repetitions.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub(super) struct Content {
-    /// The command or script name, and its first key.
-    command: Option<(String, String)>,
+    /// The command and its first key.
+    command: Option<(CommandKind, String)>,
     cell: Option<CellId>,
-    /// The reply or resource value, without digits.
-    value: Option<String>,
+    reply: Option<Reply>,
+    /// The version of a register or a job. A stock or a balance may change between repetitions.
+    version: Option<u32>,
     outcome: Option<Discriminant<Outcome>>,
     client_event: Option<Discriminant<ClientEvent>>,
     step: Option<Discriminant<Step>>,
@@ -68,7 +70,7 @@ impl<'s> Signatures<'s> {
     /// Returns the signature of a mark, or `None` if it is too important to fold.
     pub fn mark(&self, index: usize) -> Option<Signature> {
         let mark = &self.scene.marks[index];
-        let is_key_event = mark.prominence == Prominence::High && mark.kind != MarkKind::Failed;
+        let is_key_event = mark.prominence == Prominence::High && !matches!(mark.kind, MarkKind::Failed(_));
         if is_key_event || matches!(mark.kind, MarkKind::Entered | MarkKind::Left) {
             return None;
         }
@@ -79,21 +81,21 @@ impl<'s> Signatures<'s> {
 impl Content {
     fn add(&mut self, header: &Header, event: &EventKind) {
         match event {
-            EventKind::Sent { command, location, .. } => self.command = Some(name_and_key(header, command, *location)),
+            EventKind::Sent { command, location, .. } => self.command = Some(kind_and_key(header, command, *location)),
             EventKind::Executed { command, reply, .. } if self.cell.is_none() => {
-                self.command.get_or_insert_with(|| name_and_key(header, command, None));
-                self.value = reply.as_ref().map(|reply| reply_pattern(&names::reply(reply)));
+                self.command.get_or_insert_with(|| kind_and_key(header, command, None));
+                self.reply = reply.as_deref().map(reply_pattern);
             }
             EventKind::Received { reply, .. } | EventKind::Pushed { message: reply, .. } if self.cell.is_none() => {
-                self.value = Some(reply_pattern(&names::reply(reply)));
+                self.reply = Some(reply_pattern(reply));
             }
             EventKind::Effect(effect) => {
                 self.cell = Some(effect.cell);
                 self.outcome = Some(discriminant(&effect.outcome));
-                self.value = match &effect.outcome {
-                    Outcome::Accepted(result) => Some(without_digits(&result.value)),
-                    Outcome::Rejected { conflict } => Some(without_digits(conflict)),
-                    Outcome::SoldOut => None,
+                self.reply = None;
+                self.version = match (&effect.outcome, header.resource.kind) {
+                    (Outcome::Accepted(result), ResourceKind::Register | ResourceKind::Job) => Some(result.version),
+                    _ => None,
                 };
             }
             EventKind::Client { event, .. } => self.add_client_event(event),
@@ -120,16 +122,31 @@ impl Content {
     }
 }
 
-fn name_and_key(header: &Header, command: &Command, location: Option<CodeLocation>) -> (String, String) {
+fn kind_and_key(header: &Header, command: &Command, location: Option<CodeLocation>) -> (CommandKind, String) {
     let key_index = if command.name().starts_with("EVAL") { 3 } else { 1 };
-    (messages::command_label(header, command, location), command.arg(key_index).unwrap_or_default().to_owned())
+    (CommandKind::new(header, command, location), command.arg(key_index).unwrap_or_default().to_owned())
 }
 
-/// Ignores TTLs and tokens in a reply, but keeps single-digit status codes such as 0 and 1.
-fn reply_pattern(reply: &str) -> String {
-    if reply.len() <= 1 { reply.to_owned() } else { without_digits(reply) }
+/// The integer replies that are status codes. Larger ones are TTLs, counters or tokens.
+const STATUS_CODES: RangeInclusive<i64> = 0..=9;
+
+/// Returns a reply without the numbers that change between repetitions.
+fn reply_pattern(reply: &Reply) -> Reply {
+    match reply {
+        Reply::Integer(code) if STATUS_CODES.contains(code) => reply.clone(),
+        _ => mask_numbers(reply),
+    }
 }
 
-fn without_digits(value: &str) -> String {
-    value.chars().filter(|char| !char.is_ascii_digit()).collect()
+fn mask_numbers(reply: &Reply) -> Reply {
+    match reply {
+        Reply::Integer(number) => Reply::Integer(if *number < 0 { i64::MIN } else { i64::MAX }),
+        // A Kubernetes Lease stores its renewal time as a duration.
+        Reply::Bulk(_) if reply.text().is_some_and(|text| text.parse::<Span>().is_ok()) => Reply::bulk(""),
+        // A stored token, such as `A-17`, has a counter or a timestamp.
+        Reply::Bulk(bytes) => Reply::Bulk(bytes.iter().copied().filter(|byte| !byte.is_ascii_digit()).collect()),
+        Reply::Error(_) => Reply::Error(reply.error_code().unwrap_or_default().to_owned()),
+        Reply::Array(items) => Reply::Array(items.iter().map(mask_numbers).collect()),
+        Reply::Status(_) | Reply::Nil | Reply::NilArray => reply.clone(),
+    }
 }
