@@ -49,13 +49,18 @@ impl Checker {
     /// Returns the verdict for `property`: `Unknown` if it is not being checked, or if the run is still in progress and
     /// has not violated it.
     pub fn verdict(&self, property: Property) -> Verdict {
-        let found = self.monitors.iter().find(|(entry, _)| *entry == property);
-        found.map_or(Verdict::Unknown, |(_, monitor)| self.monitor_verdict(monitor))
+        let Some(monitor) = self.monitor(property) else { return Verdict::Unknown };
+        match (self.monitor_status(property, monitor), self.state.end_reason) {
+            (Status::Violated, _) => Verdict::Violated { evidence: monitor.violations() },
+            (Status::NotExercised, Some(EndReason::Idle | EndReason::TimeLimit)) => Verdict::NotApplicable,
+            (Status::Holds, Some(EndReason::Idle | EndReason::TimeLimit)) => Verdict::Holds,
+            (Status::NotExercised | Status::Holds | Status::Undecided, _) => Verdict::Unknown,
+        }
     }
 
     /// Returns all verdicts, in the order given to [`Checker::new`].
     pub fn verdicts(&self) -> Vec<(Property, Verdict)> {
-        self.monitors.iter().map(|(property, monitor)| (*property, self.monitor_verdict(monitor))).collect()
+        self.monitors.iter().map(|(property, _)| (*property, self.verdict(*property))).collect()
     }
 
     /// Returns the properties violated so far.
@@ -63,15 +68,17 @@ impl Checker {
     /// Violations are permanent, except that a lost update is restored if a later write is based on a value that
     /// included it.
     pub fn violated(&self) -> impl Iterator<Item = Property> + '_ {
-        let if_violated =
-            |(property, monitor): &(Property, Monitor)| (monitor.status() == Status::Violated).then_some(*property);
-        self.monitors.iter().filter_map(if_violated)
+        let violated = self
+            .monitors
+            .iter()
+            .filter(|(property, monitor)| self.monitor_status(*property, monitor) == Status::Violated);
+        violated.map(|(property, _)| *property)
     }
 
     /// Returns `(exercised, violated)` for `property`, based on the events so far.
     pub fn status(&self, property: Property) -> (bool, bool) {
-        let entry = self.monitors.iter().find(|(entry, _)| *entry == property);
-        let status = entry.map_or(Status::NotExercised, |(_, monitor)| monitor.status());
+        let status =
+            self.monitor(property).map_or(Status::NotExercised, |monitor| self.monitor_status(property, monitor));
         (status != Status::NotExercised, status == Status::Violated)
     }
 
@@ -80,9 +87,9 @@ impl Checker {
     ///
     /// Stalls and lost updates can be detected long after they start.
     pub fn first_violation_time(&self, property: Property, end: EndReason) -> Option<Time> {
-        let (_, monitor) = self.monitors.iter().find(|(entry, _)| *entry == property)?;
+        let monitor = self.monitor(property)?;
         let first = |monitor: &Monitor| monitor.violations().first().map(|violation| violation.from);
-        if monitor.status() == Status::Violated {
+        if self.monitor_status(property, monitor) == Status::Violated {
             return first(monitor);
         }
         if self.state.end_reason.is_some() {
@@ -90,7 +97,7 @@ impl Checker {
         }
         let mut monitor = monitor.clone();
         monitor.step(&self.state, &Event { at: self.state.now, kind: EventKind::End(end) });
-        (monitor.status() == Status::Violated).then(|| first(&monitor)).flatten()
+        (self.monitor_status(property, &monitor) == Status::Violated).then(|| first(&monitor)).flatten()
     }
 
     /// Returns whether any client has entered a critical section.
@@ -105,8 +112,7 @@ impl Checker {
 
     /// Returns the violations of `property` so far.
     pub fn violations(&self, property: Property) -> Vec<Violation> {
-        let found = self.monitors.iter().find(|(entry, _)| *entry == property);
-        found.map_or(Vec::new(), |(_, monitor)| monitor.violations())
+        self.monitor(property).map_or(Vec::new(), Monitor::violations)
     }
 
     /// Hashes all state that can affect a future verdict. Times are relative to now, and evidence is excluded.
@@ -130,12 +136,13 @@ impl Checker {
         self.monitors.iter().map(|(_, monitor)| monitor)
     }
 
-    fn monitor_verdict(&self, monitor: &Monitor) -> Verdict {
-        match (monitor.status(), self.state.end_reason) {
-            (Status::Violated, _) => Verdict::Violated { evidence: monitor.violations() },
-            (Status::NotExercised, Some(EndReason::Idle | EndReason::TimeLimit)) => Verdict::NotApplicable,
-            (Status::Holds, Some(EndReason::Idle | EndReason::TimeLimit)) => Verdict::Holds,
-            (Status::NotExercised | Status::Holds | Status::Undecided, _) => Verdict::Unknown,
-        }
+    fn monitor(&self, property: Property) -> Option<&Monitor> {
+        self.monitors.iter().find(|(entry, _)| *entry == property).map(|(_, monitor)| monitor)
+    }
+
+    /// Without a lock, the monitors of lock properties only supply metrics.
+    fn monitor_status(&self, property: Property, monitor: &Monitor) -> Status {
+        let applies = self.state.exclusion || !property.requires_exclusion() || matches!(monitor, Monitor::Untracked);
+        if applies { monitor.status() } else { Status::NotExercised }
     }
 }

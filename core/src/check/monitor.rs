@@ -63,16 +63,6 @@ macro_rules! monitors {
             $($property($module::Monitor)),*
         }
 
-        impl Monitor {
-            /// Creates the monitor for `property`.
-            pub fn new(property: Property, header: &Header) -> Monitor {
-                match property {
-                    _ if property.is_untracked(header) => Monitor::Untracked,
-                    $(Property::$property => Monitor::$property($module::Monitor::new(header))),*
-                }
-            }
-        }
-
         impl PropertyMonitor for Monitor {
             fn elapse(&mut self, state: &RunState, until: Time) {
                 match self {
@@ -128,4 +118,28 @@ monitors! {
     NoOversell => oversell,
     ExactlyOnce => exactly_once,
     Fairness => fairness,
+}
+
+impl Monitor {
+    /// Creates the monitor for `property`.
+    pub fn new(property: Property, header: &Header) -> Monitor {
+        match property {
+            _ if property.is_untracked(header) => Monitor::Untracked,
+            Property::MutualExclusion => Monitor::MutualExclusion(mutual_exclusion::Monitor::new(header)),
+            Property::NoOverrun => Monitor::NoOverrun(overrun::Monitor::default()),
+            Property::NoStaleWrite => Monitor::NoStaleWrite(stale_write::Monitor::default()),
+            Property::NoLostUpdate => Monitor::NoLostUpdate(lost_update::Monitor::default()),
+            Property::NoForeignRelease => Monitor::NoForeignRelease(foreign_release::Monitor::default()),
+            Property::NoFalseSuccess => Monitor::NoFalseSuccess(false_success::Monitor::default()),
+            Property::Continuity => Monitor::Continuity(continuity::Monitor::default()),
+            Property::NoDeadlock => Monitor::NoDeadlock(no_deadlock::Monitor::default()),
+            Property::NoLeak => Monitor::NoLeak(leak::Monitor::new(header)),
+            Property::Progress => Monitor::Progress(progress::Monitor::new(header)),
+            Property::Available => Monitor::Available(available::Monitor::new(header)),
+            Property::FencingMonotonic => Monitor::FencingMonotonic(fencing_monotonic::Monitor::new(header)),
+            Property::NoOversell => Monitor::NoOversell(oversell::Monitor::new(header)),
+            Property::ExactlyOnce => Monitor::ExactlyOnce(exactly_once::Monitor::new(header)),
+            Property::Fairness => Monitor::Fairness(fairness::Monitor::new(header)),
+        }
+    }
 }

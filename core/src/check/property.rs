@@ -99,6 +99,18 @@ impl Property {
         needs_grants && header.untracked().is_some()
     }
 
+    /// Returns whether the property is about the lock, so that it applies only to a lock that guarantees exclusion.
+    pub(super) fn requires_exclusion(self) -> bool {
+        !matches!(
+            self,
+            Property::NoLostUpdate
+                | Property::FencingMonotonic
+                | Property::NoOversell
+                | Property::ExactlyOnce
+                | Property::Fairness
+        )
+    }
+
     /// Returns whether a violation requires at least two competing clients.
     pub fn requires_contention(self) -> bool {
         match self {

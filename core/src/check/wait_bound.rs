@@ -20,7 +20,6 @@ pub type Stall = (LockId, Time);
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct WaitBound {
     property: Property,
-    applies: bool,
     exercised: bool,
     since: Vec<Option<Time>>,
     violated: bool,
@@ -32,7 +31,6 @@ impl WaitBound {
     pub fn new(property: Property, header: &Header) -> WaitBound {
         WaitBound {
             property,
-            applies: header.guarantees.exclusion,
             exercised: false,
             since: vec![None; header.locks.len()],
             violated: false,
@@ -93,7 +91,7 @@ impl WaitBound {
     }
 
     pub fn status(&self) -> Status {
-        match (self.applies && self.exercised, self.violated, self.truncated) {
+        match (self.exercised, self.violated, self.truncated) {
             (false, ..) => Status::NotExercised,
             (true, true, _) => Status::Violated,
             (true, false, true) => Status::Undecided,

@@ -6,7 +6,7 @@ use crate::check::evidence::Evidence;
 use crate::check::monitor::{PropertyMonitor, Status, status};
 use crate::check::state::RunState;
 use crate::check::{Property, Violation};
-use crate::history::{ClientEvent, Event, EventKind, FaultEvent, GrantEvent, GrantId, Header};
+use crate::history::{ClientEvent, Event, EventKind, FaultEvent, GrantEvent, GrantId};
 use crate::time::Time;
 use crate::wire::{ClientId, LockId};
 
@@ -17,9 +17,8 @@ use crate::wire::{ClientId, LockId};
 /// good is covered by `no-overrun`. Replacing a lease at the same instant, with no grant in between, is allowed.
 ///
 /// Exercised once a lease ends during a critical section.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Monitor {
-    applies: bool,
     lapses: Vec<Lapse>,
     exercised: bool,
     lease_recreations: u32,
@@ -37,16 +36,6 @@ struct Lapse {
 }
 
 impl Monitor {
-    pub fn new(header: &Header) -> Monitor {
-        Monitor {
-            applies: header.guarantees.exclusion,
-            lapses: Vec::new(),
-            exercised: false,
-            lease_recreations: 0,
-            evidence: Evidence::default(),
-        }
-    }
-
     /// Returns the number of leases that resumed after a gap.
     pub fn lease_recreations(&self) -> u32 {
         self.lease_recreations
@@ -95,7 +84,7 @@ impl PropertyMonitor for Monitor {
     }
 
     fn status(&self) -> Status {
-        status(self.applies && self.lease_recreations > 0, self.applies && self.exercised)
+        status(self.lease_recreations > 0, self.exercised)
     }
 
     fn violations(&self) -> Vec<Violation> {

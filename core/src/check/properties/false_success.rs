@@ -6,7 +6,7 @@ use crate::check::evidence::Evidence;
 use crate::check::monitor::{PropertyMonitor, Status, status};
 use crate::check::state::RunState;
 use crate::check::{Property, Violation};
-use crate::history::{ClientEvent, Event, EventKind, Header, LockEvent};
+use crate::history::{ClientEvent, Event, EventKind, LockEvent};
 
 /// Violated if an acquire, re-entry or renewal reports success while the client has no valid lease.
 ///
@@ -14,19 +14,14 @@ use crate::history::{ClientEvent, Event, EventKind, Header, LockEvent};
 /// pause, still counts because the caller acts on it now.
 ///
 /// Exercised once a lock that guarantees exclusion reports a success.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Monitor {
-    applies: bool,
     exercised: bool,
     count: u32,
     evidence: Evidence,
 }
 
 impl Monitor {
-    pub fn new(header: &Header) -> Monitor {
-        Monitor { applies: header.guarantees.exclusion, exercised: false, count: 0, evidence: Evidence::default() }
-    }
-
     /// Returns the number of false successes.
     pub fn count(&self) -> u32 {
         self.count
@@ -50,7 +45,7 @@ impl PropertyMonitor for Monitor {
     }
 
     fn status(&self) -> Status {
-        status(self.applies && self.count > 0, self.applies && self.exercised)
+        status(self.count > 0, self.exercised)
     }
 
     fn violations(&self) -> Vec<Violation> {

@@ -6,7 +6,7 @@ use crate::check::evidence::Evidence;
 use crate::check::monitor::{PropertyMonitor, Status, status};
 use crate::check::state::RunState;
 use crate::check::{Manner, Property, Violation};
-use crate::history::{ActiveLease, Event, EventKind, GrantEnd, GrantEvent, Header, Mode, Phase};
+use crate::history::{ActiveLease, Event, EventKind, GrantEnd, GrantEvent, Mode, Phase};
 use crate::wire::ClientId;
 
 /// Violated if a release or renewal removes or changes another client's grant, or if an operator removes the grant of a
@@ -16,9 +16,8 @@ use crate::wire::ClientId;
 /// extends the lease (`mutual-exclusion` covers takeovers). Live holders may change an expiry that they share.
 ///
 /// Exercised once a release or renewal is executed.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Monitor {
-    applies: bool,
     exercised: bool,
     releases: u32,
     renewals: u32,
@@ -28,17 +27,6 @@ pub struct Monitor {
 }
 
 impl Monitor {
-    pub fn new(header: &Header) -> Monitor {
-        Monitor {
-            applies: header.guarantees.exclusion,
-            exercised: false,
-            releases: 0,
-            renewals: 0,
-            pending: Vec::new(),
-            evidence: Evidence::default(),
-        }
-    }
-
     /// Returns the number of grants removed by a non-holder.
     pub fn releases(&self) -> u32 {
         self.releases
@@ -102,7 +90,7 @@ impl PropertyMonitor for Monitor {
     }
 
     fn status(&self) -> Status {
-        status(self.applies && self.releases + self.renewals > 0, self.applies && self.exercised)
+        status(self.releases + self.renewals > 0, self.exercised)
     }
 
     fn violations(&self) -> Vec<Violation> {

@@ -34,7 +34,6 @@ const POLLING_REPLIES: u8 = 6;
 /// Exercised once a client enters a lock that guarantees exclusion.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Monitor {
-    applies: bool,
     exercised: bool,
     violated: bool,
     /// The number of servers that one acquire attempt goes to.
@@ -94,7 +93,6 @@ const REFUSED_BY_OWN_KEY: Stage = Stage::Acquiring { answered: true, resent: tru
 impl Monitor {
     pub fn new(header: &Header) -> Monitor {
         Monitor {
-            applies: header.guarantees.exclusion,
             exercised: false,
             violated: false,
             fan_out: header.independent_nodes().max(1),
@@ -284,7 +282,7 @@ impl PropertyMonitor for Monitor {
     }
 
     fn status(&self) -> Status {
-        status(self.applies && self.violated, self.applies && self.exercised)
+        status(self.violated, self.exercised)
     }
 
     fn violations(&self) -> Vec<Violation> {

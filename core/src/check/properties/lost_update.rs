@@ -5,7 +5,7 @@ use std::hash::{Hash, Hasher};
 use crate::check::monitor::{PropertyMonitor, Status, status};
 use crate::check::state::RunState;
 use crate::check::{Property, Violation};
-use crate::history::{CellId, Event, EventKind, Header, Operation, Outcome, WriteId};
+use crate::history::{CellId, Event, EventKind, Operation, Outcome, WriteId};
 use crate::time::Time;
 use crate::wire::ClientId;
 
@@ -18,7 +18,7 @@ use crate::wire::ClientId;
 /// ignored.
 ///
 /// Exercised once two updates, accepted or rejected, reach the same cell. Applies with or without a lock.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Monitor {
     cells: Vec<Cell>,
 }
@@ -41,10 +41,6 @@ struct Update {
 }
 
 impl Monitor {
-    pub fn new(_: &Header) -> Monitor {
-        Monitor { cells: Vec::new() }
-    }
-
     /// Returns the number of updates that are currently lost.
     pub fn lost(&self) -> u32 {
         self.cells.iter().map(Cell::lost).sum()

@@ -19,7 +19,6 @@ use crate::wire::{ClientId, LockId};
 /// Exercised once two clients have tried a lock that guarantees exclusion, and one has entered.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Monitor {
-    applies: bool,
     locks: Vec<Contention>,
     overlap: Span,
     evidence: Evidence,
@@ -35,7 +34,6 @@ struct Contention {
 impl Monitor {
     pub fn new(header: &Header) -> Monitor {
         Monitor {
-            applies: header.guarantees.exclusion,
             locks: vec![Contention::default(); header.locks.len()],
             overlap: Span::ZERO,
             evidence: Evidence::default(),
@@ -86,7 +84,7 @@ impl PropertyMonitor for Monitor {
 
     fn status(&self) -> Status {
         let exercised = self.locks.iter().any(|contention| contention.contended && contention.entered);
-        status(self.applies && self.overlap > Span::ZERO, self.applies && exercised)
+        status(self.overlap > Span::ZERO, exercised)
     }
 
     fn violations(&self) -> Vec<Violation> {

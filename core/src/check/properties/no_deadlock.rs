@@ -6,7 +6,7 @@ use crate::check::evidence::Evidence;
 use crate::check::monitor::{PropertyMonitor, Status, status};
 use crate::check::state::RunState;
 use crate::check::{Property, Violation};
-use crate::history::{ActiveLease, ClientEvent, EndReason, Event, EventKind, GrantEnd, GrantEvent, Header, LockEvent};
+use crate::history::{ActiveLease, ClientEvent, EndReason, Event, EventKind, GrantEnd, GrantEvent, LockEvent};
 use crate::time::Time;
 use crate::wire::ClientId;
 
@@ -19,9 +19,8 @@ use crate::wire::ClientId;
 /// self-loop, is reported when the run ends or when the loss of a lease resolves it.
 ///
 /// Exercised once a client tries a lock that guarantees exclusion.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Monitor {
-    applies: bool,
     exercised: bool,
     violated: bool,
     /// The intervals in which a client was waiting for an abandoned lock.
@@ -30,12 +29,6 @@ pub struct Monitor {
 }
 
 impl Monitor {
-    pub fn new(header: &Header) -> Monitor {
-        let applies = header.guarantees.exclusion;
-        let (blocked, evidence) = (Evidence::default(), Evidence::default());
-        Monitor { applies, exercised: false, violated: false, blocked, evidence }
-    }
-
     fn record_violation(&mut self, violation: Violation) {
         self.violated = true;
         self.evidence.add(violation);
@@ -107,7 +100,7 @@ impl PropertyMonitor for Monitor {
     }
 
     fn status(&self) -> Status {
-        status(self.applies && self.violated, self.applies && self.exercised)
+        status(self.violated, self.exercised)
     }
 
     fn violations(&self) -> Vec<Violation> {

@@ -6,7 +6,7 @@ use crate::check::evidence::Evidence;
 use crate::check::monitor::{PropertyMonitor, Status, status};
 use crate::check::state::RunState;
 use crate::check::{Property, Violation};
-use crate::history::{ActiveLease, ClientEvent, Event, EventKind, Header};
+use crate::history::{ActiveLease, ClientEvent, Event, EventKind};
 use crate::time::{Span, Time};
 
 /// Violated if a client spends a nonzero time in the critical section without a lease, whether or not it notices.
@@ -15,24 +15,14 @@ use crate::time::{Span, Time};
 /// reported to the client.
 ///
 /// Exercised once a client enters a lock that guarantees exclusion.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Monitor {
-    applies: bool,
     entered: bool,
     overrun: Span,
     evidence: Evidence,
 }
 
 impl Monitor {
-    pub fn new(header: &Header) -> Monitor {
-        Monitor {
-            applies: header.guarantees.exclusion,
-            entered: false,
-            overrun: Span::ZERO,
-            evidence: Evidence::default(),
-        }
-    }
-
     /// Returns the overrun, summed over all clients and locks.
     pub fn overrun(&self) -> Span {
         self.overrun
@@ -62,7 +52,7 @@ impl PropertyMonitor for Monitor {
     }
 
     fn status(&self) -> Status {
-        status(self.applies && self.overrun > Span::ZERO, self.applies && self.entered)
+        status(self.overrun > Span::ZERO, self.entered)
     }
 
     fn violations(&self) -> Vec<Violation> {

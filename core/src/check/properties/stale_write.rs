@@ -6,7 +6,7 @@ use crate::check::evidence::Evidence;
 use crate::check::monitor::{PropertyMonitor, Status, status};
 use crate::check::state::RunState;
 use crate::check::{Property, Violation};
-use crate::history::{CellId, Effect, Event, EventKind, GrantId, Header, Operation, Outcome};
+use crate::history::{CellId, Effect, Event, EventKind, GrantId, Operation, Outcome};
 use crate::wire::{ClientId, LockId};
 
 /// Violated if a cell (one value in the resource) accepts a write, atomic update or external call under one grant after
@@ -16,9 +16,8 @@ use crate::wire::{ClientId, LockId};
 /// every grant. The holders of a semaphore are peers, so a write is not stale while its own lease lasts.
 ///
 /// Exercised once a cell has received requests, accepted or rejected, under two grants, including at least one write.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Monitor {
-    applies: bool,
     cells: Vec<Accesses>,
     exercised: bool,
     stale_writes: u32,
@@ -38,16 +37,6 @@ struct Accesses {
 }
 
 impl Monitor {
-    pub fn new(header: &Header) -> Monitor {
-        Monitor {
-            applies: header.guarantees.exclusion,
-            cells: Vec::new(),
-            exercised: false,
-            stale_writes: 0,
-            evidence: Evidence::default(),
-        }
-    }
-
     /// Returns the number of stale writes accepted.
     pub fn stale_writes(&self) -> u32 {
         self.stale_writes
@@ -107,7 +96,7 @@ impl PropertyMonitor for Monitor {
     }
 
     fn status(&self) -> Status {
-        status(self.applies && self.stale_writes > 0, self.applies && self.exercised)
+        status(self.stale_writes > 0, self.exercised)
     }
 
     fn violations(&self) -> Vec<Violation> {
