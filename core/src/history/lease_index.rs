@@ -86,6 +86,13 @@ impl LeaseIndex {
         self.0.is_empty()
     }
 
+    /// Returns the term of the client's newest lease just before the event at `position`, unless that lease has ended.
+    pub fn term_before(&self, client: ClientId, position: usize) -> Option<&Term> {
+        let earlier = self.iter().filter(|lease| lease.holder == client && lease.start < position);
+        let lease = earlier.max_by_key(|lease| lease.start).filter(|lease| lease.end >= position)?;
+        lease.terms.iter().rfind(|term| term.position < position)
+    }
+
     /// Returns the leases of a lock that exist at some position of `range`, oldest first.
     pub fn during(&self, lock: LockId, range: Range<usize>) -> impl DoubleEndedIterator<Item = &Lease> {
         self.iter().filter(move |lease| lease.lock == lock && lease.start <= range.end && lease.end > range.start)

@@ -4,12 +4,14 @@
 //! kind of trial, such as "with one node of three down, a lone client gets the lock".
 
 use super::FindingClass;
-use super::thresholds::{entering, first_lease, leases, whole_millis};
+use super::thresholds::{duration, entering, first_lease, whole_millis};
 use super::trial::{Trial, TrialKind};
 use crate::api::CheckedRun;
 use crate::check::Property;
 use crate::explain::{CauseClass, CauseKind, RootCause};
-use crate::history::{ClientEvent, Event, EventKind, FaultEvent, History, LockEvent, LockFailure, LossReason};
+use crate::history::{
+    ClientEvent, Event, EventKind, FaultEvent, History, LeaseIndex, LockEvent, LockFailure, LossReason,
+};
 use crate::i18n::Text;
 use crate::time::{Span, Time};
 use crate::tr;
@@ -93,7 +95,7 @@ fn defect(id: &'static str, title: Text, cause: Text, fix: Text) -> Observation 
 
 /// The server must grant about the requested lease. Some libraries round it up or add a second.
 fn wrong_lease(trial: &Trial, history: &History) -> Option<Observation> {
-    let (requested, granted) = (trial.settings.ttl, first_lease(history)?.duration()?);
+    let (requested, granted) = (trial.settings.ttl, duration(&first_lease(history)?)?);
     if (trial.settings.percent(80)..=trial.settings.percent(110) + Span::from_secs(1)).contains(&granted) {
         return None;
     }
@@ -155,11 +157,12 @@ fn wait_timeout(history: &History) -> Option<Observation> {
 
 /// Without a fault, a holder must not be told that it lost a lease of which more than half is left.
 fn false_loss(trial: &Trial, history: &History) -> Option<Observation> {
+    let leases = LeaseIndex::new(history);
     let (client, at, remaining) = (0..history.header.clients.len() as u16).map(ClientId).find_map(|client| {
-        let (event, lease) =
-            leases(history, client).find(|(event, _)| lock_event(event, client) == Some(&LockEvent::Lost))?;
-        let remaining = lease?.expires_at?.max(event.at).since(event.at);
-        (remaining > trial.settings.percent(50)).then_some((client, event.at, whole_millis(remaining)))
+        let lost = history.events.iter().position(|event| lock_event(event, client) == Some(&LockEvent::Lost))?;
+        let at = history.events[lost].at;
+        let remaining = leases.term_before(client, lost)?.expires_at?.since(at);
+        (remaining > trial.settings.percent(50)).then_some((client, at, whole_millis(remaining)))
     })?;
     Some(defect(
         "valid-lock-reported-lost",

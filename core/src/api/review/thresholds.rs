@@ -3,8 +3,8 @@
 use serde::{Deserialize, Serialize};
 
 use super::sweep::Baseline;
-use crate::history::{ClientEvent, Event, EventKind, FaultEvent, GrantEvent, History};
-use crate::time::{Span, Time};
+use crate::history::{ClientEvent, Event, EventKind, FaultEvent, GrantEvent, History, LeaseIndex, Term};
+use crate::time::Span;
 use crate::wire::ClientId;
 
 const HOLDER: ClientId = ClientId(0);
@@ -25,7 +25,7 @@ pub struct Thresholds {
 impl Thresholds {
     /// Returns `None` if the lone client had no lease that Locklab could track.
     pub(super) fn measure(baseline: &Baseline<'_>, crash: Option<&History>) -> Option<Thresholds> {
-        let lease = first_lease(baseline.alone)?.duration();
+        let lease = duration(&first_lease(baseline.alone)?);
         let long_work = least_remaining(baseline.long_work);
         let renews = long_work.is_some_and(|(remaining, renewed)| renewed && remaining > Span::ZERO);
         let margins = least_remaining(baseline.alone).into_iter().chain(long_work.filter(|_| renews));
@@ -34,50 +34,27 @@ impl Thresholds {
     }
 }
 
-/// The current term of a grant.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Lease {
-    /// The time of the grant or of its last renewal.
-    pub since: Time,
-    pub expires_at: Option<Time>,
+/// Returns how long a term was to last, or `None` if it has no expiry.
+pub(super) fn duration(term: &Term) -> Option<Span> {
+    term.expires_at.map(|end| whole_millis(end.since(term.since)))
 }
 
-impl Lease {
-    pub fn duration(self) -> Option<Span> {
-        self.expires_at.map(|end| whole_millis(end.since(self.since)))
-    }
-}
-
-/// Pairs each event with the lease that `client` had just before it.
-pub(super) fn leases(history: &History, client: ClientId) -> impl Iterator<Item = (&Event, Option<Lease>)> {
-    history.events.iter().scan(None, move |current, event| {
-        let before = current.map(|(_, lease)| lease);
-        let is_own = |grant| current.is_some_and(|(own, _)| own == grant);
-        if let EventKind::Grant { event: change, .. } = &event.kind {
-            *current = match *change {
-                GrantEvent::Granted { grant, holder, expires_at, .. } if holder == client => {
-                    Some((grant, Lease { since: event.at, expires_at }))
-                }
-                GrantEvent::ExpiryChanged { grant, expires_at, .. } if is_own(grant) => {
-                    Some((grant, Lease { since: event.at, expires_at }))
-                }
-                GrantEvent::Ended { grant, .. } if is_own(grant) => None,
-                _ => *current,
-            };
-        }
-        Some((event, before))
-    })
-}
-
-/// Returns the lease with which A entered the critical section.
-pub(super) fn first_lease(history: &History) -> Option<Lease> {
-    leases(history, HOLDER).find(|(event, _)| entering(event) == Some(HOLDER))?.1
+/// Returns the term of the lease with which A entered the critical section.
+pub(super) fn first_lease(history: &History) -> Option<Term> {
+    LeaseIndex::new(history).term_before(HOLDER, first_entry(history)?).copied()
 }
 
 /// Returns whether A's lease began without an expiry and had one when A entered.
 pub(super) fn sets_ttl_later(history: &History) -> bool {
-    let initial = leases(history, HOLDER).find_map(|(_, lease)| lease);
-    initial.and_then(Lease::duration).is_none() && first_lease(history).and_then(Lease::duration).is_some()
+    let leases = LeaseIndex::new(history);
+    let first = leases.iter().find(|lease| lease.holder == HOLDER);
+    first.is_some_and(|lease| lease.terms[0].expires_at.is_none())
+        && first_lease(history).is_some_and(|term| term.expires_at.is_some())
+}
+
+/// Returns the position at which A first entered the critical section.
+fn first_entry(history: &History) -> Option<usize> {
+    history.events.iter().position(|event| entering(event) == Some(HOLDER))
 }
 
 /// Returns the client that enters the critical section in this event, if any.
@@ -90,11 +67,12 @@ pub(super) fn entering(event: &Event) -> Option<ClientId> {
 
 /// Returns the least that was left of A's lease during its critical section, and whether A renewed it.
 fn least_remaining(history: &History) -> Option<(Span, bool)> {
-    first_lease(history)?;
+    let (leases, entry) = (LeaseIndex::new(history), first_entry(history)?);
+    leases.term_before(HOLDER, entry)?;
     let (mut least, mut renewed) = (Span(u64::MAX), false);
-    for (event, lease) in leases(history, HOLDER).skip_while(|(event, _)| entering(event) != Some(HOLDER)) {
-        let end = lease.map_or(Some(event.at), |lease| lease.expires_at)?;
-        least = least.min(end.max(event.at).since(event.at));
+    for (position, event) in history.events.iter().enumerate().skip(entry) {
+        let end = leases.term_before(HOLDER, position).map_or(Some(event.at), |term| term.expires_at)?;
+        least = least.min(end.since(event.at));
         renewed |=
             matches!(event.kind, EventKind::Grant { event: GrantEvent::ExpiryChanged { by: Some(HOLDER), .. }, .. });
         if matches!(event.kind, EventKind::Client { client: HOLDER, event: ClientEvent::Left { .. } }) {
