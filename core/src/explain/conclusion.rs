@@ -24,7 +24,7 @@ pub fn summarize(history: &History, report: &Report, scope: &Scope, state: &RunS
     let summaries = verdicts.iter().filter_map(|(_, verdict)| {
         let violation = verdict.violations().first()?;
         let start = history.events.partition_point(|event| event.at <= violation.from).saturating_sub(1);
-        let text = summarize_violation(history, verdicts, violation, metrics, state)?;
+        let text = summarize_violations(&history.header, verdict.violations(), metrics, state)?;
         Some(Sentence::new(history, start.min(violation.event), text))
     });
     summaries.collect()
@@ -66,25 +66,20 @@ fn unserved_waiter(header: &Header, state: &RunState) -> Option<Text> {
     })
 }
 
-fn summarize_violation(
-    history: &History,
-    verdicts: &[(Property, Verdict)],
-    violation: &Violation,
-    metrics: &Metrics,
-    state: &RunState,
-) -> Option<Text> {
-    let header = &history.header;
+/// Summarizes `all` violations of one property.
+fn summarize_violations(header: &Header, all: &[Violation], metrics: &Metrics, state: &RunState) -> Option<Text> {
+    let violation = all.first()?;
     let clients = names::clients(header, &violation.clients);
     let first = clients.first().cloned().unwrap_or_default();
     let second = clients.get(1).cloned().unwrap_or_default();
     let forever = violation.until == Time::NEVER;
     let is_paused = violation.clients.first().is_some_and(|client| state.is_paused(*client));
     Some(match violation.property {
-        Property::MutualExclusion => overlaps(header, violations_of(verdicts, violation.property), metrics)?,
-        Property::NoOverrun => overrun(header, verdicts, violation, metrics),
+        Property::MutualExclusion => overlaps(header, all, metrics)?,
+        Property::NoOverrun => overrun(&first, all, metrics),
         Property::NoLeak => leak(&first, violation, metrics, state.now),
         // The narrative covers the first lost update.
-        Property::NoLostUpdate => return other_lost_updates(header, verdicts),
+        Property::NoLostUpdate => return other_lost_updates(header, &all[1..]),
         // Fully covered by the narrative.
         Property::NoForeignRelease | Property::NoStaleWrite => return None,
         Property::NoFalseSuccess => tr!(
@@ -192,9 +187,8 @@ fn summarize_violation(
 }
 
 /// Describes the lost updates after the first.
-fn other_lost_updates(header: &Header, verdicts: &[(Property, Verdict)]) -> Option<Text> {
+fn other_lost_updates(header: &Header, more: &[Violation]) -> Option<Text> {
     const MAX_LISTED: usize = 4;
-    let (_, more) = violations_of(verdicts, Property::NoLostUpdate).split_first()?;
     let list = more.iter().take(MAX_LISTED).map(|violation| {
         let clients = names::clients(header, &violation.clients);
         tr!(
@@ -213,14 +207,9 @@ fn other_lost_updates(header: &Header, verdicts: &[(Property, Verdict)]) -> Opti
     Some(tr!("Also lost: {list}{rest}.", "同样丢失的还有：{list}{rest}。", list, rest))
 }
 
-fn violations_of(verdicts: &[(Property, Verdict)], property: Property) -> &[Violation] {
-    verdicts.iter().find(|(candidate, _)| *candidate == property).map_or(&[], |(_, verdict)| verdict.violations())
-}
-
 /// Describes the first lease overrun, and the total across clients.
-fn overrun(header: &Header, verdicts: &[(Property, Verdict)], first: &Violation, metrics: &Metrics) -> Text {
-    let name = names::clients(header, &first.clients).first().cloned().unwrap_or_default();
-    let all = violations_of(verdicts, Property::NoOverrun);
+fn overrun(name: &str, all: &[Violation], metrics: &Metrics) -> Text {
+    let first = &all[0];
     let (own, others): (Vec<_>, Vec<_>) = all.iter().partition(|violation| violation.clients == first.clients);
     if others.is_empty() || own.iter().any(|violation| violation.until == Time::NEVER) {
         return tr!(
