@@ -1,5 +1,6 @@
 //! Tests of verdicts, metrics and explanations on hand-written histories.
 
+mod active_state;
 mod causes;
 mod explanations;
 mod metrics;
