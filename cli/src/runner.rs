@@ -27,8 +27,8 @@ impl RunMode {
     }
 
     /// Selects the user's program. `nodes` replaces the servers of each scenario.
-    pub fn program(command: &str, nodes: Option<u8>, args: &LiveArgs) -> Result<RunMode, CliError> {
-        LiveRunner::for_program(command, nodes, args).map(RunMode::Live)
+    pub fn program(command: &str, nodes: Option<u8>, args: &LiveArgs, language: Language) -> Result<RunMode, CliError> {
+        LiveRunner::for_program(command, nodes, args, language).map(RunMode::Live)
     }
 
     /// Executes and checks one run. Returns [`CliError::Server`] if a server cannot be reached or started.

@@ -4,11 +4,16 @@ use std::sync::mpsc;
 use std::time::{Duration, Instant};
 use std::{io, thread};
 
+use crate::error::LiveError;
+
 /// The timeout for operations that should complete immediately. It only guards against hangs.
 pub const IO_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The timeout for an external server. Detecting a hang and then trying to clean up must take less than 10 s.
 pub const EXTERNAL_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// The pause between two checks of a condition.
+pub const POLL_INTERVAL: Duration = Duration::from_millis(1);
 
 /// A deadline that keeps its original timeout for error messages.
 #[derive(Clone, Copy, Debug)]
@@ -42,4 +47,16 @@ impl Deadline {
     pub fn timeout(self) -> Duration {
         self.timeout
     }
+}
+
+/// Polls until `is_done` returns `true`. After [`IO_TIMEOUT`], fails with a message that names the `step`.
+pub fn wait_for(step: &str, mut is_done: impl FnMut() -> Result<bool, LiveError>) -> Result<(), LiveError> {
+    let deadline = Deadline::after(IO_TIMEOUT);
+    while !is_done()? {
+        if deadline.has_passed() {
+            return Err(LiveError::internal(format!("{step} timed out")));
+        }
+        thread::sleep(POLL_INTERVAL);
+    }
+    Ok(())
 }

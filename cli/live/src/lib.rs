@@ -9,46 +9,57 @@
 //!       +----------------- driver -------------+
 //! ```
 //!
-//! [`run`] executes a scenario, and [`probe()`] reports which servers are installed. Clients and the cleanup supervisor
-//! are copies of the current executable, so its `main` must call [`run_helper_process`] first.
+//! The modules form layers, and each imports only from those below it:
+//!
+//! | Modules | Responsibility |
+//! | --- | --- |
+//! | `driver` | Validates a request, launches the run and repeats it if it was late |
+//! | `backend` | Presents the clients and servers to the event loop |
+//! | `client`, `adapter` | Client processes that run one of Locklab's locks, or the user's program |
+//! | `proxy`, `supervisor` | The clients' network, and the cleanup after a run |
+//! | `redis`, `postgres`, `etcd`, `zookeeper` | Start, observe and talk to one kind of server |
+//! | `service`, `resp`, `net`, `process`, `clock` | What the servers have in common |
+//!
+//! [`run`] executes a scenario, [`Adapter`] does so with the user's program, and [`probe()`] reports which servers
+//! are installed. Clients and the cleanup supervisor are copies of the current executable, so its `main` must call
+//! [`run_helper_process`] first.
 //!
 //! The driver needs Unix processes and signals, so this crate is empty on other systems.
 
 #![cfg(unix)]
 
 mod adapter;
+mod backend;
 mod client;
 mod clock;
 mod deadline;
 mod driver;
 mod error;
 mod etcd;
-mod heartbeat;
 mod net;
 mod postgres;
 mod probe;
 mod process;
 mod proxy;
 mod redis;
+mod resp;
+mod service;
+mod supervisor;
 #[doc(hidden)]
 pub mod testing;
+mod transform;
 mod zookeeper;
 
 use std::io;
 use std::process::ExitCode;
 
-pub use adapter::Adapter;
 pub use clock::source::Clock;
-pub use driver::external::{External, ExternalServers};
-pub use driver::{LiveOptions, LiveRequest, run};
-pub use error::{
-    AdapterProblem, Incompatibility, LiveError, PemError, ProtocolError, RedisProblem, SystemOperation, UrlError,
-    UrlKind,
-};
+pub use driver::{Adapter, External, ExternalServers, Lateness, LiveOptions, LiveRequest, LiveRun, run};
+pub use error::{LiveError, LiveErrorKind};
 pub use net::tls::TlsOptions;
 pub use postgres::endpoint::PostgresEndpoint;
 pub use probe::{Capabilities, probe};
-use process::{supervisor, tree};
+use process::tree;
 pub use redis::external::diagnosis::{Diagnosis, Risk};
 pub use redis::external::{ExternalRedis, RedisOptions};
 

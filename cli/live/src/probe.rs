@@ -5,17 +5,13 @@ use std::path::PathBuf;
 
 use locklab_core::wire::Reply;
 
-use crate::clock::{install_shim, shim_unavailable};
+use crate::clock::{SHIFTED_EPOCH, install_shim, shim_unavailable};
 use crate::error::LiveError;
-use crate::etcd::EtcdProgram;
+use crate::etcd::find_etcd;
 use crate::postgres::install::find_bin_dir;
-use crate::postgres::pooler::PgBouncerProgram;
-use crate::postgres::server::NOT_INSTALLED;
+use crate::postgres::pooler::find_pgbouncer;
 use crate::redis::server::{Persistence, RedisProgram, RedisServer};
 use crate::zookeeper::ZooKeeperProgram;
-
-/// An arbitrary Unix time in microseconds (2026-01-01).
-const EPOCH: i64 = 1_767_225_600_000_000;
 
 /// The live-run capabilities of this machine.
 #[derive(Debug)]
@@ -38,11 +34,11 @@ pub struct Capabilities {
 pub fn probe() -> Capabilities {
     let program = RedisProgram::find();
     let virtual_clock = program.as_ref().map_err(LiveError::clone).and_then(try_virtual_clock);
-    let redis = program.map(|program| (program.path().to_owned(), program.version().to_owned()));
-    let etcd = EtcdProgram::find().and_then(|program| program.version());
+    let redis = program.map(|program| (program.path().to_owned(), program.version().to_string()));
+    let etcd = find_etcd().map(|(_, version)| version);
     let zookeeper = ZooKeeperProgram::find().map(|program| program.version());
-    let postgresql = find_bin_dir().ok_or(NOT_INSTALLED);
-    let pgbouncer = PgBouncerProgram::find().and_then(|program| program.version());
+    let postgresql = find_bin_dir();
+    let pgbouncer = find_pgbouncer().map(|(_, version)| version);
     Capabilities { redis, virtual_clock, etcd, zookeeper, postgresql, pgbouncer }
 }
 
@@ -50,18 +46,18 @@ pub fn probe() -> Capabilities {
 fn try_virtual_clock(program: &RedisProgram) -> Result<(), LiveError> {
     let dir = tempfile::Builder::new().prefix("locklab-").tempdir().map_err(LiveError::temp_file(env::temp_dir()))?;
     let shim = install_shim(dir.path())?.ok_or_else(shim_unavailable)?;
-    let clock = shim.clock("probe", EPOCH).map_err(LiveError::temp_file(&dir))?;
+    let clock = shim.clock("probe", SHIFTED_EPOCH).map_err(LiveError::temp_file(&dir))?;
     let server = RedisServer::start(program, dir.path().join("probe"), Persistence::Disabled, Vec::new(), Some(clock))?;
     let mut connection = server.connect()?;
     connection.command(&["SET", "lock", "A", "PX", "30000"])?;
     for (elapsed, ttl) in [(0, 30_000), (29_998, 2), (30_000, 0), (30_001, -2)] {
-        server.clock().expect("the server was started with a clock").freeze(EPOCH + elapsed * 1_000);
+        server.clock().expect("the server was started with a clock").freeze(SHIFTED_EPOCH + elapsed * 1_000);
         let reply = connection.command(&["PTTL", "lock"])?;
         if reply != Reply::Integer(ttl) {
             let reason = format!(
                 "this server does not follow the virtual clock: PTTL is {reply} instead of {ttl} after {elapsed} ms"
             );
-            return Err(LiveError::Internal(reason));
+            return Err(LiveError::internal(reason));
         }
     }
     Ok(())

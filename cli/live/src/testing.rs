@@ -1,5 +1,7 @@
 //! Temporary servers for this crate's tests and the CLI's end-to-end tests. All functions panic on failure.
 
+use std::io::{self, Read};
+use std::net::{TcpListener, TcpStream};
 use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
 use std::path::Path;
 use std::time::Duration;
@@ -9,15 +11,32 @@ use locklab_core::servers::database::Settings;
 use locklab_core::time::Span;
 use tempfile::TempDir;
 
-use crate::deadline::IO_TIMEOUT;
+use crate::deadline::{IO_TIMEOUT, wait_for};
 pub use crate::postgres::connection::Connection as PostgresConnection;
 use crate::postgres::endpoint::PostgresEndpoint;
 use crate::postgres::server::PostgresServer;
 pub use crate::process::ports::free_port;
-pub use crate::proxy::connection::Connection as RedisConnection;
 use crate::redis::deployment::cluster::{self, Ports};
 use crate::redis::deployment::sentinel::{self, Sentinels};
-use crate::redis::server::{Persistence, RedisProgram, RedisServer, start_replication, wait_for};
+use crate::redis::server::{Persistence, RedisProgram, RedisServer, start_replication};
+pub use crate::resp::connection::Connection as RedisConnection;
+
+/// Starts a server that calls `respond` after each connection's first read. Returns its loopback port.
+pub fn fake_server(respond: impl Fn(&mut TcpStream) -> io::Result<()> + Send + Clone + 'static) -> u16 {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let port = listener.local_addr().unwrap().port();
+    thread::spawn(move || {
+        for mut stream in listener.incoming().flatten() {
+            let respond = respond.clone();
+            thread::spawn(move || {
+                stream.read(&mut [0; 4096]).and_then(|_| respond(&mut stream))?;
+                // Keep the connection open until the client closes it.
+                io::copy(&mut stream, &mut io::sink())
+            });
+        }
+    });
+    port
+}
 
 /// A `redis-server` without persistence. Killed on drop.
 pub struct TestRedis {

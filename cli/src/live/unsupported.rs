@@ -25,7 +25,12 @@ impl LiveRunner {
         Err(unsupported())
     }
 
-    pub fn for_program(_command: &str, _nodes: Option<u8>, _args: &LiveArgs) -> Result<LiveRunner, CliError> {
+    pub fn for_program(
+        _command: &str,
+        _nodes: Option<u8>,
+        _args: &LiveArgs,
+        _language: Language,
+    ) -> Result<LiveRunner, CliError> {
         Err(unsupported())
     }
 

@@ -2,11 +2,13 @@
 
 use std::sync::Arc;
 
+use serde::{Deserialize, Serialize};
+
 use crate::history::{CellId, Effect, Operation, Outcome, Token};
 use crate::wire::{ClientId, RequestId};
 
 /// A request to the resource.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct ResourceRequest {
     /// The number of the client's current critical section, or 0 outside of one.
     pub hold: u32,

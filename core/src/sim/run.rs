@@ -48,15 +48,15 @@ pub fn simulate(plan: Arc<Plan>, choices: Choices, max_steps: u64) -> Result<Run
     Ok(simulate_once(Arc::new(Plan { time_limit: Some(until), ..Plan::clone(&plan) }), choices, max_steps)?.0)
 }
 
-/// Runs a plan on any backend for at most [`MAX_STEPS`] steps.
+/// Runs a plan on any backend for at most [`MAX_STEPS`] steps. Also returns the backend.
 ///
 /// # Errors
 ///
 /// Propagates backend errors.
-pub fn run_with<B: Backend>(plan: Arc<Plan>, backend: B, choices: Choices) -> Result<Run, B::Error> {
+pub fn run_with<B: Backend>(plan: Arc<Plan>, backend: B, choices: Choices) -> Result<(Run, B), B::Error> {
     let mut world = World::new(plan, backend, Recorder::default(), choices)?;
     let end = world.run_steps(MAX_STEPS)?;
-    Ok(into_run(world, end))
+    Ok((take_run(&mut world, end), world.backend))
 }
 
 /// Returns the run and whether any client was still working at its end.
@@ -64,13 +64,13 @@ pub(crate) fn simulate_once(plan: Arc<Plan>, choices: Choices, max_steps: u64) -
     let Ok(mut world) = World::new(plan.clone(), Model::new(plan), Recorder::default(), choices);
     let end = world.run_to_end(max_steps)?;
     let is_busy = world.busy_until().next().is_some();
-    Ok((into_run(world, end), is_busy))
+    Ok((take_run(&mut world, end), is_busy))
 }
 
-fn into_run<B: Backend>(world: World<B, Recorder>, end: EndReason) -> Run {
+fn take_run<B: Backend>(world: &mut World<B, Recorder>, end: EndReason) -> Run {
     let header = world.plan.header.clone();
     let choices = world.choices().recorded().to_vec();
-    Run { history: History { header, events: world.into_sink().events }, choices, end }
+    Run { history: History { header, events: std::mem::take(&mut world.sink_mut().events) }, choices, end }
 }
 
 /// Returns the time of the last significant event plus the idle limit, rounded up to a second, if the run got that far.

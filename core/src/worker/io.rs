@@ -2,13 +2,15 @@
 
 use std::sync::Arc;
 
+use serde::{Deserialize, Serialize};
+
 use crate::choices::ChoiceKind;
 use crate::history::{ClientEvent, CodeLocation, LossReason, Outcome, Phase};
 use crate::resource::ResourceRequest;
 use crate::wire::{Command, LockId, NodeId, Reply, RequestId};
 
 /// An input to a worker.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Input {
     /// Start from the first step. Also sent after a restart.
     Start,
@@ -63,7 +65,7 @@ pub enum Input {
 const _: () = assert!(size_of::<Output>() <= 56, "outputs are moved on every step; put large payloads in an Arc");
 
 /// An action that a worker requests from its driver.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Output {
     /// Send this command to a server.
     Send {

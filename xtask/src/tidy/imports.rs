@@ -1,7 +1,8 @@
 //! Enforces the module layering described in ARCHITECTURE.md.
 //!
-//! A top-level module of the core may import only its direct and transitive dependencies in [`LAYERS`]. CLI commands
-//! must not import each other, and the web worker must not import the page state.
+//! A top-level module of the core or the live driver may import only its direct and transitive dependencies in
+//! [`CORE`] or [`LIVE`]. CLI commands must not import each other, only one part of the CLI may use the live driver, and the
+//! web worker must not import the page state.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,8 +11,13 @@ use super::{Tree, Violation};
 
 const RULE: &str = "imports";
 
-/// The top-level modules of the core, each with its direct dependencies.
-const LAYERS: &[(&str, &[&str])] = &[
+/// The top-level modules of a crate, each with its direct dependencies.
+type Layers = &'static [(&'static str, &'static [&'static str])];
+
+/// The source folder and the layers of each layered crate.
+const CRATES: [(&str, Layers); 2] = [("core/src/", CORE), ("cli/live/src/", LIVE)];
+
+const CORE: Layers = &[
     ("time", &[]),
     ("i18n", &["time"]),
     ("config", &["i18n"]),
@@ -35,9 +41,39 @@ const LAYERS: &[(&str, &[&str])] = &[
     ("api", &["compare", "replay", "view"]),
 ];
 
+const LIVE: Layers = &[
+    ("error", &[]),
+    ("transform", &[]),
+    ("deadline", &["error"]),
+    ("clock", &["error"]),
+    ("process", &["deadline"]),
+    ("net", &["deadline"]),
+    ("resp", &["net"]),
+    ("service", &["net"]),
+    ("redis", &["resp", "process", "clock"]),
+    ("postgres", &["service", "process", "clock"]),
+    ("etcd", &["service", "process"]),
+    ("zookeeper", &["service", "process"]),
+    ("proxy", &["redis"]),
+    ("supervisor", &["redis", "postgres"]),
+    ("client", &["proxy", "supervisor", "transform"]),
+    ("adapter", &["proxy", "supervisor"]),
+    ("backend", &["client", "adapter"]),
+    ("driver", &["backend", "etcd", "zookeeper"]),
+    ("probe", &["redis", "postgres", "etcd", "zookeeper"]),
+    (TEST_SUPPORT, &["redis", "postgres"]),
+];
+
+/// The module with servers for tests, which the tests of every layer may import.
+const TEST_SUPPORT: &str = "testing";
+
+/// The only part of the CLI that is compiled with the live driver.
+const LIVE_SEAM: &str = "cli/src/live/unix/";
+
 /// Pairs of a path prefix and an import that is forbidden in the files under it.
 const FORBIDDEN: &[(&str, &str)] = &[
     ("cli/src/", "locklab_web"),
+    ("cli/src/", "locklab_live"),
     ("cli/src/commands/", "crate::commands"),
     ("cli/src/input/", "crate::commands"),
     ("cli/src/jobs/", "crate::commands"),
@@ -51,8 +87,10 @@ pub fn check(tree: &Tree) -> Vec<Violation> {
     let macros = macros(tree);
     for (path, text) in tree.with_suffix(".rs") {
         let code = strip_non_code(text);
-        if let Some(relative_path) = path.strip_prefix("core/src/").filter(|relative_path| *relative_path != "lib.rs") {
-            check_layering(path, relative_path, &code, &macros, &mut violations);
+        for (folder, layers) in CRATES {
+            if let Some(relative_path) = path.strip_prefix(folder).filter(|relative_path| *relative_path != "lib.rs") {
+                check_layering(path, relative_path, &code, layers, &macros, &mut violations);
+            }
         }
         if let Some(relative_path) =
             path.strip_prefix("cli/src/commands/").filter(|relative_path| *relative_path != "mod.rs")
@@ -64,22 +102,29 @@ pub fn check(tree: &Tree) -> Vec<Violation> {
     violations
 }
 
-fn check_layering(path: &str, relative_path: &str, code: &str, macros: &Macros, violations: &mut Vec<Violation>) {
+fn check_layering(
+    path: &str,
+    relative_path: &str,
+    code: &str,
+    layers: Layers,
+    macros: &Macros,
+    violations: &mut Vec<Violation>,
+) {
     let mut report = |line, message| violations.push(Violation { file: path.to_owned(), line, rule: RULE, message });
     let module = top_level_module(relative_path);
-    let Some(allowed) = allowed(module) else {
-        report(1, format!("unknown core module `{module}`; add it to the table in xtask/src/tidy/imports.rs"));
+    let Some(allowed) = allowed(layers, module) else {
+        report(1, format!("unknown module `{module}`; add it to the table in xtask/src/tidy/imports.rs"));
         return;
     };
     for (at, name) in crate_imports(code) {
         let name = macros.get(name).map_or(name, String::as_str);
-        let known = LAYERS.iter().any(|(module, _)| *module == name);
+        let known = layers.iter().any(|(module, _)| *module == name);
         if name != module && !known {
             report(
                 line_number(code, at),
                 format!("`crate::{name}` is not a top-level module; import it from its module"),
             );
-        } else if name != module && !allowed.contains(name) {
+        } else if name != module && name != TEST_SUPPORT && !allowed.contains(name) {
             let allowed = allowed.iter().copied().collect::<Vec<_>>().join(", ");
             report(line_number(code, at), format!("`{module}` may not import `{name}`; it may import: {allowed}"));
         }
@@ -99,7 +144,8 @@ fn check_forbidden(path: &str, code: &str, violations: &mut Vec<Violation>) {
     for (folder, import) in FORBIDDEN {
         for (at, _) in code.match_indices(import) {
             let is_word = !code[..at].ends_with(|before: char| before.is_alphanumeric() || "_-:".contains(before));
-            if path.starts_with(folder) && is_word {
+            let is_seam = path.starts_with(LIVE_SEAM) && *import == "locklab_live";
+            if path.starts_with(folder) && is_word && !is_seam {
                 let message = format!("`{}` may not depend on `{import}`", folder.trim_end_matches('/'));
                 violations.push(Violation { file: path.to_owned(), line: line_number(code, at), rule: RULE, message });
             }
@@ -130,11 +176,11 @@ fn top_level_module(relative_path: &str) -> &str {
 }
 
 /// Returns the transitive dependencies of a module.
-fn allowed(module: &str) -> Option<BTreeSet<&'static str>> {
-    let (_, direct) = LAYERS.iter().find(|(name, _)| *name == module)?;
+fn allowed(layers: Layers, module: &str) -> Option<BTreeSet<&'static str>> {
+    let (_, direct) = layers.iter().find(|(name, _)| *name == module)?;
     let mut allowed: BTreeSet<&'static str> = direct.iter().copied().collect();
     for dependency in *direct {
-        allowed.extend(self::allowed(dependency)?);
+        allowed.extend(self::allowed(layers, dependency)?);
     }
     Some(allowed)
 }
@@ -238,6 +284,18 @@ mod tests {
         let user = ("core/src/history/mod.rs", "use crate::tr;\n");
         assert!(messages([user, ("core/src/i18n/tr.rs", "macro_rules! tr {\n}\n")]).is_empty());
         assert_eq!(messages([user, ("core/src/view/tr.rs", "macro_rules! tr {\n}\n")]).len(), 1);
+    }
+
+    #[test]
+    fn a_server_module_may_not_import_the_live_driver() {
+        assert_eq!(messages([("cli/live/src/etcd/mod.rs", "use crate::driver::LiveRun;\n")]).len(), 1);
+        assert_eq!(messages([("cli/live/src/driver/mod.rs", "use crate::etcd::Etcd;\n")]).len(), 0);
+    }
+
+    #[test]
+    fn only_one_part_of_the_cli_may_use_the_live_driver() {
+        assert_eq!(messages([("cli/src/runner.rs", "use locklab_live::run;\n")]).len(), 1);
+        assert_eq!(messages([("cli/src/live/unix/mod.rs", "use locklab_live::run;\n")]).len(), 0);
     }
 
     #[test]

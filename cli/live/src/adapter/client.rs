@@ -11,9 +11,9 @@ use locklab_core::worker::{Input, Output, Worker};
 use super::lock::AdapterLock;
 use super::process::AdapterProcess;
 use super::protocol::Message;
+use super::sessions::Sessions;
 use crate::error::LiveError;
-use crate::proxy::client::LiveClient;
-use crate::proxy::sessions::Sessions;
+use crate::proxy::Proxy;
 
 /// One incarnation of a client.
 #[derive(Debug)]
@@ -33,7 +33,7 @@ impl AdapterClient {
     }
 
     /// Reads the pipes and then the sockets, so that every command that preceded an answer is seen with it.
-    pub fn read(&mut self, proxy: &mut LiveClient, routes: &[Route]) -> Result<(), LiveError> {
+    pub fn read(&mut self, proxy: &mut Proxy, routes: &[Route]) -> Result<(), LiveError> {
         while let Some(message) = self.process.receive()? {
             self.inbox.push_back(message);
         }
@@ -46,7 +46,7 @@ impl AdapterClient {
     }
 
     /// Passes an optional input to the program's sockets or to the worker, and returns the next output of either.
-    pub fn drive(&mut self, proxy: &mut LiveClient, now: LocalTime, input: Option<Input>) -> Output {
+    pub fn drive(&mut self, proxy: &mut Proxy, now: LocalTime, input: Option<Input>) -> Output {
         match input {
             Some(Input::Reply { request, reply }) => self.sessions.reply(proxy, request, &reply),
             Some(Input::Disconnected { request } | Input::Refused { request }) if self.sessions.has_sent(request) => {
@@ -54,8 +54,8 @@ impl AdapterClient {
                 self.lock.request_failed(LockFailure::Disconnected);
             }
             Some(Input::Push { from, message }) => {
-                for (_, link, id) in proxy.subscribed.iter().filter(|(node, _, _)| *node == from) {
-                    proxy.links[*link].deliver_unchanged(*id, &message);
+                for (_, id) in proxy.subscribed.clone().into_iter().filter(|(node, _)| *node == from) {
+                    proxy.deliver_unchanged(id, &message);
                 }
             }
             Some(input) => self.worker.handle(now, input),

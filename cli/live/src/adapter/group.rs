@@ -1,21 +1,20 @@
 //! The adapter processes of one run: starts them, warms them up and waits for them to act.
 
-use std::cell::RefCell;
 use std::collections::BTreeSet;
-use std::rc::Rc;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use locklab_core::sim::{Plan, ProgramView, Route};
 use locklab_core::time::Time;
 use locklab_core::tr;
-use locklab_core::wire::ClientId;
+use locklab_core::wire::{ClientId, NodeId, Reply};
 use locklab_core::worker::Worker;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::process::Signal;
 
 use super::client::AdapterClient;
 use super::lock::AdapterLock;
+use super::messages;
 use super::process::AdapterProcess;
 use super::protocol::{self, Answer, Message};
 use super::watchdog::Watchdog;
@@ -23,25 +22,18 @@ use crate::clock::adjustable_clock;
 use crate::clock::shim::ServerClock;
 use crate::clock::source::ClockSource;
 use crate::deadline::{Deadline, IO_TIMEOUT};
-use crate::error::{AdapterProblem, LiveError};
-use crate::process::supervisor::Supervisor;
-use crate::proxy::client::LiveClient;
+use crate::error::{LiveError, LiveErrorKind};
+use crate::proxy::Proxy;
+use crate::redis::connection::items;
 use crate::redis::endpoint::RedisEndpoint;
+use crate::redis::node::Node;
+use crate::supervisor::Supervisor;
 
 /// Enough for a JVM on a busy machine.
 const READY_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The longest sleep. Waking up regularly shows how late the driver would have been for a command.
 const TICK: Duration = Duration::from_millis(25);
-
-/// What remains of a run after the simulator has consumed its backend.
-#[derive(Debug, Default)]
-pub struct Record {
-    /// The end of each adapter's output.
-    pub log: Vec<String>,
-    /// The Unix time at the start of the run, in microseconds.
-    pub epoch: i64,
-}
 
 /// The adapters of a run, indexed like its clients.
 #[derive(Debug)]
@@ -56,28 +48,68 @@ pub struct AdapterGroup {
     skewed_clocks: Vec<(usize, ServerClock)>,
     /// When the driver should next look at the adapters.
     due: Option<Instant>,
-    pub record: Rc<RefCell<Record>>,
 }
 
 impl AdapterGroup {
-    pub fn new(command: &str, plan: Arc<Plan>, servers: Vec<RedisEndpoint>, watchdog: Watchdog) -> AdapterGroup {
-        let clients = plan.clients.iter().map(|_| None).collect();
-        let (killed, skewed_clocks, record) = Default::default();
-        AdapterGroup {
+    /// Starts and warms up the first incarnation of each client, and then removes the keys that this has left.
+    pub fn launch(
+        command: &str,
+        watchdog: &Watchdog,
+        plan: &Arc<Plan>,
+        nodes: &mut [Node],
+        proxies: &mut [Proxy],
+        supervisor: &mut Supervisor,
+    ) -> Result<AdapterGroup, LiveError> {
+        let mut group = AdapterGroup {
             command: command.to_owned(),
-            plan,
-            servers,
-            watchdog,
-            clients,
-            killed,
-            skewed_clocks,
+            plan: plan.clone(),
+            servers: nodes.iter().map(|node| node.endpoint().clone()).collect(),
+            watchdog: watchdog.clone(),
+            clients: plan.clients.iter().map(|_| None).collect(),
+            killed: Vec::new(),
+            skewed_clocks: Vec::new(),
             due: None,
-            record,
+        };
+        let masters = &mut nodes[..plan.params[0].nodes.len()];
+        for master in masters.iter_mut() {
+            for source in watchdog.scripts() {
+                master.command(&["SCRIPT", "LOAD", source])?;
+            }
         }
+        for index in 0..plan.clients.len() {
+            group.start(index, 0, &proxies[index], supervisor)?;
+            group.await_ready(index, proxies)?;
+            let keys_before: Vec<_> = masters.iter_mut().map(keys).collect::<Result<_, _>>()?;
+            group.warm_up(index, proxies)?;
+            for (master, before) in masters.iter_mut().zip(keys_before) {
+                for key in keys(master)?.difference(&before) {
+                    master.command(&["DEL", key])?;
+                }
+            }
+        }
+        Ok(group)
     }
 
-    pub fn client(&mut self, client: ClientId) -> Option<&mut AdapterClient> {
-        self.clients[usize::from(client.0)].as_mut()
+    /// Returns the end of each adapter's output.
+    pub fn log(&self) -> String {
+        let killed = self.killed.iter().map(|(index, client)| (*index, client));
+        let running = self.clients.iter().enumerate().filter_map(|(index, client)| Some((index, client.as_ref()?)));
+        let mut lines = Vec::new();
+        for (index, client) in killed.chain(running) {
+            lines.extend(client.process.log().map(|line| format!("{}: {line}", self.plan.names[index])));
+        }
+        lines.join("\n")
+    }
+
+    pub fn client(&mut self, client: ClientId) -> Result<&mut AdapterClient, LiveError> {
+        self.clients[usize::from(client.0)].as_mut().ok_or_else(|| LiveError::internal("the adapter is not running"))
+    }
+
+    /// Resets a client's connections to a server, if its program is running.
+    pub fn reset_connections(&mut self, client: ClientId, proxy: &mut Proxy, node: NodeId) {
+        if let Some(client) = &mut self.clients[usize::from(client.0)] {
+            client.sessions.reset(proxy, node);
+        }
     }
 
     /// Starts a client's process unless it is running. Requests wait in its pipe until it is ready.
@@ -85,15 +117,15 @@ impl AdapterGroup {
         &mut self,
         index: usize,
         holds: u32,
-        proxy: &LiveClient,
+        proxy: &Proxy,
         supervisor: &mut Supervisor,
     ) -> Result<(), LiveError> {
         if self.clients[index].is_some() {
             return Ok(());
         }
         let (client, params) = (&self.plan.clients[index], &self.plan.params[0]);
-        let links = &proxy.links[..params.nodes.len()];
-        let urls: Vec<String> = links.iter().map(|link| format!("redis://{}", link.address())).collect();
+        let addresses = &proxy.addresses[..params.nodes.len()];
+        let urls: Vec<String> = addresses.iter().map(|address| format!("redis://{address}")).collect();
         let mut environment = vec![
             ("REDIS_URL", urls[0].clone().into()),
             ("REDIS_URLS", urls.join(",").into()),
@@ -122,34 +154,34 @@ impl AdapterGroup {
     }
 
     /// Waits until an adapter has printed `ready`.
-    pub fn await_ready(&mut self, index: usize, proxies: &mut [LiveClient]) -> Result<(), LiveError> {
-        match self.set_up(index, proxies, READY_TIMEOUT, &mut BTreeSet::new())? {
+    fn await_ready(&mut self, index: usize, proxies: &mut [Proxy]) -> Result<(), LiveError> {
+        match self.relay_until_message(index, proxies, READY_TIMEOUT, &mut BTreeSet::new())? {
             Some(_) => Ok(()),
-            None => Err(self.process(index).error(AdapterProblem::NotReady(READY_TIMEOUT.as_secs()))),
+            None => Err(self.process(index).error(messages::not_ready(READY_TIMEOUT))),
         }
     }
 
     /// Acquires and releases the lock once. This checks the adapter, and gives the run open connections, loaded
     /// classes and cached scripts, as in a long-running application.
-    pub fn warm_up(&mut self, index: usize, proxies: &mut [LiveClient]) -> Result<(), LiveError> {
+    fn warm_up(&mut self, index: usize, proxies: &mut [Proxy]) -> Result<(), LiveError> {
         let (ttl, nodes) = (self.plan.params[0].ttl, self.plan.params[0].nodes.len());
         let mut used = BTreeSet::new();
         let acquire = protocol::acquire(&self.plan.params[0].key, ttl, ttl);
         for (operation, request) in [("acquire", acquire), ("release", protocol::release())] {
             self.process(index).send(&request);
-            let problem = match self.set_up(index, proxies, IO_TIMEOUT, &mut used)? {
-                None => AdapterProblem::NoAnswer(operation, IO_TIMEOUT.as_secs()),
+            let problem = match self.relay_until_message(index, proxies, IO_TIMEOUT, &mut used)? {
+                None => messages::no_answer(operation, IO_TIMEOUT.as_secs()),
                 // A release that fails is a finding.
                 Some(_) if operation == "release" => continue,
-                Some(Message::Answer(Answer::Error(error))) => AdapterProblem::CannotAcquire(Some(error)),
-                Some(_) if used.len() * 2 <= nodes => AdapterProblem::Bypassed(used.len() as u64, nodes as u64),
-                Some(Message::Answer(Answer::Failed)) => AdapterProblem::CannotAcquire(None),
+                Some(Message::Answer(Answer::Error(error))) => messages::acquire_error(&error),
+                Some(_) if used.len() * 2 <= nodes => messages::bypassed_proxy(used.len() as u64, nodes as u64),
+                Some(Message::Answer(Answer::Failed)) => messages::acquire_failed(),
                 Some(_) => continue,
             };
             return Err(self.process(index).error(problem));
         }
         // Lets the last commands of an asynchronous release through.
-        self.set_up(index, proxies, TICK * 2, &mut used)?;
+        self.relay_until_message(index, proxies, TICK * 2, &mut used)?;
         self.check_clock(index)
     }
 
@@ -159,7 +191,7 @@ impl AdapterGroup {
         if process.is_some_and(|process| clock.is_loaded_by(process)) {
             return Ok(());
         }
-        Err(LiveError::NotApplicable(tr!(
+        Err(LiveError::not_applicable(tr!(
             "the program's clock cannot be skewed, because it does not read the time through the C library",
             "该程序不通过 C 库读取时间，因此无法改变它的时钟"
         )))
@@ -170,10 +202,10 @@ impl AdapterGroup {
     }
 
     /// Relays all traffic until one adapter is ready or answers. Adds the addresses that it locked on to `used`.
-    fn set_up(
+    fn relay_until_message(
         &mut self,
         awaited: usize,
-        proxies: &mut [LiveClient],
+        proxies: &mut [Proxy],
         timeout: Duration,
         used: &mut BTreeSet<usize>,
     ) -> Result<Option<Message>, LiveError> {
@@ -202,25 +234,20 @@ impl AdapterGroup {
         &mut self,
         until: Time,
         views: &[ProgramView],
-        proxies: &mut [LiveClient],
+        proxies: &mut [Proxy],
         clock: &mut ClockSource,
     ) -> Result<Option<(ClientId, Time)>, LiveError> {
-        if let ClockSource::Wall { start: None, .. } = clock {
-            clock.wait_until(Time::START);
-        }
-        self.record.borrow_mut().epoch = clock.epoch();
-        let remaining = || Duration::from_micros(until.0.saturating_sub(clock.now(Time::START).0));
-        while !remaining().is_zero() {
+        while !clock.time_until(until).is_zero() {
             clock.record_stall(self.due.replace(Instant::now()).map_or(Duration::ZERO, |due| due.elapsed()));
             for (index, (client, proxy)) in self.clients.iter_mut().zip(proxies.iter_mut()).enumerate() {
                 let Some(client) = client else { continue };
-                client.read(proxy, &views[index].routes)?;
+                client.read(proxy, &views[index].routes).map_err(|error| name_faulty_run(error, &self.plan))?;
                 client.sessions.relay(proxy, &views[index].routes, &self.servers, false)?;
                 if views[index].is_running && client.has_output() {
                     return Ok(Some((ClientId(index as u16), clock.now(Time::START))));
                 }
             }
-            let timeout = remaining().min(TICK);
+            let timeout = clock.time_until(until).min(TICK);
             self.due = self.due.map(|due| due + timeout);
             self.sleep(proxies, timeout);
         }
@@ -228,11 +255,9 @@ impl AdapterGroup {
     }
 
     /// Sleeps until a pipe or socket of a live adapter is readable.
-    fn sleep(&self, proxies: &[LiveClient], timeout: Duration) {
+    fn sleep(&self, proxies: &[Proxy], timeout: Duration) {
         let live = self.clients.iter().zip(proxies).filter_map(|(client, proxy)| Some((client.as_ref()?, proxy)));
-        let descriptors = live.flat_map(|(client, proxy)| {
-            proxy.links.iter().flat_map(|link| link.descriptors()).chain(client.process.descriptors())
-        });
+        let descriptors = live.flat_map(|(client, proxy)| proxy.descriptors().chain(client.process.descriptors()));
         let mut descriptors: Vec<_> =
             descriptors.map(|descriptor| PollFd::from_borrowed_fd(descriptor, PollFlags::IN)).collect();
         // After an interruption, the caller simply looks again.
@@ -240,12 +265,14 @@ impl AdapterGroup {
     }
 }
 
-impl Drop for AdapterGroup {
-    fn drop(&mut self) {
-        let live = self.clients.drain(..).enumerate().filter_map(|(index, client)| Some((index, client?)));
-        for (index, client) in self.killed.drain(..).chain(live) {
-            let lines = client.process.log().map(|line| format!("{}: {line}", self.plan.names[index]));
-            self.record.borrow_mut().log.extend(lines);
-        }
+/// Adds the scenario's name to an exit that its fault may have caused.
+fn name_faulty_run(error: LiveError, plan: &Plan) -> LiveError {
+    if error.kind == LiveErrorKind::AdapterExited && !plan.faults.is_empty() {
+        return messages::exited_under_fault(error, &plan.header.scenario);
     }
+    error
+}
+
+fn keys(node: &mut Node) -> Result<BTreeSet<String>, LiveError> {
+    Ok(items(&node.command(&["KEYS", "*"])?).iter().filter_map(Reply::text).collect())
 }

@@ -5,18 +5,18 @@ use std::ffi::OsString;
 use std::io::{self, BufRead, BufReader, PipeReader, Read, Write};
 use std::os::fd::{AsFd, BorrowedFd};
 use std::os::unix::process::CommandExt;
-use std::process::{Child, ChildStdin, Command, Stdio};
+use std::process::{Child, ChildStdin, Stdio};
 use std::thread;
 use std::time::Duration;
 
 use rustix::process::{Pid, Signal, kill_process_group};
 
+use super::messages;
 use super::protocol::{self, Answer, Message, excerpt};
-use crate::driver::current_executable;
-use crate::error::{AdapterProblem, LiveError, SystemOperation};
-use crate::process::supervisor::Supervisor;
-use crate::process::table;
+use crate::error::LiveError;
 use crate::process::tree::{self, EXITED, STARTED};
+use crate::process::{helper_command, table};
+use crate::supervisor::Supervisor;
 
 const MAX_OUTPUT_MEGABYTES: u64 = 4;
 const LOG_LINES: usize = 12;
@@ -41,18 +41,18 @@ impl AdapterProcess {
         environment: Vec<(&str, OsString)>,
         supervisor: &mut Supervisor,
     ) -> Result<AdapterProcess, LiveError> {
-        let mut helper = Command::new(current_executable()?);
-        helper.args([tree::SUBCOMMAND, command]).envs(environment).process_group(0).stdin(Stdio::piped());
+        let mut helper = helper_command(tree::SUBCOMMAND)?;
+        helper.arg(command).envs(environment).process_group(0).stdin(Stdio::piped());
         let mut spawn = || {
             let ((stdout, output), (stderr, errors)) = (io::pipe()?, io::pipe()?);
             Ok((Lines::new(stdout)?, Lines::new(stderr)?, helper.stdout(output).stderr(errors).spawn()?))
         };
-        let (stdout, stderr, mut reaper) =
-            spawn().map_err(LiveError::system(SystemOperation::Spawn(tree::SUBCOMMAND)))?;
+        let (stdout, stderr, mut reaper) = spawn().map_err(LiveError::spawn(tree::SUBCOMMAND))?;
         let stdin = reaper.stdin.take().expect("stdin is piped");
         supervisor.register_tree(reaper.id())?;
         let mut process =
             AdapterProcess { reaper, group: None, stdin, stdout, stderr, log: VecDeque::new(), is_busy: false };
+        // The reaper waits for this line, so that nothing starts before the supervisor knows about it.
         process.write_line("");
         Ok(process)
     }
@@ -72,7 +72,7 @@ impl AdapterProcess {
     pub fn receive(&mut self) -> Result<Option<Message>, LiveError> {
         while let Some(line) = self.stdout.next_line() {
             if let Some(status) = line.strip_prefix(EXITED) {
-                return Err(self.error(AdapterProblem::Exited(excerpt(status))));
+                return Err(self.error(messages::exited(&excerpt(status))));
             }
             if let Some(id) = line.strip_prefix(STARTED).filter(|_| self.group.is_none()) {
                 self.group = id.parse().ok().and_then(table::pid);
@@ -86,16 +86,16 @@ impl AdapterProcess {
                     }
                     return Ok(Some(message));
                 }
-                Err(line) if self.is_busy => return Err(self.error(AdapterProblem::InvalidAnswer(line))),
+                Err(line) if self.is_busy => return Err(self.error(messages::invalid_answer(&line))),
                 Ok(None) | Err(_) => self.append_to_log(&line),
             }
         }
         self.read_stderr();
         if self.stdout.is_exhausted() || self.stderr.is_exhausted() {
-            return Err(self.error(AdapterProblem::Flood(MAX_OUTPUT_MEGABYTES)));
+            return Err(self.error(messages::too_much_output(MAX_OUTPUT_MEGABYTES)));
         }
         if self.stdout.is_closed {
-            return Err(self.error(AdapterProblem::Exited("EOF".into())));
+            return Err(self.error(messages::exited("EOF")));
         }
         Ok(None)
     }
@@ -118,13 +118,13 @@ impl AdapterProcess {
         self.log.iter().map(String::as_str)
     }
 
-    /// Attaches the end of the adapter's output to a problem.
-    pub fn error(&mut self, problem: AdapterProblem) -> LiveError {
+    /// Attaches the end of the adapter's output to an error.
+    pub fn error(&mut self, error: LiveError) -> LiveError {
         self.read_stderr();
         for unfinished in [self.stdout.take_line(), self.stderr.take_line()] {
             self.append_to_log(&unfinished);
         }
-        LiveError::Adapter { problem, log: self.log().collect::<Vec<_>>().join("\n") }
+        messages::with_log(error, &self.log().collect::<Vec<_>>().join("\n"))
     }
 
     pub fn descriptors(&self) -> [BorrowedFd<'_>; 2] {

@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 use locklab_core::wire::{Command, Reply, RequestId};
 
 use crate::deadline::IO_TIMEOUT;
-use crate::proxy::connection::Connection;
+use crate::resp::connection::Connection;
 
 /// Each pending request has exclusive use of one connection. Idle connections are reused.
 #[derive(Debug, Default)]

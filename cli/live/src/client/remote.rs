@@ -1,16 +1,21 @@
 //! The driver's handle to a client process.
 
-use std::io::{BufRead, BufReader, Write};
-use std::path::Path;
-use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
+use std::collections::BTreeMap;
+use std::io::{BufRead, BufReader};
+use std::process::{Child, ChildStdin, ChildStdout, Stdio};
+use std::sync::Arc;
 
 use locklab_core::time::LocalTime;
+use locklab_core::wire::RequestId;
+use locklab_core::worker::{Input, Output};
 use rustix::process::{Pid, Signal, kill_process};
 
 use super::SUBCOMMAND;
-use super::protocol::{ClientInput, ClientOutput, DriverMessage, Setup};
-use crate::error::{LiveError, SystemOperation};
-use crate::process::die_with_parent;
+use super::protocol::{ClientInput, ClientOutput, Poll, Setup, write_message};
+use crate::error::LiveError;
+use crate::process::{die_with_parent, helper_command};
+use crate::proxy::Proxy;
+use crate::resp::connection::ConnectionId;
 
 /// A running client process. Killed on drop.
 #[derive(Debug)]
@@ -18,19 +23,22 @@ pub struct RemoteClient {
     process: Child,
     stdin: ChildStdin,
     stdout: BufReader<ChildStdout>,
+    /// The connection of each command that has had no reply.
+    pending: BTreeMap<RequestId, ConnectionId>,
 }
 
 impl RemoteClient {
-    /// Starts a client process. `program` is the current executable.
-    pub fn start(program: &Path, setup: Setup) -> Result<RemoteClient, LiveError> {
-        let mut command = Command::new(program);
-        command.arg(SUBCOMMAND).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::inherit());
+    /// Starts a client process and waits until it has built its worker.
+    pub fn start(setup: &Setup) -> Result<RemoteClient, LiveError> {
+        let mut command = helper_command(SUBCOMMAND)?;
+        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::inherit());
         die_with_parent(&mut command);
-        let mut process = command.spawn().map_err(LiveError::system(SystemOperation::Spawn(SUBCOMMAND)))?;
+        let mut process = command.spawn().map_err(LiveError::spawn(SUBCOMMAND))?;
         let stdin = process.stdin.take().expect("stdin is piped");
         let stdout = BufReader::new(process.stdout.take().expect("stdout is piped"));
-        let mut client = RemoteClient { process, stdin, stdout };
-        client.send(&DriverMessage::Setup(Box::new(setup)))?;
+        let mut client = RemoteClient { process, stdin, stdout, pending: BTreeMap::new() };
+        write_message(&mut client.stdin, setup).map_err(LiveError::helper_io)?;
+        client.read_answer()?;
         Ok(client)
     }
 
@@ -38,55 +46,75 @@ impl RemoteClient {
         self.process.id()
     }
 
-    /// Sends an input together with the client's local time.
-    pub fn handle(&mut self, now: LocalTime, input: ClientInput) -> Result<(), LiveError> {
-        self.send(&DriverMessage::Handle { wall: now.wall, monotonic: now.monotonic, input })
+    pub fn signal(&self, signal: Signal) -> Result<(), LiveError> {
+        kill_process(Pid::from_child(&self.process), signal).map_err(|error| LiveError::helper_io(error.into()))
     }
 
-    /// Waits until the process has built its worker.
-    pub fn await_ready(&mut self) -> Result<(), LiveError> {
-        self.receive().map(drop)
+    /// Passes an optional input to the worker and returns its next output.
+    pub fn drive(&mut self, proxy: &mut Proxy, now: LocalTime, input: Option<Input>) -> Result<Output, LiveError> {
+        let input = input.map(|input| self.deliver(proxy, input)).transpose()?;
+        write_message(&mut self.stdin, &Poll { now, input }).map_err(LiveError::helper_io)?;
+        let ClientOutput::Polled { mut output, port } = self.read_answer()? else {
+            return Err(LiveError::internal("a client process did not answer with an output"));
+        };
+        match (&mut output, port) {
+            (Output::Send { to, request, command, .. }, Some(port)) => {
+                let connection = ConnectionId { address: usize::from(to.0), number: port };
+                *command = Arc::new(proxy.read_command(connection).map_err(LiveError::helper_io)?);
+                proxy.sent.push((command.clone(), connection));
+                self.pending.insert(*request, connection);
+            }
+            (Output::Cancel { request, .. }, _) => self.close_request(proxy, *request),
+            _ => {}
+        }
+        Ok(output)
     }
 
-    /// Returns the worker's next output.
-    pub fn poll(&mut self, now: LocalTime) -> Result<ClientOutput, LiveError> {
-        self.send(&DriverMessage::Poll { wall: now.wall, monotonic: now.monotonic })?;
-        self.receive()
+    /// Writes a server's message to the client's socket, and returns what to tell the process.
+    fn deliver(&mut self, proxy: &mut Proxy, input: Input) -> Result<ClientInput, LiveError> {
+        Ok(match input {
+            Input::Reply { request, reply } => {
+                let unknown = || LiveError::internal(format!("request {} is not pending", request.0));
+                proxy.deliver(self.pending.remove(&request).ok_or_else(unknown)?, &reply);
+                ClientInput::Reply(request)
+            }
+            Input::Push { from, message } => {
+                let subscription = proxy.subscribed.iter().find(|(node, _)| *node == from);
+                let unknown = || LiveError::internal("received a message without a subscription");
+                let (_, connection) = *subscription.ok_or_else(unknown)?;
+                proxy.deliver(connection, &message);
+                ClientInput::Push { from, port: connection.number }
+            }
+            Input::Refused { request } | Input::Disconnected { request } => {
+                self.close_request(proxy, request);
+                ClientInput::Other(input)
+            }
+            other => ClientInput::Other(other),
+        })
     }
 
-    fn receive(&mut self) -> Result<ClientOutput, LiveError> {
-        let mut line = String::new();
-        self.stdout.read_line(&mut line).map_err(LiveError::system(SystemOperation::HelperIo))?;
-        match serde_json::from_str(&line) {
-            Ok(ClientOutput::Failed(reason)) => Err(LiveError::Internal(format!("a client process failed: {reason}"))),
-            Ok(output) => Ok(output),
-            Err(_) => Err(LiveError::Internal("a client process exited unexpectedly".into())),
+    /// Closes the connection of a request. There is none if it was for the resource, or has been reset already.
+    fn close_request(&mut self, proxy: &mut Proxy, request: RequestId) {
+        if let Some(connection) = self.pending.remove(&request) {
+            proxy.close_downstream(connection);
         }
     }
 
-    /// Sends `SIGSTOP` if `paused` is true, and `SIGCONT` otherwise.
-    pub fn set_paused(&self, paused: bool) -> Result<(), LiveError> {
-        let signal = if paused { Signal::STOP } else { Signal::CONT };
-        let sent = kill_process(Pid::from_child(&self.process), signal);
-        sent.map_err(|error| LiveError::system(SystemOperation::HelperIo)(error.into()))
-    }
-
-    /// Kills the process with `SIGKILL` and reaps it.
-    pub fn crash(&mut self) {
-        // The process may have exited already.
-        let _ = self.process.kill();
-        let _ = self.process.wait();
-    }
-
-    fn send(&mut self, message: &DriverMessage) -> Result<(), LiveError> {
-        let mut line = serde_json::to_string(message).expect("driver messages are serializable");
-        line.push('\n');
-        self.stdin.write_all(line.as_bytes()).map_err(LiveError::system(SystemOperation::HelperIo))
+    fn read_answer(&mut self) -> Result<ClientOutput, LiveError> {
+        let mut line = String::new();
+        self.stdout.read_line(&mut line).map_err(LiveError::helper_io)?;
+        match serde_json::from_str(&line) {
+            Ok(ClientOutput::Failed(reason)) => Err(LiveError::internal(format!("a client process failed: {reason}"))),
+            Ok(answer) => Ok(answer),
+            Err(_) => Err(LiveError::internal("a client process exited unexpectedly")),
+        }
     }
 }
 
 impl Drop for RemoteClient {
     fn drop(&mut self) {
-        self.crash();
+        // The process may have exited already.
+        let _ = self.process.kill();
+        let _ = self.process.wait();
     }
 }

@@ -61,7 +61,7 @@ pub fn shim_unavailable() -> LiveError {
             "控制服务器时钟需要 x86-64 或 aarch64 上的 Linux"
         )
     };
-    LiveError::NotApplicable(tr!(
+    LiveError::not_applicable(tr!(
         "{cause}; without clock faults, you can use --clock wall",
         "{cause}；没有时钟故障的场景可使用 --clock wall",
         cause

@@ -26,6 +26,10 @@ const LIBRARY: Option<&[u8]> = {
     }
 };
 
+/// The positions of the two values in the clock file.
+const FROZEN_TIME: usize = 0;
+const OFFSET: usize = 1;
+
 /// The library on disk, ready to be preloaded.
 #[derive(Clone, Debug)]
 pub struct Shim {
@@ -69,22 +73,22 @@ impl ServerClock {
 
     /// Freezes the clock. Times are clamped to at least 1 ns after the Unix epoch, because 0 means unfrozen.
     pub fn freeze(&self, unix_micros: i64) {
-        self.slot(0).store(unix_micros.saturating_mul(1_000).max(1), Ordering::Release);
+        self.slot(FROZEN_TIME).store(unix_micros.saturating_mul(1_000).max(1), Ordering::Release);
     }
 
     /// Returns whether only the driver advances the clock.
     pub fn is_frozen(&self) -> bool {
-        self.slot(0).load(Ordering::Acquire) != 0
+        self.slot(FROZEN_TIME).load(Ordering::Acquire) != 0
     }
 
     /// Makes the clock follow real time.
     pub fn unfreeze(&self) {
-        self.slot(0).store(0, Ordering::Release);
+        self.slot(FROZEN_TIME).store(0, Ordering::Release);
     }
 
     /// Sets the offset that is added to the frozen or real time.
     pub fn set_offset(&self, micros: i64) {
-        self.slot(1).store(micros.saturating_mul(1_000), Ordering::Release);
+        self.slot(OFFSET).store(micros.saturating_mul(1_000), Ordering::Release);
     }
 
     /// Returns the environment variables that make a server use this clock.
@@ -100,7 +104,7 @@ impl ServerClock {
     }
 
     fn slot(&self, index: usize) -> &AtomicI64 {
-        assert!(index < 2, "the file has two slots");
+        assert!(index <= OFFSET, "the file has two slots");
         #[expect(
             unsafe_code,
             reason = "both sides use the mapped page only through atomics; it is page-aligned and 16 bytes long"

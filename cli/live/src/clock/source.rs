@@ -1,7 +1,5 @@
 //! The driver's source of time.
 
-use std::cell::Cell;
-use std::rc::Rc;
 use std::thread;
 use std::time::{Duration, Instant, SystemTime};
 
@@ -22,7 +20,8 @@ pub enum ClockSource {
     Wall {
         /// `None` during setup, which takes no simulation time.
         start: Option<Start>,
-        lag: MaxLag,
+        /// The largest lag behind schedule so far.
+        lag: Duration,
     },
 }
 
@@ -45,29 +44,17 @@ pub fn unix_micros() -> i64 {
     i64::try_from(since_epoch.as_micros()).unwrap_or(i64::MAX)
 }
 
-/// The largest lag behind schedule so far. Clones share the value, so it can be read after the run.
-#[derive(Clone, Debug, Default)]
-pub struct MaxLag(Rc<Cell<Duration>>);
-
-impl MaxLag {
-    /// Returns the lag in milliseconds if it exceeds `margin`.
-    pub fn exceeding(&self, margin: Duration) -> Option<u64> {
-        let lag = self.0.get();
-        (lag > margin).then(|| u64::try_from(lag.as_millis()).unwrap_or(u64::MAX))
-    }
-}
-
 impl ClockSource {
     /// Creates a wall clock that starts at the first call to `wait_until` or `time_until`.
     pub fn wall() -> ClockSource {
-        ClockSource::Wall { start: None, lag: MaxLag::default() }
+        ClockSource::Wall { start: None, lag: Duration::ZERO }
     }
 
-    /// Returns a shared handle to the maximum lag.
-    pub fn max_lag(&self) -> MaxLag {
+    /// Returns the largest lag behind schedule so far.
+    pub fn max_lag(&self) -> Duration {
         match self {
-            ClockSource::Wall { lag, .. } => lag.clone(),
-            ClockSource::Virtual { .. } => MaxLag::default(),
+            ClockSource::Wall { lag, .. } => *lag,
+            ClockSource::Virtual { .. } => Duration::ZERO,
         }
     }
 
@@ -78,7 +65,7 @@ impl ClockSource {
         let elapsed = start.get_or_insert_with(Start::now).instant.elapsed();
         match due.checked_sub(elapsed) {
             Some(remaining) => thread::sleep(remaining),
-            None => lag.0.set(lag.0.get().max(elapsed - due)),
+            None => *lag = (elapsed - due).max(*lag),
         }
         self.now(planned)
     }
@@ -90,9 +77,9 @@ impl ClockSource {
     }
 
     /// Records the real duration of a step that is instantaneous in the simulation.
-    pub fn record_stall(&self, duration: Duration) {
+    pub fn record_stall(&mut self, duration: Duration) {
         if let ClockSource::Wall { start: Some(_), lag } = self {
-            lag.0.set(lag.0.get().max(duration));
+            *lag = duration.max(*lag);
         }
     }
 

@@ -7,17 +7,18 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use locklab_core::check::check;
+use locklab_core::check::{Property, check};
 use locklab_core::choices::Choices;
 use locklab_core::history::{EndReason, History};
+use locklab_core::i18n::Text;
 use locklab_core::locks::LockSpec;
 use locklab_core::scenario::{Expectation, Scenario};
-use locklab_core::sim::{Model, Plan, Recorder, Run, World};
+use locklab_core::sim::{Model, Plan, Recorder, World};
 use locklab_core::time::Span;
 use locklab_core::tr;
 
-use super::transform::Transform;
 use crate::error::LiveError;
+use crate::transform::Transform;
 
 /// The number of simulated runs per candidate delay.
 const TRIALS: u64 = 8;
@@ -33,74 +34,103 @@ const MIN_SCALED_TOLERANCE_MS: u64 = 100;
 /// The time scales to suggest when the requested one is too high.
 const SCALES: [u32; 8] = [500, 200, 100, 50, 20, 10, 5, 2];
 
-/// A run's outcome is the set of its violated property ids, plus this marker if the run meets its expectation.
-const MEETS_EXPECTATION: &str = "expect";
-
-/// The outcome marker for a run that hits the step limit.
-const NONTERMINATING: &str = "time_limit";
-
-/// The reference for deciding whether a wall-clock run is trustworthy.
-#[derive(Clone, Debug)]
-pub struct Margin {
-    /// The largest lag that does not change the outcome.
-    pub tolerance: Duration,
-    /// The outcome of the simulation.
-    outcome: BTreeSet<&'static str>,
+/// What a scenario's result consists of.
+struct Outcome {
+    /// Expected metrics are ignored.
+    meets_expectation: bool,
+    violated: BTreeSet<Property>,
+    terminates: bool,
 }
 
-impl Margin {
-    /// The margin of a virtual-clock run, which lag cannot affect.
-    pub const UNLIMITED: Margin = Margin { tolerance: Duration::MAX, outcome: BTreeSet::new() };
+impl Outcome {
+    fn simulate(scenario: &Scenario, lock: &LockSpec, choices: Choices) -> Result<Outcome, LiveError> {
+        let plan = Arc::new(Plan::new(scenario, lock)?);
+        let header = plan.header.clone();
+        let Ok(mut world) = World::new(plan.clone(), Model::new(plan), Recorder::default(), choices);
+        let end = world.run_to_end(MAX_STEPS)?;
+        let history = History { header, events: world.into_sink().events };
+        let report = check(&history);
+        let expectation = scenario.expectations.iter().find(|expectation| *expectation.lock == *lock.name);
+        let expected = expectation.map(|expectation| Expectation { metrics: Vec::new(), ..expectation.clone() });
+        Ok(Outcome {
+            meets_expectation: expected.is_some_and(|expected| expected.compare(&report, &history).as_expected()),
+            violated: report.violated().collect(),
+            terminates: end != EndReason::EventLimit,
+        })
+    }
 
-    /// Returns whether a run has the simulation's outcome. Such a run is accepted regardless of its lag.
-    pub fn agrees(&self, scenario: &Scenario, lock: &LockSpec, run: &Run) -> bool {
-        run_outcome(scenario, lock, &run.history, run.end) == self.outcome
+    /// Names a part in which the two outcomes differ.
+    fn difference(&self, other: &Outcome) -> Option<Text> {
+        if self.meets_expectation != other.meets_expectation {
+            return Some(tr!("the outcome", "运行结果"));
+        }
+        if let Some(property) = self.violated.symmetric_difference(&other.violated).next() {
+            return Some(tr!("the verdict on {property}", "{property} 的结论", property = property.name()));
+        }
+        (self.terminates != other.terminates).then(|| tr!("whether the run terminates", "运行能否结束"))
     }
 }
 
-/// Computes the margin of a scenario at a time scale.
-///
-/// Fails if `scale` is above 1 and leaves too little tolerance. At scale 1, the tolerance can be zero.
-pub fn margin(scenario: &Scenario, scale: u32, lock: &LockSpec, choices: &Choices) -> Result<Margin, LiveError> {
-    let outcome = simulate_outcome(scenario, lock, choices.clone())?;
-    let tolerance_at = |scale| find_tolerance(scenario, scale, lock, choices, &outcome);
-    let tolerance = match tolerance_at(scale)? {
-        Ok(tolerance) => tolerance,
-        Err(_) if scale == 1 => Duration::ZERO,
-        Err(changed) => {
-            let mut slower = SCALES.into_iter().filter(|slower| *slower < scale);
-            return Err(too_fast(scale, changed, slower.find(|slower| matches!(tolerance_at(*slower), Ok(Ok(_))))));
-        }
-    };
-    Ok(Margin { tolerance, outcome })
+/// How a scenario reacts to delays at one time scale.
+enum Sensitivity {
+    Tolerates(Duration),
+    /// Even the smallest delay changes this part of the outcome.
+    Changes(Text),
 }
 
-/// Returns the tolerance at `scale`. The inner error is the part of the outcome that even the smallest delay changes.
-fn find_tolerance(
+/// Returns the largest lag that does not change the outcome of a scenario at a time scale.
+///
+/// Fails if `scale` is above 1 and leaves too little tolerance. At scale 1, the tolerance can be zero.
+pub fn tolerance(scenario: &Scenario, scale: u32, lock: &LockSpec, choices: &Choices) -> Result<Duration, LiveError> {
+    let expected = Outcome::simulate(scenario, lock, choices.clone())?;
+    let at_scale = |scale| sensitivity(scenario, scale, lock, choices, &expected);
+    match at_scale(scale)? {
+        Sensitivity::Tolerates(tolerance) => Ok(tolerance),
+        Sensitivity::Changes(_) if scale == 1 => Ok(Duration::ZERO),
+        Sensitivity::Changes(changed) => {
+            let is_usable =
+                |slower: &u32| *slower < scale && matches!(at_scale(*slower), Ok(Sensitivity::Tolerates(_)));
+            Err(too_fast(scale, changed, SCALES.into_iter().find(is_usable)))
+        }
+    }
+}
+
+fn sensitivity(
     scenario: &Scenario,
     scale: u32,
     lock: &LockSpec,
     choices: &Choices,
-    expected: &BTreeSet<&'static str>,
-) -> Result<Result<Duration, &'static str>, LiveError> {
+    expected: &Outcome,
+) -> Result<Sensitivity, LiveError> {
     let mut scaled = scenario.clone();
-    Transform { scale, prefix: None, merges_nodes: false }.apply(&mut scaled);
-    let first_difference = |actual: BTreeSet<&'static str>| expected.symmetric_difference(&actual).next().copied();
-    let mut changed = first_difference(simulate_outcome(&scaled, lock, choices.clone())?);
-    if changed.is_none() {
-        for millis in CANDIDATE_DELAYS_MS.into_iter().filter(|millis| scale == 1 || *millis >= MIN_SCALED_TOLERANCE_MS)
-        {
-            let variants = [0, millis]
-                .map(|fault_delay| with_delays(&scaled, Span::from_millis(millis), Span::from_millis(fault_delay)));
-            let trials = (1..=TRIALS).zip(variants.iter().cycle());
-            let outcomes = trials.map(|(seed, delayed)| simulate_outcome(delayed, lock, Choices::seeded(seed)));
-            changed = outcomes.collect::<Result<Vec<_>, _>>()?.into_iter().find_map(first_difference);
-            if changed.is_none() {
-                return Ok(Ok(Duration::from_millis(millis)));
-            }
+    Transform { scale, ..Transform::NONE }.apply(&mut scaled);
+    if let Some(changed) = expected.difference(&Outcome::simulate(&scaled, lock, choices.clone())?) {
+        return Ok(Sensitivity::Changes(changed));
+    }
+    let mut result = Sensitivity::Tolerates(Duration::ZERO);
+    for millis in CANDIDATE_DELAYS_MS.into_iter().filter(|millis| scale == 1 || *millis >= MIN_SCALED_TOLERANCE_MS) {
+        match change_under_delay(&scaled, lock, expected, Span::from_millis(millis))? {
+            Some(changed) => result = Sensitivity::Changes(changed),
+            None => return Ok(Sensitivity::Tolerates(Duration::from_millis(millis))),
         }
     }
-    Ok(changed.map_or(Ok(Duration::ZERO), Err))
+    Ok(result)
+}
+
+/// Returns a part of the outcome that random delays change. In every other trial, the faults are also late.
+fn change_under_delay(
+    scenario: &Scenario,
+    lock: &LockSpec,
+    expected: &Outcome,
+    max_delay: Span,
+) -> Result<Option<Text>, LiveError> {
+    let variants = [Span::ZERO, max_delay].map(|fault_delay| with_delays(scenario, max_delay, fault_delay));
+    for (seed, delayed) in (1..=TRIALS).zip(variants.iter().cycle()) {
+        if let Some(changed) = expected.difference(&Outcome::simulate(delayed, lock, Choices::seeded(seed))?) {
+            return Ok(Some(changed));
+        }
+    }
+    Ok(None)
 }
 
 /// Adds up to `max_delay` of random latency to messages, and postpones timed faults by `fault_delay`.
@@ -116,17 +146,12 @@ fn with_delays(scenario: &Scenario, max_delay: Span, fault_delay: Span) -> Scena
     delayed
 }
 
-fn too_fast(scale: u32, changed: &str, slower: Option<u32>) -> LiveError {
-    let changed = match changed {
-        MEETS_EXPECTATION => tr!("the outcome", "运行结果"),
-        NONTERMINATING => tr!("whether the run terminates", "运行能否结束"),
-        property => tr!("the verdict on {property}", "{property} 的结论", property),
-    };
+fn too_fast(scale: u32, changed: Text, slower: Option<u32>) -> LiveError {
     let suggestion = match slower {
         Some(scale) => tr!("use --time-scale {scale}", "请用 --time-scale {scale}", scale),
         None => tr!("omit --time-scale", "请去掉 --time-scale"),
     };
-    LiveError::NotApplicable(tr!(
+    LiveError::not_applicable(tr!(
         "at {scale}x speed, a message delay of {millis} ms would change {changed}; {suggestion}",
         "在 {scale} 倍速下，消息延迟 {millis} 毫秒就会改变{changed}；{suggestion}",
         scale,
@@ -136,53 +161,17 @@ fn too_fast(scale: u32, changed: &str, slower: Option<u32>) -> LiveError {
     ))
 }
 
-fn simulate_outcome(
-    scenario: &Scenario,
-    lock: &LockSpec,
-    choices: Choices,
-) -> Result<BTreeSet<&'static str>, LiveError> {
-    let plan = Arc::new(Plan::new(scenario, lock).map_err(|rejection| LiveError::NotApplicable(rejection.reason))?);
-    let header = plan.header.clone();
-    let Ok(mut world) = World::new(plan.clone(), Model::new(plan), Recorder::default(), choices);
-    let end = world.run_to_end(MAX_STEPS).map_err(|rejection| LiveError::NotApplicable(rejection.reason))?;
-    let history = History { header, events: world.into_sink().events };
-    Ok(run_outcome(scenario, lock, &history, end))
-}
-
-/// Returns the ids of the violated properties, plus the markers that apply. Expected metrics are ignored.
-fn run_outcome(scenario: &Scenario, lock: &LockSpec, history: &History, end: EndReason) -> BTreeSet<&'static str> {
-    let report = check(history);
-    let mut outcome: BTreeSet<&'static str> = report.violated().map(|property| property.name()).collect();
-    let expectation = scenario.expectations.iter().find(|expectation| *expectation.lock == *lock.name);
-    let expected = expectation.map(|expectation| Expectation { metrics: Vec::new(), ..expectation.clone() });
-    if expected.is_some_and(|expected| expected.compare(&report, history).as_expected()) {
-        outcome.insert(MEETS_EXPECTATION);
-    }
-    if end == EndReason::EventLimit {
-        outcome.insert(NONTERMINATING);
-    }
-    outcome
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
     use locklab_core::scenario::library;
-    use locklab_core::sim;
 
     #[test]
     fn one_millisecond_timeout_tolerates_no_lag() {
         let text = library::find("libraries/token-cleared-before-release").expect("built in").text;
         let scenario = Scenario::parse("1 ms timeout", text).expect("valid scenario");
         let lock = locklab_core::locks::find("redis-py").expect("built in");
-        let run = |scenario: &Scenario| sim::run(scenario, lock, Choices::defaults()).expect("the lock is applicable");
-        let margin = margin(&scenario, 1, lock, &Choices::defaults()).expect("scale 1 is always accepted");
-        let mut slow = scenario.clone();
-        slow.network.default.latency = Span::from_millis(3);
-        slow.network.default.latency_max = Span::from_millis(3);
-        assert_eq!(margin.tolerance, Duration::ZERO);
-        assert!(margin.agrees(&scenario, lock, &run(&scenario)));
-        assert!(!margin.agrees(&scenario, lock, &run(&slow)));
+        assert_eq!(tolerance(&scenario, 1, lock, &Choices::defaults()).unwrap(), Duration::ZERO);
     }
 
     #[test]
@@ -191,7 +180,7 @@ mod tests {
             let text = library::find(name).expect("built in").text;
             let scenario = Scenario::parse(name, text).expect("valid scenario");
             let lock = locklab_core::locks::find(lock).expect("built in");
-            margin(&scenario, scale, lock, &Choices::defaults()).expect_err("too fast").to_string()
+            tolerance(&scenario, scale, lock, &Choices::defaults()).expect_err("too fast").to_string()
         };
         let message = rejection("expiry/gc-pause", "token-lua", 1_000);
         assert!(message.ends_with("; use --time-scale 20"), "{message}");

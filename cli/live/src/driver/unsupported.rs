@@ -1,43 +1,42 @@
 //! Withholds the verdict of a run in which the real server did not understand a command.
 
+use std::path::Path;
+
 use locklab_core::choices::Choices;
 use locklab_core::history::{Environment, EventKind, History};
 use locklab_core::servers::Unsupported;
 use locklab_core::servers::redis::Version;
+use locklab_core::sim::{self, Plan};
+use locklab_core::tr;
 use locklab_core::wire::{Command, Reply};
-use locklab_core::{sim, tr};
 
-use super::{LiveOptions, LiveRequest, current_executable};
 use crate::error::LiveError;
-use crate::process::supervisor::Supervisor;
 use crate::redis::server::{Persistence, RedisProgram, RedisServer};
 
 /// The beginnings of the errors for an unknown command, option or database, in lower case.
 const UNKNOWN: [&str; 5] =
     ["err db index", "err unknown ", "err syntax error", "err unsupported option", "err wrong number of arg"];
 
-/// Fails if the Redis `servers` lack a command of the lock.
+/// Fails if a local Redis lacks a command of the lock.
 ///
-/// A script can catch the real error, so this simulates the run to find a command that the model of their version does
-/// not know. A scratch server then decides. An external server is not probed, because the command might write.
-pub fn check_before_run(
-    request: LiveRequest<'_>,
-    options: &LiveOptions,
-    choices: &Choices,
-    servers: &str,
-) -> Result<(), LiveError> {
-    let mut plan = request.plan(request.scenario)?;
-    let first_server = servers.split([' ', ',']).take(2).collect::<Vec<_>>().join(" ");
-    plan.redis_settings.version = Version::parse(&first_server).unwrap_or(Version::Unspecified);
-    let missing = match sim::first_unsupported(plan.clone(), choices.clone()) {
-        None => None,
-        Some(suspect) if options.external.any() => {
-            plan.redis_settings.version = Version::Unspecified;
-            sim::first_unsupported(plan, choices.clone()).is_none().then_some(suspect)
-        }
-        Some(Unsupported { command, .. }) => rejection(&command, &probe(options, &command)?),
-    };
-    missing.map_or(Ok(()), |missing| Err(cannot_execute(servers, &missing)))
+/// A script can catch the real error, so this simulates the run to find a command that the model of that version does
+/// not know. A scratch server in `dir` then decides.
+pub fn check_local(plan: &Plan, choices: &Choices, redis: &RedisProgram, dir: &Path) -> Result<(), LiveError> {
+    let Some(suspect) = first_unsupported(plan, choices, redis.model().unwrap_or_default()) else { return Ok(()) };
+    let args = ["--databases", "1"].map(String::from).into();
+    let server = RedisServer::start(redis, dir.join("scratch"), Persistence::Disabled, args, None)?;
+    // Inside a script, the command cannot block.
+    let script = Command::new(["EVAL", "return redis.pcall(unpack(ARGV))", "0"]);
+    let reply = server.connect()?.run(&Command::new(script.args().iter().chain(suspect.command.args())))?;
+    rejection(&suspect.command, &reply).map_or(Ok(()), |missing| Err(cannot_execute(redis.version(), &missing)))
+}
+
+/// Fails if the lock uses a command that the models know, but not in the `version` that an external server reports.
+/// The server itself is not asked, because the command might write.
+pub fn check_external(plan: &Plan, choices: &Choices, version: &str) -> Result<(), LiveError> {
+    let missing = first_unsupported(plan, choices, Version::parse(version).unwrap_or_default())
+        .filter(|_| first_unsupported(plan, choices, Version::Unspecified).is_none());
+    missing.map_or(Ok(()), |missing| Err(cannot_execute(version, &missing)))
 }
 
 /// Fails if a server rejected a command of the run as unknown.
@@ -50,15 +49,10 @@ pub fn check_history(history: &History) -> Result<(), LiveError> {
     rejected.map_or(Ok(()), |rejected| Err(cannot_execute(servers, &rejected)))
 }
 
-/// Executes a command on a new, empty server. Inside a script, it cannot block.
-fn probe(options: &LiveOptions, command: &Command) -> Result<Reply, LiveError> {
-    let mut supervisor = Supervisor::start(&current_executable()?)?;
-    let program = RedisProgram::select(options.server_binary.as_deref())?;
-    let args = ["--databases", "1"].map(String::from).into();
-    let server = RedisServer::start(&program, supervisor.create_temp_dir()?, Persistence::Disabled, args, None)?;
-    supervisor.register_processes(server.process_id())?;
-    let script = Command::new(["EVAL", "return redis.pcall(unpack(ARGV))", "0"]);
-    server.connect()?.run(&Command::new(script.args().iter().chain(command.args())))
+fn first_unsupported(plan: &Plan, choices: &Choices, version: Version) -> Option<Unsupported> {
+    let mut plan = plan.clone();
+    plan.redis_settings.version = version;
+    sim::first_unsupported(plan, choices.clone())
 }
 
 fn rejection(command: &Command, reply: &Reply) -> Option<Unsupported> {
@@ -69,13 +63,13 @@ fn rejection(command: &Command, reply: &Reply) -> Option<Unsupported> {
 
 fn cannot_execute(servers: &str, unsupported: &Unsupported) -> LiveError {
     if unsupported.error.starts_with("ERR DB index") {
-        return LiveError::NotApplicable(tr!(
+        return LiveError::not_applicable(tr!(
             "cannot run {command}: Locklab observes only database 0",
             "无法执行 {command}：Locklab 只观察 0 号数据库",
             command = unsupported.command_text()
         ));
     }
-    LiveError::NotApplicable(tr!(
+    LiveError::not_applicable(tr!(
         "{servers} cannot execute {command}: {error}. Check the command, or choose another server with \
          --server-binary or --redis",
         "{servers} 无法执行 {command}：{error}。请检查命令，或用 --server-binary 或 --redis 选择其他服务器",

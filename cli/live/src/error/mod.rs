@@ -1,328 +1,225 @@
-//! Errors of live runs. Their user-facing text is in [`messages`].
+//! The error of a live run. Each module words its own failures; those that several share are here.
 
-mod adapter;
-pub use adapter::AdapterProblem;
-mod messages;
-mod redis;
-mod tls;
+mod io;
+pub use io::{describe_io_error, invalid_message, login_timeout, malformed, no_reply, too_large};
 
-use std::path::{Path, PathBuf};
-use std::sync::Arc;
-use std::time::Duration;
-use std::{fmt, io};
+pub mod tls;
+
+use std::fmt::{self, Display};
+use std::path::Path;
+use std::sync::OnceLock;
 
 use locklab_core::api;
 use locklab_core::i18n::Text;
+use locklab_core::sim::NotApplicable;
+use locklab_core::tr;
 
-pub use self::redis::{RedisProblem, is_deployment_error};
-
-/// The number of bytes of a malformed reply that an error message quotes.
-const MAX_QUOTED_BYTES: usize = 48;
+/// The number of characters of an error reply that a message shows.
+const MAX_REPLY_CHARS: usize = 300;
 
 /// The reason that a live run failed or was rejected. Never contains a password.
 #[derive(Clone, Debug)]
-pub enum LiveError {
+pub struct LiveError {
+    /// What callers can do about the error.
+    pub kind: LiveErrorKind,
+    /// A description of the problem.
+    pub message: Text,
+    /// A suggested fix.
+    pub hint: Option<Text>,
+}
+
+/// The failures that some caller handles differently from the others.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum LiveErrorKind {
+    /// The scenario cannot run with this lock, server, clock or time scale. Other runs in a batch can continue.
+    NotApplicable,
+    /// An option, a file or the user's adapter is at fault.
+    InvalidInput,
+    /// The user's adapter exited.
+    AdapterExited,
+    /// The user's adapter failed to acquire a free lock before the run.
+    WarmUpFailed,
     /// A required server is not installed.
     NotInstalled {
-        /// The server's name.
-        server: &'static str,
         /// The arguments to `apt-get install`.
         packages: &'static str,
     },
-    /// The program with this path is missing or is not a Redis or Valkey server.
-    NotAServer(String),
     /// A local server failed to start.
-    NotStarted {
-        /// The server's name.
-        server: &'static str,
-        /// The exit status and the end of the log.
-        reason: String,
-    },
-    /// A connection failed, was closed or timed out.
-    Unreachable {
-        /// The server's address.
-        server: String,
-        /// The I/O error.
-        source: Arc<io::Error>,
-    },
-    /// A TLS handshake failed.
-    Tls {
-        /// The server's address.
-        server: String,
-        /// The cause.
-        source: rustls::Error,
-    },
-    /// A server sent a malformed reply.
-    Protocol {
-        /// The server's address.
-        server: String,
-        /// The protocol violation.
-        source: ProtocolError,
-    },
+    NotStarted,
+    /// A connection failed or timed out.
+    Unreachable,
+    /// A server closed a connection.
+    ConnectionClosed,
     /// A server replied with an error to a command that the driver depends on.
-    Refused {
-        /// The server's address.
-        server: String,
-        /// The reply, starting with its error code.
-        reply: String,
-    },
-    /// A server is reachable but does not meet a requirement.
-    Incompatible {
-        /// The server's address.
-        server: String,
-        /// The unmet requirement.
-        reason: Incompatibility,
-    },
-    /// A process or socket operation failed.
-    System {
-        /// The failed operation.
-        operation: SystemOperation,
-        /// The I/O error.
-        source: Arc<io::Error>,
-    },
-    /// A temporary file or directory could not be written.
-    TempFile {
-        /// The file or directory.
-        path: PathBuf,
-        /// The I/O error.
-        source: Arc<io::Error>,
-    },
-    /// The URL of an external server is invalid.
-    InvalidUrl(UrlKind, UrlError),
-    /// A certificate or key file cannot be used.
-    InvalidPem {
-        /// The file.
-        path: String,
-        /// The cause.
-        source: PemError,
-    },
-    /// The scenario cannot run with this lock, server, clock or time scale. Other runs in a batch can continue.
-    NotApplicable(Text),
-    /// Every wall-clock attempt lagged too much and disagreed with the simulation, so the result is inconclusive.
-    Overloaded {
-        /// The maximum lag of the last attempt.
-        lag_ms: u64,
-        /// The lag that the scenario tolerates.
-        tolerance_ms: u64,
-        /// Whether the time scale was above 1.
-        is_scaled: bool,
-        /// Whether the run could use the virtual clock instead.
-        supports_virtual_clock: bool,
-    },
-    /// The driver was late in every attempt to run a real program.
-    Late {
-        /// The maximum lag of the last attempt.
-        lag_ms: u64,
-        /// The lag that the TTL allows.
-        tolerance_ms: u64,
-    },
-    /// A user's adapter broke the protocol.
-    Adapter {
-        /// What it did.
-        problem: AdapterProblem,
-        /// The last lines of its other output.
-        log: String,
-    },
-    /// The driver or one of its processes reached an unexpected state.
-    Internal(String),
+    Refused,
+    /// The driver fell behind schedule in a run whose timing must be reliable.
+    Late,
+    /// Any other failure of a server, of this machine or of the driver.
+    Other,
 }
 
 impl LiveError {
-    /// Returns whether the request is at fault, as opposed to this machine or a server.
-    pub fn is_bad_input(&self) -> bool {
-        if let LiveError::Incompatible { reason: Incompatibility::Redis(problem), .. } = self {
-            return problem.is_bad_input();
+    pub(crate) fn new(kind: LiveErrorKind, message: Text) -> LiveError {
+        LiveError { kind, message, hint: None }
+    }
+
+    pub(crate) fn with_kind(self, kind: LiveErrorKind) -> LiveError {
+        LiveError { kind, ..self }
+    }
+
+    pub(crate) fn with_hint(self, hint: impl Into<Option<Text>>) -> LiveError {
+        LiveError { hint: hint.into(), ..self }
+    }
+
+    /// Returns whether a busy machine can cause the error before a run begins: another process can take a server's
+    /// port, and an adapter's own timeouts can expire.
+    pub(crate) fn is_transient(&self) -> bool {
+        matches!(self.kind, LiveErrorKind::NotStarted | LiveErrorKind::WarmUpFailed)
+    }
+
+    pub(crate) fn not_applicable(reason: Text) -> LiveError {
+        LiveError::new(LiveErrorKind::NotApplicable, reason)
+    }
+
+    pub(crate) fn invalid_input(message: Text) -> LiveError {
+        LiveError::new(LiveErrorKind::InvalidInput, message)
+    }
+
+    /// Reports that the driver or one of its processes has reached an unexpected state.
+    pub(crate) fn internal(cause: impl Display) -> LiveError {
+        let message = tr!("the live run failed: {cause}", "真实运行失败：{cause}", cause = cause.to_string());
+        LiveError::new(LiveErrorKind::Other, message)
+    }
+
+    pub(crate) fn not_installed(server: &str, packages: &'static str) -> LiveError {
+        let message = tr!("{server} is not installed", "未安装 {server}", server);
+        LiveError::new(LiveErrorKind::NotInstalled { packages }, message).with_hint(tr!(
+            "on Debian and Ubuntu: apt-get install {packages}; elsewhere, add it to PATH",
+            "在 Debian 和 Ubuntu 上：apt-get install {packages}；其他系统请将其加入 PATH",
+            packages
+        ))
+    }
+
+    pub(crate) fn not_started(server: &str, reason: &str) -> LiveError {
+        let message = tr!("{server} failed to start: {reason}", "{server} 启动失败：{reason}", server, reason);
+        LiveError::new(LiveErrorKind::NotStarted, message)
+    }
+
+    pub(crate) fn refused(server: impl Display, reply: &str) -> LiveError {
+        let (server, reply) = (server.to_string(), truncate(reply));
+        let message = tr!("{server} returned an error: {reply}", "{server} 返回错误：{reply}", server, reply);
+        LiveError::new(LiveErrorKind::Refused, message)
+    }
+
+    /// Reports that a server or a file does not meet a requirement.
+    pub(crate) fn unusable(subject: impl Display, cause: Text, hint: Text) -> LiveError {
+        let subject = subject.to_string();
+        let message = tr!("cannot use {subject}: {cause}", "无法使用 {subject}：{cause}", subject, cause);
+        LiveError::new(LiveErrorKind::Other, message).with_hint(hint)
+    }
+
+    pub(crate) fn spawn(program: &str) -> impl FnOnce(std::io::Error) -> LiveError {
+        move |error| LiveError::failed_to(tr!("start {program}", "启动 {program}", program), &error)
+    }
+
+    pub(crate) fn helper_io(error: std::io::Error) -> LiveError {
+        LiveError::failed_to(tr!("communicate with a helper process", "与辅助进程通信"), &error)
+    }
+
+    pub(crate) fn listen(error: std::io::Error) -> LiveError {
+        LiveError::failed_to(tr!("listen on a loopback port", "监听回环端口"), &error)
+    }
+
+    pub(crate) fn temp_file(path: impl AsRef<Path>) -> impl FnOnce(std::io::Error) -> LiveError {
+        move |error| {
+            let path = path.as_ref().display().to_string();
+            LiveError::failed_to(tr!("write temporary data to {path}", "向 {path} 写入临时数据", path), &error)
+                .with_hint(tr!(
+                    "set TMPDIR to a writable directory with free space",
+                    "请将 TMPDIR 设为可写且有剩余空间的目录"
+                ))
         }
-        matches!(
-            self,
-            LiveError::NotApplicable(_)
-                | LiveError::Adapter { .. }
-                | LiveError::InvalidUrl(..)
-                | LiveError::InvalidPem { .. }
-        )
     }
 
-    pub(crate) fn system(operation: SystemOperation) -> impl FnOnce(io::Error) -> LiveError {
-        move |source| LiveError::System { operation, source: Arc::new(source) }
-    }
-
-    pub(crate) fn temp_file(path: impl AsRef<Path>) -> impl FnOnce(io::Error) -> LiveError {
-        move |source| LiveError::TempFile { path: path.as_ref().to_owned(), source: Arc::new(source) }
-    }
-
-    /// Maps a connection's I/O error to `Protocol` or `Tls` if it wraps such an error, and to `Unreachable` otherwise.
-    pub(crate) fn connection(server: impl fmt::Display) -> impl FnOnce(io::Error) -> LiveError {
-        move |error| match error.downcast() {
-            Ok(source) => LiveError::Protocol { server: server.to_string(), source },
-            Err(error) => match error.downcast() {
-                Ok(source) => LiveError::Tls { server: server.to_string(), source },
-                Err(source) => LiveError::Unreachable { server: server.to_string(), source: Arc::new(source) },
-            },
-        }
-    }
-
-    pub(crate) fn refused(server: impl fmt::Display, reply: impl Into<String>) -> LiveError {
-        LiveError::Refused { server: server.to_string(), reply: reply.into() }
-    }
-
-    pub(crate) fn incompatible(server: impl fmt::Display, reason: Incompatibility) -> LiveError {
-        LiveError::Incompatible { server: server.to_string(), reason }
+    pub(crate) fn failed_to(action: Text, error: &std::io::Error) -> LiveError {
+        let cause = describe_io_error(error);
+        LiveError::new(LiveErrorKind::Other, tr!("failed to {action}: {cause}", "无法{action}：{cause}", action, cause))
     }
 }
 
-impl From<LiveError> for api::Error {
-    fn from(error: LiveError) -> api::Error {
-        let (message, hint) = (error.message(), error.hint());
-        if error.is_bad_input() { api::Error::Invalid { message, hint } } else { api::Error::Server { message, hint } }
-    }
-}
-
-/// The kind of server that a URL is expected to refer to.
-#[derive(Clone, Copy, Debug)]
-pub enum UrlKind {
-    /// `redis://`, `rediss://` or `unix://`
-    Redis,
-    /// `postgres://` or `postgresql://`
-    Postgres,
-}
-
-/// The reason that a server URL was rejected.
-#[derive(Clone, Debug)]
-pub enum UrlError {
-    /// The message of the `url` or `redis` crate.
-    Syntax(String),
-    /// The password seems to contain a reserved character.
-    Unescaped,
-    /// The scheme does not match the kind of server.
-    WrongScheme(String),
-    /// The text does not start with a scheme.
-    MissingScheme,
-    /// The URL has no host.
-    MissingHost,
-    /// The PostgreSQL URL has no user.
-    MissingUser,
-    /// The named query parameter is not supported.
-    UnknownParameter(String),
-    /// The value of `sslmode` is not one of libpq's.
-    InvalidSslMode,
-}
-
-/// The reason that a certificate or key file was rejected.
-#[derive(Clone, Debug)]
-pub enum PemError {
-    /// The file cannot be read.
-    Unreadable(Arc<io::Error>),
-    /// The file has no certificate.
-    NoCertificate,
-    /// The file has no unencrypted private key.
-    NoKey,
-    /// The certificate is invalid or does not match the key.
-    Rejected(rustls::Error),
-}
-
-/// An operating-system operation that a run depends on.
-#[derive(Clone, Copy, Debug)]
-pub enum SystemOperation {
-    /// Locating the current executable.
-    FindExecutable,
-    /// Starting the named program.
-    Spawn(&'static str),
-    /// Sending a message or signal to a client or the supervisor, or reading its response.
-    HelperIo,
-    /// Binding a loopback port.
-    Listen,
-}
-
-/// The reason that a reachable server cannot be used.
-#[derive(Clone, Debug)]
-pub enum Incompatibility {
-    /// The server did not load the clock shim.
-    ShimNotLoaded,
-    /// The server derives the time from a processor counter, which the shim cannot control.
-    HardwareClock,
-    /// An external Redis deployment is unusable.
-    Redis(RedisProblem),
-    /// The URL requires TLS, and the PostgreSQL server declined it.
-    TlsDisabled,
-    /// The server requires a password, and the URL has none.
-    PasswordRequired,
-    /// The server requires a method other than `trust` or SCRAM-SHA-256.
-    UnsupportedAuthentication,
-    /// The server requested an excessive SCRAM iteration count.
-    TooManyIterations(u64),
-    /// This PostgreSQL version is too old.
-    OldPostgres(String),
-    /// The address belongs to a connection pooler.
-    Pooler,
-    /// The server is a read-only standby.
-    Standby,
-    /// The user cannot create a schema.
-    NoCreatePrivilege {
-        /// The login role.
-        user: String,
-        /// The database name.
-        database: String,
-    },
-}
-
-/// A reply that violates the wire protocol or exceeds a size limit.
-#[derive(Clone, Debug)]
-pub struct ProtocolError {
-    kind: ProtocolErrorKind,
-    /// The first bytes of the offending input.
-    excerpt: Vec<u8>,
-    truncated: bool,
-}
-
-/// The rule that a malformed reply violates.
-#[derive(Clone, Copy, Debug)]
-pub enum ProtocolErrorKind {
-    /// The input is not a valid message of the named protocol.
-    InvalidMessage(&'static str),
-    TooLarge {
-        max_bytes: usize,
-    },
-    TooDeep,
-    LineTooLong,
-    StringTooLong,
-    ArrayTooLong,
-    InvalidInteger,
-    LengthMismatch,
-    ExpectedCommand,
-    ExpectedPong,
-}
-
-impl ProtocolError {
-    pub(crate) fn new(kind: ProtocolErrorKind, received: &[u8]) -> ProtocolError {
-        let excerpt = received[..received.len().min(MAX_QUOTED_BYTES)].to_vec();
-        ProtocolError { kind, excerpt, truncated: received.len() > MAX_QUOTED_BYTES }
-    }
-
-    /// Returns whether the peer sent a TLS alert or handshake record (RFC 8446, section 5.1).
-    pub fn is_tls(&self) -> bool {
-        matches!(self.excerpt[..], [0x15 | 0x16, 0x03, ..])
-    }
-}
-
-impl From<ProtocolError> for io::Error {
-    fn from(error: ProtocolError) -> io::Error {
-        io::Error::new(io::ErrorKind::InvalidData, error)
-    }
-}
-
-/// A timeout with enough context for an error message.
-#[derive(Debug)]
-pub enum Timeout {
-    Reply { command: String, limit: Duration },
-    Login { limit: Duration },
-}
-
-impl From<Timeout> for io::Error {
-    fn from(error: Timeout) -> io::Error {
-        io::Error::new(io::ErrorKind::TimedOut, error)
+impl Display for LiveError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.message.english())
     }
 }
 
 impl std::error::Error for LiveError {}
-impl std::error::Error for ProtocolError {}
-impl std::error::Error for Timeout {}
+
+impl From<NotApplicable> for LiveError {
+    fn from(error: NotApplicable) -> LiveError {
+        LiveError::not_applicable(error.reason)
+    }
+}
+
+impl From<LiveError> for api::Error {
+    fn from(LiveError { kind, message, hint }: LiveError) -> api::Error {
+        use LiveErrorKind as Kind;
+        match kind {
+            Kind::NotApplicable | Kind::InvalidInput | Kind::AdapterExited | Kind::WarmUpFailed => {
+                api::Error::Invalid { message, hint }
+            }
+            Kind::NotInstalled { .. }
+            | Kind::NotStarted
+            | Kind::Unreachable
+            | Kind::ConnectionClosed
+            | Kind::Refused
+            | Kind::Late
+            | Kind::Other => api::Error::Server { message, hint },
+        }
+    }
+}
+
+/// Remembers the failure of a server or program that several runs share, so that they wait for a timeout only once.
+#[derive(Clone, Debug, Default)]
+pub struct FirstFailure(OnceLock<LiveError>);
+
+impl FirstFailure {
+    /// Fails with the recorded error, if there is one.
+    pub fn check(&self) -> Result<(), LiveError> {
+        self.0.get().cloned().map_or(Ok(()), Err)
+    }
+
+    /// Records an error, unless it concerns only one run.
+    pub fn record(&self, error: &LiveError) {
+        if !matches!(error.kind, LiveErrorKind::NotApplicable | LiveErrorKind::Late) {
+            self.0.get_or_init(|| error.clone());
+        }
+    }
+}
+
+fn truncate(reply: &str) -> String {
+    match reply.char_indices().nth(MAX_REPLY_CHARS) {
+        Some((end, _)) => format!("{}…", &reply[..end]),
+        None => reply.to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn long_replies_are_truncated() {
+        assert_eq!(truncate(&"é".repeat(301)), format!("{}…", "é".repeat(300)));
+    }
+
+    #[test]
+    fn the_first_failure_that_concerns_every_run_is_remembered() {
+        let failure = FirstFailure::default();
+        failure.record(&LiveError::not_applicable(Text::same("skipped")));
+        assert!(failure.check().is_ok());
+        failure.record(&LiveError::internal("down"));
+        failure.record(&LiveError::internal("still down"));
+        assert_eq!(failure.check().unwrap_err().to_string(), "the live run failed: down");
+    }
+}

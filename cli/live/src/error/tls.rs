@@ -4,11 +4,19 @@ use locklab_core::i18n::Text;
 use locklab_core::tr;
 use rustls::{CertificateError, Error};
 
+use super::{LiveError, LiveErrorKind};
+
 const SELF_SIGN_COMMAND: &str = "openssl req -x509 -newkey rsa:2048 -nodes -keyout new.key -out new.crt -subj /CN=HOST \
                                  -addext subjectAltName=DNS:HOST -addext basicConstraints=critical,CA:FALSE";
 
-/// Returns the cause of a failed handshake and a hint.
-pub fn message_and_hint(error: &Error) -> (Text, Text) {
+pub(super) fn handshake_failed(server: &str, error: &Error) -> LiveError {
+    let (cause, hint) = cause_and_hint(error);
+    let message =
+        tr!("TLS connection to {server} failed: {cause}", "与 {server} 的 TLS 连接失败：{cause}", server, cause);
+    LiveError::new(LiveErrorKind::Other, message).with_hint(hint)
+}
+
+fn cause_and_hint(error: &Error) -> (Text, Text) {
     match error {
         Error::InvalidCertificate(error) => certificate(error),
         Error::HandshakeNotComplete | Error::InvalidMessage(_) => (

@@ -22,10 +22,10 @@ use locklab_core::wire::{ClientId, Command, Record, RecordValue, Records, Reply}
 use serde_json::{Value, json};
 
 use crate::deadline::IO_TIMEOUT;
-use crate::driver::service::LiveService;
-use crate::error::{LiveError, SystemOperation};
+use crate::error::LiveError;
 use crate::process::ports::free_port;
-use crate::process::server::{ServerProcess, find_on_path};
+use crate::process::server::{ServerProcess, find_on_path, version_line};
+use crate::service::{LiveService, next_expiry_poll, reported_expiry};
 use gateway::{Response, Stream, call};
 use translate::{Entry, integer, to_base64, u64_field};
 
@@ -33,36 +33,18 @@ use translate::{Entry, integer, to_base64, u64_field};
 const EXPIRY_SLACK: Span = Span::from_millis(1_000);
 /// The same delay after a restart, which includes the election timeout.
 const RESTART_EXPIRY_SLACK: Span = Span::from_millis(2_500);
-/// The polling interval while a lease is overdue.
-const POLL_INTERVAL: Span = Span::from_millis(10);
 
-/// The installed `etcd` binary.
-#[derive(Clone, Debug)]
-pub struct EtcdProgram {
-    path: PathBuf,
-}
-
-impl EtcdProgram {
-    /// Searches `PATH`.
-    pub fn find() -> Result<EtcdProgram, LiveError> {
-        let missing = LiveError::NotInstalled { server: "etcd", packages: "etcd-server" };
-        Ok(EtcdProgram { path: find_on_path("etcd").ok_or(missing)? })
-    }
-
-    /// Returns the name and version, such as `etcd 3.4.23`.
-    pub fn version(&self) -> Result<String, LiveError> {
-        let output = ProcessCommand::new(&self.path).arg("--version").output();
-        let output = output.map_err(LiveError::system(SystemOperation::Spawn("etcd")))?;
-        let text = String::from_utf8_lossy(&output.stdout).into_owned();
-        let number = text.lines().find_map(|line| line.strip_prefix("etcd Version: "));
-        Ok(format!("etcd {}", number.unwrap_or("(unknown version)").trim()))
-    }
+/// Returns the path of `etcd` and its name and version, such as `etcd 3.4.23`.
+pub fn find_etcd() -> Result<(PathBuf, String), LiveError> {
+    let path = find_on_path("etcd").ok_or_else(|| LiveError::not_installed("etcd", "etcd-server"))?;
+    let line = version_line(&mut ProcessCommand::new(&path))?;
+    Ok((path, format!("etcd {}", line.strip_prefix("etcd Version: ").unwrap_or("(unknown version)"))))
 }
 
 /// A running (or crashed) etcd.
 #[derive(Debug)]
 pub struct Etcd {
-    program: EtcdProgram,
+    program: PathBuf,
     version: String,
     data_dir: PathBuf,
     address: SocketAddr,
@@ -96,10 +78,10 @@ struct Watch {
 impl Etcd {
     /// Starts a server that keeps its data in the given directory.
     pub fn start(dir: &Path) -> Result<Etcd, LiveError> {
-        let program = EtcdProgram::find()?;
+        let (program, version) = find_etcd()?;
         let loopback = |port| SocketAddr::from((Ipv4Addr::LOCALHOST, port));
         let mut etcd = Etcd {
-            version: program.version()?,
+            version,
             program,
             data_dir: dir.join("data"),
             address: loopback(free_port()?),
@@ -117,7 +99,7 @@ impl Etcd {
     fn launch(&mut self) -> Result<(), LiveError> {
         let (address, peer) = (self.address, format!("http://{}", self.peer));
         let client = format!("http://{address}");
-        let mut command = ProcessCommand::new(&self.program.path);
+        let mut command = ProcessCommand::new(&self.program);
         command.args(["--name", "locklab", "--log-level", "error", "--data-dir"]).arg(&self.data_dir);
         command.args(["--listen-client-urls", &client, "--advertise-client-urls", &client]);
         command.args(["--listen-peer-urls", &peer, "--initial-advertise-peer-urls", &peer]);
@@ -151,7 +133,7 @@ impl Etcd {
         // The response for an expired lease has no TTL.
         let seconds = body.get("result").map_or(0, |result| u64_field(result, "TTL"));
         if seconds == 0 {
-            return Ok(translate::error_reply(5, "requested lease not found"));
+            return Ok(translate::error_reply(translate::NOT_FOUND, "requested lease not found"));
         }
         if let Some(lease) = self.leases.get_mut(&lease) {
             lease.expiry = Some((now + lease.ttl, EXPIRY_SLACK));
@@ -259,9 +241,10 @@ impl LiveService for Etcd {
     fn execute(&mut self, now: Time, client: Option<ClientId>, command: &Command) -> Result<Outcome, LiveError> {
         let args = command.str_args().unwrap_or_default();
         let reply = match (Request::parse(&args), client) {
-            (None, _) | (Some(Request::Watch { .. }), None) => {
-                translate::error_reply(3, &format!("invalid or unsupported command: {command}"))
-            }
+            (None, _) | (Some(Request::Watch { .. }), None) => translate::error_reply(
+                translate::INVALID_ARGUMENT,
+                &format!("invalid or unsupported command: {command}"),
+            ),
             (Some(Request::Watch { key, revision }), Some(client)) => return self.watch(client, key, revision),
             (Some(Request::Grant { seconds }), _) => self.grant(now, seconds)?,
             (Some(Request::KeepAlive { lease }), _) => self.keep_alive(now, lease)?,
@@ -289,10 +272,6 @@ impl LiveService for Etcd {
         }
     }
 
-    fn is_removed_on_disconnect(&self, _key: &str) -> bool {
-        false
-    }
-
     fn deliveries(&mut self) -> Result<Vec<Delivery>, LiveError> {
         let (fired, waiting): (Vec<Watch>, Vec<Watch>) = std::mem::take(&mut self.watches)
             .into_iter()
@@ -305,11 +284,6 @@ impl LiveService for Etcd {
         deliveries.collect()
     }
 
-    fn time_out(&mut self, client: ClientId) -> Result<Reply, LiveError> {
-        self.disconnect(client)?;
-        Ok(Reply::Nil)
-    }
-
     /// Cancels the client's watches. Its leases and keys remain.
     fn disconnect(&mut self, client: ClientId) -> Result<(), LiveError> {
         self.watches.retain(|watch| watch.client != client);
@@ -320,15 +294,14 @@ impl LiveService for Etcd {
         self.restart_lease_timers(now);
         let body = match self.call("/v3/kv/range", &all_keys())? {
             Response::Success(body) => body,
-            Response::Failure(_, reply) => return Err(LiveError::Refused { server: self.address.to_string(), reply }),
+            Response::Failure(_, reply) => return Err(LiveError::refused(self.address, &reply)),
         };
         let entries = body.get("kvs").and_then(Value::as_array).into_iter().flatten().map(Entry::from_json);
         self.keys = entries.map(|entry| (entry.key.clone(), entry)).collect();
         self.key_leases.extend(self.keys.values().map(|entry| (entry.key.clone(), entry.lease)));
-        let min_expiry = now + POLL_INTERVAL + POLL_INTERVAL;
         let records = self.keys.iter().map(|(key, entry)| {
             let expiry = self.leases.get(&entry.lease).and_then(|lease| lease.expiry);
-            let expires_at = expiry.map(|(expiry, slack)| (expiry + slack).max(min_expiry));
+            let expires_at = expiry.map(|(expiry, slack)| reported_expiry(expiry + slack, now));
             let value = RecordValue::Text(entry.value.clone());
             (key.clone(), Record { value, expires_at, created_by: None, generation: entry.create_revision })
         });
@@ -337,7 +310,7 @@ impl LiveService for Etcd {
 
     fn next_poll(&self, now: Time) -> Option<Time> {
         let expiries = self.keys.values().filter_map(|entry| self.leases.get(&entry.lease)?.expiry);
-        expiries.map(|(expiry, _)| if expiry > now { expiry } else { now + POLL_INTERVAL }).min()
+        next_expiry_poll(expiries.map(|(expiry, _)| expiry), now)
     }
 
     fn crash(&mut self) {

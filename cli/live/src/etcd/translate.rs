@@ -6,6 +6,11 @@ use locklab_core::servers::etcd::Operation;
 use locklab_core::wire::Reply;
 use serde_json::{Value, json};
 
+// gRPC status codes.
+pub const INVALID_ARGUMENT: i64 = 3;
+pub const NOT_FOUND: i64 = 5;
+const UNAVAILABLE: i64 = 14;
+
 /// Returns an operation's URL path, its field name in a transaction and its request body.
 pub fn operation(operation: Operation<'_>) -> (&'static str, &'static str, Value) {
     const RANGE: (&str, &str) = ("/v3/kv/range", "request_range");
@@ -52,9 +57,9 @@ pub fn reply(operation: Operation<'_>, body: &Value, revision: u64) -> Reply {
 /// Converts a gRPC status to an error reply.
 pub fn error_reply(code: i64, message: &str) -> Reply {
     let name = match code {
-        3 => "InvalidArgument",
-        5 => "NotFound",
-        14 => "Unavailable",
+        INVALID_ARGUMENT => "InvalidArgument",
+        NOT_FOUND => "NotFound",
+        UNAVAILABLE => "Unavailable",
         _ => "Unknown",
     };
     Reply::Error(format!("{name} {}", message.trim_start_matches("etcdserver: ")))

@@ -3,12 +3,12 @@
 use std::fmt;
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use url::{Position, Url};
 
 use super::tls::Tls;
-use crate::error::UrlError;
+use crate::deadline::{EXTERNAL_TIMEOUT, IO_TIMEOUT};
 
 /// Where a server listens.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -29,12 +29,6 @@ impl Address {
     }
 }
 
-impl From<SocketAddr> for Address {
-    fn from(address: SocketAddr) -> Address {
-        Address::Tcp(address.ip().to_string(), address.port())
-    }
-}
-
 impl fmt::Display for Address {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -51,11 +45,20 @@ pub struct Endpoint {
     pub address: Address,
     pub tls: Option<Arc<Tls>>,
     pub password: Option<String>,
+    /// Whether the server is the user's, as opposed to one that the run started.
+    pub is_external: bool,
 }
 
-impl From<SocketAddr> for Endpoint {
-    fn from(address: SocketAddr) -> Endpoint {
-        Endpoint { address: address.into(), tls: None, password: None }
+impl Endpoint {
+    /// Creates the endpoint of a server that the run started.
+    pub fn local(address: SocketAddr) -> Endpoint {
+        let address = Address::Tcp(address.ip().to_string(), address.port());
+        Endpoint { address, tls: None, password: None, is_external: false }
+    }
+
+    /// Returns the time limit for logging in, and for each reply.
+    pub fn timeout(&self) -> Duration {
+        if self.is_external { EXTERNAL_TIMEOUT } else { IO_TIMEOUT }
     }
 }
 
@@ -72,18 +75,6 @@ impl fmt::Debug for Endpoint {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}", self.address)
     }
-}
-
-/// Parses a URL. Rejects one in which an unescaped password spills into the parts that messages quote.
-pub fn parse_url(text: &str) -> Result<Url, UrlError> {
-    if !text.contains(":/") {
-        return Err(UrlError::MissingScheme);
-    }
-    let url = Url::parse(text).map_err(|error| UrlError::Syntax(error.to_string()))?;
-    if url.has_host() && url[Position::BeforePath..].contains('@') {
-        return Err(UrlError::Unescaped);
-    }
-    Ok(url)
 }
 
 /// Quotes a word of a suggested shell command.

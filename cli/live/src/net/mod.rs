@@ -1,5 +1,7 @@
-//! The transport that Redis and PostgreSQL connections share: addresses, TLS and sockets with deadlines.
+//! The transport that Redis and PostgreSQL connections share: addresses, TLS, sockets and health checks.
 
 pub mod endpoint;
+pub mod heartbeat;
 pub mod stream;
 pub mod tls;
+pub mod url;

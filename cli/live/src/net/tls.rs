@@ -4,6 +4,8 @@ use std::fs::File;
 use std::io::{self, Read};
 use std::sync::{Arc, OnceLock};
 
+use locklab_core::i18n::Text;
+use locklab_core::tr;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::verify_server_cert_signed_by_trust_anchor;
 use rustls::crypto::{self, WebPkiSupportedAlgorithms, ring};
@@ -14,7 +16,8 @@ use rustls::{ClientConfig, DigitallySignedStruct, RootCertStore, SignatureScheme
 use serde::{Deserialize, Serialize};
 
 use super::endpoint::shell_word;
-use crate::error::{LiveError, PemError};
+use crate::error::tls::unusable_certificate;
+use crate::error::{LiveError, LiveErrorKind, describe_io_error};
 
 /// Far more than a system's whole CA bundle.
 const MAX_PEM_BYTES: u64 = 8 << 20;
@@ -100,8 +103,9 @@ impl Tls {
             (Some(path), Some((chain, key))) => {
                 let key_path = self.options.key.as_ref().unwrap_or(path);
                 let chain = certificates(path, chain)?;
-                let key = PrivateKeyDer::from_pem_slice(key).map_err(|_| invalid(key_path, PemError::NoKey))?;
-                builder.with_client_auth_cert(chain, key).map_err(|error| invalid(path, PemError::Rejected(error)))?
+                let key = PrivateKeyDer::from_pem_slice(key)
+                    .map_err(|_| invalid(key_path, tr!("it contains no private key", "文件中没有私钥")))?;
+                builder.with_client_auth_cert(chain, key).map_err(|error| rejected(path, &error))?
             }
             _ => builder.with_no_client_auth(),
         };
@@ -115,7 +119,7 @@ impl Tls {
             return Ok(store);
         };
         for certificate in certificates(path, pem)? {
-            store.add(certificate).map_err(|error| invalid(path, PemError::Rejected(error)))?;
+            store.add(certificate).map_err(|error| rejected(path, &error))?;
         }
         Ok(store)
     }
@@ -124,16 +128,32 @@ impl Tls {
 fn read_pem(path: &str) -> Result<Vec<u8>, LiveError> {
     let mut pem = Vec::new();
     let read: io::Result<usize> = File::open(path).and_then(|file| file.take(MAX_PEM_BYTES).read_to_end(&mut pem));
-    read.map(|_| pem).map_err(|error| invalid(path, PemError::Unreadable(Arc::new(error))))
+    read.map(|_| pem).map_err(|error| invalid(path, describe_io_error(&error)))
 }
 
 fn certificates(path: &str, pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, LiveError> {
     let parsed: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem).collect();
-    parsed.ok().filter(|certificates| !certificates.is_empty()).ok_or_else(|| invalid(path, PemError::NoCertificate))
+    parsed
+        .ok()
+        .filter(|certificates| !certificates.is_empty())
+        .ok_or_else(|| invalid(path, tr!("it contains no certificate", "文件中没有证书")))
 }
 
-fn invalid(path: &str, source: PemError) -> LiveError {
-    LiveError::InvalidPem { path: path.into(), source }
+fn rejected(path: &str, error: &rustls::Error) -> LiveError {
+    let cause = match error {
+        rustls::Error::InvalidCertificate(error) => unusable_certificate(error),
+        rustls::Error::InconsistentKeys(_) => tr!("the certificate does not match the private key", "证书与私钥不匹配"),
+        other => Text::same(other.to_string()),
+    };
+    invalid(path, cause)
+}
+
+fn invalid(path: &str, cause: Text) -> LiveError {
+    let hint = tr!(
+        "--cacert and --cert take X.509 v3 certificates, and --key the unencrypted key of --cert, all as PEM",
+        "--cacert 和 --cert 应为 X.509 v3 证书，--key 应为 --cert 对应的未加密私钥，均为 PEM 格式"
+    );
+    LiveError::unusable(path, cause, hint).with_kind(LiveErrorKind::InvalidInput)
 }
 
 /// Skips the host name check. Without `roots` it checks nothing: a signature by an unverified key proves nothing, and

@@ -107,7 +107,7 @@ pub fn check_statements(plan: &Plan, simulated: &History, prefix: &str) -> Resul
 }
 
 fn reject(reason: Text) -> Result<(), LiveError> {
-    Err(LiveError::NotApplicable(reason))
+    Err(LiveError::not_applicable(reason))
 }
 
 #[cfg(test)]

@@ -5,7 +5,7 @@
 //! untrusted: every read has a size limit and a deadline.
 
 use std::io::{self, ErrorKind};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use bytes::BytesMut;
 use fallible_iterator::FallibleIterator;
@@ -16,12 +16,13 @@ use postgres_protocol::message::backend::{DataRowBody, ErrorResponseBody, Header
 use postgres_protocol::message::frontend;
 
 use super::endpoint::PostgresEndpoint;
+use super::messages;
 use crate::deadline::Deadline;
-use crate::error::{Incompatibility, LiveError, ProtocolError, ProtocolErrorKind, Timeout};
+use crate::error::{self, LiveError, login_timeout, too_large};
 use crate::net::stream::Stream;
 
 /// The limit that `postgres-protocol` enforces. Checking it here gives a more helpful error.
-pub const MAX_SCRAM_ITERATIONS: u64 = 100_000;
+const MAX_SCRAM_ITERATIONS: u64 = 100_000;
 /// Extra time for a response that is still arriving at its deadline.
 const GRACE_PERIOD: Duration = Duration::from_secs(5);
 const MAX_RESPONSE_BYTES: usize = 16 << 20;
@@ -34,12 +35,12 @@ const INTEGER_TYPES: [Oid; 3] = [20, 21, 23];
 /// A connection with at most one statement in flight.
 #[derive(Debug)]
 pub struct Connection {
+    endpoint: PostgresEndpoint,
     stream: Stream,
     buffer: BytesMut,
     response: Response,
     backend_pid: u32,
     is_in_transaction: bool,
-    timeout: Duration,
 }
 
 /// The response to a statement, accumulated until `ReadyForQuery`.
@@ -53,52 +54,49 @@ struct Response {
     bytes_received: usize,
 }
 
-/// A [`LiveError`] that does not have the server's address yet.
-enum LoginError {
-    Io(io::Error),
-    Refused(String),
-    Incompatible(Incompatibility),
-}
-
-impl From<io::Error> for LoginError {
-    fn from(error: io::Error) -> LoginError {
-        LoginError::Io(error)
-    }
-}
-
 impl Connection {
     /// Connects, authenticates and waits until the server is ready for a query.
     pub fn open(endpoint: &PostgresEndpoint) -> Result<Connection, LiveError> {
-        Connection::log_in(endpoint).map_err(|error| match error {
-            LoginError::Io(error) => LiveError::connection(endpoint)(error),
-            LoginError::Refused(reply) => LiveError::Refused { server: endpoint.to_string(), reply },
-            LoginError::Incompatible(reason) => LiveError::incompatible(endpoint, reason),
-        })
+        // Covers the whole handshake, so that a peer cannot prolong it by trickling bytes.
+        let deadline = Deadline::after(endpoint.server.timeout());
+        let mut connection = Connection {
+            endpoint: endpoint.clone(),
+            stream: Stream::connect(&endpoint.server.address, deadline).map_err(LiveError::connection(endpoint))?,
+            buffer: BytesMut::new(),
+            response: Response::default(),
+            backend_pid: 0,
+            is_in_transaction: false,
+        };
+        if endpoint.uses_tls() && !connection.negotiate_tls(deadline).map_err(LiveError::connection(endpoint))? {
+            return Err(messages::tls_disabled(endpoint));
+        }
+        connection.log_in(deadline)?;
+        Ok(connection)
     }
 
     /// Sends a statement without waiting for its response.
-    pub fn send(&mut self, statement: &str) -> io::Result<()> {
+    pub fn send(&mut self, statement: &str) -> Result<(), LiveError> {
         self.write(|buffer| frontend::query(statement, buffer))
     }
 
     /// Returns the pending response in the model's reply format, or `None` if it does not arrive within `timeout`.
-    pub fn receive(&mut self, timeout: Duration) -> io::Result<Option<Reply>> {
-        Ok(self.read_response(timeout)?.map(Response::into_reply))
+    pub fn receive(&mut self, timeout: Duration) -> Result<Option<Reply>, LiveError> {
+        Ok(self.read_response(timeout).map_err(|error| self.failure(error))?.map(Response::into_reply))
     }
 
     /// Runs a statement and returns its rows. Fails on an SQL error or a timeout.
-    pub fn query(&mut self, statement: &str, timeout: Duration) -> io::Result<Vec<Vec<Reply>>> {
+    pub fn query(&mut self, statement: &str, timeout: Duration) -> Result<Vec<Vec<Reply>>, LiveError> {
         self.send(statement)?;
-        let response = self.read_response(timeout)?.ok_or(ErrorKind::TimedOut)?;
-        match response.error {
-            Some(error) => Err(io::Error::other(error)),
-            None => Ok(response.rows),
+        match self.read_response(timeout).map_err(|error| self.failure(error))? {
+            None => Err(self.failure(ErrorKind::TimedOut.into())),
+            Some(Response { error: Some(error), .. }) => Err(messages::refused(&self.endpoint, &error)),
+            Some(response) => Ok(response.rows),
         }
     }
 
     /// Like [`query`](Self::query), with the endpoint's timeout.
-    pub fn rows(&mut self, statement: &str) -> io::Result<Vec<Vec<Reply>>> {
-        self.query(statement, self.timeout)
+    pub fn rows(&mut self, statement: &str) -> Result<Vec<Vec<Reply>>, LiveError> {
+        self.query(statement, self.endpoint.server.timeout())
     }
 
     /// Returns the process id that the server reported at login.
@@ -116,65 +114,84 @@ impl Connection {
         self.stream.is_readable()
     }
 
-    fn log_in(endpoint: &PostgresEndpoint) -> Result<Connection, LoginError> {
-        let timeout = endpoint.timeout;
-        // Covers the whole handshake, so that a peer cannot prolong it by trickling bytes.
-        let deadline = Instant::now() + timeout;
-        let stream = open_stream(endpoint, Deadline::after(timeout))?;
-        let (buffer, response) = (BytesMut::new(), Response::default());
-        let mut connection = Connection { stream, buffer, response, backend_pid: 0, is_in_transaction: false, timeout };
-        let parameters =
-            [("user", &*endpoint.user), ("database", &endpoint.database), ("application_name", &endpoint.application)];
-        connection.write(|buffer| frontend::startup_message(parameters, buffer))?;
+    /// Asks for TLS and performs the handshake. Returns `false` if the server declines.
+    fn negotiate_tls(&mut self, deadline: Deadline) -> io::Result<bool> {
+        let mut request = BytesMut::new();
+        frontend::ssl_request(&mut request);
+        self.stream.write_all(&request)?;
+        // Read a single byte, so that injected plain text cannot pass as encrypted (CVE-2021-23222).
+        let mut answer = [0];
+        match (self.stream.read(&mut answer, deadline)?, &answer) {
+            (None, _) => Err(login_timeout(deadline.timeout())),
+            (Some(0), _) => Err(ErrorKind::UnexpectedEof.into()),
+            (_, b"S") => self.stream.start_tls(&self.endpoint.server, deadline).map(|()| true),
+            (_, b"N") => Ok(false),
+            _ => Err(invalid_message(&answer)),
+        }
+    }
+
+    fn log_in(&mut self, deadline: Deadline) -> Result<(), LiveError> {
+        let PostgresEndpoint { user, database, application, .. } = self.endpoint.clone();
+        let parameters = [("user", &*user), ("database", &database), ("application_name", &application)];
+        self.write(|buffer| frontend::startup_message(parameters, buffer))?;
         loop {
-            match connection.read_login_message(deadline)? {
-                Message::AuthenticationSasl(body) if body.mechanisms().any(|name| Ok(name == SCRAM_SHA_256))? => {
-                    let missing = LoginError::Incompatible(Incompatibility::PasswordRequired);
-                    connection.authenticate(endpoint.server.password.as_deref().ok_or(missing)?, deadline)?;
+            match self.login_message(deadline)? {
+                Message::AuthenticationSasl(body)
+                    if body.mechanisms().any(|name| Ok(name == SCRAM_SHA_256)).unwrap_or(false) =>
+                {
+                    self.authenticate(deadline)?;
                 }
-                Message::BackendKeyData(body) => connection.backend_pid = body.process_id().cast_unsigned(),
-                Message::ReadyForQuery(_) => return Ok(connection),
+                Message::BackendKeyData(body) => self.backend_pid = body.process_id().cast_unsigned(),
+                Message::ReadyForQuery(_) => return Ok(()),
                 Message::AuthenticationOk | Message::ParameterStatus(_) | Message::NoticeResponse(_) => {}
-                _ => return Err(LoginError::Incompatible(Incompatibility::UnsupportedAuthentication)),
+                _ => return Err(messages::unsupported_authentication(&self.endpoint)),
             }
         }
     }
 
     /// Performs the SCRAM-SHA-256 exchange (RFC 7677), which also verifies that the server knows the password.
-    fn authenticate(&mut self, password: &str, deadline: Instant) -> Result<(), LoginError> {
+    fn authenticate(&mut self, deadline: Deadline) -> Result<(), LiveError> {
+        let password = self.endpoint.server.password.as_ref();
+        let password = password.ok_or_else(|| messages::password_required(&self.endpoint))?;
         let mut scram = ScramSha256::new(password.as_bytes(), ChannelBinding::unsupported());
         self.write(|buffer| frontend::sasl_initial_response(SCRAM_SHA_256, scram.message(), buffer))?;
-        let Message::AuthenticationSaslContinue(challenge) = self.read_login_message(deadline)? else {
-            return Err(invalid_scram(&[]));
+        let Message::AuthenticationSaslContinue(challenge) = self.login_message(deadline)? else {
+            return Err(invalid_scram(&self.endpoint, &[]));
         };
-        accept_challenge(&mut scram, challenge.data())?;
+        accept_challenge(&self.endpoint, &mut scram, challenge.data())?;
         self.write(|buffer| frontend::sasl_response(scram.message(), buffer))?;
-        let Message::AuthenticationSaslFinal(signature) = self.read_login_message(deadline)? else {
-            return Err(invalid_scram(&[]));
+        let Message::AuthenticationSaslFinal(signature) = self.login_message(deadline)? else {
+            return Err(invalid_scram(&self.endpoint, &[]));
         };
-        scram.finish(signature.data()).map_err(|_| invalid_scram(signature.data()))
+        scram.finish(signature.data()).map_err(|_| invalid_scram(&self.endpoint, signature.data()))
     }
 
-    fn read_login_message(&mut self, deadline: Instant) -> Result<Message, LoginError> {
+    /// Returns the next message of the login. Fails if it is an error.
+    fn login_message(&mut self, deadline: Deadline) -> Result<Message, LiveError> {
+        let message = self.read_login_message(deadline).map_err(|error| self.failure(error))?;
+        let Message::ErrorResponse(body) = &message else { return Ok(message) };
+        let reply = format_error(body).map_err(|error| self.failure(error))?;
+        Err(messages::refused(&self.endpoint, &reply))
+    }
+
+    fn read_login_message(&mut self, deadline: Deadline) -> io::Result<Message> {
         loop {
             if self.buffer.first().is_some_and(|tag| !LOGIN_TAGS.contains(tag)) {
-                return Err(invalid_message(&self.buffer).into());
+                return Err(invalid_message(&self.buffer));
             }
-            match parse_message(&mut self.buffer, MAX_LOGIN_MESSAGE_BYTES)? {
-                Some(Message::ErrorResponse(body)) => return Err(LoginError::Refused(format_error(&body)?)),
-                Some(message) => return Ok(message),
-                None => {}
+            if let Some(message) = parse_message(&mut self.buffer, MAX_LOGIN_MESSAGE_BYTES)? {
+                return Ok(message);
             }
             match self.fill_buffer(deadline)? {
-                Some(0) => return Err(LoginError::Io(ErrorKind::UnexpectedEof.into())),
-                Some(_) if Instant::now() < deadline => {}
-                _ => return Err(LoginError::Io(Timeout::Login { limit: self.timeout }.into())),
+                Some(0) => return Err(ErrorKind::UnexpectedEof.into()),
+                Some(_) if !deadline.has_passed() => {}
+                _ => return Err(login_timeout(deadline.timeout())),
             }
         }
     }
 
     fn read_response(&mut self, timeout: Duration) -> io::Result<Option<Response>> {
-        let deadline = Instant::now() + timeout;
+        let (deadline, final_deadline) = (Deadline::after(timeout), Deadline::after(timeout + GRACE_PERIOD));
         loop {
             while let Some(message) = parse_message(&mut self.buffer, MAX_RESPONSE_BYTES)? {
                 if let Message::ReadyForQuery(body) = message {
@@ -187,29 +204,30 @@ impl Connection {
                 // After a fatal error, the server closes the connection without `ReadyForQuery`.
                 Some(0) if self.response.error.is_some() => return Ok(Some(std::mem::take(&mut self.response))),
                 Some(0) => return Err(ErrorKind::UnexpectedEof.into()),
-                Some(length) if Instant::now() < deadline + GRACE_PERIOD => self.response.bytes_received += length,
+                Some(length) if !final_deadline.has_passed() => self.response.bytes_received += length,
                 _ => return Ok(None),
             }
             if self.response.bytes_received > MAX_RESPONSE_BYTES {
-                let kind = ProtocolErrorKind::TooLarge { max_bytes: MAX_RESPONSE_BYTES };
-                return Err(ProtocolError::new(kind, &[]).into());
+                return Err(too_large(MAX_RESPONSE_BYTES, &[]));
             }
         }
     }
 
     /// Reads from the socket once. Returns the byte count (0 at EOF), or `None` on timeout.
-    fn fill_buffer(&mut self, deadline: Instant) -> io::Result<Option<usize>> {
-        let remaining = deadline.saturating_duration_since(Instant::now());
+    fn fill_buffer(&mut self, deadline: Deadline) -> io::Result<Option<usize>> {
         let mut chunk = [0; 4096];
-        let length = self.stream.read(&mut chunk, Deadline::after(remaining.max(Duration::from_millis(1))))?;
+        let length = self.stream.read(&mut chunk, deadline)?;
         self.buffer.extend_from_slice(&chunk[..length.unwrap_or(0)]);
         Ok(length)
     }
 
-    fn write(&mut self, encode: impl FnOnce(&mut BytesMut) -> io::Result<()>) -> io::Result<()> {
+    fn write(&mut self, encode: impl FnOnce(&mut BytesMut) -> io::Result<()>) -> Result<(), LiveError> {
         let mut buffer = BytesMut::new();
-        encode(&mut buffer)?;
-        self.stream.write_all(&buffer)
+        encode(&mut buffer).and_then(|()| self.stream.write_all(&buffer)).map_err(|error| self.failure(error))
+    }
+
+    fn failure(&self, error: io::Error) -> LiveError {
+        LiveError::connection(&self.endpoint)(error)
     }
 }
 
@@ -259,27 +277,6 @@ fn rows_to_reply(rows: Vec<Vec<Reply>>) -> Reply {
     if rows.is_empty() { Reply::Nil } else { flatten(rows.into_iter().map(flatten).collect()) }
 }
 
-/// Connects, and negotiates TLS if the endpoint requires it.
-fn open_stream(endpoint: &PostgresEndpoint, deadline: Deadline) -> Result<Stream, LoginError> {
-    let mut stream = Stream::connect(&endpoint.server.address, deadline)?;
-    if endpoint.server.tls.is_none() {
-        return Ok(stream);
-    }
-    let mut request = BytesMut::new();
-    frontend::ssl_request(&mut request);
-    stream.write_all(&request)?;
-    // Read a single byte, so that injected plain text cannot pass as encrypted (CVE-2021-23222).
-    let mut answer = [0];
-    match (stream.read(&mut answer, deadline)?, &answer) {
-        (None, _) => return Err(LoginError::Io(Timeout::Login { limit: deadline.timeout() }.into())),
-        (Some(0), _) => return Err(LoginError::Io(ErrorKind::UnexpectedEof.into())),
-        (_, b"S") => stream.start_tls(&endpoint.server, deadline)?,
-        (_, b"N") => return Err(LoginError::Incompatible(Incompatibility::TlsDisabled)),
-        _ => return Err(invalid_message(&answer).into()),
-    }
-    Ok(stream)
-}
-
 /// Takes one complete message from `buffer`. Checks the length first, because the parser allocates that many bytes.
 fn parse_message(buffer: &mut BytesMut, max_bytes: usize) -> io::Result<Option<Message>> {
     // Parsing consumes the bytes that the error quotes.
@@ -291,11 +288,11 @@ fn parse_message(buffer: &mut BytesMut, max_bytes: usize) -> io::Result<Option<M
     }
 }
 
-fn accept_challenge(scram: &mut ScramSha256, challenge: &[u8]) -> Result<(), LoginError> {
+fn accept_challenge(server: &PostgresEndpoint, scram: &mut ScramSha256, challenge: &[u8]) -> Result<(), LiveError> {
     match String::from_utf8_lossy(challenge).split(',').find_map(|field| field.strip_prefix("i=")?.parse().ok()) {
-        None | Some(0) => Err(invalid_scram(challenge)),
-        Some(1..=MAX_SCRAM_ITERATIONS) => scram.update(challenge).map_err(|_| invalid_scram(challenge)),
-        Some(count) => Err(LoginError::Incompatible(Incompatibility::TooManyIterations(count))),
+        None | Some(0) => Err(invalid_scram(server, challenge)),
+        Some(1..=MAX_SCRAM_ITERATIONS) => scram.update(challenge).map_err(|_| invalid_scram(server, challenge)),
+        Some(count) => Err(messages::too_many_iterations(server, count, MAX_SCRAM_ITERATIONS)),
     }
 }
 
@@ -309,11 +306,11 @@ fn format_error(body: &ErrorResponseBody) -> io::Result<String> {
 }
 
 fn invalid_message(received: &[u8]) -> io::Error {
-    ProtocolError::new(ProtocolErrorKind::InvalidMessage("PostgreSQL"), received).into()
+    error::invalid_message("PostgreSQL", received)
 }
 
-fn invalid_scram(received: &[u8]) -> LoginError {
-    LoginError::Io(ProtocolError::new(ProtocolErrorKind::InvalidMessage("SCRAM"), received).into())
+fn invalid_scram(server: &PostgresEndpoint, received: &[u8]) -> LiveError {
+    LiveError::connection(server)(error::invalid_message("SCRAM", received))
 }
 
 #[cfg(test)]
@@ -322,6 +319,8 @@ mod tests {
 
     use super::*;
     use crate::deadline::IO_TIMEOUT;
+    use crate::error::LiveErrorKind;
+    use crate::net::tls::TlsOptions;
     use crate::testing::TestPostgres;
 
     fn feed(response: &mut Response, tag: u8, body: &[u8]) -> io::Result<()> {
@@ -349,15 +348,16 @@ mod tests {
             let mut scram = ScramSha256::new(b"pencil", ChannelBinding::unsupported());
             let (_, nonce) = str::from_utf8(scram.message()).unwrap().split_once(",r=").unwrap();
             let challenge = format!("r={nonce_prefix}{nonce}+,s=c2FsdA==,i={iterations}");
-            accept_challenge(&mut scram, challenge.as_bytes())
+            accept_challenge(&PostgresEndpoint::local(5432), &mut scram, challenge.as_bytes())
+                .map_err(|error| error.to_string())
         };
         assert!(accept("", "1").is_ok());
-        assert!(matches!(accept("wrong", "1"), Err(LoginError::Io(_))));
+        assert!(accept("wrong", "1").unwrap_err().contains("invalid SCRAM message"));
         for excessive in ["100001", "4294967296"] {
-            assert!(matches!(accept("", excessive), Err(LoginError::Incompatible(_))), "{excessive}");
+            assert!(accept("", excessive).unwrap_err().contains("SCRAM iterations"), "{excessive}");
         }
         for invalid in ["0", "-1", "", "99999999999999999999999"] {
-            assert!(matches!(accept("", invalid), Err(LoginError::Io(_))), "{invalid}");
+            assert!(accept("", invalid).unwrap_err().contains("invalid SCRAM message"), "{invalid}");
         }
     }
 
@@ -370,10 +370,10 @@ mod tests {
         server.set_hba("host all locklab 127.0.0.1/32 trust\nhost all all 127.0.0.1/32 scram-sha-256\n");
         let log_in = |password: &str| {
             let url = format!("postgres://app:{password}@127.0.0.1:{}/postgres", server.port());
-            Connection::open(&PostgresEndpoint::parse(&url, &crate::TlsOptions::default())?)
+            Connection::open(&PostgresEndpoint::parse(&url, &TlsOptions::default())?)
         };
         log_in("ｐａｓｓ１").unwrap();
-        assert!(matches!(log_in("ｐａｓｓ２"), Err(LiveError::Refused { .. })));
+        assert_eq!(log_in("ｐａｓｓ２").unwrap_err().kind, LiveErrorKind::Refused);
     }
 
     proptest! {

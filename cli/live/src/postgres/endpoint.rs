@@ -2,16 +2,16 @@
 
 use std::fmt;
 use std::net::{Ipv4Addr, SocketAddr};
-use std::time::Duration;
 
 use percent_encoding::percent_decode_str;
 use serde::{Deserialize, Serialize};
 use url::Url;
 
-use crate::deadline::{EXTERNAL_TIMEOUT, IO_TIMEOUT};
-use crate::error::{LiveError, UrlError, UrlKind};
-use crate::net::endpoint::{Address, Endpoint, parse_url};
+use super::messages::invalid_url;
+use crate::error::LiveError;
+use crate::net::endpoint::{Address, Endpoint};
 use crate::net::tls::{Tls, TlsOptions, Verification};
+use crate::net::url::{UrlError, parse_url};
 
 const DEFAULT_PORT: u16 = 5432;
 
@@ -26,8 +26,6 @@ pub struct PostgresEndpoint {
     pub(crate) application: String,
     /// For an external server, a URL that `psql` accepts.
     pub(crate) display: String,
-    /// The time limit for logging in, and for each reply.
-    pub(crate) timeout: Duration,
 }
 
 impl PostgresEndpoint {
@@ -37,26 +35,24 @@ impl PostgresEndpoint {
     /// # Errors
     /// Fails if the URL or a TLS file is invalid.
     pub fn parse(text: &str, tls: &TlsOptions) -> Result<PostgresEndpoint, LiveError> {
-        let invalid = |error| LiveError::InvalidUrl(UrlKind::Postgres, error);
         let decode = |text: &str| percent_decode_str(text).decode_utf8_lossy().into_owned();
-        let url = parse_url(text).map_err(invalid)?;
+        let url = parse_url(text).map_err(invalid_url)?;
         if !matches!(url.scheme(), "postgres" | "postgresql") {
-            return Err(invalid(UrlError::WrongScheme(url.scheme().into())));
+            return Err(invalid_url(UrlError::WrongScheme(url.scheme().into())));
         }
-        let host = url.host_str().ok_or_else(|| invalid(UrlError::MissingHost))?;
+        let host = url.host_str().ok_or_else(|| invalid_url(UrlError::MissingHost))?;
         let address = Address::Tcp(host.trim_matches(['[', ']']).into(), url.port().unwrap_or(DEFAULT_PORT));
         let user =
-            Some(url.username()).filter(|user| !user.is_empty()).ok_or_else(|| invalid(UrlError::MissingUser))?;
+            Some(url.username()).filter(|user| !user.is_empty()).ok_or_else(|| invalid_url(UrlError::MissingUser))?;
         let database = url.path().strip_prefix('/').filter(|name| !name.is_empty()).unwrap_or(user);
-        let tls = tls_settings(&url, tls.clone()).map_err(invalid)?;
+        let tls = tls_settings(&url, tls.clone()).map_err(invalid_url)?;
         let tls = tls.map(|(options, verification)| Tls::load(options, verification)).transpose()?;
         let query = tls.as_deref().map(tls_query).unwrap_or_default();
         Ok(PostgresEndpoint {
             display: format!("postgres://{user}@{address}/{database}{query}"),
-            server: Endpoint { address, tls, password: url.password().map(decode) },
+            server: Endpoint { address, tls, password: url.password().map(decode), is_external: true },
             user: decode(user),
             database: decode(database),
-            timeout: EXTERNAL_TIMEOUT,
             application: "locklab".into(),
         })
     }
@@ -70,12 +66,11 @@ impl PostgresEndpoint {
     pub(crate) fn local(port: u16) -> PostgresEndpoint {
         let address = SocketAddr::from((Ipv4Addr::LOCALHOST, port));
         PostgresEndpoint {
-            server: address.into(),
+            server: Endpoint::local(address),
             user: "locklab".into(),
             database: "postgres".into(),
             application: "locklab".into(),
             display: format!("PostgreSQL ({address})"),
-            timeout: IO_TIMEOUT,
         }
     }
 

@@ -5,20 +5,23 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use crate::error::LiveError;
+
 /// The environment variable that overrides the binary directory.
-pub const BIN_DIR_VAR: &str = "LOCKLAB_POSTGRESQL";
+const BIN_DIR_VAR: &str = "LOCKLAB_POSTGRESQL";
 
 /// Returns the binary directory: `$LOCKLAB_POSTGRESQL` if set, otherwise the newest Debian installation or a `PATH`
 /// entry.
-pub fn find_bin_dir() -> Option<PathBuf> {
+pub fn find_bin_dir() -> Result<PathBuf, LiveError> {
+    let candidates: Vec<PathBuf> = match env::var_os(BIN_DIR_VAR) {
+        Some(configured) => vec![configured.into()],
+        None => {
+            let debian = glob::glob("/usr/lib/postgresql/*/bin").into_iter().flatten().flatten().max();
+            debian.into_iter().chain(env::split_paths(&env::var_os("PATH").unwrap_or_default())).collect()
+        }
+    };
     let is_complete = |dir: &PathBuf| dir.join("initdb").is_file() && dir.join("postgres").is_file();
-    if let Some(configured) = env::var_os(BIN_DIR_VAR) {
-        return Some(PathBuf::from(configured)).filter(is_complete);
-    }
-    let debian = glob::glob("/usr/lib/postgresql/*/bin").ok()?.flatten().max();
-    let path = env::var_os("PATH").unwrap_or_default();
-    let dirs = debian.into_iter().chain(env::split_paths(&path));
-    dirs.into_iter().find(is_complete)
+    candidates.into_iter().find(is_complete).ok_or_else(|| LiveError::not_installed("PostgreSQL", "postgresql"))
 }
 
 /// Builds a command that drops root privileges, because PostgreSQL refuses to run as root.

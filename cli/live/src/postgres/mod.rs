@@ -10,6 +10,7 @@ mod conformance;
 pub mod connection;
 pub mod endpoint;
 pub mod install;
+mod messages;
 mod observer;
 pub mod pooler;
 mod record_ids;
@@ -38,9 +39,9 @@ use self::server::PostgresServer;
 use self::session::Session;
 use crate::clock::shim::ServerClock;
 use crate::deadline::IO_TIMEOUT;
-use crate::driver::service::LiveService;
-use crate::error::{LiveError, Timeout};
-use crate::heartbeat::Heartbeat;
+use crate::error::{LiveError, no_reply};
+use crate::net::heartbeat::Heartbeat;
+use crate::service::LiveService;
 
 /// The time to wait for a reply before checking whether the statement is blocked.
 const REPLY_WAIT: Duration = Duration::from_millis(2);
@@ -183,15 +184,15 @@ impl Postgres {
         };
         let mut connection = Connection::open(endpoint)?;
         for sql in setup.as_deref().into_iter().chain(["SELECT count(*) FROM pg_locks"]) {
-            connection.rows(sql).map_err(connection_error())?;
+            connection.rows(sql)?;
         }
         Ok(connection)
     }
 
     /// Runs a query on the driver's connection.
     fn query(&mut self, sql: &str) -> Result<Vec<Vec<Reply>>, LiveError> {
-        let control = self.control.as_mut().ok_or_else(|| LiveError::Internal("PostgreSQL is down".into()))?;
-        control.rows(sql).map_err(connection_error())
+        let control = self.control.as_mut().ok_or_else(|| LiveError::internal("PostgreSQL is down"))?;
+        control.rows(sql)
     }
 
     /// Returns the backends that are waiting for a lock.
@@ -235,7 +236,7 @@ impl Postgres {
             let connection = self.spare_connections.remove(&client).map_or_else(|| self.connect_client(client), Ok)?;
             self.sessions.insert(client, Session::new(connection, self.sessions_opened));
         }
-        self.sessions.get_mut(&client).ok_or_else(|| LiveError::Internal("missing session".into()))
+        self.sessions.get_mut(&client).ok_or_else(|| LiveError::internal("missing session"))
     }
 
     /// Runs a statement. Returns `None` if it blocks on a lock.
@@ -248,12 +249,12 @@ impl Postgres {
             self.sessions.remove(&client);
             return Ok(Some(reply));
         }
-        session.connection.send(text).map_err(connection_error())?;
-        let limit = self.endpoint().timeout;
+        session.connection.send(text)?;
+        let limit = self.endpoint().server.timeout();
         let deadline = Instant::now() + limit;
         while Instant::now() < deadline {
             let session = self.session(client)?;
-            if let Some(reply) = session.connection.receive(REPLY_WAIT).map_err(connection_error())? {
+            if let Some(reply) = session.connection.receive(REPLY_WAIT)? {
                 session.mark_idle();
                 return Ok(Some(reply));
             }
@@ -262,7 +263,7 @@ impl Postgres {
                 return Ok(None);
             }
         }
-        Err(LiveError::connection(self.endpoint())(Timeout::Reply { command: text.into(), limit }.into()))
+        Err(LiveError::connection(self.endpoint())(no_reply(text, limit)))
     }
 
     /// Collects the replies of statements that are no longer blocked, and detects terminated sessions.
@@ -281,7 +282,7 @@ impl Postgres {
                     continue;
                 }
                 is_stable = false;
-                let Some(reply) = session.connection.receive(REPLY_WAIT).map_err(connection_error())? else { continue };
+                let Some(reply) = session.connection.receive(REPLY_WAIT)? else { continue };
                 session.mark_idle();
                 if let Some(client) = *client {
                     self.deliveries.push(Delivery { client, message: reply, is_reply: true });
@@ -381,9 +382,8 @@ impl LiveService for Postgres {
         Ok(std::mem::take(&mut self.deliveries))
     }
 
-    /// Statements block without a timeout, because the server's own timers cancel them.
-    fn time_out(&mut self, _client: ClientId) -> Result<Reply, LiveError> {
-        Err(LiveError::Internal("the driver cannot time out a PostgreSQL statement".into()))
+    fn removes_records_on_disconnect(&self) -> bool {
+        true
     }
 
     fn disconnect(&mut self, client: ClientId) -> Result<(), LiveError> {
@@ -423,7 +423,7 @@ impl LiveService for Postgres {
         }
         let owners = self.owners()?;
         let Some(control) = &mut self.control else { return Ok(Records::new()) };
-        self.observer.snapshot(control, &owners, now).map_err(connection_error())
+        self.observer.snapshot(control, &owners, now)
     }
 
     fn next_poll(&self, now: Time) -> Option<Time> {
@@ -462,7 +462,7 @@ impl LiveService for Postgres {
     /// As in the model, data loss empties the tables but keeps them.
     fn restart(&mut self, data_kept: bool) -> Result<(), LiveError> {
         let Deployment::Local(server) = &mut self.deployment else {
-            return Err(LiveError::Internal("cannot restart an external server".into()));
+            return Err(LiveError::internal("cannot restart an external server"));
         };
         server.launch()?;
         self.pooler.iter_mut().try_for_each(Pooler::launch)?;
@@ -492,8 +492,4 @@ fn sql_text(command: &Command) -> String {
 fn termination_error(connection: &mut Connection) -> Reply {
     let reply = connection.receive(IO_TIMEOUT).ok().flatten();
     reply.unwrap_or_else(|| Reply::Error("57P01 terminating connection".into()))
-}
-
-fn connection_error() -> impl FnOnce(std::io::Error) -> LiveError {
-    LiveError::connection("PostgreSQL")
 }

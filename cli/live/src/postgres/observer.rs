@@ -1,7 +1,6 @@
 //! Reads the rows and locks of a real PostgreSQL server as the model's [`Records`].
 
 use std::collections::BTreeMap;
-use std::io;
 use std::sync::Arc;
 
 use locklab_core::servers::database::sql::Statement;
@@ -11,6 +10,7 @@ use locklab_core::wire::{ClientId, Record, RecordValue, Records, Reply};
 
 use super::connection::Connection;
 use super::record_ids::RecordIds;
+use crate::error::LiveError;
 
 /// Added to a lease's expiry to allow for query latency.
 const EXPIRY_SLACK: Span = Span(2_000);
@@ -83,7 +83,12 @@ impl Observer {
     }
 
     /// Returns the current rows, row locks and advisory locks.
-    pub fn snapshot(&mut self, connection: &mut Connection, sessions: &Sessions, now: Time) -> io::Result<Records> {
+    pub fn snapshot(
+        &mut self,
+        connection: &mut Connection,
+        sessions: &Sessions,
+        now: Time,
+    ) -> Result<Records, LiveError> {
         let mut records = Records::new();
         let open_transactions = self.open_transactions(connection, sessions)?;
         for index in 0..self.tables.len() {
@@ -103,7 +108,7 @@ impl Observer {
         &mut self,
         connection: &mut Connection,
         sessions: &Sessions,
-    ) -> io::Result<BTreeMap<String, Holder>> {
+    ) -> Result<BTreeMap<String, Holder>, LiveError> {
         let query = "SELECT backend_xid::text, pid FROM pg_stat_activity WHERE backend_xid IS NOT NULL";
         let mut open_transactions = BTreeMap::new();
         for row in connection.rows(query)? {
@@ -168,7 +173,7 @@ impl Observer {
         connection: &mut Connection,
         sessions: &Sessions,
         records: &mut Records,
-    ) -> io::Result<()> {
+    ) -> Result<(), LiveError> {
         let query = "SELECT (classid::bigint << 32) | objid::bigint, pid FROM pg_locks \
                         WHERE locktype = 'advisory' AND granted \
                         AND database = (SELECT oid FROM pg_database WHERE datname = current_database())";

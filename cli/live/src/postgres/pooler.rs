@@ -18,9 +18,9 @@ use super::connection::Connection;
 use super::endpoint::PostgresEndpoint;
 use super::install::unprivileged_command;
 use super::observer::Sessions;
-use crate::error::{LiveError, SystemOperation};
+use crate::error::LiveError;
 use crate::process::ports::free_port;
-use crate::process::server::{ServerProcess, find_on_path};
+use crate::process::server::{ServerProcess, find_on_path, version_line};
 
 /// A client's application name is this prefix followed by its id.
 const CLIENT_PREFIX: &str = "locklab-client-";
@@ -36,35 +36,23 @@ const PATH_VAR: &str = "LOCKLAB_PGBOUNCER";
 /// Usually not on an unprivileged user's `PATH`.
 const DEBIAN_PATH: &str = "/usr/sbin/pgbouncer";
 
-const NOT_INSTALLED: LiveError = LiveError::NotInstalled { server: "PgBouncer", packages: "pgbouncer" };
-
-/// The installed `pgbouncer` binary.
-#[derive(Clone, Debug)]
-pub struct PgBouncerProgram {
-    path: PathBuf,
-}
-
-impl PgBouncerProgram {
-    /// Tries `$LOCKLAB_PGBOUNCER`, then `PATH`, then Debian's location.
-    pub fn find() -> Result<PgBouncerProgram, LiveError> {
-        let configured = env::var_os(PATH_VAR).map(PathBuf::from);
-        let path = configured.or_else(|| find_on_path("pgbouncer")).unwrap_or_else(|| DEBIAN_PATH.into());
-        if path.is_file() { Ok(PgBouncerProgram { path }) } else { Err(NOT_INSTALLED) }
+/// Returns the path of `pgbouncer` and its name and version, such as `PgBouncer 1.18.0`.
+///
+/// Tries `$LOCKLAB_PGBOUNCER`, then `PATH`, then Debian's location.
+pub fn find_pgbouncer() -> Result<(PathBuf, String), LiveError> {
+    let configured = env::var_os(PATH_VAR).map(PathBuf::from);
+    let path = configured.or_else(|| find_on_path("pgbouncer")).unwrap_or_else(|| DEBIAN_PATH.into());
+    if !path.is_file() {
+        return Err(LiveError::not_installed("PgBouncer", "pgbouncer"));
     }
-
-    /// Returns the name and version, such as `PgBouncer 1.18.0`.
-    pub fn version(&self) -> Result<String, LiveError> {
-        let output = Command::new(&self.path).arg("--version").output();
-        let output = output.map_err(LiveError::system(SystemOperation::Spawn("pgbouncer")))?;
-        let text = String::from_utf8_lossy(&output.stdout).into_owned();
-        Ok(text.lines().next().unwrap_or("PgBouncer").trim().to_owned())
-    }
+    let version = version_line(&mut Command::new(&path))?;
+    Ok((path, version))
 }
 
 /// A pooler, running or crashed.
 #[derive(Debug)]
 pub struct Pooler {
-    program: PgBouncerProgram,
+    program: PathBuf,
     version: String,
     config_file: PathBuf,
     endpoint: PostgresEndpoint,
@@ -85,8 +73,7 @@ impl Pooler {
         lifetime: Span,
         client_count: usize,
     ) -> Result<Pooler, LiveError> {
-        let program = PgBouncerProgram::find()?;
-        let version = program.version()?;
+        let (program, version) = find_pgbouncer()?;
         let config_file = dir.join("pgbouncer.ini");
         let port = free_port()?;
         let lifetime = Duration::from_micros(lifetime.micros());
@@ -104,7 +91,7 @@ impl Pooler {
     /// Starts the process and waits until it accepts connections.
     pub fn launch(&mut self) -> Result<(), LiveError> {
         self.sessions.clear();
-        let mut command = unprivileged_command(&self.program.path);
+        let mut command = unprivileged_command(&self.program);
         command.arg("--quiet").arg(&self.config_file);
         let operator = self.endpoint(None);
         self.process.launch(&mut command, |_| Connection::open(&operator).is_ok())

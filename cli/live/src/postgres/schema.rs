@@ -4,20 +4,20 @@
 //! are database-wide, so their names use the run's prefix instead.
 
 use std::thread;
-use std::time::{Duration, Instant};
 
 use locklab_core::wire::Reply;
 use serde::{Deserialize, Serialize};
 
 use super::connection::Connection;
 use super::endpoint::PostgresEndpoint;
-use crate::deadline::IO_TIMEOUT;
-use crate::error::{Incompatibility, LiveError};
-use crate::heartbeat::HealthCheck;
+use super::messages;
+use crate::deadline::{Deadline, IO_TIMEOUT, POLL_INTERVAL};
+use crate::error::{LiveError, invalid_message};
 use crate::net::endpoint::shell_word;
+use crate::net::heartbeat::HealthCheck;
 
 /// The first major version that supports SCRAM.
-pub const MIN_VERSION: u32 = 10;
+const MIN_VERSION: u32 = 10;
 
 /// The schema of one run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -48,46 +48,44 @@ impl Schema {
         let mut connection = Connection::open(&self.endpoint)?;
         let sql = "SELECT pg_backend_pid(), current_setting('server_version'), pg_is_in_recovery(), \
                         has_database_privilege(current_database(), 'CREATE')";
-        let rows = connection.rows(sql).map_err(self.connection_error())?;
-        let row = rows.first().map(Vec::as_slice).unwrap_or_default();
-        let text = |index: usize| row.get(index).and_then(Reply::text).unwrap_or_default();
-        let is_set = |index: usize| text(index) == "t";
-        let version = text(1);
-        let major: u32 = version.split(['.', ' ']).next().and_then(|major| major.parse().ok()).unwrap_or(0);
-        let reason = if major < MIN_VERSION {
-            Incompatibility::OldPostgres(version)
-        } else if row.first().and_then(Reply::integer) != Some(connection.backend_pid().into()) {
-            // A pooler reports a made-up process id at login.
-            Incompatibility::Pooler
-        } else if is_set(2) {
-            Incompatibility::Standby
-        } else if !is_set(3) {
-            Incompatibility::NoCreatePrivilege {
-                user: self.endpoint.user.clone(),
-                database: self.endpoint.database.clone(),
-            }
-        } else {
-            return Ok(());
+        let rows = connection.rows(sql)?;
+        let endpoint = &self.endpoint;
+        let Some([pid, version, is_standby, may_create]) = rows.first().map(Vec::as_slice) else {
+            return Err(LiveError::connection(endpoint)(invalid_message("PostgreSQL", &[])));
         };
-        Err(LiveError::incompatible(&self.endpoint, reason))
+        let is_true = |value: &Reply| value.text().as_deref() == Some("t");
+        let version = version.text().unwrap_or_default();
+        let major: u32 = version.split(['.', ' ']).next().and_then(|major| major.parse().ok()).unwrap_or(0);
+        if major < MIN_VERSION {
+            Err(messages::too_old(endpoint, &version, MIN_VERSION))
+        } else if pid.integer() != Some(connection.backend_pid().into()) {
+            // A pooler reports a made-up process id at login.
+            Err(messages::behind_pooler(endpoint))
+        } else if is_true(is_standby) {
+            Err(messages::standby(endpoint))
+        } else if !is_true(may_create) {
+            Err(messages::cannot_create_schema(endpoint, &endpoint.user, &endpoint.database))
+        } else {
+            Ok(())
+        }
     }
 
     pub fn create(&self) -> Result<(), LiveError> {
         let mut connection = self.connect(&self.endpoint)?;
-        connection.rows(&format!("CREATE SCHEMA {}", self.name)).map(drop).map_err(self.connection_error())
+        connection.rows(&format!("CREATE SCHEMA {}", self.name)).map(drop)
     }
 
     /// Returns a check, with its own connection, that fails if the server does not answer.
     pub fn health_check(&self) -> Result<HealthCheck, LiveError> {
-        let (mut connection, server) = (self.connect(&self.endpoint)?, self.endpoint.to_string());
-        Ok(Box::new(move || connection.rows("SELECT 1").map(drop).map_err(LiveError::connection(&server))))
+        let mut connection = self.connect(&self.endpoint)?;
+        Ok(Box::new(move || connection.rows("SELECT 1").map(drop)))
     }
 
     /// Connects with the run's session settings, so that a short default `statement_timeout` cannot break setup or
     /// cleanup.
     fn connect(&self, endpoint: &PostgresEndpoint) -> Result<Connection, LiveError> {
         let mut connection = Connection::open(endpoint)?;
-        connection.rows(&self.session_setup()).map_err(self.connection_error())?;
+        connection.rows(&self.session_setup())?;
         Ok(connection)
     }
 
@@ -108,17 +106,11 @@ impl Schema {
             self.connect(&PostgresEndpoint { application: "locklab".into(), ..self.endpoint.clone() })?;
         let terminate_sessions =
             format!("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = '{}'", self.name);
-        let deadline = Instant::now() + IO_TIMEOUT;
-        while !connection.query(&terminate_sessions, IO_TIMEOUT).map_err(self.connection_error())?.is_empty()
-            && Instant::now() < deadline
-        {
-            thread::sleep(Duration::from_millis(10));
+        let deadline = Deadline::after(IO_TIMEOUT);
+        while !connection.query(&terminate_sessions, IO_TIMEOUT)?.is_empty() && !deadline.has_passed() {
+            thread::sleep(POLL_INTERVAL);
         }
         let drop_schema = format!("DROP SCHEMA IF EXISTS {} CASCADE", self.name);
-        connection.query(&drop_schema, IO_TIMEOUT).map(drop).map_err(self.connection_error())
-    }
-
-    fn connection_error(&self) -> impl FnOnce(std::io::Error) -> LiveError {
-        LiveError::connection(&self.endpoint)
+        connection.query(&drop_schema, IO_TIMEOUT).map(drop)
     }
 }

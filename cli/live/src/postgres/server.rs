@@ -12,11 +12,9 @@ use super::endpoint::PostgresEndpoint;
 use super::install::{find_bin_dir, unprivileged_command, unprivileged_user};
 use crate::clock::shim::ServerClock;
 use crate::deadline::IO_TIMEOUT;
-use crate::error::{LiveError, SystemOperation};
+use crate::error::LiveError;
 use crate::process::ports::free_port;
 use crate::process::server::ServerProcess;
-
-pub const NOT_INSTALLED: LiveError = LiveError::NotInstalled { server: "PostgreSQL", packages: "postgresql" };
 
 /// A local server, running or crashed.
 #[derive(Debug)]
@@ -34,7 +32,7 @@ pub struct PostgresServer {
 impl PostgresServer {
     /// Runs `initdb` in the directory and starts a server.
     pub fn start(dir: &Path, settings: Settings, clock: Option<ServerClock>) -> Result<PostgresServer, LiveError> {
-        let bin_dir = find_bin_dir().ok_or(NOT_INSTALLED)?;
+        let bin_dir = find_bin_dir()?;
         let data = dir.join("data");
         create_data_dir(dir).map_err(LiveError::temp_file(dir))?;
         let output = unprivileged_command(&bin_dir.join("initdb"))
@@ -42,10 +40,10 @@ impl PostgresServer {
             .arg(&data)
             .current_dir(dir)
             .output()
-            .map_err(LiveError::system(SystemOperation::Spawn("initdb")))?;
+            .map_err(LiveError::spawn("initdb"))?;
         if !output.status.success() {
             let reason = format!("initdb: {}", String::from_utf8_lossy(&output.stderr).trim());
-            return Err(LiveError::NotStarted { server: "PostgreSQL", reason });
+            return Err(LiveError::not_started("PostgreSQL", &reason));
         }
         let port = free_port()?;
         let mut server = PostgresServer {

@@ -2,13 +2,25 @@
 
 pub mod ports;
 pub mod server;
-pub mod supervisor;
 pub mod table;
 pub mod tree;
 
-use std::fs;
 use std::path::Path;
 use std::process::Command;
+use std::{env, fs};
+
+use locklab_core::tr;
+
+use crate::error::LiveError;
+
+/// Returns a command that runs a hidden subcommand of the current executable.
+pub fn helper_command(subcommand: &str) -> Result<Command, LiveError> {
+    let not_found =
+        |error| LiveError::failed_to(tr!("locate the locklab executable", "定位 locklab 可执行文件"), &error);
+    let mut command = Command::new(env::current_exe().map_err(not_found)?);
+    command.arg(subcommand);
+    Ok(command)
+}
 
 /// Makes the kernel kill the child when the spawning thread exits.
 ///

@@ -8,7 +8,7 @@ use std::net::{Ipv4Addr, TcpListener};
 use std::process;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use crate::error::{LiveError, SystemOperation};
+use crate::error::LiveError;
 
 const FIRST_PORT: u32 = 10_000;
 const PORT_COUNT: u32 = 22_700;
@@ -20,7 +20,7 @@ static NEXT_INDEX: AtomicU32 = AtomicU32::new(0);
 /// Returns a port that is currently unused.
 pub fn free_port() -> Result<u16, LiveError> {
     let exhausted = || io::Error::new(io::ErrorKind::AddrInUse, "no free port between 10000 and 32700");
-    next().ok_or_else(exhausted).map_err(LiveError::system(SystemOperation::Listen))
+    next().ok_or_else(exhausted).map_err(LiveError::listen)
 }
 
 fn next() -> Option<u16> {

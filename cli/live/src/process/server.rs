@@ -8,15 +8,20 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use super::{die_with_parent, last_lines};
-use crate::deadline::IO_TIMEOUT;
-use crate::error::{LiveError, SystemOperation};
-
-const POLL_INTERVAL: Duration = Duration::from_millis(1);
+use crate::deadline::{IO_TIMEOUT, POLL_INTERVAL};
+use crate::error::LiveError;
 
 /// Searches `PATH` for a program.
 pub fn find_on_path(program: &str) -> Option<PathBuf> {
     let path = env::var_os("PATH")?;
     env::split_paths(&path).map(|dir| dir.join(program)).find(|file| file.is_file())
+}
+
+/// Returns the first line that a program prints for `--version`.
+pub fn version_line(program: &mut Command) -> Result<String, LiveError> {
+    let name = program.get_program().to_string_lossy().into_owned();
+    let output = program.arg("--version").output().map_err(LiveError::spawn(&name))?;
+    Ok(String::from_utf8_lossy(&output.stdout).lines().next().unwrap_or_default().trim().to_owned())
 }
 
 /// A server process, running or crashed. Killed on drop.
@@ -50,7 +55,7 @@ impl ServerProcess {
         }
         command.stdin(Stdio::null()).stdout(output).stderr(errors);
         die_with_parent(command);
-        let process = command.spawn().map_err(LiveError::system(SystemOperation::Spawn(self.name)))?;
+        let process = command.spawn().map_err(LiveError::spawn(self.name))?;
         let process = self.process.insert(process);
         let deadline = Instant::now() + IO_TIMEOUT;
         loop {
@@ -65,7 +70,7 @@ impl ServerProcess {
             };
             self.crash();
             let reason = format!("{failure}; end of log: {}", last_lines(&self.log));
-            return Err(LiveError::NotStarted { server: self.name, reason });
+            return Err(LiveError::not_started(self.name, &reason));
         }
     }
 

@@ -8,8 +8,9 @@ use locklab_core::wire::{Command, Reply};
 use redis::{ConnectionLike, RedisError, RedisResult, Value};
 
 use super::endpoint::RedisEndpoint;
+use super::messages;
 use crate::deadline::Deadline;
-use crate::error::{LiveError, ProtocolError, ProtocolErrorKind, Timeout};
+use crate::error::{LiveError, invalid_message, login_timeout, no_reply};
 
 /// A logged-in connection. It never retries, and is unusable after an I/O error.
 pub struct RedisConnection {
@@ -19,13 +20,17 @@ pub struct RedisConnection {
 
 impl RedisConnection {
     pub(super) fn open(endpoint: &RedisEndpoint) -> Result<RedisConnection, LiveError> {
-        let (client, limit) = (endpoint.client(), endpoint.timeout());
-        let inner = with_timeout(endpoint, Timeout::Login { limit }, move || {
-            let connection = client?.get_connection_with_timeout(limit)?;
-            connection.set_read_timeout(Some(limit))?;
-            connection.set_write_timeout(Some(limit))?;
-            Ok(connection)
-        })?;
+        let (client, limit) = (endpoint.client(), endpoint.server.timeout());
+        let inner = with_timeout(
+            endpoint,
+            move || login_timeout(limit),
+            move || {
+                let connection = client?.get_connection_with_timeout(limit)?;
+                connection.set_read_timeout(Some(limit))?;
+                connection.set_write_timeout(Some(limit))?;
+                Ok(connection)
+            },
+        )?;
         Ok(RedisConnection { endpoint: endpoint.clone(), inner: Some(inner) })
     }
 
@@ -41,7 +46,7 @@ impl RedisConnection {
         for arg in command.args() {
             request.arg(arg.as_slice());
         }
-        let timeout = Timeout::Reply { command: command.name(), limit: self.endpoint.timeout() };
+        let timeout = || no_reply(&command.name(), self.endpoint.server.timeout());
         let (value, inner) = with_timeout(&self.endpoint, timeout, move || Ok((inner.req_command(&request)?, inner)))?;
         self.inner = Some(inner);
         to_reply(value).ok_or_else(|| malformed(&self.endpoint))
@@ -55,7 +60,7 @@ impl RedisConnection {
     /// Like [`command`](Self::command), but fails on an error reply.
     pub fn query(&mut self, args: &[&str]) -> Result<Reply, LiveError> {
         match self.command(args)? {
-            Reply::Error(reply) => Err(LiveError::refused(&self.endpoint, reply)),
+            Reply::Error(reply) => Err(messages::refused(&self.endpoint, &reply)),
             reply => Ok(reply),
         }
     }
@@ -106,11 +111,11 @@ pub fn items(reply: &Reply) -> &[Reply] {
 /// server also gets an overall deadline.
 fn with_timeout<T: Send + 'static>(
     endpoint: &RedisEndpoint,
-    timeout: Timeout,
+    timeout: impl FnOnce() -> io::Error,
     operation: impl FnOnce() -> RedisResult<T> + Send + 'static,
 ) -> Result<T, LiveError> {
-    let result = if endpoint.is_external {
-        Deadline::after(endpoint.timeout()).run(operation).unwrap_or_else(|error| Err(error.into()))
+    let result = if endpoint.server.is_external {
+        Deadline::after(endpoint.server.timeout()).run(operation).unwrap_or_else(|error| Err(error.into()))
     } else {
         operation()
     };
@@ -118,7 +123,7 @@ fn with_timeout<T: Send + 'static>(
         let source = match error.code() {
             Some(code) => return endpoint.login_error(&error_line(code, error.detail())),
             None if error.kind() == redis::ErrorKind::Parse => return malformed(endpoint),
-            None if error.is_timeout() => timeout.into(),
+            None if error.is_timeout() => timeout(),
             None if error.is_connection_refusal() => ErrorKind::ConnectionRefused.into(),
             None if error.is_connection_dropped() => ErrorKind::UnexpectedEof.into(),
             None => io::Error::other(error),
@@ -146,5 +151,5 @@ fn error_line(code: &str, detail: Option<&str>) -> String {
 }
 
 fn malformed(endpoint: &RedisEndpoint) -> LiveError {
-    LiveError::connection(endpoint)(ProtocolError::new(ProtocolErrorKind::InvalidMessage("RESP"), &[]).into())
+    LiveError::connection(endpoint)(invalid_message("RESP", &[]))
 }

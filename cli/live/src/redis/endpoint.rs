@@ -2,7 +2,6 @@
 
 use std::fmt;
 use std::net::SocketAddr;
-use std::time::Duration;
 
 use locklab_core::wire::{Command, Reply};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
@@ -13,19 +12,20 @@ use redis::{
 use serde::{Deserialize, Serialize};
 
 use super::connection::RedisConnection;
-use crate::deadline::{Deadline, EXTERNAL_TIMEOUT, IO_TIMEOUT};
-use crate::error::{LiveError, UrlError, UrlKind};
-use crate::net::endpoint::{Address, Endpoint, parse_url, shell_word};
+use super::messages::{self, invalid_url};
+use crate::deadline::Deadline;
+use crate::error::LiveError;
+use crate::net::endpoint::{Address, Endpoint, shell_word};
 use crate::net::tls::{Tls, TlsOptions, Verification};
-use crate::proxy::connection::Connection;
+use crate::net::url::{UrlError, parse_url};
+use crate::resp::connection::Connection;
 
 /// The connection parameters of a Redis server. `Display` and `Debug` omit the password.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RedisEndpoint {
-    pub(super) server: Endpoint,
+    pub(crate) server: Endpoint,
     pub(super) user: Option<String>,
     pub(super) database: i64,
-    pub(super) is_external: bool,
     /// If so, suggested commands need a placeholder for the password.
     has_password_in_url: bool,
 }
@@ -33,8 +33,7 @@ pub struct RedisEndpoint {
 impl RedisEndpoint {
     /// Creates the endpoint of a server that the run started.
     pub(crate) fn local(address: SocketAddr) -> RedisEndpoint {
-        let server = address.into();
-        RedisEndpoint { server, user: None, database: 0, is_external: false, has_password_in_url: false }
+        RedisEndpoint { server: Endpoint::local(address), user: None, database: 0, has_password_in_url: false }
     }
 
     /// Parses a `redis://`, `rediss://` or `unix://` URL. `password` is used if the URL has none.
@@ -42,12 +41,11 @@ impl RedisEndpoint {
     /// # Errors
     /// Fails if the URL or a TLS file is invalid.
     pub fn parse(text: &str, password: Option<&str>, tls: &TlsOptions) -> Result<RedisEndpoint, LiveError> {
-        let invalid = |error| LiveError::InvalidUrl(UrlKind::Redis, error);
-        let url = parse_url(text).map_err(invalid)?;
+        let url = parse_url(text).map_err(invalid_url)?;
         let info = redis::parse_redis_url(text)
-            .ok_or_else(|| invalid(UrlError::WrongScheme(url.scheme().into())))?
+            .ok_or_else(|| invalid_url(UrlError::WrongScheme(url.scheme().into())))?
             .into_connection_info()
-            .map_err(|error| invalid(UrlError::Syntax(error.to_string().replace(" - InvalidClientConfig", ""))))?;
+            .map_err(|error| invalid_url(UrlError::Syntax(error.to_string().replace(" - InvalidClientConfig", ""))))?;
         let (address, tls) = match info.addr() {
             ConnectionAddr::Tcp(host, port) => (Address::Tcp(host.clone(), *port), None),
             ConnectionAddr::TcpTls { host, port, insecure, .. } => {
@@ -63,7 +61,7 @@ impl RedisEndpoint {
         if let Some((name, _)) = url.query_pairs().find(|(name, _)| !is_known(name)) {
             // After `pass=`, the name may be the rest of a password with an ampersand.
             let may_be_secret = matches!(address, Address::Unix(_)) && info.redis_settings().password().is_some();
-            return Err(invalid(if may_be_secret {
+            return Err(invalid_url(if may_be_secret {
                 UrlError::Unescaped
             } else {
                 UrlError::UnknownParameter(name.into())
@@ -73,17 +71,11 @@ impl RedisEndpoint {
         // A user without a password must still log in, or the run would use the default user's permissions.
         let password = login.password().or(password).or(login.username().map(|_| ""));
         Ok(RedisEndpoint {
-            server: Endpoint { address, tls, password: password.map(String::from) },
+            server: Endpoint { address, tls, password: password.map(String::from), is_external: true },
             user: login.username().map(String::from),
             database: login.db(),
-            is_external: true,
             has_password_in_url: login.password().is_some(),
         })
-    }
-
-    /// Returns the time limit for logging in, and for each reply.
-    pub(crate) fn timeout(&self) -> Duration {
-        if self.is_external { EXTERNAL_TIMEOUT } else { IO_TIMEOUT }
     }
 
     /// Opens a connection for Locklab's own commands.
@@ -93,7 +85,7 @@ impl RedisEndpoint {
 
     /// Opens the server side of a proxied connection. The proxy logs in for its clients, which never see the password.
     pub(crate) fn connect_raw(&self) -> Result<Connection, LiveError> {
-        let deadline = Deadline::after(self.timeout());
+        let deadline = Deadline::after(self.server.timeout());
         let mut connection = Connection::open(&self.server, deadline).map_err(LiveError::connection(self))?;
         let auth = |password| Command::new(["AUTH"].into_iter().chain(self.user.as_deref()).chain([password]));
         let select = (self.database != 0).then(|| Command::new(["SELECT", &self.database.to_string()]));
@@ -107,7 +99,7 @@ impl RedisEndpoint {
     }
 
     pub(super) fn client(&self) -> RedisResult<Client> {
-        let Endpoint { address, tls, password } = &self.server;
+        let Endpoint { address, tls, password, .. } = &self.server;
         let address = match (address.clone(), tls) {
             (Address::Unix(path), _) => ConnectionAddr::Unix(path.into()),
             (Address::Tcp(host, port), None) => ConnectionAddr::Tcp(host, port),
@@ -132,7 +124,7 @@ impl RedisEndpoint {
 
     /// Converts an error reply to the login. A server on which `AUTH` is renamed quotes the command's arguments.
     pub(super) fn login_error(&self, reply: &str) -> LiveError {
-        LiveError::refused(self, reply.split(", with args").next().unwrap_or_default())
+        messages::refused(self, reply.split(", with args").next().unwrap_or_default())
     }
 
     /// Returns the URL as a shell word, with `PASSWORD` in place of a password that it had.

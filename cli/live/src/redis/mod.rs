@@ -1,11 +1,12 @@
 //! Live runs against Redis: local `redis-server` processes or external servers.
 
-pub mod backend;
 pub mod connection;
 pub mod deployment;
 pub mod endpoint;
 pub mod external;
+mod messages;
 pub mod node;
 mod observer;
+mod relay;
 pub mod server;
 pub mod server_group;

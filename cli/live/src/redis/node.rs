@@ -3,8 +3,6 @@
 //! Replication offsets count bytes since the start of the run and, unlike the server's offsets, survive restarts.
 
 use std::sync::Arc;
-use std::thread;
-use std::time::{Duration, Instant};
 
 use locklab_core::history::KeyChange;
 use locklab_core::sim::{NodeContext, RecordChange};
@@ -15,12 +13,12 @@ use super::deployment::Deployment;
 use super::endpoint::RedisEndpoint;
 use super::external::keyspace::Keyspace;
 use super::observer::{Observer, Scope};
-use super::server::{RedisServer, start_replication, wait_for};
+use super::relay::{Gate, Relay};
+use super::server::{RedisServer, start_replication};
 use crate::clock::source::ClockSource;
-use crate::deadline::IO_TIMEOUT;
-use crate::error::{LiveError, SystemOperation};
-use crate::proxy::link::ConnectionId;
-use crate::proxy::relay::{Gate, Relay};
+use crate::deadline::wait_for;
+use crate::error::LiveError;
+use crate::resp::connection::ConnectionId;
 
 /// A local or external Redis server.
 #[derive(Debug)]
@@ -212,8 +210,7 @@ impl Node {
         master: &mut Node,
         deployment: Option<&Deployment>,
     ) -> Result<(), LiveError> {
-        let relay =
-            Relay::open(master.local_process()?.address()).map_err(LiveError::system(SystemOperation::Listen))?;
+        let relay = Relay::open(master.local_process()?.address()).map_err(LiveError::listen)?;
         self.leave_master();
         if let Some(deployment) = deployment {
             deployment.route_replication(own_id, id, relay.address());
@@ -322,24 +319,15 @@ impl Node {
         self.rebase_offset(self.offset)
     }
 
+    /// Reads the replication offset as the server counts it.
     fn stream_offset(&mut self) -> Result<i64, LiveError> {
-        let info = self.command(&["INFO", "replication"])?.text().unwrap_or_default();
-        let name = if info.contains("role:master") { "master_repl_offset:" } else { "slave_repl_offset:" };
-        let offset =
-            info.lines().find_map(|line| line.strip_prefix(name)).and_then(|offset| offset.trim().parse().ok());
-        Ok(offset.unwrap_or(0))
+        let info = self.connection()?.info("replication")?;
+        Ok(info.number("slave_repl_offset").or(info.number("master_repl_offset")).unwrap_or(0))
     }
 
     fn await_offset(&mut self, offset: u64) -> Result<(), LiveError> {
-        let deadline = Instant::now() + IO_TIMEOUT;
         // Sentinel or the cluster may have just given the server another role.
-        while self.offset()? < offset && self.is_linked()? {
-            if Instant::now() > deadline {
-                return Err(LiveError::Internal("a replica failed to catch up with its master".into()));
-            }
-            thread::sleep(Duration::from_micros(200));
-        }
-        Ok(())
+        wait_for("replication", || Ok(self.offset()? >= offset || !self.is_linked()?))
     }
 
     /// Returns the applied replication offset, or `None` if this is not a replica.
@@ -376,9 +364,9 @@ fn signed(count: u64) -> i64 {
 }
 
 fn not_local(server: &RedisEndpoint) -> LiveError {
-    LiveError::Internal(format!("cannot control the external server {server}"))
+    LiveError::internal(format!("cannot control the external server {server}"))
 }
 
 fn server_down(server: &RedisEndpoint) -> LiveError {
-    LiveError::Internal(format!("sent a command to {server} while it was down"))
+    LiveError::internal(format!("sent a command to {server} while it was down"))
 }

@@ -103,7 +103,7 @@ impl Snapshot {
 
     /// Parses the reply to [`command`](Self::command).
     pub fn parse(reply: &Reply) -> Result<Snapshot, LiveError> {
-        let unexpected = || LiveError::Internal(format!("unexpected reply to the snapshot script: {reply}"));
+        let unexpected = || LiveError::internal(format!("unexpected reply to the snapshot script: {reply}"));
         let [Reply::Integer(now), Reply::Integer(expired), Reply::Array(keys)] = items(reply) else {
             return Err(unexpected());
         };

@@ -5,19 +5,18 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::Command as ProcessCommand;
-use std::thread;
-use std::time::{Duration, Instant};
 
 use locklab_core::servers::redis::Version;
 use locklab_core::wire::Reply;
 
 use super::connection::RedisConnection;
 use super::endpoint::RedisEndpoint;
+use super::messages;
 use crate::clock::shim::ServerClock;
-use crate::deadline::IO_TIMEOUT;
-use crate::error::{Incompatibility, LiveError};
+use crate::deadline::wait_for;
+use crate::error::LiveError;
 use crate::process::ports::free_port;
-use crate::process::server::{ServerProcess, find_on_path};
+use crate::process::server::{ServerProcess, find_on_path, version_line};
 
 /// The installed `redis-server` binary.
 #[derive(Clone, Debug)]
@@ -30,7 +29,7 @@ impl RedisProgram {
     /// Searches `PATH` for Redis or Valkey. Falls back to `redis-check-rdb`, which on Debian is the same binary.
     pub fn find() -> Result<RedisProgram, LiveError> {
         let path = ["redis-server", "valkey-server", "redis-check-rdb"].into_iter().find_map(find_on_path);
-        let missing = LiveError::NotInstalled { server: "redis-server", packages: "redis-server" };
+        let missing = LiveError::not_installed("redis-server", "redis-server");
         path.and_then(RedisProgram::inspect).ok_or(missing)
     }
 
@@ -39,13 +38,13 @@ impl RedisProgram {
         let Some(binary) = binary else { return RedisProgram::find() };
         let on_path = binary.to_str().filter(|name| !name.contains('/')).and_then(find_on_path);
         let program = on_path.or_else(|| std::path::absolute(binary).ok()).and_then(RedisProgram::inspect);
-        program.ok_or_else(|| LiveError::NotAServer(binary.display().to_string()))
+        program.ok_or_else(|| messages::not_a_server(&binary.display().to_string()))
     }
 
     /// Returns `None` unless the binary prints a version like `Redis server v=7.0.15 sha=00000000:0 ...`.
     fn inspect(path: PathBuf) -> Option<RedisProgram> {
         let program = RedisProgram { path, version: String::new() };
-        let text = String::from_utf8(program.command().arg("--version").output().ok()?.stdout).ok()?;
+        let text = version_line(&mut program.command()).ok()?;
         let name = text.split_whitespace().next()?.to_lowercase();
         let number = text.split_whitespace().find_map(|word| word.strip_prefix("v="))?;
         Some(RedisProgram { version: format!("{name} {number}"), ..program })
@@ -58,6 +57,11 @@ impl RedisProgram {
     /// Returns the name and version, such as `redis 7.0.15`.
     pub fn version(&self) -> &str {
         &self.version
+    }
+
+    /// Returns the model of this version, or `None` if it is older than the models.
+    pub fn model(&self) -> Option<Version> {
+        Version::parse(&self.version)
     }
 
     /// The binary selects its mode from `argv[0]`.
@@ -160,14 +164,10 @@ impl RedisServer {
         let mut command = self.program.command();
         command.args(["--port", &self.port.to_string(), "--bind", "127.0.0.1"]);
         command.args(["--save", "", "--daemonize", "no", "--protected-mode", "no", "--hz", "100"]);
-        command.args([
-            "--repl-diskless-sync",
-            "no",
-            "--repl-timeout",
-            "2147483",
-            "--repl-ping-replica-period",
-            "86400",
-        ]);
+        // A diskless synchronization can start a second late.
+        command.args(["--repl-diskless-sync", "no"]);
+        // Replication must neither time out nor send pings when the clock jumps.
+        command.args(["--repl-timeout", "2147483", "--repl-ping-replica-period", "86400"]);
         command.args(["--appendonly", if self.persistence == Persistence::AppendOnly { "yes" } else { "no" }]);
         command.args(&self.extra_args);
         if let Some(clock) = &self.clock {
@@ -175,15 +175,13 @@ impl RedisServer {
         }
         // Redis 6 has no such option, and needs no adjustment.
         let is_frozen = self.clock.as_ref().is_some_and(ServerClock::is_frozen);
-        let version = if is_frozen { Version::parse(self.program.version()) } else { None };
+        let version = if is_frozen { self.program.model() } else { None };
         if version.is_some() {
             command.args(["--enable-debug-command", "local"]);
         }
         self.process.launch(&mut command, |pid| is_ready(self.port, pid))?;
         match (&self.clock, self.process.id()) {
-            (Some(clock), Some(pid)) if !clock.is_loaded_by(pid) => {
-                Err(LiveError::incompatible("redis-server", Incompatibility::ShimNotLoaded))
-            }
+            (Some(clock), Some(pid)) if !clock.is_loaded_by(pid) => Err(messages::shim_not_loaded()),
             _ => version.map_or(Ok(()), |version| self.make_expiry_exact(version)),
         }
     }
@@ -197,7 +195,7 @@ impl RedisServer {
         if matches!(version, Version::Valkey(major, minor) if (major, minor) >= (9, 1))
             && connection.info("server")?.text("monotonic_clock").is_some_and(|clock| !clock.starts_with("POSIX"))
         {
-            return Err(LiveError::incompatible("valkey-server", Incompatibility::HardwareClock));
+            return Err(messages::hardware_clock());
         }
         Ok(())
     }
@@ -213,18 +211,6 @@ pub fn start_replication(replica: &RedisServer, address: SocketAddr, master: &Re
     wait_for("replica sync", || Ok(replica_connection.command(&["EXISTS", "locklab-warm"])? == Reply::Integer(1)))?;
     master_connection.command(&["DEL", "locklab-warm"])?;
     master_connection.command(&["WAIT", "1", "1000"])?;
-    Ok(())
-}
-
-/// Polls until a step of setting up the servers is done. Fails after [`IO_TIMEOUT`].
-pub fn wait_for(step: &str, mut is_done: impl FnMut() -> Result<bool, LiveError>) -> Result<(), LiveError> {
-    let deadline = Instant::now() + IO_TIMEOUT;
-    while !is_done()? {
-        if Instant::now() > deadline {
-            return Err(LiveError::NotStarted { server: "redis-server", reason: format!("{step} timed out") });
-        }
-        thread::sleep(Duration::from_millis(1));
-    }
     Ok(())
 }
 

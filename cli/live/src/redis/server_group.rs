@@ -1,4 +1,4 @@
-//! Starts the local Redis servers of a run.
+//! The Redis servers of a run.
 
 use std::io;
 use std::path::Path;
@@ -11,13 +11,14 @@ use locklab_core::wire::NodeId;
 
 use super::deployment::sentinel::Sentinels;
 use super::deployment::{CLUSTER_HEAD_START, Deployment};
+use super::external::keyspace::Keyspace;
 use super::node::Node;
 use super::server::{Persistence, RedisProgram, RedisServer};
 use crate::clock::shim::{ServerClock, Shim};
-use crate::clock::source::{Clock, ClockSource};
+use crate::clock::source::ClockSource;
 use crate::clock::{epoch, has_clock_faults, install_shim, shim_unavailable};
 use crate::error::LiveError;
-use crate::process::supervisor::Supervisor;
+use crate::net::heartbeat::Heartbeat;
 
 /// Running servers with replication established.
 #[derive(Debug)]
@@ -25,43 +26,50 @@ pub struct ServerGroup {
     pub nodes: Vec<Node>,
     /// Present with Sentinel or Cluster.
     pub deployment: Option<Deployment>,
-    pub clock_source: ClockSource,
-    /// For example, `redis 7.0.15`.
-    pub version: String,
+    /// Present with external servers.
+    pub heartbeat: Option<Heartbeat>,
 }
 
 impl ServerGroup {
-    /// Starts a plan's servers in a temporary directory.
+    /// Uses the run's part of each external deployment as one node.
+    pub fn external(keyspaces: Vec<Keyspace>) -> Result<ServerGroup, LiveError> {
+        let mut checks = Vec::new();
+        for keyspace in &keyspaces {
+            checks.extend(keyspace.deployment.health_checks()?);
+        }
+        let nodes = keyspaces.into_iter().map(Node::external).collect();
+        Ok(ServerGroup { nodes, deployment: None, heartbeat: Some(Heartbeat::start(checks)) })
+    }
+
+    /// Starts a plan's servers in `dir`.
     pub fn launch(
-        binary: Option<&Path>,
+        redis: &RedisProgram,
+        dir: &Path,
         plan: &Plan,
-        clock: Clock,
-        supervisor: &mut Supervisor,
+        clock: &ClockSource,
     ) -> Result<ServerGroup, LiveError> {
-        let redis = RedisProgram::select(binary)?;
-        let dir = supervisor.create_temp_dir()?;
-        let shim = install_shim(&dir)?;
-        let clock_source = match clock {
-            Clock::Virtual => ClockSource::Virtual { epoch: epoch(plan) },
-            Clock::Wall { .. } => ClockSource::wall(),
-        };
-        if shim.is_none() && (clock == Clock::Virtual || has_clock_faults(plan)) {
+        let shim = install_shim(dir)?;
+        if shim.is_none() && (matches!(clock, ClockSource::Virtual { .. }) || has_clock_faults(plan)) {
             return Err(shim_unavailable());
         }
         let mut deployment = plan.replication.is_automatic().then(|| Deployment::new(plan, epoch(plan))).transpose()?;
-        let mut nodes = start_nodes(&redis, &dir, plan, shim.as_ref(), &clock_source, deployment.as_ref())?;
-        supervisor.register_processes(nodes.iter().filter_map(Node::process_id))?;
+        let mut nodes = start_nodes(redis, dir, plan, shim.as_ref(), clock, deployment.as_ref())?;
         connect_replicas(plan, &mut nodes, deployment.as_ref())?;
         if let (Some(deployment), Some(shim), Some(_)) = (&mut deployment, &shim, plan.sentinels()) {
-            deployment.start_sentinels(&redis, &dir, shim)?;
-            supervisor.register_processes(deployment.sentinels.iter().flat_map(Sentinels::process_ids))?;
+            deployment.start_sentinels(redis, dir, shim)?;
         }
         if plan.redis_settings.memory == Memory::Full {
             for node in &mut nodes {
                 node.command(&["CONFIG", "SET", "maxmemory", "1"])?;
             }
         }
-        Ok(ServerGroup { nodes, deployment, clock_source, version: redis.version().to_owned() })
+        Ok(ServerGroup { nodes, deployment, heartbeat: None })
+    }
+
+    /// Returns the ids of the local servers and Sentinels.
+    pub fn process_ids(&self) -> impl Iterator<Item = u32> {
+        let sentinels = self.deployment.iter().flat_map(|deployment| &deployment.sentinels);
+        self.nodes.iter().filter_map(Node::process_id).chain(sentinels.flat_map(Sentinels::process_ids))
     }
 }
 

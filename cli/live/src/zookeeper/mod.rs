@@ -21,10 +21,10 @@ use locklab_core::time::{Span, Time};
 use locklab_core::wire::{ClientId, Command, Record, RecordValue, Records, Reply};
 
 use crate::deadline::IO_TIMEOUT;
-use crate::driver::service::LiveService;
 use crate::error::LiveError;
 use crate::process::ports::free_port;
 use crate::process::server::ServerProcess;
+use crate::service::{LiveService, next_expiry_poll, reported_expiry};
 pub use program::ZooKeeperProgram;
 use session::{NO_NODE, NODE_EXISTS, RequestError, Session, Znode};
 
@@ -32,8 +32,6 @@ use session::{NO_NODE, NODE_EXISTS, RequestError, Session, Znode};
 const TICK: Span = Span::from_millis(100);
 /// The maximum delay from a session's expiry to the deletion of its znodes.
 const EXPIRY_SLACK: Span = Span::from_millis(500);
-/// The polling interval while a session is overdue.
-const POLL_INTERVAL: Span = Span::from_millis(10);
 /// A starting server never replies to a handshake that arrives too early, so retry after this timeout.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_millis(250);
 /// One day. The driver's session uses this timeout.
@@ -261,10 +259,6 @@ impl LiveService for ZooKeeper {
         }
     }
 
-    fn is_removed_on_disconnect(&self, _key: &str) -> bool {
-        false
-    }
-
     fn deliveries(&mut self) -> Result<Vec<Delivery>, LiveError> {
         let (fired, waiting): (Vec<Watch>, Vec<Watch>) = std::mem::take(&mut self.watches)
             .into_iter()
@@ -282,11 +276,6 @@ impl LiveService for ZooKeeper {
             }
         }
         Ok(deliveries)
-    }
-
-    fn time_out(&mut self, client: ClientId) -> Result<Reply, LiveError> {
-        self.watches.retain(|watch| watch.client != client);
-        Ok(Reply::Nil)
     }
 
     /// A session outlives its connection; a watch does not.
@@ -308,10 +297,9 @@ impl LiveService for ZooKeeper {
         found.retain(|path, _| !self.parents.contains(path));
         self.znodes = found;
         self.owners.extend(self.znodes.iter().map(|(path, znode)| (path.clone(), znode.owner)));
-        let min_expiry = now + POLL_INTERVAL + POLL_INTERVAL;
         let records = self.znodes.iter().map(|(path, znode)| {
             let expiry = self.sessions.get(&znode.owner).and_then(|entry| entry.expiry);
-            let expires_at = expiry.map(|expiry| (expiry + EXPIRY_SLACK).max(min_expiry));
+            let expires_at = expiry.map(|expiry| reported_expiry(expiry + EXPIRY_SLACK, now));
             let value = RecordValue::Text(znode.data.clone());
             (path.clone(), Record { value, expires_at, created_by: None, generation: znode.czxid })
         });
@@ -320,7 +308,7 @@ impl LiveService for ZooKeeper {
 
     fn next_poll(&self, now: Time) -> Option<Time> {
         let expiries = self.znodes.values().filter_map(|znode| self.sessions.get(&znode.owner)?.expiry);
-        expiries.map(|expiry| if expiry > now { expiry } else { now + POLL_INTERVAL }).min()
+        next_expiry_poll(expiries, now)
     }
 
     fn crash(&mut self) {
@@ -362,7 +350,7 @@ impl RequestError {
     fn into_error(self, server: SocketAddr) -> LiveError {
         match self {
             RequestError::Io(error) => LiveError::connection(server)(error),
-            refused => LiveError::Refused { server: server.to_string(), reply: refused.to_reply("").to_string() },
+            refused => LiveError::refused(server, &refused.to_reply("").to_string()),
         }
     }
 }

@@ -23,7 +23,7 @@ pub struct ZooKeeperProgram {
 impl ZooKeeperProgram {
     /// Finds `java` on `PATH`, and ZooKeeper in `$ZOOKEEPER_HOME/lib` or Debian's location.
     pub fn find() -> Result<ZooKeeperProgram, LiveError> {
-        let missing = || LiveError::NotInstalled { server: "ZooKeeper", packages: "--no-install-recommends zookeeper" };
+        let missing = || LiveError::not_installed("ZooKeeper", "--no-install-recommends zookeeper");
         let home = env::var_os("ZOOKEEPER_HOME").map(|home| Path::new(&home).join("lib"));
         // In a class path, `*` matches every JAR in the directory.
         let home_jars = home.filter(|dir| dir.is_dir()).map(|dir| dir.join("*"));

@@ -23,7 +23,7 @@ pub fn run(args: &RunArgs, language: Language) -> Result<Exit, CliError> {
     let output = Output::new(&args.output)?;
     let server = args.open.then(|| PageServer::bind(PageServer::FREE_LOCAL_PORT)).transpose()?;
     let mode = match &args.exec {
-        Some(command) => RunMode::program(command, args.nodes, &args.live)?,
+        Some(command) => RunMode::program(command, args.nodes, &args.live, language)?,
         None => RunMode::new(&args.live, language)?,
     };
     let (cases, batch) = load_cases(args)?;

@@ -3,7 +3,7 @@
 use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
 use locklab_core::view::document::{Document, Inline, Tone};
-use locklab_live::{Capabilities, Diagnosis, LiveError, Risk, probe};
+use locklab_live::{Capabilities, Diagnosis, LiveError, LiveErrorKind, Risk, probe};
 
 use super::external::external_servers;
 use crate::error::{CliError, Exit};
@@ -76,8 +76,10 @@ fn installed_servers(doc: &mut Document) {
 fn status(doc: &mut Document, name: &str, probe: Result<Text, LiveError>, package: Option<&str>) {
     let (problem, packages) = match probe {
         Ok(details) => return row(doc, Tone::Success.text("✓"), name, &details),
-        Err(LiveError::NotInstalled { packages, .. }) => (tr!("not installed", "未安装"), Some(packages)),
-        Err(error) => (error.message(), package),
+        Err(LiveError { kind: LiveErrorKind::NotInstalled { packages }, .. }) => {
+            (tr!("not installed", "未安装"), Some(packages))
+        }
+        Err(error) => (error.message, package),
     };
     row(doc, Tone::Error.text("✗"), name, &problem);
     if let Some(packages) = packages {

@@ -10,18 +10,20 @@ use std::sync::Arc;
 
 use locklab_core::api::review::Program;
 use locklab_core::api::{LoadedScenario, PreparedRun, RunResult, Timing};
-use locklab_core::i18n::Language;
+use locklab_core::history::History;
+use locklab_core::i18n::{Language, Text};
 use locklab_core::locks::LockSpec;
 use locklab_core::replay::ChoiceSpec;
 use locklab_core::scenario::Topology;
 use locklab_core::time::Span;
 use locklab_core::tr;
 pub use locklab_live::run_helper_process;
-use locklab_live::{Adapter, Clock, LiveError, LiveOptions, LiveRequest};
+use locklab_live::{Adapter, Clock, LiveError, LiveErrorKind, LiveOptions, LiveRequest, LiveRun};
 
 use self::external::external_servers;
 use crate::error::CliError;
 use crate::input::options::{ClockKind, LiveArgs};
+use crate::output::note::note;
 
 /// Executes runs on real servers.
 #[derive(Debug)]
@@ -29,7 +31,7 @@ pub enum LiveRunner {
     /// Each client is a process that runs one of Locklab's locks.
     Lock(Box<LiveOptions>),
     /// The user's program takes the place of the lock.
-    Program { adapter: Box<Adapter>, nodes: Option<u8>, scale: u32 },
+    Program { adapter: Box<Adapter>, nodes: Option<u8>, scale: u32, language: Language },
 }
 
 impl LiveRunner {
@@ -54,13 +56,18 @@ impl LiveRunner {
     }
 
     /// Selects the user's program. `nodes` replaces the servers of each scenario.
-    pub fn for_program(command: &str, nodes: Option<u8>, args: &LiveArgs) -> Result<LiveRunner, CliError> {
+    pub fn for_program(
+        command: &str,
+        nodes: Option<u8>,
+        args: &LiveArgs,
+        language: Language,
+    ) -> Result<LiveRunner, CliError> {
         if args.clock == Some(ClockKind::Virtual) {
             return Err(CliError::input(tr!("--exec requires the wall clock", "--exec 需要使用真实时钟"))
                 .hint(tr!("remove --clock virtual", "请去掉 --clock virtual")));
         }
         let adapter = Box::new(Adapter::new(command, args.server_binary.clone()));
-        Ok(LiveRunner::Program { adapter, nodes, scale: args.time_scale.unwrap_or(1) })
+        Ok(LiveRunner::Program { adapter, nodes, scale: args.time_scale.unwrap_or(1), language })
     }
 
     /// Executes and checks one run. Calls `on_wall_clock` with its duration if it is known to take real time.
@@ -73,15 +80,13 @@ impl LiveRunner {
     ) -> Result<RunResult, CliError> {
         match self {
             LiveRunner::Lock(options) => run_lock(options, loaded, lock, choices, on_wall_clock),
-            LiveRunner::Program { adapter, nodes, scale } => {
+            LiveRunner::Program { adapter, nodes, scale, language } => {
                 let mut scenario = loaded.scenario.clone();
                 if let Some(nodes) = *nodes {
                     scenario.servers.topology = Some(Topology::Independent { nodes });
                 }
-                match adapter.run_scenario(&scenario, *scale, &choices.choices()) {
-                    Err(LiveError::NotApplicable(reason)) => Ok(loaded.program_result(Err(reason))),
-                    run => Ok(loaded.program_result(Ok(run?.history))),
-                }
+                let run = adapter.run_scenario(&scenario, *scale, &choices.choices());
+                Ok(loaded.program_result(history_or_reason(run, &scenario.name, *language)?))
             }
         }
     }
@@ -124,9 +129,26 @@ fn run_lock(
     };
     let request =
         LiveRequest { source: loaded.text(), scenario: &loaded.scenario, lock, reorders_events: plan.reorders_events };
-    match locklab_live::run(request, options, choices.choices(), on_wall_clock) {
-        Ok(run) => Ok(prepared.finish(run.history, timing)),
-        Err(LiveError::NotApplicable(reason)) => Ok(prepared.skip(reason)),
-        Err(error) => Err(error.into()),
+    let run = locklab_live::run(request, options, choices.choices(), on_wall_clock);
+    let name = format!("{} ({})", loaded.scenario.name, lock.name);
+    Ok(match history_or_reason(run, &name, options.language)? {
+        Ok(history) => prepared.finish(history, timing),
+        Err(reason) => prepared.skip(reason),
+    })
+}
+
+/// Returns the history of a run, or the reason why it is not applicable. Prints a note if the run was late.
+fn history_or_reason(
+    run: Result<LiveRun, LiveError>,
+    name: &str,
+    language: Language,
+) -> Result<Result<History, Text>, CliError> {
+    let LiveRun { history, lateness, .. } = match run {
+        Err(error) if error.kind == LiveErrorKind::NotApplicable => return Ok(Err(error.message)),
+        run => run?,
+    };
+    if let Some(lateness) = lateness {
+        note(&tr!("{name}: {message}", "{name}：{message}", name, message = lateness.message()), language);
     }
+    Ok(Ok(history))
 }

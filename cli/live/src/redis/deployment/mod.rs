@@ -4,6 +4,7 @@
 //! so after each fault or recovery the virtual clock advances no faster than real time until they have settled.
 
 pub mod cluster;
+mod mesh;
 pub mod sentinel;
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -17,15 +18,16 @@ use locklab_core::time::{LocalClock, Span, Time};
 use locklab_core::wire::NodeId;
 
 use self::cluster::Ports;
+use self::mesh::Mesh;
 use self::sentinel::Sentinels;
 use super::node::Node;
-use super::server::{RedisProgram, wait_for};
+use super::server::RedisProgram;
 use crate::clock::SHIFTED_EPOCH;
 use crate::clock::shim::Shim;
 use crate::clock::source::ClockSource;
-use crate::error::{LiveError, SystemOperation};
+use crate::deadline::wait_for;
+use crate::error::LiveError;
 use crate::process::ports::free_port;
-use crate::proxy::mesh::Mesh;
 
 /// The largest step of the paced clock.
 const TICK: Span = Span::from_millis(20);
@@ -69,7 +71,7 @@ impl Deployment {
     pub fn new(plan: &Plan, epoch: i64) -> Result<Deployment, LiveError> {
         let mesh = Mesh::default();
         let servers: Vec<NodeId> = (0..plan.replication.shards).flat_map(|shard| plan.shard_members(shard)).collect();
-        let listen = |node| mesh.listen(source_address(node)).map_err(LiveError::system(SystemOperation::Listen));
+        let listen = |node| mesh.listen(source_address(node)).map_err(LiveError::listen);
         let ports = servers.iter().map(|node| Ok(Ports { data: listen(*node)?, bus: listen(*node)? }));
         let ports = ports.collect::<Result<_, LiveError>>()?;
         Ok(Deployment {

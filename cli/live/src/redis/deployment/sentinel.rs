@@ -7,12 +7,13 @@ use std::path::{Path, PathBuf};
 use locklab_core::time::Span;
 
 use crate::clock::shim::ServerClock;
+use crate::deadline::wait_for;
 use crate::error::LiveError;
 use crate::process::ports::free_port;
 use crate::process::server::ServerProcess;
 use crate::redis::connection::{Info, RedisConnection, items};
 use crate::redis::endpoint::RedisEndpoint;
-use crate::redis::server::{RedisProgram, is_ready, wait_for};
+use crate::redis::server::{RedisProgram, is_ready};
 
 /// The name under which the master is monitored.
 pub const MASTER_NAME: &str = "locklab";

@@ -3,19 +3,20 @@
 //! Discovery only reads. It does not use the Sentinel and Cluster clients of the `redis` crate, because the proxy needs
 //! the masters' addresses, and a run must fail on a failover instead of following it.
 
-use std::io::ErrorKind;
 use std::ops::RangeInclusive;
 
+use locklab_core::tr;
 use locklab_core::wire::{Command, Reply};
 use serde::{Deserialize, Serialize};
 
 use crate::deadline::{Deadline, EXTERNAL_TIMEOUT};
-use crate::error::{LiveError, ProtocolError, ProtocolErrorKind, RedisProblem};
-use crate::heartbeat::HealthCheck;
+use crate::error::{LiveError, LiveErrorKind, malformed};
 use crate::net::endpoint::Address;
+use crate::net::heartbeat::HealthCheck;
 use crate::net::stream::resolve;
 use crate::redis::connection::{Info, RedisConnection, items};
 use crate::redis::endpoint::RedisEndpoint;
+use crate::redis::messages;
 
 const MAX_SHOWN_CHARS: usize = 80;
 
@@ -60,7 +61,7 @@ impl Deployment {
         let mut first = log_in(seed)?;
         let (topology, masters) = match first.mode() {
             Some("sentinel") => discover_sentinel(seed, &mut first.connection)?,
-            _ if seed.master_name.is_some() => return Err(RedisProblem::NotASentinel.at(&seed.endpoint)),
+            _ if seed.master_name.is_some() => return Err(messages::not_a_sentinel(&seed.endpoint)),
             Some("cluster") => discover_cluster(&mut first.connection)?,
             Some(_) => (Topology::Standalone, vec![first]),
             // `INFO` is forbidden.
@@ -97,7 +98,7 @@ impl Deployment {
                 let reply = sentinel.query(&["SENTINEL", "MASTER", initial.text("name").unwrap_or_default()]);
                 let Ok(state) = reply.as_ref().map(Info::from_pairs) else { return Ok(()) };
                 let has_moved = ["ip", "port"].into_iter().any(|field| state.text(field) != initial.text(field));
-                if has_moved { Err(RedisProblem::FailedOver.at(sentinel.endpoint())) } else { Ok(()) }
+                if has_moved { Err(messages::failed_over(sentinel.endpoint())) } else { Ok(()) }
             }));
         }
         Ok(checks)
@@ -111,15 +112,8 @@ impl Deployment {
 
 impl Master {
     fn connect(endpoint: &RedisEndpoint) -> Result<Master, LiveError> {
-        check_proxy_path(endpoint).map_err(|error| match &error {
-            LiveError::Unreachable { source, .. }
-                if matches!(
-                    source.kind(),
-                    ErrorKind::UnexpectedEof | ErrorKind::ConnectionReset | ErrorKind::BrokenPipe
-                ) =>
-            {
-                RedisProblem::ClosedAtLogin { uses_tls: endpoint.server.tls.is_some() }.at(endpoint)
-            }
+        check_proxy_path(endpoint).map_err(|error| match error.kind {
+            LiveErrorKind::ConnectionClosed => messages::closed_at_login(endpoint, endpoint.server.tls.is_some()),
             _ => error,
         })?;
         let mut connection = endpoint.connect()?;
@@ -145,7 +139,7 @@ impl Master {
         Ok(Box::new(move || {
             connection.query(&["PING"])?;
             if allows_info && connection.info("replication")?.text("master_host").is_some() {
-                return Err(RedisProblem::FailedOver.at(connection.endpoint()));
+                return Err(messages::failed_over(connection.endpoint()));
             }
             Ok(())
         }))
@@ -176,13 +170,13 @@ pub fn printable(text: &str) -> String {
 /// Checks that the proxy can talk to the server. This comes first because, unlike the `redis` crate, the proxy limits
 /// the size of a reply from a peer that may not be Redis at all.
 fn check_proxy_path(endpoint: &RedisEndpoint) -> Result<(), LiveError> {
-    let reply = endpoint.connect_raw()?.call(&Command::new(["PING"]), endpoint.timeout());
+    let reply = endpoint.connect_raw()?.call(&Command::new(["PING"]), endpoint.server.timeout());
     match reply.map_err(LiveError::connection(endpoint))? {
         Reply::Status(status) if status == "PONG" => Ok(()),
-        Reply::Error(reply) => Err(LiveError::refused(endpoint, reply)),
+        Reply::Error(reply) => Err(messages::refused(endpoint, &reply)),
         other => {
-            let source = ProtocolError::new(ProtocolErrorKind::ExpectedPong, other.to_string().as_bytes());
-            Err(LiveError::Protocol { server: endpoint.to_string(), source })
+            let problem = tr!("unexpected reply to PING", "PING 的回复不符合预期");
+            Err(LiveError::connection(endpoint)(malformed(problem, other.to_string().as_bytes())))
         }
     }
 }
@@ -190,7 +184,7 @@ fn check_proxy_path(endpoint: &RedisEndpoint) -> Result<(), LiveError> {
 /// Connects to the URL's address. If the login is refused, tries those that a Sentinel would accept.
 fn log_in(seed: &Seed) -> Result<Master, LiveError> {
     let refusal = match Master::connect(&seed.endpoint) {
-        Err(refusal @ LiveError::Refused { .. }) => refusal,
+        Err(refusal) if refusal.kind == LiveErrorKind::Refused => refusal,
         result => return result,
     };
     let mut without_database = seed.endpoint.clone();
@@ -210,8 +204,8 @@ fn discover_sentinel(seed: &Seed, sentinel: &mut RedisConnection) -> Result<(Top
     };
     let endpoint = state.and_then(|state| announced(&seed.endpoint, state.text("ip")?, state.number("port")?));
     let Some((state, endpoint)) = state.zip(endpoint) else {
-        let known = monitored.iter().filter_map(|state| state.text("name")).map(printable).collect();
-        return Err(RedisProblem::UnknownMaster { name: seed.master_name.clone(), known }.at(&seed.endpoint));
+        let known: Vec<String> = monitored.iter().filter_map(|state| state.text("name")).map(printable).collect();
+        return Err(messages::unknown_master(&seed.endpoint, seed.master_name.as_deref(), &known));
     };
     Ok((Topology::Sentinel(state.clone()), vec![connect_announced(&seed.endpoint, &endpoint)?]))
 }
@@ -222,7 +216,7 @@ fn discover_cluster(node: &mut RedisConnection) -> Result<(Topology, Vec<Master>
     let slots = node.query(&["CLUSTER", "SLOTS"])?;
     let assigned: Vec<_> = items(&slots).iter().filter_map(|range| parse_slot_range(&seed, range)).collect();
     if assigned.is_empty() || state.text("cluster_state") == Some("fail") {
-        return Err(RedisProblem::ClusterDown.at(&seed));
+        return Err(messages::cluster_down(&seed));
     }
     let (mut ranges, mut masters) = (Vec::new(), Vec::<Master>::new());
     for (range, endpoint) in assigned {
@@ -254,9 +248,9 @@ fn announced(seed: &RedisEndpoint, host: &str, port: i64) -> Option<RedisEndpoin
 }
 
 fn connect_announced(seed: &RedisEndpoint, endpoint: &RedisEndpoint) -> Result<Master, LiveError> {
-    Master::connect(endpoint).map_err(|error| match error {
-        LiveError::Unreachable { .. } => RedisProblem::MasterUnreachable(Box::new(error)).at(seed),
-        error => error,
+    Master::connect(endpoint).map_err(|error| match error.kind {
+        LiveErrorKind::Unreachable | LiveErrorKind::ConnectionClosed => messages::master_unreachable(seed, error),
+        _ => error,
     })
 }
 

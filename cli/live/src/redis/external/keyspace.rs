@@ -7,11 +7,12 @@ use locklab_core::wire::{Bytes, ClientId, Command, Reply, hash_slot, key_slots};
 use super::deployment::Deployment;
 use super::namespace::Namespace;
 use crate::clock::source::unix_micros;
-use crate::error::{LiveError, RedisProblem, is_deployment_error};
-use crate::proxy::link::ConnectionId;
+use crate::error::LiveError;
 use crate::redis::connection::{RedisConnection, items};
 use crate::redis::endpoint::RedisEndpoint;
+use crate::redis::messages::{self, is_deployment_error};
 use crate::redis::observer::Snapshot;
+use crate::resp::connection::ConnectionId;
 
 /// The number of `TIME` round trips used to estimate a server's clock offset.
 const CLOCK_SAMPLES: u32 = 5;
@@ -55,7 +56,7 @@ impl Keyspace {
         let mut clock_offsets = Vec::new();
         for master in &mut deployment.masters {
             if let Some(address) = master.replica_of() {
-                return Err(RedisProblem::Replica { master: address }.at(master.connection.endpoint()));
+                return Err(messages::read_only_replica(master.connection.endpoint(), &address));
             }
             master.connection.query(&["SCAN", "0", "MATCH", &probe, "COUNT", "1"])?;
             clock_offsets.push(measure_clock_offset(&mut master.connection)?);
@@ -108,7 +109,7 @@ impl Keyspace {
     /// about the lock.
     pub fn restore(&mut self, reply: &mut Reply) -> Result<(), LiveError> {
         match deployment_error(reply) {
-            Some(error) => Err(LiveError::refused(&self.deployment.seed.endpoint, error)),
+            Some(error) => Err(messages::refused(&self.deployment.seed.endpoint, error)),
             None => self.namespace.restore(reply),
         }
     }

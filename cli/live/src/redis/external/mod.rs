@@ -23,7 +23,8 @@ use self::diagnosis::Diagnosis;
 use self::keyspace::Keyspace;
 use self::namespace::{Namespace, unique_prefix};
 use super::endpoint::RedisEndpoint;
-use crate::error::{LiveError, RedisProblem};
+use super::messages;
+use crate::error::LiveError;
 use crate::net::endpoint::shell_word;
 use crate::net::tls::TlsOptions;
 
@@ -90,7 +91,7 @@ impl ExternalRedis {
             return if distinguishes_nodes(plan) { Err(controls_replication()) } else { Ok(()) };
         }
         if plan.nodes.len() > self.seeds.len() {
-            return Err(LiveError::NotApplicable(tr!(
+            return Err(LiveError::not_applicable(tr!(
                 "this run needs {count} Redis servers, but --redis provides {given}; repeat --redis for each",
                 "这次运行需要 {count} 台 Redis，而 --redis 只指定了 {given} 台；请为每台服务器各指定一次 --redis",
                 count = plan.nodes.len().to_string(),
@@ -119,7 +120,7 @@ impl ExternalRedis {
         let mut deployments = self.discover()?;
         deployments.truncate(plan.nodes.len());
         if needs_cluster && !deployments.iter().all(Deployment::is_cluster) {
-            return Err(LiveError::NotApplicable(tr!(
+            return Err(LiveError::not_applicable(tr!(
                 "this scenario needs a cluster, but --redis is not a cluster node",
                 "该场景需要集群，而 --redis 不是集群节点"
             )));
@@ -135,7 +136,7 @@ impl ExternalRedis {
         for seed in &self.seeds {
             let deployment = Deployment::discover(seed)?;
             if let Some(earlier) = deployments.iter().find(|earlier| earlier.overlaps(&deployment)) {
-                return Err(RedisProblem::Duplicate(earlier.seed.endpoint.to_string()).at(&seed.endpoint));
+                return Err(messages::duplicate_server(&earlier.seed.endpoint.to_string(), &seed.endpoint));
             }
             deployments.push(deployment);
         }
@@ -143,11 +144,10 @@ impl ExternalRedis {
     }
 }
 
-/// Lists the distinct server versions, such as `redis 7.0.15`.
-pub fn versions(keyspaces: &[Keyspace]) -> String {
+/// Returns the distinct server versions, such as `redis 7.0.15`.
+pub fn versions(keyspaces: &[Keyspace]) -> BTreeSet<String> {
     let masters = keyspaces.iter().flat_map(|keyspace| &keyspace.deployment.masters);
-    let versions: BTreeSet<String> = masters.map(|master| master.version().unwrap_or_else(|| "redis".into())).collect();
-    Vec::from_iter(versions).join(", ")
+    masters.map(|master| master.version().unwrap_or_else(|| "redis".into())).collect()
 }
 
 /// Returns whether a plan with replicas depends on individual nodes, so that they cannot be treated as one server.
@@ -169,7 +169,7 @@ fn distinguishes_nodes(plan: &Plan) -> bool {
 }
 
 fn controls_replication() -> LiveError {
-    LiveError::NotApplicable(tr!(
+    LiveError::not_applicable(tr!(
         "this run depends on individual masters or replicas, which Locklab cannot control on an external deployment; \
          use --live without --redis",
         "这次运行依赖特定的主节点或副本，而 Locklab 无法在外部部署中控制它们；请改用 --live 并去掉 --redis"
@@ -200,7 +200,7 @@ fn check_faults(plan: &Plan) -> Result<(), LiveError> {
         || plan.redis_settings.memory == Memory::Full
         || plan.faults.iter().any(|fault| is_server_fault(&fault.kind))
     {
-        return Err(LiveError::NotApplicable(tr!(
+        return Err(LiveError::not_applicable(tr!(
             "this scenario injects server faults, which are not allowed on an external server",
             "该场景会向服务器注入故障，外部服务器不允许此操作"
         )));
@@ -218,7 +218,7 @@ fn expected_keys(mut namespace: Namespace, simulated: &History) -> Result<BTreeS
             EventKind::Key { key, .. } => drop(keys.insert(key.as_bytes().to_vec())),
             EventKind::Sent { command, .. } => drop(namespace.translate(command)?),
             EventKind::Received { reply, .. } if redis::was_killed(reply) => {
-                return Err(LiveError::NotApplicable(tr!(
+                return Err(LiveError::not_applicable(tr!(
                     "a script in this run does not terminate and would block your server",
                     "本次运行中有脚本无法终止，会阻塞你的服务器"
                 )));

@@ -17,33 +17,39 @@ use locklab_core::time::{LocalTime, Span, Time};
 use locklab_core::wire::{ClientId, Command, NodeId, Records, Reply, RequestId};
 use locklab_core::worker::{Input, Output};
 
-use super::deployment::Deployment;
-use super::deployment::sentinel::Sentinels;
-use super::node::Node;
-use crate::deadline::{Deadline, IO_TIMEOUT};
-use crate::driver::context::{LiveContext, delegate_to_context};
+use super::context::{Clients, LiveContext, delegate_to_context};
+use crate::deadline::{POLL_INTERVAL, wait_for};
 use crate::error::LiveError;
-use crate::heartbeat::Heartbeat;
-use crate::proxy::client::LiveClient;
-use crate::proxy::link::ConnectionId;
+use crate::net::heartbeat::Heartbeat;
+use crate::proxy::Proxy;
+use crate::redis::deployment::Deployment;
+use crate::redis::deployment::sentinel::Sentinels;
+use crate::redis::node::Node;
+use crate::redis::server_group::ServerGroup;
+use crate::resp::connection::ConnectionId;
 
-/// The number of 1 ms polls to wait for an overdue key to expire.
+/// The number of polls to wait for an overdue key to expire.
 const MAX_EXPIRY_POLLS: u32 = 50;
 
 /// Runs commands and faults on real Redis servers.
 #[derive(Debug)]
 pub struct RedisBackend {
-    pub nodes: Vec<Node>,
+    nodes: Vec<Node>,
     /// Present if Locklab has started Sentinels or a cluster.
-    pub deployment: Option<Deployment>,
+    deployment: Option<Deployment>,
     /// Present only with external servers.
-    pub heartbeat: Option<Heartbeat>,
+    heartbeat: Option<Heartbeat>,
     pub context: LiveContext,
 }
 
 impl RedisBackend {
-    fn client(&mut self, client: ClientId) -> &mut LiveClient {
-        self.context.client(client)
+    pub fn new(ServerGroup { nodes, deployment, heartbeat }: ServerGroup, mut context: LiveContext) -> RedisBackend {
+        context.server_clock_offset = nodes[0].clock_offset();
+        RedisBackend { nodes, deployment, heartbeat, context }
+    }
+
+    fn proxy(&mut self, client: ClientId) -> &mut Proxy {
+        self.context.proxy(client)
     }
 
     fn node(&mut self, node: NodeId) -> &mut Node {
@@ -110,58 +116,45 @@ impl RedisBackend {
         &mut self,
         master: NodeId,
         count: u64,
-        (client, link, connection): (ClientId, usize, ConnectionId),
+        client: ClientId,
+        connection: ConnectionId,
     ) -> Result<Option<Reply>, LiveError> {
         let mut applied: Vec<u64> = self.replicas_of(master).filter_map(Node::applied).collect();
         applied.sort_unstable_by(|left, right| right.cmp(left));
         let count = usize::try_from(count).unwrap_or(usize::MAX).min(applied.len());
         let Some(last) = count.checked_sub(1) else { return Ok(None) };
-        let deadline = Deadline::after(IO_TIMEOUT);
-        while self.node(master).acknowledgements(applied[last])? < count {
-            if let Some(reply) = self.client(client).links[link].try_receive(connection)? {
-                return Ok(Some(reply));
+        let mut reply = None;
+        wait_for("the acknowledgement of a replica", || {
+            if self.node(master).acknowledgements(applied[last])? >= count {
+                return Ok(true);
             }
-            if deadline.has_passed() {
-                return Err(LiveError::Internal("timed out waiting for a replica acknowledgement".into()));
-            }
-            thread::sleep(Duration::from_millis(1));
-        }
-        Ok(None)
+            reply = self.proxy(client).try_receive(connection)?;
+            Ok(reply.is_some())
+        })?;
+        Ok(reply)
     }
 
-    /// Forwards a client's command to a server. Returns its link index and connection.
-    fn forward(
-        &mut self,
-        node: NodeId,
-        client: ClientId,
-        command: &Arc<Command>,
-    ) -> Result<(usize, ConnectionId), LiveError> {
-        let sent = self.client(client).sent.iter().rev().find(|(sent, _, _)| Arc::ptr_eq(sent, command));
-        let unknown = || LiveError::Internal(format!("the client never sent {command}"));
-        let (_, link, connection) = *sent.ok_or_else(unknown)?;
+    /// Forwards a client's command to a server. Returns its connection.
+    fn forward(&mut self, node: NodeId, client: ClientId, command: &Arc<Command>) -> Result<ConnectionId, LiveError> {
+        let sent = self.proxy(client).sent.iter().rev().find(|(sent, _)| Arc::ptr_eq(sent, command));
+        let unknown = || LiveError::internal(format!("the client never sent {command}"));
+        let (_, connection) = *sent.ok_or_else(unknown)?;
         let mut steps = self.node(node).route(client, connection, command)?;
         if self.needs_read_only(node) {
             steps.insert(0, (self.node(node).endpoint().clone(), Command::new(["READONLY"])));
         }
         for (index, (server, command)) in steps.iter().enumerate() {
             if index > 0 {
-                self.reply(node, client, link, connection)?;
+                self.reply(node, client, connection)?;
             }
-            self.client(client).links[link].forward(connection, server, command)?;
+            self.proxy(client).forward(connection, server, command)?;
         }
-        Ok((link, connection))
+        Ok(connection)
     }
 
-    fn reply(
-        &mut self,
-        node: NodeId,
-        client: ClientId,
-        link: usize,
-        connection: ConnectionId,
-    ) -> Result<Reply, LiveError> {
-        let timeout = self.node(node).endpoint().timeout();
-        let reply = self.client(client).links[link].receive(connection, timeout)?;
-        reply.ok_or_else(|| self.client(client).links[link].timeout_error(connection))
+    fn reply(&mut self, node: NodeId, client: ClientId, connection: ConnectionId) -> Result<Reply, LiveError> {
+        let timeout = self.node(node).endpoint().server.timeout();
+        self.proxy(client).reply(connection, timeout)
     }
 
     /// Reads the reply to a forwarded command, or determines that the command has blocked.
@@ -170,29 +163,27 @@ impl RedisBackend {
         node: NodeId,
         client: ClientId,
         command: &Command,
-        link: usize,
         connection: ConnectionId,
     ) -> Result<Response, LiveError> {
         let name = command.name();
         if name.ends_with("SUBSCRIBE") {
             let confirmations = command.args().len().saturating_sub(1).max(1);
-            let replies =
-                (0..confirmations).map(|_| self.reply(node, client, link, connection)).collect::<Result<_, _>>()?;
-            self.client(client).subscribed.retain(|subscription| *subscription != (node, link, connection));
-            self.client(client).subscribed.push((node, link, connection));
+            let replies = (0..confirmations).map(|_| self.reply(node, client, connection)).collect::<Result<_, _>>()?;
+            self.proxy(client).subscribed.retain(|subscription| *subscription != (node, connection));
+            self.proxy(client).subscribed.push((node, connection));
             return Ok(Response::Reply(Reply::Array(replies)));
         }
         let Some(blocking) = parse_blocking(command) else {
-            return Ok(Response::Reply(self.reply(node, client, link, connection)?));
+            return Ok(Response::Reply(self.reply(node, client, connection)?));
         };
         // After two round trips on another connection, any immediate reply has been written.
         self.node(node).command(&["PING"])?;
         self.node(node).command(&["PING"])?;
-        let arrived = self.client(client).links[link].try_receive(connection)?;
+        let arrived = self.proxy(client).try_receive(connection)?;
         if let Some(reply) = arrived {
             return Ok(Response::Reply(reply));
         }
-        self.client(client).blocked.push((node, link, connection));
+        self.proxy(client).blocked.push((node, connection));
         Ok(match blocking {
             Blocking::Replicas { count, timeout } => {
                 Response::Replicas { count, offset: self.node(node).offset()?, timeout }
@@ -204,21 +195,17 @@ impl RedisBackend {
     /// Collects the Pub/Sub messages and the replies to unblocked commands that a node has sent.
     fn deliveries(&mut self, node: NodeId) -> Result<Vec<Delivery>, LiveError> {
         let mut deliveries = Vec::new();
-        for (index, client) in self.context.clients.iter_mut().enumerate() {
-            let id = ClientId(u16::try_from(index).expect("client ids fit in u16"));
-            let LiveClient { links, blocked, subscribed, .. } = client;
-            let mut still_blocked = Vec::new();
-            for (server, link, connection) in std::mem::take(blocked) {
-                let arrived = if server == node { links[link].try_receive(connection)? } else { None };
+        for (client, proxy) in (0..).map(ClientId).zip(&mut self.context.proxies) {
+            for (server, connection) in std::mem::take(&mut proxy.blocked) {
+                let arrived = if server == node { proxy.try_receive(connection)? } else { None };
                 match arrived {
-                    Some(message) => deliveries.push(Delivery { client: id, message, is_reply: true }),
-                    None => still_blocked.push((server, link, connection)),
+                    Some(message) => deliveries.push(Delivery { client, message, is_reply: true }),
+                    None => proxy.blocked.push((server, connection)),
                 }
             }
-            *blocked = still_blocked;
-            for (_, link, connection) in subscribed.iter().filter(|(server, _, _)| *server == node) {
-                while let Some(message) = links[*link].try_receive(*connection)? {
-                    deliveries.push(Delivery { client: id, message, is_reply: false });
+            for (_, connection) in proxy.subscribed.clone().into_iter().filter(|(server, _)| *server == node) {
+                while let Some(message) = proxy.try_receive(connection)? {
+                    deliveries.push(Delivery { client, message, is_reply: false });
                 }
             }
         }
@@ -235,12 +222,12 @@ impl Backend for RedisBackend {
     delegate_to_context!();
 
     fn runs_programs(&self) -> bool {
-        self.context.adapters.is_some()
+        matches!(self.context.clients, Clients::Adapters(_))
     }
 
     fn wait_for_programs(&mut self, until: Time, views: &[ProgramView]) -> Result<Option<(ClientId, Time)>, LiveError> {
-        let LiveContext { adapters, clients, clock, .. } = &mut self.context;
-        adapters.as_mut().map_or(Ok(None), |adapters| adapters.wait(until, views, clients, clock))
+        let Clients::Adapters(adapters) = &mut self.context.clients else { return Ok(None) };
+        adapters.wait(until, views, &mut self.context.proxies, &mut self.context.clock)
     }
 
     fn advance_to(&mut self, now: Time) -> Result<Time, LiveError> {
@@ -264,8 +251,8 @@ impl Backend for RedisBackend {
         let response = match client {
             None => Response::Reply(self.node(node).run(command)?),
             Some(client) => {
-                let (link, connection) = self.forward(node, client, command)?;
-                let mut response = self.read_response(node, client, command, link, connection)?;
+                let connection = self.forward(node, client, command)?;
+                let mut response = self.read_response(node, client, command, connection)?;
                 if let Response::Reply(reply) = &mut response {
                     self.node(node).restore(reply)?;
                 }
@@ -290,32 +277,30 @@ impl Backend for RedisBackend {
         client: ClientId,
         acknowledged: Option<u64>,
     ) -> Result<Reply, LiveError> {
-        let blocked = &mut self.client(client).blocked;
-        let position = blocked.iter().position(|(node, _, _)| *node == at.node);
-        let unknown = || LiveError::Internal("tried to unblock a client that is not blocked".into());
-        let (_, link, connection) = blocked.remove(position.ok_or_else(unknown)?);
-        let reply = self.await_acknowledgements(at.node, acknowledged.unwrap_or(0), (client, link, connection))?;
+        let blocked = &mut self.proxy(client).blocked;
+        let position = blocked.iter().position(|(node, _)| *node == at.node);
+        let unknown = || LiveError::internal("tried to unblock a client that is not blocked");
+        let (_, connection) = blocked.remove(position.ok_or_else(unknown)?);
+        let reply = self.await_acknowledgements(at.node, acknowledged.unwrap_or(0), client, connection)?;
         self.sync_clock(at);
-        let mut reply = reply.map_or_else(|| self.reply(at.node, client, link, connection), Ok)?;
+        let mut reply = reply.map_or_else(|| self.reply(at.node, client, connection), Ok)?;
         self.node(at.node).restore(&mut reply)?;
         Ok(reply)
     }
 
     fn disconnect(&mut self, at: NodeContext<'_>, client: ClientId) -> Result<Executed, LiveError> {
-        if let Some((adapter, proxy)) = self.context.adapter(client) {
-            adapter.sessions.reset(proxy, at.node);
+        if let Clients::Adapters(adapters) = &mut self.context.clients {
+            adapters.reset_connections(client, &mut self.context.proxies[usize::from(client.0)], at.node);
         }
         let node = at.node;
         if self.sentinels(node).is_some() {
             return Ok(Executed::default());
         }
         let servers = self.node(node).upstreams();
-        let client = self.client(client);
-        for server in &servers {
-            client.links.iter_mut().for_each(|link| link.close_upstream(server));
-        }
-        client.blocked.retain(|(server, _, _)| *server != node);
-        client.subscribed.retain(|(server, _, _)| *server != node);
+        let proxy = self.proxy(client);
+        servers.iter().for_each(|server| proxy.close_upstream(server));
+        proxy.blocked.retain(|(server, _)| *server != node);
+        proxy.subscribed.retain(|(server, _)| *server != node);
         Ok(Executed::default())
     }
 
@@ -327,7 +312,7 @@ impl Backend for RedisBackend {
             if !self.node(at.node).has_overdue(at) {
                 break;
             }
-            thread::sleep(Duration::from_millis(1));
+            thread::sleep(POLL_INTERVAL);
             changes.extend(self.observe(at, None, KeyChange::Expired)?);
         }
         let has_replicas = self.replicas_of(at.node).next().is_some();
@@ -390,7 +375,7 @@ impl Backend for RedisBackend {
             Some(sentinels) => sentinels.crash(),
             None => self.node(at.node).crash(),
         }
-        for client in self.context.client_ids() {
+        for client in (0..).map(ClientId).take(self.context.proxies.len()) {
             self.disconnect(at, client)?;
         }
         Ok(Vec::new())

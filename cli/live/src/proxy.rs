@@ -1,35 +1,42 @@
-//! A message-level TCP proxy between one client and one server.
+//! A message-level TCP proxy between one client and the servers.
 //!
-//! Clients connect only to their links. The driver reads a command from the link, forwards it when the simulator
+//! A client connects only to its proxy. The driver reads a command from the proxy, forwards it when the simulator
 //! delivers it, and does the same with the reply. Each client connection has a dedicated upstream connection. Because
 //! the proxy handles whole messages, a fault can occur exactly between a command's execution and its reply.
 
 use std::collections::BTreeMap;
-use std::io;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
 use std::os::fd::{AsFd, BorrowedFd};
-use std::thread;
-use std::time::{Duration, Instant};
+use std::sync::Arc;
+use std::time::Duration;
+use std::{io, thread};
 
-use locklab_core::wire::{Command, Reply};
+use locklab_core::wire::{Command, NodeId, Reply};
 
-use super::connection::Connection;
-use super::resp::Frame;
-use crate::deadline::IO_TIMEOUT;
+use crate::deadline::{Deadline, IO_TIMEOUT};
 use crate::error::LiveError;
 use crate::redis::endpoint::RedisEndpoint;
+use crate::resp::Frame;
+use crate::resp::connection::{Connection, ConnectionId};
 
-/// Identifies a client connection by the client's local port or, for a real program, by a serial number.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct ConnectionId(pub u16);
+/// The pause between two checks for a connection that a client has already opened.
+const ACCEPT_INTERVAL: Duration = Duration::from_micros(50);
 
-/// The proxy behind one of a client's addresses. Its upstream server can change after a failover.
-#[derive(Debug)]
-pub struct Link {
-    listener: TcpListener,
-    address: SocketAddr,
+/// The proxy of one client.
+#[derive(Debug, Default)]
+pub struct Proxy {
+    /// One address per node. The server behind an address can change in a failover.
+    pub addresses: Vec<SocketAddr>,
+    listeners: Vec<TcpListener>,
     connections: BTreeMap<ConnectionId, ConnectionPair>,
+    /// The number of connections that a real program has opened.
     accepted: u16,
+    /// Each command sent so far, with its connection.
+    pub sent: Vec<(Arc<Command>, ConnectionId)>,
+    /// The server and connection of each blocked command.
+    pub blocked: Vec<(NodeId, ConnectionId)>,
+    /// The server and connection of each subscription.
+    pub subscribed: Vec<(NodeId, ConnectionId)>,
 }
 
 #[derive(Debug, Default)]
@@ -41,18 +48,17 @@ struct ConnectionPair {
     undelivered: Vec<Frame>,
 }
 
-impl Link {
-    /// Listens on loopback.
-    pub fn open() -> io::Result<Link> {
-        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
-        listener.set_nonblocking(true)?;
-        let address = listener.local_addr()?;
-        Ok(Link { listener, address, connections: BTreeMap::new(), accepted: 0 })
-    }
-
-    /// Returns the address that the client connects to.
-    pub fn address(&self) -> SocketAddr {
-        self.address
+impl Proxy {
+    /// Listens on one loopback port for each node.
+    pub fn open(nodes: usize) -> io::Result<Proxy> {
+        let mut proxy = Proxy::default();
+        for _ in 0..nodes {
+            let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
+            listener.set_nonblocking(true)?;
+            proxy.addresses.push(listener.local_addr()?);
+            proxy.listeners.push(listener);
+        }
+        Ok(proxy)
     }
 
     /// Reads the next command from a client connection.
@@ -78,7 +84,7 @@ impl Link {
     }
 
     /// Reads the server's next message. Returns `None` on timeout.
-    pub fn receive(&mut self, id: ConnectionId, timeout: Duration) -> Result<Option<Reply>, LiveError> {
+    fn receive(&mut self, id: ConnectionId, timeout: Duration) -> Result<Option<Reply>, LiveError> {
         if !self.connections.contains_key(&id) {
             // The connection was reset during a blocking command, which has therefore ended without a result.
             return Ok(Some(Reply::NilArray));
@@ -90,11 +96,11 @@ impl Link {
         Ok(reply)
     }
 
-    /// Returns the error for a missing reply. On a cluster, it names the master that got the command.
-    pub fn timeout_error(&mut self, id: ConnectionId) -> LiveError {
-        match self.upstream(id) {
-            Ok((server, _)) => LiveError::connection(server)(io::ErrorKind::TimedOut.into()),
-            Err(error) => error,
+    /// Reads the reply to the last command. A timeout names the server that got the command.
+    pub fn reply(&mut self, id: ConnectionId, timeout: Duration) -> Result<Reply, LiveError> {
+        match self.receive(id, timeout)? {
+            Some(reply) => Ok(reply),
+            None => Err(LiveError::connection(self.upstream(id)?.0)(io::ErrorKind::TimedOut.into())),
         }
     }
 
@@ -122,17 +128,18 @@ impl Link {
         Ok(())
     }
 
-    /// Accepts a real program's next connection, without blocking.
-    pub fn try_accept(&mut self) -> io::Result<Option<ConnectionId>> {
-        let stream = match self.listener.accept() {
+    /// Accepts a real program's next connection to the address with this index, without blocking.
+    pub fn try_accept(&mut self, address: usize) -> io::Result<Option<ConnectionId>> {
+        let stream = match self.listeners[address].accept() {
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => return Ok(None),
             accepted => accepted?.0,
         };
         // Closing the socket then sends a reset.
         rustix::net::sockopt::set_socket_linger(&stream, Some(Duration::ZERO))?;
         self.accepted = self.accepted.wrapping_add(1);
-        self.register(stream, ConnectionId(self.accepted))?;
-        Ok(Some(ConnectionId(self.accepted)))
+        let id = ConnectionId { address, number: self.accepted };
+        self.register(stream, id)?;
+        Ok(Some(id))
     }
 
     /// Reads a command that has fully arrived. Closes the client side at its end, or on malformed input.
@@ -149,12 +156,14 @@ impl Link {
 
     /// Returns the sockets that become readable when the client acts.
     pub fn descriptors(&self) -> impl Iterator<Item = BorrowedFd<'_>> {
-        self.connections.values().flat_map(|pair| &pair.downstream).map(AsFd::as_fd).chain([self.listener.as_fd()])
+        let connections = self.connections.values().flat_map(|pair| &pair.downstream);
+        connections.map(AsFd::as_fd).chain(self.listeners.iter().map(AsFd::as_fd))
     }
 
     /// Closes both sides of a connection.
     pub fn reset(&mut self, id: ConnectionId) {
         self.connections.remove(&id);
+        self.subscribed.retain(|(_, connection)| *connection != id);
     }
 
     /// Sends a reply to the client, unless it has disconnected.
@@ -187,24 +196,24 @@ impl Link {
 
     fn upstream(&mut self, id: ConnectionId) -> Result<(&RedisEndpoint, &mut Connection), LiveError> {
         let upstream = self.connections.get_mut(&id).and_then(|pair| pair.upstreams.last_mut());
-        let not_connected = || LiveError::Internal("expected a reply before any command was forwarded".into());
+        let not_connected = || LiveError::internal("expected a reply before any command was forwarded");
         upstream.map(|(server, upstream)| (&*server, upstream)).ok_or_else(not_connected)
     }
 
     /// Accepts connections until `id` is connected.
     fn accept(&mut self, id: ConnectionId) -> io::Result<()> {
-        let deadline = Instant::now() + IO_TIMEOUT;
+        let deadline = Deadline::after(IO_TIMEOUT);
         loop {
-            match self.listener.accept() {
-                Ok((stream, peer)) => self.register(stream, ConnectionId(peer.port()))?,
+            match self.listeners[id.address].accept() {
+                Ok((stream, peer)) => self.register(stream, ConnectionId { number: peer.port(), ..id })?,
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
                     if self.is_open(id) {
                         return Ok(());
                     }
-                    if Instant::now() > deadline {
+                    if deadline.has_passed() {
                         return Err(error);
                     }
-                    thread::sleep(Duration::from_micros(50));
+                    thread::sleep(ACCEPT_INTERVAL);
                 }
                 Err(error) => return Err(error),
             }

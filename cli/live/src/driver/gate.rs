@@ -4,13 +4,17 @@ use std::sync::{Condvar, Mutex};
 use std::thread;
 
 /// A counting semaphore with one permit per CPU.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub struct StartGate {
     starting: Mutex<usize>,
     finished: Condvar,
 }
 
 impl StartGate {
+    pub const fn new() -> StartGate {
+        StartGate { starting: Mutex::new(0), finished: Condvar::new() }
+    }
+
     /// Waits for a permit and holds it during `start`.
     pub fn pass<T>(&self, start: impl FnOnce() -> T) -> T {
         const UNPOISONED: &str = "the counter's critical sections do not panic";

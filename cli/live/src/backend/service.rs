@@ -12,14 +12,14 @@ use locklab_core::wire::{ClientId, Command, NodeId, Records, Reply, RequestId};
 use locklab_core::worker::{Input, Output};
 
 use super::context::{LiveContext, delegate_to_context};
-use super::service::LiveService;
 use crate::error::LiveError;
+use crate::service::LiveService;
 
 /// Runs commands on a [`LiveService`] and derives key changes from its snapshots.
 #[derive(Debug)]
 pub struct ServiceBackend {
     service: Box<dyn LiveService>,
-    context: LiveContext,
+    pub context: LiveContext,
     /// The records last reported to the simulator.
     reported: Records,
     is_up: bool,
@@ -30,11 +30,6 @@ pub struct ServiceBackend {
 impl ServiceBackend {
     pub fn new(service: Box<dyn LiveService>, context: LiveContext) -> ServiceBackend {
         ServiceBackend { service, context, reported: Records::new(), is_up: true, has_pending_expiry: false }
-    }
-
-    /// Starts the client processes.
-    pub fn start_clients(&mut self) -> Result<(), LiveError> {
-        self.context.start_clients()
     }
 
     fn sync_clock(&mut self, at: NodeContext<'_>) {
@@ -125,24 +120,24 @@ impl Backend for ServiceBackend {
     fn unblock(
         &mut self,
         _at: NodeContext<'_>,
-        client: ClientId,
+        _client: ClientId,
         _acknowledged: Option<u64>,
     ) -> Result<Reply, LiveError> {
-        self.service.time_out(client)
+        Err(LiveError::internal("only a Redis command can time out in the driver"))
     }
 
     fn disconnect(&mut self, at: NodeContext<'_>, client: ClientId) -> Result<Executed, LiveError> {
         self.sync_clock(at);
         self.service.disconnect(client)?;
-        self.observe(at, Some(client), |service, key| {
-            service.is_removed_on_disconnect(key).then_some(KeyChange::Deleted)
+        self.observe(at, Some(client), |service, _| {
+            service.removes_records_on_disconnect().then_some(KeyChange::Deleted)
         })
     }
 
     fn partition(&mut self, at: NodeContext<'_>, client: ClientId) -> Result<Executed, LiveError> {
         self.sync_clock(at);
         self.service.partition(client)?;
-        self.observe(at, Some(client), |service, key| service.is_removed_on_disconnect(key).then_some(KeyChange::Lost))
+        self.observe(at, Some(client), |service, _| service.removes_records_on_disconnect().then_some(KeyChange::Lost))
     }
 
     fn next_deadline(&mut self, at: NodeContext<'_>) -> Result<Option<Time>, LiveError> {

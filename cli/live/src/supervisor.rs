@@ -6,15 +6,15 @@
 use std::fs;
 use std::io::{self, BufRead, Write};
 use std::os::unix::process::CommandExt;
-use std::path::{Path, PathBuf};
-use std::process::{Child, ChildStdin, Command, Stdio};
+use std::path::PathBuf;
+use std::process::{Child, ChildStdin, Stdio};
 
 use serde::{Deserialize, Serialize};
 
-use super::table::{self, ProcessIdentity};
-use super::tree;
-use crate::error::{LiveError, SystemOperation};
+use crate::error::LiveError;
 use crate::postgres::schema::Schema;
+use crate::process::table::{self, ProcessIdentity};
+use crate::process::{helper_command, tree};
 use crate::redis::external::cleanup::RunKeys;
 
 /// The hidden subcommand that starts the supervisor.
@@ -57,12 +57,10 @@ pub struct Supervisor {
 }
 
 impl Supervisor {
-    /// Starts the supervisor. `program` is the current executable.
-    pub fn start(program: &Path) -> Result<Supervisor, LiveError> {
-        let mut command = Command::new(program);
-        command.arg(SUBCOMMAND).process_group(0);
-        command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
-        let mut process = command.spawn().map_err(LiveError::system(SystemOperation::Spawn(SUBCOMMAND)))?;
+    pub fn start() -> Result<Supervisor, LiveError> {
+        let mut command = helper_command(SUBCOMMAND)?;
+        command.process_group(0).stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
+        let mut process = command.spawn().map_err(LiveError::spawn(SUBCOMMAND))?;
         let pipe = process.stdin.take();
         Ok(Supervisor { process, pipe })
     }
@@ -91,7 +89,7 @@ impl Supervisor {
         let mut line = serde_json::to_string(item).expect("cleanup items are serializable");
         line.push('\n');
         let pipe = self.pipe.as_mut().expect("the pipe is open until the drop");
-        pipe.write_all(line.as_bytes()).map_err(LiveError::system(SystemOperation::HelperIo))
+        pipe.write_all(line.as_bytes()).map_err(LiveError::helper_io)
     }
 }
 
@@ -112,6 +110,8 @@ pub fn supervise(pipe: impl io::Read) {
 
 #[cfg(test)]
 mod tests {
+    use std::process::Command;
+
     use super::*;
 
     #[test]

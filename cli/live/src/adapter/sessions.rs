@@ -11,10 +11,10 @@ use locklab_core::sim::Route;
 use locklab_core::wire::{Command, NodeId, Reply, RequestId};
 use locklab_core::worker::Output;
 
-use super::client::LiveClient;
-use super::link::ConnectionId;
-use crate::error::{LiveError, SystemOperation};
+use crate::error::LiveError;
+use crate::proxy::Proxy;
 use crate::redis::endpoint::RedisEndpoint;
+use crate::resp::connection::ConnectionId;
 
 /// Commands that manage a connection and never touch a lock.
 const HOUSEKEEPING: [&str; 12] =
@@ -23,13 +23,10 @@ const HOUSEKEEPING: [&str; 12] =
 /// The number of commands that are read ahead on one connection.
 const MAX_PIPELINE: usize = 256;
 
-/// The index of a link, and a connection to it.
-type Key = (usize, ConnectionId);
-
 /// The open connections of one program.
 #[derive(Debug, Default)]
 pub struct Sessions {
-    open: BTreeMap<Key, Session>,
+    open: BTreeMap<ConnectionId, Session>,
     /// The requests whose connections were closed before the reply.
     abandoned: Vec<RequestId>,
     request_count: u32,
@@ -56,57 +53,57 @@ impl Sessions {
     /// Accepts new connections and reads the commands that have arrived, without blocking.
     pub fn read(
         &mut self,
-        proxy: &mut LiveClient,
+        proxy: &mut Proxy,
         routes: &[Route],
         phase_of: impl Fn(&Arc<Command>, usize) -> Phase,
     ) -> Result<(), LiveError> {
-        let target = |link: usize| match routes[link] {
+        let target = |address: usize| match routes[address] {
             Route::Open(node) | Route::Silent(node) => Some(node),
             Route::Refused => None,
         };
-        for (index, link) in proxy.links.iter_mut().enumerate().take(routes.len()) {
-            while let Some(id) = link.try_accept().map_err(LiveError::system(SystemOperation::Listen))? {
-                let node = target(index).unwrap_or(NodeId(0));
-                self.open.insert((index, id), Session { node, queue: VecDeque::new(), in_flight: None });
+        for address in 0..routes.len() {
+            while let Some(id) = proxy.try_accept(address).map_err(LiveError::listen)? {
+                let node = target(address).unwrap_or(NodeId(0));
+                self.open.insert(id, Session { node, queue: VecDeque::new(), in_flight: None });
             }
         }
         let mut closed = Vec::new();
-        for (&(link, id), session) in &mut self.open {
+        for (&id, session) in &mut self.open {
             while session.queue.len() < MAX_PIPELINE
-                && let Some(command) = proxy.links[link].try_read_command(id)
+                && let Some(command) = proxy.try_read_command(id)
             {
                 // Only database 0 is observed.
                 let command =
                     Arc::new(if command.name() == "SELECT" { Command::new(["SELECT", "0"]) } else { command });
-                session.queue.push_back((command.clone(), phase_of(&command, link)));
+                session.queue.push_back((command.clone(), phase_of(&command, id.address)));
             }
             // A command that was sent just before a close, or to a dead server, still appears in the history.
-            if (!proxy.links[link].is_open(id) || target(link) != Some(session.node)) && !session.has_lock_command() {
+            if (!proxy.is_open(id) || target(id.address) != Some(session.node)) && !session.has_lock_command() {
                 self.abandoned.extend(session.in_flight);
-                closed.push((link, id));
+                closed.push(id);
             }
         }
-        self.close(proxy, |key, _| closed.contains(key));
+        self.close(proxy, |id, _| closed.contains(id));
         Ok(())
     }
 
-    /// Forwards housekeeping commands to reachable servers, or all commands while `is_setup`. Returns the links that
-    /// other commands used.
+    /// Forwards housekeeping commands to reachable servers, or all commands while `is_setup`. Returns the indexes of
+    /// the addresses that other commands used.
     pub fn relay(
         &mut self,
-        proxy: &mut LiveClient,
+        proxy: &mut Proxy,
         routes: &[Route],
         servers: &[RedisEndpoint],
         is_setup: bool,
     ) -> Result<Vec<usize>, LiveError> {
         let mut used = Vec::new();
-        for (&(link, id), session) in
-            self.open.iter_mut().filter(|(key, session)| routes[key.0] == Route::Open(session.node))
+        for (&id, session) in
+            self.open.iter_mut().filter(|(id, session)| routes[id.address] == Route::Open(session.node))
         {
-            let subscription = (session.node, link, id);
+            let subscription = (session.node, id);
             while let Some(command) = session.next_command().filter(|command| is_setup || is_housekeeping(command)) {
-                proxy.links[link].relay(id, &servers[usize::from(session.node.0)], command)?;
-                used.extend((!is_housekeeping(command)).then_some(link));
+                proxy.relay(id, &servers[usize::from(session.node.0)], command)?;
+                used.extend((!is_housekeeping(command)).then_some(id.address));
                 match command.name().as_str() {
                     "QUIT" => proxy.subscribed.retain(|other| *other != subscription),
                     name if name.ends_with("SUBSCRIBE") => proxy.subscribed.push(subscription),
@@ -116,9 +113,9 @@ impl Sessions {
             }
             while is_setup
                 && proxy.subscribed.contains(&subscription)
-                && let Some(message) = proxy.links[link].try_receive(id)?
+                && let Some(message) = proxy.try_receive(id)?
             {
-                proxy.links[link].deliver_unchanged(id, &message);
+                proxy.deliver_unchanged(id, &message);
             }
         }
         Ok(used)
@@ -130,16 +127,16 @@ impl Sessions {
     }
 
     /// Returns the next request that the program has abandoned or sent.
-    pub fn next_output(&mut self, proxy: &mut LiveClient) -> Option<Output> {
+    pub fn next_output(&mut self, proxy: &mut Proxy) -> Option<Output> {
         if let Some(request) = self.abandoned.pop() {
             return Some(Output::Cancel { request, reason: LossReason::TimedOut });
         }
-        let (&(link, id), session) = self.open.iter_mut().find(|(_, session)| session.has_lock_command())?;
+        let (&id, session) = self.open.iter_mut().find(|(_, session)| session.has_lock_command())?;
         let (command, phase) = session.queue.pop_front()?;
         let request = *session.in_flight.insert(RequestId(self.request_count));
         self.request_count += 1;
-        proxy.sent.push((command.clone(), link, id));
-        Some(Output::Send { to: NodeId(link as u8), request, phase, code: None, command })
+        proxy.sent.push((command.clone(), id));
+        Some(Output::Send { to: NodeId(id.address as u8), request, phase, code: None, command })
     }
 
     /// Returns whether a request is a Redis command, as opposed to one for the resource.
@@ -148,31 +145,28 @@ impl Sessions {
     }
 
     /// Delivers a reply, unless its connection is closed.
-    pub fn reply(&mut self, proxy: &mut LiveClient, request: RequestId, reply: &Reply) {
-        if let Some((&(link, id), session)) =
-            self.open.iter_mut().find(|(_, session)| session.in_flight == Some(request))
-        {
+    pub fn reply(&mut self, proxy: &mut Proxy, request: RequestId, reply: &Reply) {
+        if let Some((&id, session)) = self.open.iter_mut().find(|(_, session)| session.in_flight == Some(request)) {
             session.in_flight = None;
-            proxy.links[link].deliver_unchanged(id, reply);
+            proxy.deliver_unchanged(id, reply);
         }
     }
 
     /// Resets the connection of a request.
-    pub fn fail(&mut self, proxy: &mut LiveClient, request: RequestId) {
+    pub fn fail(&mut self, proxy: &mut Proxy, request: RequestId) {
         self.close(proxy, |_, session| session.in_flight == Some(request));
     }
 
     /// Resets all connections to a server.
-    pub fn reset(&mut self, proxy: &mut LiveClient, node: NodeId) {
+    pub fn reset(&mut self, proxy: &mut Proxy, node: NodeId) {
         self.close(proxy, |_, session| session.node == node);
     }
 
-    fn close(&mut self, proxy: &mut LiveClient, is_affected: impl Fn(&Key, &Session) -> bool) {
-        self.open.retain(|key, session| {
-            let is_affected = is_affected(key, session);
+    fn close(&mut self, proxy: &mut Proxy, is_affected: impl Fn(&ConnectionId, &Session) -> bool) {
+        self.open.retain(|id, session| {
+            let is_affected = is_affected(id, session);
             if is_affected {
-                proxy.links[key.0].reset(key.1);
-                proxy.subscribed.retain(|(_, link, id)| (*link, *id) != *key);
+                proxy.reset(*id);
             }
             !is_affected
         });

@@ -1,32 +1,29 @@
-//! The adapter interface for servers other than Redis.
+//! The interface to servers other than Redis.
 //!
 //! These servers run on the wall clock. Clients send the model's commands (`lease grant 10`, `BEGIN`) through the
-//! proxy, and an adapter translates them to the server's protocol and translates the replies back. The driver handles
+//! proxy, and a service translates them to the server's protocol and translates the replies back. The driver handles
 //! clients, faults, the resource and time.
 //!
 //! # Adding a service
 //!
-//! 1. Implement [`LiveService`] in a new module. Return [`LiveError::NotInstalled`] if the binary is missing. Run it as
+//! 1. Implement [`LiveService`] in a new module. Return `LiveError::not_installed` if the binary is missing. Run it as
 //!    a [`ServerProcess`](crate::process::server::ServerProcess) in the run's directory, on a
 //!    [`free_port`](crate::process::ports::free_port). The driver cleans up both the process and the directory.
-//! 2. Add it to [`ServiceKind`] and to [`probe`](crate::probe()).
+//! 2. Add it to `Servers` in `driver/servers.rs`, and to [`probe`](crate::probe()).
 
 use std::fmt;
-use std::path::Path;
 
-use locklab_core::scenario::Topology;
 use locklab_core::servers::{Delivery, Outcome};
-use locklab_core::sim::Plan;
-use locklab_core::time::Time;
-use locklab_core::tr;
-use locklab_core::wire::{ClientId, Command, Records, Reply};
+use locklab_core::time::{Span, Time};
+use locklab_core::wire::{ClientId, Command, Records};
 
-use crate::clock::{adjustable_clock, has_clock_faults};
 use crate::error::LiveError;
-use crate::heartbeat::Heartbeat;
-use crate::{etcd, postgres, zookeeper};
+use crate::net::heartbeat::Heartbeat;
 
-/// An adapter for a real server.
+/// The polling interval while a lease or session is overdue.
+const EXPIRY_POLL_INTERVAL: Span = Span::from_millis(10);
+
+/// A real server that behaves like one of the models.
 ///
 /// Replies must have the same structure and error codes as the model in `locklab_core::servers`. Each client needs its
 /// own connections. Methods must not wait longer than necessary, and every wait needs a timeout.
@@ -46,28 +43,24 @@ pub trait LiveService: fmt::Debug {
     }
 
     /// Runs a command that arrives at `now`. Returns once the server has replied or the command is known to be blocked.
-    /// `client` is `None` for operator and setup commands.
+    /// A blocked command has no timeout, because the server's own timers end it. `client` is `None` for operator
+    /// and setup commands.
     fn execute(&mut self, now: Time, client: Option<ClientId>, command: &Command) -> Result<Outcome, LiveError>;
 
     /// Sets the server's clock offset in microseconds, if supported.
     fn set_clock_offset(&mut self, _offset: i64) {}
 
     /// Returns whether the command that just ran could have removed the record.
-    fn may_remove(&self, _command: &Command, _key: &str) -> bool {
-        true
-    }
+    fn may_remove(&self, command: &Command, key: &str) -> bool;
 
-    /// Returns whether a disconnect can remove the record.
-    fn is_removed_on_disconnect(&self, _key: &str) -> bool {
-        true
+    /// Returns whether a disconnect can remove records.
+    fn removes_records_on_disconnect(&self) -> bool {
+        false
     }
 
     /// Returns the notifications and the replies to unblocked commands since the last call. Must wait for any that are
     /// known to be in flight.
     fn deliveries(&mut self) -> Result<Vec<Delivery>, LiveError>;
-
-    /// Cancels a blocked command whose timeout has elapsed, and returns its reply.
-    fn time_out(&mut self, client: ClientId) -> Result<Reply, LiveError>;
 
     /// Closes a client's connections, as the kernel does when its process dies.
     fn disconnect(&mut self, client: ClientId) -> Result<(), LiveError>;
@@ -92,41 +85,12 @@ pub trait LiveService: fmt::Debug {
     fn restart(&mut self, data_kept: bool) -> Result<(), LiveError>;
 }
 
-/// The services that have a [`LiveService`] adapter.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ServiceKind {
-    Etcd,
-    ZooKeeper,
-    Postgres,
+/// Returns the time of the next poll for leases with these earliest expiries.
+pub fn next_expiry_poll(expiries: impl Iterator<Item = Time>, now: Time) -> Option<Time> {
+    expiries.map(|expiry| if expiry > now { expiry } else { now + EXPIRY_POLL_INTERVAL }).min()
 }
 
-impl ServiceKind {
-    /// Returns the service that a plan needs, or `None` for Redis. Fails if the service can only be simulated.
-    pub fn for_plan(plan: &Plan) -> Result<Option<ServiceKind>, LiveError> {
-        match plan.topology {
-            Topology::Single | Topology::Replicated { .. } | Topology::Independent { .. } => Ok(None),
-            Topology::Kubernetes => {
-                Err(LiveError::NotApplicable(tr!("Kubernetes is simulated only", "Kubernetes 只能模拟")))
-            }
-            Topology::Etcd => Ok(Some(ServiceKind::Etcd)),
-            Topology::ZooKeeper => Ok(Some(ServiceKind::ZooKeeper)),
-            Topology::Database => Ok(Some(ServiceKind::Postgres)),
-        }
-    }
-
-    pub fn supports_clock_faults(self) -> bool {
-        self == ServiceKind::Postgres
-    }
-
-    /// Starts a local server in the run's directory.
-    pub fn start(self, dir: &Path, plan: &Plan) -> Result<Box<dyn LiveService>, LiveError> {
-        Ok(match self {
-            ServiceKind::Etcd => Box::new(etcd::Etcd::start(dir)?),
-            ServiceKind::ZooKeeper => Box::new(zookeeper::ZooKeeper::start(dir)?),
-            ServiceKind::Postgres => {
-                let clock = has_clock_faults(plan).then(|| adjustable_clock(dir)).transpose()?;
-                Box::new(postgres::Postgres::start(dir, plan.database_settings, clock, plan.clients.len())?)
-            }
-        })
-    }
+/// Returns the expiry to report for a record that should be gone by `latest`. It is always after the next poll.
+pub fn reported_expiry(latest: Time, now: Time) -> Time {
+    latest.max(now + EXPIRY_POLL_INTERVAL + EXPIRY_POLL_INTERVAL)
 }

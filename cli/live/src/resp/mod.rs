@@ -1,13 +1,16 @@
-//! The proxy's framing: an incremental decoder for RESP2 and RESP3, and a RESP2 encoder.
+//! The Redis protocol: an incremental decoder for RESP2 and RESP3, and a RESP2 encoder.
 //!
 //! The peer is untrusted, so the decoder limits size and nesting and never parses a completed element twice. Unlike the
 //! common Redis crates, it distinguishes `$-1` from `*-1`, as histories do.
 
+pub mod connection;
+
 use std::io;
 
+use locklab_core::tr;
 use locklab_core::wire::{Command, Reply};
 
-use crate::error::{ProtocolError, ProtocolErrorKind};
+use crate::error::{invalid_message, malformed, too_large};
 
 const MAX_FRAME_BYTES: usize = 8 << 20;
 /// Applies to simple strings and errors.
@@ -71,7 +74,7 @@ impl Frame {
             }
             _ => None,
         };
-        args.map(Command::new).ok_or_else(|| malformed(ProtocolErrorKind::ExpectedCommand, &[]))
+        args.map(Command::new).ok_or_else(|| malformed(tr!("expected an array of bulk strings", "应为字符串数组"), &[]))
     }
 }
 
@@ -110,22 +113,21 @@ impl Decoder {
         self.bytes.is_empty()
     }
 
-    /// Returns the next frame, or `None` if it is incomplete. Fails with a [`ProtocolError`] on invalid or oversized
-    /// input.
+    /// Returns the next frame, or `None` if it is incomplete. Fails on invalid or oversized input.
     pub fn frame(&mut self) -> io::Result<Option<Frame>> {
         loop {
-            let (element, length) = match element(&self.bytes[self.position..]) {
-                Err(kind) => return Err(malformed(kind, &self.bytes[self.position..])),
-                Ok(None) if self.bytes.len() <= MAX_FRAME_BYTES => return Ok(None),
-                Ok(Some(found)) if self.position <= MAX_FRAME_BYTES => found,
-                Ok(_) => {
-                    return Err(malformed(ProtocolErrorKind::TooLarge { max_bytes: MAX_FRAME_BYTES }, &self.bytes));
-                }
+            let (element, length) = match element(&self.bytes[self.position..])? {
+                None if self.bytes.len() <= MAX_FRAME_BYTES => return Ok(None),
+                Some(found) if self.position <= MAX_FRAME_BYTES => found,
+                _ => return Err(too_large(MAX_FRAME_BYTES, &self.bytes)),
             };
             let frame = match element {
                 Element::Value(reply) => self.push_value(reply),
                 Element::Array(_) if self.open_arrays.len() == MAX_DEPTH => {
-                    return Err(malformed(ProtocolErrorKind::TooDeep, &self.bytes[self.position..]));
+                    return Err(malformed(
+                        tr!("arrays nested too deeply", "数组嵌套过深"),
+                        &self.bytes[self.position..],
+                    ));
                 }
                 Element::Array(remaining) => {
                     let has_attributes = self.bytes[self.position] == b'|';
@@ -169,19 +171,23 @@ impl Decoder {
 }
 
 /// Parses one element and returns it with its length in bytes, or `None` if it is incomplete.
-fn element(bytes: &[u8]) -> Result<Option<(Element, usize)>, ProtocolErrorKind> {
+fn element(bytes: &[u8]) -> io::Result<Option<(Element, usize)>> {
     let Some(kind) = bytes.first() else { return Ok(None) };
     let max_length = match kind {
         b'+' | b'-' | b',' | b'(' => MAX_LINE_BYTES,
         b':' | b'_' | b'#' | b'$' | b'!' | b'=' | b'*' | b'~' | b'>' | b'%' | b'|' => MAX_NUMBER_BYTES,
-        _ => return Err(ProtocolErrorKind::InvalidMessage("RESP")),
+        _ => return Err(invalid_message("RESP", bytes)),
     };
     let window = &bytes[..bytes.len().min(max_length)];
     let Some(end) = window.windows(2).position(|pair| pair == b"\r\n") else {
-        return if window.len() == max_length { Err(ProtocolErrorKind::LineTooLong) } else { Ok(None) };
+        return if window.len() == max_length {
+            Err(malformed(tr!("line too long", "行过长"), bytes))
+        } else {
+            Ok(None)
+        };
     };
     let (line, header_length) = (String::from_utf8_lossy(&bytes[1..end]), end + 2);
-    let number = || line.parse::<i64>().map_err(|_| ProtocolErrorKind::InvalidInteger);
+    let number = || line.parse::<i64>().map_err(|_| malformed(tr!("invalid integer", "无效的整数"), bytes));
     let reply = match kind {
         b'+' => Reply::Status(line.into_owned()),
         b'-' => Reply::Error(line.into_owned()),
@@ -191,11 +197,13 @@ fn element(bytes: &[u8]) -> Result<Option<(Element, usize)>, ProtocolErrorKind> 
         b',' | b'(' => Reply::bulk(line.as_bytes()),
         b'$' | b'!' | b'=' => match usize::try_from(number()?) {
             Err(_) => Reply::Nil,
-            Ok(length) if length > MAX_FRAME_BYTES => return Err(ProtocolErrorKind::StringTooLong),
+            Ok(length) if length > MAX_FRAME_BYTES => {
+                return Err(malformed(tr!("bulk string too long", "字符串过长"), bytes));
+            }
             Ok(length) => {
                 let Some(content) = bytes.get(header_length..header_length + length + 2) else { return Ok(None) };
                 let Some(content) = content.strip_suffix(b"\r\n") else {
-                    return Err(ProtocolErrorKind::LengthMismatch);
+                    return Err(malformed(tr!("bulk string length mismatch", "字符串长度与声明不符"), bytes));
                 };
                 let reply = match kind {
                     b'!' => Reply::Error(String::from_utf8_lossy(content).into_owned()),
@@ -207,7 +215,7 @@ fn element(bytes: &[u8]) -> Result<Option<(Element, usize)>, ProtocolErrorKind> 
         },
         _ => match usize::try_from(number()?) {
             Err(_) => Reply::NilArray,
-            Ok(length) if length > MAX_FRAME_BYTES => return Err(ProtocolErrorKind::ArrayTooLong),
+            Ok(length) if length > MAX_FRAME_BYTES => return Err(malformed(tr!("array too long", "数组过长"), bytes)),
             Ok(pairs) if *kind == b'|' => return Ok(Some((Element::Array(2 * pairs + 1), header_length))),
             Ok(0) => Reply::Array(Vec::new()),
             Ok(pairs) if *kind == b'%' => return Ok(Some((Element::Array(2 * pairs), header_length))),
@@ -217,14 +225,8 @@ fn element(bytes: &[u8]) -> Result<Option<(Element, usize)>, ProtocolErrorKind> 
     Ok(Some((Element::Value(reply), header_length)))
 }
 
-fn malformed(kind: ProtocolErrorKind, received: &[u8]) -> io::Error {
-    ProtocolError::new(kind, received).into()
-}
-
 #[cfg(test)]
 mod tests {
-    use std::time::{Duration, Instant};
-
     use super::*;
 
     fn decode(bytes: &[u8]) -> io::Result<Option<Reply>> {
@@ -307,21 +309,19 @@ mod tests {
     }
 
     #[test]
-    fn oversized_replies_are_rejected_quickly() {
-        let start = Instant::now();
+    fn oversized_replies_are_rejected_without_parsing_any_element_twice() {
         let mut decoder = Decoder::default();
         let chunk = ":1\r\n".repeat(4096);
         decoder.feed(b"*8000000\r\n");
         let error = loop {
             decoder.feed(chunk.as_bytes());
             match decoder.reply() {
-                Ok(reply) => assert_eq!(reply, None),
+                Ok(reply) => assert_eq!((reply, decoder.position), (None, decoder.bytes.len())),
                 Err(error) => break error,
             }
         };
         assert!(error.to_string().contains("reply exceeds 8 MB"), "{error}");
         let deep = decode("*1\r\n".repeat(1_000_000).as_bytes()).unwrap_err();
         assert!(deep.to_string().contains("nested too deep"), "{deep}");
-        assert!(start.elapsed() < Duration::from_secs(10), "{:?}", start.elapsed());
     }
 }

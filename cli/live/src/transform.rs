@@ -20,6 +20,9 @@ pub struct Transform {
 }
 
 impl Transform {
+    /// The transform that changes nothing.
+    pub const NONE: Transform = Transform { scale: 1, prefix: None, merges_nodes: false };
+
     pub fn apply(&self, scenario: &mut Scenario) {
         if self.scale > 1 {
             scale_durations(scenario, u64::from(self.scale));

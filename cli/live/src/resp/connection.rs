@@ -10,11 +10,20 @@ use std::time::Duration;
 
 use locklab_core::wire::{Command, Reply};
 
-use super::resp::{Decoder, Frame, encode_command, encode_reply};
+use super::{Decoder, Frame, encode_command, encode_reply};
 use crate::deadline::Deadline;
-use crate::error::Timeout;
+use crate::error::no_reply;
 use crate::net::endpoint::Endpoint;
 use crate::net::stream::Stream;
+
+/// Identifies one of a client's connections to its proxy.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ConnectionId {
+    /// The index of the proxy address that the client connected to.
+    pub address: usize,
+    /// The client's local port or, for a real program, a serial number.
+    pub number: u16,
+}
 
 /// A stream that sends and receives whole RESP frames.
 #[derive(Debug)]
@@ -66,11 +75,6 @@ impl Connection {
         self.read_frame(Deadline::after(timeout), Decoder::reply)
     }
 
-    /// Reads the next reply if it has fully arrived, without blocking.
-    pub fn try_receive(&mut self) -> io::Result<Option<Reply>> {
-        self.receive(Duration::ZERO)
-    }
-
     /// Sends a frame exactly as it was received.
     pub fn send_frame(&mut self, frame: &Frame) -> io::Result<()> {
         self.stream.write_all(&frame.bytes)
@@ -94,8 +98,7 @@ impl Connection {
     /// Like [`call`](Self::call), with an explicit deadline.
     pub fn call_with_deadline(&mut self, command: &Command, deadline: Deadline) -> io::Result<Reply> {
         self.send(command)?;
-        self.read_frame(deadline, Decoder::reply)?
-            .ok_or_else(|| Timeout::Reply { command: command.name().to_string(), limit: deadline.timeout() }.into())
+        self.read_frame(deadline, Decoder::reply)?.ok_or_else(|| no_reply(&command.name(), deadline.timeout()))
     }
 
     fn read_frame<T>(
@@ -127,53 +130,49 @@ impl AsFd for Connection {
 #[cfg(test)]
 mod tests {
     use std::io::Write;
-    use std::net::TcpListener;
+    use std::net::Ipv4Addr;
     use std::thread;
-    use std::time::Instant;
 
     use super::*;
     use crate::deadline::IO_TIMEOUT;
+    use crate::testing::fake_server;
 
-    /// Sends `PING` to `peer` with a 200 ms timeout. Returns the result and the elapsed time.
-    fn ping(peer: impl FnOnce(TcpStream) + Send + 'static) -> (io::Result<Reply>, Duration) {
-        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let address = listener.local_addr().unwrap();
-        let peer = thread::spawn(move || peer(listener.accept().unwrap().0));
-        let mut connection = Connection::connect(address, IO_TIMEOUT).unwrap();
-        let start = Instant::now();
-        let reply = connection.call(&Command::new(["PING"]), Duration::from_millis(200));
-        let elapsed = start.elapsed();
-        drop(connection);
-        peer.join().unwrap();
-        (reply, elapsed)
+    const INCOMPLETE_REPLY: &[u8] = b"$1000000\r\n";
+
+    /// Sends `PING` to the port and returns the kind of error that results.
+    fn ping(port: u16, timeout: Duration) -> ErrorKind {
+        let mut connection = Connection::connect((Ipv4Addr::LOCALHOST, port).into(), IO_TIMEOUT).unwrap();
+        connection.call(&Command::new(["PING"]), timeout).unwrap_err().kind()
     }
 
-    /// Writes `chunk` repeatedly until the connection closes.
-    fn send_forever(mut stream: TcpStream, chunk: &[u8], pause: Duration) {
-        while stream.write_all(chunk).is_ok() {
-            thread::sleep(pause);
+    #[test]
+    fn missing_or_incomplete_reply_times_out() {
+        for reply in [&[], INCOMPLETE_REPLY] {
+            assert_eq!(ping(fake_server(|stream| stream.write_all(reply)), Duration::ZERO), ErrorKind::TimedOut);
         }
     }
 
     #[test]
-    fn slow_or_silent_peer_times_out() {
-        let trickle = |pause| {
-            ping(move |mut stream| {
-                let start = stream.write_all(b"$1000000\r\n");
-                start.map(|()| send_forever(stream, b"x", pause)).unwrap();
-            })
-        };
-        let silent = ping(|mut stream| drop(io::copy(&mut stream, &mut io::sink())));
-        for (reply, elapsed) in [silent, trickle(Duration::from_millis(20)), trickle(Duration::from_micros(100))] {
-            let error = reply.unwrap_err();
-            assert_eq!(error.kind(), ErrorKind::TimedOut, "{error}");
-            assert!(elapsed < Duration::from_secs(2), "{elapsed:?}");
+    #[ignore = "waits in real time; run by cargo xtask test --all"]
+    fn slow_peer_cannot_extend_the_timeout() {
+        for pause in [Duration::from_millis(20), Duration::from_micros(100)] {
+            let port = fake_server(move |stream| {
+                stream.write_all(INCOMPLETE_REPLY)?;
+                // A client that waited for each byte would see the connection close.
+                let deadline = Deadline::after(IO_TIMEOUT);
+                while !deadline.has_passed() {
+                    stream.write_all(b"x")?;
+                    thread::sleep(pause);
+                }
+                stream.shutdown(std::net::Shutdown::Both)
+            });
+            assert_eq!(ping(port, Duration::from_millis(200)), ErrorKind::TimedOut);
         }
     }
 
     #[test]
     fn flooding_peer_hits_the_size_limit() {
-        let (reply, _) = ping(|stream| send_forever(stream, &[b'+'; 16 * 1024], Duration::ZERO));
-        assert_eq!(reply.unwrap_err().kind(), ErrorKind::InvalidData);
+        let port = fake_server(|stream| io::copy(&mut io::repeat(b'+'), stream).map(drop));
+        assert_eq!(ping(port, IO_TIMEOUT), ErrorKind::InvalidData);
     }
 }

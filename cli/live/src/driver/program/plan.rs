@@ -22,9 +22,9 @@ pub fn node_count(scenario: &Scenario) -> u8 {
 /// Builds the plan in which a program replaces the scenario's lock.
 pub fn plan(scenario: &Scenario, calibration: &Calibration) -> Result<Plan, LiveError> {
     let lock = LockSpec::program(node_count(scenario), calibration.issues_fencing_tokens);
-    let mut plan = Plan::new(scenario, &lock).map_err(|error| LiveError::NotApplicable(error.reason))?;
+    let mut plan = Plan::new(scenario, &lock)?;
     if let Some(feature) = unsupported(scenario, &plan) {
-        return Err(LiveError::NotApplicable(tr!(
+        return Err(LiveError::not_applicable(tr!(
             "--exec does not support {feature}",
             "--exec 不支持{feature}",
             feature

@@ -1,0 +1,151 @@
+//! The state and behavior that all live backends share.
+
+use std::sync::Arc;
+use std::time::Instant;
+
+use locklab_core::history::Outcome;
+use locklab_core::resource::{Resource, ResourceRequest};
+use locklab_core::sim::Plan;
+use locklab_core::time::LocalTime;
+use locklab_core::wire::ClientId;
+use locklab_core::worker::{Input, Output};
+use rustix::process::Signal;
+
+use crate::adapter::AdapterGroup;
+use crate::client::WorkerGroup;
+use crate::clock::source::ClockSource;
+use crate::error::LiveError;
+use crate::proxy::Proxy;
+use crate::supervisor::Supervisor;
+
+/// The client processes of a run.
+#[derive(Debug)]
+pub enum Clients {
+    /// Each runs one of Locklab's locks.
+    Workers(WorkerGroup),
+    /// Each runs the user's program.
+    Adapters(AdapterGroup),
+}
+
+/// The clients, resource, clock and cleanup supervisor of a run.
+#[derive(Debug)]
+pub struct LiveContext {
+    plan: Arc<Plan>,
+    pub clients: Clients,
+    /// One proxy per client.
+    pub proxies: Vec<Proxy>,
+    resource: Resource,
+    /// How far an external Redis's clock is ahead of this machine's, in microseconds.
+    pub server_clock_offset: i64,
+    pub clock: ClockSource,
+    pub supervisor: Supervisor,
+}
+
+impl LiveContext {
+    pub fn new(
+        plan: Arc<Plan>,
+        clients: Clients,
+        proxies: Vec<Proxy>,
+        clock: ClockSource,
+        supervisor: Supervisor,
+    ) -> LiveContext {
+        let info = &plan.header.resource;
+        let resource = Resource::new(info.kind, info.guard, info.initial, info.cells.len());
+        LiveContext { plan, clients, proxies, resource, server_clock_offset: 0, clock, supervisor }
+    }
+
+    /// Returns the Unix time at time zero of the run by the servers' clock, in microseconds.
+    pub fn epoch(&self) -> i64 {
+        self.clock.epoch() + self.server_clock_offset
+    }
+
+    pub fn proxy(&mut self, client: ClientId) -> &mut Proxy {
+        &mut self.proxies[usize::from(client.0)]
+    }
+
+    /// Starts an incarnation of a client, unless it was started in advance.
+    pub fn spawn(&mut self, client: ClientId, incarnation: u32, holds: u32) -> Result<(), LiveError> {
+        let index = usize::from(client.0);
+        let (proxy, supervisor) = (&self.proxies[index], &mut self.supervisor);
+        match &mut self.clients {
+            Clients::Workers(workers) => workers.start(client, incarnation, holds, proxy, supervisor),
+            Clients::Adapters(adapters) => adapters.start(index, holds, proxy, supervisor),
+        }
+    }
+
+    /// Kills a client process and closes its connections.
+    pub fn kill(&mut self, client: ClientId) {
+        match &mut self.clients {
+            Clients::Workers(workers) => workers.kill(client),
+            Clients::Adapters(adapters) => adapters.kill(client),
+        }
+        self.proxy(client).close_all_downstream();
+    }
+
+    /// Pauses or resumes a client process.
+    pub fn set_paused(&mut self, client: ClientId, paused: bool) -> Result<(), LiveError> {
+        let signal = if paused { Signal::STOP } else { Signal::CONT };
+        match &mut self.clients {
+            Clients::Workers(workers) => workers.client(client)?.signal(signal)?,
+            Clients::Adapters(adapters) => adapters.client(client)?.process.signal(signal),
+        }
+        Ok(())
+    }
+
+    /// Passes an optional input to a client and returns its next output.
+    pub fn drive(&mut self, client: ClientId, now: LocalTime, input: Option<Input>) -> Result<Output, LiveError> {
+        // A lock that sends its client's time to Redis needs that time to count from the server's epoch.
+        let epoch = if self.plan.topology.is_redis() && self.plan.lock.reads_clock() { self.epoch() } else { 0 };
+        let proxy = &mut self.proxies[usize::from(client.0)];
+        match &mut self.clients {
+            Clients::Workers(workers) => {
+                let start = Instant::now();
+                let output = workers.client(client)?.drive(proxy, LocalTime { wall: now.wall + epoch, ..now }, input);
+                self.clock.record_stall(start.elapsed());
+                output
+            }
+            Clients::Adapters(adapters) => Ok(adapters.client(client)?.drive(proxy, now, input)),
+        }
+    }
+
+    /// Applies a client's request to the resource.
+    pub fn access_resource(&mut self, client: ClientId, request: &ResourceRequest) -> Outcome {
+        self.resource.execute(&self.plan.names[usize::from(client.0)], request)
+    }
+}
+
+/// Implements the backend methods for clients and the resource by forwarding them to `self.context`.
+macro_rules! delegate_to_context {
+    () => {
+        fn epoch(&self) -> i64 {
+            self.context.epoch()
+        }
+
+        fn spawn(&mut self, client: ClientId, incarnation: u32, holds: u32) -> Result<(), LiveError> {
+            self.context.spawn(client, incarnation, holds)
+        }
+
+        fn kill(&mut self, client: ClientId) -> Result<(), LiveError> {
+            self.context.kill(client);
+            Ok(())
+        }
+
+        fn set_paused(&mut self, client: ClientId, paused: bool) -> Result<(), LiveError> {
+            self.context.set_paused(client, paused)
+        }
+
+        fn drive(&mut self, client: ClientId, now: LocalTime, input: Option<Input>) -> Result<Output, LiveError> {
+            self.context.drive(client, now, input)
+        }
+
+        fn execute_on_resource(
+            &mut self,
+            client: ClientId,
+            _request: RequestId,
+            operation: &ResourceRequest,
+        ) -> Result<Outcome, LiveError> {
+            Ok(self.context.access_resource(client, operation))
+        }
+    };
+}
+pub(super) use delegate_to_context;

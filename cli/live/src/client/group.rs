@@ -1,0 +1,59 @@
+//! The client processes of one run.
+
+use std::collections::BTreeMap;
+
+use locklab_core::wire::ClientId;
+
+use super::protocol::{Blueprint, Setup};
+use super::remote::RemoteClient;
+use crate::error::LiveError;
+use crate::proxy::Proxy;
+use crate::supervisor::Supervisor;
+
+/// The processes that run one of Locklab's locks.
+#[derive(Debug)]
+pub struct WorkerGroup {
+    blueprint: Blueprint,
+    running: BTreeMap<ClientId, RemoteClient>,
+}
+
+impl WorkerGroup {
+    /// Starts the first incarnation of each client in advance, so that this does not delay the run.
+    pub fn launch(
+        blueprint: Blueprint,
+        proxies: &[Proxy],
+        supervisor: &mut Supervisor,
+    ) -> Result<WorkerGroup, LiveError> {
+        let mut group = WorkerGroup { blueprint, running: BTreeMap::new() };
+        for (client, proxy) in (0..).map(ClientId).zip(proxies) {
+            group.start(client, 1, 0, proxy, supervisor)?;
+        }
+        Ok(group)
+    }
+
+    /// Starts a client's process unless it is running.
+    pub fn start(
+        &mut self,
+        client: ClientId,
+        incarnation: u32,
+        holds: u32,
+        proxy: &Proxy,
+        supervisor: &mut Supervisor,
+    ) -> Result<(), LiveError> {
+        if !self.running.contains_key(&client) {
+            let (blueprint, nodes) = (self.blueprint.clone(), proxy.addresses.clone());
+            let process = RemoteClient::start(&Setup { blueprint, client, incarnation, holds, nodes })?;
+            supervisor.register_processes([process.process_id()])?;
+            self.running.insert(client, process);
+        }
+        Ok(())
+    }
+
+    pub fn client(&mut self, client: ClientId) -> Result<&mut RemoteClient, LiveError> {
+        self.running.get_mut(&client).ok_or_else(|| LiveError::internal("the client process is not running"))
+    }
+
+    pub fn kill(&mut self, client: ClientId) {
+        self.running.remove(&client);
+    }
+}

@@ -1,0 +1,218 @@
+//! Starts the supervisor, the servers and the clients of a run, and executes it.
+
+use std::fmt::Display;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use locklab_core::choices::Choices;
+use locklab_core::history::{Environment, History};
+use locklab_core::i18n::Language;
+use locklab_core::scenario::FailoverMode;
+use locklab_core::sim::{Plan, Run, run_with};
+use locklab_core::tr;
+
+use super::gate::StartGate;
+use super::lateness::{Lateness, repeat_while_late};
+use super::servers::Servers;
+use super::{simulate, unsupported};
+use crate::adapter::{AdapterGroup, Watchdog};
+use crate::backend::{Clients, LiveContext, RedisBackend, ServiceBackend};
+use crate::client::{Blueprint, WorkerGroup};
+use crate::clock::source::{Clock, ClockSource};
+use crate::clock::{adjustable_clock, epoch, has_clock_faults};
+use crate::error::{FirstFailure, LiveError};
+use crate::etcd::Etcd;
+use crate::postgres::endpoint::PostgresEndpoint;
+use crate::postgres::schema::Schema;
+use crate::postgres::{Postgres, allow_list};
+use crate::proxy::Proxy;
+use crate::redis::external::{ExternalRedis, versions};
+use crate::redis::server::RedisProgram;
+use crate::redis::server_group::ServerGroup;
+use crate::service::LiveService;
+use crate::supervisor::{CleanupItem, Supervisor};
+use crate::zookeeper::ZooKeeper;
+
+static START_GATE: StartGate = StartGate::new();
+
+/// A validated run.
+pub struct Launch<'a> {
+    pub plan: Arc<Plan>,
+    pub choices: &'a Choices,
+    pub clock: Clock,
+    /// How far the driver may fall behind schedule. On the virtual clock, it never does.
+    pub tolerance: Duration,
+    pub servers: &'a Servers<'a>,
+    pub clients: ClientCode<'a>,
+    /// Shared with the other runs that use the same external server or program.
+    pub failure: &'a FirstFailure,
+}
+
+/// What the client processes run.
+pub enum ClientCode<'a> {
+    Lock(Blueprint),
+    Program { command: &'a str, watchdog: &'a Watchdog },
+}
+
+/// A completed live run.
+#[derive(Debug)]
+pub struct LiveRun {
+    /// The recorded events.
+    pub history: History,
+    /// Present if the driver was late in every attempt. This run is then the least late one.
+    pub lateness: Option<Lateness>,
+    /// The end of the output of the user's program.
+    pub(super) log: String,
+    /// The Unix time at the start of the run, in microseconds.
+    pub(super) epoch: i64,
+}
+
+/// Servers that are ready for a run.
+enum RunningServers {
+    Redis { group: ServerGroup, name: String },
+    Service(Box<dyn LiveService>),
+}
+
+impl Launch<'_> {
+    /// Executes the run, with new servers and clients in each attempt.
+    pub fn run(&self) -> Result<LiveRun, LiveError> {
+        repeat_while_late(|| self.attempt()).inspect_err(|error| self.failure.record(error))
+    }
+
+    fn attempt(&self) -> Result<LiveRun, LiveError> {
+        let (servers, context) = START_GATE.pass(|| {
+            // The runs that are waiting at the gate must not each sit out the same timeout.
+            self.failure.check()?;
+            self.start().inspect_err(|error| {
+                if !error.is_transient() {
+                    self.failure.record(error);
+                }
+            })
+        })?;
+        let (plan, choices) = (self.plan.clone(), self.choices.clone());
+        Ok(match servers {
+            RunningServers::Redis { group, name } => {
+                let (run, backend) = run_with(plan, RedisBackend::new(group, context), choices)?;
+                self.finish(run, name, &backend.context)
+            }
+            RunningServers::Service(service) => {
+                let name = service.name();
+                let (run, backend) = run_with(plan, ServiceBackend::new(service, context), choices)?;
+                self.finish(run, name, &backend.context)
+            }
+        })
+    }
+
+    fn finish(&self, Run { mut history, .. }: Run, servers: String, context: &LiveContext) -> LiveRun {
+        history.header.environment = Environment::Servers { servers, clock: self.clock };
+        let log = match &context.clients {
+            Clients::Workers(_) => String::new(),
+            Clients::Adapters(adapters) => adapters.log(),
+        };
+        let lateness = Lateness::of(context.clock.max_lag(), self.tolerance);
+        LiveRun { history, lateness, log, epoch: context.epoch() }
+    }
+
+    fn start(&self) -> Result<(RunningServers, LiveContext), LiveError> {
+        let mut supervisor = Supervisor::start()?;
+        let clock = match self.clock {
+            Clock::Virtual => ClockSource::Virtual { epoch: epoch(&self.plan) },
+            Clock::Wall { .. } => ClockSource::wall(),
+        };
+        let mut servers = self.start_servers(&clock, &mut supervisor)?;
+        let proxies = self.plan.clients.iter().map(|_| Proxy::open(self.plan.nodes.len()));
+        let mut proxies = proxies.collect::<Result<Vec<_>, _>>().map_err(LiveError::listen)?;
+        let clients = match (&self.clients, &mut servers) {
+            (ClientCode::Lock(blueprint), _) => {
+                Clients::Workers(WorkerGroup::launch(blueprint.clone(), &proxies, &mut supervisor)?)
+            }
+            (ClientCode::Program { command, watchdog }, RunningServers::Redis { group, .. }) => {
+                let (plan, nodes) = (&self.plan, &mut group.nodes);
+                Clients::Adapters(AdapterGroup::launch(command, watchdog, plan, nodes, &mut proxies, &mut supervisor)?)
+            }
+            (ClientCode::Program { .. }, RunningServers::Service(_)) => unreachable!("programs run only on Redis"),
+        };
+        Ok((servers, LiveContext::new(self.plan.clone(), clients, proxies, clock, supervisor)))
+    }
+
+    fn start_servers(&self, clock: &ClockSource, supervisor: &mut Supervisor) -> Result<RunningServers, LiveError> {
+        let service: Box<dyn LiveService> = match self.servers {
+            Servers::Redis { binary } => return self.start_redis(*binary, clock, supervisor),
+            Servers::ExternalRedis { server, original, language } => {
+                return self.connect_redis(&server.endpoint, original, *language, supervisor);
+            }
+            Servers::Postgres => Box::new(self.start_postgres(&supervisor.create_temp_dir()?)?),
+            Servers::ExternalPostgres { server, prefix, language } => {
+                Box::new(self.connect_postgres(&server.endpoint, prefix, *language, supervisor)?)
+            }
+            Servers::Etcd => Box::new(Etcd::start(&supervisor.create_temp_dir()?)?),
+            Servers::ZooKeeper => Box::new(ZooKeeper::start(&supervisor.create_temp_dir()?)?),
+        };
+        supervisor.register_processes(service.process_ids())?;
+        Ok(RunningServers::Service(service))
+    }
+
+    fn start_redis(
+        &self,
+        binary: Option<&Path>,
+        clock: &ClockSource,
+        supervisor: &mut Supervisor,
+    ) -> Result<RunningServers, LiveError> {
+        let (redis, dir) = (RedisProgram::select(binary)?, supervisor.create_temp_dir()?);
+        if let ClientCode::Lock(_) = self.clients {
+            unsupported::check_local(&self.plan, self.choices, &redis, &dir)?;
+        }
+        let group = ServerGroup::launch(&redis, &dir, &self.plan, clock)?;
+        supervisor.register_processes(group.process_ids())?;
+        Ok(RunningServers::Redis { group, name: redis.version().to_owned() })
+    }
+
+    /// Checks the run's commands, then connects to the external Redis servers.
+    fn connect_redis(
+        &self,
+        servers: &ExternalRedis,
+        original: &Arc<Plan>,
+        language: Language,
+        supervisor: &mut Supervisor,
+    ) -> Result<RunningServers, LiveError> {
+        let needs_cluster = original.replication.failover == FailoverMode::Cluster;
+        let (keyspaces, keys) = servers.open(&self.plan, &simulate(original, self.choices).history, needs_cluster)?;
+        let versions = Vec::from_iter(versions(&keyspaces));
+        versions.iter().try_for_each(|version| unsupported::check_external(original, self.choices, version))?;
+        keys.commands().for_each(|(master, command)| print_cleanup_command(master, &command, language));
+        supervisor.register(&CleanupItem::Keys(keys))?;
+        Ok(RunningServers::Redis { group: ServerGroup::external(keyspaces)?, name: versions.join(", ") })
+    }
+
+    fn start_postgres(&self, dir: &Path) -> Result<Postgres, LiveError> {
+        let clock = has_clock_faults(&self.plan).then(|| adjustable_clock(dir)).transpose()?;
+        Postgres::start(dir, self.plan.database_settings, clock, self.plan.clients.len())
+    }
+
+    /// Checks the run's statements, then creates its schema on the external PostgreSQL server.
+    fn connect_postgres(
+        &self,
+        endpoint: &PostgresEndpoint,
+        prefix: &str,
+        language: Language,
+        supervisor: &mut Supervisor,
+    ) -> Result<Postgres, LiveError> {
+        allow_list::check_statements(&self.plan, &simulate(&self.plan, self.choices).history, prefix)?;
+        let schema = Schema::new(endpoint, prefix);
+        schema.preflight()?;
+        print_cleanup_command(endpoint, &schema.cleanup_command(), language);
+        supervisor.register(&CleanupItem::Schema(schema.clone()))?;
+        Postgres::external(schema, prefix, self.plan.database_settings, self.plan.clients.len())
+    }
+}
+
+fn print_cleanup_command(server: impl Display, command: &str, language: Language) {
+    let message = tr!(
+        "if automatic cleanup of {server} fails, run: {command}",
+        "如果 {server} 的自动清理失败，请执行：{command}",
+        server = server.to_string(),
+        command
+    );
+    eprintln!("{}", message.in_language(language));
+}

@@ -1,0 +1,118 @@
+//! Learns from four short runs how a program stores and renews its lock, and whether it issues fencing tokens.
+
+use std::thread;
+
+use locklab_core::history::{ClientEvent, EventKind, History, LockEvent};
+use locklab_core::i18n::Text;
+use locklab_core::locks::{self, HolderRule, Trial, infer_holder_rule};
+use locklab_core::scenario::{ClientSettings, FaultKind, FaultTime, Milestone, Scenario};
+use locklab_core::sim::Plan;
+use locklab_core::time::{Span, Time};
+use locklab_core::wire::ClientId;
+use locklab_core::worker::Reaction;
+
+use crate::adapter::{Watchdog, messages};
+use crate::driver::LiveRun;
+use crate::error::LiveError;
+
+const TTL: Span = Span::from_secs(2);
+/// The time limit of each run.
+const LIMIT_SECONDS: u64 = 4;
+const SHORT_WORK: Span = Span::from_millis(500);
+/// Just under the TTL, so that any watchdog renews the lease.
+const LONG_WORK: Span = Span::from_millis(1_900);
+/// The waiter starts during the holder's work.
+const WAITER_START: Span = Span::from_millis(200);
+const WAITER_WORK: Span = Span::from_millis(200);
+/// The time from the holder's acquisition to its crash.
+const CRASH_DELAY: Span = Span::from_millis(100);
+
+/// What the checker must know about a program.
+#[derive(Clone, Debug)]
+pub struct Calibration {
+    /// The holder rule, or the reason why there is none.
+    rule: Result<HolderRule, Text>,
+    pub issues_fencing_tokens: bool,
+    pub watchdog: Watchdog,
+}
+
+impl Calibration {
+    /// Returns an empty calibration, for use before one has been measured.
+    pub fn none() -> Calibration {
+        Calibration { rule: Ok(HolderRule::NoHolder), issues_fencing_tokens: false, watchdog: Watchdog::default() }
+    }
+
+    /// Runs a lone client, a handover, a takeover after a crash and long work, with the key and servers of `scenario`.
+    pub fn measure(
+        scenario: &Scenario,
+        run: impl Fn(&Scenario) -> Result<LiveRun, LiveError> + Sync,
+    ) -> Result<Calibration, LiveError> {
+        let runs = thread::scope(|scope| {
+            let run = &run;
+            let threads = scenarios(scenario).map(|scenario| scope.spawn(move || run(&scenario)));
+            threads.map(|thread| thread.join().expect("a calibration run panicked"))
+        });
+        let [alone, handover, takeover, long_work] = runs;
+        let alone = alone?;
+        if let Some(call) = unanswered_call(&alone.history) {
+            return Err(messages::with_log(messages::no_answer(call, LIMIT_SECONDS), &alone.log));
+        }
+        let issues_fencing_tokens =
+            lock_events(&alone.history).any(|event| matches!(event, LockEvent::Acquired { token: Some(_), .. }));
+        let trials = [alone, handover?, takeover?].map(|LiveRun { history, epoch, .. }| Trial { history, epoch });
+        let watchdog = Watchdog::learn(&long_work?.history);
+        Ok(Calibration { rule: infer_holder_rule(&trials), issues_fencing_tokens, watchdog })
+    }
+
+    /// Makes a plan track the program's holders, or marks them as unknown.
+    pub fn apply(&self, plan: &mut Plan) {
+        match &self.rule {
+            Ok(rule) => plan.holder_rules[0] = rule.clone(),
+            Err(reason) => plan.header.locks[0].untracked = Some(reason.clone()),
+        }
+        if let HolderRule::Entries(rule) = &mut plan.holder_rules[0] {
+            // If the program stores the start of its lease, the lease ends one TTL of this run later.
+            let stores_start = rule.layouts.iter_mut().filter(|layout| layout.expiry_offset != 0);
+            stores_start.for_each(|layout| layout.expiry_offset = plan.params[0].ttl.0.cast_signed());
+        }
+    }
+}
+
+/// Returns the scenarios of a lone client, a handover, a takeover after a crash and long work.
+fn scenarios(original: &Scenario) -> [Scenario; 4] {
+    let limit = Span::from_secs(LIMIT_SECONDS);
+    let client = |name, work| ClientSettings { wait: Some(limit), ..ClientSettings::new(name, work) };
+    let lone_holder = |work| {
+        let mut scenario = Scenario::new("calibration", locks::find("token-lua").expect("the lock is built in"));
+        scenario.lock.ttl = TTL;
+        scenario.lock.keys.clone_from(&original.lock.keys);
+        scenario.servers.topology.clone_from(&original.servers.topology);
+        scenario.time_limit = Some(Time::START + limit);
+        scenario.add_client(client("A", work));
+        scenario
+    };
+    let mut handover = lone_holder(SHORT_WORK);
+    let waiter = ClientSettings { on_acquire_failure: Reaction::Retry, ..client("B", WAITER_WORK) };
+    handover.add_client(waiter.starting_at(WAITER_START));
+    let mut takeover = handover.clone();
+    let holder = ClientId(0);
+    let at = FaultTime::milestone(holder, Milestone::Acquired).plus(CRASH_DELAY);
+    takeover.add_fault(FaultKind::Crash { client: holder, restart: None }, at);
+    [lone_holder(SHORT_WORK), handover, takeover, lone_holder(LONG_WORK)]
+}
+
+/// Returns the call in which a lone client was stuck at the end of its run.
+fn unanswered_call(history: &History) -> Option<&'static str> {
+    match lock_events(history).last()? {
+        LockEvent::Acquiring => Some("acquire"),
+        LockEvent::Releasing => Some("release"),
+        _ => None,
+    }
+}
+
+fn lock_events(history: &History) -> impl Iterator<Item = &LockEvent> {
+    history.events.iter().filter_map(|event| match &event.kind {
+        EventKind::Client { event: ClientEvent::Lock { event, .. }, .. } => Some(event),
+        _ => None,
+    })
+}

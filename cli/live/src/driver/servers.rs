@@ -1,0 +1,150 @@
+//! Selects the servers of a run, and rejects a run that they cannot execute.
+
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use locklab_core::i18n::Language;
+use locklab_core::scenario::Topology;
+use locklab_core::sim::Plan;
+use locklab_core::tr;
+
+use super::{External, ExternalServers, LiveOptions};
+use crate::clock::has_clock_faults;
+use crate::clock::source::Clock;
+use crate::error::{FirstFailure, LiveError};
+use crate::postgres::allow_list;
+use crate::postgres::endpoint::PostgresEndpoint;
+use crate::redis::external::ExternalRedis;
+use crate::redis::external::namespace::unique_prefix;
+use crate::transform::Transform;
+
+/// The servers of a run. Locklab starts all but the external ones.
+pub enum Servers<'a> {
+    Redis {
+        /// `None` searches `PATH`.
+        binary: Option<&'a Path>,
+    },
+    Postgres,
+    Etcd,
+    ZooKeeper,
+    ExternalRedis {
+        server: &'a External<ExternalRedis>,
+        /// The plan with the masters and replicas that the deployment replaces.
+        original: Arc<Plan>,
+        /// The language of the cleanup instructions.
+        language: Language,
+    },
+    ExternalPostgres {
+        server: &'a External<PostgresEndpoint>,
+        /// The prefix of the run's lock names.
+        prefix: String,
+        language: Language,
+    },
+}
+
+impl<'a> Servers<'a> {
+    /// Fails if the plan needs a kind of server that is not available, or could harm an external one.
+    pub fn select(plan: &Plan, options: &'a LiveOptions) -> Result<Servers<'a>, LiveError> {
+        let local = match plan.topology {
+            Topology::Single | Topology::Replicated { .. } | Topology::Independent { .. } => {
+                Servers::Redis { binary: options.server_binary.as_deref() }
+            }
+            Topology::Database => Servers::Postgres,
+            Topology::Etcd => Servers::Etcd,
+            Topology::ZooKeeper => Servers::ZooKeeper,
+            Topology::Kubernetes => {
+                return Err(LiveError::not_applicable(tr!("Kubernetes is simulated only", "Kubernetes 只能模拟")));
+            }
+        };
+        let language = options.language;
+        match (local, &options.external) {
+            (local, ExternalServers { redis: None, postgres: None }) => Ok(local),
+            (Servers::Redis { .. }, ExternalServers { redis: Some(server), .. }) => {
+                server.endpoint.check_plan(plan)?;
+                Ok(Servers::ExternalRedis { server, original: Arc::new(plan.clone()), language })
+            }
+            (Servers::Postgres, ExternalServers { postgres: Some(server), .. }) => {
+                allow_list::check_plan(plan)?;
+                Ok(Servers::ExternalPostgres { server, prefix: unique_prefix(), language })
+            }
+            (_, external) => Err(wrong_kind_of_server(external)),
+        }
+    }
+
+    /// Rejects a clock or a clock fault that the servers do not support.
+    pub fn check_clock(&self, plan: &Plan, clock: Clock) -> Result<(), LiveError> {
+        let is_local_redis = matches!(self, Servers::Redis { .. });
+        let reason = if clock == Clock::Virtual && !is_local_redis {
+            tr!(
+                "only Redis supports the virtual clock; omit --clock or use --clock wall",
+                "只有 Redis 支持虚拟时钟；请去掉 --clock，或使用 --clock wall"
+            )
+        } else if has_clock_faults(plan) && !matches!(self, Servers::Redis { .. } | Servers::Postgres) {
+            tr!(
+                "clock faults require a Redis or PostgreSQL server that Locklab starts",
+                "时钟故障仅适用于由 Locklab 启动的 Redis 或 PostgreSQL"
+            )
+        } else if clock != Clock::Virtual && is_local_redis && plan.replication.is_automatic() {
+            tr!(
+                "Sentinel and Cluster run on the virtual clock, which follows real time during a failover; \
+                 omit --clock and --time-scale",
+                "Sentinel 和 Cluster 使用虚拟时钟，故障转移期间它按真实时间推进；请去掉 --clock 和 --time-scale"
+            )
+        } else if clock != Clock::Virtual && plan.reorders_events {
+            tr!(
+                "this run specifies the order of simultaneous events, which requires the virtual clock",
+                "本次运行指定了同时发生的事件的顺序，必须使用虚拟时钟"
+            )
+        } else {
+            return Ok(());
+        };
+        Err(LiveError::not_applicable(reason))
+    }
+
+    /// Rejects a wall-clock run that tolerates no lag, if it could use the virtual clock instead.
+    pub fn check_tolerance(&self, tolerance: Duration) -> Result<(), LiveError> {
+        if tolerance.is_zero() && matches!(self, Servers::Redis { .. }) {
+            return Err(LiveError::not_applicable(tr!(
+                "a message delay of 1 ms changes the outcome; omit --clock and --time-scale to use the virtual clock",
+                "消息延迟 1 毫秒就会改变结果；请去掉 --clock 和 --time-scale 以使用虚拟时钟"
+            )));
+        }
+        Ok(())
+    }
+
+    /// Returns the changes that fit a scenario to these servers.
+    pub fn transform(&self) -> Transform {
+        match self {
+            Servers::Redis { .. } | Servers::Postgres | Servers::Etcd | Servers::ZooKeeper => Transform::NONE,
+            Servers::ExternalRedis { original, .. } => {
+                Transform { merges_nodes: original.is_replicated, ..Transform::NONE }
+            }
+            Servers::ExternalPostgres { prefix, .. } => Transform { prefix: Some(prefix.clone()), ..Transform::NONE },
+        }
+    }
+
+    /// Returns the failure record of a server that other runs also use.
+    pub fn failure(&self) -> Option<&FirstFailure> {
+        match self {
+            Servers::Redis { .. } | Servers::Postgres | Servers::Etcd | Servers::ZooKeeper => None,
+            Servers::ExternalRedis { server, .. } => Some(&server.failure),
+            Servers::ExternalPostgres { server, .. } => Some(&server.failure),
+        }
+    }
+}
+
+fn wrong_kind_of_server(external: &ExternalServers) -> LiveError {
+    LiveError::not_applicable(match external {
+        ExternalServers { postgres: None, .. } => {
+            tr!("--redis was given, but this lock does not use Redis", "指定了 --redis，但该锁不使用 Redis")
+        }
+        ExternalServers { redis: None, .. } => {
+            tr!("--postgres was given, but this lock does not use a database", "指定了 --postgres，但该锁不使用数据库")
+        }
+        ExternalServers { .. } => tr!(
+            "--redis and --postgres were given, but this lock uses neither",
+            "指定了 --redis 和 --postgres，但该锁不使用这两种服务"
+        ),
+    })
+}

@@ -1,0 +1,66 @@
+//! Parses the URL of an external server, without ever quoting its password.
+
+use locklab_core::i18n::Text;
+use locklab_core::tr;
+use url::{Position, Url};
+
+use crate::error::LiveError;
+
+/// The reason that a server URL was rejected.
+#[derive(Debug)]
+pub enum UrlError {
+    /// The message of the `url` or `redis` crate.
+    Syntax(String),
+    /// The password seems to contain a reserved character.
+    Unescaped,
+    WrongScheme(String),
+    MissingScheme,
+    MissingHost,
+    MissingUser,
+    UnknownParameter(String),
+    InvalidSslMode,
+}
+
+impl UrlError {
+    /// Describes the problem together with the `syntax` of a valid URL.
+    pub fn expecting(&self, syntax: Text) -> LiveError {
+        let problem = match self {
+            UrlError::Syntax(error) => Text::same(error),
+            UrlError::Unescaped => tr!("unexpected text after the address", "地址之后有多余的内容"),
+            UrlError::WrongScheme(scheme) => tr!("unsupported scheme {scheme}://", "不支持 {scheme}://", scheme),
+            UrlError::MissingScheme => tr!("missing scheme", "缺少协议名"),
+            UrlError::MissingHost => tr!("missing host", "缺少主机"),
+            UrlError::MissingUser => tr!("missing user", "缺少用户名"),
+            UrlError::UnknownParameter(name) => tr!("unsupported parameter {name}", "不支持参数 {name}", name),
+            UrlError::InvalidSslMode => tr!(
+                "sslmode must be disable, allow, prefer, require, verify-ca or verify-full",
+                "sslmode 必须是 disable、allow、prefer、require、verify-ca 或 verify-full"
+            ),
+        };
+        let hint = matches!(self, UrlError::Syntax(_) | UrlError::Unescaped).then(|| {
+            tr!(
+                "percent-encode special characters in a password, such as %2F for /, %23 for # and %40 for @",
+                "密码中的特殊字符需要百分号编码，如 / 写作 %2F，# 写作 %23，@ 写作 %40"
+            )
+        });
+        LiveError::invalid_input(tr!(
+            "invalid server URL: {problem}; expected {syntax}",
+            "服务器 URL 无效：{problem}；格式应为 {syntax}",
+            problem,
+            syntax
+        ))
+        .with_hint(hint)
+    }
+}
+
+/// Parses a URL. Rejects one in which an unescaped password spills into the parts that messages quote.
+pub fn parse_url(text: &str) -> Result<Url, UrlError> {
+    if !text.contains(":/") {
+        return Err(UrlError::MissingScheme);
+    }
+    let url = Url::parse(text).map_err(|error| UrlError::Syntax(error.to_string()))?;
+    if url.has_host() && url[Position::BeforePath..].contains('@') {
+        return Err(UrlError::Unescaped);
+    }
+    Ok(url)
+}
