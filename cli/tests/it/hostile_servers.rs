@@ -1,46 +1,16 @@
-//! A run against a broken or malicious external server must fail quickly with a useful error.
+//! A run against a broken or malicious external server must fail with a useful error.
+//!
+//! The servers that only a timeout can expose are in the `live` tests, because those tests wait in real time.
 
-use std::io::{Read, Write};
-use std::net::{TcpListener, TcpStream};
-use std::thread;
-use std::time::{Duration, Instant};
+use std::io::Write;
+
+use locklab_live::testing::fake_server;
 
 use crate::command::{CommandOutput, GC_PAUSE, locklab};
-
-/// The longest I/O timeout plus slack for a busy machine.
-const MAX_DURATION: Duration = Duration::from_secs(25);
-
-/// Starts a fake server that calls `respond` after each connection's first read. Returns its port.
-fn fake_server(respond: impl Fn(&mut TcpStream) -> std::io::Result<()> + Send + Sync + Clone + 'static) -> u16 {
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let port = listener.local_addr().unwrap().port();
-    thread::spawn(move || {
-        for mut stream in listener.incoming().flatten() {
-            let respond = respond.clone();
-            thread::spawn(move || {
-                let _ = stream.read(&mut [0; 4096]);
-                let _result = respond(&mut stream);
-                // Keep the connection open for the client.
-                let _ = stream.read(&mut [0; 4096]);
-            });
-        }
-    });
-    port
-}
 
 /// Starts a fake server that sends fixed bytes.
 fn fixed_reply_server(bytes: Vec<u8>) -> u16 {
     fake_server(move |stream| stream.write_all(&bytes))
-}
-
-/// Starts a fake server that repeats `chunk` every 300 ms.
-fn slow_server(chunk: &'static [u8]) -> u16 {
-    fake_server(move |stream| {
-        loop {
-            stream.write_all(chunk)?;
-            thread::sleep(Duration::from_millis(300));
-        }
-    })
 }
 
 fn on_redis(port: u16) -> CommandOutput {
@@ -52,31 +22,19 @@ fn on_postgres(port: u16) -> CommandOutput {
     locklab(&["run", "database/for-update", "--postgres", &url])
 }
 
-/// Runs against all servers in parallel and checks each error message.
-fn assert_errors(run: fn(u16) -> CommandOutput, servers: Vec<(u16, &'static str)>) {
-    let runs: Vec<_> = servers
-        .into_iter()
-        .map(|(port, expected)| {
-            thread::spawn(move || {
-                let start = Instant::now();
-                let output = run(port);
-                assert_eq!((output.code, output.stdout.as_str()), (Some(3), ""), "{expected}: {}", output.stderr);
-                assert!(
-                    output.stderr.contains(expected) && output.stderr.contains("\nhint: "),
-                    "{expected}: {}",
-                    output.stderr
-                );
-                assert!(!output.stderr.contains("secret"), "a password is never shown: {}", output.stderr);
-                assert!(output.stderr.len() < 1_000, "{expected}: {} bytes", output.stderr.len());
-                assert!(start.elapsed() < MAX_DURATION, "{expected}: {:?}", start.elapsed());
-            })
-        })
-        .collect();
-    runs.into_iter().for_each(|run| run.join().unwrap());
+/// Runs against each server and checks the error message.
+fn assert_errors(run: fn(u16) -> CommandOutput, servers: Vec<(u16, &str)>) {
+    for (port, expected) in servers {
+        let CommandOutput { code, stdout, stderr } = run(port);
+        assert_eq!((code, stdout.as_str()), (Some(3), ""), "{expected}: {stderr}");
+        assert!(stderr.contains(expected) && stderr.contains("\nhint: "), "{expected}: {stderr}");
+        assert!(!stderr.contains("secret"), "a password is never shown: {stderr}");
+        assert!(stderr.len() < 1_000, "{expected}: {} bytes", stderr.len());
+    }
 }
 
 #[test]
-fn hostile_redis_fails_quickly_with_one_error() {
+fn hostile_redis_fails_with_one_error() {
     let nested = "*1\r\n".repeat(1_000_000).into_bytes();
     let endless = fake_server(|stream| {
         loop {
@@ -92,9 +50,7 @@ fn hostile_redis_fails_quickly_with_one_error() {
     assert_errors(
         on_redis,
         vec![
-            (fake_server(|stream| stream.read_to_end(&mut Vec::new()).map(drop)), "no reply to AUTH within 3 s"),
-            (slow_server(b"+"), "no reply to AUTH within 3 s"),
-            (slow_server(b"+OK\r\n"), "unexpected reply to PING: \"OK\""),
+            (fixed_reply_server(b"+OK\r\n+OK\r\n".to_vec()), "unexpected reply to PING: \"OK\""),
             (
                 fixed_reply_server(b"HTTP/1.1 400 Bad Request\r\n\r\n".to_vec()),
                 r#"invalid RESP message: "HTTP/1.1 400"#,
@@ -123,13 +79,10 @@ fn misplaced_url_is_quoted_without_its_password() {
 }
 
 #[test]
-fn hostile_postgresql_fails_quickly_with_one_error() {
+fn hostile_postgresql_fails_with_one_error() {
     assert_errors(
         on_postgres,
         vec![
-            (fake_server(|stream| stream.read_to_end(&mut Vec::new()).map(drop)), "login timed out after 3 s"),
-            // An endless stream of empty notices.
-            (slow_server(b"N\0\0\0\x04"), "login timed out after 3 s"),
             (
                 fixed_reply_server(b"HTTP/1.1 400 Bad Request\r\n\r\n".to_vec()),
                 r#"invalid PostgreSQL message: "HTTP/1.1 400"#,

@@ -54,10 +54,11 @@ fn runs_on_redis(scenario: &Scenario, lock: &str) -> bool {
     on_redis && scenario.resource.stored_in != ResourceStore::Database && scenario.skip_live.is_none()
 }
 
-/// Compares every Redis scenario with its simulation. Returns the number of runs compared, and the locks that were
-/// skipped because the server lacks one of their commands.
-pub fn compare_all(binary: &str) -> (usize, Vec<String>) {
-    let (mut compared, mut skipped) = (0, Vec::new());
+/// Compares every Redis scenario with its simulation. Returns the number of runs compared.
+///
+/// The server lacks a command of each `unsupported` lock, so their runs must be rejected instead.
+pub fn compare_all(binary: &str, unsupported: &[&str]) -> usize {
+    let mut compared = 0;
     let mut differences = String::new();
     for file in scenario_files() {
         let text = fs::read_to_string(&file).unwrap();
@@ -68,8 +69,8 @@ pub fn compare_all(binary: &str) -> (usize, Vec<String>) {
             }
             let run = ["run", &file, "--lock", lock];
             let live_run = [&run[..], &["--server-binary", binary]].concat();
-            if ["delex", "delifeq"].contains(&lock) && locklab(&live_run).code == Some(2) {
-                skipped.push(format!("`{lock}`"));
+            if unsupported.contains(&lock) {
+                assert_eq!(locklab(&live_run).code, Some(2), "{file} with {lock} on {binary}");
                 continue;
             }
             let (simulated, live) = (events(&run), events(&live_run));
@@ -87,7 +88,7 @@ pub fn compare_all(binary: &str) -> (usize, Vec<String>) {
     }
     assert!(differences.is_empty(), "{differences}");
     assert!(compared >= MIN_COMPARED_RUNS, "only {compared} runs were compared");
-    (compared + topology::compare_failovers(binary), skipped)
+    compared + topology::compare_failovers(binary)
 }
 
 #[test]

@@ -12,6 +12,11 @@ use crate::support::{GC_PAUSE, command, locklab};
 
 const READY: &str = r#"echo '{"ready":true}'"#;
 
+/// The trials in which the model of `v5` waits forever for a reply. The program does not, because its Redis client
+/// (`examples/classic/client.py`) has a timeout.
+const UNANSWERED_ACQUIRES: [&str; 4] =
+    ["acquire-1/lost-request", "acquire-1/lost-reply", "wait-1/lost-request", "wait-1/lost-reply"];
+
 fn classic(lock: &str) -> String {
     format!("python3 -B examples/classic/adapter.py {lock}")
 }
@@ -27,13 +32,17 @@ fn sound_program_has_no_defect_and_the_trials_of_its_model() {
     let defects: Vec<_> = real.findings_of(FindingClass::Defect).map(|finding| &finding.cause).collect();
     assert_eq!(code, Some(0), "{defects:?} {:?}", real.incomplete);
     let (_, model) = review(&["v5", "--ttl", "2s"]);
-    for simulated in model.trials.iter().filter(|trial| !trial.id.starts_with("search/")) {
+    let scripted: Vec<_> = model.trials.iter().filter(|trial| !trial.id.starts_with("search/")).collect();
+    assert_eq!(real.trials.len(), scripted.len());
+    let mut differences = Vec::new();
+    for simulated in scripted {
         let trial = real.trials.iter().find(|trial| trial.id == simulated.id).expect(&simulated.id);
         assert_eq!(trial.status, TrialStatus::Checked, "{}", trial.id);
-        if trial.id.starts_with("holding/") {
-            assert_eq!(trial.findings, simulated.findings, "{}", trial.id);
+        if trial.findings != simulated.findings {
+            differences.push((trial.id.as_str(), simulated.findings.join(", "), trial.findings.join(", ")));
         }
     }
+    assert_eq!(differences, UNANSWERED_ACQUIRES.map(|trial| (trial, "no-timeout".to_owned(), String::new())));
 }
 
 #[test]

@@ -7,11 +7,16 @@ use std::thread;
 use locklab_core::check::{Property, check};
 use locklab_core::history::{ClientEvent, EventKind, FaultEvent, History};
 use locklab_core::scenario::{Scenario, library};
+use locklab_core::time::{Span, Time};
+use locklab_core::wire::NodeId;
 
 use crate::support::locklab;
 
-/// The errors that a request gets only if it arrives just as a server changes its role.
-const TRANSIENT: [&str; 5] = ["CLUSTERDOWN", "LOADING", "MASTERDOWN", "READONLY", "TRYAGAIN"];
+/// The longest time between a real role change and the poll at which the driver records it.
+const POLL_INTERVAL: Span = Span::from_millis(100);
+
+/// The longest time that a promoted cluster node rejects commands: twice the scenarios' node timeout.
+const CLUSTER_RECOVERY: Span = Span::from_secs(2);
 
 /// Returns whether a scenario makes Sentinel or Cluster react.
 pub fn fails_over(scenario: &Scenario) -> bool {
@@ -50,15 +55,16 @@ fn outline(arguments: &[&str]) -> Outline {
     let history = History::from_jsonl(&output.stdout).unwrap();
     let mut outline =
         Outline { code: output.code, violated: check(&history).violated().collect(), ..Outline::default() };
-    for event in history.events {
-        match event.kind {
+    for event in &history.events {
+        match &event.kind {
             EventKind::Fault(FaultEvent::Promoted { .. }) => outline.role_changes.push("promoted"),
             EventKind::Fault(FaultEvent::Demoted { .. }) => outline.role_changes.push("demoted"),
             EventKind::Client { client, event: event @ (ClientEvent::Entered { .. } | ClientEvent::Left { .. }) } => {
                 outline.critical_sections.push(format!("{client:?} {event:?}"));
             }
-            EventKind::Received { reply, .. } => {
-                outline.errors.extend(reply.error_code().filter(|code| !TRANSIENT.contains(code)).map(String::from));
+            EventKind::Received { node, reply, .. } => {
+                let code = reply.error_code().filter(|code| !races_with_role_change(&history, code, *node, event.at));
+                outline.errors.extend(code.map(String::from));
             }
             _ => {}
         }
@@ -66,10 +72,25 @@ fn outline(arguments: &[&str]) -> Outline {
     outline
 }
 
-/// Real elections are randomized, and a split vote delays a failover by seconds. A run that differs is repeated once.
+/// Returns whether `node` gave an error only because the request arrived, `at` that time, during its own role change.
+///
+/// The model changes a role in one step. A real server does so at a random time, and a request can hit two short gaps.
+fn races_with_role_change(history: &History, code: &str, node: NodeId, at: Time) -> bool {
+    history.events.iter().any(|change| match (code, &change.kind) {
+        // The server is a replica already, but the driver still routes requests to it until its next poll.
+        ("READONLY", EventKind::Fault(FaultEvent::Demoted { node: demoted, .. })) => {
+            *demoted == node && (at..=at + POLL_INTERVAL).contains(&change.at)
+        }
+        // The server is the master already, but has yet to hear from enough other masters to consider the cluster up.
+        ("CLUSTERDOWN", EventKind::Fault(FaultEvent::Promoted { node: promoted })) => {
+            *promoted == node && (change.at..=change.at + CLUSTER_RECOVERY).contains(&at)
+        }
+        _ => false,
+    })
+}
+
 fn compare(arguments: &[&str], live_options: &[&str]) -> Outline {
-    let (simulated, run_live) = (outline(arguments), || outline(&[arguments, live_options].concat()));
-    let live = Some(run_live()).filter(|live| *live == simulated).unwrap_or_else(run_live);
+    let (simulated, live) = (outline(arguments), outline(&[arguments, live_options].concat()));
     assert_eq!(live, simulated, "{arguments:?} {live_options:?}");
     live
 }

@@ -1,9 +1,11 @@
-//! An unusable external Redis server must cause a prompt error, and never a verdict.
+//! An unusable external server must cause a prompt error, and never a verdict.
 
+use std::io::Write;
 use std::process::{Child, Command};
-use std::time::Instant;
+use std::thread;
+use std::time::{Duration, Instant};
 
-use locklab_live::testing::{TestRedis, TestSentinel};
+use locklab_live::testing::{TestRedis, TestSentinel, fake_server};
 use rustix::process::{Pid, Signal, kill_process};
 
 use super::{ERROR_LIMIT, SECRET, assert_rejected, call, keys, start_long_run, try_call, url, wait_until};
@@ -47,6 +49,31 @@ fn same_server_under_two_names_is_rejected() {
     let server = TestRedis::with_args(&["--databases", "2"]);
     let alias = format!("redis://localhost:{}/1", server.port());
     assert_rejected(&["--redis", &url(server.port()), "--redis", &alias], 2, "the same server", "independent");
+}
+
+/// Starts a fake server that repeats `chunk` forever, with pauses that are shorter than any timeout.
+fn slow_server(chunk: &'static [u8]) -> u16 {
+    fake_server(move |stream| {
+        loop {
+            stream.write_all(chunk)?;
+            thread::sleep(Duration::from_millis(300));
+        }
+    })
+}
+
+#[test]
+fn silent_or_slow_server_times_out() {
+    let silent = fake_server(|_| Ok(()));
+    for port in [silent, slow_server(b"+")] {
+        let url = format!("redis://:{SECRET}@127.0.0.1:{port}");
+        assert_rejected(&["--redis", &url], 3, "no reply to AUTH within 3 s", "check that it is running");
+    }
+    let empty_notice = b"N\0\0\0\x04";
+    for port in [silent, slow_server(empty_notice)] {
+        let url = format!("postgres://me:{SECRET}@127.0.0.1:{port}");
+        let options = ["--lock", "advisory-lock", "--postgres", &url];
+        assert_rejected(&options, 3, "login timed out after 3 s", "check that it is running");
+    }
 }
 
 #[test]

@@ -1,7 +1,6 @@
 //! A run on an external PostgreSQL server must stay in its own schema and drop it afterwards.
 
 use std::io::{Read, Write};
-use std::net::{TcpListener, TcpStream};
 use std::process::Stdio;
 use std::thread;
 use std::time::{Duration, Instant};
@@ -12,7 +11,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use super::failures::await_failure;
 use super::tls::Certificates;
 use crate::support::{command, locklab};
-use locklab_live::testing::{PostgresConnection, TestPostgres};
+use locklab_live::testing::{PostgresConnection, TestPostgres, fake_server};
 
 const TIMEOUT: Duration = Duration::from_secs(20);
 
@@ -202,38 +201,27 @@ fn unsupported_scenarios_are_not_applicable() {
     assert_eq!(orders.leftovers(), 0);
 }
 
-/// Starts a fake server that reads one startup message and then calls `respond`. Returns its port.
-fn fake_server(respond: impl FnOnce(&mut TcpStream, &mut [u8; 1024]) + Send + 'static) -> u16 {
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let port = listener.local_addr().unwrap().port();
-    thread::spawn(move || {
-        let (mut stream, _) = listener.accept().unwrap();
-        let mut bytes = [0; 1024];
-        let _ = stream.read(&mut bytes);
-        respond(&mut stream, &mut bytes);
-    });
-    port
-}
-
 /// Returns the URL of a fake server that requests a huge SCRAM iteration count.
 fn expensive_scram_server() -> String {
-    let port = fake_server(|stream, bytes| {
+    let port = fake_server(|stream| {
+        let mut bytes = [0; 1024];
         let mut exchange = |kind: u32, request: &[u8]| {
             let length = (request.len() as u32 + 8).to_be_bytes();
             stream.write_all(&[b"R", &length[..], &kind.to_be_bytes(), request].concat()).unwrap();
-            let length = stream.read(bytes).unwrap_or(0);
+            let length = stream.read(&mut bytes).unwrap_or(0);
             String::from_utf8_lossy(&bytes[..length]).into_owned()
         };
         let response = exchange(10, b"SCRAM-SHA-256\0\0");
         let nonce = response.split_once(",r=").unwrap().1;
         exchange(11, format!("r={nonce}+,s=c2FsdA==,i=2147483647").as_bytes());
+        Ok(())
     });
     format!("postgres://me:secret@127.0.0.1:{port}")
 }
 
 /// Returns the URL of a fake server that reports pid 7 at login, then `version` and `pid` to the preflight query.
 fn fake_postgres(version: &'static str, pid: i64) -> String {
-    let port = fake_server(move |stream, bytes| {
+    let port = fake_server(move |stream| {
         let mut send = |kind: u8, body: &[u8]| {
             let length = (body.len() as u32 + 4).to_be_bytes();
             stream.write_all(&[&[kind], &length[..], body].concat()).unwrap();
@@ -252,9 +240,7 @@ fn fake_postgres(version: &'static str, pid: i64) -> String {
         send(b'T', &[&4_u16.to_be_bytes()[..], &columns.concat()].concat());
         send(b'D', &[&4_u16.to_be_bytes()[..], &values.concat()].concat());
         send(b'Z', b"I");
-        // Keep the connection open for the client.
-        let _ = stream.read(bytes);
-        let _ = stream.read(bytes);
+        Ok(())
     });
     format!("postgres://me@127.0.0.1:{port}")
 }

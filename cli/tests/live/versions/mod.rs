@@ -33,8 +33,19 @@ fn test_server(binary: PathBuf) -> String {
     let name = name(&binary);
     let version = Version::parse(&name).expect("a supported version");
     let commands = differential::compare(&TestRedis::with_binary(Some(&binary)), version);
-    let (compared, skipped) = exact::compare_all(binary.to_str().unwrap());
-    format!("| {name} | {commands} | {compared} | {} |\n", skipped.join(", "))
+    let unsupported = unsupported_locks(version);
+    let compared = exact::compare_all(binary.to_str().unwrap(), unsupported);
+    let unsupported: Vec<String> = unsupported.iter().map(|lock| format!("`{lock}`")).collect();
+    format!("| {name} | {commands} | {compared} | {} |\n", unsupported.join(", "))
+}
+
+/// Returns the locks that a server cannot run. `DELEX` came with Redis 8.4, and `DELIFEQ` with Valkey 9.0.
+fn unsupported_locks(version: Version) -> &'static [&'static str] {
+    match version {
+        Version::Redis(major, minor) if (major, minor) >= (8, 4) => &["delifeq"],
+        Version::Valkey(9.., _) => &["delex"],
+        _ => &["delex", "delifeq"],
+    }
 }
 
 #[test]

@@ -60,6 +60,10 @@ impl Mesh {
         }
     }
 
+    pub fn is_partitioned(&self, from: IpAddr, to: IpAddr) -> bool {
+        self.0.state().partitions.contains(&(from, to))
+    }
+
     /// Partitions or reconnects two servers. During a partition, open connections stall and new ones fail.
     pub fn set_link(&self, from: IpAddr, to: IpAddr, is_up: bool) {
         let mut state = self.0.state();

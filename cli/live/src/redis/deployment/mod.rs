@@ -39,6 +39,8 @@ const MAX_CATCH_UP: Duration = Duration::from_millis(100);
 const SETTLING: Span = Span::from_secs(15);
 /// How long before time zero cluster nodes start, in microseconds. They reject commands for their first two seconds.
 pub const CLUSTER_HEAD_START: i64 = 3_600_000_000;
+/// How far a new cluster node's clock advances between two checks of whether it serves, in microseconds.
+const WARM_UP_STEP: i64 = 500_000;
 /// The node timeout until the first fault, in milliseconds. Jumps of the virtual clock must not look like failures.
 const IDLE_NODE_TIMEOUT_MS: u64 = 1 << 40;
 
@@ -134,7 +136,7 @@ impl Deployment {
         let mut offset = -CLUSTER_HEAD_START;
         wait_for("the start of the cluster", || {
             let is_serving = !self.replication.is_cluster() || cluster::is_serving(node.connection()?)?;
-            offset = if is_serving { 0 } else { (offset + 500_000).min(0) };
+            offset = if is_serving { 0 } else { (offset + WARM_UP_STEP).min(0) };
             node.local_process()?.clock().into_iter().for_each(|clock| clock.set_offset(offset));
             Ok(is_serving)
         })
@@ -207,7 +209,7 @@ impl Deployment {
         let mut failed = self.sentinels.as_mut().map_or(Ok(Vec::new()), Sentinels::failed_ports)?;
         self.answered_at = self.now;
         let mut roles = Vec::new();
-        for (id, node) in self.servers().zip(nodes).filter(|(_, node)| node.process_id().is_some()) {
+        for (id, node) in self.servers().zip(&mut *nodes).filter(|(_, node)| node.process_id().is_some()) {
             let master = self.reported_master(node)?;
             if self.replication.is_cluster() && master.is_none() {
                 failed.extend(cluster::failed_ports(node.connection()?)?);
@@ -218,8 +220,30 @@ impl Deployment {
                 None => roles.insert(0, FailoverStep::Promote(id)),
             }
         }
+        if self.replication.is_cluster() {
+            self.prevent_split_votes(nodes)?;
+        }
         let failure = |master| FailoverStep::SetFailed { master, has_failed: failed.contains(&self.port(master)) };
         Ok((self.now <= self.settled_at).then(|| self.servers().map(failure).chain(roles).collect()))
+    }
+
+    /// Keeps a cluster replica from standing for election if an earlier one has as much data and can reach the voters.
+    ///
+    /// Redis separates replicas with equal data only by a random delay. If they split the vote, the failover comes at
+    /// least four seconds later. The model also promotes the first of them.
+    fn prevent_split_votes(&self, nodes: &mut [Node]) -> Result<(), LiveError> {
+        for (index, master) in self.masters.iter().enumerate() {
+            let Some(master) = master.filter(|_| nodes[index].process_id().is_some()) else { continue };
+            let is_preferred = |(rival, node): (NodeId, &Node)| {
+                let is_cut_off = |peer| self.mesh.is_partitioned(source_address(rival), source_address(peer));
+                node.master() == Some(master)
+                    && node.applied() >= nodes[index].applied()
+                    && !self.servers().filter(|peer| *peer != master).any(is_cut_off)
+            };
+            let value = if self.servers().zip(&nodes[..index]).any(is_preferred) { "yes" } else { "no" };
+            nodes[index].command(&["CONFIG", "SET", "cluster-replica-no-failover", value])?;
+        }
+        Ok(())
     }
 
     fn sync_clocks(&self, nodes: &mut [Node]) {

@@ -22,8 +22,10 @@ pub const MASTER_NAME: &str = "locklab";
 /// enter the replication stream. They also send them to each other directly.
 pub const SERVER_ARGS: &str = "--user sentinel on >sentinel ~* &* +@all -publish";
 
-/// The difference between the Sentinels' timeouts, in milliseconds. On a shared clock, they would split their votes.
-const STAGGER_MS: u64 = 150;
+/// How much longer than `down_after` each Sentinel waits. All three share a clock, so with equal timeouts each could vote
+/// for itself, which would postpone the failover by twice the failover timeout. Instead, the first two form the quorum
+/// and stand for election, and the vote of the third always gives one of them a majority.
+const EXTRA_PATIENCE: [Span; 3] = [Span::ZERO, Span::ZERO, Span::from_secs(2)];
 
 /// Sentinel processes, running or crashed. Killed on drop.
 #[derive(Debug)]
@@ -49,9 +51,9 @@ impl Sentinels {
     ) -> Result<Sentinels, LiveError> {
         let ports = [free_port()?, free_port()?, free_port()?];
         let mut processes = Vec::new();
-        for (index, port) in (0_u64..).zip(ports) {
+        for (index, port) in ports.into_iter().enumerate() {
             let file = dir.join(format!("sentinel-{index}.conf"));
-            let text = configuration(port, ports, master_port, down_after.as_millis() + index * STAGGER_MS);
+            let text = configuration(port, ports, master_port, (down_after + EXTRA_PATIENCE[index]).as_millis());
             fs::write(&file, text).map_err(LiveError::temp_file(&file))?;
             processes.push((ServerProcess::new("redis-server --sentinel", file.with_extension("log")), file));
         }
