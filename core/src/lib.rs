@@ -16,6 +16,7 @@ pub mod explore;
 pub mod history;
 pub mod i18n;
 pub mod locks;
+mod planner;
 pub mod replay;
 pub mod resource;
 pub mod scenario;

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::{Checkpoint, Error, Job, RunSpec, ScenarioSource, Shard, Step, StopReason, messages};
 use crate::compare::{self, Cell, CellResult, CellVerdict, FailureMode, Mechanism, Overhead, Protection, Timing};
 use crate::i18n::Text;
+use crate::locks::LockSpec;
 use crate::replay::{ChoiceSpec, Override};
 use crate::scenario;
 
@@ -71,16 +72,35 @@ pub enum LockSelector {
 }
 
 impl LockSelector {
-    fn resolve(&self) -> Result<Vec<Mechanism>, Error> {
-        match self {
-            LockSelector::BuiltIn(name) => compare::find_mechanisms(name)
-                .map_err(|error| Error::Invalid { message: error.message, hint: error.hint }),
-            LockSelector::Custom { name, definition } => {
-                // Mechanisms borrow their locks from the static registry, so a custom lock is leaked, once per job.
-                let lock = Box::leak(Box::new(scenario::parse_custom_lock(name, name, definition)?));
-                Ok(compare::lock_variants(lock).collect())
+    fn resolve(&self) -> Result<Vec<OwnedMechanism>, Error> {
+        Ok(match self {
+            LockSelector::BuiltIn(name) => {
+                let mechanisms = compare::find_mechanisms(name)
+                    .map_err(|error| Error::Invalid { message: error.message, hint: error.hint })?;
+                mechanisms.into_iter().map(OwnedMechanism::new).collect()
             }
-        }
+            LockSelector::Custom { name, definition } => {
+                let lock = scenario::parse_custom_lock(name, name, definition)?;
+                compare::lock_variants(&lock).map(OwnedMechanism::new).collect()
+            }
+        })
+    }
+}
+
+/// A [`Mechanism`] that owns its lock, because a custom lock is in no registry.
+#[derive(Debug)]
+struct OwnedMechanism {
+    lock: LockSpec,
+    protection: Protection,
+}
+
+impl OwnedMechanism {
+    fn new(mechanism: Mechanism<'_>) -> OwnedMechanism {
+        OwnedMechanism { lock: mechanism.lock.clone(), protection: mechanism.protection }
+    }
+
+    fn as_mechanism(&self) -> Mechanism<'_> {
+        Mechanism { lock: &self.lock, protection: self.protection }
     }
 }
 
@@ -181,7 +201,7 @@ pub struct CompareShard {
 /// A comparison in progress. Its unit of work is one cell.
 #[derive(Debug)]
 pub struct CompareJob {
-    mechanisms: Vec<Mechanism>,
+    mechanisms: Vec<OwnedMechanism>,
     failure_modes: Vec<FailureMode>,
     timing: Timing,
     shard: Shard,
@@ -198,11 +218,15 @@ impl CompareJob {
     /// # Errors
     /// Fails if a name is unknown or a lock definition is invalid.
     pub fn new(request: &CompareRequest) -> Result<CompareJob, Error> {
-        let mut mechanisms = if request.locks.is_empty() { compare::mechanisms() } else { Vec::new() };
+        let mut mechanisms = Vec::new();
+        if request.locks.is_empty() {
+            mechanisms.extend(compare::mechanisms().into_iter().map(OwnedMechanism::new));
+        }
         for selector in &request.locks {
             for mechanism in selector.resolve()? {
+                let is_new = mechanisms.iter().all(|other| other.as_mechanism() != mechanism.as_mechanism());
                 // Different custom locks can have the same name.
-                if matches!(selector, LockSelector::Custom { .. }) || !mechanisms.contains(&mechanism) {
+                if is_new || matches!(selector, LockSelector::Custom { .. }) {
                     mechanisms.push(mechanism);
                 }
             }
@@ -236,7 +260,8 @@ impl CompareJob {
     /// # Errors
     /// Fails if a cell is out of range, or is missing although no shard was stopped.
     pub fn merge(&self, shards: &[&CompareShard]) -> Result<CompareReport, Error> {
-        let mut rows: Vec<CompareRow> = self.mechanisms.iter().map(|mechanism| self.empty_row(mechanism)).collect();
+        let mut rows: Vec<CompareRow> =
+            self.mechanisms.iter().map(|mechanism| self.empty_row(&mechanism.as_mechanism())).collect();
         let width = self.failure_modes.len();
         for (index, cell) in shards.iter().flat_map(|shard| &shard.cells) {
             rows.get_mut(index / width).ok_or_else(messages::inconsistent_shards)?.cells[index % width] = cell.clone();
@@ -284,7 +309,10 @@ impl Job for CompareJob {
             return Ok(CompareShard { cells: Vec::new(), stopped: Some(reason) });
         }
         let width = self.failure_modes.len();
-        let cell = Cell { mechanism: self.mechanisms[index / width], failure_mode: self.failure_modes[index % width] };
+        let cell = Cell {
+            mechanism: self.mechanisms[index / width].as_mechanism(),
+            failure_mode: self.failure_modes[index % width],
+        };
         Ok(CompareShard { cells: vec![(index, CompareCell::with_timing(cell, self.timing)?)], stopped: None })
     }
 

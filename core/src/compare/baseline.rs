@@ -3,32 +3,26 @@
 use std::sync::Arc;
 
 use super::Witness;
-use super::injection_point::{InjectionPoint, injection_points};
-use super::outcome::{FAULTY_CLIENT, RunOutcome};
+use super::outcome::RunOutcome;
 use super::setup::{Rejection, Setup, Variant};
-use super::workload::Overrides;
 use crate::choices::Choices;
 use crate::history::{ClientEvent, EventKind, History};
-use crate::scenario::{Fault, format_faults};
+use crate::scenario::{Fault, Scenario, format_faults};
 use crate::sim::{self, Plan};
 
 /// A variant of a workload prepared for one lock, with its fault-free history.
 #[derive(Clone, Debug)]
-pub(super) struct Baseline {
-    pub setup: Setup,
+pub(super) struct Baseline<'a> {
+    pub setup: Setup<'a>,
     pub variant: Variant,
-    pub overrides: Overrides,
+    pub scenario: Scenario,
     pub plan: Plan,
     pub history: History,
 }
 
-impl Baseline {
+impl Baseline<'_> {
     /// The step limit. A run that reaches it without corrupting data is undecided.
     pub const MAX_STEPS: u64 = 50_000;
-
-    pub fn injection_points(&self) -> Vec<InjectionPoint> {
-        injection_points(&self.history, FAULTY_CLIENT)
-    }
 
     pub fn has_acquisition(&self) -> bool {
         let entered = |kind: &EventKind| matches!(kind, EventKind::Client { event: ClientEvent::Entered { .. }, .. });
@@ -47,15 +41,15 @@ impl Baseline {
         Ok(RunOutcome::new(&run.history, &self.setup))
     }
 
+    /// Returns the inputs that repeat the run with these faults.
     pub fn witness(&self, faults: &[Fault]) -> Witness {
-        let mut overrides = self.overrides.clone();
-        if !faults.is_empty() {
-            overrides.push(("fault".into(), format_faults(faults, &self.plan.header)));
-        }
+        let (workload, lock) = (self.setup.workload(), self.setup.cell.mechanism.lock);
+        let scenario = Scenario { faults: faults.to_vec(), ..self.scenario.clone() };
         Witness {
-            scenario: self.setup.workload().name().to_owned(),
-            lock: self.setup.cell.mechanism.lock.name.to_string(),
-            overrides,
+            scenario: workload.name().to_owned(),
+            lock: lock.name.to_string(),
+            overrides: scenario.overrides_from(&workload.scenario(lock), lock),
+            faults: (!faults.is_empty()).then(|| format_faults(faults, &self.plan.header)),
             violated: Vec::new(),
         }
     }

@@ -1,7 +1,6 @@
 //! Evaluates one mechanism under one failure mode.
 
 use super::baseline::Baseline;
-use super::injection::injections;
 use super::outcome::{RunOutcome, Severity};
 use super::setup::{Rejection, Setup, Variant};
 use super::{CellResult, CellVerdict, FailureMode, Inapplicable, Mechanism, Timing, Witness, messages};
@@ -11,23 +10,20 @@ use crate::time::Span;
 
 /// A cell of the comparison matrix.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Cell {
+pub struct Cell<'a> {
     /// The mechanism under test.
-    pub mechanism: Mechanism,
+    pub mechanism: Mechanism<'a>,
     /// The failure mode to inject.
     pub failure_mode: FailureMode,
 }
 
-impl Cell {
+impl<'a> Cell<'a> {
     /// Injects the fault into each variant of the workload until one corrupts data, and then finds the threshold.
     ///
     /// # Errors
     /// Fails if a run uses a command that is not modelled.
     pub fn evaluate(&self, timing: Timing) -> Result<CellResult, NotApplicable> {
-        let with_threshold = |(result, corrupting): (CellResult, Option<Baseline>)| {
-            Ok(CellResult { threshold: corrupting.map_or(Ok(None), |baseline| baseline.threshold())?, ..result })
-        };
-        self.run_variants(timing).and_then(with_threshold).or_else(rejected)
+        self.run_with_threshold(timing).or_else(rejected)
     }
 
     /// Like [`Cell::evaluate`], but skips the threshold search.
@@ -38,8 +34,16 @@ impl Cell {
         self.run_variants(timing).map(|(result, _)| result).or_else(rejected)
     }
 
+    fn run_with_threshold(&self, timing: Timing) -> Result<CellResult, Rejection> {
+        let (mut result, corrupting) = self.run_variants(timing)?;
+        if let Some(baseline) = corrupting {
+            result.threshold = baseline.threshold()?;
+        }
+        Ok(result)
+    }
+
     /// Returns the result, and the variant that corrupted data, if one did.
-    fn run_variants(&self, timing: Timing) -> Result<(CellResult, Option<Baseline>), Rejection> {
+    fn run_variants(&self, timing: Timing) -> Result<(CellResult, Option<Baseline<'a>>), Rejection> {
         let setup = Setup::new(*self, timing)?;
         let mut tally = Tally::default();
         for baseline in setup.baselines()? {
@@ -82,12 +86,20 @@ struct Tally {
     worst: Option<(Rank, Witness)>,
 }
 
-/// Ranks candidate witnesses by severity, then by whether critical sections overlapped.
-type Rank = (Severity, bool);
+/// Orders candidate witnesses by severity, then by whether critical sections overlapped.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Rank {
+    severity: Severity,
+    overlapped: bool,
+}
+
+impl Rank {
+    const HARMLESS: Rank = Rank { severity: Severity::Safe, overlapped: false };
+}
 
 impl Tally {
     fn add_variant(&mut self, baseline: &Baseline) -> Result<(), Rejection> {
-        for faults in injections(baseline).map_err(Rejection::Inapplicable)? {
+        for faults in baseline.injections().map_err(Rejection::Inapplicable)? {
             let outcome = baseline.run(&faults)?;
             // A run in which no fault took effect is no evidence of fault tolerance.
             if faults.is_empty() || outcome.ineffective_faults < faults.len() {
@@ -106,10 +118,10 @@ impl Tally {
         self.completed += u32::from(run.completed);
         self.longest_wait = self.longest_wait.max(run.longest_wait);
         self.undecided = self.undecided.take().or(run.undecided);
-        let rank = (run.severity, run.overlapped);
-        let worst = self.worst.as_ref().map_or((Severity::Safe, false), |(worst, _)| *worst);
+        let rank = Rank { severity: run.severity, overlapped: run.overlapped };
+        let worst = self.worst.as_ref().map_or(Rank::HARMLESS, |(worst, _)| *worst);
         // Keep the first run that corrupts data, with or without overlap.
-        let is_worse = worst.0 != Severity::Corrupted && rank > worst;
+        let is_worse = worst.severity != Severity::Corrupted && rank > worst;
         if is_worse {
             self.worst = Some((rank, Witness { violated: run.violated, ..witness() }));
         }
@@ -119,11 +131,14 @@ impl Tally {
         if self.runs == 0 {
             return CellResult::not_applicable(Inapplicable::NoEffect);
         }
-        let verdict = match (self.corrupted, self.unavailable) {
-            (0, _) if self.undecided.is_some() => CellVerdict::Unknown,
-            (0, 0) => CellVerdict::Safe,
-            (0, _) => CellVerdict::Unavailable,
-            _ => CellVerdict::Corrupted,
+        let verdict = if self.corrupted > 0 {
+            CellVerdict::Corrupted
+        } else if self.undecided.is_some() {
+            CellVerdict::Unknown
+        } else if self.unavailable > 0 {
+            CellVerdict::Unavailable
+        } else {
+            CellVerdict::Safe
         };
         CellResult {
             verdict,

@@ -10,9 +10,9 @@ use crate::locks::{self, LockCategory, LockSpec};
 
 /// A lock combined with a protection at the resource, such as `fenced+fencing`.
 #[derive(Clone, Copy, Debug)]
-pub struct Mechanism {
+pub struct Mechanism<'a> {
     /// The lock.
-    pub lock: &'static LockSpec,
+    pub lock: &'a LockSpec,
     /// The protection at the resource.
     pub protection: Protection,
 }
@@ -66,7 +66,7 @@ impl Protection {
     }
 }
 
-impl Mechanism {
+impl Mechanism<'_> {
     /// Returns the name, such as `token-lua` or `fenced+fencing`. The suffix `+none` appears only for locks that are
     /// meant to be used with a protection.
     pub fn name(&self) -> String {
@@ -82,16 +82,16 @@ impl Mechanism {
 }
 
 /// Locks are compared by name.
-impl PartialEq for Mechanism {
-    fn eq(&self, other: &Mechanism) -> bool {
+impl PartialEq for Mechanism<'_> {
+    fn eq(&self, other: &Self) -> bool {
         self.lock.name == other.lock.name && self.protection == other.protection
     }
 }
 
-impl Eq for Mechanism {}
+impl Eq for Mechanism<'_> {}
 
 /// Returns the mechanisms of the full comparison: the variants of every built-in lock except library presets.
-pub fn mechanisms() -> Vec<Mechanism> {
+pub fn mechanisms() -> Vec<Mechanism<'static>> {
     locks::all_specs().iter().filter(|lock| lock.category == LockCategory::Algorithm).flat_map(lock_variants).collect()
 }
 
@@ -109,7 +109,7 @@ pub struct UnknownMechanism {
 ///
 /// # Errors
 /// Fails if the lock or the protection is unknown, or if they cannot be combined.
-pub fn find_mechanisms(name: &str) -> Result<Vec<Mechanism>, UnknownMechanism> {
+pub fn find_mechanisms(name: &str) -> Result<Vec<Mechanism<'static>>, UnknownMechanism> {
     let (lock, protection) =
         name.split_once('+').map_or((name, None), |(lock, protection)| (lock, Some(protection.trim())));
     let lock = locks::find(lock.trim())
@@ -128,7 +128,7 @@ pub fn find_mechanisms(name: &str) -> Result<Vec<Mechanism>, UnknownMechanism> {
 }
 
 /// Returns the lock by itself and with each protection that it is designed for.
-pub fn lock_variants(lock: &'static LockSpec) -> impl Iterator<Item = Mechanism> {
+pub fn lock_variants(lock: &LockSpec) -> impl Iterator<Item = Mechanism<'_>> {
     let protections: &[Protection] = match (lock.guarantees.exclusion, lock.guarantees.fencing) {
         (false, _) => {
             &[Protection::Nothing, Protection::Version, Protection::UniqueKey, Protection::Atomic, Protection::Script]
@@ -140,7 +140,7 @@ pub fn lock_variants(lock: &'static LockSpec) -> impl Iterator<Item = Mechanism>
     protections.iter().map(move |protection| Mechanism { lock, protection: *protection })
 }
 
-impl fmt::Display for Mechanism {
+impl fmt::Display for Mechanism<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.name())
     }

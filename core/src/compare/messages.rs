@@ -1,8 +1,8 @@
 //! Localized messages for the comparison.
 
 use super::baseline::Baseline;
-use super::injection::{clock_jump, downtime, durations, outage_durations};
 use super::setup::{Setup, Variant};
+use super::timing::REQUEST_TIMEOUT;
 use super::{
     CellResult, CellVerdict, FailureMode, Inapplicable, Mechanism, Protection, Threshold, Timing, UnknownMechanism,
 };
@@ -157,7 +157,7 @@ impl Protection {
     }
 }
 
-impl Mechanism {
+impl Mechanism<'_> {
     /// Describes the lock and its protection.
     pub fn title(&self) -> Text {
         let (lock, protection) = (&*self.lock.name, self.protection.title());
@@ -261,7 +261,7 @@ impl CellResult {
             wait = self.longest_wait
         ));
         let Some(witness) = &self.witness else { return lines };
-        if let Some((_, faults)) = witness.overrides.iter().find(|(key, _)| key == "fault") {
+        if let Some(faults) = &witness.faults {
             lines.push(tr!("Example: fault = {faults}", "示例：fault = {faults}", faults));
         }
         if !witness.violated.is_empty() {
@@ -332,7 +332,7 @@ pub(super) fn coverage(setup: &Setup, variants: &[Variant]) -> Text {
     });
     let (workloads, faults) = (Text::join_clauses(workloads), faults(setup));
     let longer = variants.iter().filter_map(|variant| variant.timeout);
-    let timeouts: Vec<_> = [setup.timing.scale(500)].into_iter().chain(longer).collect();
+    let timeouts: Vec<_> = [REQUEST_TIMEOUT.of(setup.timing.ttl())].into_iter().chain(longer).collect();
     tr!(
         "{faults}; TTL {ttl}; request timeout {timeouts}; {workloads}",
         "{faults}；TTL {ttl}；请求超时 {timeouts}；{workloads}",
@@ -344,7 +344,7 @@ pub(super) fn coverage(setup: &Setup, variants: &[Variant]) -> Text {
 }
 
 fn faults(setup: &Setup) -> Text {
-    let spans = durations(setup).to_vec();
+    let spans = setup.fault_durations().to_vec();
     let variants = match setup.cell.failure_mode {
         FailureMode::LongWork => return tr!("no fault", "无故障"),
         FailureMode::Reentry => return tr!("a nested acquisition by the holder", "持有者嵌套获取同一把锁"),
@@ -363,27 +363,27 @@ fn faults(setup: &Setup) -> Text {
         FailureMode::Failover => tr!(
             "failover to a fast and to a slow replica within {time}",
             "在 {time}内分别切换到低延迟和高延迟的副本",
-            time = downtime(setup)
+            time = setup.downtime()
         ),
         FailureMode::CrashDataLoss => {
             tr!(
                 "each server, and all together, for {time}",
                 "每台服务器分别重启，以及全部同时重启，历时 {time}",
-                time = downtime(setup)
+                time = setup.downtime()
             )
         }
         FailureMode::ClockServer | FailureMode::ClockMajority | FailureMode::ClockClient => {
-            tr!("{jump} forward and backward", "向前、向后各跳变 {jump}", jump = clock_jump(setup))
+            tr!("{jump} forward and backward", "向前、向后各跳变 {jump}", jump = setup.clock_jump())
         }
         FailureMode::CrashServer => {
             tr!(
                 "each server, for {outage}, and permanently",
                 "每台服务器，时长 {outage}，以及永久",
-                outage = outage_durations(setup).to_vec()
+                outage = setup.outage_durations().to_vec()
             )
         }
         FailureMode::CrashMajority => {
-            tr!("for {outage}, and permanently", "时长 {outage}，以及永久", outage = outage_durations(setup).to_vec())
+            tr!("for {outage}, and permanently", "时长 {outage}，以及永久", outage = setup.outage_durations().to_vec())
         }
         FailureMode::Evict | FailureMode::CommandDelete => tr!("each key", "每个键"),
     };

@@ -16,11 +16,12 @@
 //! Tests check that neither a built-in scenario nor a search contradicts it.
 
 pub mod advice;
+mod applicability;
 mod baseline;
 mod cell;
+mod durations;
 mod failure_mode;
 mod injection;
-mod injection_point;
 mod mechanism;
 mod messages;
 mod outcome;

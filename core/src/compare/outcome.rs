@@ -21,11 +21,17 @@ struct Classifier {
     workload: Workload,
     data_properties: &'static [Property],
     checker: Checker,
-    /// Whether the resource accepted an update from client A and from client B.
-    updated: [bool; 2],
+    updated: Updated,
     waiting_since: Option<Time>,
     longest_wait: Span,
     ineffective_faults: usize,
+}
+
+/// The clients from which the resource has accepted an update.
+#[derive(Clone, Copy, Debug, Default)]
+struct Updated {
+    by_faulty: bool,
+    by_healthy: bool,
 }
 
 /// The classification of one run.
@@ -73,7 +79,7 @@ impl Classifier {
             workload,
             data_properties,
             checker: Checker::new(header, properties),
-            updated: [false; 2],
+            updated: Updated::default(),
             waiting_since: None,
             longest_wait: Span::ZERO,
             ineffective_faults: 0,
@@ -84,18 +90,22 @@ impl Classifier {
         let violated: Vec<Property> = self.checker.violated().filter(|property| self.is_relevant(*property)).collect();
         let violates_any = |properties: &[Property]| violated.iter().any(|property| properties.contains(property));
         let completed = match self.workload {
-            Workload::Update | Workload::Queue => self.updated[1],
+            Workload::Update | Workload::Queue => self.updated.by_healthy,
             // These tasks need to be done only once, by either client.
-            Workload::Once | Workload::Stock => self.updated[0] || self.updated[1],
+            Workload::Once | Workload::Stock => self.updated.by_faulty || self.updated.by_healthy,
         };
-        let completed = completed || (failure_mode == FailureMode::Duplicate && self.updated[0]);
+        // In this failure mode, B never starts.
+        let completed = completed || (failure_mode == FailureMode::Duplicate && self.updated.by_faulty);
         let unknown = self.data_properties.iter().find(|property| self.checker.verdict(**property) == Verdict::Unknown);
         let undecided = unknown.map(|property| messages::undecided(*property, header, self.checker.end_reason()));
-        let severity = match (violates_any(self.data_properties), violates_any(&LIVENESS_PROPERTIES) || !completed) {
-            (true, _) => Severity::Corrupted,
-            (false, _) if undecided.is_some() => Severity::Unknown,
-            (false, true) => Severity::Unavailable,
-            (false, false) => Severity::Safe,
+        let severity = if violates_any(self.data_properties) {
+            Severity::Corrupted
+        } else if undecided.is_some() {
+            Severity::Unknown
+        } else if violates_any(&LIVENESS_PROPERTIES) || !completed {
+            Severity::Unavailable
+        } else {
+            Severity::Safe
         };
         RunOutcome {
             severity,
@@ -141,9 +151,8 @@ impl Classifier {
 
     fn on_effect(&mut self, effect: &Effect) {
         let is_update = effect.operation != Operation::Read && matches!(effect.outcome, Outcome::Accepted(_));
-        if let Some(updated) = self.updated.get_mut(usize::from(effect.client.0)) {
-            *updated |= is_update;
-        }
+        self.updated.by_faulty |= is_update && effect.client == FAULTY_CLIENT;
+        self.updated.by_healthy |= is_update && effect.client == HEALTHY_CLIENT;
     }
 
     fn end_wait(&mut self, until: Time) {

@@ -13,6 +13,12 @@ use crate::wire::ClientId;
 /// The round-trip time in the comparison's workloads.
 pub const ROUND_TRIP: Span = Span::from_millis(2);
 
+/// A time after A's start by which A has finished, so that B does not contend.
+const UNCONTENDED_STAGGER: Span = Span::from_secs(9);
+
+/// Start times of B that cover one retry delay, because the wait of a polling client depends on its phase.
+const CONTENDED_STAGGERS_MILLIS: [u64; 8] = [100, 125, 150, 175, 200, 225, 250, 275];
+
 /// The overhead of a mechanism, with a one-way latency of 1 ms and no faults.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Overhead {
@@ -34,11 +40,10 @@ impl Overhead {
         let cell = Cell { mechanism: *mechanism, failure_mode: FailureMode::Pause };
         let setup = Setup::new(cell, Timing::default()).ok()?;
         let work = setup.timing.short_work();
-        let staggered =
-            |millis| setup.baseline(Variant { work, stagger: Span::from_millis(millis), timeout: None }).ok();
-        let uncontended = staggered(9_000)?;
-        // A polling client's wait depends on its phase.
-        let contended = (0..8).map(|step| staggered(100 + 25 * step)).collect::<Option<Vec<_>>>()?;
+        let staggered = |stagger| setup.baseline(Variant { work, stagger, timeout: None }).ok();
+        let uncontended = staggered(UNCONTENDED_STAGGER)?;
+        let staggers = CONTENDED_STAGGERS_MILLIS.map(Span::from_millis);
+        let contended = staggers.into_iter().map(staggered).collect::<Option<Vec<_>>>()?;
         let metrics = check::check(&uncontended.history).metrics;
         let started = first_event(&uncontended.history, FAULTY_CLIENT, |event| {
             matches!(event, ClientEvent::Lock { event: LockEvent::Acquiring, .. })

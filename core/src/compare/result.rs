@@ -96,6 +96,7 @@ pub struct CellResult {
     /// The fault duration at which corruption begins, if the fault has a duration and short ones are safe.
     pub threshold: Option<Threshold>,
     /// The first of the worst runs. If all runs were safe, the first that violated mutual exclusion, if any.
+    #[serde(rename = "worst_run")]
     pub witness: Option<Witness>,
 }
 
@@ -108,6 +109,8 @@ pub struct Witness {
     pub lock: String,
     /// The overrides as `--set` keys and values, including the injected faults.
     pub overrides: Vec<(String, String)>,
+    /// The injected faults in scenario syntax, if there are any.
+    pub faults: Option<String>,
     /// The properties that the run violates.
     pub violated: Vec<Property>,
 }

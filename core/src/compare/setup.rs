@@ -7,10 +7,11 @@ use std::sync::Arc;
 
 use super::baseline::Baseline;
 use super::outcome::Severity;
-use super::workload::{self, Overrides, setting};
+use super::workload::FIRST_START;
 use super::{Cell, FailureMode, Inapplicable, Timing, Workload, messages};
 use crate::choices::Choices;
 use crate::locks::ServerRequirement;
+use crate::planner::Fraction;
 use crate::sim::{self, NotApplicable, Plan};
 use crate::time::Span;
 
@@ -20,23 +21,27 @@ const LONGER_TTL: Span = Span::from_secs(10);
 /// The longest request timeout that a scenario accepts.
 const MAX_TIMEOUT: Span = Span::from_secs(3_600);
 
-/// Client A's start time in every workload. By then, the replicas have the initial data.
-const FIRST_START: Span = Span::from_secs(3);
-
 /// The longest work, in leases, into which faults are injected. The cost grows with its square.
-const MAX_LEASES_WITH_FAULTS: u64 = 4;
+const MAX_WORK_WITH_FAULTS: Fraction = Fraction::times(4);
 
 /// The longest work, in leases, that is run without faults.
-const MAX_LEASES: u64 = 100;
+const MAX_WORK: Fraction = Fraction::times(100);
+
+/// The time, in TTLs, by which B starts after A, so that A gets the lock first.
+const STAGGER: Fraction = Fraction::new(1, 30);
+
+/// The time, in leases, that a run allows for the fault, the recovery and B's work.
+const TIME_AFTER_WORK: Fraction = Fraction::times(6);
 
 /// What all runs of a cell have in common.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Setup {
-    pub cell: Cell,
+pub(super) struct Setup<'a> {
+    pub cell: Cell<'a>,
     pub timing: Timing,
     /// The timing's TTL, or a longer one if the service requires it.
     pub ttl: Span,
-    is_replicated: bool,
+    /// Whether a single Redis gets replicas.
+    pub is_replicated: bool,
 }
 
 /// One variation of a workload.
@@ -58,17 +63,17 @@ pub(super) enum Rejection {
     Unsupported(NotApplicable),
 }
 
-impl Setup {
+impl<'a> Setup<'a> {
     /// Finds a configuration in which the lock is acquired: the plain one, one with replicas (for locks that use WAIT),
     /// or one with a longer TTL.
-    pub fn new(cell: Cell, timing: Timing) -> Result<Setup, Rejection> {
+    pub fn new(cell: Cell<'a>, timing: Timing) -> Result<Setup<'a>, Rejection> {
         let is_redis = cell.mechanism.lock.requires == ServerRequirement::Redis;
         let is_replicated = is_redis && cell.failure_mode == FailureMode::Failover;
         let plain = Setup { cell, timing, ttl: timing.ttl(), is_replicated };
-        for setup in
-            [plain, Setup { is_replicated: is_redis, ..plain }, Setup { ttl: plain.ttl.max(LONGER_TTL), ..plain }]
-        {
-            if setup.baseline(setup.variants()[0])?.has_acquisition() {
+        let with_replicas = Setup { is_replicated: is_redis, ..plain };
+        let with_longer_ttl = Setup { ttl: plain.ttl.max(LONGER_TTL), ..plain };
+        for setup in [plain, with_replicas, with_longer_ttl] {
+            if setup.baseline(setup.simplest_variant())?.has_acquisition() {
                 return Ok(setup);
             }
         }
@@ -77,48 +82,59 @@ impl Setup {
 
     /// Returns the variants that decide the cell, simplest first. There is at least one.
     pub fn variants(&self) -> Vec<Variant> {
-        let short = self.timing.short_work();
-        let at_most = |leases: u64| self.timing.work().map(|work| work.clamp(short, Span(self.ttl.0 * leases)));
-        let mut work_times = match (self.cell.failure_mode, at_most(MAX_LEASES)) {
-            (FailureMode::Reentry, _) => return vec![self.contended(short)[0]],
-            // B starts after the end, so that only the duplicated message can cause a second effect.
-            (FailureMode::Duplicate, _) => {
-                return vec![Variant { work: short, stagger: self.until(short), timeout: None }];
-            }
-            (FailureMode::LongWork, Some(work)) => vec![work],
-            (FailureMode::LongWork, None) => {
-                vec![self.long_time(), Span(self.ttl.0 * MAX_LEASES_WITH_FAULTS)]
-            }
-            _ => vec![short, at_most(MAX_LEASES_WITH_FAULTS).unwrap_or(self.long_time())],
-        };
-        work_times.dedup();
-        let lock = self.cell.mechanism.lock;
-        let mut variants: Vec<Variant> = work_times.iter().flat_map(|work| self.contended(*work)).collect();
+        let Cell { mechanism, failure_mode } = self.cell;
+        if matches!(failure_mode, FailureMode::Reentry | FailureMode::Duplicate) {
+            return vec![self.simplest_variant()];
+        }
+        let (first_work, other_work) = self.work_times();
         // On one server, a simultaneous start affects only the acquisition, so one work time is enough.
-        let is_quorum = matches!(lock.requires, ServerRequirement::IndependentRedis { .. });
-        variants.retain(|variant| is_quorum || variant.stagger > Span::ZERO || variant.work == work_times[0]);
+        let is_quorum = matches!(mechanism.lock.requires, ServerRequirement::IndependentRedis { .. });
+        let others = other_work.into_iter().flat_map(|work| self.contended(work));
+        let mut variants = Vec::from(self.contended(first_work));
+        variants.extend(others.filter(|variant| is_quorum || variant.stagger > Span::ZERO));
         // With its own timeout, or without any, a lock may wait for a lost reply until its lease has expired.
-        if self.cell.failure_mode == FailureMode::DropReply {
-            let own = lock.defaults.timeout.or(lock.defaults.connection.read_timeout).unwrap_or(MAX_TIMEOUT);
-            variants.push(Variant { timeout: Some(own.min(self.long_time())), ..variants[variants.len() - 1] });
+        if let (FailureMode::DropReply, Some(&last)) = (failure_mode, variants.last()) {
+            let defaults = mechanism.lock.defaults;
+            let own = defaults.timeout.or(defaults.connection.read_timeout).unwrap_or(MAX_TIMEOUT);
+            variants.push(Variant { timeout: Some(own.min(self.long_time())), ..last });
         }
         variants
+    }
+
+    /// Returns the first of the [variants](Setup::variants).
+    pub fn simplest_variant(&self) -> Variant {
+        let (work, _) = self.work_times();
+        let [staggered, ..] = self.contended(work);
+        match self.cell.failure_mode {
+            // B starts after the end, so that only the duplicated message can cause a second effect.
+            FailureMode::Duplicate => Variant { stagger: self.time_limit(work), ..staggered },
+            _ => staggered,
+        }
+    }
+
+    /// Returns A's first work time, and a longer one if that is to be tried too.
+    fn work_times(&self) -> (Span, Option<Span>) {
+        let short = self.timing.short_work();
+        let requested = |limit: Fraction| self.timing.work().map(|work| work.clamp(short, limit.of(self.ttl)));
+        let (first, second) = match (self.cell.failure_mode, requested(MAX_WORK)) {
+            (FailureMode::LongWork, Some(work)) => (work, work),
+            (FailureMode::LongWork, None) => (self.long_time(), MAX_WORK_WITH_FAULTS.of(self.ttl)),
+            _ => (short, requested(MAX_WORK_WITH_FAULTS).unwrap_or(self.long_time())),
+        };
+        (first, (second != first).then_some(second))
     }
 
     /// Returns the ways in which B contends: it starts soon after A, together with A, or just in time to read before
     /// A's write. The last does not depend on how often a waiter polls.
     pub fn contended(&self, work: Span) -> [Variant; 3] {
-        [self.timing.scale(100).min(Span(work.0 / 2)), Span::ZERO, work].map(|stagger| Variant {
-            work,
-            stagger,
-            timeout: None,
-        })
+        let soon = STAGGER.of(self.timing.ttl()).min(Span(work.0 / 2));
+        [soon, Span::ZERO, work].map(|stagger| Variant { work, stagger, timeout: None })
     }
 
     /// Runs all variants without faults, and keeps those that can say something about the fault.
     ///
     /// Long work that fails in any of them is the cause of its own failures, which `long-work` reports.
-    pub fn baselines(&self) -> Result<Vec<Baseline>, Rejection> {
+    pub fn baselines(&self) -> Result<Vec<Baseline<'a>>, Rejection> {
         let baselines = self.variants().into_iter().map(|variant| self.baseline(variant));
         let mut baselines = baselines.collect::<Result<Vec<Baseline>, Rejection>>()?;
         let is_long = |baseline: &Baseline| baseline.variant.work > self.timing.short_work();
@@ -133,15 +149,13 @@ impl Setup {
     }
 
     /// Runs a variant without faults.
-    pub fn baseline(&self, variant: Variant) -> Result<Baseline, Rejection> {
-        let overrides = self.overrides(variant);
-        let lock = self.cell.mechanism.lock;
-        let incompatible = |reason| Rejection::Inapplicable(Inapplicable::Incompatible(reason));
-        let scenario = self.workload().scenario(&overrides, lock).map_err(incompatible)?;
-        let plan = Plan::new(&scenario, lock).map_err(|error| incompatible(error.reason))?;
+    pub fn baseline(&self, variant: Variant) -> Result<Baseline<'a>, Rejection> {
+        let scenario = self.scenario(variant);
+        let plan = Plan::new(&scenario, self.cell.mechanism.lock)
+            .map_err(|error| Rejection::Inapplicable(Inapplicable::Incompatible(error.reason)))?;
         let (run, _) = sim::simulate_once(Arc::new(plan.clone()), Choices::defaults(), Baseline::MAX_STEPS)
             .map_err(Rejection::Unsupported)?;
-        Ok(Baseline { setup: *self, variant, overrides, plan, history: run.history })
+        Ok(Baseline { setup: *self, variant, scenario, plan, history: run.history })
     }
 
     pub fn workload(&self) -> Workload {
@@ -152,65 +166,8 @@ impl Setup {
         }
     }
 
-    /// Returns a time that outlasts both the lease and the next holder's work.
-    pub fn long_time(&self) -> Span {
-        Span::from_millis(self.ttl.as_millis() * 5 / 3)
-    }
-
     /// Returns the time limit of a run, which lets A work twice, in case it restarts.
-    fn until(&self, work: Span) -> Span {
-        FIRST_START + Span(self.ttl.0 * 6) + work + work
-    }
-
-    fn overrides(&self, Variant { work, stagger, timeout }: Variant) -> Overrides {
-        let Cell { mechanism, failure_mode } = self.cell;
-        let (lock, check, unlock) = match failure_mode {
-            FailureMode::PauseAfterCheck => (r#""lock""#, r#""check", "#, r#""unlock""#),
-            FailureMode::Reentry => (r#""lock", "lock""#, "", r#""unlock", "unlock""#),
-            _ => (r#""lock""#, "", r#""unlock""#),
-        };
-        let task = if self.workload() == Workload::Queue { Workload::Queue } else { mechanism.protection.workload() };
-        let mut overrides = workload::protection_overrides(mechanism.protection);
-        overrides.extend([
-            setting("A.steps", task.steps(lock, work, check, unlock)),
-            setting("B.starts", FIRST_START + stagger),
-            setting("time_limit", self.until(work)),
-        ]);
-        if self.ttl != Timing::DEFAULT_TTL {
-            overrides.extend(self.scaled_times());
-        }
-        if let Some(timeout) = timeout {
-            // The fault lasts until the request times out.
-            let within = Span(self.ttl.0 * 2) + timeout;
-            overrides.extend([setting("timeout", timeout), setting("liveness_timeout", within)]);
-        }
-        if self.is_replicated {
-            overrides.extend(workload::replicated());
-        }
-        if let (ServerRequirement::IndependentRedis { nodes }, Span::ZERO) = (mechanism.lock.requires, stagger) {
-            overrides.extend(workload::split_vote(nodes));
-        }
-        overrides
-    }
-
-    /// Returns the times of the workload's scenario file in proportion to the TTL.
-    fn scaled_times(&self) -> Overrides {
-        let (workload, scale) = (self.workload(), |millis| self.timing.scale(millis));
-        let steps = |millis| workload.steps(r#""lock""#, scale(millis), "", r#""unlock""#);
-        let within = |leases: u64| setting("liveness_timeout", Span(self.ttl.0 * leases));
-        let mut overrides =
-            vec![setting("ttl", self.ttl), setting("retry", scale(200)), setting("timeout", scale(500))];
-        match workload {
-            Workload::Queue => overrides.extend([
-                within(3),
-                setting("B.steps", steps(1_500)),
-                setting("C.steps", steps(1_500)),
-                setting("C.starts", FIRST_START + scale(200)),
-            ]),
-            Workload::Update | Workload::Once | Workload::Stock => {
-                overrides.extend([within(2), setting("B.steps", steps(500))])
-            }
-        }
-        overrides
+    pub fn time_limit(&self, work: Span) -> Span {
+        FIRST_START + work + work + TIME_AFTER_WORK.of(self.ttl)
     }
 }

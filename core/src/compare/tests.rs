@@ -1,6 +1,5 @@
 //! Checks across the lock comparison matrix that each counterexample's explanation names the injected fault.
 
-use super::injection::injections;
 use super::outcome::Severity;
 use super::setup::Setup;
 use super::{Cell, FailureMode, Mechanism, Timing, Witness, mechanisms};
@@ -38,8 +37,8 @@ const MAX_RUNS: usize = 8;
 /// Returns the first run of a cell that corrupts data.
 fn witness(mechanism: &Mechanism, failure_mode: FailureMode) -> Option<Witness> {
     let setup = Setup::new(Cell { mechanism: *mechanism, failure_mode }, Timing::default()).ok()?;
-    let baseline = setup.baseline(setup.variants()[0]).ok()?;
-    injections(&baseline).ok()?.into_iter().take(MAX_RUNS).find_map(|faults| {
+    let baseline = setup.baseline(setup.simplest_variant()).ok()?;
+    baseline.injections().ok()?.into_iter().take(MAX_RUNS).find_map(|faults| {
         let run = baseline.run(&faults).expect("supported commands");
         (run.severity == Severity::Corrupted).then(|| Witness { violated: run.violated, ..baseline.witness(&faults) })
     })

@@ -7,13 +7,14 @@ use serde::{Deserialize, Serialize};
 
 use super::FailureMode;
 use super::baseline::Baseline;
-use super::injection::with_duration;
 use super::outcome::Severity;
 use super::setup::Rejection;
+use crate::planner::Fraction;
+use crate::scenario::FaultType;
 use crate::time::Span;
 
-/// The resolution of a threshold at the default TTL.
-const RESOLUTION: Span = Span::from_millis(50);
+/// The resolution of a threshold, in TTLs.
+const RESOLUTION: Fraction = Fraction::new(1, 60);
 /// The step of the initial scan, as a multiple of the resolution.
 const STRIDE: u64 = 10;
 
@@ -28,19 +29,18 @@ pub struct Threshold {
     pub corrupting: Span,
 }
 
-impl Baseline {
+impl Baseline<'_> {
     /// Returns the lowest threshold, or `None` if the failure mode has no duration or no duration is safe.
     pub(super) fn threshold(&self) -> Result<Option<Threshold>, Rejection> {
-        use FailureMode::{
-            ClockClient, ClockMajority, ClockServer, DelayRelease, DelayRequest, LongWork, Pause, PauseAfterCheck,
-        };
-        let resolution = self.setup.timing.scale(RESOLUTION.as_millis());
+        let resolution = RESOLUTION.of(self.setup.timing.ttl());
         let longest = self.setup.long_time().0 / resolution.0;
         let mut last_hit = 0;
-        match self.setup.cell.failure_mode {
-            LongWork => first_threshold(longest, resolution, |work| self.work_corrupts(work)),
-            Pause | PauseAfterCheck | DelayRequest | DelayRelease | ClockServer | ClockMajority | ClockClient => {
+        match self.setup.cell.failure_mode.case() {
+            Some((FaultType::Pause | FaultType::Delay | FaultType::Clock, _)) => {
                 first_threshold(longest, resolution, |duration| self.fault_corrupts(duration, &mut last_hit))
+            }
+            None if self.setup.cell.failure_mode == FailureMode::LongWork => {
+                first_threshold(longest, resolution, |work| self.work_corrupts(work))
             }
             _ => Ok(None),
         }
@@ -58,7 +58,7 @@ impl Baseline {
     /// Returns whether a fault of this duration corrupts data at any injection point. The point `last_hit` is tried
     /// first, because it is the most likely to do so again.
     fn fault_corrupts(&self, duration: Span, last_hit: &mut usize) -> Result<bool, Rejection> {
-        let runs = with_duration(self, duration);
+        let runs = self.injections_of_size(duration);
         for (index, faults) in runs.iter().enumerate().cycle().skip(*last_hit).take(runs.len()) {
             if self.run(faults)?.severity == Severity::Corrupted {
                 *last_hit = index;
@@ -89,7 +89,11 @@ fn first_threshold(
     let Some((mut safe, mut corrupting)) = safe.zip(corrupting) else { return Ok(None) };
     while corrupting - safe > 1 {
         let middle = safe + (corrupting - safe) / 2;
-        *(if corrupts(span(middle))? { &mut corrupting } else { &mut safe }) = middle;
+        if corrupts(span(middle))? {
+            corrupting = middle;
+        } else {
+            safe = middle;
+        }
     }
     Ok(Some(Threshold { safe: span(safe), corrupting: span(corrupting) }))
 }
@@ -98,6 +102,8 @@ fn first_threshold(
 mod tests {
     use super::*;
     use crate::compare::{Cell, Timing, find_mechanisms};
+
+    const RESOLUTION: Span = super::RESOLUTION.of(Timing::DEFAULT_TTL);
 
     fn threshold(mechanism: &str, failure_mode: FailureMode) -> Option<Threshold> {
         let mechanism = find_mechanisms(mechanism).expect("known mechanism").remove(0);

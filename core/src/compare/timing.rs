@@ -5,6 +5,7 @@ use std::ops::RangeInclusive;
 use serde::{Deserialize, Serialize};
 
 use crate::i18n::Text;
+use crate::planner::Fraction;
 use crate::time::Span;
 use crate::tr;
 
@@ -14,6 +15,15 @@ pub struct Timing {
     ttl: Span,
     work: Option<Span>,
 }
+
+/// Work, in TTLs, that fits in the lease and includes a renewal.
+pub(super) const SHORT_WORK: Fraction = Fraction::new(1, 2);
+
+/// The request timeout of the workloads, in TTLs.
+pub(super) const REQUEST_TIMEOUT: Fraction = Fraction::new(1, 6);
+
+/// The time between two attempts to acquire the lock, in TTLs.
+pub(super) const RETRY_DELAY: Fraction = Fraction::new(1, 15);
 
 /// The workloads' 1 ms latency would dominate a shorter TTL.
 const TTL_RANGE: RangeInclusive<Span> = Span::from_millis(100)..=Span::from_secs(3_600);
@@ -48,14 +58,9 @@ impl Timing {
         self.work
     }
 
-    /// Converts a duration that suits the default TTL to this TTL, in whole milliseconds.
-    pub(super) fn scale(self, millis: u64) -> Span {
-        Span::from_millis((millis * self.ttl.0 / Self::DEFAULT_TTL.0).max(1))
-    }
-
-    /// Returns a work time that fits in the lease: half of it, which includes a renewal, unless all work is shorter.
+    /// Returns [`SHORT_WORK`], or the longest work time if that is shorter.
     pub(super) fn short_work(self) -> Span {
-        let half = self.scale(1_500);
+        let half = SHORT_WORK.of(self.ttl);
         self.work.map_or(half, |work| work.clamp(Span::from_millis(1), half))
     }
 }

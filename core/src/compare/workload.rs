@@ -1,10 +1,36 @@
-//! The workloads of the comparison: built-in scenarios plus overrides.
+//! The workloads of the comparison: built-in scenarios, adapted to each run.
 
-use super::Protection;
-use crate::i18n::Text;
-use crate::locks::{self, LockSpec};
-use crate::scenario::{Scenario, library, set, with_custom_lock};
-use crate::time::Span;
+use super::outcome::{FAULTY_CLIENT, HEALTHY_CLIENT};
+use super::setup::{Setup, Variant};
+use super::timing::{REQUEST_TIMEOUT, RETRY_DELAY, SHORT_WORK};
+use super::{FailureMode, Protection, Timing};
+use crate::history::{Guard, Machine, Step};
+use crate::locks::{self, LockSpec, ServerRequirement};
+use crate::planner::Fraction;
+use crate::scenario::{FailoverMode, LinkSettings, Replication, ResourceStore, Scenario, Topology, library};
+use crate::time::{Span, Time};
+use crate::wire::NodeId;
+use crate::worker::Reaction;
+
+/// Client A's start time in every workload. By then, the replicas have the initial data.
+pub(super) const FIRST_START: Span = Span::from_secs(3);
+
+/// B's work, in TTLs, in the workloads with two clients.
+const HEALTHY_WORK: Fraction = Fraction::new(1, 6);
+
+/// The time, in TTLs, from the start of A to that of C, which queues behind B.
+const THIRD_START: Fraction = Fraction::new(1, 15);
+
+/// The time, in leases, within which a waiting client must make progress once the faults have ended.
+const LIVENESS_TIMEOUT: Fraction = Fraction::times(2);
+/// The same with a third client in the queue.
+const QUEUE_LIVENESS_TIMEOUT: Fraction = Fraction::times(3);
+
+/// The lags of a fast and a slow replica.
+const REPLICA_LAGS: [Span; 2] = [Span::from_millis(50), Span::from_secs(2)];
+
+/// A one-way latency that is 1 ms above that of the workloads.
+const DISTANT_NODE_LATENCY: Span = Span::from_millis(2);
 
 /// A base scenario of the comparison.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -19,9 +45,6 @@ pub enum Workload {
     Stock,
 }
 
-/// Overrides, as `--set` keys and values.
-pub(super) type Overrides = Vec<(String, String)>;
-
 impl Workload {
     /// Returns the name of the built-in scenario.
     pub const fn name(self) -> &'static str {
@@ -33,70 +56,114 @@ impl Workload {
         }
     }
 
-    /// Parses the scenario for a lock, with overrides. Fails if the lock rejects a value, such as the TTL.
-    pub(super) fn scenario(self, overrides: &Overrides, lock: &LockSpec) -> Result<Scenario, Text> {
-        let text = library::find(self.name()).expect("workloads are built-in scenarios").text;
-        let text = match locks::find(&lock.name) {
-            Ok(_) => text.to_owned(),
-            Err(_) => with_custom_lock(text, lock).expect("workloads are valid TOML"),
-        };
-        let text = overrides.iter().fold(text, |text, (key, value)| {
-            set(&text, &format!("{key}={value}")).expect("the override keys are valid")
-        });
-        Scenario::parse_for(self.name(), &text, &[&lock.name])
-            .map_err(|errors| Text::join_clauses(errors.diagnostics.into_iter().map(|diagnostic| diagnostic.message)))
+    /// Returns the built-in scenario. It includes the definition of `lock`, if that is a custom lock.
+    pub(super) fn scenario(self, lock: &LockSpec) -> Scenario {
+        let mut scenario = library::find(self.name()).expect("workloads are built-in scenarios").scenario();
+        if locks::find(&lock.name).is_err() {
+            scenario.set_lock(lock);
+            // The file does not state a jitter, so the default of its lock applies.
+            scenario.lock.jitter = lock.defaults.jitter;
+        }
+        scenario
     }
 
-    /// Formats a client's steps as a TOML array.
-    pub(super) fn steps(self, lock: &str, work: Span, before_write: &str, unlock: &str) -> String {
-        match self {
-            Workload::Update | Workload::Queue | Workload::Once => {
-                format!("[{lock}, \"read\", \"{work}\", {before_write}\"write\", {unlock}]")
-            }
-            Workload::Stock => format!("[{lock}, \"{work}\", {before_write}\"atomic\", {unlock}]"),
+    /// Returns a client's steps. If `checks_ownership` is set, it checks the lock just before its update.
+    fn steps(self, work: Span, checks_ownership: bool) -> Vec<Step> {
+        let (read, update) = match self {
+            Workload::Update | Workload::Queue | Workload::Once => (Some(Step::Read), Step::Write),
+            Workload::Stock => (None, Step::Atomic),
+        };
+        let check = checks_ownership.then_some(Step::Check { slot: 0 });
+        let steps = [Some(Step::lock(0)), read, Some(Step::Work(work)), check, Some(update), Some(Step::unlock(0))];
+        steps.into_iter().flatten().collect()
+    }
+}
+
+impl Setup<'_> {
+    /// Returns the fault-free scenario of a variant.
+    pub(super) fn scenario(&self, Variant { work, stagger, timeout }: Variant) -> Scenario {
+        let mechanism = self.cell.mechanism;
+        let mut scenario = self.workload().scenario(mechanism.lock);
+        if self.ttl != Timing::DEFAULT_TTL {
+            self.scale_times(&mut scenario);
+        }
+        protect(&mut scenario, mechanism.protection);
+        scenario.clients[usize::from(FAULTY_CLIENT.0)].steps = self.faulty_client_steps(work);
+        scenario.clients[usize::from(HEALTHY_CLIENT.0)].starts = Time::START + FIRST_START + stagger;
+        scenario.time_limit = Some(Time::START + self.time_limit(work));
+        if let Some(timeout) = timeout {
+            scenario.lock.timeout = Some(timeout);
+            // The fault lasts until the request times out.
+            scenario.liveness_timeout = Some(LIVENESS_TIMEOUT.of(self.ttl) + timeout);
+        }
+        if self.is_replicated {
+            let replication = Replication::new(FailoverMode::Manual);
+            scenario.servers.topology = Some(Topology::Replicated { lags: REPLICA_LAGS.into(), replication });
+        }
+        if let (ServerRequirement::IndependentRedis { nodes }, Span::ZERO) = (mechanism.lock.requires, stagger) {
+            split_vote(&mut scenario, nodes);
+        }
+        scenario
+    }
+
+    fn faulty_client_steps(&self, work: Span) -> Vec<Step> {
+        let steps = |checks_ownership| self.cell.mechanism.protection.workload().steps(work, checks_ownership);
+        match self.cell.failure_mode {
+            FailureMode::DelayRelease => Workload::Queue.steps(work, false),
+            FailureMode::PauseAfterCheck => steps(true),
+            FailureMode::Reentry => [vec![Step::lock(0)], steps(false), vec![Step::unlock(0)]].concat(),
+            _ => steps(false),
         }
     }
-}
 
-pub(super) fn setting(key: &str, value: impl ToString) -> (String, String) {
-    (key.to_owned(), value.to_string())
-}
-
-/// Configures a master with one fast and one slow replica.
-pub(super) fn replicated() -> Overrides {
-    vec![
-        setting("servers.redis", "replicated"),
-        setting("servers.replicas", "2"),
-        setting("servers.lag", "[\"50ms\", \"2s\"]"),
-    ]
-}
-
-/// Puts client A 1 ms further from a minority of the nodes, so that it wins a simultaneous start by a bare majority.
-pub(super) fn split_vote(nodes: u8) -> Overrides {
-    let link = |node| format!("{{ between = [\"A\", \"node-{node}\"], latency = \"2ms\" }}");
-    let links: Vec<String> = (nodes / 2 + 2..=nodes).map(link).collect();
-    vec![
-        setting("servers.redis", "independent"),
-        setting("servers.nodes", nodes),
-        setting("network.link", format!("[{}]", links.join(", "))),
-    ]
+    /// Sets the times of the workload's file, which suit the default TTL, in proportion to this one.
+    fn scale_times(&self, scenario: &mut Scenario) {
+        let (workload, ttl) = (self.workload(), self.timing.ttl());
+        scenario.lock.ttl = self.ttl;
+        scenario.lock.retry = RETRY_DELAY.of(ttl);
+        scenario.lock.timeout = Some(REQUEST_TIMEOUT.of(ttl));
+        let (work, liveness_timeout) = match workload {
+            Workload::Queue => (SHORT_WORK, QUEUE_LIVENESS_TIMEOUT),
+            Workload::Update | Workload::Once | Workload::Stock => (HEALTHY_WORK, LIVENESS_TIMEOUT),
+        };
+        scenario.liveness_timeout = Some(liveness_timeout.of(self.ttl));
+        for waiter in &mut scenario.clients[usize::from(HEALTHY_CLIENT.0)..] {
+            waiter.steps = workload.steps(work.of(ttl), false);
+        }
+        if let [_, _, third] = &mut scenario.clients[..] {
+            third.starts = Time::START + FIRST_START + THIRD_START.of(ttl);
+        }
+    }
 }
 
 /// Configures the resource's protection.
-pub(super) fn protection_overrides(protection: Protection) -> Overrides {
+fn protect(scenario: &mut Scenario, protection: Protection) {
+    let resource = &mut scenario.resource;
     match protection {
-        Protection::Nothing | Protection::Atomic => vec![setting("resource.guard", "none")],
-        Protection::Fencing => vec![setting("resource.guard", "fencing")],
-        // A rejected writer rereads and retries.
-        Protection::Version => vec![
-            setting("resource.guard", "version"),
-            setting("A.on_write_rejected", "retry"),
-            setting("B.on_write_rejected", "retry"),
-        ],
-        Protection::UniqueKey => vec![setting("resource.guard", "unique-key")],
+        Protection::Nothing | Protection::Atomic => resource.guard = Some(Guard::None),
+        Protection::Fencing => resource.guard = Some(Guard::Fencing),
+        Protection::UniqueKey => resource.guard = Some(Guard::UniqueKey),
+        Protection::Script => resource.stored_in = ResourceStore::Redis,
         Protection::Transaction => {
-            vec![setting("servers.service", "database"), setting("resource.stored_in", "database")]
+            resource.stored_in = ResourceStore::Database;
+            scenario.servers.topology = Some(Topology::Database);
         }
-        Protection::Script => vec![setting("resource.stored_in", "redis")],
+        Protection::Version => {
+            resource.guard = Some(Guard::Version);
+            // A rejected writer rereads and retries.
+            for client in [FAULTY_CLIENT, HEALTHY_CLIENT] {
+                scenario.clients[usize::from(client.0)].on_write_rejected = Reaction::Retry;
+            }
+        }
     }
+}
+
+/// Puts client A further from a minority of the nodes, so that it wins a simultaneous start by a bare majority.
+fn split_vote(scenario: &mut Scenario, nodes: u8) {
+    scenario.servers.topology = Some(Topology::Independent { nodes });
+    let distant =
+        LinkSettings { latency: DISTANT_NODE_LATENCY, latency_max: DISTANT_NODE_LATENCY, ..scenario.network.default };
+    let majority = nodes / 2 + 1;
+    let link = |node| (Machine::Client(FAULTY_CLIENT), Machine::Node(NodeId(node)), distant);
+    scenario.network.links = (majority..nodes).map(link).collect();
 }

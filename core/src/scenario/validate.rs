@@ -1,6 +1,6 @@
 //! Checks a scenario that was built or changed as a value.
 
-use super::{ClientSettings, Fault, FaultKind, Scenario, Topology};
+use super::{ClientSettings, Fault, FaultKind, ResourceStore, Scenario, Topology};
 use crate::i18n::Text;
 use crate::tr;
 
@@ -31,9 +31,20 @@ impl Scenario {
                     "场景至少需要一台服务器、一个客户端和一个锁键"
                 )
             })
+            .or_else(|| self.resource_problem())
             .or_else(|| self.clients.iter().find_map(|client| self.client_problem(client)))
             .or_else(|| (1..).zip(&self.faults).find_map(|(number, fault)| self.fault_problem(number, fault)));
         problem.map_or(Ok(()), |reason| Err(InvalidScenario { reason }))
+    }
+
+    fn resource_problem(&self) -> Option<Text> {
+        let is_independent = matches!(self.servers.topology, Some(Topology::Independent { .. }));
+        (is_independent && self.resource.stored_in == ResourceStore::Redis).then(|| {
+            tr!(
+                "`stored_in = \"redis\"` requires a single or replicated Redis",
+                "`stored_in = \"redis\"` 需要单机或主从 Redis"
+            )
+        })
     }
 
     fn client_problem(&self, client: &ClientSettings) -> Option<Text> {

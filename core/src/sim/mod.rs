@@ -47,6 +47,6 @@ pub use program::{ProgramView, Route};
 pub(crate) use run::simulate_once;
 pub use run::{MAX_STEPS, Run, idle_limit, is_significant, run, run_with, simulate};
 pub use sink::{NullSink, Recorder, Sink};
-pub use trigger::{last_trigger, occurrences};
+pub use trigger::{last_trigger, occurrences, triggers};
 pub use unsupported::first_unsupported;
 pub use world::{Progress, World};

@@ -161,6 +161,32 @@ pub fn last_trigger(events: &[Event]) -> Option<(Trigger, u32)> {
     Some((trigger, count))
 }
 
+/// Returns the trigger and occurrence number (from 1) of each event, or `None` if no trigger can refer to it.
+///
+/// `events` must start at the beginning of the run.
+pub fn triggers(events: &[Event]) -> Vec<Option<(Trigger, u32)>> {
+    let own: Vec<_> = (0..events.len()).map(|index| trigger_of(&events[index], &events[..=index])).collect();
+    // An event can also match the trigger of a later one, so every trigger is counted from the start.
+    let mut counts: Vec<(&Trigger, u32)> = Vec::new();
+    for trigger in own.iter().flatten() {
+        if counts.iter().all(|(known, _)| *known != trigger) {
+            counts.push((trigger, 0));
+        }
+    }
+    let mut matcher = TriggerMatcher::default();
+    let mut numbered = vec![None; events.len()];
+    for (index, event) in events.iter().enumerate() {
+        for (trigger, count) in counts.iter_mut().filter(|(trigger, _)| matcher.matches(trigger, event)) {
+            *count += 1;
+            if own[index].as_ref() == Some(*trigger) {
+                numbered[index] = Some((Trigger::clone(trigger), *count));
+            }
+        }
+        matcher.record(event);
+    }
+    numbered
+}
+
 /// Counts the matches of `trigger` in `events`, which must start at the beginning of the run.
 pub fn occurrences(trigger: &Trigger, events: &[Event]) -> u32 {
     let mut matcher = TriggerMatcher::default();

@@ -14,7 +14,7 @@ use locklab_core::scenario::{library, set};
 
 use crate::support;
 
-fn mechanism(name: &str) -> Mechanism {
+fn mechanism(name: &str) -> Mechanism<'static> {
     let rows = find_mechanisms(name).expect("a mechanism");
     *rows.first().expect("a lock has a row")
 }

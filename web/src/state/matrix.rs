@@ -52,7 +52,7 @@ pub enum MatrixAction {
 
 impl MatrixState {
     /// Returns the rows that match the filter.
-    pub fn rows(&self) -> Vec<Mechanism> {
+    pub fn rows(&self) -> Vec<Mechanism<'static>> {
         self.all_rows().into_iter().filter(|row| self.matches(row)).collect()
     }
 
@@ -61,7 +61,7 @@ impl MatrixState {
         if self.is_full { &FailureMode::ALL } else { &MAIN_FAILURE_MODES }
     }
 
-    fn all_rows(&self) -> Vec<Mechanism> {
+    fn all_rows(&self) -> Vec<Mechanism<'static>> {
         match self.is_full {
             true => mechanisms(),
             false => {

@@ -36,7 +36,8 @@ const CORE: Layers = &[
     ("catalog", &["compare"]),
     ("sim", &["scenario"]),
     ("explore", &["sim"]),
-    ("compare", &["explore", "explain"]),
+    ("planner", &["sim"]),
+    ("compare", &["explore", "explain", "planner"]),
     ("teach", &["explore"]),
     ("api", &["compare", "replay", "view"]),
 ];

@@ -4,25 +4,23 @@ use std::collections::BTreeSet;
 
 use super::evidence::{Candidate, Entry, Witness, candidates};
 use super::report::VERSION;
-use super::sweep::HOLDER_CRASH;
 use super::thresholds::entering;
+use super::trial::Measurement;
 use super::{
     Fencing, Finding, FindingClass, ReviewJob, ReviewReport, ReviewVerdict, Subject, Thresholds, TrialError,
     TrialReport, TrialStatus, messages,
 };
 use crate::check::{Property, RunVerdict};
 use crate::explain::CauseKind;
-use crate::history::{ClientEvent, EventKind, History, LockEvent};
+use crate::history::{ClientEvent, EventKind, Header, History, LockEvent};
 use crate::i18n::Text;
 
 impl ReviewJob {
     pub(super) fn assemble(&self) -> ReviewReport {
         let (mut notes, mut incomplete) = (Vec::new(), self.gaps());
         let findings = self.findings(&mut notes, &mut incomplete);
-        if self.entries[1]
-            .witnesses()
-            .any(|contended| contended.run.report.verdict(Property::MutualExclusion).is_violated())
-        {
+        let overlaps = |witness: &Witness| witness.run.report.verdict(Property::MutualExclusion).is_violated();
+        if self.entry(Measurement::Contended).is_some_and(|entry| entry.witnesses().any(overlaps)) {
             notes.insert(0, messages::no_exclusion());
         }
         let is_unused = |id: &&String| findings.iter().all(|finding| finding.id != **id);
@@ -30,49 +28,63 @@ impl ReviewJob {
         if !self.request.only.is_empty() {
             notes.push(messages::only(&self.request.only));
         }
-        let verdict = match findings.iter().any(Finding::is_new_defect) {
-            true => ReviewVerdict::Defects,
-            false if incomplete.is_empty() => ReviewVerdict::NoDefects,
-            false => ReviewVerdict::Incomplete,
+        let verdict = if findings.iter().any(Finding::is_new_defect) {
+            ReviewVerdict::Defects
+        } else if incomplete.is_empty() {
+            ReviewVerdict::NoDefects
+        } else {
+            ReviewVerdict::Incomplete
         };
-        let header = self.entries.iter().find_map(Entry::history).map(|history| &history.header);
-        let crash = self.entries.iter().find(|entry| entry.trial.id == HOLDER_CRASH).and_then(Entry::history);
-        let is_corrupted = |witness: &Witness| witness.run.report.run_verdict == RunVerdict::DataCorrupted;
+        let crash = self.history(Measurement::HolderCrash);
         let (Subject::BuiltIn(subject) | Subject::Definition { name: subject, .. } | Subject::Program(subject)) =
             &self.request.subject;
         ReviewReport {
             version: VERSION,
             subject: subject.clone(),
             verdict,
-            environment: header.map(|header| header.environment.clone()).unwrap_or_default(),
+            environment: self.header().map(|header| header.environment.clone()).unwrap_or_default(),
             settings: self.settings,
             incomplete,
             thresholds: self.baseline().and_then(|baseline| Thresholds::measure(&baseline, crash)),
-            fencing: match self.entries.iter().flat_map(Entry::witnesses).any(is_corrupted) {
-                _ if findings.iter().any(|finding| finding.id == CauseKind::TokenOrder.id()) => Fencing::Unreliable,
-                _ if header.is_some_and(|header| header.guarantees.fencing) => Fencing::Provided,
-                true => Fencing::Needed,
-                false => Fencing::NotShown,
-            },
+            fencing: self.fencing(&findings),
             findings,
             notes,
             trials: self.entries.iter().filter(|entry| entry.is_selected).map(trial_report).collect(),
         }
     }
 
+    /// Returns the header of any run. They agree on the environment and the lock's guarantees.
+    fn header(&self) -> Option<&Header> {
+        self.entries.iter().find_map(Entry::history).map(|history| &history.header)
+    }
+
+    fn fencing(&self, findings: &[Finding]) -> Fencing {
+        let is_corrupted = |witness: &Witness| witness.run.report.run_verdict == RunVerdict::DataCorrupted;
+        if findings.iter().any(|finding| finding.id == CauseKind::TokenOrder.id()) {
+            Fencing::Unreliable
+        } else if self.header().is_some_and(|header| header.guarantees.fencing) {
+            Fencing::Provided
+        } else if self.entries.iter().flat_map(Entry::witnesses).any(is_corrupted) {
+            Fencing::Needed
+        } else {
+            Fencing::NotShown
+        }
+    }
+
     /// Returns the confirmed causes, and reports the defects that could not be confirmed.
     fn findings(&self, notes: &mut Vec<Text>, incomplete: &mut Vec<Text>) -> Vec<Finding> {
-        let mut findings: Vec<Finding> = Vec::new();
+        let mut findings: Vec<(Finding, Severity)> = Vec::new();
         for group in candidates(&self.entries) {
             let first = group[0];
             // Defects come first, and replace an inherent limit with the same cause.
-            if findings.iter().any(|finding| finding.id == first.observation.id) {
+            if findings.iter().any(|(finding, _)| finding.id == first.observation.id) {
                 continue;
             }
             match group.iter().find(|candidate| self.runner.is_simulated() || candidate.is_confirmed()) {
-                Some(candidate) => findings.push(self.finding(candidate, &group)),
+                Some(candidate) => findings.push((self.finding(candidate, &group), Severity::of(candidate))),
                 None if first.observation.class == FindingClass::Defect => {
                     let note = messages::unconfirmed(&first.observation.title, &first.entry.trial.id, first.repeats());
+                    // Only a trial whose runs all gave a verdict can rule the defect out.
                     let is_dismissed = first.entry.runs.iter().all(Result::is_ok);
                     if is_dismissed { notes.push(note) } else { incomplete.push(note) }
                 }
@@ -80,8 +92,8 @@ impl ReviewJob {
             }
         }
         findings
-            .sort_by_key(|finding| (finding.class, finding.is_avoidable(), finding.accepted, severity_rank(finding)));
-        findings
+            .sort_by_key(|(finding, severity)| (finding.class, finding.is_avoidable(), finding.accepted, *severity));
+        findings.into_iter().map(|(finding, _)| finding).collect()
     }
 
     fn finding(&self, candidate: &Candidate<'_>, group: &[Candidate<'_>]) -> Finding {
@@ -128,18 +140,33 @@ impl ReviewJob {
     }
 }
 
-/// Orders findings: those that need neither a fault nor long work, then a lock that stays blocked for ever, then
-/// unsafe ones, then delays.
-fn severity_rank(finding: &Finding) -> usize {
-    let violates = |property| finding.properties.contains(&property);
-    let tiers = [
-        matches!(finding.trial.as_str(), "no-fault/alone" | "no-fault/contended"),
-        violates(Property::NoDeadlock),
-        violates(Property::NoForeignRelease),
-        violates(Property::MutualExclusion),
-        violates(Property::NoOverrun),
-    ];
-    tiers.into_iter().take_while(|applies| !applies).count()
+/// The order of the findings within a class, most severe first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Severity {
+    /// The finding needs neither a fault nor long work.
+    InNormalUse,
+    Deadlock,
+    ForeignRelease,
+    Overlap,
+    Overrun,
+    /// The finding has a lesser effect, such as a delay.
+    Other,
+}
+
+impl Severity {
+    fn of(candidate: &Candidate<'_>) -> Severity {
+        if matches!(candidate.entry.trial.measurement, Some(Measurement::Alone | Measurement::Contended)) {
+            return Severity::InNormalUse;
+        }
+        let severities = candidate.observation.properties.iter().map(|property| match property {
+            Property::NoDeadlock => Severity::Deadlock,
+            Property::NoForeignRelease => Severity::ForeignRelease,
+            Property::MutualExclusion => Severity::Overlap,
+            Property::NoOverrun => Severity::Overrun,
+            _ => Severity::Other,
+        });
+        severities.min().unwrap_or(Severity::Other)
+    }
 }
 
 fn trial_report(entry: &Entry) -> TrialReport {

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::point::MAX_COMMANDS;
+use super::command::MAX_COMMANDS;
 use super::{Fencing, Finding, FindingClass, Repeats, ReviewReport, ReviewVerdict, Settings, Thresholds, TrialStatus};
 use crate::api::Error;
 use crate::history::Environment;

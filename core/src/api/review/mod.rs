@@ -7,18 +7,20 @@
 //! Every trial is an ordinary scenario. The simulator runs it for a built-in lock or a definition, and the caller's
 //! [`Program`] runs it for real code. Only simulated locks are also searched, and only real runs are repeated.
 
+mod command;
 mod document;
 mod evidence;
 mod findings;
 mod messages;
 mod observation;
-mod point;
 mod report;
 mod request;
 mod runner;
 mod sweep;
 mod thresholds;
+mod timing;
 mod trial;
+mod workloads;
 
 pub use report::{Fencing, Finding, FindingClass, Repeats, ReviewReport, ReviewVerdict, TrialReport, TrialStatus};
 pub use request::{ReviewRequest, Settings, Subject};
@@ -30,7 +32,9 @@ use std::sync::Arc;
 use self::evidence::{Entry, TrialRun};
 use self::runner::Runner;
 use self::sweep::Baseline;
+use self::trial::Measurement;
 use super::{Checkpoint, Error, Job, Step};
+use crate::history::History;
 
 /// A review. Its unit of work is one run of a trial.
 pub struct ReviewJob {
@@ -39,14 +43,21 @@ pub struct ReviewJob {
     runner: Runner,
     /// The baseline trials, followed by the selected trials of the sweep.
     entries: Vec<Entry>,
+    /// Whether the trials that follow the baseline have been added.
     is_planned: bool,
+    /// Whether a simulated lock is also model-checked.
     searches: bool,
+    /// The number of runs handed out so far.
     scheduled: u64,
     error: Option<Error>,
 }
 
 /// The result of running one trial once.
-pub struct TrialOutput(usize, Result<TrialRun, TrialError>);
+pub struct TrialOutput {
+    /// The index of the trial.
+    index: usize,
+    result: Result<TrialRun, TrialError>,
+}
 
 impl ReviewJob {
     /// Prepares the review of a built-in lock or a definition.
@@ -73,9 +84,9 @@ impl ReviewJob {
     }
 
     fn with_runner(request: &ReviewRequest, settings: Settings, runner: Runner) -> Result<ReviewJob, Error> {
-        let entries: Vec<Entry> =
-            sweep::baseline(settings).into_iter().map(|trial| Entry::new(trial, request)).collect();
-        runner.validate(&entries[1].trial, &request.overrides)?;
+        let [alone, contended, long_work] = workloads::baseline(settings);
+        runner.validate(&contended, &request.overrides)?;
+        let entries = [alone, contended, long_work].map(|trial| Entry::new(trial, request)).into();
         Ok(ReviewJob {
             request: request.clone(),
             settings,
@@ -89,18 +100,30 @@ impl ReviewJob {
     }
 
     fn baseline(&self) -> Option<Baseline<'_>> {
-        let history = |index: usize| self.entries[index].history();
-        Some(Baseline { alone: history(0)?, contended: history(1)?, long_work: history(2)? })
+        Some(Baseline {
+            alone: self.history(Measurement::Alone)?,
+            contended: self.history(Measurement::Contended)?,
+            long_work: self.history(Measurement::LongWork)?,
+        })
     }
 
+    fn entry(&self, measurement: Measurement) -> Option<&Entry> {
+        self.entries.iter().find(|entry| entry.trial.measurement == Some(measurement))
+    }
+
+    fn history(&self, measurement: Measurement) -> Option<&History> {
+        self.entry(measurement)?.history()
+    }
+
+    /// Adds the selected trials that depend on the baseline. There are none if a baseline trial gave no history.
     fn plan(&mut self) {
         let Some(baseline) = self.baseline() else { return };
         let mut trials = sweep::sweep(self.settings, &baseline, self.runner.is_redis());
         if self.runner.extends_by_hand() {
-            trials.extend(sweep::extensions(self.settings));
+            trials.extend(workloads::extensions(self.settings));
         }
         if self.searches && self.runner.is_simulated() {
-            trials.extend(sweep::searches(self.settings));
+            trials.extend(workloads::searches(self.settings));
         }
         let all = self.entries.iter().map(|entry| &entry.trial).chain(&trials);
         let ids: Vec<&str> = all.map(|trial| trial.id.as_str()).collect();
@@ -117,7 +140,9 @@ impl Job for ReviewJob {
     type Report = ReviewReport;
 
     fn next_batch(&mut self) -> Vec<usize> {
-        if self.error.is_none() && self.scheduled > 0 && !std::mem::replace(&mut self.is_planned, true) {
+        let has_run_baseline = self.scheduled > 0;
+        if self.error.is_none() && has_run_baseline && !self.is_planned {
+            self.is_planned = true;
             self.plan();
         }
         if self.error.is_some() {
@@ -134,14 +159,14 @@ impl Job for ReviewJob {
 
     fn execute(&self, index: usize, checkpoint: Checkpoint<'_>) -> TrialOutput {
         if checkpoint(Step::new(0)).is_some() {
-            return TrialOutput(index, Err(TrialError::Inconclusive(messages::stopped())));
+            return TrialOutput { index, result: Err(TrialError::Inconclusive(messages::stopped())) };
         }
         let result = self.runner.run(&self.entries[index].trial, &self.request.overrides, checkpoint);
         checkpoint(Step::new(1));
-        TrialOutput(index, result)
+        TrialOutput { index, result }
     }
 
-    fn record(&mut self, TrialOutput(index, result): TrialOutput) {
+    fn record(&mut self, TrialOutput { index, result }: TrialOutput) {
         if let Err(TrialError::Fatal(error)) = &result {
             self.error.get_or_insert_with(|| error.clone());
         }

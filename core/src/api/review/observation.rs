@@ -5,7 +5,7 @@
 
 use super::FindingClass;
 use super::thresholds::{duration, entering, first_lease, whole_millis};
-use super::trial::{Trial, TrialKind};
+use super::trial::{HOLDER, Trial, TrialKind};
 use crate::api::CheckedRun;
 use crate::check::Property;
 use crate::explain::{CauseClass, CauseKind, RootCause};
@@ -13,9 +13,19 @@ use crate::history::{
     ClientEvent, Event, EventKind, FaultEvent, History, LeaseIndex, LockEvent, LockFailure, LossReason,
 };
 use crate::i18n::Text;
+use crate::planner::Fraction;
 use crate::time::{Span, Time};
 use crate::tr;
 use crate::wire::ClientId;
+
+/// The range of leases that match the requested TTL.
+const MIN_GRANTED: Fraction = Fraction::percent(80);
+const MAX_GRANTED: Fraction = Fraction::percent(110);
+/// The time that a library may add to [`MAX_GRANTED`], as when it rounds up to whole seconds.
+const ROUNDED_UP: Span = Span::from_secs(1);
+
+/// A part of the TTL above which no safety margin can justify giving up a lease.
+const AMPLE_LEASE: Fraction = Fraction::percent(50);
 
 /// A cause that one trial shows.
 #[derive(Clone, Debug)]
@@ -96,7 +106,7 @@ fn defect(id: &'static str, title: Text, cause: Text, fix: Text) -> Observation 
 /// The server must grant about the requested lease. Some libraries round it up or add a second.
 fn wrong_lease(trial: &Trial, history: &History) -> Option<Observation> {
     let (requested, granted) = (trial.settings.ttl, duration(&first_lease(history)?)?);
-    if (trial.settings.percent(80)..=trial.settings.percent(110) + Span::from_secs(1)).contains(&granted) {
+    if (MIN_GRANTED.of(requested)..=MAX_GRANTED.of(requested) + ROUNDED_UP).contains(&granted) {
         return None;
     }
     Some(defect(
@@ -162,7 +172,7 @@ fn false_loss(trial: &Trial, history: &History) -> Option<Observation> {
         let lost = history.events.iter().position(|event| lock_event(event, client) == Some(&LockEvent::Lost))?;
         let at = history.events[lost].at;
         let remaining = leases.term_before(client, lost)?.expires_at?.since(at);
-        (remaining > trial.settings.percent(50)).then_some((client, at, whole_millis(remaining)))
+        (remaining > AMPLE_LEASE.of(trial.settings.ttl)).then_some((client, at, whole_millis(remaining)))
     })?;
     Some(defect(
         "valid-lock-reported-lost",
@@ -184,10 +194,10 @@ fn false_loss(trial: &Trial, history: &History) -> Option<Observation> {
 /// With a healthy majority, the last client must get the free lock within one TTL ("Distributed Locks with Redis",
 /// liveness property B and step 2 of the algorithm).
 fn blocked_by_one_node(trial: &Trial, history: &History) -> Option<Observation> {
-    let client = ClientId(trial.clients.len() as u16 - 1);
+    let client = trial.last_client();
     let free_since = match client {
-        ClientId(0) => Time::START,
-        _ => history.events.iter().find(|event| lock_event(event, ClientId(0)) == Some(&LockEvent::Released))?.at,
+        HOLDER => Time::START,
+        _ => history.events.iter().find(|event| lock_event(event, HOLDER) == Some(&LockEvent::Released))?.at,
     };
     let while_free = || history.events.iter().filter(|event| event.at >= free_since);
     let time = |event: &Event| event.at;

@@ -11,6 +11,8 @@ use crate::time::Span;
 
 /// The default TTL of a real program. Some libraries take whole seconds, and 1 s leaves little room for jitter.
 const PROGRAM_TTL: Span = Span::from_secs(2);
+/// The default work time is the TTL divided by this.
+const DEFAULT_WORK_DIVISOR: u64 = 4;
 const MIN_PROGRAM_TTL: Span = Span::from_millis(500);
 const MIN_TTL: Span = Span::from_millis(100);
 const MAX_DURATION: Span = Span::from_secs(3_600);
@@ -96,7 +98,7 @@ impl ReviewRequest {
             return Err(messages::has_own_option(key));
         }
         let ttl = self.ttl.unwrap_or(lock.map_or(PROGRAM_TTL, |lock| lock.defaults.ttl));
-        let work = self.work.unwrap_or(Span(ttl.0 / 4));
+        let work = self.work.unwrap_or(Span(ttl.0 / DEFAULT_WORK_DIVISOR));
         let min_ttl = if lock.is_some() { MIN_TTL } else { MIN_PROGRAM_TTL };
         for (option, value, min) in [("--ttl", ttl, min_ttl), ("--work", work, Span::from_millis(1))] {
             if !(min..=MAX_DURATION).contains(&value) {
@@ -136,13 +138,6 @@ impl ReviewRequest {
         let set = |Override { key, value }: &Override| format!("--set {}", quote(&format!("{key}={value}")));
         words.extend(self.overrides.iter().map(set));
         format!("locklab review {} --only {trial}", words.join(" "))
-    }
-}
-
-impl Settings {
-    /// Returns a percentage of the TTL, in whole milliseconds.
-    pub(super) fn percent(&self, percent: u64) -> Span {
-        Span::from_millis(self.ttl.as_millis() * percent / 100)
     }
 }
 

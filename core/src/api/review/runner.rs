@@ -9,13 +9,12 @@ use crate::api::explore::{ExploreJob, ExploreRequest};
 use crate::api::{
     self, CheckedRun, Checkpoint, Error, Job, Outcome, RunResult, RunSpec, ScenarioSource, Step, StopReason, run_job,
 };
-use crate::explore::parse_budget;
 use crate::history::{EndReason, EventKind, History};
 use crate::i18n::Text;
-use crate::locks::{Capability, Identity, LockClient, LockSpec, ServerRequirement};
+use crate::locks::{self, Capability, Identity, LockClient, LockSpec, ServerRequirement};
 use crate::replay::Override;
 use crate::scenario::Scenario;
-use crate::sim::Plan;
+use crate::sim::{FaultBudget, FaultClass, Plan};
 use crate::wire::NodeId;
 
 /// The size at which a search is cut off. The report says so.
@@ -84,11 +83,10 @@ impl Runner {
             if lock.requires == ServerRequirement::Redis && trial.settings.nodes > 1 {
                 return Err(messages::not_a_quorum_lock(&lock.name));
             }
-            let params =
-                crate::locks::Params { ttl: trial.settings.ttl, ..lock.default_params("lock".into(), Vec::new()) };
+            let params = locks::Params { ttl: trial.settings.ttl, ..lock.default_params("lock".into(), Vec::new()) };
             lock.check(&params).map_err(|error| Error::Invalid { message: error.message(), hint: error.hint() })?;
         }
-        let (loaded, lock) = self.spec(trial, overrides)?.load()?;
+        let (loaded, lock) = self.spec(trial, overrides).load()?;
         Ok(Plan::new(&loaded.scenario, &lock).map(drop)?)
     }
 
@@ -98,11 +96,11 @@ impl Runner {
         overrides: &[Override],
         checkpoint: Checkpoint<'_>,
     ) -> Result<TrialRun, TrialError> {
-        let spec = self.spec(trial, overrides)?;
+        let spec = self.spec(trial, overrides);
         // The settings are valid, so an error here means that the fault does not fit the lock's servers.
         let (loaded, _) = spec.load().map_err(|error| TrialError::NotTried(messages::first_error(error)))?;
         let (run, log) = match (self, trial.kind) {
-            (Runner::Simulator(_), TrialKind::Search(budget)) => return self.search(trial, spec, budget, checkpoint),
+            (Runner::Simulator(_), TrialKind::Search(class)) => return self.search(trial, spec, class, checkpoint),
             (Runner::Simulator(_), _) => (checked(api::run(&spec)?)?, String::new()),
             (Runner::Program(program), _) => {
                 let ProgramRun { history, log } = program.run(&loaded.scenario)?;
@@ -119,28 +117,27 @@ impl Runner {
         Ok(TrialRun { witnesses: vec![witness], note: None })
     }
 
-    fn spec(&self, trial: &Trial, overrides: &[Override]) -> Result<RunSpec, Error> {
-        let source = |lock, is_quorum| ScenarioSource::new(&trial.id, &trial.scenario(lock, is_quorum));
-        let scenario = match self {
-            Runner::Simulator(lock) => {
-                source(&lock.name, matches!(lock.requires, ServerRequirement::IndependentRedis { .. }))
-                    .with_lock(lock)?
+    /// Returns the trial as a scenario file with the user's overrides, which is how a finding reports and replays it.
+    fn spec(&self, trial: &Trial, overrides: &[Override]) -> RunSpec {
+        let lock = match self {
+            Runner::Simulator(lock) => lock.as_ref(),
+            // A scenario must name a lock. The program takes the place of one that uses the same servers.
+            Runner::Program(_) => {
+                let name = if trial.settings.nodes > 1 { "redlock" } else { "token-lua" };
+                locks::find(name).expect("a built-in lock")
             }
-            // The program takes the place of these locks.
-            Runner::Program(_) if trial.settings.nodes > 1 => source("redlock", true),
-            Runner::Program(_) => source("token-lua", false),
         };
-        Ok(RunSpec { overrides: overrides.to_vec(), ..RunSpec::new(scenario) })
+        RunSpec { overrides: overrides.to_vec(), ..RunSpec::new(ScenarioSource::from(&trial.scenario(lock))) }
     }
 
     fn search(
         &self,
         trial: &Trial,
         spec: RunSpec,
-        budget: &str,
+        class: FaultClass,
         checkpoint: Checkpoint<'_>,
     ) -> Result<TrialRun, TrialError> {
-        let faults = Some(parse_budget(budget).map_err(Error::from)?);
+        let faults = Some(FaultBudget::default().with(class, 1));
         let request = ExploreRequest { faults, ..ExploreRequest::new(spec) };
         let mut job = ExploreJob::new(&request).map_err(|error| TrialError::NotTried(messages::first_error(error)))?;
         let mut states = 0;

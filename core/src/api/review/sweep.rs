@@ -1,297 +1,272 @@
-//! Plans the trials of a review, simplest first.
-//!
-//! A fault that is meant to outlast A's lease ends 0.4 TTLs after the lease does. B is then in the middle of its
-//! critical section, so that jitter in a real run cannot change the outcome.
+//! Plans the trials with a fault, simplest first.
 
-use super::Settings;
-use super::point::{Operation, Point, points};
+use super::command::{LockCommand, Operation};
 use super::thresholds::sets_ttl_later;
-use super::trial::{Client, Trial, TrialKind};
-use crate::history::History;
+use super::timing::{
+    CLOCK_SKEW, CONTENDED_WORK, DOWNTIME, FAULTY_NODE_WAIT, FULL_LEASE_WORK, HOLDER_FAULT_START, HOLDER_PAUSE,
+    LONG_FAULT_END, LONG_LAG, LONG_WORK, PAST_SOCKET_TIMEOUT, REFUSED_WRITES, SHORT_LAG, SHORT_PAUSE, SHORT_WORK,
+    SLOW_CLOCK_START, SLOW_COMMAND, WAITER_START, WAITER_START_AFTER_FAILOVER, WORK_PAST_PAUSE,
+    WORK_PAST_RENEWAL_FAULT,
+};
+use super::trial::{Client, HOLDER, Measurement, Trial, TrialKind, WAITER};
+use super::{Settings, workloads};
+use crate::history::{History, WriteError};
 use crate::i18n::Text;
-use crate::time::Span;
+use crate::planner::{Fraction, faults};
+use crate::scenario::MessageDirection::{Reply, Request};
+use crate::scenario::{Fault, FaultKind, FaultTime, FaultType, Milestone};
+use crate::time::{Span, Time};
 use crate::tr;
+use crate::wire::NodeId;
 
-/// The id of the trial in which the holder crashes.
-pub(super) const HOLDER_CRASH: &str = "holding/crash";
+/// The only server, the master, or the first node of a quorum.
+const SERVER: NodeId = NodeId(0);
+const REPLICA: NodeId = NodeId(1);
 
-/// The age of A's lease at the end of a long fault, in percent of the TTL. With the default TTL of 2 s, this must not
-/// coincide with a common client timeout such as 3 s.
-const OUTLASTS_LEASE: u64 = 140;
+/// The smallest quorum that tolerates a faulty node.
+const FAULT_TOLERANT_NODES: u8 = 3;
 
-/// Longer than the default socket timeouts of the common clients, which are 3 to 5 s.
-const LONG_WAIT: Span = Span::from_secs(7);
-const LONG_LEASE: Span = Span::from_secs(15);
-
-/// The histories of the [`baseline`] trials.
+/// The histories of the [baseline trials](workloads::baseline).
 pub(super) struct Baseline<'a> {
     pub alone: &'a History,
     pub contended: &'a History,
     pub long_work: &'a History,
 }
 
-/// Returns the fault-free trials from which the others are planned, in the order of the fields of [`Baseline`].
-pub(super) fn baseline(settings: Settings) -> Vec<Trial> {
-    let trial = |name: &str, title| Trial::new(format!("no-fault/{name}"), title, settings);
-    let alone = trial("alone", tr!("One client, no fault", "单个客户端，无故障")).alone().working(settings.work);
-    let contended = trial("contended", tr!("Two clients compete, no fault", "两个客户端竞争，无故障"));
-    let long_work = trial("long-work", tr!("The work takes 1.5 TTLs", "工作耗时为 1.5 个 TTL"));
-    vec![
-        Trial { kind: TrialKind::OwnWorkload, ..alone },
-        contended.working(settings.percent(50)),
-        long_work.working(settings.percent(150)),
-    ]
-}
-
-/// Returns the remaining scripted trials.
+/// Returns the scripted trials that follow the baseline.
 pub(super) fn sweep(settings: Settings, baseline: &Baseline<'_>, is_redis: bool) -> Vec<Trial> {
     let operations = [
-        (baseline.alone, Operation::Acquire),
-        (baseline.alone, Operation::Release),
-        (baseline.long_work, Operation::Renew),
-        (baseline.contended, Operation::Wait),
+        (Operation::Acquire, baseline.alone),
+        (Operation::Release, baseline.alone),
+        (Operation::Renew, baseline.long_work),
+        (Operation::Wait, baseline.contended),
     ];
-    let points = operations.map(|(history, operation)| points(history, operation, settings.nodes)).concat();
-    let renews = points.iter().any(|point| point.operation == Operation::Renew);
-    let planner = Planner { settings, is_redis, renews };
-    let mut trials = planner.workloads();
-    trials.extend(planner.holder_faults(&baseline.alone.header.nodes[0].name));
-    // With fewer than three nodes, every node is needed for a majority.
-    let first_commands = points.iter().filter(|point| settings.nodes >= 3 && point.id.starts_with("acquire-1@"));
-    trials.extend(first_commands.flat_map(|point| planner.node_faults(point)));
-    trials.extend(points.iter().flat_map(|point| planner.command_faults(point)));
-    trials.extend(planner.skewed_clocks());
+    let commands = operations.map(|(operation, history)| operation.commands(history, settings.nodes)).concat();
+    let renews = commands.iter().any(|command| command.operation == Operation::Renew);
+    let sweep = Sweep { settings, is_redis, renews };
+    let mut trials = workloads::variations(settings, renews);
+    trials.extend(sweep.holder_faults());
+    if is_redis && settings.nodes == 1 {
+        trials.extend(sweep.server_faults());
+    }
+    if settings.nodes >= FAULT_TOLERANT_NODES {
+        for first in commands.iter().filter(|command| command.operation == Operation::Acquire && command.position == 1)
+        {
+            trials.extend(sweep.node_faults(&baseline.alone.header.nodes[usize::from(first.node.0)].name, first));
+        }
+    }
+    trials.extend(commands.iter().flat_map(|command| sweep.command_faults(command)));
+    trials.extend(sweep.skewed_clocks());
     let sets_ttl_later = sets_ttl_later(baseline.alone);
     trials.into_iter().map(|trial| Trial { sets_ttl_later, ..trial }).collect()
 }
 
-/// Returns the trials of a lock that the application extends by hand.
-pub(super) fn extensions(settings: Settings) -> [Trial; 2] {
-    let trials = [
-        ("in-time", 50, 75, tr!("The holder extends its lease", "持有者手动续期")),
-        (
-            "too-late",
-            OUTLASTS_LEASE,
-            10,
-            tr!("The holder extends a lease that has expired", "持有者在租约到期后才手动续期"),
-        ),
-    ];
-    trials.map(|(name, before, after, title)| {
-        let mut trial = Trial::new(format!("extend/{name}"), title, settings).working(settings.percent(before));
-        trial.clients[0].extended_work = Some(settings.percent(after));
-        trial
-    })
-}
-
-/// Returns the model-checking trials of a simulated lock.
-pub(super) fn searches(settings: Settings) -> Vec<Trial> {
-    let budgets = [
-        ("pause", "pause=1", tr!("Search with one pause", "搜索：一次暂停")),
-        ("crash", "crash=1", tr!("Search with one client crash", "搜索：一次客户端崩溃")),
-    ];
-    let search = |(name, budget, title)| {
-        let mut trial = Trial::new(format!("search/{name}"), title, settings).working(settings.work);
-        trial.clients[1] = trial.clients[0];
-        Trial { kind: TrialKind::Search(budget), ..trial }
-    };
-    budgets.map(search).into()
-}
-
-struct Planner {
+/// What the choice of faults depends on.
+struct Sweep {
     settings: Settings,
     is_redis: bool,
+    /// Whether the lock has a watchdog.
     renews: bool,
 }
 
-impl Planner {
-    fn trial(&self, place: &str, name: &str, title: Text) -> Trial {
-        Trial::new(format!("{place}/{name}"), title, self.settings)
-    }
-
-    fn percent(&self, percent: u64) -> Span {
-        self.settings.percent(percent)
-    }
-
-    fn workloads(&self) -> Vec<Trial> {
-        let trial = |name, title| self.trial("no-fault", name, title);
-        let mut long_wait =
-            trial("long-wait", tr!("A long lease and a long wait", "长租约与长时间等待")).working(LONG_WAIT);
-        long_wait.settings.ttl = self.settings.ttl.max(LONG_LEASE);
-        let (starts, work) = (Span::from_millis(500), Span::from_millis(500));
-        long_wait.clients[1] = Client { starts, work, wait: LONG_LEASE, ..long_wait.clients[0] };
-
-        let mut give_up = trial("give-up", tr!("A waiter gives up", "等待者放弃等待")).working(self.percent(50));
-        give_up.clients[1] = Client { wait: self.percent(10), retries: false, ..give_up.clients[1] };
-
-        let mut race =
-            trial("race", tr!("Two clients start together and lock twice", "两个客户端同时开始，各加锁两次"));
-        race.clients = vec![Client { runs: 2, retries: true, ..race.clients[0] }; 2];
-        // With latency, both first commands are executed before either client sends its second.
-        race.tables = format!("\n[network]\nlatency = '{}'\n", self.percent(1).min(Span::from_millis(10)));
-
-        let mut trials = vec![long_wait, give_up, race];
-        if self.renews {
-            trials.push(
-                trial("renewals", tr!("The work takes three TTLs", "工作耗时为三个 TTL")).working(self.percent(300)),
-            );
-        }
-        trials
-    }
-
-    fn holder_faults(&self, server: &str) -> Vec<Trial> {
-        let trial = |name, title| self.trial("holding", name, title);
-        let soon = format!("A.acquired + {}", self.percent(5));
-        let mut trials = vec![
-            Trial::new(HOLDER_CRASH, tr!("The holder crashes", "持有者崩溃"), self.settings)
-                .with_fault("crash = 'A'", &soon),
-            trial("pause", tr!("The holder is paused for longer than the TTL", "持有者暂停的时间超过 TTL"))
-                // A watchdog gets to run before the release.
-                .working(self.percent(if self.renews { 160 } else { 25 }))
-                .with_fault(&format!("pause = 'A'\nfor = '{}'", self.percent(OUTLASTS_LEASE - 5)), &soon),
-            trial("reset", tr!("The holder's idle connection is reset", "持有者的空闲连接被重置"))
-                .working(self.percent(if self.renews { 150 } else { 25 }))
-                .with_fault(&format!("reset = 'A'\non = '{server}'"), &soon),
-        ];
-        if self.is_redis && self.settings.nodes == 1 {
-            let title = tr!("The master fails before it has replicated the lock", "主节点在复制锁之前宕机");
-            let mut failover = trial("failover", title).working(self.percent(90)).with_failover(&soon);
-            // B's Redis client needs time to reconnect.
-            failover.clients[1].starts = self.percent(40);
-            trials.push(Trial { lag: Some(self.percent(50)), ..failover });
-            let title = tr!("The server answers writes with an error", "服务器对写命令返回错误");
-            let fault = format!("refuse_writes = '{server}'\nfor = '{}'", self.percent(30));
-            trials.push(self.trial("server", "refuse-writes", title).with_fault(&fault, "0s"));
-        }
-        trials
-    }
-
-    /// Returns the trials in which one node of a quorum fails. `first` is the first command that it gets.
-    fn node_faults(&self, first: &Point) -> Vec<Trial> {
-        let node = &first.node;
-        let lone = |name, kind, title, fault: String, at| {
-            let mut trial = self.trial(node, name, title).alone().with_fault(&fault, at);
-            trial.clients[0].wait = self.percent(150);
-            Trial { kind, ..trial }
-        };
-        let (failed, silent) = (TrialKind::FailedNode, TrialKind::SilentNode);
-        let crash = format!("crash = '{node}'");
-        let reset = format!("reset = 'A'\non = '{node}'");
-        let partition = |client| format!("partition = '{client}'\nfrom = '{node}'\nsilent = true");
-        let title = tr!("{node} does not answer a waiter", "{node} 对等待者无响应", node);
-        let mut waiter = self.trial(node, "partition-silent-waiter", title).with_fault(&partition('B'), "0s");
-        waiter.clients[1] = Client { starts: self.percent(10), wait: self.percent(150), ..waiter.clients[0] };
-        let slowdown = format!("slow = '{node}'\nby = '{}'", self.percent(20));
-        vec![
-            lone("crash-server", failed, tr!("{node} is down", "{node} 宕机", node), crash.clone(), "0s"),
-            lone(
-                "reset",
-                failed,
-                tr!("{node} resets one connection", "{node} 重置一次连接", node),
-                reset,
-                &first.executed,
-            ),
-            lone(
-                "partition-silent",
-                silent,
-                tr!("{node} does not answer", "{node} 无响应", node),
-                partition('A'),
-                "0s",
-            ),
-            Trial { kind: silent, ..waiter },
-            lone("slow", silent, tr!("{node} is slow", "{node} 响应缓慢", node), slowdown, "0s"),
-            Trial {
-                kind: TrialKind::DyingNode,
-                ..self
-                    .trial(
-                        node,
-                        "crash-server-holding",
-                        tr!("{node} goes down while A holds the lock", "A 持有锁期间 {node} 宕机", node),
-                    )
-                    .working(self.percent(if self.renews { 150 } else { 25 }))
-                    .with_fault(&crash, &format!("A.acquired + {}", self.percent(5)))
-            },
+impl Sweep {
+    /// Returns the trials in which A fails soon after it has acquired the lock.
+    fn holder_faults(&self) -> [Trial; 3] {
+        let trial = |fault, title| self.trial("holding", fault, "", &self.while_holding(), title);
+        let pause = faults::pause(HOLDER, self.of_ttl(HOLDER_PAUSE));
+        let reset = FaultKind::Reset { client: HOLDER, node: Some(SERVER) };
+        [
+            trial(faults::crash(HOLDER, None), tr!("The holder crashes", "持有者崩溃"))
+                .measuring(Measurement::HolderCrash),
+            trial(pause, tr!("The holder is paused for longer than the TTL", "持有者暂停的时间超过 TTL"))
+                .working(self.work_if_renewed(WORK_PAST_PAUSE)),
+            trial(reset, tr!("The holder's idle connection is reset", "持有者的空闲连接被重置"))
+                .working(self.work_if_renewed(LONG_WORK)),
         ]
     }
 
-    fn command_faults(&self, point: &Point) -> Vec<Trial> {
-        let Point { operation, title, client, node, sent, executed, .. } = point;
-        // The age of A's lease before and after the command.
-        let (work, before, after) = match operation {
-            Operation::Acquire => (25, Span::ZERO, Span::ZERO),
-            Operation::Wait => (50, Span::ZERO, Span::ZERO),
-            Operation::Renew => (225, Span::from_millis(point.at.min(self.settings.ttl).as_millis()), Span::ZERO),
-            Operation::Release => (25, self.percent(25), self.percent(25)),
+    /// Returns the trials in which a single Redis fails.
+    fn server_faults(&self) -> [Trial; 2] {
+        let title = tr!("The master fails before it has replicated the lock", "主节点在复制锁之前宕机");
+        let mut failover = self.trial("holding", self.failover(), "", &self.while_holding(), title);
+        let starts = self.of_ttl(WAITER_START_AFTER_FAILOVER);
+        failover.waiter = Some(Client { starts, ..Client::waiter(self.settings.ttl) });
+
+        let title = tr!("The server answers writes with an error", "服务器对写命令返回错误");
+        let duration = Some(self.of_ttl(REFUSED_WRITES));
+        let refuse_writes = FaultKind::RefuseWrites { node: SERVER, error: WriteError::NoReplicas, duration };
+        [
+            failover.working(FULL_LEASE_WORK).with_replica(LONG_LAG),
+            self.trial("server", refuse_writes, "", &FaultTime::at(Span::ZERO), title),
+        ]
+    }
+
+    /// Returns the trials in which one node of a quorum fails. `first` is the first command that the node gets.
+    fn node_faults(&self, node: &str, first: &LockCommand) -> [Trial; 6] {
+        let start = FaultTime::at(Span::ZERO);
+        let holder = Client { wait: self.of_ttl(FAULTY_NODE_WAIT), ..Client::holder(self.settings.ttl) };
+        let alone = |kind, fault, qualifier, at, title| Trial {
+            kind,
+            holder,
+            waiter: None,
+            ..self.trial(node, fault, qualifier, at, title)
         };
-        let (before, after) = (self.percent(OUTLASTS_LEASE) - before, self.percent(OUTLASTS_LEASE) - after);
-        // Renewal has only stopped for good if it does not resume after the client's own timeout.
-        let work = if *operation == Operation::Renew { self.percent(work).max(LONG_WAIT) } else { self.percent(work) };
-        let trial = |name, title| self.trial(&point.id, name, title).working(work);
-        let reset = format!("reset = '{client}'\non = '{node}'");
-        let pause = |length: Span| format!("pause = '{client}'\nfor = '{length}'");
+        let crash = FaultKind::Down { node: first.node, restart: None, data_kept: None };
+        let reset = FaultKind::Reset { client: HOLDER, node: Some(first.node) };
+        let slow = FaultKind::Slow { node: first.node, by: self.of_ttl(SLOW_COMMAND), duration: None };
+        let silence = |client| faults::partition_silent(client, first.node, None);
+
+        let title = tr!("{node} does not answer a waiter", "{node} 对等待者无响应", node);
+        let silent_to_waiter = Trial {
+            kind: TrialKind::SilentNode,
+            waiter: Some(Client { starts: self.of_ttl(WAITER_START), ..holder }),
+            ..self.trial(node, silence(WAITER), "silent-waiter", &start, title)
+        };
+        let title = tr!("{node} goes down while A holds the lock", "A 持有锁期间 {node} 宕机", node);
+        let crash_while_held = Trial {
+            kind: TrialKind::DyingNode,
+            ..self.trial(node, crash.clone(), "server-holding", &self.while_holding(), title)
+        };
+        let (failed, silent) = (TrialKind::FailedNode, TrialKind::SilentNode);
+        [
+            alone(failed, crash, "server", &start, tr!("{node} is down", "{node} 宕机", node)),
+            alone(failed, reset, "", &first.executed, tr!("{node} resets one connection", "{node} 重置一次连接", node)),
+            alone(silent, silence(HOLDER), "silent", &start, tr!("{node} does not answer", "{node} 无响应", node)),
+            silent_to_waiter,
+            alone(silent, slow, "", &start, tr!("{node} is slow", "{node} 响应缓慢", node)),
+            crash_while_held.working(self.work_if_renewed(LONG_WORK)),
+        ]
+    }
+
+    /// Returns the trials with a fault just before or after one command.
+    fn command_faults(&self, command: &LockCommand) -> Vec<Trial> {
+        let LockCommand { operation, title, node, .. } = command;
+        let (client, node) = (operation.client(), *node);
+        let trial = |fault, qualifier, at, title| {
+            self.trial(&command.id, fault, qualifier, at, title).working_for(self.work_around(*operation))
+        };
+        let before = |fault, qualifier, title| trial(fault, qualifier, &command.sent, title);
+        let after = |fault, qualifier, title| trial(fault, qualifier, &command.executed, title);
+        let (long_before, long_after) = self.long_faults(command);
+        let reset = FaultKind::Reset { client, node: Some(node) };
         let mut trials = vec![
-            trial("crash", tr!("A crash after {title}", "{title}执行后客户端崩溃", title))
-                .with_fault(&format!("crash = '{client}'"), executed),
-            trial("pause", tr!("A long pause after {title}", "{title}执行后客户端长时间暂停", title))
-                .with_fault(&pause(after), executed),
-            trial("reset-request", tr!("A connection reset before {title}", "{title}执行前连接被重置", title))
-                .with_fault(&reset, sent),
-            trial("reset-reply", tr!("A connection reset after {title}", "{title}执行后连接被重置", title))
-                .with_fault(&reset, executed),
-            trial("delay-request", tr!("{title} arrives late", "{title}延迟到达", title))
-                .with_fault(&format!("delay = 'request'\nby = '{before}'"), sent),
-            trial("delay-reply", tr!("The reply to {title} arrives late", "{title}的回复延迟到达", title))
-                .with_fault(&format!("delay = 'reply'\nclient = '{client}'\nby = '{after}'"), executed),
+            after(faults::crash(client, None), "", tr!("A crash after {title}", "{title}执行后客户端崩溃", title)),
+            after(
+                faults::pause(client, long_after),
+                "",
+                tr!("A long pause after {title}", "{title}执行后客户端长时间暂停", title),
+            ),
+            before(
+                reset.clone(),
+                "request",
+                tr!("A connection reset before {title}", "{title}执行前连接被重置", title),
+            ),
+            after(reset, "reply", tr!("A connection reset after {title}", "{title}执行后连接被重置", title)),
+            before(
+                faults::delay(client, Request, long_before),
+                "request",
+                tr!("{title} arrives late", "{title}延迟到达", title),
+            ),
+            after(
+                faults::delay(client, Reply, long_after),
+                "reply",
+                tr!("The reply to {title} arrives late", "{title}的回复延迟到达", title),
+            ),
         ];
         // The other services tie the lock to a session, which does not go on after losing a message.
         if self.is_redis {
             trials.extend([
-                trial("drop-request", tr!("{title} is lost", "{title}丢失", title))
-                    .with_fault("drop = 'request'", sent),
-                trial("drop-reply", tr!("The reply to {title} is lost", "{title}的回复丢失", title))
-                    .with_fault(&format!("drop = 'reply'\nclient = '{client}'"), executed),
+                before(faults::drop(client, Request), "request", tr!("{title} is lost", "{title}丢失", title)),
+                after(
+                    faults::drop(client, Reply),
+                    "reply",
+                    tr!("The reply to {title} is lost", "{title}的回复丢失", title),
+                ),
             ]);
         }
         if *operation == Operation::Acquire {
-            // B runs between two of A's commands, and is still inside when A continues.
             let title = tr!("A short pause after {title}", "{title}执行后客户端短暂暂停", title);
-            trials.push(trial("pause-short", title).with_fault(&pause(self.percent(35)), executed));
+            trials.push(after(faults::pause(client, self.of_ttl(SHORT_PAUSE)), "short", title));
         }
-        if point.uses_script_cache {
+        if command.uses_script_cache {
             let title = tr!("The script cache is flushed before {title}", "{title}执行前脚本缓存被清空", title);
-            trials.push(trial("flush-scripts", title).with_fault(&format!("flush_scripts = '{node}'"), sent));
+            trials.push(before(FaultKind::FlushScripts { node }, "", title));
         }
         if self.settings.nodes > 1 {
             let title = tr!("The node restarts empty after {title}", "{title}执行后节点重启并丢失数据", title);
-            let restart = format!("crash = '{node}'\nrestart_after = '{}'\ndata = 'lost'", self.percent(2));
-            trials.push(trial("crash-data-loss", title).with_fault(&restart, executed));
+            trials.push(after(faults::crash_data_loss(node, self.of_ttl(DOWNTIME)), "data-loss", title));
         } else if self.is_redis {
             let title = tr!("A failover after {title}", "{title}执行后发生故障转移", title);
-            trials.push(trial("failover", title).with_failover(executed));
+            trials.push(after(self.failover(), "", title).with_replica(SHORT_LAG));
         }
         trials
     }
 
+    /// Returns the trials in which a client's clock is wrong from the start.
     fn skewed_clocks(&self) -> [Trial; 2] {
-        let skew = self.percent(200);
-        let clocks = [
-            (
-                "clock-ahead",
-                format!("B = '+{skew}'"),
-                tr!("The waiter's clock is {skew} ahead", "等待者的时钟快 {skew}", skew),
-            ),
-            (
-                "clock-behind",
-                format!("A = '-{skew}'"),
-                tr!("The holder's clock is {skew} behind", "持有者的时钟慢 {skew}", skew),
-            ),
-        ];
-        let [ahead, mut behind] = clocks.map(|(name, clock, title)| Trial {
+        let skew = self.of_ttl(CLOCK_SKEW);
+        let trial = |qualifier, clock_offset, title| Trial {
             kind: TrialKind::Fault,
-            tables: format!("\n[clocks]\n{clock}\n"),
-            ..self.trial("client", name, title).working(self.percent(50))
-        });
-        // Start later, so that a simulated slow clock never reads a time before the Unix epoch.
-        behind.clients.iter_mut().for_each(|client| client.starts += self.percent(250));
-        [ahead, behind]
+            clock_offset: Some(clock_offset),
+            ..Trial::new("client", &FaultType::Clock.qualified(qualifier), title, self.settings).working(CONTENDED_WORK)
+        };
+        let offset = skew.0.cast_signed();
+        [
+            trial("ahead", (WAITER, offset), tr!("The waiter's clock is {skew} ahead", "等待者的时钟快 {skew}", skew)),
+            trial(
+                "behind",
+                (HOLDER, -offset),
+                tr!("The holder's clock is {skew} behind", "持有者的时钟慢 {skew}", skew),
+            )
+            .postponed(SLOW_CLOCK_START),
+        ]
+    }
+
+    /// Creates a trial with one fault. Its id is `place`, followed by the fault's name with the qualifier.
+    fn trial(&self, place: &str, kind: FaultKind, qualifier: &str, at: &FaultTime, title: Text) -> Trial {
+        let trial = Trial::new(place, &kind.fault_type().qualified(qualifier), title, self.settings);
+        Trial { kind: TrialKind::Fault, fault: Some(Fault { kind, at: at.clone() }), ..trial }
+    }
+
+    /// Returns A's work time in the trials of an operation.
+    fn work_around(&self, operation: Operation) -> Span {
+        match operation {
+            Operation::Acquire | Operation::Release => self.of_ttl(SHORT_WORK),
+            Operation::Wait => self.of_ttl(CONTENDED_WORK),
+            // Renewal has only stopped for good if it does not resume after the client's own timeout.
+            Operation::Renew => self.of_ttl(WORK_PAST_RENEWAL_FAULT).max(PAST_SOCKET_TIMEOUT),
+        }
+    }
+
+    /// Returns the durations of two faults that end at [`LONG_FAULT_END`]: one that starts before the command is
+    /// executed, and one that starts after it.
+    fn long_faults(&self, command: &LockCommand) -> (Span, Span) {
+        let (lease_age_before, lease_age_after) = match command.operation {
+            Operation::Acquire | Operation::Wait => (Span::ZERO, Span::ZERO),
+            Operation::Renew => {
+                let first_renewal = command.time.since(Time::START).min(self.settings.ttl);
+                (Span::from_millis(first_renewal.as_millis()), Span::ZERO)
+            }
+            Operation::Release => (self.of_ttl(SHORT_WORK), self.of_ttl(SHORT_WORK)),
+        };
+        let end = self.of_ttl(LONG_FAULT_END);
+        (end - lease_age_before, end - lease_age_after)
+    }
+
+    /// Returns `long_work` if the lock has a watchdog, and otherwise work that fits in the lease.
+    fn work_if_renewed(&self, long_work: Fraction) -> Fraction {
+        if self.renews { long_work } else { SHORT_WORK }
+    }
+
+    fn while_holding(&self) -> FaultTime {
+        FaultTime::milestone(HOLDER, Milestone::Acquired).plus(self.of_ttl(HOLDER_FAULT_START))
+    }
+
+    fn failover(&self) -> FaultKind {
+        FaultKind::Failover { to: REPLICA, after: self.of_ttl(DOWNTIME) }
+    }
+
+    fn of_ttl(&self, fraction: Fraction) -> Span {
+        fraction.of(self.settings.ttl)
     }
 }

@@ -3,11 +3,10 @@
 use serde::{Deserialize, Serialize};
 
 use super::sweep::Baseline;
+use super::trial::HOLDER;
 use crate::history::{ClientEvent, Event, EventKind, FaultEvent, GrantEvent, History, LeaseIndex, Term};
 use crate::time::Span;
 use crate::wire::ClientId;
-
-const HOLDER: ClientId = ClientId(0);
 
 /// The measured limits of a lock, in whole milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,10 +1,21 @@
 //! A trial: one ordinary scenario with at most one fault.
 
-use toml_edit::Value;
-
 use super::Settings;
+use super::timing::{SHORT_WORK, TIME_AFTER_WORK, WAIT, WAITER_START, WAITER_WORK};
+use crate::history::{Machine, Step};
 use crate::i18n::Text;
-use crate::time::Span;
+use crate::locks::{LockSpec, ServerRequirement, Value};
+use crate::planner::Fraction;
+use crate::scenario::{ClientSettings, FailoverMode, Fault, Replication, Scenario, Topology};
+use crate::sim::FaultClass;
+use crate::time::{Span, Time};
+use crate::wire::ClientId;
+use crate::worker::Reaction;
+
+/// Client A, which gets the lock first.
+pub(super) const HOLDER: ClientId = ClientId(0);
+/// Client B, which waits for A.
+pub(super) const WAITER: ClientId = ClientId(1);
 
 /// One run of a review. Simulated locks and real programs get the same trials, with the same ids.
 #[derive(Clone, Debug)]
@@ -14,12 +25,18 @@ pub(super) struct Trial {
     /// The workload or fault, in words.
     pub title: Text,
     pub kind: TrialKind,
+    /// What the review reads from the trial's history, besides its findings.
+    pub measurement: Option<Measurement>,
     pub settings: Settings,
-    pub clients: Vec<Client>,
-    /// The replication lag, unless it is the default.
-    pub lag: Option<Span>,
-    /// Further TOML tables, such as the fault.
-    pub tables: String,
+    pub holder: Client,
+    pub waiter: Option<Client>,
+    pub fault: Option<Fault>,
+    /// The replication lag, if there are replicas.
+    pub lag: Span,
+    /// The one-way latency of every link.
+    pub latency: Span,
+    /// A client whose clock is wrong, and its error in microseconds.
+    pub clock_offset: Option<(ClientId, i64)>,
     /// Whether the baseline showed that the acquire creates the lock first and sets its TTL afterwards.
     pub sets_ttl_later: bool,
 }
@@ -39,8 +56,21 @@ pub(super) enum TrialKind {
     DyingNode,
     /// One node of a quorum answers late or never, which the last client must tolerate.
     SilentNode,
-    /// A model-checking search with this fault budget.
-    Search(&'static str),
+    /// A model-checking search with one fault of this class.
+    Search(FaultClass),
+}
+
+/// A history from which the review plans its trials or measures the thresholds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Measurement {
+    /// One client acquires and releases the lock.
+    Alone,
+    /// A second client waits for the lock.
+    Contended,
+    /// The work outlasts the lease.
+    LongWork,
+    /// The holder crashes, and the waiter takes over.
+    HolderCrash,
 }
 
 /// The workload of one client.
@@ -57,84 +87,120 @@ pub(super) struct Client {
 }
 
 impl Trial {
-    /// Creates a fault-free trial in which A works for a quarter of the TTL while B waits. If A's lease runs out
-    /// instead, B holds the lock from about 100% to 180% of the TTL.
-    pub fn new(id: impl Into<String>, title: Text, settings: Settings) -> Trial {
-        let wait = settings.percent(400);
-        let first = Client {
-            starts: Span::ZERO,
-            work: settings.percent(25),
-            extended_work: None,
-            wait,
-            runs: 1,
-            retries: false,
-        };
-        let second = Client { starts: settings.percent(10), work: settings.percent(80), retries: true, ..first };
-        let (kind, clients) = (TrialKind::FaultFree, vec![first, second]);
-        Trial { id: id.into(), title, kind, settings, clients, lag: None, tables: String::new(), sets_ttl_later: false }
+    /// Creates the fault-free trial `place/name`, in which A works briefly while B waits.
+    pub fn new(place: &str, name: &str, title: Text, settings: Settings) -> Trial {
+        Trial {
+            id: format!("{place}/{name}"),
+            title,
+            kind: TrialKind::FaultFree,
+            measurement: None,
+            settings,
+            holder: Client::holder(settings.ttl),
+            waiter: Some(Client::waiter(settings.ttl)),
+            fault: None,
+            lag: Replication::DEFAULT_LAG,
+            latency: Span::ZERO,
+            clock_offset: None,
+            sets_ttl_later: false,
+        }
     }
 
-    /// Sets the duration of A's work.
-    pub fn working(mut self, work: Span) -> Trial {
-        self.clients[0].work = work;
+    /// Sets A's work to a fraction of the TTL.
+    pub fn working(self, work: Fraction) -> Trial {
+        let work = work.of(self.settings.ttl);
+        self.working_for(work)
+    }
+
+    pub fn working_for(mut self, work: Span) -> Trial {
+        self.holder.work = work;
         self
     }
 
-    /// Removes B.
-    pub fn alone(mut self) -> Trial {
-        self.clients.truncate(1);
-        self
+    pub fn without_waiter(self) -> Trial {
+        Trial { waiter: None, ..self }
     }
 
-    /// Adds a fault, given as the lines of its TOML table.
-    pub fn with_fault(mut self, fault: &str, at: &str) -> Trial {
-        self.tables += &format!("\n[[fault]]\n{fault}\nat = '{at}'\n");
-        Trial { kind: TrialKind::Fault, ..self }
+    pub fn measuring(self, measurement: Measurement) -> Trial {
+        Trial { measurement: Some(measurement), ..self }
     }
 
-    /// Adds a failover, and a replica if there is none.
-    pub fn with_failover(mut self, at: &str) -> Trial {
+    /// Adds a replica if there is none, and sets the lag to a fraction of the TTL.
+    pub fn with_replica(mut self, lag: Fraction) -> Trial {
         self.settings.replicas = self.settings.replicas.max(1);
-        // With the default lag, it is a race whether a real replica gets the last write.
-        self.lag = Some(self.settings.percent(4));
-        let fault = format!("failover = 'replica-1'\nafter = '{}'", self.settings.percent(2));
-        self.with_fault(&fault, at)
+        Trial { lag: lag.of(self.settings.ttl), ..self }
     }
 
-    /// Returns the scenario for the lock with this name.
-    pub fn scenario(&self, lock: &str, is_quorum: bool) -> String {
-        let Settings { ttl, nodes, replicas, .. } = self.settings;
-        let (en, zh) = (Value::from(self.title.english()), Value::from(self.title.chinese()));
-        let mut text = format!("title = {{ en = {en}, zh = {zh} }}\n");
-        if !matches!(self.kind, TrialKind::Search(_)) {
-            // Leaves time for a fault, and for the three TTLs within which a waiter must get the lock.
-            text += &format!(
-                "time_limit = '{}'\n",
-                self.clients[0].starts + self.clients[0].work + self.settings.percent(500)
-            );
+    /// Starts all clients later by a fraction of the TTL.
+    pub fn postponed(mut self, delay: Fraction) -> Trial {
+        for client in [&mut self.holder].into_iter().chain(&mut self.waiter) {
+            client.starts += delay.of(self.settings.ttl);
         }
-        if is_quorum && replicas == 0 {
-            text += &format!("\n[servers]\nredis = 'independent'\nnodes = {nodes}\n");
-        } else if replicas > 0 {
-            text += &format!("\n[servers]\nredis = 'replicated'\nreplicas = {replicas}\n");
-            text.extend(self.lag.map(|lag| format!("lag = '{lag}'\n")));
-        }
-        text += &format!("\n[lock]\nkind = '{lock}'\nttl = '{ttl}'\n");
-        text.extend((is_quorum && replicas > 0).then_some("locks_on = 'masters'\n"));
-        for (name, Client { starts, work, extended_work, wait, runs, retries }) in ('A'..).zip(&self.clients) {
-            text += &format!("\n[[client]]\nname = '{name}'\nstarts = '{starts}'\n");
-            text += &match extended_work {
-                Some(more) => format!("steps = ['lock', 'read', '{work}', 'extend', '{more}', 'write', 'unlock']\n"),
-                None => format!("work = '{work}'\n"),
-            };
-            // A deadline would make every polling round a new state of a search.
-            if !matches!(self.kind, TrialKind::Search(_)) {
-                text += &format!("wait = '{wait}'\n");
-                text.extend(retries.then_some("on_acquire_failure = 'retry'\n"));
+        self
+    }
+
+    /// Returns the client that starts last.
+    pub fn last_client(&self) -> ClientId {
+        if self.waiter.is_some() { WAITER } else { HOLDER }
+    }
+
+    /// Returns the trial as a scenario for `lock`.
+    pub fn scenario(&self, lock: &LockSpec) -> Scenario {
+        let mut scenario = Scenario::new(&self.id, lock);
+        scenario.title = self.title.clone();
+        scenario.lock.ttl = self.settings.ttl;
+        self.add_servers(&mut scenario, lock);
+        (scenario.network.default.latency, scenario.network.default.latency_max) = (self.latency, self.latency);
+        scenario.servers.clocks.extend(self.clock_offset.map(|(client, offset)| (Machine::Client(client), offset, 0)));
+        scenario.faults.extend(self.fault.clone());
+        // A deadline would make every polling round a new state of a search.
+        let has_deadlines = !matches!(self.kind, TrialKind::Search(_));
+        scenario.add_client(self.holder.settings("A", has_deadlines));
+        scenario.clients.extend(self.waiter.map(|waiter| waiter.settings("B", has_deadlines)));
+        let end = Time::START + self.holder.starts + self.holder.work + TIME_AFTER_WORK.of(self.settings.ttl);
+        scenario.time_limit = has_deadlines.then_some(end);
+        scenario
+    }
+
+    /// Sets the topology, unless the lock's default is the right one.
+    fn add_servers(&self, scenario: &mut Scenario, lock: &LockSpec) {
+        let Settings { nodes, replicas, .. } = self.settings;
+        let is_quorum = matches!(lock.requires, ServerRequirement::IndependentRedis { .. });
+        if replicas > 0 {
+            let (lags, replication) = (vec![self.lag; replicas.into()], Replication::new(FailoverMode::Manual));
+            scenario.servers.topology = Some(Topology::Replicated { lags, replication });
+            if is_quorum {
+                scenario.lock.extra.insert("locks_on".to_owned(), Value::Keyword("masters".to_owned()));
             }
-            text.extend((*runs > 1).then(|| format!("runs = {runs}\n")));
+        } else if is_quorum {
+            scenario.servers.topology = Some(Topology::Independent { nodes });
         }
-        // In a replicated topology, the master is named `redis`, not `node-1`.
-        if replicas > 0 { text + &self.tables.replace("node-1", "redis") } else { text + &self.tables }
+    }
+}
+
+impl Client {
+    /// Returns A's usual workload.
+    pub fn holder(ttl: Span) -> Client {
+        let (work, wait) = (SHORT_WORK.of(ttl), WAIT.of(ttl));
+        Client { starts: Span::ZERO, work, extended_work: None, wait, runs: 1, retries: false }
+    }
+
+    /// Returns B's usual workload.
+    pub fn waiter(ttl: Span) -> Client {
+        Client { starts: WAITER_START.of(ttl), work: WAITER_WORK.of(ttl), retries: true, ..Client::holder(ttl) }
+    }
+
+    fn settings(self, name: &str, has_deadline: bool) -> ClientSettings {
+        let mut client = ClientSettings::new(name, self.work).starting_at(self.starts);
+        client.runs = self.runs;
+        if let Some(more) = self.extended_work {
+            let (work, extend) = (Step::Work(self.work), Step::Extend { slot: 0, ttl: None });
+            client.steps =
+                vec![Step::lock(0), Step::Read, work, extend, Step::Work(more), Step::Write, Step::unlock(0)];
+        }
+        if has_deadline {
+            client.wait = Some(self.wait);
+            client.on_acquire_failure = if self.retries { Reaction::Retry } else { Reaction::Stop };
+        }
+        client
     }
 }

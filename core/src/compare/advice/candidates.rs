@@ -38,7 +38,7 @@ pub(super) fn requirements(situation: &Situation) -> Vec<Requirement> {
 }
 
 /// Returns the candidates in order of preference: lock-free mechanisms, then locks on the available servers.
-pub(super) fn candidates(situation: &Situation) -> Vec<Mechanism> {
+pub(super) fn candidates(situation: &Situation) -> Vec<Mechanism<'static>> {
     let mut candidates = lock_free(situation);
     let locks = available_locks(situation);
     // If correctness is at stake, prefer a lock that is backed by a guard.
@@ -52,7 +52,7 @@ pub(super) fn candidates(situation: &Situation) -> Vec<Mechanism> {
     candidates
 }
 
-fn lock_free(situation: &Situation) -> Vec<Mechanism> {
+fn lock_free(situation: &Situation) -> Vec<Mechanism<'static>> {
     let supports_conditions = situation.check >= Check::ConditionalWrite;
     let has = |server| situation.servers.contains(&server);
     let script = has(Server::Redis).then_some(Protection::Script);
@@ -92,7 +92,7 @@ fn available_locks(situation: &Situation) -> Vec<&'static LockSpec> {
 }
 
 /// Combines a lock with the strongest guard that both the lock and the resource support.
-fn with_guard(lock: &'static LockSpec, check: Check) -> Option<Mechanism> {
+fn with_guard(lock: &'static LockSpec, check: Check) -> Option<Mechanism<'static>> {
     let protection = match check {
         Check::None => return None,
         Check::FencingToken if lock.guarantees.fencing => Protection::Fencing,
@@ -101,6 +101,6 @@ fn with_guard(lock: &'static LockSpec, check: Check) -> Option<Mechanism> {
     Some(Mechanism { lock, protection })
 }
 
-fn mechanism(lock: &str, protection: Protection) -> Option<Mechanism> {
+fn mechanism(lock: &str, protection: Protection) -> Option<Mechanism<'static>> {
     locks::find(lock).ok().map(|lock| Mechanism { lock, protection })
 }

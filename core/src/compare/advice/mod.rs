@@ -19,9 +19,9 @@ use super::{Cell, CellResult, CellVerdict, FailureMode, Inapplicable, Mechanism,
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Advice {
     /// The recommended mechanism.
-    pub choice: Mechanism,
+    pub choice: Mechanism<'static>,
     /// Other mechanisms that did equally well, in order of preference.
-    pub alternatives: Vec<Mechanism>,
+    pub alternatives: Vec<Mechanism<'static>>,
     /// The results of the recommended mechanism for each requirement.
     pub reasons: Vec<Evidence>,
     /// The rejected candidates, each with the result that ruled it out.
@@ -34,7 +34,7 @@ pub struct Advice {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Evidence {
     /// The mechanism and the failure mode.
-    pub cell: Cell,
+    pub cell: Cell<'static>,
     /// The result.
     pub result: CellResult,
     /// Whether overlapping critical sections count as a failure even if the data is safe.
@@ -56,7 +56,7 @@ impl Advice {
 }
 
 impl Evidence {
-    fn new(mechanism: Mechanism, failure_mode: FailureMode, is_strict: bool, timing: Timing) -> Evidence {
+    fn new(mechanism: Mechanism<'static>, failure_mode: FailureMode, is_strict: bool, timing: Timing) -> Evidence {
         let cell = Cell { mechanism, failure_mode };
         let result = cell
             .decide(timing)
@@ -85,7 +85,7 @@ impl Evidence {
 pub fn advise(situation: &Situation) -> Advice {
     let requirements = candidates::requirements(situation);
     let mut rejected: Vec<Evidence> = Vec::new();
-    let mut accepted: Vec<(Mechanism, Vec<Evidence>)> = Vec::new();
+    let mut accepted: Vec<(Mechanism<'static>, Vec<Evidence>)> = Vec::new();
     for mechanism in candidates::candidates(situation) {
         match evaluate(mechanism, &requirements, situation.timing) {
             Ok(reasons) => accepted.push((mechanism, reasons)),
@@ -117,7 +117,7 @@ pub fn advise(situation: &Situation) -> Advice {
 
 /// Evaluates the requirements in order and stops at the first failure.
 fn evaluate(
-    mechanism: Mechanism,
+    mechanism: Mechanism<'static>,
     requirements: &[Requirement],
     timing: Timing,
 ) -> Result<Vec<Evidence>, Box<Evidence>> {
@@ -133,7 +133,7 @@ fn evaluate_all(
     rejected: &[Evidence],
     requirements: &[Requirement],
     timing: Timing,
-) -> Vec<(Mechanism, Vec<Evidence>)> {
+) -> Vec<(Mechanism<'static>, Vec<Evidence>)> {
     let evaluate_one = |evidence: &Evidence| {
         let mechanism = evidence.cell.mechanism;
         let reasons = requirements
@@ -162,7 +162,7 @@ fn decisive_failure(rejected: &[Evidence], recommended: &[Evidence]) -> Evidence
 
 /// Returns all relevant failure modes that `choice` does not tolerate, required or not.
 fn remaining_risks(
-    choice: Mechanism,
+    choice: Mechanism<'static>,
     situation: &Situation,
     requirements: &[Requirement],
     reasons: &[Evidence],

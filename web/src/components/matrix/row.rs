@@ -17,7 +17,7 @@ use crate::worker::CellKey;
 #[derive(PartialEq, Properties)]
 pub struct RowProperties {
     pub language: Language,
-    pub mechanism: Mechanism,
+    pub mechanism: Mechanism<'static>,
     /// Index among the visible rows.
     pub index: usize,
     pub columns: &'static [FailureMode],

@@ -1,0 +1,86 @@
+//! The times of a review's trials. A [`Fraction`] is a part of the TTL.
+//!
+//! A trial must have the same outcome in every real run, so events that decide it are kept well apart. If A's lease
+//! runs out, B holds the lock from about 100% to 180% of the TTL, and a long fault ends in the middle of that.
+//!
+//! ```text
+//!           0    25%                100%       140%       180%
+//! A         [work]-------lease-------|          ^ a long fault ends
+//! B           [-------waits----------][--------works-------]
+//! ```
+
+use crate::planner::Fraction;
+use crate::time::Span;
+
+/// A's usual work.
+pub(super) const SHORT_WORK: Fraction = Fraction::percent(25);
+/// Work during which B makes several attempts.
+pub(super) const CONTENDED_WORK: Fraction = Fraction::percent(50);
+/// Work that lasts almost until the lease expires, so that A is still working if B gets the lock early.
+pub(super) const FULL_LEASE_WORK: Fraction = Fraction::percent(90);
+/// Work that needs a renewal.
+pub(super) const LONG_WORK: Fraction = Fraction::percent(150);
+/// Work that goes on after a long pause, so that a watchdog gets to run before the release.
+pub(super) const WORK_PAST_PAUSE: Fraction = Fraction::percent(160);
+/// Work that goes on after a long fault in the first renewal.
+pub(super) const WORK_PAST_RENEWAL_FAULT: Fraction = Fraction::percent(225);
+/// Work that needs several renewals.
+pub(super) const VERY_LONG_WORK: Fraction = Fraction::times(3);
+
+/// A's work before and after it extends a valid lease. Together they outlast the first lease.
+pub(super) const TIMELY_EXTENSION: [Fraction; 2] = [Fraction::percent(50), Fraction::percent(75)];
+/// A's work before and after it extends a lease that B has taken over.
+pub(super) const LATE_EXTENSION: [Fraction; 2] = [LONG_FAULT_END, Fraction::percent(10)];
+
+/// B's start, by which A has the lock.
+pub(super) const WAITER_START: Fraction = Fraction::percent(10);
+/// B's start after a failover. Its Redis client needs time to reconnect.
+pub(super) const WAITER_START_AFTER_FAILOVER: Fraction = Fraction::percent(40);
+/// B's work.
+pub(super) const WAITER_WORK: Fraction = Fraction::percent(80);
+
+/// The time for which a client waits for the lock.
+pub(super) const WAIT: Fraction = Fraction::times(4);
+/// A wait that ends while A still holds the lock.
+pub(super) const IMPATIENT_WAIT: Fraction = Fraction::percent(10);
+/// The wait with one faulty node. A client must get a free lock within one TTL.
+pub(super) const FAULTY_NODE_WAIT: Fraction = Fraction::percent(150);
+/// The time that a run may take beyond A's work: for a fault, and for the three TTLs in which B must get the lock.
+pub(super) const TIME_AFTER_WORK: Fraction = Fraction::times(5);
+
+/// The time from A's acquisition to a fault of the holder.
+pub(super) const HOLDER_FAULT_START: Fraction = Fraction::percent(5);
+/// The age of A's lease at the end of a long fault. With the default TTL of 2 s, this must not coincide with a common
+/// client timeout such as 3 s.
+pub(super) const LONG_FAULT_END: Fraction = Fraction::percent(140);
+/// A pause from [`HOLDER_FAULT_START`] to [`LONG_FAULT_END`].
+pub(super) const HOLDER_PAUSE: Fraction = Fraction::percent(135);
+/// A pause in which B runs between two of A's commands, and is still working when A continues.
+pub(super) const SHORT_PAUSE: Fraction = Fraction::percent(35);
+/// The time for which the server rejects writes. It covers the first attempts of both clients.
+pub(super) const REFUSED_WRITES: Fraction = Fraction::percent(30);
+/// The time that a slow node takes for each command.
+pub(super) const SLOW_COMMAND: Fraction = Fraction::percent(20);
+/// The duration of a restart or a failover.
+pub(super) const DOWNTIME: Fraction = Fraction::percent(2);
+/// A replication lag that loses the last write in a failover. With the default lag, that is a race on real servers.
+pub(super) const SHORT_LAG: Fraction = Fraction::percent(4);
+/// A replication lag that loses the whole acquisition in a failover.
+pub(super) const LONG_LAG: Fraction = Fraction::percent(50);
+
+/// The error of a skewed clock.
+pub(super) const CLOCK_SKEW: Fraction = Fraction::times(2);
+/// The start of a trial with a slow clock, which must never read a time before the Unix epoch.
+pub(super) const SLOW_CLOCK_START: Fraction = Fraction::percent(250);
+
+/// The latency in a race. Both first commands are then executed before either client sends its second.
+pub(super) const RACE_LATENCY: Fraction = Fraction::percent(1);
+/// The upper limit of [`RACE_LATENCY`].
+pub(super) const MAX_RACE_LATENCY: Span = Span::from_millis(10);
+
+/// Longer than the default socket timeouts of the common clients, which are 3 to 5 s.
+pub(super) const PAST_SOCKET_TIMEOUT: Span = Span::from_secs(7);
+/// A lease that lasts through [`PAST_SOCKET_TIMEOUT`] without a renewal.
+pub(super) const LONG_LEASE: Span = Span::from_secs(15);
+/// B's start and work time with a [`LONG_LEASE`].
+pub(super) const LONG_LEASE_WAITER: Span = Span::from_millis(500);
