@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use locklab_core::history::{MessageFault, Step};
+use locklab_core::history::Step;
 use locklab_core::locks::Value;
-use locklab_core::scenario::{Fault, FaultKind, LinkSettings, Scenario, Topology};
+use locklab_core::scenario::{LinkSettings, Scenario, Topology};
 use locklab_core::time::{Span, Time};
 use serde::{Deserialize, Serialize};
 
@@ -72,35 +72,5 @@ fn scale_durations(scenario: &mut Scenario, scale: u64) {
     }
     link(&mut scenario.network.default);
     scenario.network.links.iter_mut().for_each(|(_, _, setting)| link(setting));
-    scenario.faults.iter_mut().for_each(|fault| scale_fault(fault, scale));
-}
-
-fn scale_fault(fault: &mut Fault, scale: u64) {
-    let span = |span: &mut Span| span.0 /= scale;
-    span(&mut fault.at.delay);
-    match &mut fault.kind {
-        FaultKind::Pause { duration, .. }
-        | FaultKind::Crash { restart: duration, .. }
-        | FaultKind::Down { restart: duration, .. }
-        | FaultKind::Partition { duration, .. }
-        | FaultKind::SilentPartition { duration, .. }
-        | FaultKind::StarveRenewal { duration, .. }
-        | FaultKind::RefuseWrites { duration, .. }
-        | FaultKind::ClockDrift { duration, .. } => {
-            duration.as_mut().map(span);
-        }
-        FaultKind::Slow { by, duration, .. } => {
-            span(by);
-            duration.as_mut().map(span);
-        }
-        FaultKind::Failover { after, .. } => span(after),
-        FaultKind::ClockJump { by, .. } => *by /= scale.cast_signed(),
-        FaultKind::Message { fault: MessageFault::Delayed(by), .. } => span(by),
-        FaultKind::Message { .. }
-        | FaultKind::Promote { .. }
-        | FaultKind::Reset { .. }
-        | FaultKind::Evict { .. }
-        | FaultKind::FlushScripts { .. }
-        | FaultKind::Operator { .. } => {}
-    }
+    scenario.faults.iter_mut().for_each(|fault| fault.scale_down(scale));
 }

@@ -76,22 +76,24 @@ impl AdapterLock {
     pub fn phase_of(&self, command: &Arc<Command>, address: usize) -> Phase {
         let calls = &mut *self.0.borrow_mut();
         let current = if calls.is_held { Phase::Renew } else { calls.latest.unwrap_or(Phase::Acquire) };
-        let name = command.name();
-        let phase = match calls.commands.get(command) {
-            _ if name.ends_with("SUBSCRIBE") => Phase::Acquire,
-            Some((Phase::Acquire, addresses))
-                if calls.pending.is_none() && calls.is_held && !addresses.contains(&address) =>
-            {
+        let is_idle = calls.pending.is_none();
+        let earlier = calls.commands.get(command);
+        let phase = match earlier {
+            // Only a waiter subscribes.
+            _ if command.name().ends_with("SUBSCRIBE") => Phase::Acquire,
+            // The acquire has returned, and its command is only now reaching another node.
+            Some((Phase::Acquire, addresses)) if is_idle && calls.is_held && !addresses.contains(&address) => {
                 Phase::Acquire
             }
-            // A plain read or a transaction's frame can be part of both a renewal and a release.
-            Some((Phase::Renew, _)) if calls.pending.is_none() || command.args().len() > 2 => Phase::Renew,
+            // The watchdog repeats its command. A short one, such as `GET key` or `MULTI`, can also belong to a call.
+            Some((Phase::Renew, _)) if is_idle || command.args().len() > 2 => Phase::Renew,
+            // The watchdog fires for the first time during or after the release.
             _ if current == Phase::Release && calls.watchdog.sends(command) => Phase::Renew,
             _ => current,
         };
-        let known = calls.commands.entry(command.clone()).or_insert((phase, BTreeSet::new()));
-        known.0 = phase;
-        known.1.insert(address);
+        let (last_phase, addresses) = calls.commands.entry(command.clone()).or_insert((phase, BTreeSet::new()));
+        *last_phase = phase;
+        addresses.insert(address);
         phase
     }
 }

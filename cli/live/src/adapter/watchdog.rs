@@ -16,18 +16,17 @@ pub struct Watchdog {
 impl Watchdog {
     /// Collects the commands from a lone client's run that is long enough for a renewal.
     pub fn learn(history: &History) -> Watchdog {
-        let sent = |is_renewal: bool| {
-            history.events.iter().filter_map(move |event| match &event.kind {
-                EventKind::Sent { phase, command, .. } if (*phase == Phase::Renew) == is_renewal => Some(&**command),
-                _ => None,
-            })
-        };
-        let [renewals, others] =
-            [true, false].map(|is_renewal| sent(is_renewal).map(signature).collect::<BTreeSet<_>>());
-        Watchdog {
-            scripts: sent(true).filter_map(script).map(str::to_owned).collect(),
-            signatures: &renewals - &others,
+        let (mut scripts, mut renewals, mut others) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
+        for event in &history.events {
+            let EventKind::Sent { phase, command, .. } = &event.kind else { continue };
+            if *phase == Phase::Renew {
+                scripts.extend(script(command).map(str::to_owned));
+                renewals.insert(signature(command));
+            } else {
+                others.insert(signature(command));
+            }
         }
+        Watchdog { scripts, signatures: &renewals - &others }
     }
 
     /// Returns the Lua scripts that a long-running application would have in the server's cache.

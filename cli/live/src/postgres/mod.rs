@@ -46,7 +46,7 @@ use crate::service::LiveService;
 /// The time to wait for a reply before checking whether the statement is blocked.
 const REPLY_WAIT: Duration = Duration::from_millis(2);
 /// The polling interval while a server-side timer is due.
-const POLL_INTERVAL: Span = Span(3_000);
+const POLL_INTERVAL: Span = Span::from_millis(3);
 
 #[derive(Debug)]
 enum Deployment {
@@ -242,9 +242,7 @@ impl Postgres {
     /// Runs a statement. Returns `None` if it blocks on a lock.
     fn run(&mut self, client: Option<ClientId>, text: &str) -> Result<Option<Reply>, LiveError> {
         let session = self.session(client)?;
-        if session.termination.is_none() && session.connection.is_readable() {
-            session.termination = Some(termination_error(&mut session.connection));
-        }
+        session.detect_termination();
         if let Some(reply) = session.termination.take() {
             self.sessions.remove(&client);
             return Ok(Some(reply));
@@ -289,11 +287,10 @@ impl Postgres {
                 }
             }
         }
-        for session in self.sessions.values_mut().filter(|session| session.blocked_since.is_none()) {
-            if session.termination.is_none() && session.connection.is_readable() {
-                session.termination = Some(termination_error(&mut session.connection));
-            }
-        }
+        self.sessions
+            .values_mut()
+            .filter(|session| session.blocked_since.is_none())
+            .for_each(Session::detect_termination);
         std::mem::take(&mut self.orphaned).into_iter().try_for_each(|pid| self.await_exit(pid))
     }
 
@@ -486,10 +483,4 @@ impl Drop for Postgres {
 fn sql_text(command: &Command) -> String {
     let args: Vec<_> = command.args().iter().map(|arg| String::from_utf8_lossy(arg)).collect();
     args.join(" ")
-}
-
-/// Reads the error with which the server terminated a connection.
-fn termination_error(connection: &mut Connection) -> Reply {
-    let reply = connection.receive(IO_TIMEOUT).ok().flatten();
-    reply.unwrap_or_else(|| Reply::Error("57P01 terminating connection".into()))
 }

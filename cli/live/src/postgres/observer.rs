@@ -13,7 +13,7 @@ use super::record_ids::RecordIds;
 use crate::error::LiveError;
 
 /// Added to a lease's expiry to allow for query latency.
-const EXPIRY_SLACK: Span = Span(2_000);
+const EXPIRY_SLACK: Span = Span::from_millis(2);
 
 /// Timestamps earlier than `EPOCH` plus this interval are assumed to come from a client's simulated clock.
 const MAX_RUN_INTERVAL: &str = "7 days";

@@ -6,6 +6,7 @@ use locklab_core::servers::database::sql::{Setting, Statement};
 use locklab_core::wire::Reply;
 
 use super::connection::Connection;
+use crate::deadline::IO_TIMEOUT;
 
 /// The time to keep polling after a deadlock check is due.
 const GRACE_PERIOD: Duration = Duration::from_millis(500);
@@ -41,6 +42,14 @@ impl Session {
         if let Statement::Set(setting, span) = statement {
             self.timeouts.retain(|(existing, _)| existing != setting);
             self.timeouts.push((*setting, Duration::from_micros(span.micros())));
+        }
+    }
+
+    /// Reads the error with which the server has terminated the idle session, if it has.
+    pub fn detect_termination(&mut self) {
+        if self.termination.is_none() && self.connection.is_readable() {
+            let reply = self.connection.receive(IO_TIMEOUT).ok().flatten();
+            self.termination = Some(reply.unwrap_or_else(|| Reply::Error("57P01 terminating connection".into())));
         }
     }
 

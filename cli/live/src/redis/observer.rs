@@ -24,9 +24,9 @@ const SNAPSHOT_SCRIPT: &str = "\
 for _, key in ipairs(KEYS) do redis.call('EXISTS', key) end
 local time = redis.call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
-local function last(key)
-  local last = redis.pcall('PEXPIRETIME', key)
-  if type(last) == 'number' then return last end
+local function expiry(key)
+  local at = redis.pcall('PEXPIRETIME', key)
+  if type(at) == 'number' then return at end
   local left = redis.call('PTTL', key)
   return left < 0 and left or now + left
 end
@@ -40,11 +40,11 @@ for _, key in ipairs(#ARGV > 0 and ARGV or redis.call('KEYS', '*')) do
   elseif kind == 'set' then value = redis.call('SMEMBERS', key)
   elseif kind == 'zset' then value = redis.call('ZRANGE', key, 0, -1, 'WITHSCORES')
   end
-  if kind ~= 'none' then found[#found + 1] = {key, kind, last(key), value} end
+  if kind ~= 'none' then found[#found + 1] = {key, kind, expiry(key), value} end
 end
 local stats = redis.pcall('INFO', 'stats')
-local ended = type(stats) == 'string' and stats:match('expired_keys:(%d+)') or -1
-return {now, tonumber(ended), found}";
+local expired = type(stats) == 'string' and stats:match('expired_keys:(%d+)') or -1
+return {now, tonumber(expired), found}";
 
 /// The error of an expiry time derived from `PTTL` while the clock is running.
 const JITTER: Duration = Duration::from_millis(5);

@@ -13,6 +13,12 @@ use crate::deadline::IO_TIMEOUT;
 const MAX_FRAME_BYTES: usize = 16 << 20;
 const ALL_PERMISSIONS: i32 = 31;
 const EPHEMERAL_SEQUENTIAL: i32 = 3;
+const PERSISTENT: i32 = 0;
+/// Matches any version of a znode.
+const ANY_VERSION: i32 = -1;
+const PASSWORD_BYTES: usize = 16;
+/// The size of a response's xid, zxid and error code.
+const HEADER_BYTES: usize = 16;
 // Request opcodes.
 const DELETE: i32 = 2;
 const GET_DATA: i32 = 4;
@@ -66,7 +72,7 @@ pub struct Znode {
 impl Session {
     /// Opens a session. The server can adjust the requested session timeout.
     pub fn open(address: SocketAddr, timeout_ms: i32, handshake_timeout: Duration) -> io::Result<Session> {
-        let password = vec![0; 16];
+        let password = vec![0; PASSWORD_BYTES];
         let mut session = Session { address, id: 0, password, timeout_ms, stream: None, xid: 0, deleted: Vec::new() };
         if !session.connect(handshake_timeout)? {
             return Err(io::Error::new(ErrorKind::ConnectionRefused, "ZooKeeper rejected the session"));
@@ -101,7 +107,7 @@ impl Session {
 
     /// Creates a persistent znode.
     pub fn create(&mut self, path: &str, data: &str) -> Result<(String, Znode), RequestError> {
-        self.create_with_flags(path, data, 0)
+        self.create_with_flags(path, data, PERSISTENT)
     }
 
     /// Creates an ephemeral sequential znode. The returned path includes the sequence number.
@@ -111,6 +117,7 @@ impl Session {
 
     fn create_with_flags(&mut self, path: &str, data: &str, flags: i32) -> Result<(String, Znode), RequestError> {
         let body = Writer::default().buffer(path).buffer(data);
+        // The access control list has one entry.
         let body = body.int(1).int(ALL_PERMISSIONS).buffer("world").buffer("anyone").int(flags);
         let response = self.request(CREATE, body)?;
         let mut response = Reader::new(&response);
@@ -120,7 +127,7 @@ impl Session {
 
     /// Deletes a znode.
     pub fn delete(&mut self, path: &str) -> Result<(), RequestError> {
-        self.request(DELETE, Writer::default().buffer(path).int(-1)).map(drop)
+        self.request(DELETE, Writer::default().buffer(path).int(ANY_VERSION)).map(drop)
     }
 
     /// Returns the names of a znode's children.
@@ -192,8 +199,7 @@ impl Session {
                 continue;
             }
             return match code {
-                // Skip the 16-byte header.
-                0 => Ok(message[16..].to_vec()),
+                0 => Ok(message[HEADER_BYTES..].to_vec()),
                 SESSION_EXPIRED => Err(RequestError::SessionExpired),
                 code => Err(RequestError::Code(code)),
             };

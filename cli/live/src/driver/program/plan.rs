@@ -1,6 +1,6 @@
 //! Resolves a scenario for a real program, and rejects what the adapter protocol cannot express.
 
-use locklab_core::history::{Machine, MessageFault, Step};
+use locklab_core::history::{Machine, Step};
 use locklab_core::i18n::Text;
 use locklab_core::locks::LockSpec;
 use locklab_core::scenario::{FaultKind, ResourceStore, Scenario, Topology};
@@ -41,7 +41,7 @@ fn unsupported(scenario: &Scenario, plan: &Plan) -> Option<Text> {
             steps.iter().filter(|step| matches!(step, Step::Lock { .. } | Step::Unlock { .. } | Step::Extend { .. }));
         calls.zip([Step::lock(0), Step::unlock(0)].iter().cycle()).any(|(call, expected)| call != expected)
     };
-    let reaches_inside = |kind: &FaultKind| match kind {
+    let affects_client_timers = |kind: &FaultKind| match kind {
         FaultKind::ClockJump { machine, .. } | FaultKind::ClockDrift { machine, .. } => {
             matches!(machine, Machine::Client(_))
         }
@@ -60,7 +60,7 @@ fn unsupported(scenario: &Scenario, plan: &Plan) -> Option<Text> {
             tr!("lock calls other than alternating `lock` and `unlock`", "除交替的 `lock` 和 `unlock` 之外的锁调用"),
         ),
         (
-            plan.faults.iter().any(|fault| reaches_inside(&fault.kind))
+            plan.faults.iter().any(|fault| affects_client_timers(&fault.kind))
                 || plan.clients.iter().any(|client| client.clock.drift_ppm() != 0),
             tr!(
                 "faults in a client's timers or clock, other than a fixed offset",
@@ -72,29 +72,13 @@ fn unsupported(scenario: &Scenario, plan: &Plan) -> Option<Text> {
 }
 
 /// Returns a time by which all clients could have worked one after another, all faults have ended and a waiter has run
-/// out of patience. A program can wait for ever, and only this limit ends such a run.
+/// out of patience. A program can wait forever, and only this limit ends such a run.
 fn time_limit(plan: &Plan) -> Time {
     let work = plan.clients.iter().map(|client| {
         let steps = client.worker.steps.iter().map(|step| if let Step::Work(span) = step { span.0 } else { 0 });
         steps.sum::<u64>().max(client.worker.every.0).saturating_mul(client.worker.runs.into())
     });
-    let faults = plan.faults.iter().map(|fault| fault.at.delay.0 + fault_duration(&fault.kind).map_or(0, Span::micros));
+    let faults = plan.faults.iter().map(|fault| fault.at.delay.0 + fault.kind.duration().map_or(0, Span::micros));
     let start = plan.clients.iter().map(|client| client.starts).max().unwrap_or(Time::START);
     start + Span(work.chain(faults).fold(0, u64::saturating_add)) + sim::idle_limit(plan.header.liveness_timeout)
-}
-
-fn fault_duration(kind: &FaultKind) -> Option<Span> {
-    match *kind {
-        FaultKind::Pause { duration, .. }
-        | FaultKind::Crash { restart: duration, .. }
-        | FaultKind::Down { restart: duration, .. }
-        | FaultKind::Partition { duration, .. }
-        | FaultKind::SilentPartition { duration, .. }
-        | FaultKind::RefuseWrites { duration, .. }
-        | FaultKind::Slow { duration, .. } => duration,
-        FaultKind::Failover { after: span, .. } | FaultKind::Message { fault: MessageFault::Delayed(span), .. } => {
-            Some(span)
-        }
-        _ => None,
-    }
 }

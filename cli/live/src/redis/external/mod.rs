@@ -177,28 +177,10 @@ fn controls_replication() -> LiveError {
 }
 
 fn check_faults(plan: &Plan) -> Result<(), LiveError> {
-    let is_server_fault = |kind: &FaultKind| match kind {
-        FaultKind::Down { .. }
-        | FaultKind::Failover { .. }
-        | FaultKind::Promote { .. }
-        | FaultKind::Evict { .. }
-        | FaultKind::RefuseWrites { .. }
-        | FaultKind::FlushScripts { .. }
-        | FaultKind::Operator { .. } => true,
-        FaultKind::ClockJump { machine, .. } | FaultKind::ClockDrift { machine, .. } => is_server(*machine),
-        FaultKind::Pause { .. }
-        | FaultKind::Crash { .. }
-        | FaultKind::Partition { .. }
-        | FaultKind::SilentPartition { .. }
-        | FaultKind::Reset { .. }
-        | FaultKind::StarveRenewal { .. }
-        | FaultKind::Slow { .. }
-        | FaultKind::Message { .. } => false,
-    };
-    let has_skew = plan.initial_clock_offsets().iter().any(|(machine, _)| is_server(*machine));
+    let has_skew = plan.initial_clock_offsets().iter().any(|(machine, _)| matches!(machine, Machine::Node(_)));
     if has_skew
         || plan.redis_settings.memory == Memory::Full
-        || plan.faults.iter().any(|fault| is_server_fault(&fault.kind))
+        || plan.faults.iter().any(|fault| fault.kind.changes_server())
     {
         return Err(LiveError::not_applicable(tr!(
             "this scenario injects server faults, which are not allowed on an external server",
@@ -227,8 +209,4 @@ fn expected_keys(mut namespace: Namespace, simulated: &History) -> Result<BTreeS
         }
     }
     Ok(keys)
-}
-
-fn is_server(machine: Machine) -> bool {
-    matches!(machine, Machine::Node(_))
 }

@@ -15,6 +15,11 @@ use crate::error::LiveError;
 const KEYLESS_COMMANDS: [&str; 11] =
     ["DISCARD", "ECHO", "EXEC", "INFO", "MULTI", "PING", "ROLE", "TIME", "UNWATCH", "WAIT", "WAITAOF"];
 
+/// The key positions of a command without keys: the last comes before the first.
+const NO_KEYS: KeySpec = KeySpec(1, 0, 1);
+/// The key positions of a command whose first argument is its only key or channel.
+const FIRST_ARGUMENT: KeySpec = KeySpec(1, 1, 1);
+
 /// Generates a random prefix that leaves every key in its hash slot.
 ///
 /// The prefix has no braces, so it does not affect hash tags. Its CRC16 is zero, which is also the initial state of
@@ -41,8 +46,8 @@ pub struct Namespace {
 impl Namespace {
     pub fn new(prefix: &str) -> Namespace {
         let keyed = KEY_SPECS.iter().flat_map(|(spec, names)| names.split(' ').map(move |name| (name, *spec)));
-        let keyless = KEYLESS_COMMANDS.map(|name| (name, KeySpec(1, 0, 1)));
-        let specs = keyed.chain(keyless).chain([("PUBLISH", KeySpec(1, 1, 1))]);
+        let keyless = KEYLESS_COMMANDS.map(|name| (name, NO_KEYS));
+        let specs = keyed.chain(keyless).chain([("PUBLISH", FIRST_ARGUMENT)]);
         let specs: String =
             specs.map(|(name, KeySpec(first, last, step))| format!("{name}={{{first},{last},{step}}},")).collect();
         let code: Vec<&str> = code_lines(include_str!("sandbox.lua")).collect();
