@@ -9,7 +9,7 @@ use litemap::LiteMap;
 use crate::time::{Span, add_span};
 
 /// A lease id, starting at 1.
-pub(super) type LeaseId = u64;
+pub type LeaseId = u64;
 
 /// The active leases of a cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

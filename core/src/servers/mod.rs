@@ -3,6 +3,7 @@
 //! Each model is a pure state machine that takes a command and the server's local time, and returns a reply and any
 //! effects to replicate. No model depends on which lock is using it.
 
+mod coordinator;
 pub mod database;
 pub mod etcd;
 pub mod kubernetes;

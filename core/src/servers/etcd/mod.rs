@@ -27,12 +27,11 @@ mod store;
 #[cfg(test)]
 mod tests;
 
-use std::hash::{Hash, Hasher};
-
-use super::lease::Leases;
-use super::service::{Delivery, Execution, Outcome, Service};
-use super::watch::{self, Watches};
-use crate::time::{LocalClock, LocalTime, Span, Time};
+use super::coordinator::{Coordinator, KeyStore};
+use super::lease::LeaseId;
+use super::service::Outcome;
+use super::watch;
+use crate::time::{LocalTime, Span, Time};
 use crate::wire::{ClientId, Command, Record, RecordValue, Records, Reply};
 pub use parse::{Operation, Request};
 use store::Store;
@@ -44,12 +43,7 @@ const MIN_TTL_SECONDS: i64 = 2;
 const MAX_TTL_SECONDS: i64 = 9_000_000_000;
 
 /// An etcd cluster.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Etcd {
-    store: Store,
-    leases: Leases,
-    watches: Watches,
-}
+pub type Etcd = Coordinator<Store>;
 
 impl Etcd {
     fn run(&mut self, now: LocalTime, client: Option<ClientId>, request: Request<'_>) -> Outcome {
@@ -72,7 +66,7 @@ impl Etcd {
                 Some(client) if self.store.exists_since(key, revision) => {
                     return self.watches.register(client, key);
                 }
-                _ => watch::notification(DELETE_EVENT, key),
+                _ => watch::notification(Store::DELETE_EVENT, key),
             },
             Request::Single(operation) => match self.check_leases(&[operation]) {
                 Some(error) => error,
@@ -110,82 +104,35 @@ impl Etcd {
         };
         operations.iter().any(missing).then(lease_not_found)
     }
-
-    fn expire_leases(&mut self, now: LocalTime) {
-        for lease in self.leases.remove_expired(now.monotonic) {
-            self.store.delete_attached(lease);
-        }
-    }
-
-    /// Completes the watches on deleted keys.
-    fn notify_watchers(&mut self) -> Vec<Delivery> {
-        self.watches.notify_deleted(DELETE_EVENT, |key| self.store.create_revision(key) > 0)
-    }
 }
-
-const DELETE_EVENT: &str = "DELETE";
 
 fn lease_not_found() -> Reply {
     Reply::Error("NotFound requested lease not found".into())
 }
 
-impl Service for Etcd {
-    fn execute(&mut self, now: LocalTime, client: Option<ClientId>, command: &Command) -> Execution {
-        self.expire_leases(now);
-        let args = command.str_args().unwrap_or_default();
-        let outcome = match Request::parse(&args) {
-            Some(request) => self.run(now, client, request),
+impl KeyStore for Store {
+    const DELETE_EVENT: &str = "DELETE";
+
+    fn run(etcd: &mut Etcd, now: LocalTime, client: Option<ClientId>, command: &Command) -> Outcome {
+        match Request::parse(&command.str_args().unwrap_or_default()) {
+            Some(request) => etcd.run(now, client, request),
             None => Outcome::Reply(super::unsupported::reply("InvalidArgument", command)),
-        };
-        Execution { outcome, deliveries: self.notify_watchers() }
-    }
-
-    fn time_out(&mut self, _now: LocalTime, client: ClientId) -> Reply {
-        self.watches.cancel(client);
-        Reply::Nil
-    }
-
-    fn disconnect(&mut self, _now: LocalTime, client: ClientId) -> Vec<Delivery> {
-        self.watches.cancel(client);
-        Vec::new()
-    }
-
-    fn expire(&mut self, now: LocalTime) -> Vec<Delivery> {
-        self.expire_leases(now);
-        self.notify_watchers()
-    }
-
-    /// Leases do not expire while there is no leader.
-    fn stop(&mut self, _now: LocalTime) {
-        self.watches.clear();
-        self.leases.suspend_expiry();
-    }
-
-    fn restart(&mut self, now: LocalTime, data_kept: bool) {
-        if !data_kept {
-            *self = Etcd::default();
         }
-        self.leases.renew_all(now.monotonic);
     }
 
-    fn records(&self, clock: &LocalClock, now: Time) -> Records {
-        let records = self.store.keys().map(|(key, entry)| {
-            let expiry = entry.lease.and_then(|lease| self.leases.expiry(lease));
-            let expires_at = expiry.map(|expiry| clock.time_at_monotonic(now, expiry));
-            let value = RecordValue::Text(entry.value.clone());
+    fn end_lease(&mut self, lease: LeaseId) {
+        self.delete_attached(lease);
+    }
+
+    fn contains(&self, key: &str) -> bool {
+        self.create_revision(key) > 0
+    }
+
+    fn records(&self, expiry: impl Fn(LeaseId) -> Option<Time>) -> Records {
+        let records = self.keys().map(|(key, entry)| {
+            let (value, expires_at) = (RecordValue::Text(entry.value.clone()), entry.lease.and_then(&expiry));
             (key.clone(), Record { value, expires_at, created_by: entry.created_by, generation: entry.create_revision })
         });
         records.collect()
-    }
-
-    fn hidden_expiries(&self, clock: &LocalClock, now: Time) -> Vec<Time> {
-        self.leases.expiries().map(|expiry| clock.time_at_monotonic(now, expiry)).collect()
-    }
-
-    fn hash_state<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
-        let Etcd { store, leases, watches } = self;
-        store.hash_state(hasher);
-        leases.hash_state(now.monotonic, hasher);
-        watches.hash(hasher);
     }
 }

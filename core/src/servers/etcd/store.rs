@@ -1,13 +1,12 @@
 //! The revisioned key-value store.
 
 use std::collections::BTreeMap;
-use std::hash::{Hash, Hasher};
 
 use super::parse::Operation;
 use crate::wire::{ClientId, Reply};
 
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Store {
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Store {
     /// The revision of the latest write.
     revision: u64,
     keys: BTreeMap<String, Entry>,
@@ -20,8 +19,8 @@ impl Default for Store {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Entry {
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Entry {
     pub value: String,
     /// Locks use this as their fencing token.
     pub create_revision: u64,
@@ -97,16 +96,6 @@ impl Store {
 
     fn with_prefix<'a>(&'a self, prefix: &'a str) -> impl Iterator<Item = (&'a String, &'a Entry)> {
         self.keys.iter().filter(move |(key, _)| key.starts_with(prefix))
-    }
-
-    /// Revisions are hashed unchanged, because clients and the resource compare them with values that they hold.
-    pub fn hash_state<H: Hasher>(&self, hasher: &mut H) {
-        let Store { revision, keys } = self;
-        revision.hash(hasher);
-        for (key, Entry { value, create_revision, mod_revision, lease, created_by }) in keys {
-            (key, value, create_revision, mod_revision, lease, created_by).hash(hasher);
-        }
-        hasher.write_u8(0xff);
     }
 }
 

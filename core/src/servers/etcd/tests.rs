@@ -1,5 +1,7 @@
 use super::*;
 use crate::servers::test_support::{A, B, at, execute, run};
+use crate::servers::{Delivery, Service};
+use crate::time::LocalClock;
 
 #[test]
 fn writes_increment_the_revision_and_keep_the_create_revision() {
@@ -73,7 +75,10 @@ fn watch_reports_future_and_past_deletions() {
     run(&mut etcd, 0, "put k A");
     assert_eq!(execute(&mut etcd, 0, B, "watch k --rev=2").outcome, Outcome::Blocked { timeout: None });
     let deliveries = execute(&mut etcd, 1, A, "del k").deliveries;
-    assert_eq!(deliveries, [Delivery { client: B, message: watch::notification(DELETE_EVENT, "k"), is_reply: true }]);
+    assert_eq!(
+        deliveries,
+        [Delivery { client: B, message: watch::notification(Store::DELETE_EVENT, "k"), is_reply: true }]
+    );
     assert_eq!(run(&mut etcd, 1, "watch k --rev=2"), r#"["DELETE", "k"]"#);
     run(&mut etcd, 2, "put k A");
     assert_eq!(run(&mut etcd, 2, "watch k --rev=2"), r#"["DELETE", "k"]"#, "the key was deleted and recreated");
@@ -87,7 +92,7 @@ fn lease_expiry_notifies_watchers() {
     execute(&mut etcd, 0, B, "watch k --rev=2");
     assert_eq!(
         etcd.expire(at(10)),
-        [Delivery { client: B, message: watch::notification(DELETE_EVENT, "k"), is_reply: true }]
+        [Delivery { client: B, message: watch::notification(Store::DELETE_EVENT, "k"), is_reply: true }]
     );
 }
 

@@ -199,32 +199,3 @@ impl Redis {
         self.scripts.iter().for_each(|(digest, _)| digest.hash(hasher));
     }
 }
-
-impl Hash for Redis {
-    fn hash<H: Hasher>(&self, state: &mut H) {
-        let Redis {
-            keys,
-            keys_created,
-            offset,
-            role,
-            replicas,
-            write_offsets,
-            sessions,
-            waiting,
-            scripts,
-            settings,
-            scripting: _,
-        } = self;
-        keys.hash(state);
-        keys_created.hash(state);
-        offset.hash(state);
-        role.hash(state);
-        replicas.hash(state);
-        write_offsets.hash(state);
-        sessions.hash(state);
-        waiting.hash(state);
-        scripts.len().hash(state);
-        self.hash_script_cache(state);
-        settings.hash(state);
-    }
-}

@@ -26,31 +26,30 @@
 #[cfg(test)]
 mod tests;
 
-use std::hash::{Hash, Hasher};
-
 use litemap::LiteMap;
 
-use super::lease::{LeaseId, Leases};
-use super::service::{Delivery, Execution, Outcome, Service};
-use super::watch::Watches;
-use crate::time::{LocalClock, LocalTime, Span, Time};
+use super::coordinator::{Coordinator, KeyStore};
+use super::lease::LeaseId;
+use super::service::Outcome;
+use crate::time::{LocalTime, Span, Time};
 use crate::wire::{ClientId, Command, Record, RecordValue, Records, Reply};
 
 type SessionId = LeaseId;
 
-/// A ZooKeeper ensemble.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct ZooKeeper {
+/// A ZooKeeper ensemble. Its leases are the sessions.
+pub type ZooKeeper = Coordinator<Znodes>;
+
+/// The data of an ensemble.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub struct Znodes {
     znodes: LiteMap<String, Znode>,
     /// The next sequence number under each parent.
     sequence_numbers: LiteMap<String, u64>,
     /// The id of the latest write.
     zxid: u64,
-    sessions: Leases,
-    watches: Watches,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Znode {
     data: String,
     czxid: u64,
@@ -74,7 +73,7 @@ impl ZooKeeper {
                     return Outcome::Reply(bad_arguments(command));
                 };
                 // Every request counts as a heartbeat.
-                if self.sessions.renew(now.monotonic, session).is_none() {
+                if self.leases.renew(now.monotonic, session).is_none() {
                     return Outcome::Reply(Reply::Error("SESSIONEXPIRED the session is over".into()));
                 }
                 (args, Some(session))
@@ -82,7 +81,7 @@ impl ZooKeeper {
             _ => (&args[..], None),
         };
         if let (["exists", "-w", path], Some(client)) = (args, client)
-            && self.znodes.contains_key(*path)
+            && self.store.znodes.contains_key(*path)
         {
             return self.watches.register(client, path);
         }
@@ -93,17 +92,19 @@ impl ZooKeeper {
         Some(match (args, session) {
             (["ping"], Some(_)) => Reply::Status("PONG".into()),
             (["close"], Some(session)) => {
-                self.sessions.revoke(session);
-                self.end_session(session);
+                self.leases.revoke(session);
+                self.store.end_lease(session);
                 Reply::ok()
             }
-            (["create", "-s", "-e", path, data], Some(session)) => self.create(path, data, client, Some(session)),
-            (["create", path, data], _) => self.create(path, data, client, None),
-            (["ls", path], _) => Reply::Array(self.list_children(path).map(|(name, _)| Reply::bulk(name)).collect()),
-            (["exists", path] | ["exists", "-w", path], _) => self.exists(path),
-            (["delete", path], _) => match self.znodes.remove(*path) {
+            (["create", "-s", "-e", path, data], Some(session)) => self.store.create(path, data, client, Some(session)),
+            (["create", path, data], _) => self.store.create(path, data, client, None),
+            (["ls", path], _) => {
+                Reply::Array(self.store.list_children(path).map(|(name, _)| Reply::bulk(name)).collect())
+            }
+            (["exists", path] | ["exists", "-w", path], _) => self.store.exists(path),
+            (["delete", path], _) => match self.store.znodes.remove(*path) {
                 Some(_) => {
-                    self.zxid += 1;
+                    self.store.zxid += 1;
                     Reply::ok()
                 }
                 None => Reply::Error(format!("NONODE {path}")),
@@ -113,11 +114,13 @@ impl ZooKeeper {
     }
 
     fn connect(&mut self, now: LocalTime, timeout: u64) -> Reply {
-        self.zxid += 1;
+        self.store.zxid += 1;
         let timeout = Span(timeout.saturating_mul(1_000));
-        Reply::bulk(self.sessions.grant(now.monotonic, timeout).to_string())
+        Reply::bulk(self.leases.grant(now.monotonic, timeout).to_string())
     }
+}
 
+impl Znodes {
     fn create(&mut self, path: &str, data: &str, created_by: Option<ClientId>, owner: Option<SessionId>) -> Reply {
         let parent = parent(path).to_owned();
         let number = self.sequence_numbers.entry(parent).or_default();
@@ -146,23 +149,6 @@ impl ZooKeeper {
             (!name.contains('/')).then_some((name, znode))
         })
     }
-
-    fn expire_sessions(&mut self, now: LocalTime) {
-        for session in self.sessions.remove_expired(now.monotonic) {
-            self.end_session(session);
-        }
-    }
-
-    /// Deletes a session's ephemeral znodes in a single transaction.
-    fn end_session(&mut self, session: SessionId) {
-        self.zxid += 1;
-        self.znodes.retain(|_, znode| znode.owner != Some(session));
-    }
-
-    /// Completes the watches on deleted znodes.
-    fn notify_watchers(&mut self) -> Vec<Delivery> {
-        self.watches.notify_deleted("NodeDeleted", |path| self.znodes.contains_key(path))
-    }
 }
 
 fn parent(path: &str) -> &str {
@@ -177,65 +163,27 @@ fn bad_arguments(command: &Command) -> Reply {
     super::unsupported::reply("BADARGUMENTS", command)
 }
 
-impl Service for ZooKeeper {
-    fn execute(&mut self, now: LocalTime, client: Option<ClientId>, command: &Command) -> Execution {
-        self.expire_sessions(now);
-        let outcome = self.run(now, client, command);
-        Execution { outcome, deliveries: self.notify_watchers() }
+impl KeyStore for Znodes {
+    const DELETE_EVENT: &str = "NodeDeleted";
+
+    fn run(zookeeper: &mut ZooKeeper, now: LocalTime, client: Option<ClientId>, command: &Command) -> Outcome {
+        zookeeper.run(now, client, command)
     }
 
-    fn time_out(&mut self, _now: LocalTime, client: ClientId) -> Reply {
-        self.watches.cancel(client);
-        Reply::Nil
+    fn end_lease(&mut self, session: SessionId) {
+        self.zxid += 1;
+        self.znodes.retain(|_, znode| znode.owner != Some(session));
     }
 
-    /// A session outlives its connection; a watch does not.
-    fn disconnect(&mut self, _now: LocalTime, client: ClientId) -> Vec<Delivery> {
-        self.watches.cancel(client);
-        Vec::new()
+    fn contains(&self, path: &str) -> bool {
+        self.znodes.contains_key(path)
     }
 
-    fn expire(&mut self, now: LocalTime) -> Vec<Delivery> {
-        self.expire_sessions(now);
-        self.notify_watchers()
-    }
-
-    /// Sessions do not expire while there is no leader.
-    fn stop(&mut self, _now: LocalTime) {
-        self.watches.clear();
-        self.sessions.suspend_expiry();
-    }
-
-    /// A new leader resets every session's timeout.
-    fn restart(&mut self, now: LocalTime, data_kept: bool) {
-        if !data_kept {
-            *self = ZooKeeper::default();
-        }
-        self.sessions.renew_all(now.monotonic);
-    }
-
-    fn records(&self, clock: &LocalClock, now: Time) -> Records {
+    fn records(&self, expiry: impl Fn(SessionId) -> Option<Time>) -> Records {
         let records = self.znodes.iter().map(|(path, znode)| {
-            let expiry = znode.owner.and_then(|session| self.sessions.expiry(session));
-            let expires_at = expiry.map(|expiry| clock.time_at_monotonic(now, expiry));
-            let value = RecordValue::Text(znode.data.clone());
+            let (value, expires_at) = (RecordValue::Text(znode.data.clone()), znode.owner.and_then(&expiry));
             (path.clone(), Record { value, expires_at, created_by: znode.created_by, generation: znode.czxid })
         });
         records.collect()
-    }
-
-    fn hidden_expiries(&self, clock: &LocalClock, now: Time) -> Vec<Time> {
-        self.sessions.expiries().map(|expiry| clock.time_at_monotonic(now, expiry)).collect()
-    }
-
-    fn hash_state<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
-        let ZooKeeper { znodes, sequence_numbers, zxid, sessions, watches } = self;
-        (zxid, znodes.len()).hash(hasher);
-        for (path, Znode { data, czxid, owner, created_by }) in znodes.iter() {
-            (path, data, czxid, owner, created_by).hash(hasher);
-        }
-        sequence_numbers.hash(hasher);
-        sessions.hash_state(now.monotonic, hasher);
-        watches.hash(hasher);
     }
 }

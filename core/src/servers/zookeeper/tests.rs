@@ -1,5 +1,7 @@
 use super::*;
 use crate::servers::test_support::{A, B, at, execute, run};
+use crate::servers::{Delivery, Service};
+use crate::time::LocalClock;
 
 /// Returns an ensemble with two sessions that time out after 10 s.
 fn ensemble_with_sessions() -> ZooKeeper {
