@@ -8,7 +8,7 @@ use crate::time::{LocalTime, Span};
 use crate::wire::{Command, NodeId, Reply};
 
 /// The ID of a lock client's request. IDs start at 0 and are unique until the client restarts.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct LockRequestId(pub u32);
 
 /// An input from the driver to a lock client.

@@ -1,113 +1,150 @@
-//! Enum dispatch over all lock clients.
+//! The client of any lock: passes each input to the lock's state machine.
 
-use std::hash::Hasher;
+use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
-use super::{
-    Capability, Etcd, Input, Interpreter, Kubernetes, LockClient, MultiLock, Output, Redisson, Redlock, ZooKeeper,
-};
+use super::dsl::interpreter::Interpreter;
+use super::etcd::Etcd;
+use super::kubernetes::Kubernetes;
+use super::machine::{Context, Instant, Origin, RelativeHasher, Response, StateMachine, WallTime};
+use super::redisson::{MultiLock, Redisson};
+use super::redlock::Redlock;
+use super::zookeeper::ZooKeeper;
+use super::{Capability, Input, LockClient, Output};
+use crate::history::LockEvent;
 use crate::time::LocalTime;
 
-macro_rules! clients {
-    ($($(#[$doc:meta])* $name:ident($client:ty),)+) => {
-        /// A client of any lock.
+/// A client of any lock.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Client {
+    machine: Machine,
+    context: Context,
+}
+
+macro_rules! machines {
+    ($($name:ident),+) => {
+        /// The state machine of any lock. Unlike a boxed trait object, it is cloned and hashed without indirection.
         #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-        pub enum Client {
-            $($(#[$doc])* $name($client),)+
+        pub(super) enum Machine {
+            $($name($name),)+
         }
 
-        impl Client {
-            /// Returns this client's state after a crash and restart. Unique owner tokens are never reused.
-            pub fn restarted(&self) -> Client {
+        impl Machine {
+            fn as_dyn(&self) -> &dyn StateMachine {
                 match self {
-                    $(Client::$name(client) => Client::$name(client.restarted()),)+
+                    $(Machine::$name(machine) => machine,)+
                 }
             }
 
-            /// Hashes the state that determines the client's future behavior.
-            ///
-            /// Times are relative to `now` and request IDs are relative to the latest request, so that the search
-            /// recognizes the same state at a different time. Implementations destructure their state exhaustively: an
-            /// omitted field would merge distinct states and could hide a violation.
-            pub fn hash_state(&self, now: LocalTime, hasher: &mut impl Hasher) {
+            fn as_dyn_mut(&mut self) -> &mut dyn StateMachine {
                 match self {
-                    $(Client::$name(client) => client.hash_state(now, hasher),)+
-                }
-            }
-
-            /// Returns the request counter. Subtracting a request's ID from it gives the request's age.
-            pub fn requests_sent(&self) -> u32 {
-                match self {
-                    $(Client::$name(client) => client.requests_sent(),)+
+                    $(Machine::$name(machine) => machine,)+
                 }
             }
         }
 
-        impl LockClient for Client {
-            fn handle(&mut self, now: LocalTime, input: Input) {
-                match self {
-                    $(Client::$name(client) => client.handle(now, input),)+
-                }
+        $(impl From<$name> for Machine {
+            fn from(machine: $name) -> Machine {
+                Machine::$name(machine)
             }
-
-            fn poll(&mut self) -> Output {
-                match self {
-                    $(Client::$name(client) => client.poll(),)+
-                }
-            }
-
-            fn owner_token(&self) -> Option<Arc<str>> {
-                match self {
-                    $(Client::$name(client) => client.owner_token(),)+
-                }
-            }
-
-            fn supports(&self, capability: Capability) -> bool {
-                match self {
-                    $(Client::$name(client) => client.supports(capability),)+
-                }
-            }
-        }
+        })+
     };
 }
 
+machines!(Interpreter, Redlock, Redisson, MultiLock, ZooKeeper, Etcd, Kubernetes);
+
 impl Client {
+    pub(super) fn new(machine: impl Into<Machine>) -> Client {
+        let machine: Machine = machine.into();
+        Client { context: Context::new(machine.as_dyn().first_request_ids()), machine }
+    }
+
+    /// Returns this client's state after a crash and restart. Unique owner tokens are never reused.
+    pub fn restarted(&self) -> Client {
+        let mut machine = self.machine.clone();
+        machine.as_dyn_mut().restart();
+        Client::new(machine)
+    }
+
+    /// Hashes the state that determines the client's future behavior.
+    ///
+    /// Times are relative to `now` and request IDs are relative to the latest request, so that the search recognizes
+    /// the same state at a different time.
+    pub fn hash_state(&self, now: LocalTime, hasher: &mut impl Hasher) {
+        let hasher = RelativeHasher { origin: Origin::WallClock, current: now.wall, hasher };
+        self.hash(&mut RelativeHasher { origin: Origin::MonotonicClock, current: now.monotonic, hasher });
+    }
+
+    /// Returns an upper bound on the request IDs used so far. Subtracting an ID from it gives the request's age.
+    pub fn requests_sent(&self) -> u32 {
+        self.machine.as_dyn().requests_sent(&self.context)
+    }
+
     /// Returns the names of the common [`Params`](super::Params) that have no effect on this client.
     pub fn ignored_params(&self) -> &'static [&'static str] {
-        match self {
-            Client::Interpreted(_) | Client::Redlock(_) => &[],
-            Client::Redisson(_) | Client::Multi(_) => &["backoff", "jitter", "token"],
-            Client::ZooKeeper(_) | Client::Etcd(_) => &["backoff", "jitter"],
-            Client::Kubernetes(_) => &["backoff"],
-        }
+        self.machine.as_dyn().ignored_params()
     }
 
     /// Returns whether the client or its commands may depend on the absolute wall-clock time, rather than only on
     /// elapsed time. Errs on the side of `true`.
     pub fn depends_on_wall_clock(&self) -> bool {
-        match self {
-            Client::Interpreted(client) => client.depends_on_wall_clock(),
-            Client::Redlock(client) => client.depends_on_wall_clock(),
-            Client::Redisson(_) | Client::Multi(_) | Client::ZooKeeper(_) | Client::Etcd(_) | Client::Kubernetes(_) => {
-                true
-            }
-        }
+        self.machine.as_dyn().depends_on_wall_clock()
     }
 }
 
-clients! {
-    /// An interpreted lock definition.
-    Interpreted(Interpreter),
-    /// Redlock over independent Redis nodes.
-    Redlock(Redlock),
-    /// One of Redisson's locks.
-    Redisson(Redisson),
-    /// A Redisson multi-lock.
-    Multi(MultiLock),
-    /// Sequential znodes on ZooKeeper.
-    ZooKeeper(ZooKeeper),
-    /// A queue of keys on etcd.
-    Etcd(Etcd),
-    /// Leader election on a Kubernetes Lease.
-    Kubernetes(Kubernetes),
+impl LockClient for Client {
+    fn handle(&mut self, now: LocalTime, input: Input) {
+        let (machine, cx) = (self.machine.as_dyn_mut(), &mut self.context);
+        (cx.now, cx.wall) = (Instant(now.monotonic), WallTime(now.wall));
+        match input {
+            Input::Acquire { wait, ttl } => {
+                assert!(machine.is_idle(), "LockClient rule 2: `Acquire` while another operation is in progress");
+                cx.emit(LockEvent::Acquiring);
+                machine.acquire(cx, wait, ttl);
+            }
+            Input::Check => {
+                assert!(machine.is_idle(), "LockClient rule 2: `Check` while another operation is in progress");
+                machine.check(cx);
+            }
+            Input::Release => machine.release(cx),
+            Input::Extend { ttl } => machine.extend(cx, ttl),
+            Input::Cancel => machine.cancel(cx),
+            Input::StarveRenewal(starved) => cx.renewal_starved = starved,
+            Input::SharedToken(token) => machine.share_token(token),
+            Input::Reply { request, reply } => machine.on_response(cx, request, &Response::Reply(reply)),
+            Input::Disconnected { request } => machine.on_response(cx, request, &Response::Disconnected),
+            Input::TimedOut { request } => machine.on_response(cx, request, &Response::TimedOut),
+            Input::Push { from, message } => machine.on_push(cx, from, &message),
+            Input::Timer => machine.on_timer(cx),
+            Input::Chosen(index) => machine.on_choice(cx, index),
+        }
+    }
+
+    fn poll(&mut self) -> Output {
+        let output = self.context.outputs.pop_front();
+        output.unwrap_or_else(|| Output::Wait {
+            until: self.machine.as_dyn().next_deadline(&self.context).map(|at| at.0),
+        })
+    }
+
+    fn owner_token(&self) -> Option<Arc<str>> {
+        self.machine.as_dyn().owner_token()
+    }
+
+    fn supports(&self, capability: Capability) -> bool {
+        self.machine.as_dyn().supports(capability)
+    }
+}
+
+impl Hash for Client {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        // Each input overwrites the time before it is used.
+        let Context { now: _, wall: _, renewal_starved, request_ids, outputs } = &self.context;
+        (renewal_starved, outputs).hash(hasher);
+        self.machine.hash(&mut RelativeHasher {
+            origin: Origin::NextRequest,
+            current: request_ids.next.into(),
+            hasher,
+        });
+    }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::history::Mode;
-use crate::time::{Span, add_span};
+use crate::time::Span;
 use crate::wire::NodeId;
 
 /// The parameters of a lock client.
@@ -33,14 +33,9 @@ pub struct Params {
 }
 
 impl Params {
-    /// Returns the local time at which a request sent at `sent_at` times out, if a timeout is set.
-    pub(super) fn timeout_at(&self, sent_at: i64) -> Option<i64> {
-        self.timeout.map(|timeout| add_span(sent_at, timeout))
-    }
-
-    /// Returns the jitter in microseconds, capped so that adding 1 cannot overflow.
-    pub(super) fn jitter_micros(&self) -> u32 {
-        u32::try_from(self.jitter.micros()).unwrap_or(u32::MAX - 1).min(u32::MAX - 1)
+    /// Returns the node that receives all commands of a lock on one server.
+    pub(super) fn node(&self) -> NodeId {
+        self.nodes.first().copied().unwrap_or_default()
     }
 
     pub(super) fn flag(&self, name: &str) -> Option<bool> {
@@ -69,11 +64,6 @@ impl Params {
             Some(Value::Keyword(keyword)) => Some(keyword),
             _ => None,
         }
-    }
-
-    /// Returns the retry delay that follows a delay of `last`, applying exponential backoff.
-    pub fn next_delay(&self, last: Span) -> Span {
-        (last + last).min(self.backoff).max(self.retry)
     }
 }
 

@@ -18,6 +18,7 @@ impl LockSpec {
             implementation: Implementation::Native {
                 build: |params, identity| placeholder().build(params, identity),
                 holder_rule: |_| HolderRule::NoHolder,
+                commands: None,
             },
             ..placeholder().clone()
         }

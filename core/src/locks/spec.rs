@@ -2,14 +2,17 @@
 
 use std::sync::Arc;
 
+use super::dsl::interpreter::Interpreter;
 use super::dsl::{Definition, DefinitionError, MAX_PERMITS, Part};
+use super::redlock::Redlock;
 use super::{
-    Client, ConnectionPolicy, HolderRule, Identity, Interpreter, MAX_RENEWALS, Params, RENEW_EVERY, Redlock,
-    TokenFormat, Value,
+    Client, ConnectionPolicy, HolderRule, Identity, MAX_RENEWALS, ParamError, ParamErrorKind, Parameter, Params,
+    RENEW_EVERY, Range, TokenFormat, Value,
 };
 use crate::history::{Guarantees, Mode};
 use crate::i18n::{Text, nearest};
 use crate::time::Span;
+use crate::tr;
 use crate::wire::NodeId;
 
 /// A lock that a scenario can select, either built in or user-defined.
@@ -101,46 +104,10 @@ impl Default for Defaults {
     }
 }
 
-/// The declaration of a lock-specific parameter.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Parameter {
-    /// The name used in scenarios and with `--set`.
-    pub name: String,
-    /// The accepted values.
-    pub range: Range,
-    /// The default value. If `None`, the summary describes the behavior when the parameter is unset.
-    pub default: Option<Value>,
-    /// A one-line description.
-    pub summary: Text,
-}
-
-/// The values that a parameter accepts.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Range {
-    /// `true` or `false`.
-    Bool,
-    /// An integer.
-    Integer {
-        /// The inclusive lower bound.
-        min: i64,
-        /// The inclusive upper bound.
-        max: i64,
-    },
-    /// A duration.
-    Span {
-        /// The inclusive lower bound.
-        min: Span,
-        /// The inclusive upper bound.
-        max: Span,
-    },
-    /// One of the listed keywords.
-    Keyword(&'static [&'static str]),
-}
-
 /// The implementation of a lock's client.
 #[derive(Clone, Debug)]
 pub enum Implementation {
-    /// A lock definition, run by the [`Interpreter`].
+    /// A lock definition, which is interpreted.
     Interpreted(Arc<Definition>),
     /// A state machine in Rust.
     Native {
@@ -148,6 +115,8 @@ pub enum Implementation {
         build: fn(&Params, Identity) -> Client,
         /// Builds the rule that identifies the lock's holder.
         holder_rule: fn(&Params) -> HolderRule,
+        /// The names of the commands that the client sends, or `None` if it may send any.
+        commands: Option<&'static [&'static str]>,
     },
 }
 
@@ -182,6 +151,25 @@ impl LockSpec {
         Ok(if is_quorum { super::redlock::on_quorum(spec) } else { spec })
     }
 
+    /// Creates the spec of an exclusive lock with a lease and without fencing tokens. The registry adds its name and
+    /// description.
+    pub(super) fn native(source: &str, requires: ServerRequirement, implementation: Implementation) -> LockSpec {
+        LockSpec {
+            name: "".into(),
+            aliases: &[],
+            category: LockCategory::Algorithm,
+            summary: Text::default(),
+            explanation: Text::default(),
+            source: source.into(),
+            requires,
+            guarantees: Guarantees { exclusion: true, fencing: false, max_overtakes: None },
+            has_lease: true,
+            defaults: Defaults::default(),
+            parameters: Vec::new(),
+            implementation,
+        }
+    }
+
     /// Builds a client, using defaults for unset parameters. `params` must have passed [`check`](Self::check).
     pub fn build(&self, params: &Params, identity: Identity) -> Client {
         let mut params = params.clone();
@@ -192,12 +180,12 @@ impl LockSpec {
         }
         match &self.implementation {
             Implementation::Interpreted(definition) if definition.quorum => {
-                Client::Redlock(Redlock::from_definition(definition.clone(), &params, identity))
+                Client::new(Redlock::new(Some(definition.clone()), &params, identity))
             }
             Implementation::Interpreted(definition) => {
                 let definition =
                     definition.shared.as_ref().filter(|_| identity.mode == Mode::Shared).unwrap_or(definition);
-                Client::Interpreted(Interpreter::new(definition.clone(), params, identity))
+                Client::new(Interpreter::new(definition.clone(), params, identity))
             }
             Implementation::Native { build, .. } => build(&params, identity),
         }
@@ -294,14 +282,14 @@ impl LockSpec {
         })
     }
 
-    /// Returns whether the lock may send the command called `name`. A lock written in Rust may send any command that
-    /// its pseudocode names, and a real program any command at all.
+    /// Returns whether the lock may send the command called `name`. Commands inside scripts do not count.
     pub fn may_send(&self, name: &str) -> bool {
-        if let Implementation::Interpreted(definition) = &self.implementation {
-            return definition.may_send(name);
+        match &self.implementation {
+            Implementation::Interpreted(definition) => definition.may_send(name),
+            Implementation::Native { commands, .. } => {
+                commands.is_none_or(|commands| commands.iter().any(|command| command.eq_ignore_ascii_case(name)))
+            }
         }
-        let mut words = self.source.split(|char: char| !char.is_ascii_alphanumeric() && char != '-' && char != '_');
-        self.source.is_empty() || words.any(|word| word.eq_ignore_ascii_case(name))
     }
 
     /// Returns whether the lock sends no commands at all, like the `none` baseline.
@@ -325,78 +313,6 @@ impl LockSpec {
     }
 }
 
-impl Parameter {
-    /// Parses the `VALUE` of `--set NAME=VALUE`.
-    ///
-    /// # Errors
-    /// Fails if the value has the wrong type or is out of range.
-    pub fn parse(&self, text: &str) -> Result<Value, ParamError> {
-        let value = match &self.range {
-            Range::Bool => text.parse().ok().map(Value::Bool),
-            Range::Integer { .. } => text.parse().ok().map(Value::Integer),
-            Range::Span { .. } => text.parse().ok().map(Value::Span),
-            Range::Keyword(_) => Some(Value::Keyword(text.to_owned())),
-        };
-        let value = value.ok_or_else(|| self.out_of_range())?;
-        self.check(&value)?;
-        Ok(value)
-    }
-
-    /// Validates `value`.
-    ///
-    /// # Errors
-    /// Fails if the value has the wrong type or is out of range.
-    pub fn check(&self, value: &Value) -> Result<(), ParamError> {
-        if self.range.contains(value) { Ok(()) } else { Err(self.out_of_range()) }
-    }
-
-    fn out_of_range(&self) -> ParamError {
-        ParamError { name: self.name.clone(), kind: ParamErrorKind::OutOfRange(self.range.clone()) }
-    }
-}
-
-impl Range {
-    /// Returns whether `value` has the right type and is within the bounds.
-    pub fn contains(&self, value: &Value) -> bool {
-        match (self, value) {
-            (Range::Bool, Value::Bool(_)) => true,
-            (Range::Integer { min, max }, Value::Integer(number)) => (min..=max).contains(&number),
-            (Range::Span { min, max }, Value::Span(span)) => (min..=max).contains(&span),
-            (Range::Keyword(keywords), Value::Keyword(keyword)) => keywords.contains(&keyword.as_str()),
-            _ => false,
-        }
-    }
-}
-
-/// An invalid lock parameter.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub struct ParamError {
-    /// The parameter's name.
-    pub name: String,
-    /// The reason it was rejected.
-    pub kind: ParamErrorKind,
-}
-
-/// The reason for a [`ParamError`].
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ParamErrorKind {
-    /// The lock has no such parameter.
-    Unknown {
-        /// The lock's name.
-        lock: String,
-        /// The names of the lock-specific parameters.
-        allowed: Vec<String>,
-        /// The closest valid name, if any is similar.
-        nearest: Option<String>,
-    },
-    /// The value is outside this range.
-    OutOfRange(Range),
-    /// The TTL is not a whole number of milliseconds.
-    NotWholeMilliseconds,
-    /// The lock sets its TTL in seconds, and the TTL is not a whole number of seconds.
-    NotWholeSeconds,
-}
-
 /// Returns the parameters that a definition declares, plus the renewal parameters if it has a `renew` section.
 pub(super) fn definition_parameters(definition: &Definition) -> Vec<Parameter> {
     let declared = definition.parameters.iter().enumerate().map(|(index, (name, default))| {
@@ -410,23 +326,24 @@ pub(super) fn definition_parameters(definition: &Definition) -> Vec<Parameter> {
         let summary = Text::new("Declared in the lock definition.", "锁定义中声明的参数。");
         Parameter { name: name.clone(), range, default: Some(default.clone()), summary }
     });
-    let renew_every = definition.renewal.map(|_| Parameter {
-        name: RENEW_EVERY.to_owned(),
-        range: Range::Span { min: Span::from_millis(1), max: MAX_TTL },
-        default: None,
-        summary: Text::new(
-            "Renewal interval. Defaults to the interval in the lock definition.",
-            "续期间隔，默认使用锁定义中的间隔。",
+    let renewal = [
+        Parameter::span(
+            RENEW_EVERY,
+            None,
+            tr!(
+                "Renewal interval. Defaults to the interval in the lock definition.",
+                "续期间隔，默认使用锁定义中的间隔。"
+            ),
         ),
-    });
-    let max_renewals = definition.renewal.map(|_| Parameter {
-        name: MAX_RENEWALS.to_owned(),
-        range: Range::Integer { min: 1, max: i64::from(u32::MAX) },
-        default: None,
-        summary: Text::new(
-            "Maximum number of renewals per acquisition. Unlimited by default.",
-            "每次获取锁后的最大续期次数，默认不限。",
+        Parameter::integer(
+            MAX_RENEWALS,
+            1..=u32::MAX.into(),
+            None,
+            tr!(
+                "Maximum number of renewals per acquisition. Unlimited by default.",
+                "每次获取锁后的最大续期次数，默认不限。"
+            ),
         ),
-    });
-    declared.chain(renew_every).chain(max_renewals).collect()
+    ];
+    declared.chain(renewal.into_iter().filter(|_| definition.renewal.is_some())).collect()
 }

@@ -362,7 +362,9 @@ fn reads_script_cache(scenario: &Scenario, spec: &LockSpec) -> bool {
     const COMMANDS: [&str; 3] = ["EVALSHA", "EVALSHA_RO", "SCRIPT"];
     let reads = |name: &str| COMMANDS.iter().any(|command| command.eq_ignore_ascii_case(name));
     let mut faults = scenario.faults.iter().map(|fault| &fault.kind);
-    COMMANDS.iter().any(|command| spec.may_send(command))
+    // Errs on the side of `true` for the locks written in Rust.
+    matches!(spec.implementation, locks::Implementation::Native { .. })
+        || COMMANDS.iter().any(|command| spec.may_send(command))
         || faults.any(|kind| matches!(kind, FaultKind::Operator { command, .. } if command.arg(0).is_some_and(reads)))
 }
 

@@ -14,7 +14,7 @@
 //! ```
 //!
 //! See `docs/lock-definitions.md` for the full grammar. A definition has no arithmetic or subscriptions. Locks that
-//! need them implement [`LockClient`](super::LockClient) in Rust.
+//! need them are state machines in Rust.
 
 mod commands;
 mod error;
@@ -32,7 +32,7 @@ pub use template::{Part, Template, Unit};
 use std::sync::Arc;
 
 use super::{Capability, Value};
-use crate::history::Section;
+use crate::history::{CodeLocation, Section};
 use crate::time::Span;
 
 /// A parsed lock definition.
@@ -191,6 +191,11 @@ impl Outcome {
 }
 
 impl Line {
+    /// Returns the position in the source text.
+    pub fn location(&self) -> CodeLocation {
+        CodeLocation { section: self.section, line: self.number }
+    }
+
     /// Returns whether the command is an SQL statement.
     pub fn is_sql(&self) -> bool {
         match self.args.first().map(Template::parts) {

@@ -65,7 +65,7 @@ impl ServiceOperation for Operation {
 }
 
 /// The immutable configuration of an etcd client.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Config {
     pub common: CommonConfig,
     /// Whether the client verifies its key after waiting.

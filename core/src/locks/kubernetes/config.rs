@@ -1,9 +1,10 @@
 //! The configuration and commands of a leader election candidate.
 
 use crate::history::{CodeLocation, Section};
+use crate::locks::machine::WallTime;
 use crate::locks::single_service::{CommonConfig, ServiceOperation};
 use crate::locks::{Identity, Params};
-use crate::time::{LocalTime, Span};
+use crate::time::Span;
 use crate::wire::Command;
 
 use super::record::ObservedLease;
@@ -46,14 +47,10 @@ impl ServiceOperation for Operation {
         };
         CodeLocation { section, line }
     }
-
-    fn is_watch(self) -> bool {
-        false
-    }
 }
 
 /// The time from which a candidate measures the leader's lease duration.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum ExpiryBasis {
     /// When the candidate last saw the Lease change, on its monotonic clock.
     Observed,
@@ -65,7 +62,7 @@ pub enum ExpiryBasis {
 pub(super) const EXPIRY_BASES: &[&str] = &["observed", "renew-time"];
 
 /// The immutable configuration of a candidate.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Config {
     pub common: CommonConfig,
     pub renew_deadline: Span,
@@ -93,21 +90,21 @@ impl Config {
     }
 
     /// Builds the command that creates the Lease with this candidate as its holder.
-    pub fn create(&self, now: LocalTime, number: u32) -> Command {
+    pub fn create(&self, now: WallTime, number: u32) -> Command {
         let fields = self.fields(now, &self.common.token(number), 0, self.common.params.ttl);
         let args = ["create", "lease", &self.common.params.key].map(str::to_owned);
         Command::new(args.into_iter().chain(fields))
     }
 
     /// Builds a conditional update that makes this candidate the holder.
-    pub fn replace(&self, now: LocalTime, number: u32, lease: &ObservedLease) -> Command {
+    pub fn replace(&self, now: WallTime, number: u32, lease: &ObservedLease) -> Command {
         let token = self.common.token(number);
         let transitions = lease.transitions + u64::from(lease.holder != token);
         self.conditional_update(lease, self.fields(now, &token, transitions, self.common.params.ttl))
     }
 
     /// Builds a conditional update that clears the holder and sets a duration of one second.
-    pub fn release(&self, now: LocalTime, lease: &ObservedLease) -> Command {
+    pub fn release(&self, now: WallTime, lease: &ObservedLease) -> Command {
         self.conditional_update(lease, self.fields(now, "", lease.transitions, Span::from_secs(1)))
     }
 
@@ -117,13 +114,13 @@ impl Config {
         Command::new(args.into_iter().chain(fields))
     }
 
-    fn fields(&self, now: LocalTime, holder: &str, transitions: u64, duration: Span) -> [String; 4] {
-        let sign = if now.wall < 0 { "-" } else { "" };
+    fn fields(&self, now: WallTime, holder: &str, transitions: u64, duration: Span) -> [String; 4] {
+        let sign = if now.0 < 0 { "-" } else { "" };
         [
             format!("holderIdentity={holder}"),
             format!("leaseDurationSeconds={}", duration.micros().div_ceil(1_000_000)),
             format!("leaseTransitions={transitions}"),
-            format!("renewTime={sign}{}", Span(now.wall.unsigned_abs())),
+            format!("renewTime={sign}{}", Span(now.0.unsigned_abs())),
         ]
     }
 }

@@ -1,28 +1,27 @@
 //! A candidate's cached copy of the Lease object.
 
-use std::hash::{Hash, Hasher};
-
 use super::config::{Config, ExpiryBasis};
-use crate::time::{LocalTime, Span, add_span};
+use crate::locks::machine::{Context, Instant, WallTime};
+use crate::time::Span;
 use crate::wire::Reply;
 
 /// The most recently observed version of the Lease.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct ObservedLease {
     /// The leader's identity, or empty if there is no leader.
     pub holder: String,
     pub version: u64,
     pub transitions: u64,
     duration: Span,
-    /// In microseconds on the writer's wall clock.
-    renew_time: i64,
-    /// When this version was first observed, on the local monotonic clock.
-    observed_at: i64,
+    /// On the writer's wall clock.
+    renew_time: WallTime,
+    /// When this version was first observed.
+    observed_at: Instant,
 }
 
 impl ObservedLease {
     /// Parses the reply to `get`, `create` or `replace`.
-    pub fn parse(now: LocalTime, reply: &Reply) -> Option<ObservedLease> {
+    pub fn parse(now: Instant, reply: &Reply) -> Option<ObservedLease> {
         let Reply::Array(items) = reply else { return None };
         let field = |name: &str| {
             let pair = items.chunks_exact(2).find(|pair| pair[0].text().as_deref() == Some(name))?;
@@ -35,7 +34,7 @@ impl ObservedLease {
             transitions: field("leaseTransitions")?.parse().ok()?,
             duration: Span::from_secs(seconds.min(u64::from(u32::MAX))),
             renew_time: parse_time(&field("renewTime")?)?,
-            observed_at: now.monotonic,
+            observed_at: now,
         })
     }
 
@@ -47,24 +46,18 @@ impl ObservedLease {
     }
 
     /// Returns whether this candidate considers the lease unexpired.
-    pub fn is_valid(&self, config: &Config, now: LocalTime) -> bool {
+    pub fn is_valid(&self, config: &Config, cx: &Context) -> bool {
         let duration = config.assumed_ttl.unwrap_or(self.duration);
         match config.expiry_basis {
-            ExpiryBasis::Observed => add_span(self.observed_at, duration) > now.monotonic,
-            ExpiryBasis::RenewTime => add_span(self.renew_time, duration) > now.wall,
+            ExpiryBasis::Observed => self.observed_at + duration > cx.now,
+            ExpiryBasis::RenewTime => self.renew_time + duration > cx.wall,
         }
-    }
-
-    pub fn hash_state(&self, now: LocalTime, hasher: &mut impl Hasher) {
-        let ObservedLease { holder, version, transitions, duration, renew_time, observed_at } = self;
-        (holder, version, transitions, duration).hash(hasher);
-        (renew_time - now.wall, observed_at - now.monotonic).hash(hasher);
     }
 }
 
-/// Parses a `renewTime`, which is a signed duration, into microseconds.
-fn parse_time(text: &str) -> Option<i64> {
+/// Parses a `renewTime`, which is a signed duration.
+fn parse_time(text: &str) -> Option<WallTime> {
     let (sign, span) = text.strip_prefix('-').map_or((1, text), |span| (-1, span));
     let span: Span = span.parse().ok()?;
-    Some(sign * i64::try_from(span.micros()).ok()?)
+    Some(WallTime(sign * i64::try_from(span.micros()).ok()?))
 }

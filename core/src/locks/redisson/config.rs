@@ -1,16 +1,12 @@
-//! The configuration and commands of a Redisson client.
+//! The configuration of a Redisson client.
 
-use std::sync::{Arc, LazyLock};
-
-use super::source::{Line, Source};
-use crate::history::{CodeLocation, Mode, Phase, Section};
+use crate::history::Mode;
 use crate::locks::{Identity, Params};
-use crate::time::{LocalTime, Span};
-use crate::wire::{Command, NodeId, hash_tag};
+use crate::time::Span;
 
 /// A type of Redisson lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Flavor {
+pub(in crate::locks) enum Flavor {
     /// RLock.
     Reentrant,
     /// RFairLock.
@@ -27,98 +23,20 @@ pub(super) enum Flavor {
     RedLockChild,
 }
 
-macro_rules! source {
-    ($head:literal $(, $script:literal)*) => {
-        concat!(
-            include_str!(concat!("pseudocode/", $head, ".txt")),
-            $(include_str!(concat!("scripts/", $script, ".txt"))),*
-        )
-    };
-}
-
 impl Flavor {
-    /// Returns the pseudocode followed by the Lua scripts that it calls.
-    pub fn source(self) -> &'static str {
-        match self {
-            Flavor::Reentrant => source!("redisson", "acquire", "release-idempotent", "renew"),
-            Flavor::Fair => source!("fair", "acquire-fair", "leave-queue", "release-fair", "renew"),
-            Flavor::ReadWrite => source!(
-                "read-write",
-                "acquire-read",
-                "acquire-write",
-                "acquire",
-                "release-read",
-                "release-write",
-                "release",
-                "renew-read",
-                "renew"
-            ),
-            Flavor::Fenced => source!("fenced", "acquire-fenced", "release", "renew"),
-            Flavor::Spin => source!("spin", "acquire", "release-no-publish", "renew"),
-            Flavor::MultiLockChild => source!("multi", "acquire", "release", "renew"),
-            Flavor::RedLockChild => source!("red-lock", "acquire", "release", "renew"),
-        }
-    }
-
-    /// Returns the parsed source, which is cached on first use.
-    pub fn parsed_source(self) -> &'static Source {
-        macro_rules! parsed {
-            ($flavor:ident) => {{
-                static SOURCE: LazyLock<Source> = LazyLock::new(|| Source::parse(Flavor::$flavor.source()));
-                &SOURCE
-            }};
-        }
-        match self {
-            Flavor::Reentrant => parsed!(Reentrant),
-            Flavor::Fair => parsed!(Fair),
-            Flavor::ReadWrite => parsed!(ReadWrite),
-            Flavor::Fenced => parsed!(Fenced),
-            Flavor::Spin => parsed!(Spin),
-            Flavor::MultiLockChild => parsed!(MultiLockChild),
-            Flavor::RedLockChild => parsed!(RedLockChild),
-        }
+    /// Returns whether a [`MultiLock`](super::MultiLock) drives this lock.
+    pub(super) fn is_child(self) -> bool {
+        matches!(self, Flavor::MultiLockChild | Flavor::RedLockChild)
     }
 }
 
-/// A request to Redis.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(super) enum Operation {
-    Acquire,
-    Subscribe,
-    Unsubscribe,
-    /// Wait for replicas to acknowledge the lock.
-    WaitForReplicas,
-    /// Leave the queue of a fair lock.
-    LeaveQueue,
-    Release,
-    /// Delete the cached result of a release.
-    DeleteLatch,
-    Renew,
-    Check,
-    /// Replace the provisional lease of a multi-lock's child with the requested one.
-    Expire,
-}
-
-impl Operation {
-    pub fn phase(self) -> Phase {
-        self.source_key().0.phase()
-    }
-
-    /// Returns the section and command by which to find this operation in the pseudocode.
-    fn source_key(self) -> (Section, &'static str) {
-        match self {
-            Operation::Acquire => (Section::Acquire, "EVAL"),
-            Operation::Subscribe => (Section::Acquire, "SUBSCRIBE"),
-            Operation::Unsubscribe => (Section::Acquire, "UNSUBSCRIBE"),
-            Operation::WaitForReplicas => (Section::Acquire, "WAIT"),
-            Operation::LeaveQueue => (Section::Acquire, "EVAL @leave"),
-            Operation::Expire => (Section::Acquire, "PEXPIRE"),
-            Operation::Release => (Section::Release, "EVAL"),
-            Operation::DeleteLatch => (Section::Release, "DEL"),
-            Operation::Renew => (Section::Renew, "EVAL"),
-            Operation::Check => (Section::Check, "HEXISTS"),
-        }
-    }
+/// The lock of a read/write pair that a client takes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Role {
+    Reader,
+    Writer,
+    /// Neither: a plain lock with the same name, or any other type of lock.
+    Plain,
 }
 
 /// The condition that stops the watchdog.
@@ -134,6 +52,7 @@ pub(super) enum WatchdogStop {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Config {
     pub flavor: Flavor,
+    pub role: Role,
     pub identity: Identity,
     pub params: Params,
     /// An explicit lease time, which disables the watchdog.
@@ -147,8 +66,6 @@ pub(super) struct Config {
     pub unlock_sets_watchdog: bool,
     /// Whether the unlocking thread differs from the locking thread.
     pub unlocks_from_other_thread: bool,
-    /// Whether writers use a plain `RLock` instead of the write lock.
-    pub uses_plain_lock: bool,
     /// Whether the server caches the result of an unlock, which makes resending it idempotent.
     pub unlock_latch: bool,
     /// The number of replicas to pass to `WAIT`. Zero skips the command.
@@ -178,7 +95,11 @@ impl Config {
             stale_registration: flag("stale_registration", false),
             unlock_sets_watchdog: is_set_to("nested_unlock_ttl", "watchdog"),
             unlocks_from_other_thread: is_set_to("unlock_thread", "another"),
-            uses_plain_lock: is_set_to("exclusive_lock", "plain"),
+            role: match (flavor, identity.mode) {
+                (Flavor::ReadWrite, Mode::Shared) => Role::Reader,
+                (Flavor::ReadWrite, Mode::Exclusive) if !is_set_to("exclusive_lock", "plain") => Role::Writer,
+                _ => Role::Plain,
+            },
             unlock_latch: flag("unlock_latch", false),
             wait_replicas: u32::try_from(replicas).unwrap_or(0),
             sync_timeout: params.span("sync_timeout").unwrap_or(SYNC_TIMEOUT),
@@ -192,106 +113,11 @@ impl Config {
         }
     }
 
-    pub fn node(&self) -> NodeId {
-        self.params.nodes[0]
-    }
-
     /// Returns the renewal interval: a third of the watchdog timeout.
     pub fn renew_every(&self) -> Span {
         Span(self.params.ttl.micros() / 3)
     }
-
-    /// Returns the hash field that identifies this client and thread. It changes when the client restarts.
-    pub fn owner(&self, thread: u8) -> String {
-        let name = &self.identity.name;
-        match self.identity.acquisitions {
-            0 => format!("{name}:{thread}"),
-            incarnation => format!("{name}-{incarnation}:{thread}"),
-        }
-    }
-
-    /// Returns the Pub/Sub channel for release notifications, if the lock uses one.
-    pub fn channel(&self) -> Option<String> {
-        let line = self.flavor.parsed_source().line(Section::Acquire, "SUBSCRIBE", 0)?;
-        Some(self.render(&line.args[1], &RequestContext::default()))
-    }
-
-    /// Builds the command for an operation, with its source line. Returns `None` if this lock has no such operation.
-    pub fn command(&self, operation: Operation, context: &RequestContext) -> Option<(CodeLocation, Arc<Command>)> {
-        let (section, command) = operation.source_key();
-        let Line { code, args } = self.flavor.parsed_source().line(section, command, self.variant_index())?;
-        let args = args.iter().map(|argument| self.render(argument, context));
-        Some((*code, Arc::new(Command::new(args))))
-    }
-
-    /// Selects among the alternative lines of a read/write lock: reader, writer or plain lock.
-    fn variant_index(&self) -> usize {
-        match self.flavor {
-            Flavor::ReadWrite => match self.identity.mode {
-                Mode::Shared => 0,
-                Mode::Exclusive if self.uses_plain_lock => 2,
-                Mode::Exclusive => 1,
-            },
-            _ => 0,
-        }
-    }
-
-    /// Expands a script reference or the placeholders in an argument.
-    fn render(&self, argument: &str, context: &RequestContext) -> String {
-        if let Some(script) = self.flavor.parsed_source().script(argument) {
-            return script.to_string();
-        }
-        // Redisson adds no hash tag to a name that has one.
-        let untagged = hash_tag(self.params.key.as_bytes()).map(|_| argument.replace("{{key}}", "{key}"));
-        let (mut rendered, mut rest) = (String::new(), untagged.as_deref().unwrap_or(argument));
-        while let Some((before, after)) = rest.split_once('}') {
-            let placeholder = before.rsplit_once('{').and_then(|(text, name)| Some((text, self.value(name, context)?)));
-            match placeholder {
-                Some((text, value)) => rendered.extend([text, &value]),
-                // A literal brace, such as the Redis Cluster hash tag in `{{key}}`.
-                None => rendered.extend([before, "}"]),
-            }
-            rest = after;
-        }
-        rendered + rest
-    }
-
-    /// Returns the value of a placeholder, or `None` if it is unknown.
-    fn value(&self, placeholder: &str, context: &RequestContext) -> Option<String> {
-        let lease = || context.lease_ms.unwrap_or_else(|| millis(self.lease.unwrap_or(self.params.ttl)));
-        let number = match placeholder {
-            "key" => return Some(self.params.key.to_string()),
-            "owner" => return Some(self.owner(if context.other_thread { 2 } else { 1 })),
-            "request" => return Some(format!("{}-{}", self.identity.name, context.release_number)),
-            "lease_ms" | "child_ms" => lease(),
-            "unlock_ms" if self.unlock_sets_watchdog => millis(self.params.ttl),
-            "unlock_ms" => lease(),
-            "latch_ms" if self.unlock_latch => LATCH_MS,
-            "latch_ms" => 0,
-            "replicas" => i64::from(self.wait_replicas),
-            "sync_ms" => millis(self.sync_timeout),
-            "waiter_ms" => millis(self.waiter_timeout),
-            "now_ms" => context.now.wall.div_euclid(1_000),
-            _ => return None,
-        };
-        Some(number.to_string())
-    }
 }
-
-/// The placeholder values that vary between requests.
-#[derive(Clone, Copy, Debug, Default)]
-pub(super) struct RequestContext {
-    pub now: LocalTime,
-    /// Overrides the lease time for a multi-lock's child. May be negative (`negative_lease_bug`).
-    pub lease_ms: Option<i64>,
-    /// Whether the request comes from a thread that does not own the lock.
-    pub other_thread: bool,
-    /// The 1-based sequence number of the release, used in the unlock latch key.
-    pub release_number: u32,
-}
-
-/// The TTL of the unlock latch. It covers four attempts, each with a 3 s timeout and a 1 s retry delay.
-const LATCH_MS: i64 = 16_000;
 
 /// The default timeout for `WAIT`.
 pub(super) const SYNC_TIMEOUT: Span = Span::from_secs(1);

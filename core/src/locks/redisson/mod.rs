@@ -10,25 +10,26 @@
 //!
 //! The behavior follows the source code of Redisson 4. The Lua scripts are reimplementations.
 
+mod commands;
 mod config;
 mod multi;
-mod source;
 mod spec;
 mod state;
 
-use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
-use config::{Config, Flavor, Operation, RequestContext, WatchdogStop};
+use commands::{Operation, RequestContext};
+pub(super) use config::Flavor;
+use config::{Config, WatchdogStop};
 pub use multi::MultiLock;
-pub(super) use spec::specs;
-use state::{Attempt, PendingRequest, State, Watchdog};
+pub(super) use spec::spec;
+use state::{Attempt, State, Step};
 
-use super::outbox::Outbox;
-use super::{Capability, Identity, Input, LockClient, LockRequestId, Output, Params};
+use super::machine::{Context, Deadline, Instant, Renewal, Request, Response, StateMachine, Unhashed, earliest};
+use super::{Capability, Identity, LockRequestId, Params};
 use crate::history::{LockEvent, LockFailure, Token};
-use crate::time::{LocalTime, Span, add_span, span_between};
-use crate::wire::Reply;
+use crate::time::Span;
+use crate::wire::{NodeId, Reply};
 
 /// The maximum number of attempts when no replica acknowledges the lock.
 const MAX_SYNC_ATTEMPTS: u32 = 4;
@@ -37,11 +38,15 @@ const MAX_SYNC_ATTEMPTS: u32 = 4;
 const MAX_BACKOFF_EXPONENT: u32 = 7;
 
 /// A client of one of Redisson's locks.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Redisson {
-    config: Arc<Config>,
+    config: Unhashed<Arc<Config>>,
+    /// The number of restarts, which is part of the owner ID.
+    incarnation: u32,
     /// The number of releases so far, which gives each one a unique latch key.
-    releases: u32,
+    releases: Unhashed<u32>,
+    /// The same number if the latch is in use. Otherwise the key is never written, and the number has no effect.
+    latch: Option<u32>,
     state: State,
     /// The reentrancy depth as seen by the application.
     holds: u32,
@@ -49,182 +54,151 @@ pub struct Redisson {
     is_subscribed: bool,
     /// Whether a notification arrived during a request. If so, the next failed attempt is retried immediately.
     notified: bool,
-    watchdog: Watchdog,
+    /// The timer that renews a lock without an explicit lease time.
+    watchdog: Renewal<Request>,
+    /// Whether the watchdog stopped after a failure but is still registered, so that it never restarts.
+    is_watchdog_stale: bool,
     /// The number of holds registered with the watchdog.
     registered: u32,
-    /// Overrides the lease time for one acquisition, or for a multi-lock's child.
+    /// Overrides the lease time for one acquisition, or for a multi-lock's child. The watchdog does not renew it.
     lease_ms: Option<i64>,
-    renewal_starved: bool,
-    outbox: Outbox,
-}
-
-/// The result of a request.
-#[derive(Clone, Copy, Debug)]
-enum Response<'a> {
-    Reply(&'a Reply),
-    Timeout,
-    Disconnected,
 }
 
 impl Redisson {
     fn new(flavor: Flavor, params: &Params, identity: Identity) -> Redisson {
-        Redisson::idle(Arc::new(Config::new(flavor, params, identity)))
+        let incarnation = identity.acquisitions;
+        Redisson::idle(Arc::new(Config::new(flavor, params, identity)), incarnation)
     }
 
-    /// Returns the state after a crash and restart: an idle client with a new owner ID.
-    pub fn restarted(&self) -> Redisson {
-        let mut config = Config::clone(&self.config);
-        config.identity.acquisitions += 1;
-        Redisson::idle(Arc::new(config))
-    }
-
-    fn idle(config: Arc<Config>) -> Redisson {
+    fn idle(config: Arc<Config>, incarnation: u32) -> Redisson {
         Redisson {
-            config,
-            releases: 0,
+            config: Unhashed(config),
+            incarnation,
+            releases: Unhashed(0),
+            latch: None,
             state: State::Idle,
             holds: 0,
             is_subscribed: false,
             notified: false,
-            watchdog: Watchdog::Off,
+            watchdog: Renewal::Off,
+            is_watchdog_stale: false,
             registered: 0,
             lease_ms: None,
-            renewal_starved: false,
-            outbox: Outbox::default(),
         }
     }
 
-    /// Hashes the state relative to `now`. See [`Client::hash_state`](super::Client::hash_state).
-    pub fn hash_state(&self, now: LocalTime, hasher: &mut impl Hasher) {
-        let Redisson {
-            config,
-            releases,
-            state,
-            holds,
-            is_subscribed,
-            notified,
-            watchdog,
-            registered,
-            lease_ms,
-            renewal_starved,
-            outbox,
-        } = self;
-        state.hash_state(now.monotonic, outbox.requests_sent(), hasher);
-        watchdog.hash_state(now.monotonic, outbox.requests_sent(), hasher);
-        (holds, is_subscribed, notified, registered, lease_ms, renewal_starved).hash(hasher);
-        // The owner ID changes on a restart. The rest of the configuration is constant.
-        config.identity.acquisitions.hash(hasher);
-        if config.unlock_latch {
-            releases.hash(hasher);
+    fn start_attempt(&mut self, cx: &mut Context, attempt: Attempt) {
+        self.run(cx, Step::Acquire(Attempt { started_at: cx.now, ..attempt }));
+    }
+
+    /// Sends the request of a step.
+    fn run(&mut self, cx: &mut Context, step: Step) {
+        let operation = match step {
+            Step::Acquire(_) => Operation::Acquire,
+            Step::Subscribe(_) => Operation::Subscribe,
+            Step::AwaitReplicas(..) => Operation::WaitForReplicas,
+            Step::LeaveQueue(_) => Operation::LeaveQueue,
+            Step::Rollback(_) | Step::Release => Operation::Release,
+            Step::Check => Operation::Check,
+        };
+        self.state = State::Running(step, self.send(cx, operation));
+    }
+
+    /// Runs a step that releases the lock, with a new latch key.
+    fn start_release(&mut self, cx: &mut Context, step: Step) {
+        self.releases.0 += 1;
+        self.latch = self.config.unlock_latch.then_some(self.releases.0);
+        self.run(cx, step);
+    }
+
+    fn finish_step(&mut self, cx: &mut Context, step: Step, response: &Response) {
+        match step {
+            Step::Acquire(attempt) => self.on_acquire_response(cx, attempt, response),
+            Step::Subscribe(attempt) => self.on_subscribe_response(cx, attempt, response),
+            Step::AwaitReplicas(attempt, token) => self.on_wait_response(cx, attempt, token, response),
+            Step::Rollback(attempt) => self.retry_unacknowledged(cx, attempt),
+            Step::LeaveQueue(reason) => cx.emit(LockEvent::AcquireFailed { reason }),
+            Step::Release => self.on_release_response(cx, response),
+            Step::Check => cx.emit(LockEvent::OwnershipChecked { is_owner: response.ok() == Some(&Reply::Integer(1)) }),
         }
-        outbox.hash_state(hasher);
     }
 
-    /// Returns the number of requests sent so far.
-    pub fn requests_sent(&self) -> u32 {
-        self.outbox.requests_sent()
-    }
-
-    /// Overrides the lease time of later requests. The watchdog does not renew such a lease.
-    fn override_lease(&mut self, millis: Option<i64>) {
-        self.lease_ms = millis;
-    }
-
-    fn acquire(&mut self, now: LocalTime, wait: Option<Span>, ttl: Option<Span>) {
-        assert!(self.state.is_idle(), "LockClient rule 2: `Acquire` while another operation is in progress");
-        self.emit(LockEvent::Acquiring);
-        if !matches!(self.config.flavor, Flavor::MultiLockChild | Flavor::RedLockChild) {
-            self.lease_ms = ttl.map(config::millis);
-        }
-        let deadline = wait.map(|wait| add_span(now.monotonic, wait));
-        self.start_attempt(now, Attempt { deadline, started_at: now.monotonic, spin_count: 0, sync_failures: 0 });
-    }
-
-    fn start_attempt(&mut self, now: LocalTime, mut attempt: Attempt) {
-        attempt.started_at = now.monotonic;
-        self.state = State::Acquiring(attempt, self.send(now, Operation::Acquire));
-    }
-
-    fn on_acquire_response(&mut self, now: LocalTime, attempt: Attempt, response: Response) {
+    fn on_acquire_response(&mut self, cx: &mut Context, attempt: Attempt, response: &Response) {
         match response {
-            Response::Reply(Reply::Nil) => self.on_granted(now, attempt, None),
+            Response::Reply(Reply::Nil) => self.on_granted(cx, attempt, None),
             Response::Reply(Reply::Array(items)) => match items.first().and_then(Reply::integer) {
-                Some(token) => self.on_granted(now, attempt, u64::try_from(token).ok()),
-                None => self.fail_acquire(now, failure_reason(response)),
+                Some(token) => self.on_granted(cx, attempt, u64::try_from(token).ok()),
+                None => self.fail_acquire(cx, failure_reason(response)),
             },
-            Response::Reply(Reply::Integer(remaining)) => self.on_contention(now, attempt, *remaining),
-            Response::Timeout if self.config.resends => self.start_attempt(now, attempt),
-            _ => self.fail_acquire(now, failure_reason(response)),
+            Response::Reply(Reply::Integer(remaining)) => self.on_contention(cx, attempt, *remaining),
+            Response::TimedOut if self.config.resends => self.start_attempt(cx, attempt),
+            _ => self.fail_acquire(cx, failure_reason(response)),
         }
     }
 
     /// Handles a grant from the master, waiting for replication if that is configured.
-    fn on_granted(&mut self, now: LocalTime, attempt: Attempt, token: Option<u64>) {
+    fn on_granted(&mut self, cx: &mut Context, attempt: Attempt, token: Option<u64>) {
         if self.config.wait_replicas == 0 {
-            return self.finish_acquire(now, attempt, token);
+            return self.finish_acquire(cx, attempt, token);
         }
-        self.state = State::AwaitingReplicas(attempt, token, self.send(now, Operation::WaitForReplicas));
+        self.run(cx, Step::AwaitReplicas(attempt, token));
     }
 
-    fn on_wait_response(&mut self, now: LocalTime, mut attempt: Attempt, token: Option<u64>, response: Response) {
-        let replicas = match response {
-            Response::Reply(reply) => reply.integer().unwrap_or(0),
-            Response::Timeout | Response::Disconnected => 0,
-        };
+    fn on_wait_response(&mut self, cx: &mut Context, mut attempt: Attempt, token: Option<u64>, response: &Response) {
+        let replicas = response.ok().and_then(Reply::integer).unwrap_or(0);
         // Redisson accepts a single acknowledgment, regardless of the number of replicas.
         if replicas > 0 || !self.config.check_sync {
-            return self.finish_acquire(now, attempt, token);
+            return self.finish_acquire(cx, attempt, token);
         }
         attempt.sync_failures += 1;
         if self.config.sync_rollback {
-            self.releases += 1;
-            self.state = State::RollingBack(attempt, self.send(now, Operation::Release));
+            self.start_release(cx, Step::Rollback(attempt));
         } else {
-            self.retry_unacknowledged(now, attempt);
+            self.retry_unacknowledged(cx, attempt);
         }
     }
 
     /// Schedules a retry after an attempt that no replica acknowledged.
-    fn retry_unacknowledged(&mut self, now: LocalTime, attempt: Attempt) {
+    fn retry_unacknowledged(&mut self, cx: &mut Context, attempt: Attempt) {
         if attempt.sync_failures >= MAX_SYNC_ATTEMPTS {
-            return self.fail_acquire(now, LockFailure::TimedOut);
+            return self.fail_acquire(cx, LockFailure::TimedOut);
         }
-        self.state = State::Waiting(attempt, Some(add_span(now.monotonic, self.config.sync_delay)));
+        self.state = State::Waiting(attempt, Some(cx.now + self.config.sync_delay));
     }
 
-    fn finish_acquire(&mut self, now: LocalTime, attempt: Attempt, token: Option<u64>) {
-        self.unsubscribe(now);
+    fn finish_acquire(&mut self, cx: &mut Context, attempt: Attempt, token: Option<u64>) {
+        self.unsubscribe(cx);
         self.holds += 1;
         if self.lease_ms.is_none() && self.config.lease.is_none() {
             self.registered += 1;
-            if self.watchdog == Watchdog::Off {
-                self.watchdog = Watchdog::Due(add_span(now.monotonic, self.config.renew_every()));
+            if self.watchdog == Renewal::Off && !self.is_watchdog_stale {
+                self.watchdog = Renewal::Due(cx.now + self.config.renew_every());
             }
         }
         let event = match self.holds {
             1 => LockEvent::Acquired {
                 token: token.map(Token::Fencing),
-                valid_for: Some(self.valid_for(attempt.started_at, now)),
+                valid_for: Some(self.valid_for(attempt.started_at, cx)),
             },
             count => LockEvent::Reentered { count },
         };
-        self.emit(event);
+        cx.emit(event);
     }
 
     /// Handles a lock held by another client. `remaining` is its TTL in milliseconds, or negative if it has none.
-    fn on_contention(&mut self, now: LocalTime, mut attempt: Attempt, remaining: i64) {
-        if attempt.deadline.is_some_and(|deadline| deadline <= now.monotonic) {
-            return self.fail_acquire(now, LockFailure::Held);
+    fn on_contention(&mut self, cx: &mut Context, mut attempt: Attempt, remaining: i64) {
+        if attempt.deadline.has_passed(cx.now) {
+            return self.fail_acquire(cx, LockFailure::Held);
         }
         if self.config.flavor == Flavor::Spin {
             let delay = Span::from_millis(1 << attempt.spin_count.min(MAX_BACKOFF_EXPONENT));
-            attempt.spin_count = attempt.spin_count.saturating_add(1);
-            return self.wait(attempt, Some(add_span(now.monotonic, delay)));
+            attempt.spin_count = attempt.spin_count.min(MAX_BACKOFF_EXPONENT) + 1;
+            return self.wait(attempt, Some(cx.now + delay));
         }
         if !self.is_subscribed {
-            self.state = State::Subscribing(attempt, self.send(now, Operation::Subscribe));
+            self.run(cx, Step::Subscribe(attempt));
         } else if std::mem::take(&mut self.notified) {
-            self.start_attempt(now, attempt);
+            self.start_attempt(cx, attempt);
         } else {
             let remaining = match u64::try_from(remaining) {
                 // Avoid a busy loop.
@@ -232,78 +206,67 @@ impl Redisson {
                 Ok(remaining) => Some(Span::from_millis(remaining)),
                 Err(_) => None,
             };
-            self.wait(attempt, remaining.map(|remaining| add_span(now.monotonic, remaining)));
+            self.wait(attempt, remaining.map(|remaining| cx.now + remaining));
         }
     }
 
-    fn wait(&mut self, attempt: Attempt, until: Option<i64>) {
-        let until = [until, attempt.deadline].into_iter().flatten().min();
-        self.state = State::Waiting(attempt, until);
+    fn wait(&mut self, attempt: Attempt, until: Option<Instant>) {
+        self.state = State::Waiting(attempt, earliest([until, attempt.deadline.0]));
     }
 
-    fn on_subscribe_response(&mut self, now: LocalTime, attempt: Attempt, response: Response) {
+    fn on_subscribe_response(&mut self, cx: &mut Context, attempt: Attempt, response: &Response) {
         if matches!(response, Response::Disconnected) {
             // Redisson resubscribes after a connection error. Here, the next failed attempt does.
-            return self.wait(attempt, Some(add_span(now.monotonic, self.config.params.retry.max(Span(1)))));
+            return self.wait(attempt, Some(cx.now + self.config.params.retry.max(Span(1))));
         }
-        if matches!(response, Response::Timeout) && attempt.deadline.is_some_and(|deadline| deadline > now.monotonic) {
+        if matches!(response, Response::TimedOut) && attempt.deadline.0.is_some_and(|deadline| deadline > cx.now) {
             // `tryLock` goes on waiting for the subscription, at most for the rest of its wait time.
             return self.wait(attempt, None);
         }
         if !matches!(response, Response::Reply(Reply::Array(_))) {
-            return self.fail_acquire(now, failure_reason(response));
+            return self.fail_acquire(cx, failure_reason(response));
         }
         self.is_subscribed = true;
         self.notified = false;
         // Retry now, in case the lock was released before the subscription took effect.
-        self.start_attempt(now, attempt);
+        self.start_attempt(cx, attempt);
     }
 
     /// Ends the wait after a notification or a timer.
-    fn wake(&mut self, now: LocalTime, attempt: Attempt) {
-        if attempt.deadline.is_some_and(|deadline| deadline <= now.monotonic) {
-            return self.fail_acquire(now, LockFailure::Held);
+    fn wake(&mut self, cx: &mut Context, attempt: Attempt) {
+        if attempt.deadline.has_passed(cx.now) {
+            return self.fail_acquire(cx, LockFailure::Held);
         }
-        self.start_attempt(now, attempt);
+        self.start_attempt(cx, attempt);
     }
 
-    fn fail_acquire(&mut self, now: LocalTime, reason: LockFailure) {
+    fn fail_acquire(&mut self, cx: &mut Context, reason: LockFailure) {
         self.state = State::Idle;
-        self.unsubscribe(now);
+        self.unsubscribe(cx);
         if self.config.flavor == Flavor::Fair {
-            self.state = State::LeavingQueue(reason, self.send(now, Operation::LeaveQueue));
+            self.run(cx, Step::LeaveQueue(reason));
         } else {
-            self.emit(LockEvent::AcquireFailed { reason });
+            cx.emit(LockEvent::AcquireFailed { reason });
         }
     }
 
-    fn unsubscribe(&mut self, now: LocalTime) {
+    fn unsubscribe(&mut self, cx: &mut Context) {
         if std::mem::take(&mut self.is_subscribed) {
             // The response is ignored.
-            self.send(now, Operation::Unsubscribe);
+            self.send(cx, Operation::Unsubscribe);
         }
     }
 
-    fn release(&mut self, now: LocalTime) {
-        if let State::Checking(sent) = std::mem::take(&mut self.state) {
-            self.outbox.cancel(sent.request);
-        }
-        self.emit(LockEvent::Releasing);
-        self.releases += 1;
-        self.state = State::Releasing(self.send(now, Operation::Release));
-    }
-
-    fn on_release_response(&mut self, now: LocalTime, response: Response) {
-        if self.config.resends && matches!(response, Response::Timeout) {
-            self.state = State::Releasing(self.send(now, Operation::Release));
-            return;
+    fn on_release_response(&mut self, cx: &mut Context, response: &Response) {
+        if self.config.resends && matches!(response, Response::TimedOut) {
+            return self.run(cx, Step::Release);
         }
         if self.config.unlock_latch && matches!(response, Response::Reply(_)) {
-            self.send(now, Operation::DeleteLatch);
+            self.send(cx, Operation::DeleteLatch);
         }
         self.holds = self.holds.saturating_sub(1);
         self.unregister_hold(response);
-        self.emit(match response {
+        cx.emit(match response {
             // The event reflects the local hold count, which may differ from the server's.
             Response::Reply(Reply::Integer(_)) if self.holds == 0 => LockEvent::Released,
             Response::Reply(Reply::Integer(_)) => LockEvent::ReleasedNested { count: self.holds },
@@ -312,28 +275,8 @@ impl Redisson {
         });
     }
 
-    fn cancel(&mut self, now: LocalTime) {
-        let state = std::mem::take(&mut self.state);
-        if let Some(sent) = state.pending_request() {
-            self.outbox.cancel(sent.request);
-        }
-        let reason = LockFailure::Cancelled;
-        match state {
-            State::Idle | State::Checking(_) => {}
-            State::Releasing(_) => {
-                self.holds = self.holds.saturating_sub(1);
-                self.unregister_hold(Response::Disconnected);
-                self.emit(LockEvent::ReleaseFailed { reason });
-            }
-            _ => {
-                self.unsubscribe(now);
-                self.emit(LockEvent::AcquireFailed { reason });
-            }
-        }
-    }
-
     /// Unregisters a hold from the watchdog, and stops the watchdog when none remain.
-    fn unregister_hold(&mut self, response: Response) {
+    fn unregister_hold(&mut self, response: &Response) {
         if self.config.unlocks_from_other_thread {
             return;
         }
@@ -342,177 +285,150 @@ impl Redisson {
             (WatchdogStop::Free, Response::Reply(Reply::Integer(1))) => 0,
             (WatchdogStop::Free, _) => self.registered,
         };
-        if self.registered == 0 && self.watchdog != Watchdog::Stale {
-            self.watchdog = Watchdog::Off;
+        if self.registered == 0 {
+            self.watchdog = Renewal::Off;
         }
     }
 
-    fn check(&mut self, now: LocalTime) {
-        assert!(self.state.is_idle(), "LockClient rule 2: `Check` while another operation is in progress");
-        self.state = State::Checking(self.send(now, Operation::Check));
-    }
-
-    fn renew(&mut self, now: LocalTime) {
-        let sent = self.send(now, Operation::Renew);
-        self.watchdog = Watchdog::Running { sent, fired_at: now.monotonic };
-    }
-
-    fn on_renew_response(&mut self, now: LocalTime, fired_at: i64, response: Response) {
-        let next = Watchdog::Due(add_span(fired_at, self.config.renew_every()).max(now.monotonic));
+    fn on_renew_response(&mut self, cx: &mut Context, fired_at: Instant, response: &Response) {
+        self.watchdog = Renewal::after(fired_at, Some(self.config.renew_every()), cx.now);
         let reason = match response {
+            // Do not report a renewal that completes during a release.
+            Response::Reply(Reply::Integer(1)) if matches!(self.state, State::Running(Step::Release, _)) => return,
             Response::Reply(Reply::Integer(1)) => {
-                self.watchdog = next;
-                // Do not report a renewal that completes during a release.
-                if !matches!(self.state, State::Releasing(_)) {
-                    let valid_for = Some(self.config.params.ttl - span_between(fired_at, now.monotonic));
-                    self.emit(LockEvent::Renewed { valid_for });
-                }
-                return;
+                return cx
+                    .emit(LockEvent::Renewed { valid_for: Some(self.config.params.ttl - cx.now.since(fired_at)) });
             }
             Response::Reply(Reply::Integer(_)) => {
                 // The lock has expired or changed owner. Redisson stops renewing without reporting it as lost.
-                self.registered = 0;
-                self.watchdog = Watchdog::Off;
+                (self.registered, self.watchdog) = (0, Renewal::Off);
                 LockFailure::NotHolder
             }
-            _ => {
-                self.watchdog = next;
-                failure_reason(response)
-            }
+            _ => failure_reason(response),
         };
         if self.config.stale_registration {
-            self.watchdog = Watchdog::Stale;
+            (self.watchdog, self.is_watchdog_stale) = (Renewal::Off, true);
         }
-        self.emit(LockEvent::RenewFailed { reason });
+        cx.emit(LockEvent::RenewFailed { reason });
     }
 
-    fn on_response(&mut self, now: LocalTime, request: LockRequestId, response: Response) {
-        if self.state.pending_request().is_some_and(|sent| sent.request == request) {
-            return self.on_foreground_response(now, response);
-        }
-        if let Watchdog::Running { sent, fired_at } = self.watchdog
-            && sent.request == request
-        {
-            self.on_renew_response(now, fired_at, response);
-        }
+    fn send(&self, cx: &mut Context, operation: Operation) -> Request {
+        let (code, command) = self.config.command(operation, &self.request_context(cx));
+        cx.send(self.config.params.node(), code.section.phase(), code, command)
     }
 
-    fn on_foreground_response(&mut self, now: LocalTime, response: Response) {
+    fn request_context(&self, cx: &Context) -> RequestContext {
+        let (incarnation, lease_ms, release_number) = (self.incarnation, self.lease_ms, self.releases.0);
+        RequestContext { now_ms: cx.wall.millis(), incarnation, lease_ms, release_number }
+    }
+
+    /// Returns the remaining lease time, conservatively measured from when the command was sent.
+    fn valid_for(&self, started_at: Instant, cx: &Context) -> Span {
+        let lease = self.config.lease.unwrap_or(self.config.params.ttl);
+        let lease = self.lease_ms.map_or(lease, |lease| Span::from_millis(u64::try_from(lease).unwrap_or(0)));
+        lease - cx.now.since(started_at)
+    }
+}
+
+impl StateMachine for Redisson {
+    fn acquire(&mut self, cx: &mut Context, wait: Option<Span>, ttl: Option<Span>) {
+        if !self.config.flavor.is_child() {
+            self.lease_ms = ttl.map(config::millis);
+        }
+        let deadline = Deadline::after(cx.now, wait);
+        self.start_attempt(cx, Attempt { deadline, started_at: cx.now, spin_count: 0, sync_failures: 0 });
+    }
+
+    fn release(&mut self, cx: &mut Context) {
+        if let State::Running(Step::Check, request) = self.state {
+            cx.cancel(request.id);
+        }
+        cx.emit(LockEvent::Releasing);
+        self.start_release(cx, Step::Release);
+    }
+
+    fn check(&mut self, cx: &mut Context) {
+        self.run(cx, Step::Check);
+    }
+
+    fn cancel(&mut self, cx: &mut Context) {
+        if let State::Running(_, request) = self.state {
+            cx.cancel(request.id);
+        }
+        let reason = LockFailure::Cancelled;
         match std::mem::take(&mut self.state) {
-            State::Acquiring(attempt, _) => self.on_acquire_response(now, attempt, response),
-            State::Subscribing(attempt, _) => self.on_subscribe_response(now, attempt, response),
-            State::AwaitingReplicas(attempt, token, _) => self.on_wait_response(now, attempt, token, response),
-            State::RollingBack(attempt, _) => self.retry_unacknowledged(now, attempt),
-            State::LeavingQueue(reason, _) => self.emit(LockEvent::AcquireFailed { reason }),
-            State::Releasing(_) => self.on_release_response(now, response),
-            State::Checking(_) => {
-                let is_owner = matches!(response, Response::Reply(Reply::Integer(1)));
-                self.emit(LockEvent::OwnershipChecked { is_owner });
+            State::Idle | State::Running(Step::Check, _) => {}
+            State::Running(Step::Release, _) => {
+                self.holds = self.holds.saturating_sub(1);
+                self.unregister_hold(&Response::Disconnected);
+                cx.emit(LockEvent::ReleaseFailed { reason });
             }
-            idle @ (State::Idle | State::Waiting(..)) => self.state = idle,
+            _ => {
+                self.unsubscribe(cx);
+                cx.emit(LockEvent::AcquireFailed { reason });
+            }
         }
     }
 
-    fn on_push(&mut self, now: LocalTime, message: &Reply) {
+    fn on_response(&mut self, cx: &mut Context, id: LockRequestId, response: &Response) {
+        match std::mem::take(&mut self.state) {
+            State::Running(step, request) if request.id == id => return self.finish_step(cx, step, response),
+            state => self.state = state,
+        }
+        if let Renewal::Running(request) = self.watchdog
+            && request.id == id
+        {
+            self.on_renew_response(cx, request.sent_at, response);
+        }
+    }
+
+    fn on_push(&mut self, cx: &mut Context, _from: NodeId, message: &Reply) {
         let Reply::Array(items) = message else { return };
         let [message_type, channel, _] = items.as_slice() else { return };
         let is_notification = self.is_subscribed && message_type.text().as_deref() == Some("message");
-        if !is_notification || channel.text() != self.config.channel() {
+        if !is_notification || channel.text() != Some(self.config.channel(self.incarnation)) {
             return;
         }
         match self.state {
-            State::Waiting(attempt, _) => self.wake(now, attempt),
+            State::Waiting(attempt, _) => self.wake(cx, attempt),
             _ => self.notified = true,
         }
     }
 
-    fn on_timer(&mut self, now: LocalTime) {
-        match self.state {
-            State::Waiting(attempt, Some(until)) if until <= now.monotonic => self.wake(now, attempt),
-            _ => {
-                if let Some(request) = self.timed_out(now, self.state.pending_request()) {
-                    self.outbox.cancel(request);
-                    self.on_foreground_response(now, Response::Timeout);
-                }
+    fn on_timer(&mut self, cx: &mut Context) {
+        let timeout = self.config.params.timeout;
+        match std::mem::take(&mut self.state) {
+            State::Waiting(attempt, Some(until)) if until <= cx.now => self.wake(cx, attempt),
+            State::Running(step, request) if cx.cancel_if_timed_out(request, timeout) => {
+                self.finish_step(cx, step, &Response::TimedOut);
             }
+            state => self.state = state,
         }
-        match self.watchdog {
-            Watchdog::Due(at) if at <= now.monotonic && !self.renewal_starved => self.renew(now),
-            Watchdog::Running { sent, fired_at } => {
-                if let Some(request) = self.timed_out(now, Some(&sent)) {
-                    self.outbox.cancel(request);
-                    self.on_renew_response(now, fired_at, Response::Timeout);
-                }
-            }
-            Watchdog::Off | Watchdog::Due(_) | Watchdog::Stale => {}
+        if self.watchdog.overdue(cx).is_some() {
+            self.watchdog = Renewal::Running(self.send(cx, Operation::Renew));
+        } else if let Renewal::Running(request) = self.watchdog
+            && cx.cancel_if_timed_out(request, timeout)
+        {
+            self.on_renew_response(cx, request.sent_at, &Response::TimedOut);
         }
     }
 
-    fn send(&mut self, now: LocalTime, operation: Operation) -> PendingRequest {
-        let other_thread = operation == Operation::Release && self.config.unlocks_from_other_thread;
-        // The watchdog always renews with its own timeout.
-        let lease_ms = self.lease_ms.filter(|_| operation != Operation::Renew);
-        let context = RequestContext { now, lease_ms, other_thread, release_number: self.releases };
-        let (code, command) = self.config.command(operation, &context).expect("the pseudocode defines this operation");
-        let request = self.outbox.send(self.config.node(), operation.phase(), code, command);
-        PendingRequest { request, sent_at: now.monotonic }
-    }
-
-    fn emit(&mut self, event: LockEvent) {
-        self.outbox.emit(event);
-    }
-
-    /// Returns the remaining lease time, conservatively measured from when the command was sent.
-    fn valid_for(&self, started_at: i64, now: LocalTime) -> Span {
-        let lease = self.config.lease.unwrap_or(self.config.params.ttl);
-        let lease = self.lease_ms.map_or(lease, |lease| Span::from_millis(u64::try_from(lease).unwrap_or(0)));
-        lease - span_between(started_at, now.monotonic)
-    }
-
-    /// Returns the request's ID if it has timed out.
-    fn timed_out(&self, now: LocalTime, sent: Option<&PendingRequest>) -> Option<LockRequestId> {
-        sent.filter(|sent| self.timeout_at(sent).is_some_and(|at| at <= now.monotonic)).map(|sent| sent.request)
-    }
-
-    fn timeout_at(&self, sent: &PendingRequest) -> Option<i64> {
-        self.config.params.timeout_at(sent.sent_at)
-    }
-
-    fn next_deadline(&self) -> Option<i64> {
+    fn next_deadline(&self, cx: &Context) -> Option<Instant> {
+        let timeout_at = |request: &Request| request.timeout_at(self.config.params.timeout);
         let foreground = match &self.state {
+            State::Idle => None,
+            State::Running(_, request) => timeout_at(request),
             State::Waiting(_, until) => *until,
-            foreground => foreground.pending_request().and_then(|sent| self.timeout_at(sent)),
         };
-        let watchdog = match &self.watchdog {
-            Watchdog::Off | Watchdog::Stale => None,
-            Watchdog::Due(at) => (!self.renewal_starved).then_some(*at),
-            Watchdog::Running { sent, .. } => self.timeout_at(sent),
-        };
-        foreground.into_iter().chain(watchdog).min()
-    }
-}
-
-impl LockClient for Redisson {
-    fn handle(&mut self, now: LocalTime, input: Input) {
-        match input {
-            Input::Acquire { wait, ttl } => self.acquire(now, wait, ttl),
-            Input::Cancel => self.cancel(now),
-            Input::StarveRenewal(starved) => self.renewal_starved = starved,
-            Input::Extend { .. } | Input::SharedToken(_) => unreachable!("LockClient rule 2: missing capability"),
-            Input::Release => self.release(now),
-            Input::Check => self.check(now),
-            Input::Reply { request, reply } => self.on_response(now, request, Response::Reply(&reply)),
-            Input::Disconnected { request } => self.on_response(now, request, Response::Disconnected),
-            Input::TimedOut { request } => self.on_response(now, request, Response::Timeout),
-            Input::Push { message, .. } => self.on_push(now, &message),
-            Input::Timer => self.on_timer(now),
-            // This client makes no random choices.
-            Input::Chosen(_) => {}
-        }
+        earliest([foreground, self.watchdog.deadline(cx, timeout_at)])
     }
 
-    fn poll(&mut self) -> Output {
-        self.outbox.pop().unwrap_or_else(|| Output::Wait { until: self.next_deadline() })
+    fn is_idle(&self) -> bool {
+        self.state == State::Idle
+    }
+
+    fn restart(&mut self) {
+        *self = Redisson::idle(Arc::clone(&self.config), self.incarnation + 1);
     }
 
     fn supports(&self, capability: Capability) -> bool {
@@ -522,22 +438,15 @@ impl LockClient for Redisson {
             Capability::Extend | Capability::SharedToken => false,
         }
     }
-}
 
-impl Hash for Redisson {
-    fn hash<H: Hasher>(&self, hasher: &mut H) {
-        self.requests_sent().hash(hasher);
-        self.hash_state(LocalTime::default(), hasher);
+    fn ignored_params(&self) -> &'static [&'static str] {
+        &["backoff", "jitter", "token"]
     }
 }
 
 /// Converts an unexpected response into a failure reason.
-fn failure_reason(response: Response) -> LockFailure {
-    match response {
-        Response::Reply(reply) => LockFailure::Error(reply.error_code().unwrap_or(LockFailure::UNEXPECTED).into()),
-        Response::Timeout => LockFailure::TimedOut,
-        Response::Disconnected => LockFailure::Disconnected,
-    }
+fn failure_reason(response: &Response) -> LockFailure {
+    response.result().err().unwrap_or_else(|| LockFailure::Error(LockFailure::UNEXPECTED.into()))
 }
 
 #[cfg(test)]

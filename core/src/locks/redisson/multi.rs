@@ -10,27 +10,28 @@ use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
 use super::Redisson;
-use super::config::{Config, Flavor, Operation, RequestContext, millis};
+use super::commands::Operation;
+use super::config::{Flavor, millis};
 use crate::history::{LockEvent, LockFailure};
-use crate::locks::{Identity, Input, LockClient, LockRequestId, Output, Params};
-use crate::time::{LocalTime, Span, add_span, span_between};
-use crate::wire::Reply;
+use crate::locks::machine::{
+    Context, Deadline, Instant, Origin, RelativeHasher, RequestIds, Response, StateMachine, Unhashed, earliest,
+};
+use crate::locks::{Identity, LockRequestId, Output, Params};
+use crate::time::Span;
+use crate::wire::{NodeId, Reply};
 
 /// The wait time per child in one round, if the caller sets no deadline.
 const WAIT_PER_CHILD: Span = Span::from_millis(1_500);
 
 /// A client that acquires several Redisson locks as a unit.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct MultiLock {
-    policy: Policy,
+    policy: Unhashed<Policy>,
     children: Vec<Child>,
-    /// The number of `PEXPIRE` requests, which the multi-lock sends directly rather than through a child.
-    requests: u32,
-    /// The `PEXPIRE` requests in flight.
+    /// The `PEXPIRE` requests in flight, which the multi-lock sends itself rather than through a child.
     pending: Vec<LockRequestId>,
     state: State,
     holds: u32,
-    outputs: VecDeque<Output>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -52,15 +53,33 @@ struct Policy {
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Child {
     client: Redisson,
-    config: Arc<Config>,
-    /// The deadline of the child's last [`Output::Wait`].
-    until: Option<i64>,
+    request_ids: RequestIds,
     /// Whether the child was acquired in the current round.
     acquired: bool,
 }
 
-/// The state of the foreground operation. Times are microseconds on the client's monotonic clock.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+impl Child {
+    fn new(client: Redisson, index: usize, count: usize) -> Child {
+        Child { client, request_ids: request_ids(index, count), acquired: false }
+    }
+}
+
+impl Hash for Child {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        let Child { client, request_ids, acquired } = self;
+        acquired.hash(hasher);
+        client.hash(&mut RelativeHasher { origin: Origin::NextRequest, current: request_ids.next.into(), hasher });
+    }
+}
+
+/// Interleaves the request IDs of all senders. `sender` is a child's index, or the number of children for the
+/// multi-lock's own requests.
+fn request_ids(sender: usize, children: usize) -> RequestIds {
+    RequestIds { next: sender as u32, step: children as u32 + 1 }
+}
+
+/// The state of the foreground operation.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 enum State {
     #[default]
     Idle,
@@ -69,11 +88,11 @@ enum State {
     /// Releasing a child whose acquire timed out, and so may have been executed.
     Undoing { round: Round, child: usize },
     /// Applying the requested lease time to the children. The requests time out at `at`.
-    SettingLease { round: Round, at: Option<i64> },
+    SettingLease { round: Round, at: Option<Instant> },
     /// Releasing the children acquired in a failed round.
     RollingBack { round: Round, after: AfterRollback, outstanding: usize },
     /// Waiting to start the next round at `at`.
-    BackingOff { round: Round, at: i64 },
+    BackingOff { round: Round, at: Instant },
     /// Releasing the children, and counting the releases that fail.
     Releasing { outstanding: usize, failures: usize },
     /// Checking the children, and counting those that are still held.
@@ -84,10 +103,10 @@ enum State {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 struct Round {
     /// The deadline of the whole acquire.
-    deadline: Option<i64>,
+    deadline: Deadline,
     /// The deadline of this round.
-    until: i64,
-    started_at: i64,
+    until: Instant,
+    started_at: Instant,
     /// The provisional lease time with which the children are acquired.
     lease_ms: Option<i64>,
     /// Whether another client held one of the children.
@@ -122,10 +141,8 @@ impl MultiLock {
     }
 
     fn new(flavor: Flavor, children: Vec<Params>, needed: usize, params: &Params, identity: &Identity) -> MultiLock {
-        let child = |params: Params| {
-            let client = Redisson::new(flavor, &params, identity.clone());
-            Child { config: client.config.clone(), client, until: None, acquired: false }
-        };
+        let count = children.len();
+        let child = |(index, params)| Child::new(Redisson::new(flavor, params, identity.clone()), index, count);
         let policy = Policy {
             needed,
             is_red_lock: flavor == Flavor::RedLockChild,
@@ -135,174 +152,89 @@ impl MultiLock {
             retry: params.retry.max(Span(1)),
             negative_lease_bug: params.flag("negative_lease_bug").unwrap_or(false),
         };
-        let children = children.into_iter().map(child).collect();
-        MultiLock {
-            policy,
-            children,
-            requests: 0,
-            pending: Vec::new(),
-            state: State::Idle,
-            holds: 0,
-            outputs: VecDeque::new(),
-        }
+        let children = children.iter().enumerate().map(child).collect();
+        MultiLock { policy: Unhashed(policy), children, pending: Vec::new(), state: State::Idle, holds: 0 }
     }
 
-    /// Returns the state after a crash and restart: an idle client with a new owner ID.
-    pub fn restarted(&self) -> MultiLock {
-        let child = |child: &Child| {
-            let client = child.client.restarted();
-            Child { config: client.config.clone(), client, until: None, acquired: false }
-        };
-        MultiLock {
-            policy: self.policy.clone(),
-            children: self.children.iter().map(child).collect(),
-            requests: 0,
-            pending: Vec::new(),
-            state: State::Idle,
-            holds: 0,
-            outputs: VecDeque::new(),
-        }
-    }
-
-    /// Hashes the state relative to `now`. See [`Client::hash_state`](crate::locks::Client::hash_state).
-    pub fn hash_state(&self, now: LocalTime, hasher: &mut impl Hasher) {
-        let MultiLock {
-            policy: _, // Constant.
-            requests,
-            pending,
-            children,
-            state,
-            holds,
-            outputs,
-        } = self;
-        for child in children {
-            let Child {
-                config: _, // Shared with `client`.
-                until: _,  // Derived from `client`.
-                client,
-                acquired,
-            } = child;
-            acquired.hash(hasher);
-            client.hash_state(now, hasher);
-        }
-        state.hash_state(now.monotonic, hasher);
-        let next_request = self.request_id(children.len(), *requests);
-        pending.len().hash(hasher);
-        pending.iter().for_each(|request| (next_request.0 - request.0).hash(hasher));
-        holds.hash(hasher);
-        outputs.hash(hasher);
-    }
-
-    /// Returns an upper bound on the request IDs used so far.
-    pub fn requests_sent(&self) -> u32 {
-        let max = self.children.iter().map(|child| child.client.requests_sent()).chain([self.requests]).max();
-        self.request_id(self.children.len(), max.unwrap_or(0)).0
-    }
-
-    /// Interleaves the request IDs of all senders. `sender` is a child's index, or the number of children for the
-    /// multi-lock's own requests.
-    fn request_id(&self, sender: usize, request: u32) -> LockRequestId {
-        LockRequestId(request * (self.children.len() as u32 + 1) + sender as u32)
-    }
-
-    fn acquire(&mut self, now: LocalTime, wait: Option<Span>) {
-        assert!(self.state == State::Idle, "LockClient rule 2: `Acquire` while another operation is in progress");
-        self.emit(LockEvent::Acquiring);
-        self.start_round(now, wait.map(|wait| add_span(now.monotonic, wait)));
-    }
-
-    fn start_round(&mut self, now: LocalTime, deadline: Option<i64>) {
+    fn start_round(&mut self, cx: &mut Context, deadline: Deadline) {
         let budget = Span(WAIT_PER_CHILD.micros() * self.children.len() as u64);
-        let until = deadline.unwrap_or_else(|| add_span(now.monotonic, budget));
-        let wait_ms = match deadline {
+        let until = deadline.0.unwrap_or(cx.now + budget);
+        let wait_ms = match deadline.0 {
             None if self.policy.negative_lease_bug => -1,
-            _ => (until - now.monotonic) / 1_000,
+            _ => (until.0 - cx.now.0) / 1_000,
         };
         let lease_ms = self.policy.lease.map(|lease| if wait_ms == 0 { millis(lease) } else { 2 * wait_ms });
         for child in &mut self.children {
             child.acquired = false;
-            child.client.override_lease(lease_ms);
+            child.client.lease_ms = lease_ms;
         }
-        self.acquire_child(now, Round { deadline, until, started_at: now.monotonic, lease_ms, contended: false }, 0);
+        self.acquire_child(cx, Round { deadline, until, started_at: cx.now, lease_ms, contended: false }, 0);
     }
 
-    fn acquire_child(&mut self, now: LocalTime, round: Round, child: usize) {
+    fn acquire_child(&mut self, cx: &mut Context, round: Round, child: usize) {
         let acquired = self.children.iter().filter(|child| child.acquired).count();
         let possible = acquired + self.children.len() - child;
         // Redisson stops at a failure once it has just enough children. Otherwise it checks the time after each child.
         let has_failed = child > 0 && !self.children[child - 1].acquired;
         if has_failed && acquired == self.policy.needed {
-            return self.apply_lease(now, round);
+            return self.apply_lease(cx, round);
         }
-        if round.until > round.started_at && round.until <= now.monotonic {
-            return self.fail_round(now, round);
+        if round.until > round.started_at && round.until <= cx.now {
+            return self.fail_round(cx, round);
         }
         if acquired >= self.policy.needed && child == self.children.len() {
-            return self.apply_lease(now, round);
+            return self.apply_lease(cx, round);
         }
         if possible < self.policy.needed {
-            return self.fail_round(now, round);
+            return self.fail_round(cx, round);
         }
-        let remaining = span_between(now.monotonic, round.until);
+        let remaining = round.until.since(cx.now);
         let share = Span((remaining.micros() / self.children.len() as u64).max(1_000));
         let wait = if self.policy.is_red_lock { share } else { remaining };
         self.state = State::Acquiring { round, child };
-        self.drive_child(now, child, Input::Acquire { wait: Some(wait), ttl: None });
+        self.drive_child(cx, child, |client, cx| client.acquire(cx, Some(wait), None));
     }
 
     /// Replaces the provisional leases with the requested lease time, once enough children are acquired.
-    fn apply_lease(&mut self, now: LocalTime, round: Round) {
-        let Some(lease) = self.policy.lease else { return self.finish_acquire(now, round) };
-        let round = Round { started_at: now.monotonic, ..round };
-        for child in 0..self.children.len() {
-            self.children[child].client.override_lease(Some(millis(lease)));
-            if self.children[child].acquired {
-                self.send_expire(now, child, lease);
+    fn apply_lease(&mut self, cx: &mut Context, round: Round) {
+        let Some(lease) = self.policy.lease else { return self.finish_acquire(cx, round) };
+        let round = Round { started_at: cx.now, ..round };
+        for child in &mut self.children {
+            child.client.lease_ms = Some(millis(lease));
+            if child.acquired {
+                self.pending.push(child.client.send(cx, Operation::Expire).id);
             }
         }
-        let at = self.policy.timeout.map(|timeout| add_span(now.monotonic, timeout));
-        self.state = State::SettingLease { round, at };
+        self.state = State::SettingLease { round, at: self.policy.timeout.map(|timeout| cx.now + timeout) };
     }
 
-    fn send_expire(&mut self, now: LocalTime, child: usize, lease: Span) {
-        let config = &self.children[child].config;
-        let context = RequestContext { now, lease_ms: Some(millis(lease)), ..RequestContext::default() };
-        let (code, command) =
-            config.command(Operation::Expire, &context).expect("multi-lock pseudocode has a PEXPIRE line");
-        let (to, phase) = (config.node(), Operation::Expire.phase());
-        let request = self.request_id(self.children.len(), self.requests);
-        self.requests += 1;
-        self.pending.push(request);
-        self.outputs.push_back(Output::Send { to, request, phase, code: Some(code), command });
-    }
-
-    fn finish_acquire(&mut self, now: LocalTime, round: Round) {
+    fn finish_acquire(&mut self, cx: &mut Context, round: Round) {
         self.state = State::Idle;
         self.holds += 1;
         let lease = self.policy.lease.unwrap_or(self.policy.ttl);
-        let elapsed = span_between(round.started_at, now.monotonic);
-        self.emit(match self.holds {
+        let elapsed = cx.now.since(round.started_at);
+        cx.emit(match self.holds {
             1 => LockEvent::Acquired { token: None, valid_for: Some(lease - elapsed) },
             count => LockEvent::Reentered { count },
         });
     }
 
-    fn fail_round(&mut self, now: LocalTime, round: Round) {
-        let deadline_passed = round.deadline.is_some_and(|deadline| deadline <= now.monotonic);
-        self.roll_back(now, round, if deadline_passed { AfterRollback::DeadlinePassed } else { AfterRollback::Retry });
+    fn fail_round(&mut self, cx: &mut Context, round: Round) {
+        let deadline_passed = round.deadline.has_passed(cx.now);
+        self.roll_back(cx, round, if deadline_passed { AfterRollback::DeadlinePassed } else { AfterRollback::Retry });
     }
 
-    fn roll_back(&mut self, now: LocalTime, round: Round, after: AfterRollback) {
+    fn roll_back(&mut self, cx: &mut Context, round: Round, after: AfterRollback) {
         let acquired = |child: &Child| child.acquired;
-        if self.release_children(now, acquired, |outstanding| State::RollingBack { round, after, outstanding }) == 0 {
-            self.finish_rollback(now, round, after);
+        if self.release_children(cx, acquired, |outstanding| State::RollingBack { round, after, outstanding }) == 0 {
+            self.finish_rollback(cx, round, after);
         }
     }
 
-    fn finish_rollback(&mut self, now: LocalTime, round: Round, after: AfterRollback) {
-        let at = add_span(now.monotonic, self.policy.retry);
+    fn finish_rollback(&mut self, cx: &mut Context, round: Round, after: AfterRollback) {
+        let at = cx.now + self.policy.retry;
         let reason = match after {
-            AfterRollback::Retry if round.deadline.is_none_or(|deadline| at <= deadline) => {
+            AfterRollback::Retry if round.deadline.allows(at) => {
                 self.state = State::BackingOff { round, at };
                 return;
             }
@@ -310,103 +242,76 @@ impl MultiLock {
             AfterRollback::Retry | AfterRollback::DeadlinePassed | AfterRollback::TimedOut => LockFailure::TimedOut,
         };
         self.state = State::Idle;
-        self.emit(LockEvent::AcquireFailed { reason });
-    }
-
-    fn release(&mut self, now: LocalTime) {
-        self.state = State::Idle;
-        self.emit(LockEvent::Releasing);
-        if self.holds == 0 {
-            return self.emit(LockEvent::ReleaseFailed { reason: LockFailure::NotHolder });
-        }
-        self.release_children(now, |_| true, |outstanding| State::Releasing { outstanding, failures: 0 });
+        cx.emit(LockEvent::AcquireFailed { reason });
     }
 
     /// Releases the children that satisfy `predicate`, and returns their number.
     fn release_children(
         &mut self,
-        now: LocalTime,
+        cx: &mut Context,
         predicate: impl Fn(&Child) -> bool,
         state: impl FnOnce(usize) -> State,
     ) -> usize {
         let selected: Vec<usize> = (0..self.children.len()).filter(|child| predicate(&self.children[*child])).collect();
         self.state = state(selected.len());
         for child in &selected {
-            self.drive_child(now, *child, Input::Release);
+            self.drive_child(cx, *child, Redisson::release);
         }
         selected.len()
     }
 
-    fn check(&mut self, now: LocalTime) {
-        self.state = State::Checking { outstanding: self.children.len(), owned: 0 };
-        for child in 0..self.children.len() {
-            self.drive_child(now, child, Input::Check);
-        }
-    }
-
-    /// Delivers an input to a child and processes its outputs.
-    fn drive_child(&mut self, now: LocalTime, child: usize, input: Input) {
-        self.children[child].client.handle(now, input);
+    /// Calls a child, passes its requests on and handles its events.
+    fn drive_child(&mut self, cx: &mut Context, index: usize, call: impl FnOnce(&mut Redisson, &mut Context)) {
+        let child = &mut self.children[index];
+        let mut child_cx = Context { request_ids: child.request_ids, outputs: VecDeque::new(), ..*cx };
+        call(&mut child.client, &mut child_cx);
+        child.request_ids = child_cx.request_ids;
         let mut events = Vec::new();
-        loop {
-            match self.children[child].client.poll() {
-                Output::Send { to, request, phase, code, command } => {
-                    let request = self.request_id(child, request.0);
-                    self.outputs.push_back(Output::Send { to, request, phase, code, command });
-                }
-                Output::Cancel { request } => {
-                    let request = self.request_id(child, request.0);
-                    self.outputs.push_back(Output::Cancel { request });
-                }
+        for output in child_cx.outputs {
+            match output {
                 Output::Event(event) => events.push(event),
-                Output::Choose { .. } => unreachable!("child locks make no random choices"),
-                Output::Wait { until } => {
-                    self.children[child].until = until;
-                    break;
-                }
+                output => cx.outputs.push_back(output),
             }
         }
-        for event in events {
-            self.on_child_event(now, child, event);
-        }
+        events.into_iter().for_each(|event| self.on_child_event(cx, index, event));
     }
 
-    fn on_child_event(&mut self, now: LocalTime, child: usize, event: LockEvent) {
+    fn on_child_event(&mut self, cx: &mut Context, child: usize, event: LockEvent) {
         match event {
             LockEvent::Acquired { .. } | LockEvent::Reentered { .. } => {
                 self.children[child].acquired = true;
                 if let State::Acquiring { round, .. } = self.state {
-                    self.acquire_child(now, round, child + 1);
+                    self.acquire_child(cx, round, child + 1);
                 }
             }
             LockEvent::AcquireFailed { reason } => {
                 if let State::Acquiring { mut round, .. } = self.state {
                     if reason == LockFailure::TimedOut {
                         self.state = State::Undoing { round, child };
-                        return self.drive_child(now, child, Input::Release);
+                        return self.drive_child(cx, child, Redisson::release);
                     }
                     round.contended |= reason == LockFailure::Held;
-                    self.acquire_child(now, round, child + 1);
+                    self.acquire_child(cx, round, child + 1);
                 }
             }
-            LockEvent::Released | LockEvent::ReleasedNested { .. } => self.on_child_released(now, false),
-            LockEvent::ReleaseFailed { .. } => self.on_child_released(now, true),
-            LockEvent::OwnershipChecked { is_owner } => self.on_child_checked(is_owner),
+            LockEvent::Released | LockEvent::ReleasedNested { .. } => self.on_child_released(cx, false),
+            LockEvent::ReleaseFailed { .. } => self.on_child_released(cx, true),
+            LockEvent::OwnershipChecked { is_owner } => self.on_child_checked(cx, is_owner),
             // A child's watchdog already runs while the others are being acquired.
             LockEvent::Renewed { .. } | LockEvent::RenewFailed { .. } if self.holds == 0 => {}
-            event @ (LockEvent::Renewed { .. } | LockEvent::RenewFailed { .. }) => self.emit(event),
+            event @ (LockEvent::Renewed { .. } | LockEvent::RenewFailed { .. }) => cx.emit(event),
             LockEvent::Acquiring | LockEvent::Releasing | LockEvent::ValidityChecked | LockEvent::Lost => {}
         }
     }
 
-    fn on_child_released(&mut self, now: LocalTime, failed: bool) {
+    fn on_child_released(&mut self, cx: &mut Context, failed: bool) {
         match &mut self.state {
-            &mut State::Undoing { round, child } => self.acquire_child(now, round, child + 1),
+            &mut State::Undoing { round, child } => self.acquire_child(cx, round, child + 1),
             State::RollingBack { round, after, outstanding } => {
                 *outstanding -= 1;
                 if *outstanding == 0 {
                     let (round, after) = (*round, *after);
-                    self.finish_rollback(now, round, after);
+                    self.finish_rollback(cx, round, after);
                 }
             }
             State::Releasing { outstanding, failures } => {
@@ -418,7 +323,7 @@ impl MultiLock {
                 let failures = *failures;
                 self.state = State::Idle;
                 self.holds -= 1;
-                self.emit(match (failures, self.holds) {
+                cx.emit(match (failures, self.holds) {
                     (0, 0) => LockEvent::Released,
                     (0, count) => LockEvent::ReleasedNested { count },
                     _ => LockEvent::ReleaseFailed { reason: LockFailure::NotHolder },
@@ -428,53 +333,21 @@ impl MultiLock {
         }
     }
 
-    fn on_child_checked(&mut self, owns_child: bool) {
+    fn on_child_checked(&mut self, cx: &mut Context, owns_child: bool) {
         let State::Checking { outstanding, owned } = &mut self.state else { return };
         *outstanding -= 1;
         *owned += usize::from(owns_child);
         if *outstanding == 0 {
             let is_owner = *owned >= self.policy.needed;
             self.state = State::Idle;
-            self.emit(LockEvent::OwnershipChecked { is_owner });
+            cx.emit(LockEvent::OwnershipChecked { is_owner });
         }
     }
 
-    fn on_response(&mut self, now: LocalTime, request: LockRequestId, input: impl FnOnce(LockRequestId) -> Input) {
-        let senders = self.children.len() as u32 + 1;
-        let (number, sender) = (request.0 / senders, (request.0 % senders) as usize);
-        if sender < self.children.len() {
-            return self.drive_child(now, sender, input(LockRequestId(number)));
-        }
-        // The result of PEXPIRE is ignored, even if the child's key no longer exists.
-        self.pending.retain(|pending| *pending != request);
-        if let State::SettingLease { round, .. } = self.state
-            && self.pending.is_empty()
-        {
-            self.finish_acquire(now, round);
-        }
-    }
-
-    fn on_timer(&mut self, now: LocalTime) {
-        for child in 0..self.children.len() {
-            if self.children[child].until.is_some_and(|until| until <= now.monotonic) {
-                self.drive_child(now, child, Input::Timer);
-            }
-        }
-        match self.state {
-            State::BackingOff { round, at } if at <= now.monotonic => self.start_round(now, round.deadline),
-            State::SettingLease { at: Some(at), .. } if at <= now.monotonic => self.on_lease_timeout(now),
-            _ => {}
-        }
-    }
-
-    fn on_lease_timeout(&mut self, now: LocalTime) {
+    fn on_lease_timeout(&mut self, cx: &mut Context) {
         let State::SettingLease { round, .. } = self.state else { return };
-        self.outputs.extend(self.pending.drain(..).map(|request| Output::Cancel { request }));
-        self.roll_back(now, round, AfterRollback::TimedOut);
-    }
-
-    fn emit(&mut self, event: LockEvent) {
-        self.outputs.push_back(Output::Event(event));
+        self.pending.drain(..).for_each(|request| cx.cancel(request));
+        self.roll_back(cx, round, AfterRollback::TimedOut);
     }
 }
 
@@ -486,89 +359,98 @@ pub(super) fn keys(params: &Params) -> impl Iterator<Item = Arc<str>> {
 
 pub(super) const DEFAULT_CHILDREN: i64 = 3;
 
-impl LockClient for MultiLock {
-    fn handle(&mut self, now: LocalTime, input: Input) {
-        match input {
-            Input::Acquire { wait, ttl: _ } => self.acquire(now, wait),
-            Input::StarveRenewal(_) => {
-                (0..self.children.len()).for_each(|child| self.drive_child(now, child, input.clone()))
-            }
-            Input::Extend { .. } | Input::Cancel | Input::SharedToken(_) => {
-                unreachable!("LockClient rule 2: missing capability")
-            }
-            Input::Release => self.release(now),
-            Input::Check => self.check(now),
-            Input::Reply { request, reply } => {
-                self.on_response(now, request, |request| Input::Reply { request, reply })
-            }
-            Input::Disconnected { request } => {
-                self.on_response(now, request, |request| Input::Disconnected { request })
-            }
-            Input::TimedOut { request } if self.pending.contains(&request) => {
-                self.pending.retain(|pending| *pending != request);
-                self.on_lease_timeout(now);
-            }
-            Input::TimedOut { request } => self.on_response(now, request, |request| Input::TimedOut { request }),
-            Input::Push { from, message } => {
-                // Behind one address, a message can come from any shard or from a promoted replica.
-                let has_one_node = self.children.windows(2).all(|pair| pair[0].config.node() == pair[1].config.node());
-                for child in 0..self.children.len() {
-                    if has_one_node || self.children[child].config.node() == from {
-                        self.drive_child(now, child, Input::Push { from, message: Reply::clone(&message) });
-                    }
-                }
-            }
-            Input::Timer => self.on_timer(now),
-            // Child locks make no random choices.
-            Input::Chosen(_) => {}
+impl StateMachine for MultiLock {
+    fn acquire(&mut self, cx: &mut Context, wait: Option<Span>, _ttl: Option<Span>) {
+        self.start_round(cx, Deadline::after(cx.now, wait));
+    }
+
+    fn release(&mut self, cx: &mut Context) {
+        self.state = State::Idle;
+        cx.emit(LockEvent::Releasing);
+        if self.holds == 0 {
+            return cx.emit(LockEvent::ReleaseFailed { reason: LockFailure::NotHolder });
+        }
+        self.release_children(cx, |_| true, |outstanding| State::Releasing { outstanding, failures: 0 });
+    }
+
+    fn check(&mut self, cx: &mut Context) {
+        self.state = State::Checking { outstanding: self.children.len(), owned: 0 };
+        (0..self.children.len()).for_each(|child| self.drive_child(cx, child, Redisson::check));
+    }
+
+    fn on_response(&mut self, cx: &mut Context, request: LockRequestId, response: &Response) {
+        let sender = (request.0 % cx.request_ids.step) as usize;
+        if sender < self.children.len() {
+            return self.drive_child(cx, sender, |client, cx| client.on_response(cx, request, response));
+        }
+        // The reply to PEXPIRE is ignored, even if the child's key no longer exists.
+        let has_timed_out = *response == Response::TimedOut && self.pending.contains(&request);
+        self.pending.retain(|pending| *pending != request);
+        match self.state {
+            _ if has_timed_out => self.on_lease_timeout(cx),
+            State::SettingLease { round, .. } if self.pending.is_empty() => self.finish_acquire(cx, round),
+            _ => {}
         }
     }
 
-    fn poll(&mut self) -> Output {
-        self.outputs.pop_front().unwrap_or_else(|| {
-            let deadline = match self.state {
-                State::BackingOff { at, .. } => Some(at),
-                State::SettingLease { at, .. } => at,
-                _ => None,
-            };
-            Output::Wait { until: self.children.iter().filter_map(|child| child.until).chain(deadline).min() }
-        })
-    }
-}
-
-impl Hash for MultiLock {
-    fn hash<H: Hasher>(&self, hasher: &mut H) {
-        self.hash_state(LocalTime::default(), hasher);
-    }
-}
-
-impl State {
-    fn hash_state(&self, now: i64, hasher: &mut impl Hasher) {
-        std::mem::discriminant(self).hash(hasher);
-        match self {
-            State::Idle => {}
-            State::Acquiring { round, child } | State::Undoing { round, child } => {
-                (round.relative(now), child).hash(hasher)
+    fn on_push(&mut self, cx: &mut Context, from: NodeId, message: &Reply) {
+        let node = |child: &Child| child.client.config.params.node();
+        // Behind one address, a message can come from any shard or from a promoted replica.
+        let has_one_node = self.children.windows(2).all(|pair| node(&pair[0]) == node(&pair[1]));
+        for child in 0..self.children.len() {
+            if has_one_node || node(&self.children[child]) == from {
+                self.drive_child(cx, child, |client, cx| client.on_push(cx, from, message));
             }
-            State::SettingLease { round, at } => (round.relative(now), at.map(|at| at - now)).hash(hasher),
-            State::RollingBack { round, after, outstanding } => (round.relative(now), after, outstanding).hash(hasher),
-            State::BackingOff { round, at } => (round.relative(now), at - now).hash(hasher),
-            State::Releasing { outstanding, failures } => (outstanding, failures).hash(hasher),
-            State::Checking { outstanding, owned } => (outstanding, owned).hash(hasher),
         }
     }
-}
 
-impl Round {
-    fn relative(self, now: i64) -> Round {
-        let Round { deadline, until, started_at, lease_ms, contended } = self;
-        let deadline = deadline.map(|deadline| deadline.saturating_sub(now));
-        Round {
-            deadline,
-            until: until.saturating_sub(now),
-            started_at: started_at.saturating_sub(now),
-            lease_ms,
-            contended,
+    fn on_timer(&mut self, cx: &mut Context) {
+        for child in 0..self.children.len() {
+            if self.children[child].client.next_deadline(cx).is_some_and(|at| at <= cx.now) {
+                self.drive_child(cx, child, Redisson::on_timer);
+            }
         }
+        match self.state {
+            State::BackingOff { round, at } if at <= cx.now => self.start_round(cx, round.deadline),
+            State::SettingLease { at: Some(at), .. } if at <= cx.now => self.on_lease_timeout(cx),
+            _ => {}
+        }
+    }
+
+    fn next_deadline(&self, cx: &Context) -> Option<Instant> {
+        let own = match self.state {
+            State::BackingOff { at, .. } => Some(at),
+            State::SettingLease { at, .. } => at,
+            _ => None,
+        };
+        earliest(self.children.iter().map(|child| child.client.next_deadline(cx)).chain([own]))
+    }
+
+    fn is_idle(&self) -> bool {
+        self.state == State::Idle
+    }
+
+    fn restart(&mut self) {
+        let count = self.children.len();
+        for (index, child) in self.children.iter_mut().enumerate() {
+            child.client.restart();
+            (child.request_ids, child.acquired) = (request_ids(index, count), false);
+        }
+        (self.pending, self.state, self.holds) = (Vec::new(), State::Idle, 0);
+    }
+
+    fn ignored_params(&self) -> &'static [&'static str] {
+        self.children[0].client.ignored_params()
+    }
+
+    fn first_request_ids(&self) -> RequestIds {
+        request_ids(self.children.len(), self.children.len())
+    }
+
+    /// Returns the multi-lock's next ID if it had sent as many requests as the busiest child.
+    fn requests_sent(&self, cx: &Context) -> u32 {
+        let RequestIds { next, step } = cx.request_ids;
+        let highest = self.children.iter().map(|child| child.request_ids.next).fold(next, u32::max);
+        highest - highest % step + next % step
     }
 }

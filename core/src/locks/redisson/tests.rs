@@ -5,8 +5,7 @@ use expect_test::expect;
 use super::*;
 use crate::history::Mode;
 use crate::locks::test_support::{Harness, client};
-use crate::locks::{Value, find};
-use crate::wire::NodeId;
+use crate::locks::{Input, Output, Value, find};
 
 fn new_harness(lock: &str, extra: &[(&str, Value)]) -> Harness {
     let format_request = |output: &Output| match output {
@@ -70,14 +69,17 @@ fn pseudocode_defines_every_operation() {
         for mode in [Mode::Exclusive, Mode::Shared] {
             let config = Config::new(flavor, &params, Identity { mode, ..Identity::new("A") });
             for operation in common.into_iter().chain(specific(flavor)) {
-                let (code, command) = config
-                    .command(operation, &RequestContext::default())
-                    .expect("the pseudocode defines this operation");
-                let line = flavor.source().lines().nth(usize::from(code.line) - 1).expect("the line exists");
-                assert!(line.contains(&command.name()), "{flavor:?} {operation:?}: {line}");
-                for argument in command.args().iter().skip(2) {
-                    let argument = String::from_utf8_lossy(argument).replace("{lock}", "");
-                    assert!(!argument.contains(['{', '@']), "{flavor:?} {operation:?}: {argument} was not expanded");
+                let (code, command) = config.command(operation, &RequestContext::default());
+                let source = flavor.source();
+                let line = source.lines().nth(usize::from(code.line) - 1).expect("the line exists");
+                let words = line.split_whitespace().take_while(|word| !["->", "#"].contains(word));
+                let words: Vec<&str> = words.skip_while(|word| *word != command.name()).collect();
+                assert_eq!(words.len(), command.args().len(), "{flavor:?} {operation:?}: {line}");
+                assert!(flavor.commands().contains(&words[0]), "{flavor:?} {operation:?}");
+                if let Some(name) = words[1].strip_prefix('@') {
+                    let lua = String::from_utf8_lossy(&command.args()[1]);
+                    let body: String = lua.lines().map(|line| format!("    {line}\n")).collect();
+                    assert!(source.contains(&format!("script {name}:\n{body}")), "{flavor:?} {operation:?}");
                 }
             }
         }
@@ -91,9 +93,7 @@ fn read_write_lock_selects_commands_by_mode() {
         let mut params = spec.default_params("lock".into(), vec![NodeId(0)]);
         params.extra.insert("exclusive_lock".into(), Value::Keyword(exclusive_lock.into()));
         let config = Config::new(Flavor::ReadWrite, &params, Identity { mode, ..Identity::new("A") });
-        let line = |operation| {
-            config.command(operation, &RequestContext::default()).expect("the pseudocode defines this operation").0.line
-        };
+        let line = |operation| config.command(operation, &RequestContext::default()).0.line;
         [line(Operation::Acquire), line(Operation::Release), line(Operation::Renew), line(Operation::Check)]
     };
     let (reader, writer, plain) =

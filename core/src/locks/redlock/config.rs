@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
-use super::state::Lease;
-use crate::history::{CodeLocation, LockFailure, Phase, Section};
-use crate::locks::dsl::interpreter::program::{Program, Response};
+use super::state::{Lease, ValidityStart};
+use crate::history::{CodeLocation, LockFailure, Section};
+use crate::locks::dsl::interpreter::program::Program;
+use crate::locks::machine::{Context, Response};
 use crate::locks::{Identity, Params};
-use crate::time::{LocalTime, Span};
+use crate::time::Span;
 use crate::wire::{Command, NodeId, Reply};
 
 /// The pseudocode shown to users. [`Operation::source_line`] refers to its line numbers.
@@ -53,15 +54,6 @@ pub(super) enum Operation {
 }
 
 impl Operation {
-    pub fn phase(self) -> Phase {
-        match self {
-            Operation::Acquire => Phase::Acquire,
-            Operation::Release => Phase::Release,
-            Operation::Check => Phase::Check,
-            Operation::Renew => Phase::Renew,
-        }
-    }
-
     pub fn source_line(self) -> CodeLocation {
         let (section, line) = match self {
             Operation::Acquire => (Section::Acquire, 5),
@@ -224,11 +216,6 @@ impl Config {
         }
     }
 
-    /// Returns the allowance for clock drift, which is subtracted from the validity time.
-    pub fn drift(&self, ttl: Span) -> Span {
-        percent_of(ttl, self.drift.0) + self.drift.1
-    }
-
     pub fn min_validity(&self, ttl: Span) -> Span {
         percent_of(ttl, self.min_validity_percent)
     }
@@ -266,9 +253,18 @@ impl Config {
         nodes
     }
 
-    /// Returns the time on the clock that measures validity, in microseconds.
-    pub fn clock(&self, now: LocalTime) -> i64 {
-        if self.uses_wall_clock { now.wall } else { now.monotonic }
+    /// Reads the clock that measures validity.
+    pub fn start_validity(&self, cx: &Context) -> ValidityStart {
+        if self.uses_wall_clock { ValidityStart::Wall(cx.wall) } else { ValidityStart::Monotonic(cx.now) }
+    }
+
+    /// Returns the remaining validity of a lease whose first command was sent at `start`.
+    pub fn validity(&self, cx: &Context, ttl: Span, start: ValidityStart) -> Span {
+        let validity = ttl - (percent_of(ttl, self.drift.0) + self.drift.1);
+        match start {
+            ValidityStart::Monotonic(start) => (start + validity).since(cx.now),
+            ValidityStart::Wall(start) => (start + validity).since(cx.wall),
+        }
     }
 
     /// Returns the owner token for acquisition `number`.
@@ -307,15 +303,11 @@ impl Config {
     }
 
     /// Classifies a node's reply.
-    pub fn vote(&self, operation: Operation, lease: &Lease, response: Response) -> Vote {
-        let reply = match response {
-            Response::Reply(reply) => reply,
-            Response::Timeout => return Vote::Unknown(LockFailure::TimedOut),
-            Response::Disconnected => return Vote::Unknown(LockFailure::Disconnected),
+    pub fn vote(&self, operation: Operation, lease: &Lease, response: &Response) -> Vote {
+        let reply = match response.result() {
+            Ok(reply) => reply,
+            Err(reason) => return Vote::Unknown(reason),
         };
-        if let Some(code) = reply.error_code() {
-            return Vote::Unknown(LockFailure::Error(code.into()));
-        }
         let succeeded = match (operation, reply) {
             (Operation::Acquire, Reply::Status(text)) => **text == *"OK",
             (Operation::Release | Operation::Renew, Reply::Integer(number)) => *number == 1,

@@ -9,8 +9,8 @@ use super::round::{PendingRequest, QuorumRound};
 use super::state::Lease;
 use crate::history::{CodeLocation, LockFailure};
 use crate::locks::dsl::Outcome;
-use crate::locks::dsl::interpreter::program::{Bindings, Program, Response, Variables};
-use crate::time::LocalTime;
+use crate::locks::dsl::interpreter::program::{Bindings, Program, Variables, save_reply};
+use crate::locks::machine::{Context, Response};
 use crate::wire::Command;
 
 /// A node's progress through a section.
@@ -23,21 +23,20 @@ pub(super) struct Cursor {
 
 impl Cursor {
     /// Renders the current line.
-    pub fn command(&self, program: &Program, lease: &Lease, now: LocalTime) -> (CodeLocation, Arc<Command>) {
-        let (index, bindings) = (usize::from(self.line), self.bindings(lease, now));
-        let line = &program.definition.lines[index];
-        let command = program.command(index, bindings, &program.bound_token(bindings).into());
-        (CodeLocation { section: line.section, line: line.number }, Arc::new(command))
+    pub fn command(&self, program: &Program, lease: &Lease, cx: &Context) -> (CodeLocation, Arc<Command>) {
+        let bindings = self.bindings(lease, cx);
+        let command = program.command(self.line.into(), bindings, &program.bound_token(bindings).into());
+        (program.line(self.line).location(), Arc::new(command))
     }
 
-    fn bindings<'a>(&'a self, lease: &'a Lease, now: LocalTime) -> Bindings<'a> {
+    fn bindings<'a>(&'a self, lease: &'a Lease, cx: &Context) -> Bindings<'a> {
         Bindings {
             number: lease.number,
             shared_token: lease.shared_token.as_deref(),
             ttl: lease.ttl,
             wait: lease.wait,
             variables: self.variables.as_deref().map(Vec::as_slice),
-            now_ms: now.wall_millis(),
+            now_ms: cx.wall.millis(),
             expires_at: lease.until_ms,
         }
     }
@@ -48,12 +47,12 @@ pub(super) fn advance(
     program: &Program,
     round: &mut QuorumRound,
     pending: &mut PendingRequest,
-    response: Response,
-    now: LocalTime,
+    response: &Response,
+    cx: &Context,
 ) -> Option<Vote> {
     let cursor = &mut pending.cursor;
-    let line = &program.definition.lines[usize::from(cursor.line)];
-    let (outcome, reason) = program.outcome(line, response, cursor.bindings(&round.lease, now));
+    let line = program.line(cursor.line);
+    let (outcome, reason) = program.outcome(line, response, cursor.bindings(&round.lease, cx));
     if !matches!(outcome, Outcome::Next | Outcome::Ignore | Outcome::Done) {
         let is_rejection = matches!(reason, LockFailure::Held | LockFailure::NotHolder);
         // An unreachable node is outvoted, so it does not decide whether the client gives up.
@@ -62,7 +61,7 @@ pub(super) fn advance(
         }
         return Some(if is_rejection { Vote::Against } else { Vote::Unknown(reason) });
     }
-    response.save(line.binding, &mut cursor.variables);
+    save_reply(line, response, &mut cursor.variables);
     cursor.line += 1;
     if outcome != Outcome::Done && cursor.line < program.definition.section(line.section).end {
         return None;

@@ -2,87 +2,83 @@
 
 use super::Redlock;
 use super::config::{OnFailure, Operation};
-use super::round::QuorumRound;
-use super::state::{Hold, Lease, Renewal, RenewalStart, State};
+use super::state::{Hold, Lease, RunningRenewal, State};
 use crate::history::{LockEvent, LockFailure};
+use crate::locks::LockRequestId;
 use crate::locks::dsl::Outcome;
-use crate::time::{LocalTime, Span, add_span};
+use crate::locks::machine::{Context, Instant, Renewal, Response};
+use crate::time::Span;
 
 impl Redlock {
-    pub(super) fn on_renewal_timer(&mut self, now: LocalTime, index: usize) {
-        if self.expiry_deadline(&self.holds[index]).is_some_and(|expires_at| expires_at <= now.monotonic) {
-            return self.mark_lost(index);
+    pub(super) fn on_renewal_timer(&mut self, cx: &mut Context, index: usize) {
+        if self.expiry_deadline(&self.holds[index]).is_some_and(|expires_at| expires_at <= cx.now) {
+            self.mark_lost(cx, index);
+        } else if self.holds[index].renewal.overdue(cx).is_some() {
+            self.start_renewal(cx, index, None);
+        } else if let Renewal::Running(running) = &mut self.holds[index].renewal
+            && running.round.expire_requests(&self.config, cx)
+        {
+            self.advance_renewal(cx, index);
         }
-        match &mut self.holds[index].renewal {
-            Renewal::Due(at) if *at <= now.monotonic && !self.renewal_starved => self.start_renewal(now, index, None),
-            Renewal::Running(_, round) => {
-                if round.expire_requests(&self.config, &mut self.outbox, now) {
-                    self.advance_renewal(now, index);
-                }
+    }
+
+    pub(super) fn on_renewal_response(&mut self, cx: &mut Context, request: LockRequestId, response: &Response) {
+        for index in 0..self.holds.len() {
+            if let Renewal::Running(running) = &mut self.holds[index].renewal
+                && running.round.is_pending(request)
+            {
+                running.round.on_response(&self.config, cx, request, response);
+                return self.advance_renewal(cx, index);
             }
-            Renewal::Off | Renewal::Due(_) => {}
         }
     }
 
     /// Returns whether a renewal in flight postpones both the release and the report of an expiry.
     pub(super) fn awaits_renewal(&self, hold: &Hold) -> bool {
-        self.config.renew_before().is_some() && hold.renewal.round().is_some()
+        self.config.renew_before().is_some() && hold.renewal.running().is_some()
     }
 
-    pub(super) fn expiry_deadline(&self, hold: &Hold) -> Option<i64> {
+    pub(super) fn expiry_deadline(&self, hold: &Hold) -> Option<Instant> {
         hold.expires_at.filter(|_| !self.awaits_renewal(hold))
     }
 
-    pub(super) fn renewal_deadline(&self, renewal: &Renewal) -> Option<i64> {
-        match renewal {
-            Renewal::Off => None,
-            Renewal::Due(at) => (!self.renewal_starved).then_some(*at),
-            Renewal::Running(_, round) => round.timeout_at(self.config.params.timeout),
-        }
+    /// Returns when to report the lock as lost, if the renewal policy tracks expiry.
+    pub(super) fn loss_deadline(&self, cx: &Context, validity: Span) -> Option<Instant> {
+        (self.config.renewal?.on_failure == OnFailure::RetryUntilExpiry).then(|| cx.now + validity)
     }
 
-    /// Renews the innermost hold now. The replies to a renewal that is already in flight are ignored.
-    pub(super) fn extend(&mut self, now: LocalTime, ttl: Option<Span>) {
-        match self.holds.len().checked_sub(1) {
-            Some(index) => self.start_renewal(now, index, ttl),
-            None => self.emit(LockEvent::RenewFailed { reason: LockFailure::NotHolder }),
-        }
-    }
-
-    fn start_renewal(&mut self, now: LocalTime, index: usize, ttl: Option<Span>) {
+    pub(super) fn start_renewal(&mut self, cx: &mut Context, index: usize, ttl: Option<Span>) {
         let lease = &self.holds[index].lease;
-        let lease = Lease { ttl: ttl.unwrap_or(lease.ttl), ..lease.clone() };
-        let round = self.start_round(now, Operation::Renew, lease, self.config.nodes_from(0));
-        let start = RenewalStart { fired_at: now.monotonic, started_at: self.config.clock(now) };
-        self.holds[index].renewal = Renewal::Running(start, round);
+        let round = self.start_round(cx, Operation::Renew, Lease { ttl: ttl.unwrap_or(lease.ttl), ..lease.clone() });
+        let started_at = self.config.start_validity(cx);
+        self.holds[index].renewal = Renewal::Running(RunningRenewal { fired_at: cx.now, started_at, round });
     }
 
     /// Advances a renewal round and handles its result if it is complete.
-    pub(super) fn advance_renewal(&mut self, now: LocalTime, index: usize) {
-        let renewal = std::mem::replace(&mut self.holds[index].renewal, Renewal::Off);
-        let Renewal::Running(start, mut round) = renewal else { return };
-        if !self.poll_round(now, &mut round) {
-            self.holds[index].renewal = Renewal::Running(start, round);
-            return;
+    fn advance_renewal(&mut self, cx: &mut Context, index: usize) {
+        let Some(mut running) = self.holds[index].renewal.stop() else { return };
+        if !running.round.poll(&self.config, cx) {
+            self.holds[index].renewal = Renewal::Running(running);
+        } else if self.state == State::AwaitingRenewal && index + 1 == self.holds.len() {
+            self.release_hold(cx);
+        } else {
+            self.finish_renewal(cx, index, running);
         }
-        if self.state == State::AwaitingRenewal && index + 1 == self.holds.len() {
-            return self.release_hold(now);
-        }
-        self.finish_renewal(now, index, start, &round);
     }
 
     /// A renewal succeeds only if it reaches a quorum before the new lease would expire.
-    fn finish_renewal(&mut self, now: LocalTime, index: usize, start: RenewalStart, round: &QuorumRound) {
+    fn finish_renewal(&mut self, cx: &mut Context, index: usize, running: RunningRenewal) {
+        let RunningRenewal { fired_at, started_at, round } = running;
         let ttl = self.holds[index].lease.ttl;
-        let validity = self.validity(round.lease.ttl, start.started_at, now);
+        let validity = self.config.validity(cx, round.lease.ttl, started_at);
         let reason = match round.has_quorum(&self.config) {
             false => round.failure_reason(&self.config),
             true if self.config.checks_validity && validity == Span::ZERO => LockFailure::Expired,
             true => {
                 self.holds[index].lease.until_ms = round.lease.until_ms;
-                self.holds[index].expires_at = self.loss_deadline(now, validity);
-                self.holds[index].renewal = self.next_renewal(now, start.fired_at, ttl, Some(validity));
-                return self.emit(LockEvent::Renewed { valid_for: Some(validity) });
+                self.holds[index].expires_at = self.loss_deadline(cx, validity);
+                self.holds[index].renewal = self.next_renewal(cx, fired_at, ttl, Some(validity));
+                return cx.emit(LockEvent::Renewed { valid_for: Some(validity) });
             }
         };
         let policy = self.config.renewal.map(|settings| settings.on_failure);
@@ -91,38 +87,41 @@ impl Redlock {
                 // Such a library also retries a refused renewal, and reports the loss only after the last retry.
                 let retrying = Span(self.config.mean_retry_delay().0 * u64::from(self.config.release_retries));
                 let hold = &mut self.holds[index];
-                hold.expires_at = hold.expires_at.max(Some(add_span(now.monotonic, retrying)));
+                hold.expires_at = hold.expires_at.max(Some(cx.now + retrying));
             }
             (Some(OnFailure::ReportLost), _) | (Some(OnFailure::RetryUntilExpiry), LockFailure::NotHolder) => {
-                self.mark_lost(index)
+                self.mark_lost(cx, index)
             }
-            (_, LockFailure::NotHolder) if round.outcome == Some(Outcome::Lost) => self.mark_lost(index),
-            _ if round.outcome == Some(Outcome::Stop) => self.emit(LockEvent::RenewFailed { reason }),
+            (_, LockFailure::NotHolder) if round.outcome == Some(Outcome::Lost) => self.mark_lost(cx, index),
+            _ if round.outcome == Some(Outcome::Stop) => cx.emit(LockEvent::RenewFailed { reason }),
             _ => {
-                self.holds[index].renewal = self.next_renewal(now, start.fired_at, ttl, None);
-                self.emit(LockEvent::RenewFailed { reason });
+                self.holds[index].renewal = self.next_renewal(cx, fired_at, ttl, None);
+                cx.emit(LockEvent::RenewFailed { reason });
             }
         }
     }
 
-    /// Plans the renewal after the acquire or renewal at `previous`, which has no `validity` if it failed. Renewals
-    /// never overlap.
-    pub(super) fn next_renewal(&self, now: LocalTime, previous: i64, ttl: Span, validity: Option<Span>) -> Renewal {
-        if let Some(before) = self.config.renew_before() {
-            let delay = validity.map_or(self.config.params.retry, |validity| validity.max(before) - before);
-            return Renewal::Due(add_span(now.monotonic, delay.max(Span::from_millis(1))));
-        }
-        let due = |interval: Span| Renewal::Due(add_span(previous, interval).max(now.monotonic));
-        self.config.renew_every(ttl).map_or(Renewal::Off, due)
+    /// Plans the renewal after the acquire or renewal at `previous`, which has no `validity` if it failed.
+    pub(super) fn next_renewal(
+        &self,
+        cx: &Context,
+        previous: Instant,
+        ttl: Span,
+        validity: Option<Span>,
+    ) -> Renewal<RunningRenewal> {
+        let Some(before) = self.config.renew_before() else {
+            return Renewal::after(previous, self.config.renew_every(ttl), cx.now);
+        };
+        let delay = validity.map_or(self.config.params.retry, |validity| validity - before);
+        Renewal::Due(cx.now + delay.max(Span::from_millis(1)))
     }
 
-    fn mark_lost(&mut self, index: usize) {
+    fn mark_lost(&mut self, cx: &mut Context, index: usize) {
         let hold = &mut self.holds[index];
-        hold.expires_at = None;
-        hold.lost = true;
-        if let Renewal::Running(_, round) = std::mem::replace(&mut hold.renewal, Renewal::Off) {
-            self.cancel(&round);
+        (hold.lost, hold.expires_at) = (true, None);
+        if let Some(running) = hold.renewal.stop() {
+            running.round.cancel(cx);
         }
-        self.emit(LockEvent::Lost);
+        cx.emit(LockEvent::Lost);
     }
 }

@@ -1,6 +1,5 @@
 //! Tallies the responses to a command that is sent to several nodes.
 
-use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
 use super::config::{Config, Operation, QuorumBasis, Vote, WaitFor};
@@ -9,18 +8,16 @@ use super::state::Lease;
 use crate::history::LockFailure;
 use crate::locks::LockRequestId;
 use crate::locks::dsl::Outcome;
-use crate::locks::dsl::interpreter::program::Response;
-use crate::locks::outbox::Outbox;
-use crate::time::{LocalTime, Span, add_span};
+use crate::locks::machine::{Context, Instant, Request, Response, Unhashed, earliest};
 use crate::wire::{Command, NodeId};
 
 /// One request to each of a set of nodes, and the votes received so far.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct QuorumRound {
     pub operation: Operation,
     pub lease: Lease,
     /// The command for every node, unless a lock definition supplies the commands.
-    pub command: Arc<Command>,
+    command: Unhashed<Arc<Command>>,
     /// The target nodes, in sending order.
     pub nodes: Vec<NodeId>,
     pub sent_count: usize,
@@ -36,40 +33,49 @@ pub(super) struct QuorumRound {
 }
 
 /// A request in flight.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct PendingRequest {
-    pub request: LockRequestId,
+    pub request: Request,
     pub node: NodeId,
-    /// When the request was sent, on the client's monotonic clock.
-    pub sent_at: i64,
     pub cursor: Cursor,
 }
 
 impl QuorumRound {
-    pub fn new(config: &Config, operation: Operation, lease: Lease, nodes: Vec<NodeId>) -> QuorumRound {
-        let command = config.command(operation, &lease);
-        let (pending, granted) = (Vec::new(), Vec::new());
-        QuorumRound {
+    /// Starts a round by sending its first requests.
+    pub fn start(
+        config: &Config,
+        cx: &mut Context,
+        operation: Operation,
+        mut lease: Lease,
+        nodes: Vec<NodeId>,
+    ) -> Self {
+        let reads_clock = config.program.as_ref().is_some_and(|program| program.reads_clock);
+        if reads_clock && matches!(operation, Operation::Acquire | Operation::Renew) {
+            lease.until_ms = cx.wall.millis_after(lease.ttl);
+        }
+        let mut round = QuorumRound {
+            command: Unhashed(config.command(operation, &lease)),
             operation,
             lease,
-            command,
             nodes,
             sent_count: 0,
-            pending,
-            granted,
+            pending: Vec::new(),
+            granted: Vec::new(),
             against: 0,
             unknown: 0,
             first_error: None,
             outcome: None,
-        }
+        };
+        round.send_requests(config, cx);
+        round
     }
 
     pub fn is_pending(&self, request: LockRequestId) -> bool {
-        self.pending.iter().any(|pending| pending.request == request)
+        self.pending.iter().any(|pending| pending.request.id == request)
     }
 
     /// Starts the operation on all nodes, or on the next node in sequential mode.
-    pub fn send_requests(&mut self, config: &Config, outbox: &mut Outbox, now: LocalTime) {
+    fn send_requests(&mut self, config: &Config, cx: &mut Context) {
         while self.sent_count < self.nodes.len() && (config.parallel || self.pending.is_empty()) {
             let node = self.nodes[self.sent_count];
             self.sent_count += 1;
@@ -77,50 +83,48 @@ impl QuorumRound {
                 line: program.definition.section(self.operation.source_line().section).start,
                 variables: self.lease.variables.iter().find(|saved| saved.0 == node).and_then(|saved| saved.1.clone()),
             });
-            self.send(config, outbox, now, node, cursor.unwrap_or_default());
+            self.send(config, cx, node, cursor.unwrap_or_default());
         }
     }
 
-    fn send(&mut self, config: &Config, outbox: &mut Outbox, now: LocalTime, node: NodeId, cursor: Cursor) {
+    fn send(&mut self, config: &Config, cx: &mut Context, node: NodeId, cursor: Cursor) {
         let (code, command) = match &config.program {
-            Some(program) => cursor.command(program, &self.lease, now),
-            None => (config.source_line(self.operation), self.command.clone()),
+            Some(program) => cursor.command(program, &self.lease, cx),
+            None => (config.source_line(self.operation), Arc::clone(&self.command)),
         };
-        let request = outbox.send(node, self.operation.phase(), code, command);
-        self.pending.push(PendingRequest { request, node, sent_at: now.monotonic, cursor });
+        let request = cx.send(node, code.section.phase(), code, command);
+        self.pending.push(PendingRequest { request, node, cursor });
     }
 
     /// Counts a response as its node's vote, or sends that node the next line of the lock definition.
-    pub fn on_response(
-        &mut self,
-        config: &Config,
-        outbox: &mut Outbox,
-        now: LocalTime,
-        request: LockRequestId,
-        response: Response,
-    ) {
-        let Some(index) = self.pending.iter().position(|pending| pending.request == request) else { return };
+    pub fn on_response(&mut self, config: &Config, cx: &mut Context, request: LockRequestId, response: &Response) {
+        let Some(index) = self.pending.iter().position(|pending| pending.request.id == request) else { return };
         let mut pending = self.pending.remove(index);
         let vote = match &config.program {
-            Some(program) => super::definition::advance(program, self, &mut pending, response, now),
+            Some(program) => super::definition::advance(program, self, &mut pending, response, cx),
             None => Some(config.vote(self.operation, &self.lease, response)),
         };
         match vote {
             Some(vote) => self.add_vote(pending.node, vote),
-            None => self.send(config, outbox, now, pending.node, pending.cursor),
+            None => self.send(config, cx, pending.node, pending.cursor),
         }
     }
 
-    /// Cancels the requests that have timed out. Returns whether there were any.
-    pub fn expire_requests(&mut self, config: &Config, outbox: &mut Outbox, now: LocalTime) -> bool {
-        let has_timed_out =
-            |pending: &&PendingRequest| config.params.timeout_at(pending.sent_at).is_some_and(|at| at <= now.monotonic);
-        let requests: Vec<_> = self.pending.iter().filter(has_timed_out).map(|pending| pending.request).collect();
-        for request in &requests {
-            outbox.cancel(*request);
-            self.on_response(config, outbox, now, *request, Response::Timeout);
+    /// Counts the requests that have timed out. Returns whether there were any.
+    pub fn expire_requests(&mut self, config: &Config, cx: &mut Context) -> bool {
+        let requests: Vec<Request> = self.pending.iter().map(|pending| pending.request).collect();
+        let mut has_expired = false;
+        for request in requests {
+            if cx.cancel_if_timed_out(request, config.params.timeout) {
+                self.on_response(config, cx, request.id, &Response::TimedOut);
+                has_expired = true;
+            }
         }
-        !requests.is_empty()
+        has_expired
+    }
+
+    pub fn cancel(&self, cx: &mut Context) {
+        self.pending.iter().for_each(|pending| cx.cancel(pending.request.id));
     }
 
     fn add_vote(&mut self, node: NodeId, vote: Vote) {
@@ -134,8 +138,17 @@ impl QuorumRound {
         }
     }
 
+    /// Returns `true` if the round is complete. Otherwise sends its next request, if one is due.
+    pub fn poll(&mut self, config: &Config, cx: &mut Context) -> bool {
+        let is_complete = self.is_complete(config);
+        if !is_complete {
+            self.send_requests(config, cx);
+        }
+        is_complete
+    }
+
     /// Returns whether the round needs no further responses.
-    pub fn is_complete(&self, config: &Config) -> bool {
+    fn is_complete(&self, config: &Config) -> bool {
         let all_responded = self.pending.is_empty() && self.sent_count == self.nodes.len();
         let possible = config.node_count() - self.against - self.unknown;
         match config.wait_for {
@@ -168,30 +181,7 @@ impl QuorumRound {
     }
 
     /// Returns the earliest deadline of any pending request.
-    pub fn timeout_at(&self, timeout: Option<Span>) -> Option<i64> {
-        let earliest = self.pending.iter().map(|pending| pending.sent_at).min()?;
-        timeout.map(|timeout| add_span(earliest, timeout))
-    }
-
-    pub fn hash_state(&self, now: i64, requests: u32, hasher: &mut impl Hasher) {
-        let QuorumRound {
-            command: _, // Derived from the operation and the lease.
-            operation,
-            lease,
-            outcome,
-            nodes,
-            sent_count,
-            pending,
-            granted,
-            against,
-            unknown,
-            first_error,
-        } = self;
-        (operation, lease, outcome, nodes, sent_count).hash(hasher);
-        (granted, against, unknown, first_error).hash(hasher);
-        pending.len().hash(hasher);
-        for PendingRequest { request, node, sent_at, cursor } in pending {
-            (requests - request.0, node, sent_at - now, cursor).hash(hasher);
-        }
+    pub fn timeout_at(&self, config: &Config) -> Option<Instant> {
+        earliest(self.pending.iter().map(|pending| pending.request.timeout_at(config.params.timeout)))
     }
 }

@@ -5,7 +5,7 @@ use expect_test::expect;
 use super::config::{Config, EXTEND_SCRIPT, Operation, PSEUDOCODE, RECREATE_SCRIPT, RELEASE_SCRIPT};
 use super::*;
 use crate::locks::test_support::{Harness, client};
-use crate::locks::{Value, find};
+use crate::locks::{Input, Output, Value, find};
 use crate::wire::{NodeId, Reply};
 
 fn new_harness(configure: impl FnOnce(&mut Params)) -> Harness {
@@ -411,7 +411,7 @@ fn failed_renewal_follows_the_configured_policy() {
 
 #[test]
 fn release_ignores_an_in_flight_renewal() {
-    let mut harness = renewing("lost");
+    let mut harness = renewing("report-lost");
     harness.advance_to(5_000).release();
     harness.reply_from(0..5, &Reply::Integer(0));
     assert!(!harness.log.contains("Lost"), "{}", harness.log);

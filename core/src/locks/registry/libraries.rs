@@ -1,8 +1,8 @@
 //! Presets that model real lock libraries. Each lock's explanation cites the library version and sources.
 
+use super::metadata::metadata;
 use super::preset::Preset;
 use crate::locks::ConnectionPolicy;
-use crate::locks::explanation::explanation;
 
 macro_rules! definition {
     ($($name:literal),+) => {
@@ -12,180 +12,57 @@ macro_rules! definition {
 
 /// All presets: single-server locks first, then Redlock implementations.
 pub(super) const PRESETS: &[Preset] = &[
+    Preset { source: definition!("delex"), ..Preset::new(metadata!("delex"), "watchdog") },
+    Preset { source: definition!("delifeq"), ..Preset::new(metadata!("delifeq"), "watchdog") },
+    Preset { settings: &[("ttl", "30s")], ..Preset::new(metadata!("distlock"), "watchdog") },
     Preset {
-        name: "delex",
-        aliases: &[],
-        base: "watchdog",
-        source: definition!("delex"),
-        settings: &[],
-        connection: None,
-        summary: [
-            "The watchdog without Lua: renews with SET IFEQ and releases with DELEX. Requires Redis 8.4.",
-            "不用 Lua 的看门狗：用 SET IFEQ 续期、DELEX 释放，需要 Redis 8.4。",
-        ],
-        explanation: explanation!("delex"),
-    },
-    Preset {
-        name: "delifeq",
-        aliases: &[],
-        base: "watchdog",
-        source: definition!("delifeq"),
-        settings: &[],
-        connection: None,
-        summary: [
-            "The watchdog without Lua: renews with SET IFEQ and releases with DELIFEQ. Requires Valkey 9.0.",
-            "不用 Lua 的看门狗：用 SET IFEQ 续期、DELIFEQ 释放，需要 Valkey 9.0。",
-        ],
-        explanation: explanation!("delifeq"),
-    },
-    Preset {
-        name: "distlock",
-        aliases: &[],
-        base: "watchdog",
-        source: None,
-        settings: &[("ttl", "30s")],
-        connection: None,
-        summary: [
-            "DistLock, corrected: retries failed renewals, reports a lost lock and stops its timer on release.",
-            "修正后的 DistLock：续期失败会重试，锁丢失时通知调用者，释放时停止定时器。",
-        ],
-        explanation: explanation!("distlock"),
-    },
-    Preset {
-        name: "distlock-naive",
-        aliases: &[],
-        base: "watchdog",
         source: definition!("distlock-naive"),
         settings: &[("ttl", "30s")],
-        connection: None,
-        summary: [
-            "DistLock as commonly published: ignores renewal errors, and an in-flight renewal restarts the timer after release.",
-            "常见写法的 DistLock：忽略续期错误，进行中的续期会在释放之后重新启动定时器。",
-        ],
-        explanation: explanation!("distlock-naive"),
+        ..Preset::new(metadata!("distlock-naive"), "watchdog")
     },
     Preset {
-        name: "redis-py",
-        aliases: &["redispy"],
-        base: "token-lua",
         source: definition!("redis-py"),
-        settings: &[],
         connection: Some(ConnectionPolicy::REDIS_PY),
-        summary: [
-            "redis-py's Lock with a timeout: like token-lua, polling every 100 ms, with no automatic renewal.",
-            "redis-py 的 Lock（设了 timeout）：类似 token-lua，每 100 毫秒轮询一次，不会自动续期。",
-        ],
-        explanation: explanation!("redis-py"),
+        ..Preset::new(metadata!("redis-py", "redispy"), "token-lua")
     },
     Preset {
-        name: "redis-py-no-ttl",
-        aliases: &[],
-        base: "token-lua",
         source: definition!("redis-py-no-ttl"),
-        settings: &[],
         connection: Some(ConnectionPolicy::REDIS_PY),
-        summary: [
-            "redis-py's Lock without a timeout (the default): the key never expires.",
-            "redis-py 的 Lock 不设 timeout（默认）：键永不过期。",
-        ],
-        explanation: explanation!("redis-py-no-ttl"),
+        ..Preset::new(metadata!("redis-py-no-ttl"), "token-lua")
     },
     Preset {
-        name: "python-redis-lock",
-        aliases: &[],
-        base: "token-lua",
         source: definition!("python-redis-lock"),
         settings: &[("retry", "1ms")],
         connection: Some(ConnectionPolicy::REDIS_PY),
-        summary: [
-            "Waiters block on a list with BLPOP, and a release wakes one of them immediately.",
-            "等待者用 BLPOP 阻塞在列表上，释放锁时立即唤醒其中一个。",
-        ],
-        explanation: explanation!("python-redis-lock"),
+        ..Preset::new(metadata!("python-redis-lock"), "token-lua")
     },
     Preset {
-        name: "python-redis-lock-auto",
-        aliases: &[],
-        base: "token-lua",
         source: definition!("python-redis-lock", "python-redis-lock-renewal"),
         settings: &[("retry", "1ms")],
         connection: Some(ConnectionPolicy::REDIS_PY),
-        summary: [
-            "python-redis-lock with auto_renewal: a thread renews the lease and dies at the first error.",
-            "启用 auto_renewal 的 python-redis-lock：由线程续期，第一次出错线程即退出。",
-        ],
-        explanation: explanation!("python-redis-lock"),
+        ..Preset::new(metadata!("python-redis-lock-auto"), "token-lua")
     },
     Preset {
-        name: "bsm-redislock",
-        aliases: &["redislock"],
-        base: "token-lua",
         source: definition!("bsm-redislock"),
-        settings: &[],
         connection: Some(ConnectionPolicy::GO_REDIS),
-        summary: [
-            "bsm/redislock: the caller owns the lock if the stored value starts with its token.",
-            "bsm/redislock：只要存储的值以调用者的令牌开头，即视为调用者持有锁。",
-        ],
-        explanation: explanation!("bsm-redislock"),
+        ..Preset::new(metadata!("bsm-redislock", "redislock"), "token-lua")
     },
     Preset {
-        name: "spring-registry",
-        aliases: &["spring-integration", "redis-lock-registry"],
-        base: "token-lua",
         source: definition!("spring-registry"),
         settings: &[("ttl", "60s"), ("token", "per-client")],
-        connection: None,
-        summary: [
-            "Spring Integration's RedisLockRegistry: one owner token per process; reacquiring extends the lease.",
-            "Spring Integration 的 RedisLockRegistry：整个进程共用一个持有者令牌，再次加锁会延长租约。",
-        ],
-        explanation: explanation!("spring-registry"),
+        ..Preset::new(metadata!("spring-registry", "spring-integration", "redis-lock-registry"), "token-lua")
     },
+    Preset { source: definition!("shedlock"), ..Preset::new(metadata!("shedlock"), "token-lua") },
     Preset {
-        name: "shedlock",
-        aliases: &[],
-        base: "token-lua",
-        source: definition!("shedlock"),
-        settings: &[],
-        connection: None,
-        summary: [
-            "ShedLock on Redis with default settings: releases with DEL, without checking the owner.",
-            "ShedLock（Redis）的默认设置：释放时直接 DEL，不校验持有者。",
-        ],
-        explanation: explanation!("shedlock"),
-    },
-    Preset {
-        name: "shedlock-keep-alive",
-        aliases: &["keep-alive", "keepalive"],
-        base: "token-lua",
         source: definition!("shedlock-keep-alive"),
         settings: &[("ttl", "30s")],
-        connection: None,
-        summary: [
-            "ShedLock with KeepAlive: renews every lockAtMostFor/2 and stops at the first error.",
-            "ShedLock 加 KeepAlive：每过 lockAtMostFor 的一半续期一次，出错一次就不再续期。",
-        ],
-        explanation: explanation!("shedlock-keep-alive"),
+        ..Preset::new(metadata!("shedlock-keep-alive", "keep-alive", "keepalive"), "token-lua")
     },
     Preset {
-        name: "shedlock-app-clock",
-        aliases: &["lease-row-app-clock", "app-clock"],
-        base: "lease-row",
         source: definition!("lease-row-app-clock"),
-        settings: &[],
-        connection: None,
-        summary: [
-            "ShedLock over JDBC with default settings: each application sets and checks the expiry with its own clock.",
-            "ShedLock（JDBC）的默认设置：行里的租约由各个应用用自己的时钟写入和判断。",
-        ],
-        explanation: explanation!("shedlock-app-clock"),
+        ..Preset::new(metadata!("shedlock-app-clock", "lease-row-app-clock", "app-clock"), "lease-row")
     },
     Preset {
-        name: "redlock-py",
-        aliases: &[],
-        base: "redlock",
-        source: None,
         settings: &[
             ("retry", "200ms"),
             ("timeout", "forever"),
@@ -195,17 +72,9 @@ pub(super) const PRESETS: &[Preset] = &[
             ("on_release_failure", "ignore"),
         ],
         connection: Some(ConnectionPolicy::REDIS_PY),
-        summary: [
-            "redlock-py: locks nodes sequentially and uses the wall clock. Any node error fails the attempt without cleanup.",
-            "redlock-py：逐个节点加锁，使用墙上时钟；任一节点报错即失败，且不释放已获取的锁。",
-        ],
-        explanation: explanation!("redlock-py"),
+        ..Preset::new(metadata!("redlock-py"), "redlock")
     },
     Preset {
-        name: "node-redlock",
-        aliases: &[],
-        base: "redlock",
-        source: None,
         settings: &[
             ("jitter", "200ms"),
             ("timeout", "forever"),
@@ -218,17 +87,9 @@ pub(super) const PRESETS: &[Preset] = &[
             ("clock", "wall"),
         ],
         connection: Some(ConnectionPolicy::IOREDIS),
-        summary: [
-            "node-redlock 5: returns once a quorum replies, does not release between attempts and skips the validity check.",
-            "node-redlock 5：达到多数派即返回，两次尝试之间不释放，也不检查剩余有效期。",
-        ],
-        explanation: explanation!("node-redlock"),
+        ..Preset::new(metadata!("node-redlock"), "redlock")
     },
     Preset {
-        name: "redsync",
-        aliases: &[],
-        base: "redlock",
-        source: None,
         settings: &[
             ("ttl", "8s"),
             ("retry", "50ms"),
@@ -237,17 +98,9 @@ pub(super) const PRESETS: &[Preset] = &[
             ("drift_base", "0ms"),
         ],
         connection: Some(ConnectionPolicy::REDSYNC),
-        summary: [
-            "redsync: waits for all nodes, allows 1% for clock drift and never retries nodes missing from its quorum.",
-            "redsync：等待所有节点回复，时钟漂移余量为 1%，达到多数派后不再重试其余节点。",
-        ],
-        explanation: explanation!("redsync"),
+        ..Preset::new(metadata!("redsync"), "redlock")
     },
     Preset {
-        name: "redlock-net",
-        aliases: &["redlock.net"],
-        base: "redlock",
-        source: None,
         settings: &[
             ("retry", "1ms"),
             ("jitter", "400ms"),
@@ -255,18 +108,9 @@ pub(super) const PRESETS: &[Preset] = &[
             ("renew", "recreate"),
             ("renew_percent", "50"),
         ],
-        connection: None,
-        summary: [
-            "RedLock.net: renews every TTL/2, recreates missing keys and keeps renewing after failures.",
-            "RedLock.net：每隔 TTL/2 续期，重新创建缺失的键，续期失败后仍继续尝试。",
-        ],
-        explanation: explanation!("redlock-net"),
+        ..Preset::new(metadata!("redlock-net", "redlock.net"), "redlock")
     },
     Preset {
-        name: "medallion",
-        aliases: &["distributed-lock-net"],
-        base: "redlock",
-        source: None,
         settings: &[
             ("ttl", "30s"),
             ("retry", "10ms"),
@@ -279,11 +123,6 @@ pub(super) const PRESETS: &[Preset] = &[
             ("renew_percent", "30"),
             ("on_renew_failure", "retry-until-expiry"),
         ],
-        connection: None,
-        summary: [
-            "Medallion's DistributedLock: must acquire within 10% of the TTL, renews automatically and reports a lost lock.",
-            "Medallion 的 DistributedLock：必须在 TTL 的 10% 内获取锁，自动续期，锁丢失时通知调用者。",
-        ],
-        explanation: explanation!("medallion"),
+        ..Preset::new(metadata!("medallion", "distributed-lock-net"), "redlock")
     },
 ];

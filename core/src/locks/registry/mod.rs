@@ -2,6 +2,7 @@
 
 mod builtin;
 mod libraries;
+mod metadata;
 mod preset;
 #[cfg(test)]
 mod tests;
@@ -45,13 +46,13 @@ pub fn find(name: &str) -> Result<&'static LockSpec, UnknownLock> {
 
 /// Returns the preset with this canonical name, if there is one.
 pub fn preset(name: &str) -> Option<&'static Preset> {
-    PRESETS.iter().find(|preset| preset.name == name)
+    PRESETS.iter().find(|preset| preset.metadata.name == name)
 }
 
 impl Preset {
     /// Returns the parameters that this preset overrides, with their descriptions.
     pub fn overrides(&self) -> Vec<PresetOverride> {
-        let parameters = find(self.name).map_or(&[][..], |spec| &spec.parameters);
+        let parameters = find(self.metadata.name).map_or(&[][..], |spec| &spec.parameters);
         let find_parameter = |name: &str| parameters.iter().find(|parameter| parameter.name == name);
         let summary = |name| find_parameter(name).map(|parameter| parameter.summary.clone()).unwrap_or_default();
         self.settings.iter().map(|(name, value)| PresetOverride { name, value, summary: summary(name) }).collect()

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::metadata::Metadata;
 use crate::i18n::Text;
 use crate::locks::{ConnectionPolicy, Implementation, LockCategory, LockSpec, TokenFormat};
 use crate::time::Span;
@@ -9,10 +10,7 @@ use crate::time::Span;
 /// A library's lock, described by its differences from a built-in base lock.
 #[derive(Clone, Copy, Debug)]
 pub struct Preset {
-    /// The canonical name.
-    pub name: &'static str,
-    /// Alternative names.
-    pub aliases: &'static [&'static str],
+    pub(super) metadata: Metadata,
     /// The canonical name of the base lock.
     pub base: &'static str,
     /// A replacement lock definition, if the library sends different commands.
@@ -21,8 +19,6 @@ pub struct Preset {
     pub settings: &'static [(&'static str, &'static str)],
     /// The defaults of the Redis client that the library uses, if they are modelled.
     pub(super) connection: Option<ConnectionPolicy>,
-    pub(super) summary: [&'static str; 2],
-    pub(super) explanation: [&'static str; 2],
 }
 
 /// A parameter that a preset overrides.
@@ -37,6 +33,11 @@ pub struct PresetOverride {
 }
 
 impl Preset {
+    /// Creates a preset without differences from its base lock.
+    pub(super) const fn new(metadata: Metadata, base: &'static str) -> Preset {
+        Preset { metadata, base, source: None, settings: &[], connection: None }
+    }
+
     /// Returns whether the preset replaces the definition of its base lock.
     pub fn has_custom_definition(&self) -> bool {
         self.source.is_some()
@@ -44,13 +45,11 @@ impl Preset {
 
     /// Builds the preset's spec from the spec of its base lock.
     pub(super) fn spec(&self, base: &LockSpec) -> LockSpec {
-        let parse = |source| LockSpec::from_definition(self.name, source).expect("built-in definitions are valid");
-        let mut spec =
+        let parse = |source| LockSpec::from_definition(self.base, source).expect("built-in definitions are valid");
+        let spec =
             self.source.map_or_else(|| base.clone(), |source| LockSpec { defaults: base.defaults, ..parse(source) });
-        spec.name = self.name.into();
+        let mut spec = LockSpec { category: LockCategory::Preset, ..self.metadata.describe(spec) };
         spec.defaults.connection = self.connection.unwrap_or_default();
-        (spec.aliases, spec.category) = (self.aliases, LockCategory::Preset);
-        (spec.summary, spec.explanation) = (self.summary.into(), self.explanation.into());
         for (name, value) in self.settings {
             override_default(&mut spec, name, value);
         }

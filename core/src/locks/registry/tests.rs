@@ -91,15 +91,17 @@ fn parses_command_line_values() {
 #[test]
 fn presets_have_no_redundant_overrides() {
     for preset in PRESETS {
-        let (spec, base) =
-            (find(preset.name).expect("the preset is registered"), find(preset.base).expect("its base is registered"));
+        let (spec, base) = (
+            find(preset.metadata.name).expect("the preset is registered"),
+            find(preset.base).expect("its base is registered"),
+        );
         assert_eq!(*base.name, *preset.base, "a preset must use the canonical name of its base");
         for setting in preset.overrides() {
             let parameter = |spec: &LockSpec| spec.parameters.iter().find(|other| other.name == setting.name).cloned();
             assert!(
                 parameter(spec).is_none() || parameter(spec) != parameter(base),
                 "{} overrides {} with the default of {}",
-                preset.name,
+                preset.metadata.name,
                 setting.name,
                 preset.base
             );

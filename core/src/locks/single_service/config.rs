@@ -4,7 +4,7 @@ use crate::locks::{Identity, Params, RENEW_EVERY};
 use crate::time::Span;
 
 /// A client's identity and parameters.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct CommonConfig {
     pub identity: Identity,
     pub params: Params,

@@ -1,79 +1,85 @@
 //! The traits that a single-service lock implements.
 
 use std::fmt::Debug;
-use std::hash::{Hash, Hasher};
+use std::hash::Hash;
 
-use super::{Attempt, CommonConfig, Response, ServiceClient};
+use super::{Attempt, CommonConfig, ServiceClient};
 use crate::history::{CodeLocation, Phase};
-use crate::time::LocalTime;
+use crate::locks::machine::{Context, Instant, Response};
+use crate::wire::Reply;
 
 /// The service-specific part of a lock client, implemented on the lock's configuration type.
-pub trait Protocol: Clone + Debug + Eq {
+pub trait Protocol: Clone + Debug + Eq + Hash {
     /// The kinds of request that the lock sends.
     type Operation: ServiceOperation;
 
-    /// The service-specific client state, such as a session.
-    type State: ProtocolState;
+    /// The service-specific client state, such as a session. A new or restarted client has the default value.
+    type State: Clone + Debug + Default + Eq + Hash;
 
     /// The behavior of a nested acquire.
     const REENTRANCY: Reentrancy;
 
+    /// Whether retries are delayed by the parameter `jitter`.
+    const HAS_JITTER: bool = false;
+
     /// Returns the configuration common to all protocols.
     fn common(&self) -> &CommonConfig;
 
-    /// Returns the maximum retry jitter in microseconds.
-    fn jitter_micros(&self) -> u32 {
-        0
+    /// Discards the state that belongs to a lost hold.
+    fn clear_hold(state: &mut Self::State) {
+        *state = Self::State::default();
     }
 
     /// Called for every non-error reply, before the handler for its phase.
-    fn on_success(_client: &mut ServiceClient<Self>, _now: LocalTime) {}
+    fn on_success(_client: &mut ServiceClient<Self>, _cx: &mut Context) {}
 
     /// Sends the request for the first incomplete step of an attempt.
-    fn try_acquire(client: &mut ServiceClient<Self>, now: LocalTime, attempt: Attempt);
+    fn try_acquire(client: &mut ServiceClient<Self>, cx: &mut Context, attempt: Attempt);
 
     /// Handles the response to an acquire request.
     fn on_acquire_response(
         client: &mut ServiceClient<Self>,
-        now: LocalTime,
+        cx: &mut Context,
         attempt: Attempt,
         operation: Self::Operation,
         response: &Response,
     );
 
     /// Cleans up after a failed acquire.
-    fn abort_acquire(_client: &mut ServiceClient<Self>, _now: LocalTime) {}
+    fn abort_acquire(_client: &mut ServiceClient<Self>, _cx: &mut Context) {}
 
     /// Renews the lock if a renewal is due, or detects that the lock has expired.
-    fn on_renewal_timer(client: &mut ServiceClient<Self>, now: LocalTime);
+    fn on_renewal_timer(client: &mut ServiceClient<Self>, cx: &mut Context);
 
-    /// Returns when [`Self::on_renewal_timer`] must next run, on the client's monotonic clock.
-    fn renewal_deadline(client: &ServiceClient<Self>) -> Option<i64>;
+    /// Returns when [`Self::on_renewal_timer`] must next run.
+    fn renewal_deadline(client: &ServiceClient<Self>) -> Option<Instant>;
 
     /// Handles the response to a renewal request.
     fn on_renew_response(
         client: &mut ServiceClient<Self>,
-        now: LocalTime,
+        cx: &mut Context,
         operation: Self::Operation,
         response: &Response,
     );
 
     /// Starts to release the lock.
-    fn start_release(client: &mut ServiceClient<Self>, now: LocalTime);
+    fn start_release(client: &mut ServiceClient<Self>, cx: &mut Context);
 
     /// Handles the response to a release request.
     fn on_release_response(
         client: &mut ServiceClient<Self>,
-        now: LocalTime,
+        cx: &mut Context,
         operation: Self::Operation,
         response: &Response,
     );
 
     /// Starts to check whether the lock is still held.
-    fn start_check(client: &mut ServiceClient<Self>, now: LocalTime);
+    fn start_check(client: &mut ServiceClient<Self>, cx: &mut Context);
 
     /// Returns whether the response to a check confirms that this client holds the lock.
-    fn confirms_ownership(client: &ServiceClient<Self>, now: LocalTime, response: &Response) -> bool;
+    fn confirms_ownership(_client: &ServiceClient<Self>, _cx: &Context, response: &Response) -> bool {
+        response.ok().is_some_and(|reply| *reply != Reply::Nil)
+    }
 }
 
 /// A kind of request to a service.
@@ -87,16 +93,9 @@ pub trait ServiceOperation: Copy + Debug + Eq + Hash {
     }
 
     /// Returns whether the request blocks until something changes on the service.
-    fn is_watch(self) -> bool;
-}
-
-/// Service-specific client state. A new or restarted client has the default value.
-pub trait ProtocolState: Clone + Debug + Default + Eq {
-    /// Discards the state associated with a lost hold.
-    fn clear_hold(&mut self);
-
-    /// Hashes the state, with times relative to `now`.
-    fn hash_state(&self, now: LocalTime, hasher: &mut impl Hasher);
+    fn is_watch(self) -> bool {
+        false
+    }
 }
 
 /// The behavior of an acquire by a client that already holds the lock.

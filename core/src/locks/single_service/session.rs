@@ -1,21 +1,22 @@
 //! Sessions that the client keeps alive with heartbeats.
 
 use std::fmt::Debug;
-use std::hash::{Hash, Hasher};
+use std::hash::Hash;
 
-use super::{Protocol, ProtocolState, Response, ServiceClient, State};
+use super::{Protocol, ServiceClient, State};
 use crate::history::LockEvent;
-use crate::time::{LocalTime, Span, add_span, span_between};
+use crate::locks::machine::{Context, Instant, Response, earliest};
+use crate::time::Span;
 use crate::wire::{Command, Reply};
 
-/// The client's view of its session, with lock-specific `Data`. Times are on the client's monotonic clock.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// The client's view of its session, with lock-specific `Data`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Session<Data> {
     pub id: u64,
     /// When the service last confirmed the session. The client measures the TTL from here.
-    confirmed_at: i64,
+    confirmed_at: Instant,
     /// `None` once the client considers the session expired.
-    next_heartbeat: Option<i64>,
+    next_heartbeat: Option<Instant>,
     pub data: Data,
 }
 
@@ -41,74 +42,71 @@ pub trait SessionProtocol: Protocol<State = Option<Session<<Self as SessionProto
     fn session_timeout(client: &ServiceClient<Self>) -> Option<Span>;
 
     /// Handles actual or assumed session expiry. A holder loses the lock, and a waiter retries with a new session.
-    fn on_session_expired(client: &mut ServiceClient<Self>, now: LocalTime) {
+    fn on_session_expired(client: &mut ServiceClient<Self>, cx: &mut Context) {
         client.stop_heartbeats();
-        client.mark_lost();
+        client.mark_lost(cx);
         if let State::Acquiring(attempt) = client.state {
-            client.pending.cancel_where(|operation| operation != Self::CLOSE);
+            client.cancel_where(cx, |operation| operation != Self::CLOSE);
             client.protocol_state = None;
-            client.try_acquire(now, attempt);
+            client.try_acquire(cx, attempt);
         }
     }
 }
 
 impl<P: SessionProtocol> ServiceClient<P> {
     /// Records a new session and schedules its first heartbeat.
-    pub fn on_session_opened(&mut self, now: LocalTime, id: u64) {
-        let next_heartbeat = Some(add_span(now.monotonic, self.config.common().renew_every));
-        self.protocol_state =
-            Some(Session { id, confirmed_at: now.monotonic, next_heartbeat, data: P::Data::default() });
+    pub fn on_session_opened(&mut self, cx: &Context, id: u64) {
+        let next_heartbeat = Some(cx.now + self.config.common().renew_every);
+        self.protocol_state = Some(Session { id, confirmed_at: cx.now, next_heartbeat, data: P::Data::default() });
     }
 
     /// Sends a request in the current session. Without a session, the request completes immediately with nil.
-    pub fn send_in_session(&mut self, now: LocalTime, operation: P::Operation, command: impl Fn(&P, u64) -> Command) {
+    pub fn send_in_session(&mut self, cx: &mut Context, operation: P::Operation, command: impl Fn(&P, u64) -> Command) {
         match &self.protocol_state {
-            Some(session) => self.pending.send(now, operation, command(&self.config, session.id)),
-            None => self.on_response(now, operation, &Response::Reply(Reply::Nil)),
+            Some(session) => self.send(cx, operation, command(&self.config, session.id)),
+            None => self.dispatch_response(cx, operation, &Response::Reply(Reply::Nil)),
         }
     }
 
     /// Expires the session if it has timed out, or else sends a heartbeat if one is due.
-    pub fn on_heartbeat_timer(&mut self, now: LocalTime) {
-        if self.session_timeout_at().is_some_and(|expires_at| expires_at <= now.monotonic) {
-            return P::on_session_expired(self, now);
+    pub fn on_heartbeat_timer(&mut self, cx: &mut Context) {
+        if self.session_timeout_at().is_some_and(|expires_at| expires_at <= cx.now) {
+            return P::on_session_expired(self, cx);
         }
         let interval = self.config.common().renew_every.micros();
         let Some(session) = &mut self.protocol_state else { return };
-        if let Some(next_heartbeat) = session.next_heartbeat.filter(|next_heartbeat| *next_heartbeat <= now.monotonic) {
+        if let Some(next_heartbeat) = session.next_heartbeat.filter(|next_heartbeat| *next_heartbeat <= cx.now) {
             // Skip the heartbeats that were missed during a pause.
-            let missed = span_between(next_heartbeat, now.monotonic).micros() / interval;
-            session.next_heartbeat = Some(add_span(next_heartbeat, Span(interval.saturating_mul(missed + 1))));
-            self.pending.send(now, P::HEARTBEAT, self.config.heartbeat_command(session.id));
+            let missed = cx.now.since(next_heartbeat).micros() / interval;
+            session.next_heartbeat = Some(next_heartbeat + Span(interval.saturating_mul(missed + 1)));
+            let command = self.config.heartbeat_command(session.id);
+            self.send(cx, P::HEARTBEAT, command);
         }
     }
 
-    pub fn on_heartbeat_response(&mut self, now: LocalTime, response: &Response) {
-        match response {
-            Response::Reply(reply) if reply.error_code().is_none() => {
-                self.refresh_session(now);
-                self.emit_renewal(now);
+    pub fn on_heartbeat_response(&mut self, cx: &mut Context, response: &Response) {
+        match response.reply() {
+            Ok(reply) if reply.error_code().is_none() => {
+                self.refresh_session(cx);
+                self.emit_renewal(cx);
             }
-            Response::Reply(_) => P::on_session_expired(self, now),
-            Response::NoReply(reason) => {
-                if self.holds_lock() {
-                    self.pending.emit(LockEvent::RenewFailed { reason: reason.clone() });
-                }
-            }
+            Ok(_) => P::on_session_expired(self, cx),
+            Err(reason) if self.holds_lock() => cx.emit(LockEvent::RenewFailed { reason }),
+            Err(_) => {}
         }
     }
 
     /// Restarts the client's countdown of the session TTL.
-    pub fn refresh_session(&mut self, now: LocalTime) {
+    pub fn refresh_session(&mut self, cx: &Context) {
         if let Some(session) = &mut self.protocol_state {
-            session.confirmed_at = now.monotonic;
+            session.confirmed_at = cx.now;
         }
     }
 
-    pub fn emit_renewal(&mut self, now: LocalTime) {
+    pub fn emit_renewal(&mut self, cx: &mut Context) {
         if self.holds_lock() {
-            let valid_for = self.valid_for(now);
-            self.pending.emit(LockEvent::Renewed { valid_for });
+            let valid_for = self.valid_for(cx);
+            cx.emit(LockEvent::Renewed { valid_for });
         }
     }
 
@@ -119,46 +117,27 @@ impl<P: SessionProtocol> ServiceClient<P> {
     }
 
     /// Cancels pending requests and closes the session.
-    pub fn close_session(&mut self, now: LocalTime) {
+    pub fn close_session(&mut self, cx: &mut Context) {
         if let Some(session) = self.protocol_state.take() {
-            self.pending.cancel_where(|operation| operation != P::CLOSE);
-            self.pending.send(now, P::CLOSE, self.config.close_command(session.id));
+            self.cancel_where(cx, |operation| operation != P::CLOSE);
+            self.send(cx, P::CLOSE, self.config.close_command(session.id));
         }
     }
 
     /// Returns the session's remaining TTL according to the client's clock.
-    pub fn valid_for(&self, now: LocalTime) -> Option<Span> {
+    pub fn valid_for(&self, cx: &Context) -> Option<Span> {
         let session = self.protocol_state.as_ref()?;
-        Some(span_between(now.monotonic, add_span(session.confirmed_at, self.config.common().params.ttl)))
+        Some((session.confirmed_at + self.config.common().params.ttl).since(cx.now))
     }
 
     /// Returns the time of the next heartbeat or the session timeout, whichever comes first.
-    pub fn session_deadline(&self) -> Option<i64> {
+    pub fn session_deadline(&self) -> Option<Instant> {
         let next_heartbeat = self.protocol_state.as_ref().and_then(|session| session.next_heartbeat);
-        [next_heartbeat, self.session_timeout_at()].into_iter().flatten().min()
+        earliest([next_heartbeat, self.session_timeout_at()])
     }
 
-    fn session_timeout_at(&self) -> Option<i64> {
+    fn session_timeout_at(&self) -> Option<Instant> {
         let session = self.protocol_state.as_ref().filter(|session| session.next_heartbeat.is_some())?;
-        Some(add_span(session.confirmed_at, P::session_timeout(self)?))
-    }
-}
-
-impl<Data: Clone + Debug + Eq + Hash> ProtocolState for Option<Session<Data>> {
-    fn clear_hold(&mut self) {
-        *self = None;
-    }
-
-    fn hash_state(&self, now: LocalTime, hasher: &mut impl Hasher) {
-        self.is_some().hash(hasher);
-        if let Some(Session { id, confirmed_at, next_heartbeat, data }) = self {
-            (
-                id,
-                confirmed_at - now.monotonic,
-                next_heartbeat.map(|next_heartbeat| next_heartbeat - now.monotonic),
-                data,
-            )
-                .hash(hasher);
-        }
+        Some(session.confirmed_at + P::session_timeout(self)?)
     }
 }

@@ -1,11 +1,10 @@
-//! The mutable state of a single-service client. Times are microseconds on the client's monotonic clock.
-
-use std::hash::{Hash, Hasher};
+//! The mutable state of a single-service client.
 
 use crate::history::LockFailure;
+use crate::locks::machine::{Deadline, Instant};
 
 /// The state of the foreground operation.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub enum State {
     #[default]
     Idle,
@@ -14,18 +13,17 @@ pub enum State {
     /// The attempt failed, and the driver is choosing the retry jitter.
     ChoosingJitter(Attempt, LockFailure),
     /// The attempt failed, and the client retries at the given time.
-    BackingOff(Attempt, LockFailure, i64),
+    BackingOff(Attempt, LockFailure, Instant),
     Releasing,
     Checking,
 }
 
 /// An attempt to acquire the lock.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Attempt {
     /// The acquisition's sequence number, which determines its owner token.
     pub number: u32,
-    /// When to stop waiting for the lock.
-    pub deadline: Option<i64>,
+    pub deadline: Deadline,
 }
 
 /// The client's local record of a lock that it acquired.
@@ -37,34 +35,4 @@ pub struct Hold {
     pub depth: u32,
     /// Whether the application has been notified that the lock is lost.
     pub lost: bool,
-}
-
-impl State {
-    pub fn hash_state(&self, now: i64, hasher: &mut impl Hasher) {
-        std::mem::discriminant(self).hash(hasher);
-        match self {
-            State::Idle | State::Releasing | State::Checking => {}
-            State::Acquiring(attempt) => attempt.hash_state(now, hasher),
-            State::ChoosingJitter(attempt, reason) => {
-                attempt.hash_state(now, hasher);
-                reason.hash(hasher);
-            }
-            State::BackingOff(attempt, reason, at) => {
-                attempt.hash_state(now, hasher);
-                (reason, at - now).hash(hasher);
-            }
-        }
-    }
-}
-
-impl Attempt {
-    pub fn deadline_passed(&self, now: i64) -> bool {
-        self.deadline.is_some_and(|deadline| deadline <= now)
-    }
-
-    fn hash_state(&self, now: i64, hasher: &mut impl Hasher) {
-        let Attempt { number, deadline } = self;
-        number.hash(hasher);
-        deadline.map(|deadline| deadline.saturating_sub(now)).hash(hasher);
-    }
 }

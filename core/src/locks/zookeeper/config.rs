@@ -54,7 +54,7 @@ impl ServiceOperation for Operation {
 }
 
 /// The immutable configuration of a ZooKeeper client.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Config {
     pub common: CommonConfig,
     /// How long a holder waits without a reply before it considers the lock lost.

@@ -4,9 +4,10 @@ use std::sync::Arc;
 
 use crate::history::{LockFailure, Section};
 use crate::locks::dsl::{Case, Definition, FENCE, Line, Outcome, Part, Pattern, RenewalInterval, Template, Unit};
+use crate::locks::machine::{Instant, Response};
 use crate::locks::{Identity, Params, Value};
-use crate::time::{Span, span_between};
-use crate::wire::{Bytes, Command, NodeId, Reply, tagged_key};
+use crate::time::Span;
+use crate::wire::{Bytes, Command, Reply, tagged_key};
 
 /// A lock definition bound to one client's parameters. Immutable.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -29,14 +30,6 @@ pub(in crate::locks) struct Program {
     reads_wait: bool,
 }
 
-/// The result of a request.
-#[derive(Clone, Copy, Debug)]
-pub(in crate::locks) enum Response<'a> {
-    Reply(&'a Reply),
-    Timeout,
-    Disconnected,
-}
-
 /// The values of the placeholders that vary between acquisitions.
 #[derive(Clone, Copy, Debug, Default)]
 pub(in crate::locks) struct Bindings<'a> {
@@ -57,16 +50,14 @@ pub(in crate::locks) struct Bindings<'a> {
 /// The replies saved with `name = COMMAND`, by variable index.
 pub(in crate::locks) type Variables = Option<Arc<Vec<Reply>>>;
 
-impl Response<'_> {
-    /// Saves the reply if the line assigns it to the variable at `index`.
-    pub fn save(self, index: Option<u8>, variables: &mut Variables) {
-        let (Some(index), Response::Reply(reply)) = (index.map(usize::from), self) else { return };
-        let variables = Arc::make_mut(variables.get_or_insert_default());
-        if variables.len() <= index {
-            variables.resize(index + 1, Reply::Nil);
-        }
-        variables[index] = reply.clone();
+/// Saves the reply if `line` assigns it to a variable.
+pub(in crate::locks) fn save_reply(line: &Line, response: &Response, variables: &mut Variables) {
+    let (Some(index), Response::Reply(reply)) = (line.binding.map(usize::from), response) else { return };
+    let variables = Arc::make_mut(variables.get_or_insert_default());
+    if variables.len() <= index {
+        variables.resize(index + 1, Reply::Nil);
     }
+    variables[index] = reply.clone();
 }
 
 impl Program {
@@ -111,8 +102,8 @@ impl Program {
     }
 
     /// Returns whether a renewal scheduled for `due` is so late that the lease has expired by the client's clock.
-    pub fn lease_expired(&self, now: i64, due: i64, ttl: Span) -> bool {
-        self.has_lease && self.renew_every(ttl).is_some_and(|interval| span_between(due, now) + interval >= ttl)
+    pub fn lease_expired(&self, now: Instant, due: Instant, ttl: Span) -> bool {
+        self.has_lease && self.renew_every(ttl).is_some_and(|interval| now.since(due) + interval >= ttl)
     }
 
     /// Returns the watchdog's interval for a lease of `ttl`, or `None` if there is no watchdog.
@@ -147,9 +138,8 @@ impl Program {
         wait.filter(|_| self.reads_wait)
     }
 
-    /// Returns the node that receives all commands.
-    pub fn node(&self) -> NodeId {
-        self.params.nodes.first().copied().unwrap_or_default()
+    pub fn line(&self, index: u16) -> &Line {
+        &self.definition.lines[usize::from(index)]
     }
 
     /// Returns the owner token for acquisition `number`.
@@ -182,18 +172,14 @@ impl Program {
     }
 
     /// Returns the outcome of a response, and the reason to report if that outcome is a failure.
-    pub fn outcome(&self, line: &Line, response: Response, bindings: Bindings) -> (Outcome, LockFailure) {
+    pub fn outcome(&self, line: &Line, response: &Response, bindings: Bindings) -> (Outcome, LockFailure) {
         let matches = |pattern: &Pattern| self.matches(pattern, response, bindings);
         let case = line.cases.iter().find(|case: &&Case| case.patterns.iter().any(matches));
-        let reason = match response {
-            Response::Timeout => LockFailure::TimedOut,
-            Response::Disconnected => LockFailure::Disconnected,
-            Response::Reply(reply) => match reply.error_code() {
-                Some(code) => LockFailure::Error(code.into()),
-                None if case.is_none() && !line.cases.is_empty() => LockFailure::Error(LockFailure::UNEXPECTED.into()),
-                None if line.section == Section::Acquire => LockFailure::Held,
-                None => LockFailure::NotHolder,
-            },
+        let reason = match response.result() {
+            Err(reason) => reason,
+            Ok(_) if case.is_none() && !line.cases.is_empty() => LockFailure::Error(LockFailure::UNEXPECTED.into()),
+            Ok(_) if line.section == Section::Acquire => LockFailure::Held,
+            Ok(_) => LockFailure::NotHolder,
         };
         let outcome = match case {
             Some(case) => case.outcome,
@@ -213,10 +199,10 @@ impl Program {
         (outcome, reason)
     }
 
-    fn matches(&self, pattern: &Pattern, response: Response, bindings: Bindings) -> bool {
+    fn matches(&self, pattern: &Pattern, response: &Response, bindings: Bindings) -> bool {
         match (pattern, response) {
-            (Pattern::Timeout, Response::Timeout) | (Pattern::Disconnected, Response::Disconnected) => true,
-            (_, Response::Timeout | Response::Disconnected) => false,
+            (Pattern::Timeout, Response::TimedOut) | (Pattern::Disconnected, Response::Disconnected) => true,
+            (_, Response::TimedOut | Response::Disconnected) => false,
             (pattern, Response::Reply(reply)) => match (pattern, reply) {
                 (Pattern::Error(None), Reply::Error(_)) => true,
                 (Pattern::Error(Some(code)), Reply::Error(_)) => reply.error_code() == Some(code),

@@ -1,112 +1,88 @@
-//! Runs the `renew` section, for the watchdog or an `extend` step. `hold` is an index into the stack of holds.
+//! Runs the `renew` section, for the watchdog or an `extend` step. `index` selects an entry in the stack of holds.
 
 use super::Interpreter;
-use super::program::Response;
-use super::state::Renewal;
+use super::program::save_reply;
+use super::state::RunningRenewal;
 use crate::history::{LockEvent, LockFailure, Phase, Section};
 use crate::locks::dsl::{Outcome, Part, RenewalMode};
-use crate::time::{Span, add_span};
+use crate::locks::machine::{Context, Instant, Renewal, Response};
 
 impl Interpreter {
-    /// Renews the innermost hold now. The reply to a renewal that is already in flight is ignored.
-    pub(super) fn extend(&mut self, now: i64, ttl: Option<Span>) {
-        let Some(hold) = self.holds.iter().rposition(|hold| !hold.released) else {
-            return self.emit(LockEvent::RenewFailed { reason: LockFailure::NotHolder });
-        };
-        self.holds[hold].extension = Some(ttl.unwrap_or(self.holds[hold].acquisition.ttl));
-        self.start_renewal(now, hold);
-    }
-
-    pub(super) fn renew(&mut self, now: i64, hold: usize, due: i64) {
-        if self.program.definition.renewal_mode == RenewalMode::UntilExpiry
-            && self.program.lease_expired(now, due, self.holds[hold].acquisition.ttl)
-        {
-            self.holds[hold].renewal = Renewal::Off;
-            return self.emit(LockEvent::RenewFailed { reason: LockFailure::Expired });
-        }
-        self.start_renewal(now, hold);
-    }
-
-    fn start_renewal(&mut self, now: i64, hold: usize) {
-        if self.program.reads_clock && self.program.definition.uses(Section::Renew, |part| *part == Part::UntilMillis) {
-            let ttl = self.holds[hold].extension.unwrap_or(self.holds[hold].acquisition.ttl);
-            self.holds[hold].acquisition.expires_at = self.wall_ms + ttl.as_millis().cast_signed();
-        }
-        let first = self.program.definition.section(Section::Renew).start;
-        self.run_renew_line(now, hold, first, now, false);
-    }
-
-    fn run_renew_line(&mut self, now: i64, hold: usize, line: u16, fired_at: i64, ignored: bool) {
-        if line != self.program.definition.section(Section::Renew).end {
-            let mut acquisition = self.holds[hold].acquisition.clone();
-            if let Some(ttl) = self.holds[hold].extension {
-                acquisition.set_ttl(ttl, &self.program);
+    pub(super) fn on_renewal_timer(&mut self, cx: &mut Context, index: usize) {
+        let hold = &mut self.holds[index];
+        if let Some(due) = hold.renewal.overdue(cx) {
+            let stops_at_expiry = self.program.definition.renewal_mode == RenewalMode::UntilExpiry;
+            if stops_at_expiry && self.program.lease_expired(cx.now, due, hold.acquisition.ttl) {
+                hold.renewal = Renewal::Off;
+                return cx.emit(LockEvent::RenewFailed { reason: LockFailure::Expired });
             }
-            let pending_request = self.send(now, line, Phase::Renew, &acquisition);
-            self.holds[hold].renewal = Renewal::Running { pending_request, fired_at, ignored };
-            return;
+            self.start_renewal(cx, index);
+        } else if let Some(running) = hold.renewal.running()
+            && cx.cancel_if_timed_out(running.sent.request, self.program.params.timeout)
+        {
+            self.on_renew_response(cx, index, &Response::TimedOut);
         }
-        self.finish_renewal(now, hold, fired_at, ignored);
     }
 
-    fn finish_renewal(&mut self, now: i64, hold: usize, fired_at: i64, ignored: bool) {
-        self.schedule_renewal(now, hold, fired_at);
-        let extension = self.holds[hold].extension.take();
+    pub(super) fn start_renewal(&mut self, cx: &mut Context, index: usize) {
+        if self.program.reads_clock && self.program.definition.uses(Section::Renew, |part| *part == Part::UntilMillis) {
+            let hold = &mut self.holds[index];
+            hold.acquisition.expires_at = cx.wall.millis_after(hold.extension.unwrap_or(hold.acquisition.ttl));
+        }
+        self.run_renew_line(cx, index, self.section(Section::Renew).start, cx.now, false);
+    }
+
+    fn run_renew_line(&mut self, cx: &mut Context, index: usize, line: u16, fired_at: Instant, ignored: bool) {
+        if line == self.section(Section::Renew).end {
+            return self.finish_renewal(cx, index, fired_at, ignored);
+        }
+        let hold = &mut self.holds[index];
+        let mut acquisition = hold.acquisition.clone();
+        if let Some(ttl) = hold.extension {
+            acquisition.set_ttl(ttl, &self.program);
+        }
+        let sent = acquisition.send(cx, &self.program, line, Phase::Renew);
+        hold.renewal = Renewal::Running(RunningRenewal { sent, fired_at, ignored });
+    }
+
+    pub(super) fn on_renew_response(&mut self, cx: &mut Context, index: usize, response: &Response) {
+        let hold = &mut self.holds[index];
+        let Some(RunningRenewal { sent, fired_at, ignored }) = hold.renewal.stop() else { return };
+        let (outcome, reason) = hold.acquisition.outcome(cx, &self.program, sent.line, response);
+        let event = match outcome {
+            Outcome::Next | Outcome::Ignore => {
+                save_reply(self.program.line(sent.line), response, &mut hold.acquisition.variables);
+                return self.run_renew_line(cx, index, sent.line + 1, fired_at, ignored || outcome == Outcome::Ignore);
+            }
+            Outcome::Done => return self.finish_renewal(cx, index, fired_at, ignored),
+            Outcome::Lost => {
+                hold.lost = true;
+                LockEvent::Lost
+            }
+            Outcome::Stop => LockEvent::RenewFailed { reason },
+            _ => {
+                hold.renewal = Renewal::after(fired_at, self.program.renew_every(hold.acquisition.ttl), cx.now);
+                LockEvent::RenewFailed { reason }
+            }
+        };
+        hold.extension = None;
+        if !hold.released {
+            cx.emit(event);
+        }
+    }
+
+    fn finish_renewal(&mut self, cx: &mut Context, index: usize, fired_at: Instant, ignored: bool) {
+        let hold = &mut self.holds[index];
+        let (ttl, extension) = (hold.acquisition.ttl, hold.extension.take());
+        hold.renewal = Renewal::after(fired_at, self.program.renew_every(ttl), cx.now);
         if let Some(max) = self.program.max_renewals {
-            let hold = &mut self.holds[hold];
             hold.renewal_count += 1;
             if hold.renewal_count >= max {
                 hold.renewal = Renewal::Off;
             }
         }
-        if (!ignored || extension.is_some()) && !self.holds[hold].released {
-            let valid_for = self.valid_for(extension.unwrap_or(self.holds[hold].acquisition.ttl), fired_at, now);
-            self.emit(LockEvent::Renewed { valid_for });
-        }
-    }
-
-    /// Schedules the next renewal one interval after the previous one started. Renewals never overlap.
-    fn schedule_renewal(&mut self, now: i64, hold: usize, fired_at: i64) {
-        let interval = self.program.renew_every(self.holds[hold].acquisition.ttl);
-        self.holds[hold].renewal =
-            interval.map_or(Renewal::Off, |interval| Renewal::Due(add_span(fired_at, interval).max(now)));
-    }
-
-    pub(super) fn on_renew_response(&mut self, now: i64, hold: usize, response: Response) {
-        let running = std::mem::replace(&mut self.holds[hold].renewal, Renewal::Off);
-        let Renewal::Running { pending_request, fired_at, ignored } = running else { return };
-        let line = &self.program.definition.lines[usize::from(pending_request.line)];
-        let (outcome, reason) = self.outcome(line, response, &self.holds[hold].acquisition);
-        let notify = !self.holds[hold].released;
-        if !matches!(outcome, Outcome::Next | Outcome::Ignore | Outcome::Done) {
-            self.holds[hold].extension = None;
-        }
-        match outcome {
-            Outcome::Next | Outcome::Ignore => {
-                let binding = line.binding;
-                self.holds[hold].acquisition.save_response(binding, response);
-                self.run_renew_line(
-                    now,
-                    hold,
-                    pending_request.line + 1,
-                    fired_at,
-                    ignored || outcome == Outcome::Ignore,
-                );
-            }
-            Outcome::Done => self.finish_renewal(now, hold, fired_at, ignored),
-            // The hold was already released, so emit nothing. `handle` removes it now that its timer is off.
-            Outcome::Lost | Outcome::Stop if !notify => {}
-            Outcome::Lost => {
-                self.holds[hold].lost = true;
-                self.emit(LockEvent::Lost);
-            }
-            Outcome::Stop => self.emit(LockEvent::RenewFailed { reason }),
-            _ => {
-                self.schedule_renewal(now, hold, fired_at);
-                if notify {
-                    self.emit(LockEvent::RenewFailed { reason });
-                }
-            }
+        if (!ignored || extension.is_some()) && !hold.released {
+            cx.emit(LockEvent::Renewed { valid_for: self.valid_for(cx, extension.unwrap_or(ttl), fired_at) });
         }
     }
 }
