@@ -1,6 +1,7 @@
 //! Project-specific lints. They run as `cargo xtask tidy` and as a unit test of this package.
 
 mod code;
+mod faults;
 mod imports;
 mod length;
 mod links;
@@ -35,7 +36,8 @@ impl fmt::Display for Violation {
 
 type Rule = fn(&Tree) -> Vec<Violation>;
 
-const RULES: [Rule; 7] = [
+const RULES: [Rule; 8] = [
+    faults::check,
     imports::check,
     length::check,
     links::check,
