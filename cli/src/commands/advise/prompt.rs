@@ -114,8 +114,9 @@ impl Prompter {
 
     fn list<A: Copy>(&self, question: &Text, answers: &[A], name: fn(A) -> &'static str, title: fn(A) -> Text) {
         self.heading(question);
+        let width = answers.iter().map(|answer| name(*answer).len()).max().unwrap_or(0);
         for (number, answer) in (1..).zip(answers) {
-            let label = format!("{number} {:<11}", name(*answer));
+            let label = format!("{number} {:<width$} ", name(*answer));
             self.print(&tr!("{label} {title}", "{label} {title}", label, title = title(*answer)));
         }
     }
