@@ -6,7 +6,7 @@ use locklab_core::tr;
 
 use crate::commands::{
     advise, check_history, compare, completions, envelope, explain, explore, init, list, merge, replay, review, risk,
-    run, serve, shrink,
+    run, schema, serve, shrink,
 };
 use crate::error::{CliError, Exit};
 use crate::input::external::ExternalArgs;
@@ -69,6 +69,8 @@ pub enum Command {
     Serve(serve::ServeArgs),
     /// Check which servers are installed for live runs, or inspect your Redis with --redis (read-only).
     Doctor(ExternalArgs),
+    /// Print the JSON Schema of scenario files, for completion and validation in editors.
+    Schema,
     /// Generate a shell completion script.
     Completions(completions::CompletionsArgs),
 }
@@ -93,6 +95,7 @@ impl Command {
             Command::Explain(args) => explain::explain(args, language),
             Command::Serve(args) => serve::serve(args),
             Command::Doctor(args) => live::doctor(args, language),
+            Command::Schema => schema::schema(language),
             Command::Completions(args) => completions::completions(args, Cli::command()),
         }
     }

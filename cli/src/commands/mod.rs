@@ -14,5 +14,6 @@ pub mod replay;
 pub mod review;
 pub mod risk;
 pub mod run;
+pub mod schema;
 pub mod serve;
 pub mod shrink;

@@ -25,7 +25,7 @@ pub use expectation::Expectation;
 pub use fault::{Fault, FaultKind, FaultTime, MessageDirection, Trigger};
 pub use fault_type::FaultType;
 pub use milestone::Milestone;
-pub use parse::{MAX_LATENCY, fault_keys, file_keys};
+pub use parse::{MAX_LATENCY, fault_keys, file_keys, json_schema};
 pub use replication::{FailoverMode, MAX_SHARDS, Replication};
 pub use set::{SetError, set, settings};
 pub use settings::{
@@ -54,7 +54,7 @@ pub struct Scenario {
     pub title: Text,
     /// The question that the scenario answers.
     pub question: Text,
-    /// The key point.
+    /// The main conclusion, which reports show after the result.
     pub takeaway: Text,
     /// The origin of the scenario, such as a case number and a URL.
     pub source: Option<String>,

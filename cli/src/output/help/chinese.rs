@@ -37,6 +37,7 @@ fn about(command: &str) -> Option<&'static str> {
         "explain" => "查看锁、场景、故障、性质等的说明",
         "serve" => "在本机启动网页界面",
         "doctor" => "检查真实运行所需的服务器是否已安装，或用 --redis 检查你的 Redis（只读）",
+        "schema" => "输出场景文件的 JSON Schema，供编辑器补全和校验",
         "completions" => "生成 shell 补全脚本",
         _ => return None,
     })

@@ -1,4 +1,4 @@
-//! Tests of `list`, `explain` and `completions`.
+//! Tests of `list`, `explain`, `schema` and `completions`.
 
 use expect_test::expect;
 use serde_json::Value;
@@ -59,6 +59,15 @@ fn explain_shows_a_fault_and_its_failure_mode() {
     let result = locklab(&["explain", "pause"]);
     assert!(result.stdout.contains("    [[fault]]\n"), "{}", result.stdout);
     assert!(result.stdout.ends_with("    locklab compare --faults pause\n"), "{}", result.stdout);
+}
+
+#[test]
+fn schema_is_described_in_the_selected_language() {
+    for (language, title) in [("en", "Locklab scenario"), ("zh", "Locklab 场景")] {
+        let result = locklab(&["schema", "--lang", language]);
+        let schema: serde_json::Value = serde_json::from_str(&result.stdout).expect("it is JSON");
+        assert_eq!((result.code, schema["title"].as_str()), (Some(0), Some(title)));
+    }
 }
 
 #[test]

@@ -1,10 +1,11 @@
 //! Parses `[[client]]` tables.
 
-use std::ops::Range;
+use std::ops::{Range, RangeInclusive};
 use std::sync::Arc;
 
 use toml::de::DeTable;
 
+use super::key::{Key, ValueType, key_names, keywords};
 use super::lock::{KeyScheme, ParsedLock, wait};
 use super::steps::{self, Steps};
 use crate::config::{Diagnostics, Fields, YEAR, excerpt, unknown_name};
@@ -16,25 +17,62 @@ use crate::tr;
 use crate::wire::LockId;
 use crate::worker::Reaction;
 
-pub(super) const KEYS: [&str; 18] = [
-    "name",
-    "count",
-    "process",
-    "shares_token",
-    "starts",
-    "runs",
-    "every",
-    "work",
-    "steps",
-    "mode",
-    "wait",
-    "cell",
-    "amount",
-    "on_acquire_failure",
-    "on_lock_lost",
-    "on_write_rejected",
-    "write_attempts",
-    "on_resource_timeout",
+pub(super) const KEYS: &[Key] = &[
+    Key::required("name", ValueType::String, || tr!("The client's name.", "客户端名称。")),
+    Key::optional("count", ValueType::Integer(COUNTS), || {
+        tr!("Creates this many clients, named NAME-1, NAME-2 and so on.", "创建多个客户端，名为 NAME-1、NAME-2 等。")
+    }),
+    Key::optional("process", ValueType::String, || {
+        tr!("Clients with the same value are threads of one process.", "此值相同的客户端是同一进程中的线程。")
+    }),
+    Key::optional("shares_token", ValueType::Boolean, || {
+        tr!(
+            "Whether the owner token is stored in a lock object that the threads share.",
+            "持有者令牌是否保存在各线程共用的锁对象中。"
+        )
+    }),
+    Key::optional("starts", ValueType::Duration, || tr!("The start time.", "启动时间。")),
+    Key::optional("runs", ValueType::Integer(RUNS), || tr!("How many times to execute the steps.", "执行的轮数。")),
+    Key::optional("every", ValueType::Duration, || {
+        tr!("The interval between the starts of two repetitions.", "相邻两轮开始时间的间隔。")
+    }),
+    Key::optional("work", ValueType::Duration, || {
+        tr!(
+            "Shorthand for the steps: lock, read, work for this long, write, unlock.",
+            "以下步骤的简写：加锁、读取、工作这段时间、写入、解锁。"
+        )
+    }),
+    Key::optional("steps", ValueType::OneOrMore(&ValueType::StringLike(&steps::KEYWORDS)), || {
+        tr!(
+            "The steps to execute, in order. A duration is a period of work.",
+            "按顺序执行的步骤。时长表示工作一段时间。"
+        )
+    }),
+    Key::optional("mode", ValueType::Keyword(|| keywords(&MODES)), || {
+        tr!("The lock mode. Readers use \"shared\".", "加锁模式。读者使用 \"shared\"。")
+    }),
+    Key::optional("wait", ValueType::DurationOrForever, || {
+        tr!("How long this client waits for the lock.", "此客户端等待锁的时间。")
+    }),
+    Key::optional("cell", ValueType::String, || tr!("The resource cell to work on.", "操作的资源单元。")),
+    Key::optional("amount", ValueType::Integer(AMOUNTS), || {
+        tr!("The amount to add to a ledger.", "向账本增加的金额。")
+    }),
+    Key::optional("on_acquire_failure", ValueType::Keyword(|| keywords(&ACQUIRE_REACTIONS)), || {
+        tr!("The action if the acquire fails.", "获取失败时的动作。")
+    }),
+    Key::optional("on_lock_lost", ValueType::Keyword(|| keywords(&REACTIONS)), || {
+        tr!("The action if the client learns that it has lost the lock.", "得知锁已丢失时的动作。")
+    }),
+    Key::optional("on_write_rejected", ValueType::Keyword(|| keywords(&REACTIONS)), || {
+        tr!("The action if the guard rejects a write.", "写入被防护机制拒绝时的动作。")
+    }),
+    Key::optional("write_attempts", ValueType::Integer(WRITE_ATTEMPTS), || {
+        tr!("The maximum number of writes if rejected writes are retried.", "重试被拒绝的写入时，最多写入的次数。")
+    }),
+    Key::optional("on_resource_timeout", ValueType::Keyword(|| keywords(&REACTIONS)), || {
+        tr!("The action if the resource does not respond.", "资源无响应时的动作。")
+    }),
 ];
 
 pub(in crate::scenario) const MODES: [(&str, Mode); 2] = [("exclusive", Mode::Exclusive), ("shared", Mode::Shared)];
@@ -48,7 +86,13 @@ pub(in crate::scenario) const ACQUIRE_REACTIONS: [(&str, Reaction); 4] =
 
 pub(super) const MAX_CLIENTS: usize = 64;
 
-const MAX_RUNS: i64 = 100_000;
+const COUNTS: RangeInclusive<i64> = 1..=MAX_CLIENTS as i64;
+
+const RUNS: RangeInclusive<i64> = 1..=100_000;
+
+const AMOUNTS: RangeInclusive<i64> = -1_000_000..=1_000_000;
+
+const WRITE_ATTEMPTS: RangeInclusive<i64> = 1..=1_000;
 
 /// The previously parsed settings that clients depend on.
 pub(super) struct Context<'a> {
@@ -61,9 +105,9 @@ pub(super) struct Context<'a> {
 pub(super) fn names(table: &DeTable, at: &Range<usize>) -> Vec<Arc<str>> {
     // `clients` reports the errors.
     let mut ignored = Diagnostics::new("");
-    let fields = Fields::new(table, at.clone(), "", &KEYS, &mut ignored);
+    let fields = Fields::new(table, at.clone(), "", &key_names(KEYS), &mut ignored);
     let Some(name) = fields.string("name", &mut ignored) else { return Vec::new() };
-    match fields.integer("count", 1..=MAX_CLIENTS as i64, &mut ignored) {
+    match fields.integer("count", COUNTS, &mut ignored) {
         Some(count) => (1..=count).map(|number| Arc::from(format!("{}-{number}", name.text))).collect(),
         None => vec![Arc::from(name.text)],
     }
@@ -76,7 +120,7 @@ pub(super) fn clients(
     context: &Context,
     diagnostics: &mut Diagnostics,
 ) -> Vec<ClientSettings> {
-    let fields = Fields::new(table, at.clone(), "[[client]]", &KEYS, diagnostics);
+    let fields = Fields::new(table, at.clone(), "[[client]]", &key_names(KEYS), diagnostics);
     match fields.string("name", diagnostics) {
         Some(name) if !super::is_valid_name(name.text) || name.text == super::names::RESOURCE => {
             let given = excerpt(name.text);
@@ -88,14 +132,14 @@ pub(super) fn clients(
         None if fields.value("name").is_none() => fields.report_missing("name", "name = \"A\"", diagnostics),
         None => {}
     }
-    fields.integer("count", 1..=MAX_CLIENTS as i64, diagnostics);
+    fields.integer("count", COUNTS, diagnostics);
     let Some(client) = client(&fields, context, diagnostics) else { return Vec::new() };
     names(table, &at).into_iter().map(|name| ClientSettings { name, ..client.clone() }).collect()
 }
 
 fn client(fields: &Fields, context: &Context, diagnostics: &mut Diagnostics) -> Option<ClientSettings> {
     let default = ClientSettings::default();
-    let runs = fields.integer("runs", 1..=MAX_RUNS, diagnostics).map_or(default.runs, |runs| runs as u32);
+    let runs = fields.integer("runs", RUNS, diagnostics).map_or(default.runs, |runs| runs as u32);
     let every = fields.span("every", Span(1)..=YEAR, diagnostics).unwrap_or_default();
     if every > Span::ZERO && fields.value("runs").is_none() {
         diagnostics
@@ -103,7 +147,7 @@ fn client(fields: &Fields, context: &Context, diagnostics: &mut Diagnostics) -> 
             .hint(tr!("set the number of iterations, such as `runs = 10`", "写上次数：`runs = 10`"));
     }
     let cell = cell(fields, context.resource, diagnostics);
-    let amount = fields.integer("amount", -1_000_000..=1_000_000, diagnostics);
+    let amount = fields.integer("amount", AMOUNTS, diagnostics);
     if amount.is_some() && context.resource.kind != crate::history::ResourceKind::Ledger {
         diagnostics
             .add(
@@ -123,7 +167,7 @@ fn client(fields: &Fields, context: &Context, diagnostics: &mut Diagnostics) -> 
     let on_write_rejected = reaction("on_write_rejected", default.on_write_rejected);
     let on_resource_timeout = reaction("on_resource_timeout", default.on_resource_timeout);
     let write_attempts =
-        fields.integer("write_attempts", 1..=1_000, diagnostics).map(|write_attempts| write_attempts as u32);
+        fields.integer("write_attempts", WRITE_ATTEMPTS, diagnostics).map(|write_attempts| write_attempts as u32);
     if write_attempts.is_some() && on_write_rejected != Reaction::Retry {
         diagnostics
             .add(

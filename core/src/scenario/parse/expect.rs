@@ -5,6 +5,8 @@ use std::sync::Arc;
 
 use toml::de::{DeTable, DeValue};
 
+use super::MAX_FAULTS;
+use super::key::{Key, ValueType, has_key, key_names};
 use super::kind::built_in;
 use super::lock::ParsedLock;
 use super::names::Names;
@@ -22,7 +24,29 @@ use crate::tr;
 /// The wildcard client in `events`.
 const ANY_CLIENT: &str = "any";
 
-pub(super) const KEYS: [&str; 6] = ["violated", "unknown", "events", "metrics", "ineffective_faults", "skip_live"];
+pub(super) const KEYS: &[Key] = &[
+    Key::optional("violated", ValueType::OneOrMore(&PROPERTY), || {
+        tr!("The exact set of violated properties.", "被违反的性质的完整集合。")
+    }),
+    Key::optional("unknown", ValueType::OneOrMore(&PROPERTY), || {
+        tr!("The properties whose verdict may be unknown.", "允许无法判定的性质。")
+    }),
+    Key::optional("events", ValueType::OneOrMore(&ValueType::Event), || {
+        tr!("Events that must occur, such as \"A.acquired\".", "必须发生的事件，如 \"A.acquired\"。")
+    }),
+    Key::optional("metrics", ValueType::Metrics, || tr!("Exact metric values.", "指标的精确值。")),
+    Key::optional("ineffective_faults", ValueType::Array(&ValueType::Integer(1..=MAX_FAULTS as i64)), || {
+        tr!(
+            "The faults that have no effect with this lock, by position in the file.",
+            "对此锁不生效的故障，按文件中的序号填写。"
+        )
+    }),
+    Key::optional("skip_live", ValueType::Text, || {
+        tr!("Disables live runs for this lock. The value is the reason.", "对此锁禁用真实运行，值为原因。")
+    }),
+];
+
+const PROPERTY: ValueType = ValueType::Keyword(|| Property::ALL.map(Property::name).to_vec());
 
 /// Returns the expectations, and the locks named by `[expect.LOCK]` tables.
 pub(super) fn expectations(
@@ -36,18 +60,18 @@ pub(super) fn expectations(
         return Default::default();
     };
     let Some(outer) = table(value, diagnostics) else { return Default::default() };
-    let is_top_level = outer.keys().any(|key| KEYS.contains(&key.get_ref().as_ref()));
+    let is_top_level = outer.keys().any(|key| has_key(KEYS, key.get_ref()));
     let parser = Parser { names, fault_count };
     let mut expectations: Vec<Expectation> = Vec::new();
     let mut named_locks = Vec::new();
     if is_top_level && let Some(lock) = lock {
         expectations.extend(parser.expectation(&lock.settings.kind, outer, value.span(), true, diagnostics));
     }
-    let mut named: Vec<_> = outer.iter().filter(|(key, _)| !KEYS.contains(&key.get_ref().as_ref())).collect();
+    let mut named: Vec<_> = outer.iter().filter(|(key, _)| !has_key(KEYS, key.get_ref())).collect();
     named.sort_by_key(|(key, _)| key.span().start);
     for (key, inner) in named {
         if !matches!(inner.get_ref(), DeValue::Table(_)) {
-            unknown_key(key.span(), key.get_ref(), "[expect]", &KEYS, diagnostics);
+            unknown_key(key.span(), key.get_ref(), "[expect]", &key_names(KEYS), diagnostics);
             continue;
         }
         let input = SpannedStr { text: key.get_ref(), at: key.span() };
@@ -94,7 +118,7 @@ impl Parser<'_> {
             let keys: Vec<&str> = table.keys().map(|key| key.get_ref().as_ref()).collect();
             Fields::new(table, at, "[expect]", &keys, diagnostics)
         } else {
-            Fields::new(table, at, &format!("[expect.{}]", excerpt(lock)), &KEYS, diagnostics)
+            Fields::new(table, at, &format!("[expect.{}]", excerpt(lock)), &key_names(KEYS), diagnostics)
         };
         let previous_errors = diagnostics.count();
         let violated = properties(&fields, "violated", diagnostics);

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use toml::de::DeTable;
 
+use super::key::{Key, ValueType, has_key, key_names, keywords};
 use super::names::Names;
 use super::{clock, network, trigger};
 use crate::config::{Diagnostics, Fields, SpannedStr, YEAR, unknown_key, unknown_name};
@@ -16,29 +17,126 @@ use crate::tr;
 use crate::wire::{ClientId, Command, NodeId, hash_slot, key_slots};
 
 /// The syntax of one fault type: the keys that its table can have besides its own, and its parser.
-struct FaultSyntax {
-    fault: FaultType,
-    options: &'static [&'static str],
+pub(super) struct FaultSyntax {
+    pub(super) fault: FaultType,
+    /// The value of the fault's own key.
+    pub(super) target: ValueType,
+    pub(super) options: &'static [Key],
     parse: fn(&Parser, &SpannedStr, &mut Diagnostics) -> Option<Vec<FaultKind>>,
 }
 
-const SYNTAXES: [FaultSyntax; 15] = [
-    FaultSyntax { fault: FaultType::Pause, options: &["for", "scope"], parse: pause },
-    FaultSyntax { fault: FaultType::Crash, options: &["restart_after", "data"], parse: crash },
-    FaultSyntax { fault: FaultType::Failover, options: &["after"], parse: failover },
-    FaultSyntax { fault: FaultType::Promote, options: &[], parse: promote },
-    FaultSyntax { fault: FaultType::Partition, options: &["from", "for", "silent"], parse: partition },
-    FaultSyntax { fault: FaultType::Reset, options: &["on"], parse: reset },
-    FaultSyntax { fault: FaultType::RefuseWrites, options: &["error", "for"], parse: refuse_writes },
-    FaultSyntax { fault: FaultType::Drop, options: &["client"], parse: drop_message },
-    FaultSyntax { fault: FaultType::Delay, options: &["client", "by"], parse: delay },
-    FaultSyntax { fault: FaultType::Duplicate, options: &["client"], parse: duplicate },
-    FaultSyntax { fault: FaultType::Clock, options: &["step", "drift", "for"], parse: clock_fault },
-    FaultSyntax { fault: FaultType::Slow, options: &["by", "for"], parse: slow },
-    FaultSyntax { fault: FaultType::Evict, options: &["on"], parse: evict },
-    FaultSyntax { fault: FaultType::FlushScripts, options: &[], parse: flush_scripts },
-    FaultSyntax { fault: FaultType::Command, options: &["on"], parse: command },
+impl FaultSyntax {
+    /// Returns all keys that a table of this type can have.
+    pub(super) fn key_names(&self) -> Vec<&'static str> {
+        [self.fault.key(), AT.name].into_iter().chain(key_names(self.options)).collect()
+    }
+}
+
+pub(super) const SYNTAXES: &[FaultSyntax] = &[
+    FaultSyntax { fault: FaultType::Pause, target: ValueType::String, options: &[FOR, SCOPE], parse: pause },
+    FaultSyntax { fault: FaultType::Crash, target: ValueType::String, options: &[RESTART_AFTER, DATA], parse: crash },
+    FaultSyntax { fault: FaultType::Failover, target: ValueType::String, options: &[AFTER], parse: failover },
+    FaultSyntax { fault: FaultType::Promote, target: ValueType::String, options: &[], parse: promote },
+    FaultSyntax {
+        fault: FaultType::Partition,
+        target: ValueType::String,
+        options: &[FROM, FOR, SILENT],
+        parse: partition,
+    },
+    FaultSyntax { fault: FaultType::Reset, target: ValueType::String, options: &[ON], parse: reset },
+    FaultSyntax {
+        fault: FaultType::RefuseWrites,
+        target: ValueType::String,
+        options: &[ERROR, FOR],
+        parse: refuse_writes,
+    },
+    FaultSyntax { fault: FaultType::Drop, target: DIRECTION, options: &[CLIENT], parse: drop_message },
+    FaultSyntax { fault: FaultType::Delay, target: DIRECTION, options: &[CLIENT, BY], parse: delay },
+    FaultSyntax { fault: FaultType::Duplicate, target: DIRECTION, options: &[CLIENT], parse: duplicate },
+    FaultSyntax {
+        fault: FaultType::Clock,
+        target: ValueType::String,
+        options: &[STEP, DRIFT, FOR],
+        parse: clock_fault,
+    },
+    FaultSyntax { fault: FaultType::Slow, target: ValueType::String, options: &[BY, FOR], parse: slow },
+    FaultSyntax { fault: FaultType::Evict, target: ValueType::String, options: &[ON], parse: evict },
+    FaultSyntax { fault: FaultType::FlushScripts, target: ValueType::String, options: &[], parse: flush_scripts },
+    FaultSyntax { fault: FaultType::Command, target: ValueType::String, options: &[ON], parse: command },
 ];
+
+pub(super) const AT: Key = Key::required("at", ValueType::String, || {
+    tr!(
+        "When to inject the fault: a time such as \"5s\", or an event such as \"A.acquired + 2s\".",
+        "注入时机：时间（如 \"5s\"），或事件（如 \"A.acquired + 2s\"）。"
+    )
+});
+
+const FOR: Key = Key::optional("for", ValueType::Duration, || {
+    tr!("How long the fault lasts. By default, it never ends.", "故障的持续时间。默认永不结束。")
+});
+
+const SCOPE: Key = Key::optional("scope", ValueType::Keyword(|| PAUSE_SCOPES.to_vec()), || {
+    tr!(
+        "What is paused: the whole process, only its work, or only its renewal timer.",
+        "暂停的范围：整个进程、仅业务线程，或仅续期定时器。"
+    )
+});
+
+const RESTART_AFTER: Key = Key::optional("restart_after", ValueType::Duration, || {
+    tr!("The delay before the restart. By default, the machine stays down.", "重启前的延迟。默认不重启。")
+});
+
+const DATA: Key = Key::optional("data", ValueType::Keyword(|| keywords(&DATA_OUTCOMES)), || {
+    tr!("Whether a server keeps its data across the restart.", "服务器重启后是否保留数据。")
+});
+
+const AFTER: Key = Key::optional("after", ValueType::Duration, || {
+    tr!("The delay before the replica is promoted.", "提升副本前的延迟。")
+});
+
+const FROM: Key = Key::required("from", ValueType::OneOrMore(&ValueType::String), || {
+    tr!("The machines on the other side of the partition.", "网络分区另一侧的机器。")
+});
+
+const SILENT: Key = Key::optional("silent", ValueType::Boolean, || {
+    tr!("Whether packets are dropped without an error, so that requests hang.", "是否静默丢包，使请求挂起。")
+});
+
+const ON: Key = Key::optional("on", ValueType::String, || tr!("The affected server.", "受影响的服务器。"));
+
+const ERROR: Key = Key::optional("error", ValueType::Keyword(|| WRITE_ERRORS.map(WriteError::code).to_vec()), || {
+    tr!("The error with which Redis rejects writes.", "Redis 拒绝写入时返回的错误。")
+});
+
+const CLIENT: Key = Key::optional("client", ValueType::String, || {
+    tr!(
+        "The client whose message is affected, unless the trigger names it.",
+        "消息受影响的客户端；触发条件已指明时可省略。"
+    )
+});
+
+const BY: Key = Key::required("by", ValueType::Duration, || tr!("The added delay.", "增加的延迟。"));
+
+const STEP: Key = Key::optional("step", ValueType::String, || {
+    tr!("The size of a clock jump, such as \"+30s\".", "时钟跳变的幅度，如 \"+30s\"。")
+});
+
+const DRIFT: Key = Key::optional("drift", ValueType::String, || {
+    tr!("The rate of clock drift, such as \"200ppm\".", "时钟漂移的速率，如 \"200ppm\"。")
+});
+
+const DIRECTION: ValueType = ValueType::Keyword(|| keywords(&DIRECTIONS));
+
+const DIRECTIONS: [(&str, MessageDirection); 2] =
+    [("request", MessageDirection::Request), ("reply", MessageDirection::Reply)];
+
+const PAUSE_SCOPES: [&str; 3] = ["process", "work", "renewal"];
+
+const WRITE_ERRORS: [WriteError; 2] = [WriteError::NoReplicas, WriteError::OutOfMemory];
+
+/// Whether a server keeps its data.
+const DATA_OUTCOMES: [(&str, bool); 2] = [("kept", true), ("lost", false)];
 
 /// The context for parsing one fault table.
 struct Parser<'a> {
@@ -67,7 +165,7 @@ pub(super) fn fault(
         report_invalid_type(table, at, &matching, diagnostics);
         return Vec::new();
     };
-    let keys: Vec<&str> = [syntax.fault.key(), "at"].iter().chain(syntax.options).copied().collect();
+    let keys = syntax.key_names();
     let fields = Fields::new(table, at, &format!("[[fault]] {}", syntax.fault.key()), &keys, diagnostics);
     let time = match fields.value("at") {
         Some(_) => fields.string("at", diagnostics).and_then(|input| trigger::fault_time(&input, names, diagnostics)),
@@ -97,7 +195,7 @@ fn report_invalid_type(table: &DeTable, at: Range<usize>, kinds: &[&FaultSyntax]
     }
     let unknown = table.keys().find(|key| {
         let key = key.get_ref();
-        key != "at" && !SYNTAXES.iter().any(|syntax| syntax.options.contains(&key.as_ref()))
+        key != "at" && !SYNTAXES.iter().any(|syntax| has_key(syntax.options, key))
     });
     match unknown {
         Some(key) => {
@@ -176,7 +274,7 @@ impl Parser<'_> {
 
 fn pause(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
     let duration = parser.duration(diagnostics);
-    let scope = parser.fields.one_of("scope", &["process", "work", "renewal"].map(|part| (part, part)), diagnostics);
+    let scope = parser.fields.one_of("scope", &PAUSE_SCOPES.map(|part| (part, part)), diagnostics);
     if parser.names.find_node(input.text).is_some() {
         diagnostics
             .add(input.at.clone(), Text::new("only clients can be paused", "只能暂停客户端"))
@@ -196,7 +294,7 @@ fn reset(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> 
 }
 
 fn refuse_writes(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
-    let errors = [WriteError::NoReplicas, WriteError::OutOfMemory].map(|error| (error.code(), error));
+    let errors = WRITE_ERRORS.map(|error| (error.code(), error));
     let error = parser.fields.one_of("error", &errors, diagnostics).unwrap_or(WriteError::NoReplicas);
     let duration = parser.duration(diagnostics);
     Some(vec![FaultKind::RefuseWrites { node: parser.names.node(input, diagnostics)?, error, duration }])
@@ -204,7 +302,7 @@ fn refuse_writes(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnost
 
 fn crash(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
     let restart = parser.fields.span("restart_after", Span::ZERO..=YEAR, diagnostics);
-    let data_kept = parser.fields.one_of("data", &[("kept", true), ("lost", false)], diagnostics);
+    let data_kept = parser.fields.one_of("data", &DATA_OUTCOMES, diagnostics);
     if let Some(node) = parser.names.find_node(input.text) {
         return Some(vec![FaultKind::Down { node, restart, data_kept }]);
     }
@@ -256,10 +354,9 @@ fn message(
     fault: MessageFault,
     diagnostics: &mut Diagnostics,
 ) -> Option<Vec<FaultKind>> {
-    let directions = [("request", MessageDirection::Request), ("reply", MessageDirection::Reply)];
-    let direction = directions.iter().find(|(name, _)| *name == input.text).map(|(_, direction)| *direction);
+    let direction = DIRECTIONS.iter().find(|(name, _)| *name == input.text).map(|(_, direction)| *direction);
     if direction.is_none() {
-        unknown_name(input, ("message direction", "消息方向"), directions.map(|(name, _)| name), diagnostics);
+        unknown_name(input, ("message direction", "消息方向"), keywords(&DIRECTIONS), diagnostics);
     }
     let client = parser.message_client(diagnostics)?;
     Some(vec![FaultKind::Message { client, direction: direction?, fault }])

@@ -3,6 +3,7 @@
 use std::ops::Range;
 use std::sync::Arc;
 
+use super::key::key_names;
 use super::lock::ParsedLock;
 use crate::config::{Diagnostics, SpannedStr, excerpt, unknown_name};
 use crate::i18n::Text;
@@ -118,7 +119,7 @@ fn unknown_parameter(at: Range<usize>, name: &str, spec: &LockSpec, diagnostics:
     let lock = &spec.name;
     let diagnostic = diagnostics
         .add(at, tr!("the lock `{lock}` has no parameter `{given}`", "锁 `{lock}` 没有参数 `{given}`", lock, given));
-    diagnostic.names(&given, super::lock::KEYS.into_iter().chain(lock_specific));
+    diagnostic.names(&given, key_names(super::lock::KEYS).into_iter().chain(lock_specific));
     if let Some(other) = locks::all_specs().iter().find(|spec| spec.parameter(name).is_ok()) {
         diagnostic.hint(tr!(
             "this parameter belongs to `{other}`; set `kind` to use that lock",

@@ -1,11 +1,12 @@
 //! Parses the `[lock]` table.
 
 use std::collections::BTreeMap;
-use std::ops::Range;
+use std::ops::{Range, RangeInclusive};
 use std::sync::Arc;
 
 use toml::de::{DeTable, DeValue};
 
+use super::key::{FOREVER, Key, ValueType, has_key, keywords};
 use super::kind;
 use crate::config::{
     Diagnostics, Fields, SpannedStr, Value as TomlValue, YEAR, excerpt, integer, span, string, wrong_type,
@@ -18,23 +19,55 @@ use crate::tr;
 use crate::wire::hash_tag;
 
 /// The keys common to all locks.
-pub(super) const KEYS: [&str; 15] = [
-    "kind",
-    "definition",
-    "key",
-    "keys",
-    "ttl",
-    "retry",
-    "backoff",
-    "jitter",
-    "timeout",
-    "wait",
-    "token",
-    "read_timeout",
-    "reconnects",
-    "resends",
-    "reconnect_delay",
+pub(super) const KEYS: &[Key] = &[
+    Key::required("kind", ValueType::String, || {
+        tr!("A built-in lock, or a name for your own lock.", "内置的锁，或自定义锁的名称。")
+    }),
+    Key::optional("definition", ValueType::String, || tr!("The definition of your own lock.", "自定义锁的定义。")),
+    Key::optional("key", ValueType::String, || {
+        tr!(
+            "The lock key. With {{cell}} in it, each resource cell has its own lock.",
+            "锁的键。包含 {{cell}} 时，每个资源单元各有一把锁。"
+        )
+    }),
+    Key::optional("keys", ValueType::OneOrMore(&ValueType::String), || {
+        tr!("The keys of several locks. Steps select one by name.", "多把锁的键。步骤按名称选择。")
+    }),
+    Key::optional("ttl", ValueType::Duration, || tr!("The lease duration.", "租约时长。")),
+    Key::optional("retry", ValueType::Duration, || tr!("The delay between attempts.", "重试间隔。")),
+    Key::optional("backoff", ValueType::Duration, || {
+        tr!(
+            "Enables exponential backoff, from the retry delay up to this value.",
+            "启用指数退避：从重试间隔起，以此值为上限。"
+        )
+    }),
+    Key::optional("jitter", ValueType::Duration, || {
+        tr!("The maximum random time added to the retry delay.", "加在重试间隔上的随机抖动的上限。")
+    }),
+    Key::optional("timeout", ValueType::Duration, || {
+        tr!("The deadline for one command, including reconnects and resends.", "一条命令的时限（含重连和重发）。")
+    }),
+    Key::optional("wait", ValueType::DurationOrForever, || {
+        tr!("How long to wait for the lock. \"0s\" makes a single attempt.", "等待锁的时间。\"0s\" 表示只尝试一次。")
+    }),
+    Key::optional("token", ValueType::Keyword(|| keywords(&TOKEN_FORMATS)), || {
+        tr!("How the owner token is generated.", "持有者令牌的生成方式。")
+    }),
+    Key::optional("read_timeout", ValueType::DurationOrForever, || {
+        tr!("How long the Redis client waits for each reply.", "Redis 客户端等待每条回复的时间。")
+    }),
+    Key::optional("reconnects", ValueType::Integer(RETRY_COUNTS), || {
+        tr!("How many times to retry after a refused connection.", "连接被拒绝后的重试次数。")
+    }),
+    Key::optional("resends", ValueType::Integer(RETRY_COUNTS), || {
+        tr!("How many times to resend a command after a reset or a read timeout.", "连接重置或读超时后的重发次数。")
+    }),
+    Key::optional("reconnect_delay", ValueType::Duration, || {
+        tr!("A fixed delay before each reconnect or resend.", "每次重连或重发之前的固定间隔。")
+    }),
 ];
+
+const RETRY_COUNTS: RangeInclusive<i64> = 0..=1_000;
 
 /// The minimum TTL, retry delay and timeout.
 const MIN_DURATION: Span = Span::from_millis(1);
@@ -98,7 +131,7 @@ pub(super) fn lock(
     let wait = wait(fields, diagnostics);
     let connection = connection(fields, diagnostics);
     let mut extra = BTreeMap::new();
-    for (key, value) in table.iter().filter(|(key, _)| !KEYS.contains(&key.get_ref().as_ref())) {
+    for (key, value) in table.iter().filter(|(key, _)| !has_key(KEYS, key.get_ref())) {
         extra.extend(extra_value(value, diagnostics).map(|value| (key.get_ref().to_string(), value)));
     }
     let spec = spec?;
@@ -122,10 +155,10 @@ pub(super) fn lock(
 
 fn connection(fields: &Fields, diagnostics: &mut Diagnostics) -> ConnectionSettings {
     let read_timeout = fields.string("read_timeout", diagnostics).map(|input| match input.text {
-        "forever" => None,
+        FOREVER => None,
         _ => span(&input, MIN_DURATION..=MAX_DELAY, diagnostics),
     });
-    let mut count = |key| fields.integer(key, 0..=1_000, diagnostics).map(|count| count as u16);
+    let mut count = |key| fields.integer(key, RETRY_COUNTS, diagnostics).map(|count| count as u16);
     ConnectionSettings {
         read_timeout,
         reconnects: count("reconnects"),
@@ -138,7 +171,7 @@ fn connection(fields: &Fields, diagnostics: &mut Diagnostics) -> ConnectionSetti
 
 /// Parses `wait`, the acquisition timeout. `"forever"` yields `None`.
 pub(super) fn wait(fields: &Fields, diagnostics: &mut Diagnostics) -> Option<Span> {
-    let input = fields.string("wait", diagnostics).filter(|input| input.text != "forever")?;
+    let input = fields.string("wait", diagnostics).filter(|input| input.text != FOREVER)?;
     span(&input, Span::ZERO..=YEAR, diagnostics)
 }
 

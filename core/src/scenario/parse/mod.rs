@@ -10,11 +10,13 @@ mod consistency;
 mod expect;
 mod fault;
 mod ignored;
+mod key;
 mod kind;
 pub(super) mod lock;
 mod names;
 mod network;
 pub(super) mod resource;
+mod schema;
 pub(super) mod servers;
 mod steps;
 mod trigger;
@@ -22,13 +24,15 @@ mod trigger;
 pub use fault::fault_keys;
 pub(super) use kind::token_range;
 pub use network::MAX_LATENCY;
+pub use schema::json_schema;
 
-use std::ops::Range;
+use std::ops::{Range, RangeInclusive};
 use std::sync::Arc;
 
 use toml::de::DeTable;
 
 use self::client::{Context, MAX_CLIENTS};
+use self::key::{Key, ValueType, key_names};
 use self::lock::ParsedLock;
 use self::names::Names;
 use super::{ClientSettings, Fault, FileErrors, ResourceSettings, ResourceStore, Scenario, Topology};
@@ -43,37 +47,70 @@ const MAX_FILE_BYTES: usize = 1 << 20;
 
 const MAX_FAULTS: usize = 100;
 
-const KEYS: [&str; 16] = [
-    "title",
-    "question",
-    "takeaway",
-    "source",
-    "seed",
-    "time_limit",
-    "liveness_timeout",
-    "skip_live",
-    "servers",
-    "clocks",
-    "lock",
-    "resource",
-    "client",
-    "network",
-    "fault",
-    "expect",
+const KEYS: &[Key] = &[
+    Key::required("title", ValueType::Text, || tr!("A short description.", "简短描述。")),
+    Key::optional("question", ValueType::Text, || {
+        tr!("A question to consider before reading the result.", "供读者在查看结果前思考的问题。")
+    }),
+    Key::optional("takeaway", ValueType::Text, || {
+        tr!("The main conclusion, shown after the result.", "主要结论，显示在结果之后。")
+    }),
+    Key::optional("source", ValueType::String, || {
+        tr!("The origin of the scenario, such as a URL.", "场景的出处，如 URL。")
+    }),
+    Key::optional("seed", ValueType::Integer(SEEDS), || {
+        tr!("The random seed for jitter, latency ranges and message loss.", "抖动、延迟范围和丢包所用的随机种子。")
+    }),
+    Key::optional("time_limit", ValueType::Duration, || tr!("When the run ends.", "运行的结束时间。")),
+    Key::optional("liveness_timeout", ValueType::Duration, || {
+        tr!(
+            "How soon after the last fault a client must acquire the lock.",
+            "最后一次故障后，多久之内必须有客户端获取到锁。"
+        )
+    }),
+    Key::optional("skip_live", ValueType::Text, || {
+        tr!("Disables live runs. The value is the reason.", "禁用真实运行，值为原因。")
+    }),
+    Key::optional("servers", ValueType::Table(servers::KEYS), || {
+        tr!("The servers. By default, those that the lock requires.", "服务器。默认使用锁所需的服务器。")
+    }),
+    Key::optional("clocks", ValueType::Map(&ValueType::String), || {
+        tr!(
+            "The initial clock offset and drift of each machine, such as \"-2s 50ppm\".",
+            "各机器初始的时钟偏移和漂移，如 \"-2s 50ppm\"。"
+        )
+    }),
+    Key::required("lock", ValueType::Lock, || tr!("The lock and its parameters.", "锁及其参数。")),
+    Key::optional("resource", ValueType::Table(resource::KEYS), || {
+        tr!("The data that the lock protects.", "锁所保护的数据。")
+    }),
+    Key::required("client", ValueType::Array(&ValueType::Table(client::KEYS)), || {
+        tr!("A client that uses the lock.", "使用锁的客户端。")
+    }),
+    Key::optional("network", ValueType::Table(network::KEYS), || {
+        tr!("The latency and reliability of the network.", "网络的延迟和可靠性。")
+    }),
+    Key::optional("fault", ValueType::Array(&ValueType::Fault), || tr!("A fault to inject.", "要注入的故障。")),
+    Key::optional("expect", ValueType::Expect, || {
+        tr!("The expected results, which make the scenario a test.", "预期结果，使场景成为测试。")
+    }),
 ];
+
+const SEEDS: RangeInclusive<i64> = 0..=i64::MAX;
 
 /// Returns the keys of all tables except `[[fault]]`; for those, see [`fault_keys`].
 pub fn file_keys() -> impl Iterator<Item = &'static str> {
-    let table_keys: [&[&str]; 7] = [
-        &servers::KEYS,
-        &lock::KEYS,
-        &resource::KEYS,
-        &client::KEYS,
-        &network::KEYS,
-        &network::LINK_KEYS,
-        &expect::KEYS,
+    let tables = [
+        KEYS,
+        servers::KEYS,
+        lock::KEYS,
+        resource::KEYS,
+        client::KEYS,
+        network::KEYS,
+        network::LINK_KEYS,
+        expect::KEYS,
     ];
-    KEYS.into_iter().chain(table_keys.into_iter().flatten().copied())
+    tables.into_iter().flat_map(key_names)
 }
 
 /// Describes valid names, in English and Chinese.
@@ -169,20 +206,20 @@ impl Scenario {
 }
 
 fn scenario(name: &str, document: &DeTable, selected: &[&str], diagnostics: &mut Diagnostics) -> Option<Scenario> {
-    let root = Fields::new(document, 0..0, "", &KEYS, diagnostics);
+    let root = Fields::new(document, 0..0, "", &key_names(KEYS), diagnostics);
     root.required("title", "title = \"A pause outlives the lease\"", diagnostics);
     let title = root.text("title", diagnostics);
     let question = root.text("question", diagnostics).unwrap_or_default();
     let takeaway = root.text("takeaway", diagnostics).unwrap_or_default();
     let source = root.string("source", diagnostics).map(|input| input.text.to_owned());
-    let seed = root.integer("seed", 0..=i64::MAX, diagnostics).map(|seed| seed as u64);
+    let seed = root.integer("seed", SEEDS, diagnostics).map(|seed| seed as u64);
     let time_limit = root.span("time_limit", Span(1)..=YEAR, diagnostics).map(|time_limit| Time::START + time_limit);
     let liveness_timeout = root.span("liveness_timeout", Span(1)..=YEAR, diagnostics);
     let skip_live = root.text("skip_live", diagnostics);
 
-    let servers_table = root.section("servers", &servers::KEYS, diagnostics);
-    let resource_table = root.section("resource", &resource::KEYS, diagnostics);
-    let network_table = root.section("network", &network::KEYS, diagnostics);
+    let servers_table = root.section("servers", &key_names(servers::KEYS), diagnostics);
+    let resource_table = root.section("resource", &key_names(resource::KEYS), diagnostics);
+    let network_table = root.section("network", &key_names(network::KEYS), diagnostics);
 
     let mut servers = servers::servers(servers_table.as_ref(), diagnostics);
     let stored_in = resource_table.as_ref().map(|fields| fields.key_range("stored_in")).unwrap_or(0..0);

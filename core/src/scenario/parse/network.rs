@@ -1,6 +1,7 @@
 //! Parses the `[network]` and `[[network.link]]` tables.
 
 use super::amount::ratio;
+use super::key::{Key, ValueType, key_names};
 use super::names::Names;
 use crate::config::{Diagnostics, Fields, SpannedStr, excerpt, span, tables};
 use crate::history::Machine;
@@ -9,9 +10,36 @@ use crate::scenario::{LinkSettings, NetworkSettings};
 use crate::time::Span;
 use crate::tr;
 
-pub(super) const KEYS: [&str; 4] = ["latency", "loss", "duplicates", "link"];
+pub(super) const KEYS: &[Key] = &[
+    LATENCY,
+    LOSS,
+    DUPLICATES,
+    Key::optional("link", ValueType::Array(&ValueType::Table(LINK_KEYS)), || {
+        tr!("The settings of the link between two machines.", "两台机器之间的链路设置。")
+    }),
+];
 
-pub(super) const LINK_KEYS: [&str; 4] = ["between", "latency", "loss", "duplicates"];
+pub(super) const LINK_KEYS: &[Key] = &[
+    Key::required("between", ValueType::Array(&ValueType::String), || tr!("The two machines.", "链路两端的机器。")),
+    LATENCY,
+    LOSS,
+    DUPLICATES,
+];
+
+const LATENCY: Key = Key::optional("latency", ValueType::String, || {
+    tr!(
+        "The one-way latency: a duration, or a range such as \"1ms..5ms\".",
+        "单向延迟：时长，或 \"1ms..5ms\" 这样的范围。"
+    )
+});
+
+const LOSS: Key = Key::optional("loss", ValueType::String, || {
+    tr!("The ratio of messages that are lost, such as \"0.5%\".", "消息丢失的比例，如 \"0.5%\"。")
+});
+
+const DUPLICATES: Key = Key::optional("duplicates", ValueType::String, || {
+    tr!("The ratio of messages that are delivered twice.", "消息重复投递的比例。")
+});
 
 /// The maximum one-way latency of a link.
 pub const MAX_LATENCY: Span = Span::from_secs(3_600);
@@ -23,7 +51,7 @@ pub(super) fn network(fields: Option<Fields>, names: &Names, diagnostics: &mut D
     let mut settings = NetworkSettings { default, links: Vec::new() };
     let links = fields.value("link").map(|value| tables(value, "network.link", diagnostics)).unwrap_or_default();
     for (table, at) in links {
-        let fields = Fields::new(table, at, "[[network.link]]", &LINK_KEYS, diagnostics);
+        let fields = Fields::new(table, at, "[[network.link]]", &key_names(LINK_KEYS), diagnostics);
         let link = link(&fields, default, diagnostics);
         let Some(items) = fields.strings("between", diagnostics) else {
             fields.report_missing("between", "between = [\"A\", \"redis\"]", diagnostics);

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::key::{Key, ValueType, keywords};
 use crate::config::{Diagnostics, Fields, excerpt};
 use crate::history::{Guard, ResourceKind};
 use crate::i18n::Text;
@@ -9,7 +10,24 @@ use crate::scenario::{ResourceSettings, ResourceStore};
 use crate::time::Span;
 use crate::tr;
 
-pub(super) const KEYS: [&str; 6] = ["kind", "guard", "initial", "cells", "stored_in", "resolution"];
+pub(super) const KEYS: &[Key] = &[
+    Key::optional("kind", ValueType::Keyword(|| keywords(&KINDS)), || tr!("The type of data.", "数据类型。")),
+    Key::optional("guard", ValueType::Keyword(|| keywords(&GUARDS)), || {
+        tr!("The check that the resource makes on each write.", "资源对每次写入所做的检查。")
+    }),
+    Key::optional("initial", ValueType::Integer(-MAX_INITIAL..=MAX_INITIAL), || {
+        tr!("The initial stock or balance.", "初始库存或余额。")
+    }),
+    Key::optional("cells", ValueType::OneOrMore(&ValueType::String), || {
+        tr!("The names of the separate values, such as one per order.", "各个独立值的名称，如每个订单一个。")
+    }),
+    Key::optional("stored_in", ValueType::Keyword(|| keywords(&STORES)), || {
+        tr!("The server that stores the resource.", "存放资源的服务器。")
+    }),
+    Key::optional("resolution", ValueType::Duration, || {
+        tr!("The precision of the timestamp guard.", "timestamp 防护的精度。")
+    }),
+];
 
 pub(in crate::scenario) const KINDS: [(&str, ResourceKind); 4] = [
     ("register", ResourceKind::Register),
@@ -31,6 +49,8 @@ pub(in crate::scenario) const STORES: [(&str, ResourceStore); 3] =
     [("separate", ResourceStore::Separate), ("redis", ResourceStore::Redis), ("database", ResourceStore::Database)];
 
 const MAX_CELLS: usize = 64;
+
+const MAX_INITIAL: i64 = 1_000_000_000;
 
 /// Parses the table. The default resource is a register.
 pub(super) fn resource(fields: Option<Fields>, diagnostics: &mut Diagnostics) -> ResourceSettings {
@@ -112,8 +132,8 @@ fn initial(kind: ResourceKind, fields: &Fields, diagnostics: &mut Diagnostics) -
         return 0;
     }
     let bounds = match kind {
-        ResourceKind::Stock => 0..=1_000_000_000,
-        ResourceKind::Ledger => -1_000_000_000..=1_000_000_000,
+        ResourceKind::Stock => 0..=MAX_INITIAL,
+        ResourceKind::Ledger => -MAX_INITIAL..=MAX_INITIAL,
         ResourceKind::Register | ResourceKind::Job => {
             let name = kind_name(kind);
             diagnostics

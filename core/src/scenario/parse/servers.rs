@@ -2,6 +2,7 @@
 
 use std::ops::RangeInclusive;
 
+use super::key::{Key, ValueType, keywords};
 use crate::config::{Diagnostics, Fields, YEAR, excerpt, span, unknown_name};
 use crate::i18n::Text;
 use crate::scenario::{
@@ -11,24 +12,70 @@ use crate::servers::redis::Version;
 use crate::time::Span;
 use crate::tr;
 
-pub(super) const KEYS: [&str; 17] = [
-    "redis",
-    "service",
-    "replicas",
-    "lag",
-    "read_from",
-    "down_after",
-    "min_replicas_to_write",
-    "min_replicas_max_lag",
-    "shards",
-    "nodes",
-    "persistence",
-    "memory",
-    "version",
-    "delayed_restart",
-    "pooler",
-    "pool_lifetime",
-    "keep_alive",
+pub(super) const KEYS: &[Key] = &[
+    Key::optional("redis", ValueType::Keyword(|| REDIS_TOPOLOGIES.to_vec()), || {
+        tr!("The Redis topology.", "Redis 的部署方式。")
+    }),
+    Key::optional("service", ValueType::Keyword(|| keywords(&SERVICES)), || {
+        tr!("A lock service other than Redis.", "Redis 以外的锁服务。")
+    }),
+    Key::optional("replicas", ValueType::Integer(REPLICA_COUNTS), || {
+        tr!("The number of replicas of each master.", "每个主节点的副本数。")
+    }),
+    Key::optional("lag", ValueType::OneOrMore(&ValueType::Duration), || {
+        tr!("The replication lag of all replicas, or of each one.", "所有副本或每个副本的复制延迟。")
+    }),
+    Key::optional("read_from", ValueType::Keyword(|| keywords(&READ_SOURCES)), || {
+        tr!("Where clients send the lock's read-only commands.", "客户端把锁的只读命令发往何处。")
+    }),
+    Key::optional("down_after", ValueType::Duration, || {
+        tr!(
+            "Sentinel's down-after-milliseconds or Cluster's cluster-node-timeout.",
+            "Sentinel 的 down-after-milliseconds 或 Cluster 的 cluster-node-timeout。"
+        )
+    }),
+    Key::optional("min_replicas_to_write", ValueType::Integer(REPLICA_COUNTS), || {
+        tr!("The number of replicas that a master needs to accept writes.", "主节点接受写入所需的副本数。")
+    }),
+    Key::optional("min_replicas_max_lag", ValueType::Duration, || {
+        tr!(
+            "The maximum lag of a replica that counts for min_replicas_to_write.",
+            "计入 min_replicas_to_write 的副本所允许的最大延迟。"
+        )
+    }),
+    Key::optional("shards", ValueType::Integer(SHARD_COUNTS), || {
+        tr!("The number of masters in a cluster.", "集群的主节点数。")
+    }),
+    Key::optional("nodes", ValueType::Integer(NODE_COUNTS), || {
+        tr!("The number of independent masters.", "独立主节点数。")
+    }),
+    Key::optional("persistence", ValueType::Keyword(|| keywords(&PERSISTENCE_MODES)), || {
+        tr!("Whether Redis keeps its data across a restart.", "Redis 重启后是否保留数据。")
+    }),
+    Key::optional("memory", ValueType::Keyword(|| keywords(&MEMORY_STATES)), || {
+        tr!("With \"full\", Redis rejects writes that need memory.", "为 \"full\" 时，Redis 拒绝需要分配内存的写入。")
+    }),
+    Key::optional("version", ValueType::String, || {
+        tr!(
+            "The server version, such as \"redis 8.4\" or \"valkey 9\".",
+            "服务器版本，如 \"redis 8.4\" 或 \"valkey 9\"。"
+        )
+    }),
+    Key::optional("delayed_restart", ValueType::Duration, || {
+        tr!("How long a restarted node remains unavailable.", "节点重启后保持不可用的时间。")
+    }),
+    Key::optional("pooler", ValueType::Keyword(|| keywords(&POOLERS)), || {
+        tr!("The mode of a connection pooler in front of the database.", "数据库前的连接池的模式。")
+    }),
+    Key::optional("pool_lifetime", ValueType::Duration, || {
+        tr!("The maximum age of a pooled session.", "池中会话的最长存活时间。")
+    }),
+    Key::optional("keep_alive", ValueType::Duration, || {
+        tr!(
+            "How long the database keeps the session of a partitioned client.",
+            "客户端被网络分区隔离后，数据库保留其会话的时间。"
+        )
+    }),
 ];
 
 const REDIS_TOPOLOGIES: [&str; 5] = ["single", "replicated", "sentinel", "cluster", "independent"];
@@ -46,9 +93,21 @@ pub(in crate::scenario) const PERSISTENCE_MODES: [(&str, Persistence); 2] =
 pub(in crate::scenario) const MEMORY_STATES: [(&str, Memory); 2] =
     [("available", Memory::Available), ("full", Memory::Full)];
 
+/// Whether clients connect through a pooler.
+const POOLERS: [(&str, bool); 2] = [("none", false), ("transaction", true)];
+
+/// Whether clients read from a replica.
+const READ_SOURCES: [(&str, bool); 2] = [("master", false), ("replica", true)];
+
 const MAX_REPLICAS: usize = 5;
 /// Per shard. The largest cluster then has 15 nodes.
 const MAX_CLUSTER_REPLICAS: usize = 2;
+
+const REPLICA_COUNTS: RangeInclusive<i64> = 0..=MAX_REPLICAS as i64;
+
+const SHARD_COUNTS: RangeInclusive<i64> = 3..=MAX_SHARDS as i64;
+
+const NODE_COUNTS: RangeInclusive<i64> = 1..=15;
 
 /// Parses the table. By default, the lock determines the topology.
 pub(super) fn servers(fields: Option<&Fields>, diagnostics: &mut Diagnostics) -> ServerSettings {
@@ -84,8 +143,7 @@ fn database(fields: &Fields, topology: Option<&Topology>, diagnostics: &mut Diag
         reject_keys(fields, &["pooler", "pool_lifetime", "keep_alive"], "service = \"database\"", diagnostics);
         return DatabaseSettings::default();
     }
-    let poolers = [("none", false), ("transaction", true)];
-    let pooled = fields.one_of("pooler", &poolers, diagnostics).unwrap_or(false);
+    let pooled = fields.one_of("pooler", &POOLERS, diagnostics).unwrap_or(false);
     if !pooled {
         reject_keys(fields, &["pool_lifetime"], "pooler = \"transaction\"", diagnostics);
     }
@@ -135,7 +193,7 @@ fn topology(fields: &Fields, diagnostics: &mut Diagnostics) -> Option<Topology> 
         "cluster" => replicated(FailoverMode::Cluster, fields, diagnostics),
         "independent" => {
             let nodes = match fields.value("nodes") {
-                Some(_) => fields.integer("nodes", 1..=15, diagnostics)?,
+                Some(_) => fields.integer("nodes", NODE_COUNTS, diagnostics)?,
                 None => 5,
             };
             Some(Topology::Independent { nodes: nodes as u8 })
@@ -157,9 +215,9 @@ fn replicated(failover: FailoverMode, fields: &Fields, diagnostics: &mut Diagnos
             tr!("`min_replicas_max_lag` must be a whole number of seconds", "`min_replicas_max_lag` 必须是整数秒"),
         );
     }
-    let shards = fields.integer("shards", 3..=MAX_SHARDS as i64, diagnostics).filter(|_| default.is_cluster());
-    let min_replicas = fields.integer("min_replicas_to_write", 0..=MAX_REPLICAS as i64, diagnostics);
-    let read_from = fields.one_of("read_from", &[("master", false), ("replica", true)], diagnostics);
+    let shards = fields.integer("shards", SHARD_COUNTS, diagnostics).filter(|_| default.is_cluster());
+    let min_replicas = fields.integer("min_replicas_to_write", REPLICA_COUNTS, diagnostics);
+    let read_from = fields.one_of("read_from", &READ_SOURCES, diagnostics);
     let replication = Replication {
         failover,
         shards: shards.map_or(default.shards, |shards| shards as usize),

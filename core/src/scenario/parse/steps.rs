@@ -14,7 +14,7 @@ const MAX_STEPS: usize = 100;
 
 const MAX_LOCKS: usize = 15;
 
-const KEYWORDS: [&str; 8] = ["lock", "unlock", "extend", "check", "read", "write", "atomic", "call"];
+pub(super) const KEYWORDS: [&str; 8] = ["lock", "unlock", "extend", "check", "read", "write", "atomic", "call"];
 
 /// A client's steps.
 pub(super) struct Steps {
