@@ -1,4 +1,4 @@
-//! Collects the `orphan` metric: the intervals in which a valid lease is not in use.
+//! Collects the `orphan_intervals` metric: the intervals in which a valid lease is not in use.
 
 use std::collections::{BTreeMap, BTreeSet};
 
