@@ -56,13 +56,13 @@ fn pooler_shares_session_locks_but_not_transaction_locks() {
 #[test]
 fn waiter_acquires_a_leaked_lock_when_its_session_is_retired() {
     let scenario = include_str!("../../../scenarios/database/pooler-leaks-lock.toml");
-    let add_waiter = "[[client]]\nname = \"B\"\nstarts = \"1s\"\nwork = \"100ms\"\n\n[[fault]]\noperator = \"BEGIN\"";
+    let add_waiter = "[[client]]\nname = \"B\"\nstarts = \"1s\"\nwork = \"100ms\"\n\n[[fault]]\ncommand = \"BEGIN\"";
     // B gets the session that ran the failed unlock, and waits for the session that still holds A's lock.
     let scenario = scenario
         .replace("work = \"1s\"", "work = \"700ms\"")
         .replace("900ms", "500ms")
         .replace("1100ms", "1300ms")
-        .replacen("[[fault]]\noperator = \"BEGIN\"", add_waiter, 1)
+        .replacen("[[fault]]\ncommand = \"BEGIN\"", add_waiter, 1)
         .replace("\"transaction\"\n", "\"transaction\"\npool_lifetime = \"3s\"\n");
     let (scenario, _) = scenario.split_once("[expect.").expect("the scenario has expectations");
     let time_limit = "time_limit = \"20s\"\n";

@@ -15,7 +15,7 @@ const READY: &str = r#"echo '{"ready":true}'"#;
 /// The trials in which the model of `v5` waits forever for a reply. The program does not, because its Redis client
 /// (`examples/classic/client.py`) has a timeout.
 const UNANSWERED_ACQUIRES: [&str; 4] =
-    ["acquire-1/lost-request", "acquire-1/lost-reply", "wait-1/lost-request", "wait-1/lost-reply"];
+    ["acquire-1/drop-request", "acquire-1/drop-reply", "wait-1/drop-request", "wait-1/drop-reply"];
 
 fn classic(lock: &str) -> String {
     format!("python3 -B examples/classic/adapter.py {lock}")
