@@ -14,6 +14,7 @@ mod replication;
 mod set;
 mod settings;
 mod validate;
+mod variants;
 mod verify;
 mod write;
 
@@ -33,8 +34,9 @@ pub use settings::{
     Persistence, ResourceSettings, ResourceStore, ServerSettings, Topology,
 };
 pub use validate::InvalidScenario;
+pub(crate) use variants::Variants;
 pub use verify::ExpectationDiff;
-pub use write::{format_fault_time, format_faults};
+pub use write::{Setting, format_fault, format_fault_time, format_faults};
 
 use std::ops::Range;
 use std::sync::Arc;

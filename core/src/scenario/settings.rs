@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::{FailoverMode, Replication};
 use crate::history::{CellId, Guard, Machine, Mode, ResourceKind, Step};
-use crate::locks::{ConnectionPolicy, LockSpec, ServerRequirement, TokenFormat, Value};
+use crate::locks::{self, ConnectionPolicy, LockSpec, ServerRequirement, TokenFormat, Value};
 use crate::servers::redis::Version;
 use crate::time::{Span, Time};
 use crate::wire::{LockId, NodeId, slot_shard};
@@ -191,6 +191,14 @@ impl LockSettings {
     /// The key of a scenario that does not name one.
     pub const DEFAULT_KEY: &str = "lock";
 
+    /// Returns the lock that `kind` and `definition` describe, or `None` if they are invalid.
+    pub fn spec(&self) -> Option<LockSpec> {
+        match &self.definition {
+            Some(definition) => LockSpec::from_definition(&self.kind, definition).ok(),
+            None => locks::find(&self.kind).ok().cloned(),
+        }
+    }
+
     /// Returns the `timeout` for `lock`. A library with its own Redis client does not inherit another lock's default.
     pub fn timeout_for(&self, lock: &LockSpec) -> Option<Span> {
         self.timeout.filter(|_| self.connection.has_explicit_timeout || !lock.defaults.connection.is_active())
@@ -318,6 +326,18 @@ pub struct NetworkSettings {
     pub default: LinkSettings,
     /// Overrides for the links between pairs of machines.
     pub links: Vec<(Machine, Machine, LinkSettings)>,
+}
+
+impl NetworkSettings {
+    /// Sets a constant latency for all links that have the default latency.
+    pub fn set_latency(&mut self, latency: Span) {
+        let range = |link: &LinkSettings| (link.latency, link.latency_max);
+        let default = range(&self.default);
+        let links = self.links.iter_mut().map(|(.., link)| link).chain([&mut self.default]);
+        for link in links.filter(|link| range(link) == default) {
+            (link.latency, link.latency_max) = (latency, latency);
+        }
+    }
 }
 
 /// The configuration of a link, for both directions.

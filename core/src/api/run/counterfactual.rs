@@ -2,47 +2,16 @@
 
 use std::sync::Arc;
 
-use toml_edit::{DocumentMut, Item, TableLike};
-
-use super::{CheckedRun, LoadedScenario};
+use super::CheckedRun;
 use crate::check::{Report, RunVerdict, check};
 use crate::explain::{CauseKind, RootCause, root_causes};
 use crate::history::{EndReason, Environment, Header};
 use crate::i18n::Text;
 use crate::replay::ChoiceSpec;
-use crate::scenario::{Scenario, format_faults};
+use crate::scenario::{Scenario, format_fault};
 use crate::sim::{self, Plan};
 use crate::time::Time;
 use crate::tr;
-
-/// The tables whose keys are optional settings.
-const TABLES: [&str; 6] = ["clocks", "lock", "servers", "network", "resource", "client"];
-
-/// The keys that say what the scenario is. Without one of them, it would be a different experiment.
-const ESSENTIAL_KEYS: [&str; 22] = [
-    "amount",
-    "cell",
-    "cells",
-    "count",
-    "every",
-    "initial",
-    "key",
-    "keys",
-    "kind",
-    "definition",
-    "lock",
-    "name",
-    "nodes",
-    "quorum",
-    "redis",
-    "replicas",
-    "retry",
-    "runs",
-    "starts",
-    "steps",
-    "ttl",
-    "work",
-];
 
 /// The limits on the re-runs of one run: their number, and about how many events they may have in all.
 const MAX_RERUNS: usize = 32;
@@ -52,6 +21,7 @@ const MAX_EVENTS: u64 = 400_000;
 struct Variant {
     removed: String,
     is_fault: bool,
+    changes_lock: bool,
     scenario: Scenario,
 }
 
@@ -71,7 +41,7 @@ struct Experiment {
 }
 
 /// Fills in the trigger of each root cause of `run`, which executed `plan`.
-pub(super) fn add_conditions(run: &mut CheckedRun, loaded: &LoadedScenario, plan: &Plan, choices: &ChoiceSpec) {
+pub(super) fn add_conditions(run: &mut CheckedRun, scenario: &Scenario, plan: &Plan, choices: &ChoiceSpec) {
     let Some(end) = run.history.events.last().filter(|_| run.report.run_verdict.is_violation()) else { return };
     let time_limit =
         plan.time_limit.or(Some(end.at + end.at.since(Time::START) + sim::idle_limit(plan.header.liveness_timeout)));
@@ -85,10 +55,9 @@ pub(super) fn add_conditions(run: &mut CheckedRun, loaded: &LoadedScenario, plan
         let kinds = causes.iter().filter(|cause| !cause.properties.is_empty()).map(|cause| cause.kind).collect();
         Some(Rerun { is_complete: run.end != EndReason::EventLimit, report, kinds })
     };
-    let scenario = &loaded.scenario;
     // Simulations say something about a live run only if they reproduce its cause.
     let baseline = (run.history.header.environment != Environment::Simulator).then(|| rerun(scenario));
-    let mut all = without_each_fault(scenario, &plan.header).chain(without_each_setting(loaded, &plan.lock.name));
+    let mut all = without_each_fault(scenario, &plan.header).chain(without_each_setting(scenario));
     let tried = all.by_ref().take(MAX_RERUNS);
     let experiment = Experiment {
         variants: tried.filter_map(|variant| rerun(&variant.scenario).map(|rerun| (variant, rerun))).collect(),
@@ -168,7 +137,8 @@ impl Experiment {
         let others = self.other_faults(cause, !faults.is_empty()).filter(|_| !is_partial || !self.has_faults);
         let join = |left: Text, right: Text| tr!("{left} {right}", "{left}{right}", left, right);
         cause.trigger = [needs, damage, others, caveat].into_iter().flatten().reduce(join);
-        let options: Vec<&str> = settings.into_iter().filter(|setting| setting.starts_with("`lock.")).collect();
+        let options = self.variants.iter().filter(|(variant, rerun)| variant.changes_lock && rerun.is_cured_of(cause));
+        let options: Vec<&str> = options.map(|(variant, _)| variant.removed.as_str()).collect();
         if !options.is_empty() {
             cause.fix = join(tr!("Reconsider {options}.", "请重新考虑 {options}。", options), cause.fix.clone());
         }
@@ -196,40 +166,14 @@ impl Experiment {
 fn without_each_fault(scenario: &Scenario, header: &Header) -> impl Iterator<Item = Variant> {
     (0..scenario.faults.len()).map(|index| {
         let mut scenario = scenario.clone();
-        let table = format_faults(&[scenario.faults.remove(index)], header);
-        let removed = format!("`{}`", table.trim_matches(['[', ']', '{', '}', ' ']));
-        Variant { removed, is_fault: true, scenario }
+        let removed = format!("`{}`", format_fault(&scenario.faults.remove(index), header));
+        Variant { removed, is_fault: true, changes_lock: false, scenario }
     })
 }
 
-/// Removes each optional key from the scenario's text, so that a new setting needs no code here.
-fn without_each_setting(loaded: &LoadedScenario, lock: &str) -> impl Iterator<Item = Variant> {
-    let mut document: DocumentMut = loaded.text().parse().unwrap_or_default();
-    let mut settings = Vec::new();
-    for name in TABLES {
-        for index in 0.. {
-            let Some(table) = table(&mut document, name, index) else { break };
-            let owner = table.get("name").and_then(Item::as_str).unwrap_or(name);
-            for (key, item) in table.iter().filter(|(key, _)| !ESSENTIAL_KEYS.contains(key) || name == "clocks") {
-                let value = item.as_value().map(|value| format!(" = {}", value.clone().decorated("", "")));
-                settings.push((name, index, key.to_owned(), format!("`{owner}.{key}{}`", value.unwrap_or_default())));
-            }
-        }
-    }
-    settings.into_iter().filter_map(move |(name, index, key, label)| {
-        let mut document = document.clone();
-        table(&mut document, name, index)?.remove(&key);
-        let scenario = Scenario::parse_for(&loaded.scenario.name, &document.to_string(), &[lock]).ok()?;
-        Some(Variant { removed: label, is_fault: false, scenario })
+fn without_each_setting(base: &Scenario) -> impl Iterator<Item = Variant> {
+    base.without_each_setting().into_iter().filter_map(|scenario| {
+        let removed = format!("`{}`", base.setting_missing_from(&scenario)?);
+        Some(Variant { removed, is_fault: false, changes_lock: scenario.lock != base.lock, scenario })
     })
-}
-
-/// Returns a table, or an element of an array of tables.
-fn table<'d>(document: &'d mut DocumentMut, name: &str, index: usize) -> Option<&'d mut dyn TableLike> {
-    let item = document.get_mut(name)?;
-    if item.is_table_like() {
-        item.as_table_like_mut().filter(|_| index == 0)
-    } else {
-        item.get_mut(index)?.as_table_like_mut()
-    }
 }

@@ -46,7 +46,7 @@ impl<'a> PreparedRun<'a> {
     /// Checks the run's history, compares it with the expectation and creates the replay code.
     pub fn finish(&self, history: History, timing: Timing) -> RunResult {
         let mut run = CheckedRun { timing, ..CheckedRun::new(history) };
-        counterfactual::add_conditions(&mut run, self.loaded, &self.plan, &self.choices);
+        counterfactual::add_conditions(&mut run, &self.loaded.scenario, &self.plan, &self.choices);
         run.expectation = self.loaded.compare_with(self.loaded.expectation(self.lock), &run);
         run.replay_code = Some(ReplayCode {
             scenario: self.loaded.source.reference(),

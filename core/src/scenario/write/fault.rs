@@ -13,6 +13,12 @@ pub fn format_faults(faults: &[Fault], header: &Header) -> String {
     faults.iter().map(|each| fault(each, &names)).collect::<Vec<_>>().to_toml().to_string()
 }
 
+/// Formats the keys of a fault on one line, such as `crash = "A", at = "5s"`.
+pub fn format_fault(one: &Fault, header: &Header) -> String {
+    let table = fault(one, &Names::from_header(header));
+    table.stated().map(|entry| format!("{} = {}", entry.key, entry.value)).collect::<Vec<_>>().join(", ")
+}
+
 /// Formats an injection time, such as `A.acquired + 2s`.
 pub fn format_fault_time(time: &FaultTime, header: &Header) -> String {
     fault_time(time, &Names::from_header(header))

@@ -8,7 +8,7 @@ mod names;
 mod servers;
 mod table;
 
-pub use fault::{format_fault_time, format_faults};
+pub use fault::{format_fault, format_fault_time, format_faults};
 
 use std::fmt;
 
@@ -18,11 +18,21 @@ use self::table::{Entry, Table, ToToml, keyword};
 use super::parse::resource::{GUARDS, KINDS, STORES};
 use super::{ResourceSettings, Scenario};
 use crate::i18n::Text;
-use crate::locks::{self, LockSpec};
+use crate::locks::LockSpec;
 use crate::time::Time;
 
+/// A line of a scenario file, for display: `lock.backoff = "2s"`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Setting {
+    /// The name of the table or client.
+    section: String,
+    key: String,
+    /// The value, unless it is a list of tables.
+    value: Option<String>,
+}
+
 /// The tables of a scenario file.
-pub(super) struct Document {
+struct Document {
     pub root: Table,
     pub servers: Table,
     pub clocks: Table,
@@ -60,15 +70,30 @@ impl Scenario {
         overrides.extend(differences(&changed.root, &base.root).map(|(key, value)| (key.to_owned(), value)));
         overrides
     }
+
+    /// Returns the first setting in this scenario's file that `other` lacks, apart from faults.
+    pub fn setting_missing_from(&self, other: &Scenario) -> Option<Setting> {
+        let (own, other) = (Document::new(self, None), Document::new(other, None));
+        let missing = own.sections().zip(other.sections()).find_map(|((section, table), (_, other))| {
+            let entry = table.stated().find(|entry| other.stated().all(|kept| kept.key != entry.key))?;
+            Some(Setting { section: section.to_owned(), key: entry.key.clone(), value: Some(entry.value.to_string()) })
+        });
+        let links = || Setting { section: "network".to_owned(), key: "link".to_owned(), value: None };
+        missing.or_else(|| (other.links.len() < own.links.len()).then(links))
+    }
+}
+
+impl fmt::Display for Setting {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}.{}", self.section, self.key)?;
+        self.value.iter().try_for_each(|value| write!(f, " = {value}"))
+    }
 }
 
 impl Document {
     /// Builds the tables. Unless the scenario specifies its servers, they are named as for `running` or its own lock.
     pub fn new(scenario: &Scenario, running: Option<&LockSpec>) -> Document {
-        let own_lock = match &scenario.lock.definition {
-            Some(definition) => LockSpec::from_definition(&scenario.lock.kind, definition).ok(),
-            None => locks::find(&scenario.lock.kind).ok().cloned(),
-        };
+        let own_lock = scenario.lock.spec();
         let names = Names::from_scenario(scenario, running.or(own_lock.as_ref()));
         let keys = KeySyntax::new(scenario);
         Document {

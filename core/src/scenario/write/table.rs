@@ -9,13 +9,13 @@ use crate::time::Span;
 
 /// The keys and values of one table, in the order in which they are written.
 #[derive(Debug, Default)]
-pub(in crate::scenario) struct Table {
+pub(super) struct Table {
     pub entries: Vec<Entry>,
 }
 
 /// A key and its value.
 #[derive(Debug)]
-pub(in crate::scenario) struct Entry {
+pub(super) struct Entry {
     pub key: String,
     pub value: Value,
     /// Whether the parser assumes this value if the key is missing.
