@@ -9,7 +9,7 @@ use crate::explain::RootCause;
 use crate::explore::{Cost, Counterexample};
 use crate::locks::LockSpec;
 use crate::replay::{ChoiceSpec, Override, ReplayCode};
-use crate::scenario::Scenario;
+use crate::scenario::{Scenario, format_faults};
 use crate::sim::Plan;
 
 /// A counterexample that has been replayed and checked as an ordinary run.
@@ -28,6 +28,26 @@ pub struct CounterexampleReport {
 }
 
 impl CounterexampleReport {
+    /// Runs a scenario that has the faults of a counterexample.
+    pub(super) fn new(
+        property: Property,
+        cost: Cost,
+        loaded: &LoadedScenario,
+        lock: &LockSpec,
+        choices: ChoiceSpec,
+    ) -> Result<CounterexampleReport, Error> {
+        match loaded.run(lock, choices)?.outcome {
+            Outcome::Checked(run) => Ok(CounterexampleReport {
+                faults: format_faults(&loaded.scenario.faults, &run.history.header),
+                cost,
+                corrupts_data: run.report.corrupting_properties(&run.history).contains(&property),
+                root_causes: run.explanation.causes,
+                replay_code: run.replay_code.expect("a simulated run has a replay code"),
+            }),
+            Outcome::NotApplicable { reason, .. } => Err(Error::new(reason)),
+        }
+    }
+
     /// Replays the run to obtain its history. `source` is needed for scenarios too large for a replay code.
     ///
     /// # Errors
@@ -44,14 +64,13 @@ impl CounterexampleReport {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct StoredCounterexample {
     cost: Cost,
-    /// The first override sets the faults.
     pub overrides: Vec<Override>,
     pub choices: ChoiceSpec,
 }
 
 impl StoredCounterexample {
     pub fn new(counterexample: &Counterexample, plan: &Plan, scenario: &Scenario) -> StoredCounterexample {
-        let settings = counterexample.overrides(plan, scenario);
+        let settings = counterexample.apply_to(scenario.clone(), plan).overrides_from(scenario, &plan.lock);
         StoredCounterexample {
             cost: counterexample.cost,
             overrides: settings.into_iter().map(|(key, value)| Override { key, value }).collect(),
@@ -65,16 +84,8 @@ impl StoredCounterexample {
         loaded: &LoadedScenario,
         lock: &LockSpec,
     ) -> Result<CounterexampleReport, Error> {
-        match loaded.with_overrides(self.overrides.clone(), lock)?.run(lock, self.choices.clone())?.outcome {
-            Outcome::Checked(run) => Ok(CounterexampleReport {
-                faults: self.overrides.first().map(|faults| faults.value.clone()).unwrap_or_default(),
-                cost: self.cost,
-                corrupts_data: run.report.corrupting_properties(&run.history).contains(&property),
-                root_causes: run.explanation.causes,
-                replay_code: run.replay_code.expect("a simulated run has a replay code"),
-            }),
-            Outcome::NotApplicable { reason, .. } => Err(Error::new(reason)),
-        }
+        let loaded = loaded.with_overrides(self.overrides.clone(), lock)?;
+        CounterexampleReport::new(property, self.cost, &loaded, lock, self.choices.clone())
     }
 }
 

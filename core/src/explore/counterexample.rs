@@ -7,7 +7,7 @@ use super::sink::CheckerSink;
 use crate::check::{Checker, Property, Verdict};
 use crate::choices::{Choice, Choices};
 use crate::history::{EndReason, History};
-use crate::scenario::{Fault, FaultKind, FaultTime, Scenario, Trigger, format_faults};
+use crate::scenario::{Fault, FaultKind, FaultTime, Scenario, Trigger};
 use crate::sim::{InjectedFault, MAX_STEPS, Model, NotApplicable, Plan, Recorder, Sink, World, last_trigger};
 use crate::time::{Span, Time};
 
@@ -83,17 +83,13 @@ impl Counterexample {
         Ok(Counterexample { property, cost: layer.with_time(start), faults, choices: choices.to_vec(), time_limit })
     }
 
-    /// Returns the `--set` overrides that turn `scenario` into this run.
+    /// Returns the searched `scenario` with the faults of this run.
     ///
-    /// The first sets `fault`. A second sets `time_limit` if the run must be stopped or the scenario's own limit might hide
-    /// the violation.
-    pub fn overrides(&self, plan: &Plan, scenario: &Scenario) -> Vec<(String, String)> {
+    /// It gets a new time limit if the run must be stopped or the scenario's own limit might hide the violation.
+    pub fn apply_to(&self, scenario: Scenario, plan: &Plan) -> Scenario {
         let after_last_event = || self.replay(plan).events.last().map(|event| event.at + Span::from_secs(1));
         let time_limit = self.time_limit.or_else(|| scenario.time_limit.and_then(|_| after_last_event()));
-        let faults = ("fault".to_owned(), format_faults(&self.faults, &plan.header));
-        let time_limit =
-            time_limit.map(|time_limit| ("time_limit".to_owned(), time_limit.since(Time::START).to_string()));
-        [faults].into_iter().chain(time_limit).collect()
+        Scenario { faults: self.faults.clone(), time_limit, ..scenario }
     }
 
     /// Replays the run in the simulator.

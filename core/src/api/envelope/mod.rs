@@ -74,8 +74,8 @@ impl EnvelopeJob {
             // Reject out-of-range values before spending time on any search.
             sweep.search_at(second_axis, from)?;
             sweep.search_at(second_axis, to)?;
-            let (loaded, search) = sweep.search(second_axis.as_slice())?;
-            let candidates = candidate_thresholds(search.plan(), scenario_durations(&loaded.scenario));
+            let (scenario, search) = sweep.search(second_axis.as_slice())?;
+            let candidates = candidate_thresholds(search.plan(), scenario_durations(&scenario));
             let envelope = Envelope::new(from, to, step, resolution, &candidates);
             rows.push(Row { second_axis, envelope, answers: BTreeMap::new() });
         }

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{EnvelopeJob, Row, Sweep};
-use crate::api::counterexample::StoredCounterexample;
+use crate::api::counterexample::recorded_choices;
 use crate::api::{CounterexampleReport, Error, StopReason};
 use crate::check::Property;
 use crate::explore::envelope::{Axis, Interval, Outcome};
@@ -130,9 +130,10 @@ fn thresholds(sweep: &Sweep, row: &Row) -> Result<Vec<Threshold>, Error> {
     for (index, &property) in sweep.properties.iter().enumerate() {
         for (&value, answers) in &row.answers {
             let Answer::Violated(found) = &answers[index] else { continue };
-            let (loaded, search) = sweep.search_at(row.second_axis, value)?;
-            let witness = StoredCounterexample::new(found, search.plan(), &loaded.scenario);
-            let counterexample = witness.report(property, &loaded, &sweep.lock)?;
+            let (scenario, search) = sweep.search_at(row.second_axis, value)?;
+            let loaded = sweep.loaded.with_changes(found.apply_to(scenario, search.plan()), &sweep.lock);
+            let choices = recorded_choices(found.choices.clone());
+            let counterexample = CounterexampleReport::new(property, found.cost, &loaded, &sweep.lock, choices)?;
             thresholds.push(Threshold { property, value, second_axis: row.second_axis, counterexample });
             break;
         }

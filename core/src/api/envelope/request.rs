@@ -8,7 +8,7 @@ use crate::check::Property;
 use crate::explore::envelope::{Axis, configure_point};
 use crate::explore::{Bound, FaultModel, Search, scenario_budget, scenario_durations};
 use crate::locks::LockSpec;
-use crate::replay::Override;
+use crate::scenario::Scenario;
 use crate::sim::{FaultBudget, Plan};
 
 const MAX_GRID_POINTS: u64 = 10_000;
@@ -161,19 +161,16 @@ impl Sweep {
     }
 
     /// Builds the scenario and the search for one point of a row.
-    pub fn search_at(&self, row: Option<AxisValue>, value: u64) -> Result<(LoadedScenario, Search), Error> {
+    pub fn search_at(&self, row: Option<AxisValue>, value: u64) -> Result<(Scenario, Search), Error> {
         self.search(&[row.as_slice(), &[AxisValue { axis: self.axis, value }]].concat())
     }
 
     /// Builds the scenario and the search with the given parameters fixed.
-    pub fn search(&self, values: &[AxisValue]) -> Result<(LoadedScenario, Search), Error> {
+    pub fn search(&self, values: &[AxisValue]) -> Result<(Scenario, Search), Error> {
         let values: Vec<_> = values.iter().map(|fixed| (fixed.axis, fixed.value)).collect();
-        let (faults, settings) =
-            configure_point(&values, self.faults, &self.loaded.scenario, self.loaded.text(), &self.plan)?;
-        let overrides = settings.into_iter().map(|(key, value)| Override { key, value });
-        let loaded = self.loaded.with_overrides(overrides, &self.lock)?;
-        let search = Search::with_fault_model(&loaded.scenario, &self.lock, faults, &self.properties)?;
-        Ok((loaded, search))
+        let (faults, scenario) = configure_point(&values, self.faults, self.loaded.scenario.clone(), &self.plan)?;
+        let search = Search::with_fault_model(&scenario, &self.lock, faults, &self.properties)?;
+        Ok((scenario, search))
     }
 }
 

@@ -18,7 +18,7 @@ use super::{Checkpoint, Error, Job, LoadedScenario, RunSpec, Shard, Step, StopRe
 use crate::check::Property;
 use crate::explore::risk::{RiskModel, Sampler, Tally};
 use crate::locks::LockSpec;
-use crate::replay::Override;
+use crate::scenario::Scenario;
 use crate::time::Span;
 
 /// The number of stages of the main sample. They end after 1/16, 1/8, 1/4, 1/2 and all of its runs.
@@ -89,12 +89,13 @@ impl RiskJob {
         let properties = properties::select(&request.properties, &Property::DEFAULT);
         let model =
             RiskModel::parse("model.toml", &request.model, |_| request.log.clone().ok_or_else(messages::missing_log))?;
-        let sampler = |loaded: &LoadedScenario| Sampler::new(&loaded.scenario, &lock, model.clone(), &properties, seed);
-        let main = sampler(&loaded).map_err(|error| Error::new(error.reason))?;
+        let sampler = |scenario: &Scenario| Sampler::new(scenario, &lock, model.clone(), &properties, seed);
+        let main = sampler(&loaded.scenario).map_err(|error| Error::new(error.reason))?;
         // Skips TTLs that the lock does not support, such as fractions of a second.
         let with_ttl = |ttl: Span| {
-            let ttl_override = Override { key: "lock.ttl".into(), value: ttl.to_string() };
-            Some((ttl, sampler(&loaded.with_overrides([ttl_override], &lock).ok()?).ok()?))
+            let mut scenario = loaded.scenario.clone();
+            scenario.lock.ttl = ttl;
+            Some((ttl, sampler(&scenario).ok()?))
         };
         let ttl = loaded.scenario.lock.ttl.0;
         let other_ttls = [ttl / 4, ttl / 2, ttl * 2, ttl * 4].into_iter().map(Span).filter_map(with_ttl).collect();

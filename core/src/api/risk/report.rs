@@ -7,8 +7,8 @@ use crate::api::{Error, StopReason};
 use crate::check::Property;
 use crate::explore::risk::{Estimate, Tally};
 use crate::i18n::Text;
-use crate::replay::{ChoiceSpec, Override, ReplayCode};
-use crate::scenario;
+use crate::replay::{ChoiceSpec, ReplayCode};
+use crate::scenario::Scenario;
 use crate::time::Span;
 
 /// The estimated violation rates of one scenario with one lock.
@@ -191,13 +191,11 @@ fn ttl_curve(job: &RiskJob, tallies: &[Tally], property: usize, main_estimate: E
     curve
 }
 
-/// Repeats a sampled run as an ordinary run with overrides, and returns its replay code.
+/// Repeats a sampled run as an ordinary run, and returns its replay code.
 fn replay_code(job: &RiskJob, run: u64) -> Result<Option<ReplayCode>, Error> {
     let sampled = job.main.sampled_run(run)?;
-    let latency =
-        sampled.latency.map(|(min, max)| Override { key: "network.latency".into(), value: format!("{min}..{max}") });
-    let faults =
-        Override { key: "fault".into(), value: scenario::format_faults(&sampled.faults, &job.main.plan().header) };
-    let loaded = job.loaded.with_overrides(latency.into_iter().chain([faults]), &job.lock)?;
+    let network = job.main.plan().network.clone();
+    let scenario = Scenario { faults: sampled.faults, network, ..job.loaded.scenario.clone() };
+    let loaded = job.loaded.with_changes(scenario, &job.lock);
     Ok(loaded.run(&job.lock, ChoiceSpec::Recorded(sampled.choices))?.replay_code().cloned())
 }

@@ -1,13 +1,16 @@
 //! The parameters that a parameter sweep can vary.
 
 use serde::{Deserialize, Serialize};
-use toml_edit::{DocumentMut, Item};
 
 use super::messages;
+use crate::config::YEAR;
+use crate::history::Machine;
 use crate::i18n::{Language, Text};
-use crate::scenario::{Scenario, Topology};
+use crate::locks::MAX_TTL;
+use crate::scenario::{Fault, FaultKind, MAX_LATENCY, Scenario, Topology};
 use crate::sim::{FaultClass, Plan};
 use crate::time::Span;
+use crate::wire::NodeId;
 
 /// A parameter that can be varied. Values are in microseconds, except for drift.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -133,60 +136,58 @@ impl Axis {
         value.ok_or_else(|| messages::invalid_value(self, text))
     }
 
-    /// Returns the `--set` overrides for a value. Faults that the search injects need none.
+    /// Sets this parameter in a scenario. For a pause or a clock jump, that changes the scenario's faults of that type.
     ///
     /// # Errors
     ///
-    /// Fails if the axis is replication lag and the scenario has no replicas.
-    pub fn overrides(self, value: u64, scenario: &Scenario, plan: &Plan) -> Result<Vec<(String, String)>, AxisError> {
-        let formatted = self.format_value(value);
-        Ok(match self {
-            Axis::Pause | Axis::ClockStep => Vec::new(),
-            Axis::Ttl => vec![("lock.ttl".into(), formatted)],
-            Axis::Latency => vec![("network.latency".into(), formatted)],
-            Axis::Drift => {
-                plan.header.nodes.iter().map(|node| (format!("clocks.{}", node.name), formatted.clone())).collect()
-            }
-            Axis::Lag => match &scenario.servers.topology {
-                Some(Topology::Replicated { lags, .. }) if !lags.is_empty() => {
-                    vec![("servers.replicas".into(), lags.len().to_string()), ("servers.lag".into(), formatted)]
+    /// Fails if the value is out of range, or if the scenario has no replica or fault to apply it to.
+    pub fn apply(self, value: u64, scenario: &mut Scenario, plan: &Plan) -> Result<(), AxisError> {
+        let (min, max) = self.limits();
+        if !(min..=max).contains(&value) {
+            return Err(messages::out_of_range(self, value, min, max));
+        }
+        match self {
+            Axis::Pause | Axis::ClockStep => {
+                let resized = scenario.faults.iter_mut().filter_map(|fault| self.resize(fault, value));
+                if resized.count() == 0 {
+                    return Err(messages::no_scripted_fault(self.name()));
                 }
+            }
+            Axis::Ttl => scenario.lock.ttl = Span(value),
+            Axis::Latency => scenario.network.set_latency(Span(value)),
+            Axis::Drift => {
+                let clocks = &mut scenario.servers.clocks;
+                clocks.retain(|(machine, ..)| !matches!(machine, Machine::Node(_)));
+                clocks.extend((0..plan.nodes.len() as u8).map(|id| (Machine::Node(NodeId(id)), 0, value as i64)));
+            }
+            Axis::Lag => match &mut scenario.servers.topology {
+                Some(Topology::Replicated { lags, .. }) if !lags.is_empty() => lags.fill(Span(value)),
                 _ => return Err(messages::no_replicas()),
             },
-        })
+        }
+        Ok(())
     }
 
-    /// Returns the `--set` overrides that give the matching faults in the scenario `text` this duration or size.
-    ///
-    /// # Errors
-    ///
-    /// Fails if the scenario has no matching fault.
-    pub fn scripted_fault_overrides(self, value: u64, text: &str) -> Result<Vec<(String, String)>, AxisError> {
-        let document: Option<DocumentMut> = text.parse().ok();
-        let faults = document.as_ref().and_then(|document| document.get("fault")).and_then(Item::as_array_of_tables);
-        let formatted = self.format_value(value);
-        let overrides: Vec<(String, String)> = faults
-            .into_iter()
-            .flatten()
-            .enumerate()
-            .filter_map(|(index, fault)| {
-                let number = index + 1;
-                match self {
-                    Axis::Pause if fault.contains_key("pause") => {
-                        Some((format!("fault.{number}.for"), formatted.clone()))
-                    }
-                    Axis::ClockStep => {
-                        let step = fault.get("step").and_then(Item::as_str)?;
-                        let sign = if step.trim_start().starts_with('-') { '-' } else { '+' };
-                        Some((format!("fault.{number}.step"), format!("{sign}{formatted}")))
-                    }
-                    _ => None,
-                }
-            })
-            .collect();
-        if overrides.is_empty() && self.fault_class().is_some() {
-            return Err(messages::no_scripted_fault(self.name()));
+    /// Returns the lowest and the highest value that a scenario can have.
+    fn limits(self) -> (u64, u64) {
+        match self {
+            Axis::Pause => (1, YEAR.0),
+            Axis::Ttl => (self.resolution(), MAX_TTL.0),
+            Axis::ClockStep | Axis::Lag => (0, YEAR.0),
+            Axis::Latency => (0, MAX_LATENCY.0),
+            Axis::Drift => (0, MAX_DRIFT_PPM),
         }
-        Ok(overrides)
+    }
+
+    /// Sets the duration or size of a fault. Returns `None` if it is not of the type that this axis varies.
+    fn resize(self, fault: &mut Fault, value: u64) -> Option<()> {
+        match (self, &mut fault.kind) {
+            (Axis::Pause, FaultKind::Pause { duration, .. } | FaultKind::StarveRenewal { duration, .. }) => {
+                *duration = Some(Span(value));
+            }
+            (Axis::ClockStep, FaultKind::ClockJump { by, .. }) => *by = if *by < 0 { -1 } else { 1 } * value as i64,
+            _ => return None,
+        }
+        Some(())
     }
 }

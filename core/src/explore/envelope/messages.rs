@@ -63,6 +63,14 @@ pub(super) fn invalid_value(axis: Axis, text: &str) -> AxisError {
     }
 }
 
+pub(super) fn out_of_range(axis: Axis, value: u64, min: u64, max: u64) -> AxisError {
+    let (min, max) = (axis.format_value(min), axis.format_value(max));
+    AxisError {
+        hint: tr!("allowed: {min} to {max}", "允许的范围：{min} 到 {max}", min, max),
+        ..invalid_value(axis, &axis.format_value(value))
+    }
+}
+
 pub(super) fn no_replicas() -> AxisError {
     AxisError {
         message: tr!("this scenario has no replicas", "此场景没有副本"),

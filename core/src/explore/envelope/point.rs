@@ -6,31 +6,27 @@ use crate::scenario::Scenario;
 use crate::sim::Plan;
 use crate::time::Span;
 
-/// Returns the fault model and the `--set` overrides that fix the given parameters.
+/// Returns the fault model and the scenario with the given parameters fixed.
 ///
-/// For searched faults, the duration is fixed and the budget is raised to at least one. Scripted faults are changed by
-/// overriding the scenario `text`.
+/// For searched faults, the duration is fixed and the budget is raised to at least one.
 ///
 /// # Errors
 ///
 /// Fails if a parameter does not apply to the scenario.
 pub fn configure_point(
     values: &[(Axis, u64)],
-    faults: FaultModel,
-    scenario: &Scenario,
-    text: &str,
+    mut faults: FaultModel,
+    mut scenario: Scenario,
     plan: &Plan,
-) -> Result<(FaultModel, Vec<(String, String)>), AxisError> {
-    let (mut faults, mut overrides) = (faults, Vec::new());
+) -> Result<(FaultModel, Scenario), AxisError> {
     for (axis, value) in values {
         match (axis.fault_class(), &mut faults) {
             (Some(class), FaultModel::Searched(budget, durations)) => {
                 *budget = budget.with(class, budget.count(class).max(1));
                 *durations = durations.with(class, Span(*value));
             }
-            (Some(_), FaultModel::Scripted) => overrides.extend(axis.scripted_fault_overrides(*value, text)?),
-            (None, _) => overrides.extend(axis.overrides(*value, scenario, plan)?),
+            _ => axis.apply(*value, &mut scenario, plan)?,
         }
     }
-    Ok((faults, overrides))
+    Ok((faults, scenario))
 }

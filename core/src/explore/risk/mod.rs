@@ -107,8 +107,6 @@ pub struct SampledRun {
     pub faults: Vec<Fault>,
     /// The non-default choices.
     pub choices: Vec<Choice>,
-    /// The latency range that the choices refer to, or `None` for the scenario's latency.
-    pub latency: Option<(Span, Span)>,
 }
 
 impl Sampler {
@@ -256,8 +254,7 @@ impl Sampler {
     pub fn sampled_run(&self, index: u64) -> Result<SampledRun, NotApplicable> {
         let (faults, mut world) = self.world(index, CheckerSink::new(self.checker()));
         world.run_to_end(MAX_STEPS)?;
-        let latency = self.model.latency.as_ref().map(|latency| (latency.full_range().min, latency.full_range().max));
-        Ok(SampledRun { faults, choices: world.choices().recorded().to_vec(), latency })
+        Ok(SampledRun { faults, choices: world.choices().recorded().to_vec() })
     }
 
     /// Estimates the probability that a run violates a property.
