@@ -6,13 +6,17 @@ use std::path::Path;
 
 use locklab_core::api::{LoadedScenario, ScenarioSource};
 use locklab_core::locks::{self, LockSpec};
-use locklab_core::scenario;
+use locklab_core::scenario::{self, ClientSettings, Scenario};
+use locklab_core::time::Span;
 
 use super::messages;
 use crate::error::CliError;
 
 /// Larger than the parser's size limit, so that the parser reports an oversized file.
 const MAX_DEFINITION_BYTES: u64 = 1 << 20;
+
+/// Long enough to show a renewal at half the default TTL, but short enough to finish without one.
+const TRIAL_WORK: Span = Span::from_millis(5_500);
 
 /// Returns whether a lock argument is a file path. Built-in lock names take precedence.
 pub fn is_file(name: &str) -> bool {
@@ -29,14 +33,15 @@ pub fn read(name: &str) -> Result<LockSpec, CliError> {
     let stem = path.file_stem().unwrap_or_default().to_string_lossy();
     // Some Windows editors write a byte order mark.
     let lock = scenario::parse_custom_lock(name, &stem, text.trim_start_matches('\u{feff}')).map_err(CliError::File)?;
-    trial_scenario(&lock)?.lock(&lock.name)?;
+    trial_scenario(&lock).lock(&lock.name)?;
     Ok(lock)
 }
 
 /// Returns a scenario that uses `lock` with one client and no faults.
-pub fn trial_scenario(lock: &LockSpec) -> Result<LoadedScenario, CliError> {
-    let source = ScenarioSource::built_in("basics/uncontended")?.with_lock(lock)?;
-    Ok(LoadedScenario::new(&source, Vec::new(), &[&lock.name])?)
+pub fn trial_scenario(lock: &LockSpec) -> LoadedScenario {
+    let mut scenario = Scenario::new(&lock.name, lock);
+    scenario.add_client(ClientSettings::new("A", TRIAL_WORK));
+    scenario.into()
 }
 
 /// Embeds the lock file among `locks`, if any, and replaces its path with the lock's name.
@@ -49,6 +54,8 @@ pub fn embed(source: ScenarioSource, locks: &[String]) -> Result<(ScenarioSource
         [file] => file.as_str(),
         _ => return Err(messages::multiple_lock_files()),
     };
+    // The scenario's own errors come first, with their original line numbers.
+    source.parse().map_err(CliError::File)?;
     let lock = read(file)?;
     let label = format!("{} ({file})", source.label);
     let names = locks.iter().map(|name| if name == file { lock.name.to_string() } else { name.clone() }).collect();

@@ -10,7 +10,7 @@ use serde::Serialize;
 use crate::check::{METRICS, Property, event_names};
 use crate::compare::FailureMode;
 use crate::i18n::{Language, Text, nearest};
-use crate::scenario::{FaultType, Scenario, library};
+use crate::scenario::{FaultType, library};
 use crate::{locks, tr};
 
 /// A section of the catalog.
@@ -147,6 +147,6 @@ fn property_entry(property: Property) -> Entry {
 }
 
 fn scenario_entry(built_in: &library::BuiltIn) -> Entry {
-    let scenario = Scenario::parse(built_in.name, built_in.text).expect("built-in scenarios are valid");
+    let scenario = built_in.scenario();
     Entry::new(built_in.name, scenario.title)
 }

@@ -7,7 +7,7 @@ use crate::check::{Amount, Property};
 use crate::i18n::Text;
 
 /// The expected result of running a scenario with one lock.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Expectation {
     /// The lock's canonical name.
     pub lock: Arc<str>,

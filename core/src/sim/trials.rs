@@ -12,14 +12,10 @@ use crate::choices::Choices;
 use crate::history::{ClientEvent, Event, EventKind, History, Mode, Step};
 use crate::i18n::Text;
 use crate::locks::{TokenFormat, Trial};
-use crate::scenario::{ClientSettings, Fault, FaultKind, FaultTime, Memory, Scenario, Trigger};
+use crate::scenario::{ClientSettings, Fault, FaultKind, FaultTime, Memory, Scenario};
 use crate::time::{Span, Time};
 use crate::tr;
 use crate::wire::{ClientId, Command, LockId};
-
-/// Supplies the default settings of a client.
-const TEMPLATE: &str =
-    "title = 'trial'\n[lock]\nkind = 'token-lua'\n[[client]]\nname = 'A'\nsteps = ['lock', 'unlock']";
 
 /// When the first client starts: so late that a stored time cannot be mistaken for a count or a duration.
 const START: Time = Time(50_000_000_000_000);
@@ -35,7 +31,7 @@ const MAX_STEPS: u32 = 20_000;
 /// Runs the trials for one lock of a plan.
 pub(super) struct Trials<'a> {
     plan: &'a Plan,
-    /// The common settings, with one client as a template.
+    /// The common settings, without clients.
     base: Scenario,
     permits: usize,
     /// The time that an uncontended acquire takes. It is zero unless a command blocks, like `WAIT`.
@@ -46,7 +42,7 @@ pub(super) struct Trials<'a> {
 
 impl<'a> Trials<'a> {
     pub fn new(scenario: &Scenario, plan: &'a Plan, lock: usize) -> Trials<'a> {
-        let mut base = Scenario::parse("trial", TEMPLATE).expect("the template is valid");
+        let mut base = Scenario::new("trial", &plan.lock);
         (base.servers, base.lock) = (scenario.servers.clone(), scenario.lock.clone());
         (base.servers.clocks, base.servers.memory) = (Vec::new(), Memory::Available);
         base.lock.keys = vec![plan.params[lock].key.clone()];
@@ -106,7 +102,7 @@ impl<'a> Trials<'a> {
     /// A holder acquires again.
     fn nested(&self, mode: Mode) -> Result<Trial, Text> {
         let mut scenario = self.scenario(mode, 1, GAP);
-        scenario.clients[0].steps.splice(1..1, self.base.clients[0].steps.iter().copied());
+        scenario.clients[0].steps.splice(1..1, [Step::lock(0), Step::unlock(0)]);
         self.run(scenario)
     }
 
@@ -192,8 +188,7 @@ impl<'a> Trials<'a> {
     }
 
     fn client(&self, id: usize, mode: Mode, delay: Span, work: Span) -> ClientSettings {
-        let mut client = self.base.clients[0].clone();
-        client.steps.insert(1, Step::Work(work));
+        let client = ClientSettings::default().with_steps([Step::lock(0), Step::Work(work), Step::unlock(0)]);
         // Numbered names would look alike, so a pattern could match them all without recognizing them as names.
         let [first, second] = [id / 26, id % 26].map(|letter| char::from(b'a' + letter as u8));
         // One retry lets a client clear an expired lease and then take the lock.
@@ -255,5 +250,5 @@ fn gaps(count: usize) -> Span {
 }
 
 fn fault_at(at: Time, kind: FaultKind) -> Fault {
-    Fault { kind, at: FaultTime { trigger: Trigger::Start, occurrence: 1, delay: at.since(Time::START) } }
+    Fault { kind, at: FaultTime::at(at.since(Time::START)) }
 }

@@ -46,7 +46,7 @@ fn all_levels_but_the_last_are_solvable_within_the_budget() {
 
         // The faults in the last hint must parse and solve the level.
         let faults = format_faults(&counterexample.faults, &plan.header);
-        let text = level.text().replace("time_limit    =", &format!("fault = {faults}\ntime_limit ="));
+        let text = format!("fault = {faults}\n{}", level.scenario().to_toml());
         let attempt =
             Scenario::parse(level.name, &text).unwrap_or_else(|error| panic!("{}: {error}\n{text}", level.name));
         let attempt = level.attempt(&attempt).unwrap_or_else(|error| panic!("{}: {error}", level.name));
@@ -58,7 +58,8 @@ fn all_levels_but_the_last_are_solvable_within_the_budget() {
 #[test]
 fn an_attempt_over_the_budget_is_rejected() {
     let level = Level::find("token").expect("a level");
-    let with_faults = |faults: &str| Scenario::parse("attempt", &(level.text() + faults)).expect("a scenario");
+    let with_faults =
+        |faults: &str| Scenario::parse("attempt", &(level.scenario().to_toml() + faults)).expect("a scenario");
     let pause = "\n[[fault]]\npause = \"A\"\nat = \"A.acquired\"\nfor = \"15s\"\n";
     assert!(level.attempt(&with_faults(pause)).expect("within the budget").violates_goal);
     let twice = AttemptError::OverBudget { class: FaultClass::Pause, used: 2, allowed: 1 };

@@ -109,7 +109,7 @@ impl State {
         self.game.hints_shown = 0;
         self.game.declared_unbreakable = false;
         self.compared.clear();
-        let state = self.load(Ok(RunSource::from_text(level.name, &level.text())));
+        let state = self.load(Ok(RunSource::from_text(level.name, &level.scenario().to_toml())));
         State { cursor: state.cursor.apply(&state.loaded, Move::First), ..state }
     }
 

@@ -1,9 +1,9 @@
 //! Measures the time to find a minimal counterexample.
 
-use anyhow::{Context, anyhow, bail};
+use anyhow::{Context, bail};
 use locklab_core::check::Property;
 use locklab_core::explore::Answer;
-use locklab_core::scenario::{self, library};
+use locklab_core::scenario::{Scenario, library};
 use serde::Serialize;
 
 use crate::search::Case;
@@ -37,16 +37,17 @@ pub struct Measurement {
 
 /// Measures each case with each retry interval.
 pub fn measure() -> anyhow::Result<Vec<Measurement>> {
-    let pause = library::find("expiry/gc-pause").context("a built-in scenario")?.text;
+    let pause = library::find("expiry/gc-pause").context("a built-in scenario")?.scenario();
+    let redlock = Scenario::parse("bench/redlock", REDLOCK)?;
     let mut measurements = Vec::new();
-    for (name, text, lock, faults) in [
-        ("redlock, 5 nodes, clock-step=1", REDLOCK, "redlock", "clock-step=1"),
+    for (name, base, lock, faults) in [
+        ("redlock, 5 nodes, clock-step=1", redlock, "redlock", "clock-step=1"),
         ("token-lua, pause=1", pause, "token-lua", "pause=1"),
     ] {
         for retry in RETRIES {
-            let text = scenario::set(text, &format!("retry={retry}"))
-                .map_err(|error| anyhow!(error.message.english().to_owned()))?;
-            let case = Case::new("bench/counterexample", &text, lock, faults, Property::MutualExclusion)?;
+            let mut scenario = base.clone();
+            scenario.lock.retry = retry.parse()?;
+            let case = Case::new(scenario, lock, faults, Property::MutualExclusion)?;
             measurements.push(measure_case(name, retry, &case)?);
         }
     }

@@ -2,8 +2,12 @@
 //!
 //! Each configuration is searched exhaustively for a property that holds, within a time limit.
 
+use anyhow::Context;
 use locklab_core::check::Property;
 use locklab_core::explore::{Cost, Progress};
+use locklab_core::locks;
+use locklab_core::scenario::{ClientSettings, Scenario, Topology};
+use locklab_core::time::Span;
 use serde::Serialize;
 
 use crate::search::Case;
@@ -82,8 +86,8 @@ pub fn measure() -> anyhow::Result<Vec<Cell>> {
 }
 
 fn cell(clients: u32, faults: &'static str, nodes: u32, time_limit: f64) -> anyhow::Result<Cell> {
-    let (lock, text) = scenario(clients, nodes);
-    let case = Case::new("bench/growth", &text, lock, faults, Property::NoForeignRelease)?;
+    let lock = if nodes == 1 { "token-lua" } else { "redlock" };
+    let case = Case::new(scenario(lock, clients, nodes)?, lock, faults, Property::NoForeignRelease)?;
     let stopwatch = Stopwatch::start();
     let mut search = case.search()?;
     let mut bytes = search.bytes();
@@ -96,19 +100,17 @@ fn cell(clients: u32, faults: &'static str, nodes: u32, time_limit: f64) -> anyh
     Ok(Cell { clients, faults, nodes, states, seconds, bytes, is_complete, reached })
 }
 
-/// Returns the lock name and a scenario whose clients start one second apart and retry once a second.
-fn scenario(clients: u32, nodes: u32) -> (&'static str, String) {
-    let (lock, servers) = match nodes {
-        1 => ("token-lua", "redis = \"single\"".to_owned()),
-        nodes => ("redlock", format!("redis = \"independent\"\nnodes = {nodes}")),
-    };
-    let mut text =
-        format!("title = \"growth\"\n[servers]\n{servers}\n[lock]\nkind = \"{lock}\"\nttl = \"10s\"\nretry = \"1s\"\n");
-    for client in 0..clients {
-        text.push_str(&format!("[[client]]\nname = \"C{client}\"\nstarts = \"{client}s\"\nwork = \"3s\"\n"));
+/// Returns a scenario whose clients start one second apart and retry once a second.
+fn scenario(lock: &str, clients: u32, nodes: u32) -> anyhow::Result<Scenario> {
+    let mut scenario = Scenario::new("bench/growth", locks::find(lock).ok().context("unknown lock")?);
+    let nodes = u8::try_from(nodes)?;
+    scenario.servers.topology = Some(if nodes == 1 { Topology::Single } else { Topology::Independent { nodes } });
+    (scenario.lock.ttl, scenario.lock.retry) = (Span::from_secs(10), Span::from_secs(1));
+    for index in 0..clients {
+        let client = ClientSettings::new(&format!("C{index}"), Span::from_secs(3));
+        scenario.add_client(client.starting_at(Span::from_secs(index.into())));
     }
-    text.push_str(&format!("[expect.{lock}]\nviolated = []\nevents = [\"C0.acquired\"]\n"));
-    (lock, text)
+    Ok(scenario)
 }
 
 #[cfg(test)]

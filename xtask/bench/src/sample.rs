@@ -5,7 +5,7 @@ use locklab_core::check::Property;
 use locklab_core::explore::risk::{RiskModel, Sampler};
 use locklab_core::i18n::Text;
 use locklab_core::locks;
-use locklab_core::scenario::{Scenario, library};
+use locklab_core::scenario::library;
 use serde::Serialize;
 
 use crate::stopwatch::Stopwatch;
@@ -27,7 +27,7 @@ pub struct Sample {
 /// Samples [`RUNS`] runs on `cores` threads.
 pub fn measure(cores: usize) -> anyhow::Result<Sample> {
     let built_in = library::find("expiry/gc-pause").context("a built-in scenario")?;
-    let scenario = Scenario::parse(built_in.name, built_in.text).ok().context("invalid scenario")?;
+    let scenario = built_in.scenario();
     let lock = locks::find("token-lua").ok().context("unknown lock")?;
     let model = RiskModel::parse("model", MODEL, |log| Err(Text::same(log)))?;
     let stopwatch = Stopwatch::start();

@@ -8,7 +8,6 @@ use locklab_core::compare::FailureMode;
 use locklab_core::explain::CauseKind;
 use locklab_core::i18n::{Language, Text};
 use locklab_core::locks::{self, LockSpec, Preset, PresetOverride};
-use locklab_core::replay::Override;
 use locklab_core::scenario::{FaultType, Scenario, library};
 use locklab_core::sim::FaultClass;
 use locklab_core::tr;
@@ -78,7 +77,7 @@ pub fn failure_mode(doc: &mut Document, mode: FailureMode) {
 }
 
 pub fn built_in_scenario(doc: &mut Document, built_in: &library::BuiltIn) -> Result<(), CliError> {
-    let scenario = Scenario::parse(built_in.name, built_in.text).map_err(CliError::File)?;
+    let scenario = built_in.scenario();
     title(doc, built_in.name, &scenario.title);
     doc.paragraph(&scenario.question);
     code_section(doc, tr!("Source", "源文件"), built_in.text);
@@ -88,7 +87,7 @@ pub fn built_in_scenario(doc: &mut Document, built_in: &library::BuiltIn) -> Res
 
 pub fn custom_scenario(doc: &mut Document, path: &str) -> Result<(), CliError> {
     let source = input::read_scenario_file(Path::new(path))?;
-    let scenario = Scenario::parse(&source.name, &source.text).map_err(CliError::File)?;
+    let scenario = source.parse().map_err(CliError::File)?;
     title(doc, &scenario.name, &scenario.title);
     doc.paragraph(&scenario.question);
     if let Some(definition) = &scenario.lock.definition {
@@ -103,9 +102,7 @@ pub fn custom_lock(doc: &mut Document, path: &str) -> Result<(), CliError> {
     let lock = lock_file::read(path)?;
     title(doc, &lock.name, &lock.summary);
     code_section(doc, tr!("Code", "代码"), &lock.source);
-    // Long enough to show a renewal at half the TTL, but short enough to finish without one.
-    let work = Override { key: "A.work".to_owned(), value: "5500ms".to_owned() };
-    let loaded = lock_file::trial_scenario(&lock)?.with_overrides([work], &lock)?;
+    let loaded = lock_file::trial_scenario(&lock);
     if let Some(run) = loaded.run(&lock, loaded.choices(None))?.checked() {
         doc.heading(tr!("Timeline with one client and no faults", "单个客户端、无故障时的时间线"));
         doc.timeline(run.scene());
@@ -138,7 +135,7 @@ fn preset_differences(doc: &mut Document, preset: &Preset) {
 }
 
 fn related_scenarios(doc: &mut Document, is_related: impl Fn(&Scenario) -> bool) {
-    let scenarios = library::all().iter().filter_map(|built_in| Scenario::parse(built_in.name, built_in.text).ok());
+    let scenarios = library::all().iter().map(library::BuiltIn::scenario);
     let related: Vec<Scenario> = scenarios.filter(is_related).collect();
     if !related.is_empty() {
         doc.heading(tr!("Related scenarios (locklab run NAME)", "相关场景（locklab run 名称）"));

@@ -27,29 +27,20 @@ impl LoadedScenario {
     /// Overridden lock parameters are validated against `lock_names`, or against the scenario's locks if it is empty.
     ///
     /// # Errors
-    /// Fails if the scenario is invalid before or after the overrides, or if an override has an unknown key.
+    /// Fails if the scenario is invalid with the overrides, or if an override has an unknown key.
     pub fn new(
         source: &ScenarioSource,
         overrides: Vec<Override>,
         lock_names: &[impl AsRef<str>],
     ) -> Result<LoadedScenario, Error> {
-        let mut text = source.text.clone();
-        let mut scenario = Scenario::parse(&source.name, &text)
-            .map_err(|errors| FileErrors { name: source.label.clone(), ..errors })?;
-        if !overrides.is_empty() {
-            let settings: Vec<String> =
-                overrides.iter().map(|Override { key, value }| format!("{key}={value}")).collect();
-            for setting in &settings {
-                text = scenario::set(&text, setting)?;
-            }
+        let (scenario, text) = if overrides.is_empty() {
+            (source.parse()?, source.text.clone())
+        } else {
             let lock_names: Vec<&str> = lock_names.iter().map(AsRef::as_ref).collect();
-            let label = format!("{} (--set {})", source.label, settings.join(" --set "));
-            scenario = Scenario::parse_for(&source.name, &text, &lock_names)
-                .map_err(|errors| FileErrors { name: label, ..errors })?;
-            for Override { key, .. } in &overrides {
-                reject_unused_parameter(key, &scenario, &lock_names)?;
-            }
-        }
+            // A mistake in the file itself is reported without the overrides.
+            parse_with_overrides(source, &overrides, &lock_names)
+                .map_err(|error| source.parse().err().map_or(error, Error::File))?
+        };
         Ok(LoadedScenario { scenario, source: source.clone(), overrides, text })
     }
 
@@ -202,6 +193,23 @@ impl From<Scenario> for LoadedScenario {
         let source = ScenarioSource::from(&scenario);
         LoadedScenario { scenario, text: source.text.clone(), source, overrides: Vec::new() }
     }
+}
+
+/// Applies the user's overrides to the file and parses it. Returns the scenario and the edited text.
+fn parse_with_overrides(
+    source: &ScenarioSource,
+    overrides: &[Override],
+    lock_names: &[&str],
+) -> Result<(Scenario, String), Error> {
+    let settings: Vec<String> = overrides.iter().map(|Override { key, value }| format!("{key}={value}")).collect();
+    let text = settings.iter().try_fold(source.text.clone(), |text, setting| scenario::set(&text, setting))?;
+    let label = format!("{} (--set {})", source.label, settings.join(" --set "));
+    let scenario =
+        Scenario::parse_for(&source.name, &text, lock_names).map_err(|errors| FileErrors { name: label, ..errors })?;
+    for Override { key, .. } in overrides {
+        reject_unused_parameter(key, &scenario, lock_names)?;
+    }
+    Ok((scenario, text))
 }
 
 /// Rejects an override of a lock parameter that none of the selected locks has, since it would be silently ignored.

@@ -93,10 +93,17 @@ impl ScenarioSource {
     /// Creates a source from the contents of a file.
     ///
     /// # Errors
-    /// Fails if `bytes` is not a valid scenario in UTF-8.
+    /// Fails if `bytes` is not valid UTF-8.
     pub fn from_bytes(name: &str, label: &str, bytes: &[u8]) -> Result<ScenarioSource, Error> {
-        Scenario::parse_bytes(name, bytes).map_err(|errors| FileErrors { name: label.to_owned(), ..errors })?;
-        Ok(ScenarioSource { label: label.to_owned(), ..ScenarioSource::new(name, &String::from_utf8_lossy(bytes)) })
+        Ok(ScenarioSource { label: label.to_owned(), ..ScenarioSource::new(name, scenario::decode(label, bytes)?) })
+    }
+
+    /// Parses the scenario.
+    ///
+    /// # Errors
+    /// Returns the errors in the text, under the source's label.
+    pub fn parse(&self) -> Result<Scenario, FileErrors> {
+        Scenario::parse(&self.name, &self.text).map_err(|errors| FileErrors { name: self.label.clone(), ..errors })
     }
 
     /// Looks up a built-in scenario.
@@ -113,7 +120,8 @@ impl ScenarioSource {
         library::find(&self.name).is_some_and(|scenario| scenario.text == self.text)
     }
 
-    /// Embeds the definition of a custom lock, so that replay codes include it. Does nothing for a built-in lock.
+    /// Writes the definition of a custom lock into the user's file, so that `--set` and replay codes apply to both. Does
+    /// nothing for a built-in lock. For a scenario that is a value, use [`Scenario::set_lock`].
     ///
     /// # Errors
     /// Fails if the scenario is not valid TOML.

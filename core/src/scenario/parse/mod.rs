@@ -185,24 +185,21 @@ impl Scenario {
             _ => Err(diagnostics.into_errors(name)),
         }
     }
+}
 
-    /// Like [`Scenario::parse`], for raw file contents.
-    ///
-    /// # Errors
-    /// Also fails if `bytes` is not valid UTF-8.
-    pub fn parse_bytes(name: &str, bytes: &[u8]) -> Result<Scenario, FileErrors> {
-        match std::str::from_utf8(bytes) {
-            Ok(text) => Scenario::parse(name, text),
-            Err(error) => {
-                let valid_prefix = std::str::from_utf8(&bytes[..error.valid_up_to().min(MAX_FILE_BYTES)]).unwrap_or("");
-                let mut diagnostics = Diagnostics::new(valid_prefix);
-                diagnostics
-                    .add(valid_prefix.len()..valid_prefix.len(), Text::new("invalid UTF-8", "无效的 UTF-8"))
-                    .hint(tr!("a scenario is a TOML file", "场景是一个 TOML 文件"));
-                Err(diagnostics.into_errors(name))
-            }
-        }
-    }
+/// Decodes the contents of the scenario file `name`.
+///
+/// # Errors
+/// Fails if `bytes` is not valid UTF-8.
+pub fn decode<'b>(name: &str, bytes: &'b [u8]) -> Result<&'b str, FileErrors> {
+    std::str::from_utf8(bytes).map_err(|error| {
+        let valid_prefix = std::str::from_utf8(&bytes[..error.valid_up_to().min(MAX_FILE_BYTES)]).unwrap_or("");
+        let mut diagnostics = Diagnostics::new(valid_prefix);
+        diagnostics
+            .add(valid_prefix.len()..valid_prefix.len(), tr!("invalid UTF-8", "无效的 UTF-8"))
+            .hint(tr!("a scenario is a TOML file", "场景是一个 TOML 文件"));
+        diagnostics.into_errors(name)
+    })
 }
 
 fn scenario(name: &str, document: &DeTable, selected: &[&str], diagnostics: &mut Diagnostics) -> Option<Scenario> {

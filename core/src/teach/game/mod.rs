@@ -15,8 +15,10 @@ use crate::check::Property;
 use crate::explore::{Search, parse_budget};
 use crate::i18n::Text;
 use crate::locks::{self, LockSpec};
-use crate::scenario::Scenario;
+use crate::scenario::{ClientSettings, Expectation, FailoverMode, Replication, Scenario, Topology};
 use crate::sim::FaultBudget;
+use crate::time::{Span, Time};
+use crate::tr;
 
 /// A level of the game.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,13 +28,22 @@ pub struct Level {
     title: [&'static str; 2],
     description: [&'static str; 2],
     lock: &'static str,
-    /// The body of the scenario's `[servers]` table.
-    servers: &'static str,
+    servers: Servers,
     /// How long A works; B works for 2 s.
-    work: &'static str,
+    work: Span,
     /// The fault budget, in `--faults` syntax.
     budget: &'static str,
     goal: Property,
+}
+
+/// The Redis servers of a level.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Servers {
+    Single,
+    /// This many independent nodes.
+    Independent(u8),
+    /// A master, and a replica with each of these lags.
+    Replicated(&'static [Span]),
 }
 
 impl Level {
@@ -66,41 +77,30 @@ impl Level {
         parse_budget(self.budget).expect("every level has a valid budget")
     }
 
-    /// Returns the TOML source of the level's scenario, without faults.
-    pub fn text(&self) -> String {
-        let Level { title: [en, zh], lock, servers, work, .. } = self;
-        format!(
-            r#"title    = {{ en = "{en}", zh = "{zh}" }}
-question   = {{ en = "Can you break it?", zh = "你能打破它吗？" }}
-takeaway   = {{ en = "Evaluate a lock by injecting faults at the worst possible time.", zh = "评估一把锁，要在最不利的时刻注入故障。" }}
-time_limit = "60s"
-
-[servers]
-{servers}
-
-[lock]
-kind  = "{lock}"
-ttl   = "10s"
-retry = "2s"
-
-[[client]]
-name = "A"
-work = "{work}"
-
-[[client]]
-name   = "B"
-starts = "1s"
-work   = "2s"
-
-[expect.{lock}]
-events = ["A.wrote", "B.wrote"]
-"#
-        )
-    }
-
     /// Returns the level's scenario, without faults.
     pub fn scenario(&self) -> Scenario {
-        Scenario::parse(self.name, &self.text()).expect("every level has a valid scenario")
+        let mut scenario = Scenario::new(self.name, self.lock());
+        scenario.title = self.title();
+        scenario.question = tr!("Can you break it?", "你能打破它吗？");
+        scenario.takeaway = tr!(
+            "Evaluate a lock by injecting faults at the worst possible time.",
+            "评估一把锁，要在最不利的时刻注入故障。"
+        );
+        scenario.time_limit = Some(Time::START + Span::from_secs(60));
+        scenario.servers.topology = Some(match self.servers {
+            Servers::Single => Topology::Single,
+            Servers::Independent(nodes) => Topology::Independent { nodes },
+            Servers::Replicated(lags) => {
+                Topology::Replicated { lags: lags.to_vec(), replication: Replication::new(FailoverMode::Manual) }
+            }
+        });
+        scenario.lock.ttl = Span::from_secs(10);
+        scenario.lock.retry = Span::from_secs(2);
+        scenario.add_client(ClientSettings::new("A", self.work));
+        scenario.add_client(ClientSettings::new("B", Span::from_secs(2)).starting_at(Span::from_secs(1)));
+        let (lock, events) = (scenario.lock.kind.clone(), vec!["A.wrote".into(), "B.wrote".into()]);
+        scenario.expectations.push(Expectation { lock, events, ..Expectation::default() });
+        scenario
     }
 
     /// Starts a search for the minimal counterexample within the budget.

@@ -7,7 +7,7 @@ use locklab_core::choices::Choices;
 use locklab_core::history::History;
 use locklab_core::i18n::Language;
 use locklab_core::locks::{self, LockSpec};
-use locklab_core::scenario::{Scenario, library};
+use locklab_core::scenario::{Scenario, decode, library};
 use locklab_core::sim::{Model, Plan, Recorder, World};
 
 /// The maximum number of simulator steps per run.
@@ -61,7 +61,7 @@ fn samples() -> Vec<Vec<u8>> {
 }
 
 fn run(input: &[u8]) {
-    let scenario = match Scenario::parse_bytes("fuzz", input) {
+    let scenario = match decode("fuzz", input).and_then(|text| Scenario::parse("fuzz", text)) {
         Ok(scenario) => scenario,
         Err(errors) => {
             for language in Language::ALL {

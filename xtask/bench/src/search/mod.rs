@@ -10,7 +10,6 @@ mod handwritten;
 use anyhow::{Context, anyhow, ensure};
 use locklab_core::check::Property;
 use locklab_core::explore::{Answer, FaultModel, Progress, Reductions, Search, parse_budget};
-use locklab_core::i18n::Language;
 use locklab_core::locks::{self, LockSpec};
 use locklab_core::scenario::{Scenario, library};
 use locklab_core::sim::{FaultBudget, FaultDurations, Plan};
@@ -61,9 +60,8 @@ pub struct Results {
 }
 
 impl Case {
-    /// Parses a scenario and a fault budget.
-    pub fn new(name: &str, text: &str, lock: &str, faults: &str, property: Property) -> anyhow::Result<Case> {
-        let scenario = Scenario::parse(name, text).map_err(|errors| anyhow!(errors.render(Language::English)))?;
+    /// Looks up the lock and parses the fault budget.
+    pub fn new(scenario: Scenario, lock: &str, faults: &str, property: Property) -> anyhow::Result<Case> {
         let lock = locks::find(lock).ok().context("unknown lock")?.clone();
         let fault_budget = parse_budget(faults).map_err(|error| anyhow!(error.message.english().to_owned()))?;
         Ok(Case { scenario, lock, fault_budget, property })
@@ -131,7 +129,7 @@ fn in_lanes(mut search: Search, threads: usize) -> anyhow::Result<(u64, bool)> {
 
 fn default_case() -> anyhow::Result<Case> {
     let built_in = library::find("expiry/gc-pause").context("a built-in scenario")?;
-    Case::new(built_in.name, built_in.text, "token-lua", "pause=1,crash=1", Property::NoForeignRelease)
+    Case::new(built_in.scenario(), "token-lua", "pause=1,crash=1", Property::NoForeignRelease)
 }
 
 fn measure_throughput(mut search: impl FnMut() -> anyhow::Result<(u64, bool)>) -> anyhow::Result<Throughput> {

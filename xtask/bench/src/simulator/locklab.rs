@@ -4,15 +4,18 @@ use std::sync::Arc;
 
 use anyhow::{Context, anyhow, ensure};
 use locklab_core::choices::Choices;
-use locklab_core::history::{EndReason, EventKind, GrantEvent};
-use locklab_core::i18n::Language;
-use locklab_core::locks;
-use locklab_core::scenario::Scenario;
+use locklab_core::history::{EndReason, EventKind, GrantEvent, Step};
+use locklab_core::locks::{self, LockSpec};
+use locklab_core::scenario::{ClientSettings, Scenario};
 use locklab_core::sim::{Model, NullSink, Plan, Recorder, Sink, World};
+use locklab_core::time::{Span, Time};
 
 use super::workload::{Counts, Workload};
 
 const LOCK: &str = "token-lua";
+
+/// More iterations than a client can finish within the time limit.
+const RUNS: u32 = 100_000;
 
 /// The prepared workload.
 ///
@@ -24,10 +27,8 @@ pub struct Locklab {
 impl Locklab {
     /// Builds the workload's scenario.
     pub fn new(workload: &Workload) -> anyhow::Result<Locklab> {
-        let scenario = Scenario::parse("bench", &scenario(workload));
-        let scenario = scenario.map_err(|errors| anyhow!(errors.render(Language::English)))?;
         let lock = locks::find(LOCK).ok().context("unknown lock")?;
-        let plan = Plan::new(&scenario, lock).map_err(|error| anyhow!("{error:?}"))?;
+        let plan = Plan::new(&scenario(workload, lock), lock).map_err(|error| anyhow!("{error:?}"))?;
         Ok(Locklab { plan: Arc::new(plan) })
     }
 
@@ -55,33 +56,16 @@ impl Locklab {
     }
 }
 
-fn scenario(workload: &Workload) -> String {
-    let Workload { clients, ttl_ms, work_ms, retry_ms, latency_ms, simulated_ms } = workload;
-    format!(
-        r#"
-title      = "Clients contend for one lock"
-time_limit = "{simulated_ms}ms"
-
-[servers]
-redis = "single"
-
-[lock]
-kind = "{LOCK}"
-ttl = "{ttl_ms}ms"
-retry = "{retry_ms}ms"
-
-[network]
-latency = "{latency_ms}ms"
-
-[[client]]
-name = "client"
-count = {clients}
-runs = 100000
-steps = ["lock", "{work_ms}ms", "unlock"]
-
-[expect.{LOCK}]
-violated = []
-events = ["client-1.acquired"]
-"#
-    )
+fn scenario(workload: &Workload, lock: &LockSpec) -> Scenario {
+    let Workload { clients, ttl_ms, work_ms, retry_ms, latency_ms, simulated_ms } = *workload;
+    let mut scenario = Scenario::new("bench", lock);
+    scenario.time_limit = Some(Time::START + Span::from_millis(simulated_ms));
+    (scenario.lock.ttl, scenario.lock.retry) = (Span::from_millis(ttl_ms), Span::from_millis(retry_ms));
+    scenario.network.set_latency(Span::from_millis(latency_ms));
+    let steps = vec![Step::lock(0), Step::Work(Span::from_millis(work_ms)), Step::unlock(0)];
+    let client = ClientSettings { runs: RUNS, steps, ..ClientSettings::default() };
+    for number in 1..=clients {
+        scenario.add_client(ClientSettings { name: format!("client-{number}").into(), ..client.clone() });
+    }
+    scenario
 }
