@@ -41,15 +41,3 @@ pub(super) fn not_reproduced(lock: &str, property: Property) -> Error {
     ))
     .hint(tr!("pass the --seed and --set options of the original run", "请使用与原始运行相同的 --seed 和 --set"))
 }
-
-pub(super) fn cannot_shrink(lock: &str) -> Error {
-    Error::new(tr!(
-        "cannot shrink the scenario: it is invalid with {lock} as its only lock",
-        "无法最小化该场景：仅使用锁 {lock} 时场景无效",
-        lock
-    ))
-    .hint(tr!(
-        "set `kind` in `[lock]` to this lock, and run the scenario to see the errors",
-        "请将 `[lock]` 的 `kind` 设为该锁，再运行场景查看错误"
-    ))
-}

@@ -3,9 +3,9 @@
 use serde::{Deserialize, Serialize};
 
 use super::counterexample::recorded_choices;
-use super::{Checkpoint, Error, Outcome, RunResult, RunSpec, ScenarioSource, Step, messages, run};
+use super::{Checkpoint, Error, LoadedScenario, Outcome, RunResult, RunSpec, ScenarioSource, Step, messages, run};
 use crate::check::Property;
-use crate::explore::shrink::{Case, CaseChoices, ShrinkError, Shrinker, with_expectation};
+use crate::explore::shrink::{Case, CaseChoices, ShrinkError, Shrinker, expectation};
 use crate::replay::ChoiceSpec;
 use crate::sim::Plan;
 
@@ -46,7 +46,7 @@ impl ShrinkReport {
 /// Fails if the spec is invalid, the lock is not applicable, or the run does not violate the property.
 pub fn shrink(request: &ShrinkRequest, checkpoint: Checkpoint<'_>) -> Result<ShrinkReport, Error> {
     let (loaded, lock) = request.spec.load()?;
-    let original = run(&request.spec)?;
+    let original = loaded.run(&lock, request.spec.resolve_choices(&loaded))?;
     if let Outcome::NotApplicable { reason, .. } = original.outcome {
         return Err(Error::new(reason));
     }
@@ -57,33 +57,28 @@ pub fn shrink(request: &ShrinkRequest, checkpoint: Checkpoint<'_>) -> Result<Shr
         ChoiceSpec::Seed(seed) => CaseChoices::Seed(seed),
         ChoiceSpec::Recorded(choices) => CaseChoices::Recorded(choices),
     };
-    let name = &loaded.source.name;
-    let case = Case { text: loaded.text().to_owned(), choices };
-    let mut shrinker = Shrinker::new(name, lock.clone(), property, &case).map_err(|error| match error {
+    let case = Case { scenario: loaded.scenario, choices };
+    let mut shrinker = Shrinker::new(lock.clone(), property, case).map_err(|error| match error {
         ShrinkError::NoViolation => messages::not_reproduced(&lock.name, property),
-        ShrinkError::InvalidScenario => messages::cannot_shrink(&lock.name),
+        ShrinkError::NotApplicable(error) => error.into(),
     })?;
     let mut is_minimal = false;
     while !is_minimal && checkpoint(Step::new(1)).is_none() {
         is_minimal = !shrinker.advance(1);
     }
 
-    let Case { text, choices } = shrinker.best().clone();
+    let Case { mut scenario, choices } = shrinker.best().clone();
     let choices = match choices {
         CaseChoices::Seed(seed) => ChoiceSpec::Seed(seed),
         CaseChoices::Recorded(choices) => recorded_choices(choices),
     };
-    let run_scenario = |text: &str, choices| {
-        let spec = RunSpec::new(ScenarioSource::new(name, text));
-        run(&RunSpec { lock: Some(lock.name.to_string()), choices: Some(choices), ..spec })
-    };
-    let scenario = run_scenario(&text, ChoiceSpec::Defaults)?
-        .checked()
-        .and_then(|run| with_expectation(&text, &lock.name, &run.report.violated().collect::<Vec<_>>(), &run.history))
-        .unwrap_or(text);
-    // The expectation was generated above, so meeting it is not worth reporting.
-    let result = run_scenario(&scenario, choices)?.without_expectation();
-    Ok(ShrinkReport { property, scenario, result, attempts: shrinker.attempts(), is_minimal })
+    if let Some(run) = LoadedScenario::from(scenario.clone()).run(&lock, ChoiceSpec::Defaults)?.checked() {
+        scenario.expectations.push(expectation(&lock, run.report.violated().collect(), &run.history));
+    }
+    // The report shows the run of the file that the user gets. Meeting its generated expectation is not worth reporting.
+    let file = ScenarioSource::from(&scenario);
+    let result = run(&RunSpec { choices: Some(choices), ..RunSpec::new(file.clone()) })?.without_expectation();
+    Ok(ShrinkReport { property, scenario: file.text, result, attempts: shrinker.attempts(), is_minimal })
 }
 
 /// Returns the first property that a run violates.

@@ -19,6 +19,13 @@ pub enum Machine {
     Resource,
 }
 
+impl Machine {
+    /// Returns the id for modification, if this is a client.
+    pub fn client_mut(&mut self) -> Option<&mut ClientId> {
+        if let Machine::Client(client) = self { Some(client) } else { None }
+    }
+}
+
 /// The start or end of a fault.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]

@@ -68,6 +68,12 @@ impl Step {
         [Step::lock(0), Step::Read, Step::Work(work), Step::Write, Step::unlock(0)]
     }
 
+    /// Returns the duration of the work if `steps` are those of [`Step::read_modify_write`].
+    pub fn usual_work(steps: &[Step]) -> Option<Span> {
+        let [_, _, Step::Work(work), ..] = *steps else { return None };
+        (*steps == Step::read_modify_write(work)).then_some(work)
+    }
+
     /// Returns whether the step has an effect on the resource.
     pub fn is_write(self) -> bool {
         matches!(self, Step::Write | Step::Atomic | Step::Call)

@@ -7,7 +7,7 @@ use super::{
     ClientSettings, ConnectionSettings, Fault, FaultKind, FaultTime, LockSettings, Milestone, NetworkSettings,
     ResourceSettings, ResourceStore, Scenario, ServerSettings, Trigger,
 };
-use crate::history::{CellId, Mode, ResourceKind, Step};
+use crate::history::{CellId, Machine, Mode, ResourceKind, Step};
 use crate::i18n::Text;
 use crate::locks::{self, LockSpec};
 use crate::time::{Span, Time};
@@ -58,6 +58,26 @@ impl Scenario {
     pub fn add_client(&mut self, client: ClientSettings) -> ClientId {
         self.clients.push(client);
         ClientId(self.clients.len() as u16 - 1)
+    }
+
+    /// Returns the scenario without a client, its clock and its links, or `None` if a fault refers to it.
+    ///
+    /// The ids of later clients decrease by one.
+    pub fn without_client(&self, removed: ClientId) -> Option<Scenario> {
+        let mut scenario = self.clone();
+        let Scenario { clients, faults, servers, network, .. } = &mut scenario;
+        let is_unknown = usize::from(removed.0) >= clients.len();
+        if is_unknown || faults.iter_mut().flat_map(Fault::clients_mut).any(|client| *client == removed) {
+            return None;
+        }
+        clients.remove(usize::from(removed.0));
+        servers.clocks.retain(|(machine, ..)| *machine != Machine::Client(removed));
+        network.links.retain(|(from, to, _)| ![*from, *to].contains(&Machine::Client(removed)));
+        let clocks = servers.clocks.iter_mut().map(|(machine, ..)| machine);
+        let machines = clocks.chain(network.links.iter_mut().flat_map(|(from, to, _)| [from, to]));
+        let ids = machines.filter_map(Machine::client_mut).chain(faults.iter_mut().flat_map(Fault::clients_mut));
+        ids.filter(|client| client.0 > removed.0).for_each(|client| client.0 -= 1);
+        Some(scenario)
     }
 
     /// Adds a fault.

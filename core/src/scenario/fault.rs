@@ -19,9 +19,6 @@ pub struct Fault {
 impl Fault {
     /// Iterates over the clients that the fault or its trigger refers to.
     pub fn clients_mut(&mut self) -> impl Iterator<Item = &mut ClientId> {
-        fn client_of(machine: &mut Machine) -> Option<&mut ClientId> {
-            if let Machine::Client(client) = machine { Some(client) } else { None }
-        }
         let targets = match &mut self.kind {
             FaultKind::Pause { client, .. }
             | FaultKind::Crash { client, .. }
@@ -29,9 +26,11 @@ impl Fault {
             | FaultKind::Reset { client, .. }
             | FaultKind::StarveRenewal { client, .. } => [Some(client), None],
             FaultKind::Partition { from, to, .. } | FaultKind::SilentPartition { from, to, .. } => {
-                [client_of(from), client_of(to)]
+                [from.client_mut(), to.client_mut()]
             }
-            FaultKind::ClockJump { machine, .. } | FaultKind::ClockDrift { machine, .. } => [client_of(machine), None],
+            FaultKind::ClockJump { machine, .. } | FaultKind::ClockDrift { machine, .. } => {
+                [machine.client_mut(), None]
+            }
             FaultKind::Down { .. }
             | FaultKind::Failover { .. }
             | FaultKind::Promote { .. }

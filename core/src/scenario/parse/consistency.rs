@@ -2,12 +2,28 @@
 
 use std::ops::Range;
 
+use super::steps::check_order;
 use crate::config::{Diagnostics, excerpt};
 use crate::history::Machine;
 use crate::i18n::Text;
-use crate::scenario::{ClientSettings, Fault, FaultKind, FaultTime, Milestone, Topology, Trigger};
+use crate::scenario::{ClientSettings, Fault, FaultKind, FaultTime, Milestone, Scenario, Topology, Trigger};
 use crate::time::{Span, Time};
 use crate::tr;
+
+impl Scenario {
+    /// Returns whether the steps are in a possible order and every fault can be injected, as a file must guarantee.
+    pub(crate) fn is_consistent(&self) -> bool {
+        let (mut diagnostics, nowhere) = (Diagnostics::new(""), 0..0);
+        for ClientSettings { steps, .. } in &self.clients {
+            for (index, step) in steps.iter().enumerate() {
+                check_order(&steps[..index], *step, &nowhere, &mut diagnostics);
+            }
+        }
+        let located: Vec<_> = self.faults.iter().map(|fault| (fault.clone(), nowhere.clone())).collect();
+        faults(&located, &self.clients, self.time_limit, &mut diagnostics);
+        diagnostics.is_empty() && self.clients.iter().all(|client| !client.steps.is_empty())
+    }
+}
 
 /// Reports a milestone that the client's steps cannot reach.
 pub(super) fn check_reachable(

@@ -1,5 +1,7 @@
 //! Parses `steps = ["lock", "read", "3s", "write", "unlock"]` and its shorthand, `work = "3s"`.
 
+use std::ops::Range;
+
 use super::client::MODES;
 use super::lock::{KeyScheme, ParsedLock};
 use crate::config::{Diagnostics, Fields, SpannedStr, YEAR, excerpt, span};
@@ -88,7 +90,7 @@ fn explicit_steps(
     let mut parser = Parser { lock, mode, steps: Vec::new(), slots: Vec::new() };
     for input in &items {
         if let Some(step) = parser.step(input, diagnostics) {
-            parser.check_order(step, input, diagnostics);
+            check_order(&parser.steps, step, &input.at, diagnostics);
             parser.steps.push(step);
         }
     }
@@ -233,51 +235,45 @@ impl Parser<'_> {
         });
         slot as u8
     }
+}
 
-    /// Reports a step whose prerequisite is missing from the preceding steps.
-    fn check_order(&self, step: Step, input: &SpannedStr, diagnostics: &mut Diagnostics) {
-        let held = |slot: u8| {
-            let locks = self
-                .steps
-                .iter()
-                .filter(|step| matches!(step, Step::Lock { slot: other, .. } if *other == slot))
-                .count();
-            let unlocks = self
-                .steps
-                .iter()
-                .filter(|step| matches!(step, Step::Unlock { slot: other, .. } if *other == slot))
-                .count();
-            locks > unlocks
-        };
-        let (en, zh, hint_en, hint_zh) = match step {
-            Step::Extend { slot, .. } if !held(slot) => (
-                "\"extend\" without a matching \"lock\"",
-                "\"extend\" 没有对应的 \"lock\"",
-                "put \"lock\" before it",
-                "在它之前写 \"lock\"",
-            ),
-            Step::Unlock { slot, .. } if !held(slot) => (
-                "\"unlock\" without a matching \"lock\"",
-                "\"unlock\" 没有对应的 \"lock\"",
-                "put \"lock\" before it",
-                "在它之前写 \"lock\"",
-            ),
-            Step::Check { slot } if !held(slot) => (
-                "\"check\" without a matching \"lock\"",
-                "\"check\" 没有对应的 \"lock\"",
-                "put \"lock\" before it",
-                "在它之前写 \"lock\"",
-            ),
-            Step::Write if !self.steps.contains(&Step::Read) => (
-                "\"write\" without a preceding \"read\"",
-                "\"write\" 之前没有 \"read\"",
-                "put \"read\" before it, or use \"atomic\"",
-                "在它之前写 \"read\"，或者用 \"atomic\"",
-            ),
-            _ => return,
-        };
-        diagnostics.add(input.at.clone(), Text::new(en, zh)).hint(Text::new(hint_en, hint_zh));
-    }
+/// Reports a step whose prerequisite is missing from the `earlier` steps.
+pub(super) fn check_order(earlier: &[Step], step: Step, at: &Range<usize>, diagnostics: &mut Diagnostics) {
+    let held = |slot: u8| {
+        let locks =
+            earlier.iter().filter(|step| matches!(step, Step::Lock { slot: other, .. } if *other == slot)).count();
+        let unlocks =
+            earlier.iter().filter(|step| matches!(step, Step::Unlock { slot: other, .. } if *other == slot)).count();
+        locks > unlocks
+    };
+    let (en, zh, hint_en, hint_zh) = match step {
+        Step::Extend { slot, .. } if !held(slot) => (
+            "\"extend\" without a matching \"lock\"",
+            "\"extend\" 没有对应的 \"lock\"",
+            "put \"lock\" before it",
+            "在它之前写 \"lock\"",
+        ),
+        Step::Unlock { slot, .. } if !held(slot) => (
+            "\"unlock\" without a matching \"lock\"",
+            "\"unlock\" 没有对应的 \"lock\"",
+            "put \"lock\" before it",
+            "在它之前写 \"lock\"",
+        ),
+        Step::Check { slot } if !held(slot) => (
+            "\"check\" without a matching \"lock\"",
+            "\"check\" 没有对应的 \"lock\"",
+            "put \"lock\" before it",
+            "在它之前写 \"lock\"",
+        ),
+        Step::Write if !earlier.contains(&Step::Read) => (
+            "\"write\" without a preceding \"read\"",
+            "\"write\" 之前没有 \"read\"",
+            "put \"read\" before it, or use \"atomic\"",
+            "在它之前写 \"read\"，或者用 \"atomic\"",
+        ),
+        _ => return,
+    };
+    diagnostics.add(at.clone(), Text::new(en, zh)).hint(Text::new(hint_en, hint_zh));
 }
 
 /// Splits a trailing `shared` or `exclusive` off a step's argument.

@@ -54,9 +54,7 @@ fn add_steps(table: &mut Table, client: &ClientSettings, scenario: &Scenario, ke
         let mode = slot.filter(|(_, mode)| *mode != client.mode()).map(|(_, mode)| keyword(&MODES, mode));
         step.format(key.map(ToString::to_string).into_iter().chain(mode.map(str::to_owned)))
     };
-    let work = client.steps.iter().find_map(|step| if let Step::Work(work) = step { Some(*work) } else { None });
-    let shorthand =
-        work.filter(|work| client.steps == Step::read_modify_write(*work) && client.locks.len() == 1 && !names_keys);
+    let shorthand = Step::usual_work(&client.steps).filter(|_| client.locks.len() == 1 && !names_keys);
     table.add_some("work", shorthand);
     table.add_entry("steps", client.steps.iter().map(format).collect::<Vec<_>>(), shorthand.is_some());
 }
