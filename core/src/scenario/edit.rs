@@ -2,26 +2,24 @@
 
 use toml_edit::{Array, ArrayOfTables, DocumentMut, InlineTable, Item, Table, TomlError, Value};
 
-/// Appends a fault with the given key-value pairs, such as `("pause", "A")` and `("at", "5s")`.
+use super::Fault;
+use super::write::fault_entries;
+use crate::history::Header;
+
+/// Appends a fault. `header` supplies the machine names.
 ///
 /// # Errors
 /// Fails if `text` is not valid TOML.
-pub fn with_fault(text: &str, keys: &[(&str, &str)]) -> Result<String, TomlError> {
+pub fn with_fault(text: &str, fault: &Fault, header: &Header) -> Result<String, TomlError> {
     let mut document: DocumentMut = text.parse()?;
     let faults = document.entry("fault").or_insert_with(|| Item::ArrayOfTables(ArrayOfTables::new()));
-    let to_value = |text: &str| text.parse::<bool>().map_or_else(|_| Value::from(text), Value::from);
+    let entries = fault_entries(fault, header);
     match faults {
-        Item::Value(Value::Array(faults)) => {
-            let keys = keys.iter().map(|(key, value)| ((*key).to_owned(), to_value(value)));
-            faults.push(InlineTable::from_iter(keys));
-        }
+        Item::Value(Value::Array(faults)) => faults.push(InlineTable::from_iter(entries)),
         Item::ArrayOfTables(faults) => {
-            let mut fault = Table::new();
-            fault.decor_mut().set_prefix("\n");
-            keys.iter().for_each(|(key, value)| {
-                fault.insert(key, Item::Value(to_value(value)));
-            });
-            faults.push(fault);
+            let mut table = Table::from_iter(entries);
+            table.decor_mut().set_prefix("\n");
+            faults.push(table);
         }
         // `fault` has the wrong type, which the scenario parser will report.
         _ => {}
@@ -66,17 +64,22 @@ pub fn fault_table_number(text: &str, fault: usize) -> Option<usize> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scenario::{Scenario, library};
+    use crate::scenario::{FaultKind, FaultTime, Scenario, library};
+    use crate::sim::Plan;
+    use crate::time::Span;
+    use crate::wire::ClientId;
 
-    const PAUSE: [(&str, &str); 3] = [("pause", "B"), ("at", "5s"), ("for", "2s")];
+    fn header(scenario: &Scenario) -> Header {
+        Plan::new(scenario, &scenario.lock.spec().expect("a valid lock")).expect("the lock applies").header
+    }
 
     #[test]
     fn adding_and_removing_a_fault_preserves_comments() {
         for scenario in library::all() {
             let before = Scenario::parse(scenario.name, scenario.text).expect("built-in scenario");
-            let added =
-                with_fault(scenario.text, &[("clock", &before.clients[0].name), ("at", "1ms"), ("step", "+1ms")])
-                    .expect("valid TOML");
+            let kind = FaultKind::ClockJump { machine: crate::history::Machine::Client(ClientId(0)), by: 1_000 };
+            let jump = Fault { kind, at: FaultTime::at(Span::from_millis(1)) };
+            let added = with_fault(scenario.text, &jump, &header(&before)).expect("valid TOML");
             let after = Scenario::parse(scenario.name, &added).expect("valid with the added fault");
             assert_eq!(after.faults.len(), before.faults.len() + 1, "{}", scenario.name);
             assert_eq!(after.faults[..before.faults.len()], before.faults);
@@ -94,8 +97,11 @@ mod tests {
     #[test]
     fn inline_fault_arrays_are_edited_in_place() {
         let text = "fault = [{ pause = \"A\", at = \"1s\", for = \"1s\" }] # two\n";
-        let added = with_fault(text, &PAUSE).expect("valid TOML");
-        assert!(added.contains("{ pause = \"B\", at = \"5s\", for = \"2s\" }] # two"), "{added}");
+        let kind = FaultKind::Pause { client: ClientId(1), worker_only: false, duration: Some(Span::from_secs(2)) };
+        let pause = Fault { kind, at: FaultTime::at(Span::from_secs(5)) };
+        let header = header(&library::find("expiry/gc-pause").expect("a built-in scenario").scenario());
+        let added = with_fault(text, &pause, &header).expect("valid TOML");
+        assert!(added.contains("{ pause = \"B\", for = \"2s\", at = \"5s\" }] # two"), "{added}");
         let none = without_fault(&without_fault(&added, 1).expect("TOML"), 1).expect("TOML");
         assert!(!none.contains("fault"), "{none}");
         assert_eq!(without_fault(text, 7).expect("TOML"), text);

@@ -1,15 +1,18 @@
 //! Editing faults on the timeline: maps timeline elements to scenario faults, and edits to scenario changes.
 
 use locklab_core::api::Error;
-use locklab_core::history::EventKind;
+use locklab_core::history::{EventKind, Machine};
 use locklab_core::i18n::Text;
 use locklab_core::replay::Override;
-use locklab_core::scenario::{self, FaultKind, FaultTime, FaultType, Trigger};
+use locklab_core::scenario::{self, Fault, FaultKind, FaultTime, FaultType, Trigger};
 use locklab_core::time::{Span, Time};
 use locklab_core::tr;
 use locklab_core::view::{BarKind, Element, LaneOwner};
 
 use super::{LoadedRun, Run, RunSource};
+
+/// The size of a clock jump that is added on the timeline.
+const CLOCK_JUMP: Span = Span::from_secs(5);
 
 /// The timing of a scenario fault in a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -164,14 +167,23 @@ impl LoadedRun {
 
     /// Returns the run's source with a fault added at `at`.
     pub(super) fn with_fault(&self, kind: LaneFault, owner: LaneOwner, at: Time) -> Result<RunSource, Error> {
-        let Some(name) = self.name_of(owner) else { return Ok(self.source.clone()) };
-        let (at, duration) = (Span(at.0).to_string(), round_duration(Span(self.end().0 / 8)).to_string());
-        let fields = match kind {
-            LaneFault::Pause => vec![("pause", &*name), ("at", &at), ("for", &duration)],
-            LaneFault::Crash => vec![("crash", &*name), ("at", &at)],
-            LaneFault::ClockJump => vec![("clock", &*name), ("at", &at), ("step", "+5s")],
+        let kind = match (kind, owner) {
+            (LaneFault::Pause, LaneOwner::Client(client)) => {
+                FaultKind::Pause { client, worker_only: false, duration: Some(round_duration(Span(self.end().0 / 8))) }
+            }
+            (LaneFault::Crash, LaneOwner::Client(client)) => FaultKind::Crash { client, restart: None },
+            (LaneFault::Crash, LaneOwner::Node(node)) => FaultKind::Down { node, restart: None, data_kept: None },
+            (LaneFault::ClockJump, LaneOwner::Client(client)) => clock_jump(Machine::Client(client), CLOCK_JUMP),
+            (LaneFault::ClockJump, LaneOwner::Node(node)) => clock_jump(Machine::Node(node), CLOCK_JUMP),
+            _ => return Ok(self.source.clone()),
         };
-        self.with_edited_text(scenario::with_fault(&self.text, &fields))
+        self.with_added_fault(&Fault { kind, at: FaultTime::at(at.since(Time::START)) })
+    }
+
+    /// Returns the run's source with a fault appended to its text.
+    pub(super) fn with_added_fault(&self, fault: &Fault) -> Result<RunSource, Error> {
+        let Ok(run) = self.run() else { return Ok(self.source.clone()) };
+        self.with_edited_text(scenario::with_fault(&self.text, fault, &run.history.header))
     }
 
     /// Returns the run's source with a fault removed.
@@ -222,12 +234,17 @@ fn duration_field(kind: &FaultKind) -> Option<(&'static str, Span)> {
     Some((key, kind.duration()?))
 }
 
+/// Returns a jump of a machine's clock into the future.
+pub(super) fn clock_jump(machine: Machine, by: Span) -> FaultKind {
+    FaultKind::ClockJump { machine, by: by.micros() as i64 }
+}
+
 /// Shifts a trigger's offset so that it fires at `to`. Falls back to an absolute time if the offset would be negative.
 fn shift_trigger(fault_time: &FaultTime, from: Option<Time>, to: Time) -> FaultTime {
     let trigger_time = from.and_then(|from| from.0.checked_sub(fault_time.delay.0));
     match trigger_time.and_then(|begin| to.0.checked_sub(begin)) {
         Some(delay) => FaultTime { delay: Span(delay), ..fault_time.clone() },
-        None => FaultTime { trigger: Trigger::Start, occurrence: 1, delay: Span(to.0) },
+        None => FaultTime::at(Span(to.0)),
     }
 }
 

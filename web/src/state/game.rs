@@ -4,11 +4,15 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use locklab_core::explore::scenario_budget;
-use locklab_core::scenario::{self, FaultTime, Trigger};
+use locklab_core::history::{Machine, MessageFault};
+use locklab_core::scenario::MessageDirection::{Reply, Request};
+use locklab_core::scenario::{self, Fault, FaultKind, FaultTime};
 use locklab_core::sim::{self, FaultClass};
 use locklab_core::teach::game::{LEVELS, Level};
 use locklab_core::time::Span;
+use locklab_core::wire::{ClientId, NodeId};
 
+use super::fault::clock_jump;
 use super::{Cursor, Move, RunSource, State, View};
 use crate::worker::{Message, Solution};
 
@@ -114,13 +118,10 @@ impl State {
     }
 
     fn inject_at_cursor(self, class: FaultClass, target: &str) -> State {
-        let at = self.trigger_at_cursor();
+        let target = self.targets(class).into_iter().find(|(name, _)| name == target);
+        let Some(kind) = target.and_then(|(_, machine)| new_fault(class, machine)) else { return self };
         let before = self.cursor.clone();
-        let text = scenario::with_fault(&self.loaded.text, &fault_fields(class, target, &at));
-        let source = text.map_or_else(
-            |_| Ok(self.loaded.source.clone()),
-            |text| self.loaded.source.with_text(&text, &self.loaded.scenario),
-        );
+        let source = self.loaded.with_added_fault(&Fault { kind, at: self.time_at_cursor() });
         let state = self.load(source);
         let cursor = Cursor::at_first_violation(&state.loaded);
         let cursor = if cursor.step == 0 { before.apply(&state.loaded, Move::At(before.at)) } else { cursor };
@@ -129,29 +130,32 @@ impl State {
 
     /// Returns a fault trigger for the cursor position, in scenario syntax.
     pub fn trigger_at_cursor(&self) -> String {
-        let start = || FaultTime { trigger: Trigger::Start, occurrence: 1, delay: Span(self.cursor.at.0) };
-        let Ok(run) = self.loaded.run() else { return "0s".to_owned() };
-        let events = run.history.events.get(..self.cursor.events).unwrap_or(&run.history.events);
+        let Ok(run) = self.loaded.run() else { return Span::ZERO.to_string() };
+        scenario::format_fault_time(&self.time_at_cursor(), &run.history.header)
+    }
+
+    fn time_at_cursor(&self) -> FaultTime {
+        let events = self.loaded.run().map_or(&[][..], |run| &run.history.events);
+        let events = events.get(..self.cursor.events).unwrap_or(events);
         // Prefer a milestone to a time: it can place a fault between two simultaneous steps.
-        let milestone =
-            sim::last_trigger(events).filter(|_| events.last().is_some_and(|event| event.at == self.cursor.at));
-        let fault_time =
-            milestone.map_or_else(start, |(trigger, occurrence)| FaultTime { trigger, occurrence, delay: Span::ZERO });
-        scenario::format_fault_time(&fault_time, &run.history.header)
+        match sim::last_trigger(events).filter(|_| events.last().is_some_and(|event| event.at == self.cursor.at)) {
+            Some((trigger, occurrence)) => FaultTime::on(trigger).nth(occurrence),
+            None => FaultTime::at(Span(self.cursor.at.0)),
+        }
     }
 
     /// Returns the names of the machines that a fault of this class can target.
     pub fn fault_targets(&self, class: FaultClass) -> Vec<String> {
+        self.targets(class).into_iter().map(|(name, _)| name).collect()
+    }
+
+    fn targets(&self, class: FaultClass) -> Vec<(String, Machine)> {
         let Ok(run) = self.loaded.run() else { return Vec::new() };
         let header = &run.history.header;
-        let clients = || header.clients.iter().map(|client| client.name.to_string());
-        let nodes = || header.nodes.iter().map(|node| node.name.to_string());
-        match class {
-            FaultClass::ClockStep => nodes().chain(clients()).collect(),
-            FaultClass::CrashServer | FaultClass::CrashDataLoss => nodes().collect(),
-            FaultClass::Failover => nodes().skip(1).collect(),
-            _ => clients().collect(),
-        }
+        let nodes = (0..).zip(&header.nodes).map(|(id, node)| (node.name.clone(), Machine::Node(NodeId(id))));
+        let clients =
+            (0..).zip(&header.clients).map(|(id, client)| (client.name.clone(), Machine::Client(ClientId(id))));
+        nodes.chain(clients).filter(|(_, machine)| new_fault(class, *machine).is_some()).collect()
     }
 
     /// Returns the remaining fault budget for each class.
@@ -186,25 +190,39 @@ impl State {
     }
 }
 
-/// Returns the TOML fields of a new fault. Durations exceed the lease; the player can shorten them on the timeline.
-fn fault_fields<'k>(class: FaultClass, target: &'k str, at: &'k str) -> Vec<(&'static str, &'k str)> {
-    let mut fields = match class {
-        FaultClass::Pause => vec![("pause", target), ("for", "15s")],
-        FaultClass::Crash => vec![("crash", target)],
-        FaultClass::ClockStep => vec![("clock", target), ("step", "+11s")],
-        FaultClass::Failover => vec![("failover", target), ("after", "500ms")],
-        FaultClass::CrashServer => vec![("crash", target), ("restart_after", "10ms"), ("data", "kept")],
-        FaultClass::CrashDataLoss => vec![("crash", target), ("restart_after", "10ms"), ("data", "lost")],
-        FaultClass::Partition => vec![("partition", target), ("from", "redis"), ("for", "20s")],
-        FaultClass::PartitionSilent => {
-            vec![("partition", target), ("from", "redis"), ("for", "20s"), ("silent", "true")]
+/// Returns the fault that the player injects, or `None` if the class cannot target this machine.
+///
+/// Its durations exceed the lease; the player can shorten them on the timeline.
+fn new_fault(class: FaultClass, target: Machine) -> Option<FaultKind> {
+    const MASTER: NodeId = NodeId(0);
+    const STALL: Span = Span::from_secs(15);
+    const PARTITION: Span = Span::from_secs(20);
+    const CLOCK_JUMP: Span = Span::from_secs(11);
+    const FAILOVER: Span = Span::from_millis(500);
+    const RESTART: Span = Span::from_millis(10);
+
+    let message = |client, direction, fault| FaultKind::Message { client, direction, fault };
+    Some(match (class, target) {
+        (FaultClass::ClockStep, machine) => clock_jump(machine, CLOCK_JUMP),
+        (FaultClass::Failover, Machine::Node(to)) if to != MASTER => FaultKind::Failover { to, after: FAILOVER },
+        (FaultClass::CrashServer | FaultClass::CrashDataLoss, Machine::Node(node)) => {
+            FaultKind::Down { node, restart: Some(RESTART), data_kept: Some(class == FaultClass::CrashServer) }
         }
-        FaultClass::Reset => vec![("reset", target)],
-        FaultClass::DropRequest => vec![("drop", "request"), ("client", target)],
-        FaultClass::DropReply => vec![("drop", "reply"), ("client", target)],
-        FaultClass::Duplicate => vec![("duplicate", "request"), ("client", target)],
-        FaultClass::Delay => vec![("delay", "request"), ("client", target), ("by", "15s")],
-    };
-    fields.push(("at", at));
-    fields
+        (FaultClass::Pause, Machine::Client(client)) => {
+            FaultKind::Pause { client, worker_only: false, duration: Some(STALL) }
+        }
+        (FaultClass::Crash, Machine::Client(client)) => FaultKind::Crash { client, restart: None },
+        (FaultClass::Partition, Machine::Client(_)) => {
+            FaultKind::Partition { from: target, to: Machine::Node(MASTER), duration: Some(PARTITION) }
+        }
+        (FaultClass::PartitionSilent, Machine::Client(_)) => {
+            FaultKind::SilentPartition { from: target, to: Machine::Node(MASTER), duration: Some(PARTITION) }
+        }
+        (FaultClass::Reset, Machine::Client(client)) => FaultKind::Reset { client, node: None },
+        (FaultClass::DropRequest, Machine::Client(client)) => message(client, Request, MessageFault::Lost),
+        (FaultClass::DropReply, Machine::Client(client)) => message(client, Reply, MessageFault::Lost),
+        (FaultClass::Duplicate, Machine::Client(client)) => message(client, Request, MessageFault::Duplicated),
+        (FaultClass::Delay, Machine::Client(client)) => message(client, Request, MessageFault::Delayed(STALL)),
+        _ => return None,
+    })
 }

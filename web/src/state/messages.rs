@@ -13,7 +13,7 @@ use super::MAX_FILE_BYTES;
 /// Describes how `spec`, which produced `scenario`, differs from the original scenario.
 pub fn changes(spec: &RunSpec, scenario: &Scenario) -> Text {
     let edited = library::find(&spec.scenario.name).filter(|_| !spec.scenario.is_built_in());
-    let original = edited.and_then(|built_in| Scenario::parse(built_in.name, built_in.text).ok());
+    let original = edited.map(|built_in| built_in.scenario());
     let mut clauses = original.map(|original| text_edits(&original, scenario)).unwrap_or_default();
     clauses.extend(spec.overrides.iter().map(|change| Text::same(change.to_string())));
     if clauses.is_empty() && matches!(spec.choices, Some(ChoiceSpec::Recorded(_))) {

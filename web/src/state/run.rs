@@ -9,8 +9,9 @@ use locklab_core::check::Report;
 use locklab_core::explain::Explanation;
 use locklab_core::history::{EndReason, EventKind, History};
 use locklab_core::i18n::{Language, Text};
+use locklab_core::locks;
 use locklab_core::replay::Checksum;
-use locklab_core::scenario::{Scenario, library};
+use locklab_core::scenario::Scenario;
 use locklab_core::view::{self, Axis, AxisMode, Element, Lane, Scene, Snapshots, Step};
 
 use super::{RunSource, TRACK_LENGTH, messages};
@@ -195,15 +196,11 @@ impl Run {
 
 /// Builds a scenario that carries an imported history's title and question. It is never run.
 fn placeholder_scenario(history: &History) -> Scenario {
-    let template = &library::all()[0];
     let header = &history.header;
+    let no_lock = locks::find("none").expect("a built-in lock");
     Scenario {
-        name: header.scenario.as_str().into(),
         title: header.title.clone(),
         question: header.question.clone(),
-        takeaway: Text::default(),
-        faults: Vec::new(),
-        expectations: Vec::new(),
-        ..Scenario::parse(template.name, template.text).expect("built-in scenarios are valid")
+        ..Scenario::new(&header.scenario, no_lock)
     }
 }

@@ -15,8 +15,13 @@ pub fn format_faults(faults: &[Fault], header: &Header) -> String {
 
 /// Formats the keys of a fault on one line, such as `crash = "A", at = "5s"`.
 pub fn format_fault(one: &Fault, header: &Header) -> String {
+    fault_entries(one, header).iter().map(|(key, value)| format!("{key} = {value}")).collect::<Vec<_>>().join(", ")
+}
+
+/// Returns the keys and values of a fault's table.
+pub(in crate::scenario) fn fault_entries(one: &Fault, header: &Header) -> Vec<(String, toml_edit::Value)> {
     let table = fault(one, &Names::from_header(header));
-    table.stated().map(|entry| format!("{} = {}", entry.key, entry.value)).collect::<Vec<_>>().join(", ")
+    table.stated().map(|entry| (entry.key.clone(), entry.value.clone())).collect()
 }
 
 /// Formats an injection time, such as `A.acquired + 2s`.
