@@ -3,7 +3,7 @@
 use locklab_core::api::risk::{PropertyRisk, RiskReport};
 use locklab_core::api::subject;
 use locklab_core::explore::risk::format_number;
-use locklab_core::i18n::{Language, Text};
+use locklab_core::i18n::{Language, Localize, Text};
 use locklab_core::tr;
 use locklab_core::view::document::{Document, Inline, Table, Tone};
 use locklab_core::view::svg::StyleSheet;
@@ -14,6 +14,9 @@ use crate::input::options::ChartFormat;
 use crate::output::{Output, data, terminal};
 
 const SVG_WIDTH: u64 = 900;
+
+/// The width to which numbers of runs are right-aligned.
+const RUNS_WIDTH: usize = "1,000,000".len();
 
 /// Writes the report. The command succeeds if sampling was not stopped early.
 pub fn write(report: &RiskReport, format: ChartFormat, output: Output, language: Language) -> Result<Exit, CliError> {
@@ -120,7 +123,8 @@ fn strata(doc: &mut Document, report: &RiskReport) {
 fn convergence(doc: &mut Document, risk: &PropertyRisk) {
     let mut table = Table::listing();
     for point in &risk.convergence {
-        table.row(point.runs, [point.acquisition.description()]);
+        let runs = Text::from_fn(|language| format!("{:>RUNS_WIDTH$}", point.runs.localize(language)));
+        table.row(runs, [point.acquisition.description()]);
     }
     let name = risk.property.violation();
     doc.section(

@@ -53,7 +53,7 @@ fn all_formats_agree() {
     );
 
     let page = compare("html");
-    for row in ["fenced-nothing", "fenced-fencing"] {
+    for row in ["fenced-none", "fenced-fencing"] {
         let id = format!("{row}-pause-after-check");
         assert!(page.contains(&format!("href=\"#{id}\"")) && page.contains(&format!("id=\"{id}\"")), "{id}: {page}");
     }

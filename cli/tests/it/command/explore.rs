@@ -127,7 +127,7 @@ fn interrupted_search_reports_partial_results() {
     let stdout = String::from_utf8(output.stdout).expect("UTF-8 output");
     assert_eq!(output.status.code(), Some(1), "{stdout}");
     assert!(stdout.starts_with("Unknown: interrupted"), "{stdout}");
-    assert!(stdout.contains("Unknown:    no-stale-write"), "{stdout}");
+    assert!(stdout.contains("Unknown:   no-stale-write"), "{stdout}");
 }
 
 /// A custom lock that releases with a non-atomic GET and DEL.

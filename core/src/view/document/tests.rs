@@ -29,7 +29,7 @@ fn unstyled(document: &Document, width: usize) -> String {
 }
 
 #[test]
-fn a_narrow_terminal_splits_tables_and_wraps_between_words() {
+fn a_narrow_terminal_uses_a_legend_and_hanging_indents() {
     expect![[r#"
         1 defect
         Fault  锁      x|y
@@ -45,7 +45,20 @@ fn a_narrow_terminal_splits_tables_and_wraps_between_words() {
           1. [a](b) `
     "#]]
     .assert_eq(&unstyled(&sample(), 30));
-    assert!(unstyled(&sample(), 14).contains("Fault  锁\npause  unsafe\n\nFault  x|y\npause  <ok>\n"));
+}
+
+#[test]
+fn wide_characters_are_aligned_and_wide_tables_are_split() {
+    let mut table = Table::matrix();
+    table.header("锁", ["b", "c"]);
+    table.row("abc", ["d", "e"]);
+    assert_eq!(unstyled(&Document::build(|doc| doc.table(table)), 8), "锁   b\nabc  d\n\n锁   c\nabc  e\n\n");
+}
+
+#[test]
+fn wrapping_does_not_split_at_hyphens() {
+    let text = unstyled(&Document::build(|doc| doc.paragraph("mutual-exclusion, no-foreign-release")), 30);
+    assert_eq!(text, "mutual-exclusion,\nno-foreign-release\n");
 }
 
 #[test]
