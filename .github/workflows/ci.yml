@@ -1,4 +1,4 @@
-# Runs every test suite on a plain Debian image.
+# Runs every test suite on a plain Debian image, and the README's commands on macOS and Windows.
 name: ci
 on:
   push:
@@ -22,3 +22,14 @@ jobs:
           restore-keys: ${{ runner.os }}-
       - uses: mamba-org/setup-micromamba@v2
       - run: .ci/run
+  platforms:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [macos-latest, windows-latest]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - run: cargo run --locked -- run scenarios/expiry/gc-pause.toml
+      - run: cargo --locked xtask test

@@ -1,4 +1,4 @@
-# Publishes the release archive and the static site for a tag such as v0.1.0.
+# Publishes the release archives for Linux, macOS and Windows and the static site for a tag such as v0.1.0.
 name: release
 on:
   push:
@@ -7,16 +7,23 @@ permissions:
   contents: read
 jobs:
   build:
-    runs-on: ubuntu-latest
-    container: rust:1-bookworm
-    timeout-minutes: 45
+    strategy:
+      matrix:
+        include:
+          - { os: ubuntu-latest, container: "rust:1-bookworm", archives: "*" }
+          - { os: macos-latest, container: "", archives: "*-macos" }
+          - { os: windows-latest, container: "", archives: "*-windows" }
+    runs-on: ${{ matrix.os }}
+    container: ${{ matrix.container }}
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
       - run: cargo --locked xtask dist
       - uses: actions/upload-artifact@v4
         with:
-          name: dist
-          path: target/dist/*.tar.gz
+          name: dist-${{ matrix.os }}
+          path: target/dist/${{ matrix.archives }}.tar.gz
+          if-no-files-found: error
   publish:
     needs: build
     runs-on: ubuntu-latest
@@ -25,7 +32,7 @@ jobs:
     steps:
       - uses: actions/download-artifact@v4
         with:
-          name: dist
+          merge-multiple: true
       - run: sha256sum -- *.tar.gz > SHA256SUMS
       - run: gh release create "$GITHUB_REF_NAME" --generate-notes ./*.tar.gz SHA256SUMS
         env:

@@ -1,4 +1,4 @@
-//! `cargo xtask dist`: builds the release archive and the static site in `target/dist`.
+//! `cargo xtask install` and `cargo xtask dist`. Both build the page first, because the binary embeds it.
 
 use std::env::consts::{ARCH, EXE_SUFFIX, OS};
 use std::path::Path;
@@ -11,9 +11,14 @@ use crate::{web, workspace};
 const COMPLETIONS: [(&str, &str); 4] =
     [("bash", "locklab.bash"), ("zsh", "_locklab"), ("fish", "locklab.fish"), ("powershell", "_locklab.ps1")];
 
-/// Writes `locklab-VERSION-ARCH-OS` and `locklab-VERSION-site`, each as a directory and as a `.tar.gz` file.
+/// Installs `locklab` into Cargo's `bin` directory.
+pub fn install(shell: &Shell) -> anyhow::Result<()> {
+    web::build(shell)?;
+    Ok(cmd!(shell, "cargo install --locked --path cli").run()?)
+}
+
+/// Writes `locklab-VERSION-ARCH-OS` and `locklab-VERSION-site` to `target/dist`, as directories and `.tar.gz` files.
 pub fn build(shell: &Shell) -> anyhow::Result<()> {
-    // The page comes first, because the binary embeds it.
     web::build(shell)?;
     cmd!(shell, "cargo build --release --locked --package locklab").run()?;
     let output = workspace::target()?.join("dist");
@@ -31,7 +36,9 @@ pub fn build(shell: &Shell) -> anyhow::Result<()> {
         shell.copy_file("LICENSE-APACHE", &directory)?;
         shell.copy_file("LICENSE-MIT", &directory)?;
         shell.write_file(directory.join("LICENSE-THIRD-PARTY"), &third_party)?;
-        cmd!(shell, "tar -czf {archive} -C {output} {name}").quiet().run()?;
+        // GNU tar would take the drive letter of an absolute Windows path for a host name.
+        let _directory = shell.push_dir(&output);
+        cmd!(shell, "tar -czf {name}.tar.gz {name}").quiet().run()?;
         println!("Built {}", archive.display());
     }
     Ok(())

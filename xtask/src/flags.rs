@@ -7,7 +7,7 @@ xflags::xflags! {
     cmd xtask {
         /// Run the tests. By default only the `quick` suite runs, which needs just Rust and a C compiler.
         cmd test {
-            /// The suites to run: quick, lint, peers, live, browser.
+            /// The suites to run: quick, slow, lint, peers, live, browser, windows.
             repeated suite: String
             /// Run every suite. As root on Debian this installs missing servers and the browser.
             optional --all
@@ -23,6 +23,9 @@ xflags::xflags! {
 
         /// Build the web page into `web/dist`.
         cmd web {}
+
+        /// Build the web page and install `locklab` with it, as `cargo install` does.
+        cmd install {}
 
         /// Build the release archive and the static site in `target/dist`.
         cmd dist {}

@@ -19,6 +19,7 @@ fn main() -> anyhow::Result<()> {
         XtaskCmd::Tidy(_) => tidy::run(),
         XtaskCmd::Bless(_) => tasks::bless(shell),
         XtaskCmd::Web(_) => web::build(shell),
+        XtaskCmd::Install(_) => dist::install(shell),
         XtaskCmd::Dist(_) => dist::build(shell),
         XtaskCmd::Serve(flags) => web::serve(shell, flags.port),
         XtaskCmd::Screenshots(_) => tasks::screenshots(shell),

@@ -8,10 +8,11 @@ use xshell::{Shell, cmd};
 use crate::flags::{Bench, Fuzz};
 use crate::test;
 
-/// Runs the quick suite, rewriting golden files instead of comparing against them.
+/// Runs the quick and slow suites, rewriting golden files instead of comparing against them.
 pub fn bless(shell: &Shell) -> anyhow::Result<()> {
     let _update = shell.push_env("UPDATE_EXPECT", "1");
     test::quick(shell)?;
+    test::slow(shell)?;
     println!("Review the changes with `git diff` before you commit them.");
     Ok(())
 }

@@ -17,12 +17,14 @@ struct Suite {
     run: fn(&Shell) -> anyhow::Result<()>,
 }
 
-const SUITES: [Suite; 5] = [
+const SUITES: [Suite; 7] = [
     Suite { name: "quick", description: "unit, scenario, CLI and fuzz tests", run: quick },
+    Suite { name: "slow", description: "long searches and comparisons", run: slow },
     Suite { name: "lint", description: "rustfmt, clippy and rustdoc", run: lint },
     Suite { name: "peers", description: "cross-checks against stateright and turmoil", run: peers },
     Suite { name: "live", description: "real Redis, etcd, ZooKeeper and PostgreSQL servers", run: live },
     Suite { name: "browser", description: "the web page in Chromium", run: |shell| browser(shell, &[]) },
+    Suite { name: "windows", description: "the CLI and its tests compile for Windows", run: windows },
 ];
 
 /// Runs the selected suites, continuing after a failure, and prints a summary that also lists the suites left out.
@@ -71,6 +73,11 @@ pub fn quick(shell: &Shell) -> anyhow::Result<()> {
     Ok(cmd!(shell, "cargo test --workspace --no-fail-fast -- --quiet").run()?)
 }
 
+/// Runs the integration tests that are marked `#[ignore]` because of their cost.
+pub fn slow(shell: &Shell) -> anyhow::Result<()> {
+    Ok(cmd!(shell, "cargo test --workspace --no-fail-fast --test it -- --ignored").run()?)
+}
+
 fn lint(shell: &Shell) -> anyhow::Result<()> {
     setup::ensure_installed(shell, setup::LINTERS)?;
     cmd!(shell, "cargo fmt --all --check").run()?;
@@ -86,8 +93,13 @@ fn peers(shell: &Shell) -> anyhow::Result<()> {
 fn live(shell: &Shell) -> anyhow::Result<()> {
     setup::ensure_installed(shell, setup::SERVERS)?;
     // Unit tests that need a server are marked `#[ignore]`.
-    cmd!(shell, "cargo test --workspace --tests -- --ignored").run()?;
+    cmd!(shell, "cargo test --workspace --lib -- --ignored").run()?;
     Ok(cmd!(shell, "cargo test --workspace --test live").run()?)
+}
+
+fn windows(shell: &Shell) -> anyhow::Result<()> {
+    setup::ensure_installed(shell, setup::WINDOWS_TARGET)?;
+    Ok(cmd!(shell, "cargo check --package locklab --all-targets --target x86_64-pc-windows-gnu").run()?)
 }
 
 /// Builds the web page and runs the browser tests, passing `args` to the test harness.

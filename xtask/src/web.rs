@@ -23,7 +23,7 @@ const PRECACHE_PLACEHOLDER: &str = "[\"./\"]";
 pub fn serve(shell: &Shell, port: Option<u16>) -> anyhow::Result<()> {
     build(shell)?;
     let port = port.map(|port| format!("--port={port}"));
-    Ok(cmd!(shell, "cargo run --release -- serve {port...}").run()?)
+    Ok(cmd!(shell, "cargo run -- serve {port...}").run()?)
 }
 
 /// Builds the page, adding the wasm target to the toolchain if necessary.

@@ -51,7 +51,7 @@ fn all_levels_but_the_last_are_solvable_within_the_budget() {
             Scenario::parse(level.name, &text).unwrap_or_else(|error| panic!("{}: {error}\n{text}", level.name));
         let attempt = level.attempt(&attempt).unwrap_or_else(|error| panic!("{}: {error}", level.name));
         assert_eq!(attempt.faults as u32, counterexample.cost.faults(), "{}", level.name);
-        assert!(attempt.violates_goal || counterexample.cost.choices() > 0, "{}: {faults}", level.name);
+        assert!(attempt.violates_goal, "{}: {faults}", level.name);
     }
 }
 

@@ -28,11 +28,22 @@ pub enum Source {
 pub const WASM_TARGET: &[Requirement] = &[Requirement {
     name: "the wasm32-unknown-unknown target",
     source: Source::Rustup { kind: "target", name: "wasm32-unknown-unknown" },
-    is_installed: |shell| {
-        let directory = cmd!(shell, "rustc --print target-libdir --target wasm32-unknown-unknown").read();
-        directory.is_ok_and(|directory| Path::new(&directory).is_dir())
-    },
+    is_installed: |shell| has_target(shell, "wasm32-unknown-unknown"),
 }];
+
+/// Required by the `windows` suite.
+pub const WINDOWS_TARGET: &[Requirement] = &[
+    Requirement {
+        name: "the x86_64-pc-windows-gnu target",
+        source: Source::Rustup { kind: "target", name: "x86_64-pc-windows-gnu" },
+        is_installed: |shell| has_target(shell, "x86_64-pc-windows-gnu"),
+    },
+    Requirement {
+        name: "the MinGW-w64 C compiler",
+        source: Source::Debian(&["gcc-mingw-w64-x86-64-win32"]),
+        is_installed: |shell| succeeds(cmd!(shell, "x86_64-w64-mingw32-gcc --version")),
+    },
+];
 
 /// Required by the `lint` suite.
 pub const LINTERS: &[Requirement] = &[
@@ -128,4 +139,9 @@ pub const BROWSER: &[Requirement] = &[
 /// Returns whether the command can be started and exits with status 0.
 pub fn succeeds(command: Cmd) -> bool {
     command.quiet().ignore_stdout().ignore_stderr().run().is_ok()
+}
+
+fn has_target(shell: &Shell, target: &str) -> bool {
+    let directory = cmd!(shell, "rustc --print target-libdir --target {target}").read();
+    directory.is_ok_and(|directory| Path::new(&directory).is_dir())
 }

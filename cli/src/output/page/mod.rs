@@ -85,8 +85,8 @@ fn page_missing() -> CliError {
     CliError::Server {
         message: tr!("this binary was built without the web UI", "此程序在构建时未包含网页界面"),
         hint: Some(tr!(
-            "run `cargo xtask serve` in the Locklab repository to build and serve it",
-            "在 Locklab 仓库中运行 `cargo xtask serve` 即可构建并启动"
+            "run `cargo xtask install` in the Locklab repository to install a binary that includes it",
+            "在 Locklab 仓库中运行 `cargo xtask install`，安装包含网页界面的程序"
         )),
     }
 }

@@ -115,17 +115,8 @@ fn untested_property_is_not_a_success() {
 #[cfg(unix)]
 #[test]
 fn interrupted_search_reports_partial_results() {
-    use rustix::process::{Pid, Signal, kill_process};
     let large = ["explore", GC_PAUSE, "--lock", "fenced", "--faults", "pause=2,crash=1,clock-step=2"];
-    let child = command(&[&large[..], &["--property", "no-stale-write"]].concat())
-        .stdout(std::process::Stdio::piped())
-        .spawn()
-        .expect("locklab starts");
-    std::thread::sleep(std::time::Duration::from_secs(2));
-    kill_process(Pid::from_child(&child), Signal::INT).expect("a running process");
-    let output = child.wait_with_output().expect("locklab ends");
-    let stdout = String::from_utf8(output.stdout).expect("UTF-8 output");
-    assert_eq!(output.status.code(), Some(1), "{stdout}");
+    let stdout = super::interrupt::output(&[&large[..], &["--property", "no-stale-write"]].concat());
     assert!(stdout.starts_with("Unknown: interrupted"), "{stdout}");
     assert!(stdout.contains("Unknown:   no-stale-write"), "{stdout}");
 }

@@ -6,6 +6,8 @@ mod compare;
 mod custom_lock;
 mod envelope;
 mod explore;
+#[cfg(unix)]
+mod interrupt;
 mod readme;
 mod replay;
 mod report;

@@ -241,7 +241,6 @@ fn rejects_invalid_shard_numbers_and_formats() {
 #[cfg(unix)]
 #[test]
 fn interrupted_commands_report_partial_results() {
-    use rustix::process::{Pid, Signal, kill_process};
     let risk = TestJob::risk();
     let mut risk_args: Vec<&str> = risk.arguments.iter().map(String::as_str).collect();
     let runs = risk_args.iter().position(|argument| *argument == "1003").expect("the --runs value");
@@ -258,19 +257,8 @@ fn interrupted_commands_report_partial_results() {
         (&envelope, "Incomplete (interrupted): some points"),
         (&["compare", "--all"], "cells were skipped"),
     ];
-    let children = cases.map(|(arguments, message)| {
-        let child = command(arguments).stdout(std::process::Stdio::piped()).spawn().expect("locklab starts");
-        (child, message)
-    });
-    std::thread::sleep(std::time::Duration::from_secs(2));
-    // Signal all children before waiting, so that none reaches its time limit in the meantime.
-    for (child, _) in &children {
-        kill_process(Pid::from_child(child), Signal::INT).expect("a running process");
-    }
-    for (child, message) in children {
-        let output = child.wait_with_output().expect("locklab ends");
-        let stdout = String::from_utf8(output.stdout).expect("UTF-8 output");
-        assert_eq!(output.status.code(), Some(1), "{stdout}");
+    for (arguments, message) in cases {
+        let stdout = super::interrupt::output(arguments);
         assert!(stdout.contains(message), "{stdout}");
     }
 }

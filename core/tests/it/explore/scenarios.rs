@@ -1,51 +1,56 @@
 //! Checks that a search never reports "holds" for a property that the scripted scenario violates.
 
-use locklab_core::check::{self, Verdict};
+use expect_test::expect_file;
+use locklab_core::check::{self, Property};
 use locklab_core::choices::Choices;
 use locklab_core::explore::{Answer, Progress, Search, scenario_budget};
+use locklab_core::locks::LockSpec;
 use locklab_core::scenario::{FaultKind, Scenario, library};
 use locklab_core::sim;
 
-/// Searches that need more states are skipped.
 const MAX_STATES: usize = 4_000;
 
-/// Returns whether the scenario restarts a client or pauses a single task, which a search never does.
-fn is_out_of_bounds(scenario: &Scenario) -> bool {
-    let is_unsupported = |kind: &FaultKind| {
-        matches!(kind, FaultKind::Crash { restart: Some(_), .. } | FaultKind::Pause { worker_only: true, .. })
-    };
-    scenario.faults.iter().any(|fault| is_unsupported(&fault.kind))
-}
-
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn search_misses_no_violation_of_a_built_in_scenario() {
-    let (mut searched, mut failures) = (0, Vec::new());
+    let (mut searched, mut skipped, mut failures) = (0, String::new(), Vec::new());
     for entry in library::all() {
         let scenario = Scenario::parse(entry.name, entry.text).expect("built-in scenario");
-        let Ok(budget) = scenario_budget(&scenario) else { continue };
-        if is_out_of_bounds(&scenario) {
-            continue;
-        }
         for expectation in &scenario.expectations {
             let lock = sim::resolve_lock(&scenario, &expectation.lock).expect("known lock");
-            let Ok(run) = sim::run(&scenario, &lock, Choices::defaults()) else { continue };
-            let violated: Vec<_> = check::check(&run.history)
-                .verdicts
-                .into_iter()
-                .filter_map(|(property, verdict)| matches!(verdict, Verdict::Violated { .. }).then_some(property))
-                .collect();
-            let Ok(mut search) = Search::new(&scenario, &lock, budget, &violated) else { continue };
-            if violated.is_empty() || search.advance(MAX_STATES) == Progress::Running {
+            let run = sim::run(&scenario, &lock, Choices::defaults()).expect("the lock applies");
+            let verdicts = check::check(&run.history).verdicts.into_iter();
+            let violated: Vec<_> =
+                verdicts.filter(|(_, verdict)| verdict.is_violated()).map(|(name, _)| name).collect();
+            if violated.is_empty() {
                 continue;
             }
-            searched += 1;
-            let missed = search.answers().filter(|(_, answer)| matches!(answer, Answer::Holds | Answer::NotApplicable));
-            let missed: Vec<&str> = missed.map(|(property, _)| property.name()).collect();
-            if !missed.is_empty() {
-                failures.push(format!("{} ({}): {}", entry.name, expectation.lock, missed.join(", ")));
+            match missed(&scenario, &lock, &violated) {
+                Ok(missed) if missed.is_empty() => searched += 1,
+                Ok(missed) => failures.push(format!("{} ({}): {missed:?}", entry.name, lock.name)),
+                Err(reason) => skipped += &format!("{} ({}): {reason}\n", entry.name, lock.name),
             }
         }
     }
-    assert!(failures.is_empty(), "{searched} searched\n{}", failures.join("\n"));
-    assert!(searched > 50, "only {searched} searches completed");
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
+    expect_file!["../data/unsearched.txt"]
+        .assert_eq(&format!("{searched} runs were searched. These were not:\n{skipped}"));
+}
+
+/// Returns the `violated` properties for which the search finds no counterexample, or the reason that it has no answer.
+fn missed(scenario: &Scenario, lock: &LockSpec, violated: &[Property]) -> Result<Vec<Property>, &'static str> {
+    let budget = scenario_budget(scenario).map_err(|_| "a search cannot inject one of its faults")?;
+    for fault in &scenario.faults {
+        match fault.kind {
+            FaultKind::Crash { restart: Some(_), .. } => return Err("a search does not restart clients"),
+            FaultKind::Pause { worker_only: true, .. } => return Err("a search pauses only whole processes"),
+            _ => {}
+        }
+    }
+    let mut search = Search::new(scenario, lock, budget, violated).expect("the search starts");
+    if search.advance(MAX_STATES) == Progress::Running {
+        return Err("too many states for this test");
+    }
+    let missed = search.answers().filter(|(_, answer)| matches!(answer, Answer::Holds | Answer::NotApplicable));
+    Ok(missed.map(|(property, _)| property).collect())
 }
