@@ -76,19 +76,12 @@ impl Expectation {
         missing.chain(unexpected)
     }
 
-    /// Returns whether a consequence of a leak is expected, in which case `no-leak` need not be listed as well.
-    fn implies_leak(&self) -> bool {
-        let consequences = [Property::NoDeadlock, Property::Progress, Property::Available, Property::ExactlyOnce];
-        self.violated.iter().any(|property| consequences.contains(property))
-            || self.metrics.iter().any(|(name, amount)| *name == "orphan_intervals" && !amount.is_zero())
-    }
-
     fn verdict_mismatch(&self, property: Property, verdict: &Verdict) -> Option<Text> {
         let expected = self.violated.contains(&property);
         let (name, found) = (property.label(), verdict.title());
         match verdict {
             Verdict::Unknown if !expected && self.unknown.contains(&property) => None,
-            Verdict::Violated { .. } if expected || (property == Property::NoLeak && self.implies_leak()) => None,
+            Verdict::Violated { .. } if expected => None,
             Verdict::Violated { .. } => {
                 Some(tr!("expected {name} to hold, but it was violated", "预期 {name} 成立，实际被违反", name))
             }
