@@ -1,29 +1,120 @@
 //! A deterministic simulator and model checker for distributed locks.
 //!
-//! A run is a pure function from a scenario, a lock and a sequence of choices to a history. The checker, explanations
-//! and timelines read only that history. The crate does no I/O and also compiles to WebAssembly.
+//! You describe a lock, its clients and some faults as a [`Scenario`](scenario::Scenario). The simulator turns it into
+//! a [`History`](history::History) of events, and the checker tests that history for each
+//! [`Property`](check::Property), such as mutual exclusion. The crate does no I/O, and gives the same result on every
+//! platform, including WebAssembly.
 //!
-//! Applications should start with [`api`]. `ARCHITECTURE.md` describes how the modules depend on each other.
+//! # Run a scenario
+//!
+//! A holds a 10 s lease and is paused for 15 s. B acquires the lock in the meantime, and both write.
+//!
+//! ```
+//! use locklab_core::api::{self, RunSpec};
+//! use locklab_core::check::{Property, RunVerdict};
+//! use locklab_core::scenario::{ClientSettings, FaultKind, FaultTime, Milestone, Scenario};
+//! use locklab_core::time::Span;
+//!
+//! let secs = Span::from_secs;
+//! let mut scenario = Scenario::new("gc-pause", locklab_core::find_lock("token-lua")?);
+//! scenario.lock.ttl = secs(10);
+//! let a = scenario.add_client(ClientSettings::new("A", secs(3)));
+//! scenario.add_client(ClientSettings::new("B", secs(2)).starting_at(secs(1)));
+//! scenario.add_fault(
+//!     FaultKind::Pause { client: a, worker_only: false, duration: Some(secs(15)) },
+//!     FaultTime::milestone(a, Milestone::Acquired).plus(secs(2)),
+//! );
+//!
+//! let result = api::run(&RunSpec::from(&scenario))?;
+//! let run = result.checked().expect("the lock fits the scenario");
+//! assert_eq!(run.report.run_verdict, RunVerdict::DataCorrupted);
+//! assert!(run.report.verdict(Property::MutualExclusion).is_violated());
+//! println!("{}", run.explanation.causes[0].summary.english());
+//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! ```
+//!
+//! # Search for a violation
+//!
+//! A search replaces the scenario's faults. It tries every time and duration for the faults in a [`FaultBudget`], and
+//! returns the smallest counterexample for each property. A verdict covers only the bounds that the report lists.
+//!
+//! ```
+//! use locklab_core::api::explore::{ExploreRequest, SearchVerdict};
+//! use locklab_core::api::{self, RunSpec, ScenarioSource};
+//! use locklab_core::check::Property;
+//! use locklab_core::{FaultBudget, FaultClass};
+//!
+//! let report = api::explore(&ExploreRequest {
+//!     faults: Some(FaultBudget::default().with(FaultClass::Pause, 1)),
+//!     properties: vec![Property::MutualExclusion],
+//!     ..ExploreRequest::new(RunSpec::new(ScenarioSource::built_in("expiry/gc-pause")?))
+//! })?;
+//! assert_eq!(report.verdict, SearchVerdict::Violated);
+//! # Ok::<(), api::Error>(())
+//! ```
+//!
+//! # Where to go next
+//!
+//! | To | Use |
+//! | --- | --- |
+//! | Test your own lock | [`scenario::parse_custom_lock`], as in `examples/find_a_race.rs`; [`api::review`] |
+//! | Read or write a scenario file | [`Scenario::parse`](scenario::Scenario::parse), [`Scenario::to_toml`](scenario::Scenario::to_toml) |
+//! | Check events that you recorded | [`History::from_jsonl`](history::History::from_jsonl), [`check::check`] |
+//! | Use threads, a time limit or cancellation | [`api::Job`] |
+//! | Show a message in Chinese | [`Text::in_language`] |
+//!
+//! The library consists of the items on this page. The crate's other modules are public only for Locklab's own front
+//! ends, and can change in any release; `ARCHITECTURE.md` describes them.
 
 pub mod api;
-pub mod catalog;
 pub mod check;
+pub mod history;
+pub mod scenario;
+pub mod time;
+
+#[doc(inline)]
+pub use self::{
+    explain::{CauseClass, CauseKind, Explanation, RootCause},
+    explore::{Bound, Cost},
+    i18n::{Language, Text},
+    locks::{
+        LockSpec, TokenFormat, UnknownLock, Value as LockParameter, all_specs as built_in_locks, find as find_lock,
+    },
+    replay::{ChoiceSpec, Override, ReplayCode},
+    sim::{FaultBudget, FaultClass},
+    wire::{ClientId, Command, LockId, NodeId, Reply},
+    worker::Reaction,
+};
+
+#[doc(hidden)]
+pub mod catalog;
+#[doc(hidden)]
 pub mod choices;
+#[doc(hidden)]
 pub mod compare;
 mod config;
+#[doc(hidden)]
 pub mod explain;
+#[doc(hidden)]
 pub mod explore;
-pub mod history;
+#[doc(hidden)]
 pub mod i18n;
+#[doc(hidden)]
 pub mod locks;
 mod planner;
+#[doc(hidden)]
 pub mod replay;
+#[doc(hidden)]
 pub mod resource;
-pub mod scenario;
+#[doc(hidden)]
 pub mod servers;
+#[doc(hidden)]
 pub mod sim;
+#[doc(hidden)]
 pub mod teach;
-pub mod time;
+#[doc(hidden)]
 pub mod view;
+#[doc(hidden)]
 pub mod wire;
+#[doc(hidden)]
 pub mod worker;

@@ -15,6 +15,7 @@
 pub mod compare;
 pub mod envelope;
 pub mod explore;
+pub use explore::explore;
 pub mod review;
 pub mod risk;
 pub mod shrink;

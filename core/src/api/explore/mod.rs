@@ -18,6 +18,16 @@ use super::{Checkpoint, Error, Job, LoadedScenario, Shard, Step, StopReason};
 use crate::explore::{Bound, Lane, Search, Summary};
 use crate::locks::LockSpec;
 
+/// Runs a search to completion on the current thread. For threads or limits, drive an [`ExploreJob`].
+///
+/// # Errors
+/// Fails if the request is invalid, or if the lock sends a command that is not modelled.
+pub fn explore(request: &ExploreRequest) -> Result<ExploreReport, Error> {
+    let mut job = ExploreJob::new(request)?;
+    super::run_job(&mut job, &mut |_| None);
+    job.report()
+}
+
 /// An exhaustive search. Its unit of work is a state.
 #[derive(Debug)]
 pub struct ExploreJob {

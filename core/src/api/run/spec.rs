@@ -73,6 +73,13 @@ impl RunSpec {
     }
 }
 
+/// Runs a scenario that was built as a value. The spec holds it as a file, so that replay codes can embed it.
+impl From<&Scenario> for RunSpec {
+    fn from(scenario: &Scenario) -> RunSpec {
+        RunSpec::new(scenario.into())
+    }
+}
+
 /// The unparsed TOML source of a scenario.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ScenarioSource {
