@@ -18,6 +18,9 @@ xflags::xflags! {
         /// Run the project's own lints: module layering, file length, links and translations.
         cmd tidy {}
 
+        /// Add new messages to the translation catalogs, and remove unused ones.
+        cmd messages {}
+
         /// Update the golden files and the command output quoted in the docs.
         cmd bless {}
 

@@ -1,6 +1,7 @@
 //! `cargo xtask libraries`: reviews the real lock libraries in `examples` and generates the page with their findings.
 //! It also records the outcome of every trial, and checks the built-in models against these records.
 
+use std::collections::BTreeMap;
 use std::env;
 use std::path::{Path, absolute};
 
@@ -44,45 +45,10 @@ const LIBRARIES: [Library; 7] = [
 
 const REDISSON: Library = Library::new("redisson", "pom.xml", &["redisson"]);
 
-/// The fixed text of the page in one language.
-struct Page {
-    path: &'static str,
-    language: &'static str,
-    introduction: &'static str,
-    /// The labels for the versions, the servers, the number of trials, the trigger, the repeats and the limits.
-    labels: [&'static str; 6],
-    no_defects: &'static str,
-}
+/// The path and the fixed text of the page in each language.
+const PAGES: &str = include_str!("libraries.json");
 
-const PAGES: [Page; 2] = [
-    Page {
-        path: "docs/libraries.md",
-        language: "en",
-        introduction: "# Findings in real libraries\n\n\
-            `cargo xtask libraries` generates this page by running [`locklab review`](review.md) on the\n\
-            [example adapters](../examples/README.md). These are observations of the pinned versions, with a 2 s TTL and\n\
-            the client settings in each adapter. Other settings can give other results, and a library's authors may\n\
-            consider a behavior intended.\n",
-        labels: [
-            "Versions: ",
-            "Servers: ",
-            "Trials: ",
-            "Trigger: ",
-            "Runs that showed it: ",
-            "Limits that are not defects: ",
-        ],
-        no_defects: "No defects found.",
-    },
-    Page {
-        path: "docs/zh/libraries.md",
-        language: "zh",
-        introduction: "# 真实锁库的评审结果\n\n\
-            本页由 `cargo xtask libraries` 生成：对[示例适配器](../../examples/README.zh.md)运行 [`locklab review`](review.md)。\n\
-            这些是针对固定版本的观察结果，TTL 为 2 秒，客户端配置见各适配器。其他配置可能得到不同的结果，库的作者也可能认为某些行为是有意为之。\n",
-        labels: ["版本：", "服务器：", "试验数：", "触发条件：", "出现次数：", "不属于缺陷的局限："],
-        no_defects: "未发现缺陷。",
-    },
-];
+type Page = BTreeMap<String, String>;
 
 /// Reviews the selected libraries, and any that have no report yet, and rewrites the page in both languages.
 pub fn run(shell: &Shell, flags: &Libraries) -> anyhow::Result<()> {
@@ -100,7 +66,8 @@ pub fn run(shell: &Shell, flags: &Libraries) -> anyhow::Result<()> {
     let path = env::var_os("PATH").unwrap_or_default();
     let _path = shell.push_env("PATH", env::join_paths([bin_dir].into_iter().chain(env::split_paths(&path)))?);
     let directory = shell.create_dir(workspace::target()?.join("libraries"))?;
-    let mut pages = PAGES.map(|page| page.introduction.to_owned());
+    let pages: [Page; 2] = serde_json::from_str(PAGES)?;
+    let mut texts = pages.each_ref().map(|page| page["introduction"].clone());
     for library in &LIBRARIES {
         let file = directory.join(format!("{}.json", library.name));
         if flags.name.is_empty() || flags.name.iter().any(|name| name == library.name) || !file.exists() {
@@ -109,11 +76,11 @@ pub fn run(shell: &Shell, flags: &Libraries) -> anyhow::Result<()> {
         let report: Value = serde_json::from_str(&shell.read_file(&file)?)?;
         ensure!(items(&report["incomplete"]).is_empty(), "{} is incomplete: {}", library.name, report["incomplete"]);
         library.record(shell, &report)?;
-        for (text, page) in pages.iter_mut().zip(&PAGES) {
+        for (text, page) in texts.iter_mut().zip(&pages) {
             *text += &library.section(&library.versions(shell)?, &report, page);
         }
     }
-    PAGES.iter().zip(pages).try_for_each(|(page, text)| shell.write_file(page.path, text))?;
+    pages.iter().zip(texts).try_for_each(|(page, text)| shell.write_file(&page["path"], text))?;
     // Updating rewrites the comparison page. A difference without a listed reason still fails.
     let compare = cmd!(shell, "cargo test --workspace --test it library_models::").env("UPDATE_EXPECT", "1");
     compare.run().with_context(|| format!("failed to match the models to the libraries; see {RECORDS}/models.toml"))
@@ -159,8 +126,8 @@ impl Library {
     }
 
     fn section(&self, versions: &str, report: &Value, page: &Page) -> String {
-        let [version_label, servers, trials, trigger, repeats, limits] = page.labels;
-        let text = |value: &Value| value.get(page.language).unwrap_or(value).as_str().unwrap_or_default().to_owned();
+        let [version_label, servers, trials, trigger, repeats, limits] = ["versions", "servers", "trials", "trigger", "repeats", "limits"].map(|label| &page[label]);
+        let text = |value: &Value| value.get(&page["language"]).unwrap_or(value).as_str().unwrap_or_default().to_owned();
         let (defects, inherent): (Vec<_>, Vec<_>) =
             items(&report["findings"]).iter().partition(|finding| finding["class"] == "defect");
         let inherent: Vec<String> = inherent.iter().map(|finding| format!("`{}`", text(&finding["id"]))).collect();
@@ -173,7 +140,7 @@ impl Library {
             inherent.join(", ")
         );
         section.extend(items(&report["notes"]).iter().map(|note| format!("- {}\n", text(note))));
-        section.extend(defects.is_empty().then(|| format!("\n{}\n", page.no_defects)));
+        section.extend(defects.is_empty().then(|| format!("\n{}\n", page["no_defects"])));
         for finding in defects {
             let [title, id, cause, trial] = ["title", "id", "cause", "trial"].map(|key| text(&finding[key]));
             let arguments = [self.arguments, &["--only", &trial]].concat().join(" ");

@@ -3,6 +3,7 @@
 mod dist;
 mod flags;
 mod libraries;
+mod messages;
 mod setup;
 mod tasks;
 mod test;
@@ -17,6 +18,7 @@ fn main() -> anyhow::Result<()> {
     match Xtask::from_env_or_exit().subcommand {
         XtaskCmd::Test(flags) => test::run(shell, &flags),
         XtaskCmd::Tidy(_) => tidy::run(),
+        XtaskCmd::Messages(_) => messages::update(),
         XtaskCmd::Bless(_) => tasks::bless(shell),
         XtaskCmd::Web(_) => web::build(shell),
         XtaskCmd::Install(_) => dist::install(shell),

@@ -1,11 +1,11 @@
 //! Translates TOML syntax errors, which the `toml` crate provides only as English strings.
 
 use super::Diagnostics;
-use crate::i18n::Text;
-use crate::tr;
+use crate::i18n::{Language, Message, Text};
+use crate::{msg, tr};
 
-/// Translations of common errors. Others are shown in English.
-const REASONS: [(&str, &str); 27] = [
+/// The common errors. Others are shown in English.
+const REASONS: &[Message] = &[
     ("`_` may only go between digits", "`_` 只能写在数字之间"),
     ("duplicate key", "键重复"),
     ("extra `=`", "多了一个 `=`"),
@@ -35,8 +35,8 @@ const REASONS: [(&str, &str); 27] = [
     ("unquoted keys cannot be empty", "不加引号的键不能为空"),
 ];
 
-/// Translations of the items after "expected".
-const EXPECTED: [(&str, &str); 9] = [
+/// The items after "expected".
+const EXPECTED: &[Message] = &[
     ("basic string", "双引号字符串"),
     ("characters", "字符"),
     ("digits", "数字"),
@@ -58,15 +58,15 @@ pub(crate) fn report_syntax_errors(errors: &[toml::de::Error], diagnostics: &mut
 }
 
 fn translate(english: &str) -> Text {
-    let (reason, expected) = english.split_once(", expected ").unwrap_or((english, ""));
-    let mut chinese = lookup(&REASONS, reason).to_owned();
-    if !expected.is_empty() {
-        let items: Vec<&str> = expected.split(", ").map(|expected| lookup(&EXPECTED, expected)).collect();
-        chinese += &format!("，应为：{}", items.join("、"));
-    }
-    Text::new(english, chinese)
+    let Some((reason, expected)) = english.split_once(", expected ") else { return lookup(REASONS, english) };
+    let items: Vec<Text> = expected.split(", ").map(|item| lookup(EXPECTED, item)).collect();
+    let items = Text::from_fn(|language| {
+        Text::list(items.iter().map(|item| item.in_language(language))).in_language(language).to_owned()
+    });
+    tr!("{reason}, expected {items}", "{reason}，应为：{items}", reason = lookup(REASONS, reason), items)
 }
 
-fn lookup<'a>(translations: &[(&str, &'static str)], english: &'a str) -> &'a str {
-    translations.iter().find(|(known, _)| *known == english).map_or(english, |(_, chinese)| chinese)
+fn lookup(known: &[Message], english: &str) -> Text {
+    let message = known.iter().find(|message| message.in_language(Language::English) == english);
+    message.map_or_else(|| Text::same(english), |message| message.text())
 }

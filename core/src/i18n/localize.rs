@@ -1,30 +1,15 @@
-//! The [`tr!`](crate::tr) macro and the formatting of its arguments.
+//! Formats the arguments of messages: numbers, durations and lists.
 
 use std::sync::Arc;
 
 use super::{Language, Text};
 use crate::time::{Span, Time};
+use crate::{msg, tr};
 
 /// A value that can be interpolated into a localized message.
 pub trait Localize {
     /// Formats the value in `language`.
     fn localize(&self, language: Language) -> String;
-}
-
-/// Builds a [`Text`] from an English and a Chinese format string: `tr!("{client} waits", "{client} 在等待", client)`.
-///
-/// Arguments are written `name` or `name = value` and must implement [`Localize`]. A placeholder without an argument
-/// is a compile error, and an argument that neither string uses is a warning.
-#[macro_export]
-macro_rules! tr {
-    (@value $name:ident) => { &$name };
-    (@value $name:ident $value:expr) => { &$value };
-    ($en:literal, $zh:literal $(, $name:ident $(= $value:expr)?)* $(,)?) => {
-        $crate::i18n::Text::format([$($crate::tr!(@value $name $($value)?)),*], |language, [$($name),*]| match language {
-            $crate::i18n::Language::English => format!($en),
-            $crate::i18n::Language::Chinese => format!($zh),
-        })
-    };
 }
 
 impl<T: Localize + ?Sized> Localize for &T {
@@ -84,17 +69,14 @@ impl Localize for Span {
         let short = self.to_string();
         let split = short.find(|char: char| char.is_ascii_alphabetic()).unwrap_or(short.len());
         let (number, unit) = short.split_at(split);
-        let unit = match (language, unit) {
-            (Language::English, "m") => "min",
-            (Language::English, "us") => "µs",
-            (Language::English, unit) => unit,
-            (Language::Chinese, "h") => "小时",
-            (Language::Chinese, "m") => "分钟",
-            (Language::Chinese, "s") => "秒",
-            (Language::Chinese, "ms") => "毫秒",
-            (Language::Chinese, _) => "微秒",
+        let unit = match unit {
+            "h" => msg!("unit" => "h", "小时"),
+            "m" => msg!("unit" => "min", "分钟"),
+            "s" => msg!("unit" => "s", "秒"),
+            "ms" => msg!("unit" => "ms", "毫秒"),
+            _ => msg!("unit" => "µs", "微秒"),
         };
-        format!("{number} {unit}")
+        format!("{number} {}", unit.in_language(language))
     }
 }
 
@@ -114,20 +96,15 @@ impl Localize for Short {
 /// Formats as seconds since the start of the run: `10.001s`, `10.001 秒`.
 impl Localize for Time {
     fn localize(&self, language: Language) -> String {
-        match language {
-            Language::English => self.to_string(),
-            Language::Chinese => format!("{} 秒", self.to_string().trim_end_matches('s')),
-        }
+        tr!("{seconds}s", "{seconds} 秒", seconds = self.to_string().trim_end_matches('s')).localize(language)
     }
 }
 
 /// Formats as a list: `A, B and C`, `A、B 和 C`.
 impl<T: Localize> Localize for [T] {
     fn localize(&self, language: Language) -> String {
-        let (comma, and) = match language {
-            Language::English => (", ", " and "),
-            Language::Chinese => ("、", " 和 "),
-        };
+        let comma = msg!("list" => ", ", "、").in_language(language);
+        let and = msg!("list" => " and ", " 和 ").in_language(language);
         match self {
             [] => String::new(),
             [one] => one.localize(language),
@@ -163,8 +140,7 @@ mod tests {
 
     #[test]
     fn units_are_localized() {
-        let text = tr!("{client} waited for {span}", "{client} 等了 {span}", client = "A", span = Span(1_500_000));
-        assert_eq!(text, Text::new("A waited for 1.5 s", "A 等了 1.5 秒"));
+        assert_eq!(Span(1_500_000).localize(Language::Chinese), "1.5 秒");
         assert_eq!(Span::from_secs(120).localize(Language::English), "2 min");
         assert_eq!(Time(10_001_000).localize(Language::Chinese), "10.001 秒");
     }

@@ -2,7 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Language, Localize};
+use super::Language;
+use crate::msg;
 
 /// A message in English and Chinese.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -22,12 +23,6 @@ impl Text {
         Text { en: render(Language::English), zh: render(Language::Chinese) }
     }
 
-    /// Implements [`tr!`](crate::tr). `template` is a function pointer so that it cannot capture an unlocalized value.
-    #[doc(hidden)]
-    pub fn format<const N: usize>(args: [&dyn Localize; N], template: fn(Language, &[String; N]) -> String) -> Text {
-        Text::from_fn(|language| template(language, &args.map(|arg| arg.localize(language))))
-    }
-
     /// Creates a text that needs no translation, such as an identifier.
     pub fn same(text: impl Into<String>) -> Text {
         let en = text.into();
@@ -37,14 +32,17 @@ impl Text {
     /// Joins names with each language's list separator: `A, B, C`, `A、B、C`.
     pub fn list<N: AsRef<str>>(names: impl IntoIterator<Item = N>) -> Text {
         let names: Vec<N> = names.into_iter().collect();
-        let join = |separator: &str| names.iter().map(AsRef::as_ref).collect::<Vec<&str>>().join(separator);
-        Text::new(join(", "), join("、"))
+        let names: Vec<&str> = names.iter().map(AsRef::as_ref).collect();
+        Text::from_fn(|language| names.join(msg!("list" => ", ", "、").in_language(language)))
     }
 
     /// Joins clauses with each language's comma.
     pub fn join_clauses(parts: impl IntoIterator<Item = Text>) -> Text {
-        let (en, zh): (Vec<String>, Vec<String>) = parts.into_iter().map(|Text { en, zh }| (en, zh)).unzip();
-        Text::new(en.join(", "), zh.join("，"))
+        let parts: Vec<Text> = parts.into_iter().collect();
+        Text::from_fn(|language| {
+            let parts: Vec<&str> = parts.iter().map(|part| part.in_language(language)).collect();
+            parts.join(msg!("clauses" => ", ", "，").in_language(language))
+        })
     }
 
     /// Returns the English text.
@@ -66,7 +64,7 @@ impl Text {
     }
 }
 
-/// Converts `[english, chinese]`.
+/// Converts `[english, chinese]`, such as the two versions of an embedded document.
 impl From<[&str; 2]> for Text {
     fn from([en, zh]: [&str; 2]) -> Text {
         Text::new(en, zh)

@@ -36,7 +36,8 @@ impl fmt::Display for Violation {
 
 type Rule = fn(&Tree) -> Vec<Violation>;
 
-const RULES: [Rule; 8] = [
+const RULES: &[Rule] = &[
+    crate::messages::check,
     faults::check,
     imports::check,
     length::check,

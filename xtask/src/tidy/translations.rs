@@ -1,6 +1,6 @@
 //! Checks that scenario texts and user documentation exist in both English and Chinese.
 //!
-//! Messages in code need no lint, because `tr!` requires both languages.
+//! For the messages in code, see [`crate::messages`].
 
 use super::links::prose;
 use super::{Tree, Violation};

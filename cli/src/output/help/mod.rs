@@ -1,7 +1,7 @@
 //! Parses the command line, with localized help and usage errors.
 
-mod chinese;
 mod errors;
+mod translation;
 
 use std::env;
 use std::ffi::OsString;
@@ -18,7 +18,7 @@ use crate::error::hide_password;
 pub fn parse(language: Language) -> Result<Cli, ExitCode> {
     let command = match language {
         Language::English => Cli::command(),
-        Language::Chinese => chinese::translate(Cli::command()),
+        Language::Chinese => translation::translate(Cli::command()),
     };
     try_parse(command.clone(), env::args_os()).map_err(|error| {
         let error = sanitize_error(command, error);

@@ -1,0 +1,74 @@
+//! Keeps each crate's gettext catalog, `locales/zh.po`, in step with the messages in its code.
+
+mod extract;
+mod lint;
+
+use std::collections::BTreeMap;
+
+use anyhow::{Context, anyhow};
+use polib::catalog::Catalog;
+use polib::message::{Message, MessageView};
+use polib::po_file;
+
+use self::extract::{Key, Source};
+pub use self::lint::check;
+use crate::tidy::Tree;
+use crate::workspace;
+
+/// `cargo xtask messages`: rewrites the catalogs in source order, with an empty translation for each new message.
+pub fn update() -> anyhow::Result<()> {
+    let tree = Tree::read(&workspace::root())?;
+    for (path, sources) in sources_by_catalog(&tree)? {
+        let Some(text) = tree.text(&path) else { continue };
+        let old = po_file::parse_from_reader(text.as_bytes()).with_context(|| format!("failed to parse {path}"))?;
+        let mut new = Catalog::new(old.metadata.clone());
+        for (file, source) in &sources {
+            for call in &source.calls {
+                if find(&new, &call.key).is_none() {
+                    new.append_or_update(entry(&call.key, file, find(&old, &call.key)));
+                }
+            }
+        }
+        po_file::write_to_file(&new, &workspace::root().join(&path))?;
+        let untranslated = new.messages().filter(|message| translation(*message).is_none()).count();
+        println!("{path}: {} messages, {untranslated} to translate", new.count());
+    }
+    Ok(())
+}
+
+/// Parses every Rust file, and groups the files by the path of their crate's catalog, which need not exist.
+fn sources_by_catalog(tree: &Tree) -> anyhow::Result<BTreeMap<String, Vec<(&str, Source)>>> {
+    let mut groups: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for (file, text) in tree.with_suffix(".rs") {
+        let mut folders = file.rmatch_indices('/').map(|(at, _)| &file[..at]);
+        let Some(root) = folders.find(|folder| tree.has(&format!("{folder}/Cargo.toml"))) else { continue };
+        let source = Source::parse(text).map_err(|error| anyhow!("failed to parse {file}: {error}"))?;
+        groups.entry(format!("{root}/locales/zh.po")).or_default().push((file, source));
+    }
+    Ok(groups)
+}
+
+fn find<'a>(catalog: &'a Catalog, key: &Key) -> Option<&'a dyn MessageView> {
+    catalog.find_message(key.context.as_deref(), &key.english, key.plural.as_deref())
+}
+
+/// Returns the translation unless it is empty. Chinese has one plural form.
+fn translation(message: &dyn MessageView) -> Option<&str> {
+    let plural = || message.msgstr_plural().ok()?.first().map(String::as_str);
+    message.msgstr().ok().or_else(plural).filter(|text| !text.is_empty())
+}
+
+/// Builds the entry for a message that `file` uses, keeping what the translator wrote in the `old` one.
+fn entry(key: &Key, file: &str, old: Option<&dyn MessageView>) -> Message {
+    let chinese = old.and_then(translation).unwrap_or_default().to_owned();
+    let mut builder = if key.plural.is_some() { Message::build_plural() } else { Message::build_singular() };
+    match &key.plural {
+        Some(plural) => builder.with_msgid_plural(plural.clone()).with_msgstr_plural(vec![chinese]),
+        None => builder.with_msgstr(chinese),
+    };
+    if let Some(old) = old {
+        builder.with_translator_comments(old.translator_comments().to_owned()).with_flags(old.flags().clone());
+    }
+    builder.with_msgctxt(key.context.clone().unwrap_or_default()).with_msgid(key.english.clone());
+    builder.with_source(file.to_owned()).done()
+}
