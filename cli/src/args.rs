@@ -102,5 +102,5 @@ impl Command {
 }
 
 fn parse_language(tag: &str) -> Result<Language, InvalidValue> {
-    Language::from_tag(tag).ok_or_else(|| InvalidValue(tr!("expected en or zh", "应为 en 或 zh")))
+    Language::from_tag(tag).ok_or_else(|| InvalidValue(tr!("expected en or zh")))
 }

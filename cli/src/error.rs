@@ -96,8 +96,8 @@ impl CliError {
     fn render(&self, language: Language) -> String {
         match self {
             CliError::Input { message, hint } | CliError::Server { message, hint } => {
-                let mut rendered = labeled(&tr!("error: ", "错误："), Tone::Error, message, language);
-                rendered.extend(hint.iter().map(|hint| labeled(&tr!("hint: ", "提示："), Tone::Hint, hint, language)));
+                let mut rendered = labeled(&tr!("error: "), Tone::Error, message, language);
+                rendered.extend(hint.iter().map(|hint| labeled(&tr!("hint: "), Tone::Hint, hint, language)));
                 rendered
             }
             CliError::File(errors) => render_diagnostics(errors, language),
@@ -139,11 +139,11 @@ pub fn collect_all<T>(results: impl Iterator<Item = Result<T, CliError>>) -> Res
 /// Describes an I/O error. Common error kinds are translated.
 pub fn describe_io_error(error: &io::Error) -> Text {
     match error.kind() {
-        ErrorKind::NotFound => tr!("no such file or directory", "文件或目录不存在"),
-        ErrorKind::PermissionDenied => tr!("permission denied", "没有权限"),
-        ErrorKind::IsADirectory => tr!("is a directory", "该路径是目录"),
-        ErrorKind::StorageFull => tr!("the disk is full", "磁盘已满"),
-        ErrorKind::ReadOnlyFilesystem => tr!("the file system is read-only", "文件系统只读"),
+        ErrorKind::NotFound => tr!("no such file or directory"),
+        ErrorKind::PermissionDenied => tr!("permission denied"),
+        ErrorKind::IsADirectory => tr!("is a directory"),
+        ErrorKind::StorageFull => tr!("the disk is full"),
+        ErrorKind::ReadOnlyFilesystem => tr!("the file system is read-only"),
         _ => Text::same(error.to_string()),
     }
 }

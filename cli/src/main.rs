@@ -12,6 +12,8 @@ mod runner;
 use std::env;
 use std::process::ExitCode;
 
+locklab_core::translations!();
+
 /// Simulations make many small, short-lived allocations. mimalloc reduces their run time by about 10%.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

@@ -42,7 +42,7 @@ impl RunMode {
         let RunMode::Live(runner) = self else { return Ok(loaded.run(lock, choices)?) };
         let mut progress = None;
         runner.run(loaded, lock, choices, |duration| {
-            let label = tr!("of {duration} (wall clock)", "/ {duration}（真实时钟）", duration);
+            let label = tr!("of {duration} (wall clock)", duration);
             progress = Some(ProgressLine::with_timer(&label, language));
         })
     }
@@ -66,6 +66,6 @@ impl RunMode {
 
 /// Returns the error for a command in which every run was skipped.
 pub fn nothing_tested() -> CliError {
-    CliError::input(tr!("no run was applicable, so nothing was tested", "所有运行均不适用，未进行任何测试"))
-        .hint(tr!("the report gives the reason for each run", "报告中列出了每次运行不适用的原因"))
+    CliError::input(tr!("no run was applicable, so nothing was tested"))
+        .hint(tr!("the report gives the reason for each run"))
 }

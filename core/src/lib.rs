@@ -118,3 +118,5 @@ pub mod view;
 pub mod wire;
 #[doc(hidden)]
 pub mod worker;
+
+translations!();

@@ -19,3 +19,5 @@ pub use state::{
     PendingImport, ReviewAction, ReviewState, Run, RunDiff, RunSource, SearchAction, SearchState, Selection, Speed,
     Stage, State, TRACK_LENGTH, Target, UndoTree, View, Viewport, ViewportAction,
 };
+
+locklab_core::translations!();

@@ -126,8 +126,10 @@ impl Library {
     }
 
     fn section(&self, versions: &str, report: &Value, page: &Page) -> String {
-        let [version_label, servers, trials, trigger, repeats, limits] = ["versions", "servers", "trials", "trigger", "repeats", "limits"].map(|label| &page[label]);
-        let text = |value: &Value| value.get(&page["language"]).unwrap_or(value).as_str().unwrap_or_default().to_owned();
+        let [version_label, servers, trials, trigger, repeats, limits] =
+            ["versions", "servers", "trials", "trigger", "repeats", "limits"].map(|label| &page[label]);
+        let text =
+            |value: &Value| value.get(&page["language"]).unwrap_or(value).as_str().unwrap_or_default().to_owned();
         let (defects, inherent): (Vec<_>, Vec<_>) =
             items(&report["findings"]).iter().partition(|finding| finding["class"] == "defect");
         let inherent: Vec<String> = inherent.iter().map(|finding| format!("`{}`", text(&finding["id"]))).collect();

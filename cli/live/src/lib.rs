@@ -63,6 +63,8 @@ use process::tree;
 pub use redis::external::diagnosis::{Diagnosis, Risk};
 pub use redis::external::{ExternalRedis, RedisOptions};
 
+locklab_core::translations!();
+
 /// Runs this process as a client, supervisor or reaper if the first argument selects one. Returns `None` otherwise.
 ///
 /// Call this before parsing the command line. `arguments` excludes the program name.

@@ -56,19 +56,18 @@ pub fn init(args: &InitArgs, language: Language) -> Result<Exit, CliError> {
     let files = args.kind.files();
     let paths: Vec<String> = files.iter().map(|(name, _)| path(name)).collect();
     if let Some(path) = paths.iter().find(|path| Path::new(path).symlink_metadata().is_ok()) {
-        return Err(CliError::input(tr!("{path} already exists", "{path} 已存在", path))
-            .hint(tr!("choose another directory, such as --dir lock-review", "请选择其他目录，如 --dir lock-review")));
+        return Err(CliError::input(tr!("{path} already exists", path))
+            .hint(tr!("choose another directory, such as --dir lock-review")));
     }
     for (path, (_, content)) in paths.iter().zip(files) {
         fs::create_dir_all(&args.dir).and_then(|()| fs::write(path, content)).map_err(|error| {
             let reason = describe_io_error(&error);
-            CliError::input(tr!("cannot write to {path}: {reason}", "无法写入 {path}：{reason}", path, reason))
+            CliError::input(tr!("cannot write to {path}: {reason}", path, reason))
         })?;
     }
     let mut doc = Document::default();
     doc.paragraph(tr!(
         "Wrote {paths}. Put your own lock into {main}, or try the starter as it is:",
-        "已生成 {paths}。请在 {main} 中换成你自己的锁，也可以直接试运行：",
         paths,
         main = paths[0]
     ));

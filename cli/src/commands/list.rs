@@ -47,7 +47,7 @@ fn document(topics: &[Topic]) -> Document {
         for Entry { name, aliases, mut summary } in topic.entries() {
             if !aliases.is_empty() {
                 let names = Text::list(aliases);
-                summary = tr!("{summary} (aliases: {names})", "{summary}（别名：{names}）", summary, names);
+                summary = tr!("{summary} (aliases: {names})", summary, names);
             }
             table.row(name, [summary]);
         }

@@ -25,17 +25,12 @@ pub fn is_history(path: &Path) -> bool {
 pub fn read(path: &Path) -> Result<History, CliError> {
     let label = path.display().to_string();
     let invalid = |reason: Text| {
-        CliError::input(tr!(
-            "invalid history in {label}: {reason}",
-            "{label} 不是有效的历史记录：{reason}",
-            label,
-            reason
-        ))
-        .hint(tr!("record a history with --format history", "可用 --format history 生成历史记录"))
+        CliError::input(tr!("invalid history in {label}: {reason}", label, reason))
+            .hint(tr!("record a history with --format history"))
     };
     let text = String::from_utf8(super::read_bytes(path, MAX_HISTORY_BYTES)?).map_err(|error| {
         let position = error.utf8_error().valid_up_to() as u64 + 1;
-        invalid(tr!("invalid UTF-8 at byte {position}", "第 {position} 个字节不是有效的 UTF-8", position))
+        invalid(tr!("invalid UTF-8 at byte {position}", position))
     })?;
     History::from_jsonl(&text).map_err(|error| invalid(error.message()))
 }

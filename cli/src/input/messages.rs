@@ -10,66 +10,54 @@ use locklab_core::tr;
 use crate::error::{CliError, describe_io_error};
 
 pub fn not_found(name: &str) -> CliError {
-    CliError::input(tr!("no file or built-in scenario named {name}", "找不到名为 {name} 的文件或内置场景", name))
+    CliError::input(tr!("no file or built-in scenario named {name}", name))
         .hint(library::nearest(name).map_or_else(list_hint, did_you_mean))
 }
 
 pub fn unreadable(path: &Path, error: &io::Error) -> CliError {
     let (path, cause) = (path.display().to_string(), describe_io_error(error));
-    CliError::input(tr!("cannot read {path}: {cause}", "无法读取 {path}：{cause}", path, cause))
+    CliError::input(tr!("cannot read {path}: {cause}", path, cause))
 }
 
 pub fn too_large(path: &Path, limit: u64) -> CliError {
     let path = path.display().to_string();
-    CliError::input(tr!("{path} is too large (limit: {limit} bytes)", "{path} 过大（上限 {limit} 字节）", path, limit))
+    CliError::input(tr!("{path} is too large (limit: {limit} bytes)", path, limit))
 }
 
 pub fn not_utf8(path: &str) -> CliError {
-    CliError::input(tr!("{path} is not valid UTF-8", "{path} 不是有效的 UTF-8 文本", path))
-        .hint(tr!("a lock definition must be a text file", "锁定义必须是文本文件"))
+    CliError::input(tr!("{path} is not valid UTF-8", path)).hint(tr!("a lock definition must be a text file"))
 }
 
 pub fn is_directory(path: &Path) -> CliError {
     let pattern = path.join("**").join("*.toml").display().to_string();
     let path = path.display().to_string();
-    CliError::input(tr!("{path} is a directory, not a scenario", "{path} 是目录，不是场景文件", path)).hint(tr!(
-        "to run every scenario in it: locklab run {pattern}",
-        "运行其中的所有场景：locklab run {pattern}",
-        pattern
-    ))
+    CliError::input(tr!("{path} is a directory, not a scenario", path))
+        .hint(tr!("to run every scenario in it: locklab run {pattern}", pattern))
 }
 
 pub fn invalid_pattern(pattern: &str, error: &glob::PatternError) -> CliError {
     let error = error.to_string();
-    CliError::input(tr!(
-        "invalid glob pattern {pattern}: {error}",
-        "无效的通配符模式 {pattern}：{error}",
-        pattern,
-        error
-    ))
+    CliError::input(tr!("invalid glob pattern {pattern}: {error}", pattern, error))
 }
 
 pub fn no_match(pattern: &str) -> CliError {
     let hint = if pattern.starts_with("scenarios/") {
-        tr!(
-            "outside the Locklab repository, use a built-in name such as expiry/gc-pause (see locklab list scenarios)",
-            "在 Locklab 仓库之外请使用内置场景的名称，如 expiry/gc-pause（见 locklab list scenarios）"
-        )
+        tr!("outside the Locklab repository, use a built-in name such as expiry/gc-pause (see locklab list scenarios)")
     } else {
         list_hint()
     };
-    CliError::input(tr!("no file matches {pattern}", "没有文件匹配 {pattern}", pattern)).hint(hint)
+    CliError::input(tr!("no file matches {pattern}", pattern)).hint(hint)
 }
 
 pub fn multiple_scenarios() -> CliError {
-    CliError::input(tr!("this command accepts only one scenario", "此命令只接受一个场景"))
+    CliError::input(tr!("this command accepts only one scenario"))
 }
 
 pub fn multiple_lock_files() -> CliError {
-    CliError::input(tr!("this command accepts only one lock file", "此命令只接受一个锁定义文件"))
-        .hint(tr!("run it once per file; built-in locks are not limited", "请对每个文件分别运行；内置锁的数量不受限制"))
+    CliError::input(tr!("this command accepts only one lock file"))
+        .hint(tr!("run it once per file; built-in locks are not limited"))
 }
 
 fn list_hint() -> Text {
-    tr!("to see the built-in scenarios: locklab list scenarios", "查看内置场景：locklab list scenarios")
+    tr!("to see the built-in scenarios: locklab list scenarios")
 }

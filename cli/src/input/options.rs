@@ -127,7 +127,7 @@ where
     move |text| {
         text.parse().ok().filter(|value| range.contains(value)).ok_or_else(|| {
             let (min, max) = (range.start().to_string(), range.end().to_string());
-            InvalidValue(tr!("expected an integer from {min} to {max}", "应为 {min} 到 {max} 之间的整数", min, max))
+            InvalidValue(tr!("expected an integer from {min} to {max}", min, max))
         })
     }
 }
@@ -135,13 +135,7 @@ where
 /// Parses a shard such as `3/8`. There can be at most 1,000 shards.
 pub fn parse_shard(text: &str) -> Result<Shard, InvalidValue> {
     let max: u32 = 1_000;
-    let invalid = || {
-        InvalidValue(tr!(
-            "expected I/N, such as 3/8, with 1 <= I <= N <= {max}",
-            "分片格式为 I/N，如 3/8，且 1 <= I <= N <= {max}",
-            max
-        ))
-    };
+    let invalid = || InvalidValue(tr!("expected I/N, such as 3/8, with 1 <= I <= N <= {max}", max));
     let (index, count) = text.split_once('/').ok_or_else(invalid)?;
     let (index, count) = index.parse().ok().zip(count.parse().ok()).ok_or_else(invalid)?;
     let is_valid = (1..=max).contains(&count) && (1..=count).contains(&index);
@@ -152,12 +146,7 @@ const MAX_SIZE: usize = 1 << 40;
 
 /// Parses a size from `1KB` to `1024GB` into bytes. Units are powers of 1024.
 pub fn parse_size(text: &str) -> Result<usize, InvalidValue> {
-    let invalid = || {
-        InvalidValue(tr!(
-            "expected an integer followed by KB, MB or GB, such as 500MB",
-            "应为整数加单位 KB、MB 或 GB，如 500MB"
-        ))
-    };
+    let invalid = || InvalidValue(tr!("expected an integer followed by KB, MB or GB, such as 500MB"));
     let digits = text.find(|char: char| !char.is_ascii_digit()).ok_or_else(invalid)?;
     let (number, unit) = text.split_at(digits);
     let unit: usize = match unit.to_ascii_uppercase().as_str() {
@@ -170,6 +159,6 @@ pub fn parse_size(text: &str) -> Result<usize, InvalidValue> {
     match bytes {
         _ if number.is_empty() => Err(invalid()),
         1..=MAX_SIZE => Ok(bytes),
-        _ => Err(InvalidValue(tr!("expected a size from 1KB to 1024GB", "大小应在 1KB 到 1024GB 之间"))),
+        _ => Err(InvalidValue(tr!("expected a size from 1KB to 1024GB"))),
     }
 }

@@ -7,11 +7,10 @@ use locklab_core::tr;
 
 pub fn progress(work: u64, unit: &Text, elapsed: Duration, limit: Duration) -> Text {
     if limit == Duration::MAX {
-        return tr!("{work} {unit}", "{work} {unit}", work, unit);
+        return tr!("{work} {unit}", work, unit);
     }
     tr!(
         "{work} {unit} ({rate}/s), at most {seconds} s left",
-        "{work} {unit}（每秒 {rate}），最多还需 {seconds} 秒",
         work,
         unit,
         rate = work * 1_000 / (elapsed.as_millis() as u64).max(1),
@@ -20,5 +19,5 @@ pub fn progress(work: u64, unit: &Text, elapsed: Duration, limit: Duration) -> T
 }
 
 pub fn shrink_progress(attempts: u64) -> Text {
-    tr!("Shrinking: {attempts} candidates tried", "正在最小化：已尝试 {attempts} 个候选", attempts)
+    tr!("Shrinking: {attempts} candidate tried" | "Shrinking: {attempts} candidates tried", attempts)
 }

@@ -63,13 +63,7 @@ pub fn run_helper_process(_arguments: impl Iterator<Item = String>) -> Option<Ex
 
 fn unsupported() -> CliError {
     CliError::Server {
-        message: tr!(
-            "runs on real servers or real programs need Linux, macOS or WSL",
-            "使用真实服务器或真实程序运行需要 Linux、macOS 或 WSL"
-        ),
-        hint: Some(tr!(
-            "on Windows, run `wsl --install` and install Locklab there; simulations work without it",
-            "在 Windows 上，请执行 `wsl --install` 并在其中安装 Locklab；模拟运行不需要 WSL"
-        )),
+        message: tr!("runs on real servers or real programs need Linux, macOS or WSL"),
+        hint: Some(tr!("on Windows, run `wsl --install` and install Locklab there; simulations work without it")),
     }
 }

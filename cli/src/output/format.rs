@@ -50,10 +50,8 @@ pub fn resolve_sharded<F: ValueEnum + Default>(
         return resolve(requested, file);
     }
     match requested.map(name_of) {
-        Some(name) if name != "json" => {
-            Err(CliError::input(tr!("a shard cannot be written as {name}", "分片不支持 {name} 格式", name))
-                .hint(tr!("pass --format to locklab merge instead", "请在 locklab merge 时指定 --format")))
-        }
+        Some(name) if name != "json" => Err(CliError::input(tr!("a shard cannot be written as {name}", name))
+            .hint(tr!("pass --format to locklab merge instead"))),
         _ => Ok(F::default()),
     }
 }
@@ -63,13 +61,8 @@ pub fn parse<F: ValueEnum>(name: &str) -> Result<F, CliError> {
     F::from_str(name, false).map_err(|_| {
         let supported = F::value_variants().iter().filter_map(F::to_possible_value);
         let supported = Text::list(supported.map(|value| value_name(&value)));
-        CliError::input(tr!("this report does not support the {name} format", "此报告不支持 {name} 格式", name)).hint(
-            tr!(
-                "supported formats: {supported}; use --format or change the file extension",
-                "支持的格式：{supported}；请使用 --format 或更改文件扩展名",
-                supported
-            ),
-        )
+        CliError::input(tr!("this report does not support the {name} format", name))
+            .hint(tr!("supported formats: {supported}; use --format or change the file extension", supported))
     })
 }
 

@@ -66,10 +66,9 @@ impl Output {
         if is_input(path, env::args_os().skip(1)) {
             return Err(CliError::input(tr!(
                 "refusing to overwrite the input file {label}",
-                "拒绝覆盖输入文件 {label}",
                 label = path.display().to_string()
             ))
-            .hint(tr!("pass a different path to -o", "请为 -o 指定其他路径")));
+            .hint(tr!("pass a different path to -o")));
         }
         Output::open(path).map_err(|error| file_error(path, &error))
     }
@@ -163,14 +162,10 @@ fn file_error(path: &Path, error: &io::Error) -> CliError {
     let label = path.display().to_string();
     let cli_error = write_error(Text::same(label.as_str()), error);
     match error.kind() {
-        ErrorKind::NotFound => cli_error.hint(tr!("create the parent directory first", "请先创建父目录")),
-        ErrorKind::IsADirectory => cli_error.hint(tr!(
-            "specify a file, such as {label}/report.txt",
-            "请指定文件，例如 {label}/report.txt",
-            label
-        )),
+        ErrorKind::NotFound => cli_error.hint(tr!("create the parent directory first")),
+        ErrorKind::IsADirectory => cli_error.hint(tr!("specify a file, such as {label}/report.txt", label)),
         ErrorKind::PermissionDenied | ErrorKind::ReadOnlyFilesystem => {
-            cli_error.hint(tr!("choose a writable directory", "请选择可写的目录"))
+            cli_error.hint(tr!("choose a writable directory"))
         }
         _ => cli_error,
     }
@@ -181,16 +176,9 @@ fn stdout_error(error: &io::Error) -> CliError {
 }
 
 fn write_error(label: Text, error: &io::Error) -> CliError {
-    let cli_error = CliError::input(tr!(
-        "cannot write to {label}: {reason}",
-        "无法写入 {label}：{reason}",
-        label,
-        reason = describe_io_error(error)
-    ));
+    let cli_error = CliError::input(tr!("cannot write to {label}: {reason}", label, reason = describe_io_error(error)));
     match error.kind() {
-        ErrorKind::StorageFull | ErrorKind::QuotaExceeded => {
-            cli_error.hint(tr!("free some space or use another disk", "请释放空间或改用其他磁盘"))
-        }
+        ErrorKind::StorageFull | ErrorKind::QuotaExceeded => cli_error.hint(tr!("free some space or use another disk")),
         _ => cli_error,
     }
 }

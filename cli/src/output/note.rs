@@ -10,7 +10,7 @@ use super::terminal;
 
 /// Prints `note: ...` to stderr, ignoring write errors.
 pub fn note(message: &Text, language: Language) {
-    let _ = anstream::stderr().write_all(labeled(&tr!("note: ", "注意："), Tone::Hint, message, language).as_bytes());
+    let _ = anstream::stderr().write_all(labeled(&tr!("note: "), Tone::Hint, message, language).as_bytes());
 }
 
 /// Formats a line with a styled label. Control characters in the message are escaped.

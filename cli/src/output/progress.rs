@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressState, ProgressStyle};
 use locklab_core::i18n::{Language, Text};
+use locklab_core::tr;
 
 /// A spinner or progress bar that is cleared on drop.
 #[derive(Debug)]
@@ -35,17 +36,16 @@ impl ProgressLine {
 
     /// Shows a progress bar with rate and ETA, at `done` of `count` items. `unit` names them, such as "runs".
     pub fn set_total(&self, done: u64, count: u64, unit: &Text) {
-        let language = self.language;
-        let unit = unit.in_language(language);
-        let template = match language {
-            Language::English => {
-                format!("{{bar:24}} {{human_pos}} of {{human_len}} {unit}, {{rate}}/s, {{eta}} left{{wide_msg}}")
-            }
-            Language::Chinese => {
-                format!("{{bar:24}} {{human_pos}}/{{human_len}} {unit}，每秒 {{rate}}，还需 {{eta}}{{wide_msg}}")
-            }
-        };
-        self.bar.set_style(style(&template));
+        // The values are placeholders of `indicatif`.
+        let status = tr!(
+            "{done} of {count} {unit}, {rate}/s, {time} left",
+            done = "{human_pos}",
+            count = "{human_len}",
+            unit,
+            rate = "{rate}",
+            time = "{eta}"
+        );
+        self.bar.set_style(style(&format!("{{bar:24}} {}{{wide_msg}}", status.in_language(self.language))));
         self.bar.set_length(count);
         self.bar.set_position(done);
         self.bar.set_message("");

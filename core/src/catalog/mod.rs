@@ -68,17 +68,17 @@ impl Topic {
     /// Returns the section heading, with a usage example where helpful.
     pub fn heading(self) -> Text {
         let (title, usage) = match self {
-            Topic::Locks => return tr!("Locks", "锁"),
-            Topic::Guards => return tr!("Resource guards", "资源防护机制"),
-            Topic::Scenarios => return tr!("Scenarios", "场景"),
-            Topic::Properties => return tr!("Properties", "性质"),
-            Topic::Faults => (tr!("Faults", "故障"), "[[fault]] pause = \"A\""),
-            Topic::FailureModes => (tr!("Failure modes", "故障模式"), "locklab compare --faults pause"),
-            Topic::Milestones => (tr!("Milestones", "里程碑"), "[[fault]] at = \"A.acquired\""),
-            Topic::Events => (tr!("Events", "事件"), "[expect] events = [\"A.write-rejected\"]"),
-            Topic::Metrics => (tr!("Metrics", "指标"), "[expect] metrics = { overlap = \"2s\" }"),
+            Topic::Locks => return tr!("Locks"),
+            Topic::Guards => return tr!("Resource guards"),
+            Topic::Scenarios => return tr!("Scenarios"),
+            Topic::Properties => return tr!("Properties"),
+            Topic::Faults => (tr!("Faults"), "[[fault]] pause = \"A\""),
+            Topic::FailureModes => (tr!("Failure modes"), "locklab compare --faults pause"),
+            Topic::Milestones => (tr!("Milestones"), "[[fault]] at = \"A.acquired\""),
+            Topic::Events => (tr!("Events"), "[expect] events = [\"A.write-rejected\"]"),
+            Topic::Metrics => (tr!("Metrics"), "[expect] metrics = { overlap = \"2s\" }"),
         };
-        tr!("{title} (usage: {usage})", "{title}（用法：{usage}）", title, usage)
+        tr!("{title} (usage: {usage})", title, usage)
     }
 
     /// Returns the entries in suggested reading order.
@@ -141,7 +141,7 @@ fn property_entry(property: Property) -> Entry {
     let (title, description) = (property.title(), property.description());
     let summary = Text::from_fn(|language| match language {
         Language::English => description.in_language(language).to_owned(),
-        Language::Chinese => format!("{}：{}", title.in_language(language), description.in_language(language)),
+        Language::Chinese => tr!("{title}: {description}", title, description).in_language(language).to_owned(),
     });
     Entry::new(property.name(), summary)
 }

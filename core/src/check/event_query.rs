@@ -8,21 +8,21 @@ use crate::history::{
     ClientEvent, Effect, Event, EventKind, FaultEvent, GrantEnd, GrantEvent, History, KeyChange, LeaveReason,
     LockEvent, LossReason, Operation, Outcome, Phase,
 };
-use crate::i18n::Text;
+use crate::i18n::{Message, Text};
+use crate::msg;
 use crate::wire::ClientId;
 
 /// A named kind of client event.
 #[derive(Clone, Copy, Debug)]
 struct NamedEvent {
     name: &'static str,
-    en: &'static str,
-    zh: &'static str,
+    description: Message,
     matching_client: fn(&EventKind) -> Option<ClientId>,
 }
 
 /// Returns each event name, without the client prefix, and its description.
 pub fn event_names() -> impl Iterator<Item = (&'static str, Text)> {
-    NAMED_EVENTS.iter().map(|named_event| (named_event.name, Text::new(named_event.en, named_event.zh)))
+    NAMED_EVENTS.iter().map(|named_event| (named_event.name, named_event.description.text()))
 }
 
 /// Returns whether `history` contains an event that matches `name`, such as `A.write-rejected` or `any.acquired`.
@@ -71,194 +71,162 @@ fn is_rejected(effect: &Effect) -> bool {
 const NAMED_EVENTS: &[NamedEvent] = &[
     NamedEvent {
         name: "acquired",
-        en: "The client's acquire reported success.",
-        zh: "客户端获取锁返回成功。",
+        description: msg!("The client's acquire reported success."),
         matching_client: on!(EventKind::Client { client, event: ClientEvent::Lock { event: LockEvent::Acquired { .. }, .. } } => *client),
     },
     NamedEvent {
         name: "reentered",
-        en: "The client re-entered a lock that it already held.",
-        zh: "在持有期间重入。",
+        description: msg!("The client re-entered a lock that it already held."),
         matching_client: on!(EventKind::Client { client, event: ClientEvent::Lock { event: LockEvent::Reentered { .. }, .. } } => *client),
     },
     NamedEvent {
         name: "acquire-failed",
-        en: "The client failed to acquire the lock and gave up.",
-        zh: "获取锁失败并放弃。",
+        description: msg!("The client failed to acquire the lock and gave up."),
         matching_client: on!(EventKind::Client { client, event: ClientEvent::Lock { event: LockEvent::AcquireFailed { .. }, .. } } => *client),
     },
     NamedEvent {
         name: "renewed",
-        en: "A renewal reported success.",
-        zh: "续期返回成功。",
+        description: msg!("A renewal reported success."),
         matching_client: on!(EventKind::Client { client, event: ClientEvent::Lock { event: LockEvent::Renewed { .. }, .. } } => *client),
     },
     NamedEvent {
         name: "renew-failed",
-        en: "A renewal failed.",
-        zh: "续期失败。",
+        description: msg!("A renewal failed."),
         matching_client: on!(EventKind::Client { client, event: ClientEvent::Lock { event: LockEvent::RenewFailed { .. }, .. } } => *client),
     },
     NamedEvent {
         name: "lost",
-        en: "The client learned that it had lost the lock.",
-        zh: "得知锁已不再属于自己。",
+        description: msg!("The client learned that it had lost the lock."),
         matching_client: on!(EventKind::Client { client, event: ClientEvent::Lock { event: LockEvent::Lost, .. } } => *client),
     },
     NamedEvent {
         name: "aborted",
-        en: "The client left the critical section without releasing, for example after losing the lock.",
-        zh: "未释放锁就离开了临界区，例如得知锁已丢失之后。",
+        description: msg!("The client left the critical section without releasing, for example after losing the lock."),
         matching_client: on!(EventKind::Client { client, event: ClientEvent::Left { reason: LeaveReason::Aborted, .. } } => *client),
     },
     NamedEvent {
         name: "check-passed",
-        en: "An ownership check confirmed that the client held the lock.",
-        zh: "检查时锁仍属于自己。",
+        description: msg!("An ownership check confirmed that the client held the lock."),
         matching_client: on!(EventKind::Client { client, event: ClientEvent::Lock { event: LockEvent::OwnershipChecked { is_owner: true }, .. } } => *client),
     },
     NamedEvent {
         name: "check-failed",
-        en: "An ownership check found that the client no longer held the lock.",
-        zh: "检查时锁已不属于自己。",
+        description: msg!("An ownership check found that the client no longer held the lock."),
         matching_client: on!(EventKind::Client { client, event: ClientEvent::Lock { event: LockEvent::OwnershipChecked { is_owner: false }, .. } } => *client),
     },
     NamedEvent {
         name: "released",
-        en: "A release reported success.",
-        zh: "释放锁返回成功。",
+        description: msg!("A release reported success."),
         matching_client: on!(EventKind::Client { client, event: ClientEvent::Lock { event: LockEvent::Released, .. } } => *client),
     },
     NamedEvent {
         name: "release-failed",
-        en: "A release failed, or its result is unknown.",
-        zh: "释放锁失败，或结果未知。",
+        description: msg!("A release failed, or its result is unknown."),
         matching_client: on!(EventKind::Client { client, event: ClientEvent::Lock { event: LockEvent::ReleaseFailed { .. }, .. } } => *client),
     },
     NamedEvent {
         name: "entered",
-        en: "The client entered the critical section.",
-        zh: "进入临界区。",
+        description: msg!("The client entered the critical section."),
         matching_client: on!(EventKind::Client { client, event: ClientEvent::Entered { .. } } => *client),
     },
     NamedEvent {
         name: "read",
-        en: "The resource accepted the client's read.",
-        zh: "资源接受了它的读取。",
+        description: msg!("The resource accepted the client's read."),
         matching_client: on!(EventKind::Effect(effect) if is_read(effect) && is_accepted(effect) => effect.client),
     },
     NamedEvent {
         name: "read-rejected",
-        en: "The resource's guard rejected the client's read.",
-        zh: "资源的防护机制拒绝了它的读取。",
+        description: msg!("The resource's guard rejected the client's read."),
         matching_client: on!(EventKind::Effect(effect) if is_read(effect) && is_rejected(effect) => effect.client),
     },
     NamedEvent {
         name: "wrote",
-        en: "The resource accepted the client's write.",
-        zh: "资源接受了它的写入。",
+        description: msg!("The resource accepted the client's write."),
         matching_client: on!(EventKind::Effect(effect) if !is_read(effect) && is_accepted(effect) => effect.client),
     },
     NamedEvent {
         name: "write-rejected",
-        en: "The resource's guard rejected the client's write.",
-        zh: "资源的防护机制拒绝了它的写入。",
+        description: msg!("The resource's guard rejected the client's write."),
         matching_client: on!(EventKind::Effect(effect) if !is_read(effect) && is_rejected(effect) => effect.client),
     },
     NamedEvent {
         name: "sold-out",
-        en: "The client found the stock sold out.",
-        zh: "库存已售罄。",
+        description: msg!("The client found the stock sold out."),
         matching_client: on!(EventKind::Effect(effect) if effect.outcome == Outcome::SoldOut => effect.client),
     },
     NamedEvent {
         name: "resource-timed-out",
-        en: "A request to the resource timed out.",
-        zh: "发往资源的请求超时。",
+        description: msg!("A request to the resource timed out."),
         matching_client: on!(EventKind::Client { client, event: ClientEvent::ResourceTimeout { .. } } => *client),
     },
     NamedEvent {
         name: "finished",
-        en: "The client completed all its steps.",
-        zh: "完成了所有步骤。",
+        description: msg!("The client completed all its steps."),
         matching_client: on!(EventKind::Client { client, event: ClientEvent::Finished { done: true } } => *client),
     },
     NamedEvent {
         name: "gave-up",
-        en: "The client gave up before its last step.",
-        zh: "未完成所有步骤即放弃。",
+        description: msg!("The client gave up before its last step."),
         matching_client: on!(EventKind::Client { client, event: ClientEvent::Finished { done: false } } => *client),
     },
     NamedEvent {
         name: "paused",
-        en: "The client was paused.",
-        zh: "暂停。",
+        description: msg!("The client was paused."),
         matching_client: on!(EventKind::Fault(FaultEvent::Paused { client, .. }) => *client),
     },
     NamedEvent {
         name: "resumed",
-        en: "The client resumed after a pause.",
-        zh: "暂停后恢复。",
+        description: msg!("The client resumed after a pause."),
         matching_client: on!(EventKind::Fault(FaultEvent::Resumed { client }) => *client),
     },
     NamedEvent {
         name: "crashed",
-        en: "The client crashed.",
-        zh: "崩溃。",
+        description: msg!("The client crashed."),
         matching_client: on!(EventKind::Fault(FaultEvent::Crashed { client }) => *client),
     },
     NamedEvent {
         name: "restarted",
-        en: "The client restarted after a crash.",
-        zh: "崩溃后重启。",
+        description: msg!("The client restarted after a crash."),
         matching_client: on!(EventKind::Fault(FaultEvent::Restarted { client }) => *client),
     },
     NamedEvent {
         name: "granted",
-        en: "The lock service granted the client a lease.",
-        zh: "锁服务向它授予了租约。",
+        description: msg!("The lock service granted the client a lease."),
         matching_client: on!(EventKind::Grant { event: GrantEvent::Granted { holder, .. }, .. } => *holder),
     },
     NamedEvent {
         name: "lease-removed",
-        en: "The client's command ended a lease (its own or another client's).",
-        zh: "它的命令结束了一个租约（自己的或他人的）。",
+        description: msg!("The client's command ended a lease (its own or another client's)."),
         matching_client: on!(EventKind::Grant { event: GrantEvent::Ended { reason: GrantEnd::Removed, by: Some(by), .. }, .. } => *by),
     },
     NamedEvent {
         name: "key-deleted",
-        en: "The client's command deleted a key.",
-        zh: "它的命令删除了一条记录。",
+        description: msg!("The client's command deleted a key."),
         matching_client: on!(EventKind::Key { change: KeyChange::Deleted, by: Some(by), .. } => *by),
     },
     NamedEvent {
         name: "timed-out",
-        en: "A request to a server timed out.",
-        zh: "等待服务器回复超时。",
+        description: msg!("A request to a server timed out."),
         matching_client: on!(EventKind::RequestFailed { client, reason: LossReason::TimedOut, .. } => *client),
     },
     NamedEvent {
         name: "disconnected",
-        en: "A connection to a server was refused or reset.",
-        zh: "与服务器的连接被拒绝或重置。",
+        description: msg!("A connection to a server was refused or reset."),
         matching_client: on!(EventKind::RequestFailed { client, reason: LossReason::Disconnected, .. } => *client),
     },
     NamedEvent {
         name: "acquire-executed",
-        en: "A server executed the client's acquire command.",
-        zh: "服务器执行了它的加锁命令。",
+        description: msg!("A server executed the client's acquire command."),
         matching_client: on!(EventKind::Executed { client: Some(client), phase: Phase::Acquire, .. } => *client),
     },
     NamedEvent {
         name: "renew-executed",
-        en: "A server executed the client's renew command.",
-        zh: "服务器执行了它的续期命令。",
+        description: msg!("A server executed the client's renew command."),
         matching_client: on!(EventKind::Executed { client: Some(client), phase: Phase::Renew, .. } => *client),
     },
     NamedEvent {
         name: "release-executed",
-        en: "A server executed the client's release command.",
-        zh: "服务器执行了它的解锁命令。",
+        description: msg!("A server executed the client's release command."),
         matching_client: on!(EventKind::Executed { client: Some(client), phase: Phase::Release, .. } => *client),
     },
 ];

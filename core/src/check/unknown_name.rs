@@ -29,7 +29,7 @@ impl UnknownName {
     pub fn hint(&self) -> Text {
         match &self.nearest {
             Some(nearest) => did_you_mean(nearest),
-            None => tr!("expected one of: {allowed}", "可选值：{allowed}", allowed = self.allowed),
+            None => tr!("expected one of: {allowed}", allowed = self.allowed),
         }
     }
 }

@@ -39,11 +39,7 @@ impl Timing {
     pub fn new(ttl: Option<Span>, work: Option<Span>) -> Result<Timing, Text> {
         let ttl = ttl.unwrap_or(Self::DEFAULT_TTL);
         if !TTL_RANGE.contains(&ttl) || !ttl.0.is_multiple_of(1_000) {
-            return Err(tr!(
-                "invalid TTL {ttl}: expected whole milliseconds from 100ms to 1h",
-                "无效的 TTL {ttl}：应为 100ms 到 1h 之间的整数毫秒",
-                ttl = ttl.to_string()
-            ));
+            return Err(tr!("invalid TTL {ttl}: expected whole milliseconds from 100ms to 1h", ttl = ttl.to_string()));
         }
         Ok(Timing { ttl, work })
     }

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use unicode_width::UnicodeWidthChar;
 
 use crate::i18n::{Language, Text, did_you_mean, nearest, sort_by_similarity};
-use crate::tr;
+use crate::{msg, tr};
 
 /// An error at one location in a file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -60,7 +60,7 @@ impl FileErrors {
         let mut blocks: Vec<String> =
             self.diagnostics.iter().map(|diagnostic| diagnostic.render(renderer, &self.name, language)).collect();
         if self.omitted > 0 {
-            let note = tr!("... and {count} more", "……另有 {count} 处", count = self.omitted.to_string());
+            let note = tr!("... and {count} more", count = self.omitted.to_string());
             blocks.push(note.in_language(language).to_owned());
         }
         blocks.join("\n\n")
@@ -77,10 +77,8 @@ impl std::error::Error for FileErrors {}
 
 impl Diagnostic {
     fn render(&self, renderer: &Renderer, path: &str, language: Language) -> String {
-        let (error, allowed, hint) = match language {
-            Language::English => ("error", "allowed", "hint"),
-            Language::Chinese => ("错误", "允许", "提示"),
-        };
+        let [error, allowed, hint] =
+            [msg!("error"), msg!("allowed"), msg!("hint")].map(|label| label.in_language(language));
         let notes = [(allowed, &self.allowed), (hint, &self.hint)].into_iter().filter_map(|(label, text)| {
             Some(Level::HELP.with_name(label).message(text.as_ref()?.in_language(language)))
         });
@@ -214,10 +212,9 @@ impl Diagnostic {
                 let shown = Text::list(similar);
                 let omitted = count - similar.len();
                 self.allowed(tr!(
-                    "{shown} and {omitted} others",
-                    "{shown}，以及另外 {omitted} 个",
-                    shown,
-                    omitted = omitted.to_string()
+                    "{shown} and {omitted} other" | "{shown} and {omitted} others",
+                    omitted = omitted as u64,
+                    shown
                 ))
             }
         }

@@ -9,9 +9,9 @@ use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 use super::{Diagnostic, Diagnostics};
-use crate::i18n::Text;
+use crate::i18n::{Localize, Message, Text};
 use crate::time::{Span, SpanError};
-use crate::tr;
+use crate::{msg, tr};
 
 /// The maximum duration in a configuration file.
 pub(crate) const YEAR: Span = Span::from_secs(365 * 24 * 3_600);
@@ -81,11 +81,7 @@ impl<'t> Fields<'t> {
 
     /// Reports a missing key.
     pub(crate) fn report_missing(&self, key: &str, example: &str, diagnostics: &mut Diagnostics) {
-        diagnostics.add(self.at.clone(), tr!("missing `{key}`", "缺少 `{key}`", key)).hint(tr!(
-            "for example: `{example}`",
-            "例如写成 `{example}`",
-            example
-        ));
+        diagnostics.add(self.at.clone(), tr!("missing `{key}`", key)).hint(tr!("for example: `{example}`", example));
     }
 
     /// Reads a string.
@@ -107,7 +103,7 @@ impl<'t> Fields<'t> {
     pub(crate) fn boolean(&self, key: &str, diagnostics: &mut Diagnostics) -> Option<bool> {
         let value = self.value(key)?;
         let DeValue::Boolean(flag) = value.get_ref() else {
-            wrong_type(value.span(), ("a boolean", "布尔值"), value.get_ref(), diagnostics);
+            wrong_type(value.span(), msg!("a boolean"), value.get_ref(), diagnostics);
             return None;
         };
         Some(*flag)
@@ -118,8 +114,8 @@ impl<'t> Fields<'t> {
         let string = self.string(key, diagnostics)?;
         let found = names.iter().find(|(name, _)| *name == string.text).map(|(_, value)| *value);
         if found.is_none() {
-            let noun = (format!("`{key}` value"), format!(" `{key}` 取值"));
-            unknown_name(&string, (&noun.0, &noun.1), names.iter().map(|(name, _)| *name), diagnostics);
+            let noun = tr!("`{key}` value", key);
+            unknown_name(&string, noun, names.iter().map(|(name, _)| *name), diagnostics);
         }
         found
     }
@@ -169,7 +165,7 @@ pub(crate) fn table<'t>(value: &'t Value<'t>, diagnostics: &mut Diagnostics) -> 
     match value.get_ref() {
         DeValue::Table(table) => Some(table),
         other => {
-            wrong_type(value.span(), ("a table", "一个表"), other, diagnostics);
+            wrong_type(value.span(), msg!("a table"), other, diagnostics);
             None
         }
     }
@@ -185,12 +181,12 @@ pub(crate) fn tables<'t>(
         DeValue::Array(list) => list.iter().filter_map(|item| Some((table(item, diagnostics)?, item.span()))).collect(),
         DeValue::Table(_) => {
             diagnostics
-                .add(value.span(), tr!("`{name}` must be an array of tables", "`{name}` 必须是表数组", name))
-                .hint(tr!("write `[[{name}]]`", "写成 `[[{name}]]`", name));
+                .add(value.span(), tr!("`{name}` must be an array of tables", name))
+                .hint(tr!("write `[[{name}]]`", name));
             Vec::new()
         }
         other => {
-            wrong_type(value.span(), ("an array of tables", "表数组"), other, diagnostics);
+            wrong_type(value.span(), msg!("an array of tables"), other, diagnostics);
             Vec::new()
         }
     }
@@ -201,7 +197,7 @@ pub(crate) fn string<'t>(value: &'t Value<'t>, diagnostics: &mut Diagnostics) ->
     match value.get_ref() {
         DeValue::String(text) => Some(SpannedStr { text: text.as_ref(), at: value.span() }),
         other => {
-            wrong_type(value.span(), ("a string", "字符串"), other, diagnostics);
+            wrong_type(value.span(), msg!("a string"), other, diagnostics);
             None
         }
     }
@@ -210,7 +206,7 @@ pub(crate) fn string<'t>(value: &'t Value<'t>, diagnostics: &mut Diagnostics) ->
 /// Reads a duration within `bounds`.
 pub(crate) fn span_value(value: &Value, bounds: RangeInclusive<Span>, diagnostics: &mut Diagnostics) -> Option<Span> {
     let DeValue::String(text) = value.get_ref() else {
-        let expected = ("a duration string such as \"10s\"", "时长字符串（如 \"10s\"）");
+        let expected = msg!("a duration string such as \"10s\"");
         wrong_type(value.span(), expected, value.get_ref(), diagnostics);
         return None;
     };
@@ -225,14 +221,11 @@ pub(crate) fn span(string: &SpannedStr, bounds: RangeInclusive<Span>, diagnostic
         Ok(_) | Err(SpanError::TooPrecise | SpanError::TooLong) => {
             let (low, high) = (bounds.start(), bounds.end());
             let high = if *high == YEAR { "365d".to_owned() } else { high.to_string() };
-            diagnostics
-                .add(string.at.clone(), tr!("\"{given}\" is out of range", "\"{given}\" 超出范围", given))
-                .allowed(tr!(
-                    "{low} to {high}, in whole microseconds",
-                    "{low} 到 {high}，最小单位为微秒",
-                    low = low.to_string(),
-                    high = high.to_string()
-                ));
+            diagnostics.add(string.at.clone(), tr!("\"{given}\" is out of range", given)).allowed(tr!(
+                "{low} to {high}, in whole microseconds",
+                low = low.to_string(),
+                high = high.to_string()
+            ));
             None
         }
         Err(error) => {
@@ -245,25 +238,17 @@ pub(crate) fn span(string: &SpannedStr, bounds: RangeInclusive<Span>, diagnostic
 /// Reports a malformed duration.
 pub(crate) fn invalid_duration(string: &SpannedStr, error: SpanError, diagnostics: &mut Diagnostics) {
     let given = excerpt(string.text);
-    let diagnostic =
-        diagnostics.add(string.at.clone(), tr!("invalid duration \"{given}\"", "时长 \"{given}\" 无效", given));
-    diagnostic.allowed(tr!(
-        "a number with a unit: us, ms, s, m, h or d, such as \"250ms\"",
-        "数字加单位：us、ms、s、m、h 或 d，例如 \"250ms\""
-    ));
+    let diagnostic = diagnostics.add(string.at.clone(), tr!("invalid duration \"{given}\"", given));
+    diagnostic.allowed(tr!("a number with a unit: us, ms, s, m, h or d, such as \"250ms\""));
     if error == SpanError::NoUnit && string.text.bytes().all(|byte| byte.is_ascii_digit()) {
-        diagnostic.hint(tr!(
-            "add a unit, as in \"{given}s\" or \"{given}ms\"",
-            "请加上单位，如 \"{given}s\" 或 \"{given}ms\"",
-            given
-        ));
+        diagnostic.hint(tr!("add a unit, as in \"{given}s\" or \"{given}ms\"", given));
     }
 }
 
 /// Reads an integer within `bounds`.
 pub(crate) fn integer(value: &Value, bounds: RangeInclusive<i64>, diagnostics: &mut Diagnostics) -> Option<i64> {
     let DeValue::Integer(literal) = value.get_ref() else {
-        wrong_type(value.span(), ("an integer", "整数"), value.get_ref(), diagnostics);
+        wrong_type(value.span(), msg!("an integer"), value.get_ref(), diagnostics);
         return None;
     };
     let integer =
@@ -271,9 +256,8 @@ pub(crate) fn integer(value: &Value, bounds: RangeInclusive<i64>, diagnostics: &
     if integer.is_none() {
         let given = excerpt(literal.as_str());
         let (low, high) = bounds.into_inner();
-        diagnostics.add(value.span(), tr!("{given} is out of range", "{given} 超出范围", given)).allowed(tr!(
+        diagnostics.add(value.span(), tr!("{given} is out of range", given)).allowed(tr!(
             "{low} to {high}",
-            "{low} 到 {high}",
             low = low.to_string(),
             high = high.to_string()
         ));
@@ -285,40 +269,38 @@ pub(crate) fn integer(value: &Value, bounds: RangeInclusive<i64>, diagnostics: &
 pub(crate) fn unknown_key(at: Range<usize>, given: &str, table: &str, keys: &[&str], diagnostics: &mut Diagnostics) {
     let given = excerpt(given);
     let message = match table {
-        "" => tr!("unknown key `{given}`", "未知的键 `{given}`", given),
+        "" => tr!("unknown key `{given}`", given),
         table => {
-            tr!("unknown key `{given}` in {table}", "{table} 中有未知的键 `{given}`", given, table)
+            tr!("unknown key `{given}` in {table}", given, table)
         }
     };
     diagnostics.add(at, message).names(&given, keys.iter().copied());
 }
 
-/// Reports a name that is not in `names`. `noun` is the kind of name in English and Chinese, such as "lock".
+/// Reports a name that is not in `names`. `noun` is the kind of name, such as "lock".
 pub(crate) fn unknown_name<'n, 'p>(
     string: &SpannedStr,
-    noun: (&str, &str),
+    noun: impl Localize,
     names: impl IntoIterator<Item = &'n str>,
     diagnostics: &'p mut Diagnostics,
 ) -> &'p mut Diagnostic {
     let given = excerpt(string.text);
-    let message =
-        tr!("unknown {noun} \"{given}\"", "未知的{noun} \"{given}\"", noun = Text::new(noun.0, noun.1), given);
+    let message = tr!("unknown {noun} \"{given}\"", noun, given);
     diagnostics.add(string.at.clone(), message).names(&given, names)
 }
 
-/// Reports a type mismatch. `expected` describes the correct type in English and Chinese.
-pub(crate) fn wrong_type(at: Range<usize>, expected: (&str, &str), given: &DeValue, diagnostics: &mut Diagnostics) {
-    let (en, zh) = match given {
-        DeValue::String(_) => ("a string", "字符串"),
-        DeValue::Integer(_) => ("an integer", "整数"),
-        DeValue::Float(_) => ("a float", "小数"),
-        DeValue::Boolean(_) => ("a boolean", "布尔值"),
-        DeValue::Datetime(_) => ("a date", "日期"),
-        DeValue::Array(_) => ("an array", "数组"),
-        DeValue::Table(_) => ("a table", "表"),
+/// Reports a type mismatch. `expected` describes the correct type.
+pub(crate) fn wrong_type(at: Range<usize>, expected: Message, given: &DeValue, diagnostics: &mut Diagnostics) {
+    let found = match given {
+        DeValue::String(_) => msg!("a string"),
+        DeValue::Integer(_) => msg!("an integer"),
+        DeValue::Float(_) => msg!("a float"),
+        DeValue::Boolean(_) => msg!("a boolean"),
+        DeValue::Datetime(_) => msg!("a date"),
+        DeValue::Array(_) => msg!("an array"),
+        DeValue::Table(_) => msg!("found type" => "a table"),
     };
-    let (expected, found) = (Text::new(expected.0, expected.1), Text::new(en, zh));
-    diagnostics.add(at, tr!("expected {expected}, found {found}", "应为{expected}，实际为{found}", expected, found));
+    diagnostics.add(at, tr!("expected {expected}, found {found}", expected, found));
 }
 
 /// Truncates user input to 40 characters and replaces control characters, for quoting in a message.

@@ -39,17 +39,8 @@ fn orphaned_lock(metrics: &Metrics) -> Option<Text> {
     let (from, until) =
         metrics.orphan_intervals.iter().rev().copied().max_by_key(|(from, until)| until.since(*from))?;
     (until.since(from) > MIN_NOTABLE_DURATION).then(|| {
-        let until = if until == Time::NEVER {
-            tr!("the end of the run", "运行结束")
-        } else {
-            tr!("{until}", " {until}", until)
-        };
-        tr!(
-            "However, the lock remained held from {from} to {until} while its holder was not using it.",
-            "不过，从 {from}到{until}，锁一直被占用，而持有者并未使用它。",
-            from,
-            until
-        )
+        let until = if until == Time::NEVER { tr!("the end of the run") } else { tr!("{until}", until) };
+        tr!("However, the lock remained held from {from} to {until} while its holder was not using it.", from, until)
     })
 }
 
@@ -59,7 +50,6 @@ fn unserved_waiter(header: &Header, state: &RunState) -> Option<Text> {
     (state.now.since(waiting.since) > MIN_NOTABLE_DURATION).then(|| {
         tr!(
             "{waiter} started waiting for the lock at {since} and had not acquired it when the run ended.",
-            "{waiter} 从 {since}起等待锁，直到运行结束仍未获取到。",
             waiter = names::client(header, waiter),
             since = waiting.since
         )
@@ -84,101 +74,84 @@ fn summarize_violations(header: &Header, all: &[Violation], metrics: &Metrics, s
         Property::NoForeignRelease | Property::NoStaleWrite => return None,
         Property::NoFalseSuccess => tr!(
             "The success reported to {first} at {from} was false: it had no valid lease.",
-            "{first} 在 {from}得到的是虚假成功：它当时没有有效的租约。",
             first,
             from = violation.from
         ),
         Property::Continuity => tr!(
             "{first}'s lease lapsed at {from} and resumed at {until}, so it did not hold the lock continuously.",
-            "{first} 的租约在 {from}中断，又在 {until}恢复，因此它并未连续持有锁。",
             first,
             from = violation.from,
             until = violation.until
         ),
-        Property::NoDeadlock if violation.grant.is_some() && forever => tr!(
-            "The lock is held forever: {first} will never release it, and it has no TTL.",
-            "锁被永久占用：{first} 不会再释放它，而它没有 TTL。",
-            first
-        ),
+        Property::NoDeadlock if violation.grant.is_some() && forever => {
+            tr!("The lock is held forever: {first} will never release it, and it has no TTL.", first)
+        }
         Property::NoDeadlock if violation.grant.is_some() => tr!(
             "The lock was held until an operator deleted it at {until}: {first} had abandoned it, and it had no TTL.",
-            "锁一直被占用，直到 {until}由运维人员删除：{first} 没有释放它，而它没有 TTL。",
             first,
             until = violation.until
         ),
-        Property::NoDeadlock if clients.len() < 2 && forever && is_paused => tr!(
-            "The lock is held forever: {first} never resumed from its pause, and the lock has no TTL.",
-            "锁被永久占用：{first} 暂停后再未恢复，而锁没有 TTL。",
-            first
-        ),
+        Property::NoDeadlock if clients.len() < 2 && forever && is_paused => {
+            tr!("The lock is held forever: {first} never resumed from its pause, and the lock has no TTL.", first)
+        }
         Property::NoDeadlock if clients.len() < 2 && forever => tr!(
             "{first} deadlocked at {from}: it is waiting for a lock that it already holds.",
-            "{first} 从 {from}起陷入死锁：它在等待自己已持有的锁。",
             first,
             from = violation.from
         ),
         Property::NoDeadlock if clients.len() < 2 => tr!(
             "{first} was blocked by its own lock from {from} until its lease ended at {until}.",
-            "{first} 从 {from}起被自己持有的锁阻塞，直到租约在 {until}结束。",
             first,
             from = violation.from,
             until = violation.until
         ),
         Property::NoDeadlock if !forever => tr!(
             "{clients} were deadlocked from {from} until one of their leases ended at {until}.",
-            "{clients} 从 {from}起循环等待，直到其中一方的租约在 {until}结束。",
             clients,
             from = violation.from,
             until = violation.until
         ),
         Property::NoDeadlock => tr!(
             "{clients} deadlocked at {from}: each holds a lock that another is waiting for.",
-            "{clients} 从 {from}起陷入死锁：各自持有另一方正在等待的锁。",
             clients,
             from = violation.from
         ),
         Property::Progress => tr!(
             "Starting at {from}, {clients} waited for an unused lock and did not acquire it within {within}.",
-            "{clients} 从 {from}起等待一把无人使用的锁，未能在 {within}内获取。",
             clients,
             from = violation.from,
             within = header.liveness_timeout
         ),
         Property::Available => tr!(
             "Starting at {from}, while servers were unreachable, no client acquired the lock within {within}.",
-            "从 {from}起，在服务器不可达期间，没有客户端能在 {within}内获取到锁。",
             from = violation.from,
             within = header.liveness_timeout
         ),
         Property::FencingMonotonic => tr!(
             "{first} was granted the lock after {second} but did not receive a higher fencing token. From {from}, the tokens no longer identify the newer holder.",
-            "{first} 晚于 {second} 获得锁，防护令牌却没有更大。从 {from}起，令牌无法区分新旧持有者。",
             first,
             second,
             from = violation.from
         ),
         Property::NoOversell => {
-            tr!(
-                "In total, sales exceeded the stock by {oversold}.",
-                "总计超卖 {oversold} 件。",
-                oversold = metrics.oversold
-            )
+            tr!("In total, sales exceeded the stock by {oversold}.", oversold = metrics.oversold)
         }
         Property::ExactlyOnce if violation.clients.is_empty() && metrics.runs == 0 => {
-            tr!("The job never took effect.", "任务始终没有生效。")
+            tr!("The job never took effect.")
         }
         Property::ExactlyOnce if violation.clients.is_empty() => tr!(
             "Of the scheduled job runs, {runs} took effect and {missed} did not.",
-            "任务的各次运行中，{runs} 次生效，{missed} 次始终没有生效。",
             runs = metrics.runs,
             missed = metrics.missed_runs
         ),
         Property::ExactlyOnce => {
-            tr!("In total, the job took effect {runs} times.", "任务总计生效 {runs} 次。", runs = metrics.runs)
+            tr!(
+                "In total, the job took effect once." | "In total, the job took effect {runs} times.",
+                runs = metrics.runs
+            )
         }
         Property::Fairness => tr!(
             "At {from}, {first} acquired the lock ahead of {second}, which had waited longer. This exceeded the lock's fairness bound.",
-            "{from}时，后到的 {first} 先于 {second} 获得锁，超出了锁的公平性上限。",
             from = violation.from,
             first,
             second
@@ -193,18 +166,17 @@ fn other_lost_updates(header: &Header, more: &[Violation]) -> Option<Text> {
         let clients = names::clients(header, &violation.clients);
         tr!(
             "{victim}'s write (overwritten by {culprit} at {at})",
-            "{victim} 的写入（{at}时被 {culprit} 覆盖）",
             culprit = clients.first().cloned().unwrap_or_default(),
             victim = clients.get(1).cloned().unwrap_or_default(),
             at = violation.from
         )
     });
-    let list = list.reduce(|left, right| tr!("{left}; {right}", "{left}；{right}", left, right))?;
+    let list = list.reduce(|left, right| tr!("{left}; {right}", left, right))?;
     let rest = match more.len().saturating_sub(MAX_LISTED) {
         0 => Text::same(""),
-        count => tr!("; and {count} more", "；另有 {count} 次", count = count as u64),
+        count => tr!("; and {count} more", count = count as u64),
     };
-    Some(tr!("Also lost: {list}{rest}.", "同样丢失的还有：{list}{rest}。", list, rest))
+    Some(tr!("Also lost: {list}{rest}.", list, rest))
 }
 
 /// Describes the first lease overrun, and the total across clients.
@@ -214,7 +186,6 @@ fn overrun(name: &str, all: &[Violation], metrics: &Metrics) -> Text {
     if others.is_empty() || own.iter().any(|violation| violation.until == Time::NEVER) {
         return tr!(
             "{name} was in the critical section without a lease from {from} (total overrun: {overrun}).",
-            "{name} 从 {from}起在没有租约的情况下处于临界区（超期总计 {overrun}）。",
             name,
             from = first.from,
             overrun = metrics.overrun
@@ -222,7 +193,6 @@ fn overrun(name: &str, all: &[Violation], metrics: &Metrics) -> Text {
     }
     tr!(
         "{name} was in the critical section without a lease for {own}, starting at {from} (total overrun across clients: {overrun}).",
-        "{name} 从 {from}起在没有租约的情况下处于临界区，共 {own}（所有客户端超期总计 {overrun}）。",
         name,
         from = first.from,
         own = own.iter().fold(Span::ZERO, |sum, violation| sum + violation.until.since(violation.from)),
@@ -236,10 +206,10 @@ fn overlaps(header: &Header, all: &[Violation], metrics: &Metrics) -> Option<Tex
     const MAX_SEARCHED: usize = 256;
     let listed = all.iter().take(MAX_LISTED).map(|overlap| {
         let (clients, from, until) = (names::clients(header, &overlap.clients), overlap.from, names::until(overlap));
-        tr!("{clients} from {from} {until}", "{clients}（从 {from}起，{until}）", clients, from, until)
+        tr!("{clients} from {from} {until}", clients, from, until)
     });
-    let more = (all.len() > MAX_LISTED).then(|| tr!("and more", "此外还有其他重叠"));
-    let list = listed.chain(more).reduce(|left, right| tr!("{left}; {right}", "{left}；{right}", left, right))?;
+    let more = (all.len() > MAX_LISTED).then(|| tr!("and more"));
+    let list = listed.chain(more).reduce(|left, right| tr!("{left}; {right}", left, right))?;
     let groups = all.iter().take(MAX_SEARCHED).rev().map(|start| {
         let ongoing =
             all.iter().filter(|other| other.lock == start.lock && (other.from..other.until).contains(&start.from));
@@ -247,18 +217,12 @@ fn overlaps(header: &Header, all: &[Violation], metrics: &Metrics) -> Option<Tex
     });
     let peak = match groups.max_by_key(|(count, _)| *count)? {
         (count @ 3.., at) => {
-            tr!(
-                " At {at}, {count} clients were inside at once; the total counts each pair.",
-                "{at}时，{count} 个客户端同时处于临界区；总时长按两两累加。",
-                at,
-                count
-            )
+            tr!(" At {at}, {count} clients were inside at once; the total counts each pair.", at, count)
         }
         _ => Text::default(),
     };
     Some(tr!(
         "Critical sections overlapped for {overlap} in total: {list}.{peak}",
-        "临界区重叠总计 {overlap}：{list}。{peak}",
         list,
         peak,
         overlap = metrics.overlap
@@ -272,53 +236,34 @@ fn leak(name: &str, leak: &Violation, metrics: &Metrics, end: Time) -> Text {
     let cost = match waits.fold(Span::ZERO, |sum, wait| sum + wait) {
         Span::ZERO => Text::default(),
         waited => {
-            tr!(" Clients waited {waited} for the unused lock.", "客户端为这把无人使用的锁等待了 {waited}。", waited)
+            tr!(" Clients waited {waited} for the unused lock.", waited)
         }
     };
     let (from, until) = (leak.from, names::until(leak));
-    tr!(
-        "{name}'s lock was leaked from {from} {until}.{cost}",
-        "{name} 的锁从 {from}起泄漏，{until}。{cost}",
-        name,
-        from,
-        until,
-        cost
-    )
+    tr!("{name}'s lock was leaked from {from} {until}.{cost}", name, from, until, cost)
 }
 
 fn no_violations(header: &Header, verdicts: &[(Property, Verdict)], metrics: &Metrics) -> Text {
     if header.untracked().is_some() {
         return tr!(
-            "No violation was found, but the properties that depend on who holds the lock could not be checked.",
-            "未发现违例，但依赖锁持有者的性质无法检查。"
+            "No violation was found, but the properties that depend on who holds the lock could not be checked."
         );
     }
     if verdicts.iter().any(|(_, verdict)| *verdict == Verdict::Unknown) {
-        return tr!(
-            "No violation was found, but the run ended before every property could be decided.",
-            "未发现违例，但运行过早结束，部分性质无法判定。"
-        );
+        return tr!("No violation was found, but the run ended before every property could be decided.");
     }
     match (metrics.rejected_writes, metrics.grants) {
         (0, _) if !header.guarantees.exclusion => {
-            tr!("No property was violated, even without a lock.", "尽管没有锁，也未发现违例。")
+            tr!("No property was violated, even without a lock.")
         }
-        (0, 0) => tr!(
-            "No property was violated, but no client ever acquired the lock.",
-            "未发现违例，但始终没有客户端获取到锁。"
-        ),
+        (0, 0) => tr!("No property was violated, but no client ever acquired the lock."),
         (0, 1) => tr!(
-            "No property was violated: the lock was acquired once, and no client was in the critical section without it.",
-            "未发现违例：成功获取锁 1 次，没有客户端在无锁时处于临界区。"
+            "No property was violated: the lock was acquired once, and no client was in the critical section without it."
         ),
         (0, grants) => tr!(
             "No property was violated: the lock was acquired {grants} times, with no conflicting critical sections.",
-            "未发现违例：成功获取锁 {grants} 次，临界区没有冲突。",
             grants
         ),
-        (_, _) => tr!(
-            "No property was violated. The resource's guard rejected at least one write.",
-            "未发现违例。资源的防护机制至少拒绝了一次写入。"
-        ),
+        (_, _) => tr!("No property was violated. The resource's guard rejected at least one write."),
     }
 }

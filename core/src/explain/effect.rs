@@ -19,14 +19,9 @@ pub fn describe(explainer: &mut Explainer, position: usize, at: Time, effect: &E
         Outcome::Accepted(_) => describe_accepted(explainer, position, effect, opening),
         Outcome::Rejected { conflict } => {
             let reason = rejection_reason(explainer, effect, conflict);
-            tr!(
-                "{opening}. The resource rejected the request: {reason}.",
-                "{opening}，但被资源拒绝：{reason}。",
-                opening,
-                reason
-            )
+            tr!("{opening}. The resource rejected the request: {reason}.", opening, reason)
         }
-        Outcome::SoldOut => tr!("{opening}, but the stock was sold out.", "{opening}，但库存已售罄。", opening),
+        Outcome::SoldOut => tr!("{opening}, but the stock was sold out.", opening),
     })
 }
 
@@ -35,17 +30,17 @@ fn opening(explainer: &Explainer, at: Time, effect: &Effect, resumed_at: Option<
     let name = names::client(explainer.header, effect.client);
     let is_accepted = matches!(effect.outcome, Outcome::Accepted(_));
     let action = match (effect.operation, is_accepted) {
-        (Operation::Write, true) => tr!("wrote to the resource", "写入了资源"),
-        (Operation::Write, false) => tr!("tried to write", "尝试写入"),
-        (Operation::Atomic, true) => tr!("updated the resource atomically", "执行了原子更新"),
-        (Operation::Atomic, false) => tr!("attempted an atomic update", "尝试原子更新"),
-        (Operation::Call, true) => tr!("called the third party", "调用第三方"),
-        (Operation::Call, false) => tr!("tried to call the third party", "尝试调用第三方"),
-        (Operation::Read, _) => tr!("tried to read", "尝试读取"),
+        (Operation::Write, true) => tr!("wrote to the resource"),
+        (Operation::Write, false) => tr!("tried to write"),
+        (Operation::Atomic, true) => tr!("updated the resource atomically"),
+        (Operation::Atomic, false) => tr!("attempted an atomic update"),
+        (Operation::Call, true) => tr!("called the third party"),
+        (Operation::Call, false) => tr!("tried to call the third party"),
+        (Operation::Read, _) => tr!("tried to read"),
     };
     let action = match effect.token {
         Some(Token::Fencing(token)) => {
-            tr!("{action} with fencing token {token}", "携带防护令牌 {token} {action}", action, token)
+            tr!("{action} with fencing token {token}", action, token)
         }
         _ => action,
     };
@@ -55,51 +50,21 @@ fn opening(explainer: &Explainer, at: Time, effect: &Effect, resumed_at: Option<
         && explainer.scope.knows_holders;
     let in_section = held.is_some_and(|lock| explainer.state.section(effect.client, lock).is_some());
     match (lapsed, in_section, resumed_at) {
-        (true, true, _) if explainer.context(effect.client).belief == Belief::HasLost => tr!(
-            "At {at}, {name} {action} despite knowing that it had lost the lock",
-            "{at}时，{name} 明知已经失去锁，仍然{action}",
-            at,
-            name,
-            action
-        ),
-        (true, true, _) if explainer.context(effect.client).belief == Belief::NeverAcquired => tr!(
-            "At {at}, {name} {action} without having acquired the lock",
-            "{at}时，{name} 并未获取到锁，却{action}",
-            at,
-            name,
-            action
-        ),
-        (true, true, Some(resumed_at)) if resumed_at == at => tr!(
-            "At {at}, {name} resumed and {action}, still believing that it held the lock",
-            "{at}时，{name} 恢复运行，仍以为自己持有锁，并{action}",
-            name,
-            at,
-            action
-        ),
-        (true, true, _) => tr!(
-            "At {at}, {name} {action}, still believing that it held the lock",
-            "{at}时，{name} 仍以为自己持有锁，并{action}",
-            name,
-            at,
-            action
-        ),
-        (true, false, _) => tr!(
-            "At {at}, a delayed request from {name} arrived and {action}",
-            "{at}时，{name} 被延迟的请求到达，并{action}",
-            name,
-            at,
-            action
-        ),
-        (false, ..) if explainer.is_unlocked(effect) => {
-            tr!(
-                "At {at}, {name} {action} without holding the lock",
-                "{at}时，{name} 在没有锁的情况下{action}",
-                at,
-                name,
-                action
-            )
+        (true, true, _) if explainer.context(effect.client).belief == Belief::HasLost => {
+            tr!("At {at}, {name} {action} despite knowing that it had lost the lock", at, name, action)
         }
-        (false, ..) => tr!("At {at}, {name} {action}", "{at}时，{name} {action}", name, at, action),
+        (true, true, _) if explainer.context(effect.client).belief == Belief::NeverAcquired => {
+            tr!("At {at}, {name} {action} without having acquired the lock", at, name, action)
+        }
+        (true, true, Some(resumed_at)) if resumed_at == at => {
+            tr!("At {at}, {name} resumed and {action}, still believing that it held the lock", name, at, action)
+        }
+        (true, true, _) => tr!("At {at}, {name} {action}, still believing that it held the lock", name, at, action),
+        (true, false, _) => tr!("At {at}, a delayed request from {name} arrived and {action}", name, at, action),
+        (false, ..) if explainer.is_unlocked(effect) => {
+            tr!("At {at}, {name} {action} without holding the lock", at, name, action)
+        }
+        (false, ..) => tr!("At {at}, {name} {action}", name, at, action),
     }
 }
 
@@ -112,27 +77,25 @@ fn describe_accepted(explainer: &Explainer, position: usize, effect: &Effect, op
     let first = match (read_at, lost) {
         (Some(read), Some(lost)) if explainer.context(effect.client).read_unlocked => tr!(
             "{opening}. The write was based on a value read without the lock at {read}, before {victim}'s write.",
-            "{opening}。这次写入基于 {read}时读到的值，当时它未持有锁，{victim} 也尚未写入。",
             opening,
             read,
             victim = victim(explainer, lost)
         ),
         (Some(read), Some(lost)) => tr!(
             "{opening}. The write was based on a value read at {read}, before {victim}'s write.",
-            "{opening}。这次写入基于 {read}时读到的值，当时 {victim} 尚未写入。",
             opening,
             read,
             victim = victim(explainer, lost)
         ),
-        _ => tr!("{opening}.", "{opening}。", opening),
+        _ => tr!("{opening}.", opening),
     };
     let rest = [
         stale.map(|violation| stale_text(explainer, effect, violation)),
         lost.map(|violation| lost_text(explainer, effect, violation)),
-        oversold.map(|_| tr!("This sale exceeded the stock.", "这次售出超过了库存。")),
-        duplicate.map(|_| tr!("The job took effect a second time.", "任务第二次生效。")),
+        oversold.map(|_| tr!("This sale exceeded the stock.")),
+        duplicate.map(|_| tr!("The job took effect a second time.")),
     ];
-    rest.into_iter().flatten().fold(first, |text, next| tr!("{text} {next}", "{text}{next}", text, next))
+    rest.into_iter().flatten().fold(first, |text, next| tr!("{text} {next}", text, next))
 }
 
 /// Returns the name of the newer holder, or of the client whose update was lost.
@@ -145,22 +108,16 @@ fn stale_text(explainer: &Explainer, effect: &Effect, violation: &Violation) -> 
     if explainer.state.hold(effect.client, effect.hold).is_some_and(|(_, grant)| grant.is_none()) {
         return tr!(
             "The resource accepted this write, made without any lease, after serving the holder, {newer}.",
-            "资源在处理过持有者 {newer} 的请求后，仍接受了这次没有任何租约的写入。",
             newer
         );
     }
     if explainer.header.resource.guard == Guard::None {
         return tr!(
             "The resource has no fencing check, so it accepted this stale write after serving the newer holder, {newer}.",
-            "资源不校验防护令牌，因此在处理过新持有者 {newer} 的请求后，仍接受了这次过期写入。",
             newer
         );
     }
-    tr!(
-        "The resource accepted this stale write after serving the newer holder, {newer}.",
-        "资源在处理过新持有者 {newer} 的请求后，仍接受了这次过期写入。",
-        newer
-    )
+    tr!("The resource accepted this stale write after serving the newer holder, {newer}.", newer)
 }
 
 fn lost_text(explainer: &Explainer, effect: &Effect, violation: &Violation) -> Text {
@@ -168,46 +125,29 @@ fn lost_text(explainer: &Explainer, effect: &Effect, violation: &Violation) -> T
         Outcome::Accepted(result) => names::shorten(&result.value),
         Outcome::Rejected { .. } | Outcome::SoldOut => String::new(),
     };
-    tr!(
-        "{victim}'s update was lost: the value is now \"{value}\".",
-        "{victim} 的更新因此丢失：现在的值是“{value}”。",
-        victim = victim(explainer, violation),
-        value
-    )
+    tr!("{victim}'s update was lost: the value is now \"{value}\".", victim = victim(explainer, violation), value)
 }
 
 fn rejection_reason(explainer: &Explainer, effect: &Effect, conflict: &str) -> Text {
     let conflict = &*names::shorten(conflict);
     let resource = &explainer.header.resource;
     match (resource.guard, &effect.token) {
-        (Guard::Fencing, Some(Token::Fencing(token))) => tr!(
-            "fencing token {token} is older than {conflict}, the highest it had seen",
-            "防护令牌 {token} 比已见过的最大令牌 {conflict} 旧",
-            token,
-            conflict
-        ),
-        (Guard::Fencing, Some(Token::Opaque(token))) => tr!(
-            "the non-numeric token \"{token}\" failed the comparison with {conflict}",
-            "令牌“{token}”不是数字，与已见过的 {conflict} 比较后被拒",
-            token = &**token,
-            conflict
-        ),
-        (Guard::Fencing, None) => tr!("it carried no fencing token", "请求未携带防护令牌"),
-        (Guard::Version, _) => tr!(
-            "the value had changed since the read and is now at version {conflict}",
-            "读取之后值已被修改，现在的版本是 {conflict}",
-            conflict
-        ),
-        (Guard::Timestamp, _) => tr!(
-            "the last-modified time, {conflict}, is later than the write's timestamp",
-            "最后修改时间 {conflict} 晚于写入携带的时间戳",
-            conflict
-        ),
+        (Guard::Fencing, Some(Token::Fencing(token))) => {
+            tr!("fencing token {token} is older than {conflict}, the highest it had seen", token, conflict)
+        }
+        (Guard::Fencing, Some(Token::Opaque(token))) => {
+            tr!("the non-numeric token \"{token}\" failed the comparison with {conflict}", token = &**token, conflict)
+        }
+        (Guard::Fencing, None) => tr!("it carried no fencing token"),
+        (Guard::Version, _) => tr!("the value had changed since the read and is now at version {conflict}", conflict),
+        (Guard::Timestamp, _) => {
+            tr!("the last-modified time, {conflict}, is later than the write's timestamp", conflict)
+        }
         (Guard::UniqueKey, _) => {
-            tr!("the unique key {conflict} already exists", "唯一键 {conflict} 已存在", conflict)
+            tr!("the unique key {conflict} already exists", conflict)
         }
         (Guard::StateMachine, _) if resource.kind == ResourceKind::Job => {
-            tr!("the job was already complete ({conflict})", "任务已经完成（{conflict}）", conflict)
+            tr!("the job was already complete ({conflict})", conflict)
         }
         (Guard::StateMachine | Guard::None, _) => Text::same(conflict),
     }

@@ -97,8 +97,8 @@ impl<'a> Explainer<'a> {
     pub fn sentence(&mut self, position: usize, clause: &Text, call: Option<Call>) -> Text {
         let at = self.trace.time(position);
         match call.filter(|call| self.quoted.insert(call.position())).map(|call| self.trace.cite(&call)) {
-            Some(cite) => tr!("At {at}, {clause}: {cite}.", "{at}时，{clause}：{cite}。", at, clause, cite),
-            None => tr!("At {at}, {clause}.", "{at}时，{clause}。", at, clause),
+            Some(cite) => tr!("At {at}, {clause}: {cite}.", at, clause, cite),
+            None => tr!("At {at}, {clause}.", at, clause),
         }
     }
 

@@ -32,14 +32,8 @@ pub fn describe(explainer: &mut Explainer, position: usize, fault: &FaultEvent) 
 /// Describes a clock that is `offset` microseconds ahead from the start.
 pub fn describe_clock(header: &Header, machine: Machine, offset: i64) -> Text {
     let (machine, error) = (names::machine(header, machine), Span(offset.unsigned_abs()));
-    let direction = if offset < 0 { tr!("behind", "慢") } else { tr!("ahead", "快") };
-    tr!(
-        "{machine}'s clock was {error} {direction}.",
-        "{machine} 的时钟{direction} {error}。",
-        machine,
-        error,
-        direction
-    )
+    let direction = if offset < 0 { tr!("behind") } else { tr!("ahead") };
+    tr!("{machine}'s clock was {error} {direction}.", machine, error, direction)
 }
 
 fn time_until_resumed(explainer: &Explainer, paused: usize, client: ClientId) -> Option<Span> {
@@ -62,37 +56,24 @@ fn describe_pause(
     let has_lease = explainer.header.guarantees.exclusion;
     let duration = pause_duration(duration);
     Some(match (in_section, worker_only) {
-        (true, false) if !has_lease => tr!(
-            "At {at}, {name} was paused {duration} in the middle of its work.",
-            "{at}时，{name} 在工作途中{duration}。",
-            at,
-            name,
-            duration
-        ),
+        (true, false) if !has_lease => {
+            tr!("At {at}, {name} was paused {duration} in the middle of its work.", at, name, duration)
+        }
         (true, false) if resumes => tr!(
             "At {at}, {name} was paused {duration} in the critical section. It could not finish its work or renew its lease until it resumed.",
-            "{at}时，{name} 在临界区内{duration}。恢复之前，它既无法完成工作，也无法续期。",
             at,
             name,
             duration
         ),
-        (true, false) => tr!(
-            "At {at}, {name} was paused {duration} in the critical section.",
-            "{at}时，{name} 在临界区内{duration}。",
-            at,
-            name,
-            duration
-        ),
+        (true, false) => tr!("At {at}, {name} was paused {duration} in the critical section.", at, name, duration),
         (true, true) => tr!(
             "At {at}, {name}'s work was paused {duration} in the critical section, while its timers kept running.",
-            "{at}时，{name} 的工作在临界区内{duration}，而它的定时器仍在运行。",
             at,
             name,
             duration
         ),
         (false, _) if has_pending_grant(explainer, client) => tr!(
             "At {at}, {name} was paused {duration}, after the lock was granted but before it processed the reply.",
-            "{at}时，{name} {duration}：此时锁已授予，但它尚未处理回复。",
             at,
             name,
             duration
@@ -109,15 +90,9 @@ fn has_pending_grant(explainer: &Explainer, client: ClientId) -> bool {
 fn describe_crash(explainer: &Explainer, at: Time, client: ClientId) -> Option<Text> {
     let name = names::client(explainer.header, client);
     Some(match explainer.state.leases.held_by(client).next()?.expires_at {
-        None => tr!(
-            "At {at}, {name} crashed without releasing the lock, which has no TTL.",
-            "{at}时，{name} 未释放锁就崩溃了，而锁没有 TTL。",
-            at,
-            name
-        ),
+        None => tr!("At {at}, {name} crashed without releasing the lock, which has no TTL.", at, name),
         Some(expiry) => tr!(
             "At {at}, {name} crashed without releasing the lock. Its lease was due to expire at {expiry}.",
-            "{at}时，{name} 未释放锁就崩溃了，其租约将在 {expiry}时到期。",
             at,
             name,
             expiry

@@ -32,11 +32,11 @@ fn start(explainer: &mut Explainer, lease: &Lease, mode: Mode) -> Option<Text> {
         return None;
     }
     let mut terms = match trace.length(&lease.terms[0]) {
-        Some(length) => tr!("a lease of {length}", "租约 {length}", length),
-        None => tr!("no TTL", "没有 TTL"),
+        Some(length) => tr!("a lease of {length}", length),
+        None => tr!("no TTL"),
     };
     if let Some(Token::Fencing(token)) = hold.and_then(|hold| hold.token) {
-        terms = tr!("{terms} and fencing token {token}", "{terms}，防护令牌为 {token}", terms, token);
+        terms = tr!("{terms} and fencing token {token}", terms, token);
     }
     let conflicts = |client: &ClientId| {
         let section = explainer.state.section(*client, lease.lock).filter(|_| *client != lease.holder);
@@ -45,36 +45,13 @@ fn start(explainer: &mut Explainer, lease: &Lease, mode: Mode) -> Option<Text> {
     let others: Vec<ClientId> = explainer.state.iter_clients().map(|(id, _)| id).filter(conflicts).collect();
     if !others.is_empty() {
         let others = names::clients(trace.header, &others);
-        terms = tr!(
-            "{terms}, while {others} remained in the critical section",
-            "{terms}，而 {others} 仍在临界区内",
-            terms,
-            others
-        );
+        terms = tr!("{terms}, while {others} remained in the critical section", terms, others);
     }
     let (name, key) = (trace.name(lease.holder), names::key_suffix(trace.header, lease.lock));
-    let place = if trace.header.uses_quorum() {
-        tr!(" on a majority of the nodes", "在多数节点上")
-    } else {
-        Text::default()
-    };
+    let place = if trace.header.uses_quorum() { tr!(" on a majority of the nodes") } else { Text::default() };
     Some(match hold {
-        Some(_) => tr!(
-            "{name} acquired the lock{key}{place} with {terms}",
-            "{name} {place}获得锁{key}，{terms}",
-            name,
-            key,
-            place,
-            terms
-        ),
-        None => tr!(
-            "{name} was granted the lock{key}{place} with {terms}",
-            "{name} {place}被授予锁{key}，{terms}",
-            name,
-            key,
-            place,
-            terms
-        ),
+        Some(_) => tr!("{name} acquired the lock{key}{place} with {terms}", name, key, place, terms),
+        None => tr!("{name} was granted the lock{key}{place} with {terms}", name, key, place, terms),
     })
 }
 
@@ -91,21 +68,20 @@ fn change(explainer: &mut Explainer, lease: &Lease, term: Term) -> Option<Text> 
     }
     let holder = trace.name(lease.holder);
     let result = match term.expires_at {
-        Some(at) => tr!("to expire at {at}", "在 {at}到期", at),
-        None => tr!("never to expire", "永不到期"),
+        Some(at) => tr!("to expire at {at}", at),
+        None => tr!("never to expire"),
     };
     let (Some(by), Some(operation)) = (term.by, phase(&term).map(names::phase)) else {
-        return Some(tr!("{holder}'s lease was now due {result}", "{holder} 的租约变为{result}", holder, result));
+        return Some(tr!("{holder}'s lease was now due {result}", holder, result));
     };
     let last = lease.terms.iter().rfind(|later| later.by == term.by && phase(later) == phase(&term))?;
     let repeats = match last.since {
         at if at == term.since => Text::default(),
-        at => tr!(" (and moved it again, most recently at {at})", "（此后又有修改，最后一次在 {at}）", at),
+        at => tr!(" (and moved it again, most recently at {at})", at),
     };
-    let whose = if by == lease.holder { tr!("its", "自己") } else { tr!("{holder}'s", " {holder} ", holder) };
+    let whose = if by == lease.holder { tr!("its") } else { tr!("{holder}'s", holder) };
     Some(tr!(
         "{name}'s {operation} set {whose} lease{key} {result}{repeats}",
-        "{name} 的{operation}操作把{whose}的租约{key}改为{result}{repeats}",
         name = trace.name(by),
         key = names::key_suffix(trace.header, lease.lock),
         operation,
@@ -125,15 +101,14 @@ fn end(explainer: &mut Explainer, lease: &Lease, reason: GrantEnd, by: Option<Cl
         return None;
     }
     let clause = match (reason, by.and(trace.origin(lease.end))) {
-        (GrantEnd::Expired, _) => tr!("{holder}'s lease{key} expired", "{holder} 的租约{key}到期", holder, key),
-        (GrantEnd::Lost, _) => tr!("{holder}'s lock{key} was lost", "{holder} 的锁{key}丢失", holder, key),
-        (GrantEnd::Removed, None) => tr!("{holder}'s lock{key} was removed", "{holder} 的锁{key}被删除", holder, key),
+        (GrantEnd::Expired, _) => tr!("{holder}'s lease{key} expired", holder, key),
+        (GrantEnd::Lost, _) => tr!("{holder}'s lock{key} was lost", holder, key),
+        (GrantEnd::Removed, None) => tr!("{holder}'s lock{key} was removed", holder, key),
         (GrantEnd::Removed, Some(call)) if call.client == lease.holder && call.phase == Phase::Release => {
-            tr!("{holder} released the lock{key}", "{holder} 释放了锁{key}", holder, key)
+            tr!("{holder} released the lock{key}", holder, key)
         }
         (GrantEnd::Removed, Some(call)) => tr!(
             "{name}'s {operation} removed {holder}'s lock{key}",
-            "{name} 的{operation}操作删除了 {holder} 的锁{key}",
             name = trace.name(call.client),
             operation = names::phase(call.phase),
             holder,
@@ -142,14 +117,9 @@ fn end(explainer: &mut Explainer, lease: &Lease, reason: GrantEnd, by: Option<Cl
     };
     Some(match (is_paused, is_inside) {
         (true, _) => {
-            tr!("{clause} while {holder} was still paused", "{clause}，而 {holder} 仍处于暂停状态", clause, holder)
+            tr!("{clause} while {holder} was still paused", clause, holder)
         }
-        (_, true) => tr!(
-            "{clause} while {holder} was still in the critical section",
-            "{clause}，而 {holder} 仍在临界区内",
-            clause,
-            holder
-        ),
+        (_, true) => tr!("{clause} while {holder} was still in the critical section", clause, holder),
         _ => clause,
     })
 }

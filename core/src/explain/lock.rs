@@ -17,14 +17,7 @@ pub fn describe_command(explainer: &mut Explainer, call: Call) -> Option<Text> {
     let name = explainer.trace.name(call.client);
     let clause = contention(explainer, call).or_else(|| {
         let is_cited = explainer.scope.commands.contains(&call.executed);
-        is_cited.then(|| {
-            tr!(
-                "{name}'s {operation} ran a command",
-                "{name} 的{operation}操作执行了命令",
-                name,
-                operation = names::phase(call.phase)
-            )
-        })
+        is_cited.then(|| tr!("{name}'s {operation} ran a command", name, operation = names::phase(call.phase)))
     })?;
     Some(explainer.sentence(call.executed, &clause, Some(call)))
 }
@@ -51,10 +44,9 @@ fn contention(explainer: &mut Explainer, call: Call) -> Option<Text> {
     }
     let (name, key) = (trace.name(client), names::key_suffix(trace.header, lock));
     Some(match own {
-        Some(_) => tr!("{name}'s acquire met its own key{key}", "{name} 的获取操作遇到了自己的键{key}", name, key),
+        Some(_) => tr!("{name}'s acquire met its own key{key}", name, key),
         None => tr!(
             "{name} tried to acquire the lock{key} while {holders} held it",
-            "{name} 尝试获取锁{key}，而锁由 {holders} 持有",
             name,
             key,
             holders = names::clients(trace.header, &holders)
@@ -68,14 +60,13 @@ pub fn describe(explainer: &mut Explainer, position: usize, client: ClientId, ev
     let (clause, phase) = match event {
         ClientEvent::Lock { lock, event } => result(explainer, client, *lock, event)?,
         ClientEvent::Entered { .. } if explainer.context(client).belief == Belief::NeverAcquired => {
-            (tr!("{name} entered the critical section anyway", "{name} 仍然进入了临界区", name), None)
+            (tr!("{name} entered the critical section anyway", name), None)
         }
         ClientEvent::Left { reason: LeaveReason::Aborted, .. } => match explainer.context(client).belief {
-            Belief::Holds if trace.header.guarantees.exclusion => (
-                tr!("{name} finished its work without releasing the lock", "{name} 做完了工作，却没有释放锁", name),
-                None,
-            ),
-            _ => (tr!("{name} stopped working", "{name} 停止了工作", name), None),
+            Belief::Holds if trace.header.guarantees.exclusion => {
+                (tr!("{name} finished its work without releasing the lock", name), None)
+            }
+            _ => (tr!("{name} stopped working", name), None),
         },
         _ => return None,
     };
@@ -100,53 +91,36 @@ fn result(
     let (clause, phase) = match event {
         LockEvent::Acquired { .. } => (entry(explainer, client, lock)?, Phase::Acquire),
         LockEvent::Acquiring if is_inside => {
-            let clause = tr!(
-                "{name} tried to acquire the lock again while already in the critical section",
-                "{name} 已在临界区内，却再次尝试获取锁",
-                name
-            );
+            let clause = tr!("{name} tried to acquire the lock again while already in the critical section", name);
             return Some((clause, None));
         }
-        LockEvent::Reentered { count } => (
-            tr!("{name} re-entered the lock (hold count {count})", "{name} 重入了锁（重入计数 {count}）", name, count),
-            Phase::Acquire,
-        ),
+        LockEvent::Reentered { count } => {
+            (tr!("{name} re-entered the lock (hold count {count})", name, count), Phase::Acquire)
+        }
         LockEvent::AcquireFailed { reason } if explainer.is_new(client, Topic::AcquireFailure(reason.clone())) => {
             (failure(&name, Phase::Acquire, reason), Phase::Acquire)
         }
         LockEvent::RenewFailed { reason } if explainer.is_new(client, Topic::RenewFailure) => {
             (failure(&name, Phase::Renew, reason), Phase::Renew)
         }
-        LockEvent::Renewed { .. } if lacks_lease && explainer.is_new(client, Topic::FalseRenewal) => (
-            tr!(
-                "{name}'s renewal reported success, although it had no lease",
-                "{name} 的续期返回成功，但它已经没有租约",
-                name
-            ),
-            Phase::Renew,
-        ),
+        LockEvent::Renewed { .. } if lacks_lease && explainer.is_new(client, Topic::FalseRenewal) => {
+            (tr!("{name}'s renewal reported success, although it had no lease", name), Phase::Renew)
+        }
         LockEvent::OwnershipChecked { is_owner } => {
             let answer = match (is_owner, lacks_lease) {
-                (true, false) => tr!("passed", "通过"),
-                (true, true) => tr!("passed, although it no longer held the lock", "通过，但此时它已不再持有锁"),
-                (false, _) => tr!("failed", "未通过"),
+                (true, false) => tr!("passed"),
+                (true, true) => tr!("passed, although it no longer held the lock"),
+                (false, _) => tr!("failed"),
             };
-            (tr!("{name}'s ownership check {answer}", "{name} 的持有者检查{answer}", name, answer), Phase::Check)
+            (tr!("{name}'s ownership check {answer}", name, answer), Phase::Check)
         }
         LockEvent::Lost => {
-            return Some((tr!("{name} concluded that it had lost the lock", "{name} 判定自己已经失去锁", name), None));
+            return Some((tr!("{name} concluded that it had lost the lock", name), None));
         }
         LockEvent::Released | LockEvent::ReleasedNested { .. } | LockEvent::ReleaseFailed { .. }
             if has_lease && !is_inside =>
         {
-            (
-                tr!(
-                    "{name}'s release returned with its lease still in place",
-                    "{name} 的释放操作已返回，但租约仍然存在",
-                    name
-                ),
-                Phase::Release,
-            )
+            (tr!("{name}'s release returned with its lease still in place", name), Phase::Release)
         }
         LockEvent::ReleaseFailed { reason } => (failure(&name, Phase::Release, reason), Phase::Release),
         _ => return None,
@@ -160,27 +134,18 @@ fn entry(explainer: &mut Explainer, client: ClientId, lock: LockId) -> Option<Te
     explainer.clients[usize::from(client.0)].resumed_at = None;
     Some(match explainer.state.valid_lease(client, lock).map(|lease| explainer.state.now.since(lease.since)) {
         Some(delay) if delay <= LATE_REPLY => return None,
-        Some(delay) => tr!(
-            "{name}'s acquire returned, {delay} after the grant",
-            "{name} 的获取操作返回，此时距授予已过去 {delay}",
-            name,
-            delay
-        ),
+        Some(delay) => tr!("{name}'s acquire returned, {delay} after the grant", name, delay),
         None if !explainer.header.guarantees.exclusion => {
-            tr!("{name} entered the critical section, which has no lock", "{name} 进入了没有锁保护的临界区", name)
+            tr!("{name} entered the critical section, which has no lock", name)
         }
         None if !explainer.scope.knows_holders => {
-            tr!("{name}'s acquire reported success", "{name} 获取锁返回成功", name)
+            tr!("{name}'s acquire reported success", name)
         }
-        None => tr!(
-            "{name}'s acquire reported success, although it had no valid lease",
-            "{name} 获取锁返回成功，但它没有有效的租约",
-            name
-        ),
+        None => tr!("{name}'s acquire reported success, although it had no valid lease", name),
     })
 }
 
 fn failure(name: &str, phase: Phase, reason: &LockFailure) -> Text {
     let (operation, reason) = (names::phase(phase), names::lock_failure(reason));
-    tr!("{name}'s {operation} failed ({reason})", "{name} 的{operation}操作失败（{reason}）", name, operation, reason)
+    tr!("{name}'s {operation} failed ({reason})", name, operation, reason)
 }

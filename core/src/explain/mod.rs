@@ -56,7 +56,7 @@ impl Explanation {
     /// Returns the whole explanation as plain paragraphs, root causes first.
     pub fn texts(&self) -> Vec<Text> {
         let causes = self.causes.iter().flat_map(RootCause::labelled);
-        let causes = causes.map(|(label, text)| tr!("{label}: {text}", "{label}：{text}", label, text));
+        let causes = causes.map(|(label, text)| tr!("{label}: {text}", label, text));
         causes.chain(self.steps.iter().map(|step| step.text.clone())).collect()
     }
 }
@@ -83,11 +83,8 @@ pub fn explain(history: &History, report: &Report) -> Explanation {
     let mut steps = truncate(explainer.sentences, scope.primary.is_empty());
     steps.extend(conclusion);
     steps.extend(report.ineffective_faults.iter().map(|fault| {
-        let note = tr!(
-            "Note: {reason}. This run does not show whether the lock tolerates that fault.",
-            "注意：{reason}。本次运行无法说明锁能否容忍该故障。",
-            reason = fault.reason
-        );
+        let note =
+            tr!("Note: {reason}. This run does not show whether the lock tolerates that fault.", reason = fault.reason);
         Sentence::new(history, history.events.len(), note)
     }));
     Explanation { causes, steps }
@@ -109,7 +106,7 @@ fn truncate(mut sentences: Vec<Sentence>, no_violations: bool) -> Vec<Sentence> 
         return Vec::new();
     }
     let (from, surplus) = (MAX_SENTENCES / 2, sentences.len() - MAX_SENTENCES);
-    let text = tr!("(Steps omitted: {count}.)", "（省略 {count} 步。）", count = surplus as u64);
+    let text = tr!("(Steps omitted: {count}.)", count = surplus as u64);
     let gap = Sentence { text, ..sentences[from] };
     sentences.splice(from..from + surplus, [gap]);
     sentences

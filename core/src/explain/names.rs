@@ -28,7 +28,7 @@ pub fn machine(header: &Header, machine: Machine) -> Text {
     match machine {
         Machine::Client(id) => Text::same(client(header, id)),
         Machine::Node(id) => Text::same(node(header, id)),
-        Machine::Resource => tr!("the resource", "资源"),
+        Machine::Resource => tr!("the resource"),
     }
 }
 
@@ -41,17 +41,17 @@ pub fn key_suffix(header: &Header, lock: LockId) -> String {
 /// Formats a signed clock offset, such as `+3s` or `-250ms`.
 pub fn clock_offset(micros: i64) -> Text {
     let sign = if micros < 0 { "-" } else { "+" };
-    tr!("{sign}{span}", "{sign}{span}", sign, span = Short(Span(micros.unsigned_abs())))
+    tr!("{sign}{span}", sign, span = Short(Span(micros.unsigned_abs())))
 }
 
 /// Names the operation that a command belongs to.
 pub fn phase(phase: Phase) -> Text {
     match phase {
-        Phase::Acquire => tr!("acquire", "获取"),
-        Phase::Renew => tr!("renewal", "续期"),
-        Phase::Release => tr!("release", "释放"),
-        Phase::Check => tr!("ownership check", "检查"),
-        Phase::Resource => tr!("resource access", "资源访问"),
+        Phase::Acquire => tr!("acquire"),
+        Phase::Renew => tr!("renewal"),
+        Phase::Release => tr!("release"),
+        Phase::Check => tr!("ownership check"),
+        Phase::Resource => tr!("resource access"),
     }
 }
 
@@ -59,36 +59,36 @@ pub fn phase(phase: Phase) -> Text {
 pub(super) fn change(lease: &Lease, position: usize) -> Text {
     let terms = lease.terms.windows(2).find(|terms| terms[1].position == position);
     match terms.map(|terms| (terms[0].expires_at, terms[1].expires_at)) {
-        None => tr!("removed", "删除了"),
-        Some((_, None)) => tr!("erased the TTL of", "永久延长了"),
-        Some((Some(old), Some(new))) if new > old => tr!("extended", "延长了"),
-        Some(_) => tr!("shortened", "缩短了"),
+        None => tr!("removed"),
+        Some((_, None)) => tr!("erased the TTL of"),
+        Some((Some(old), Some(new))) if new > old => tr!("extended"),
+        Some(_) => tr!("shortened"),
     }
 }
 
 /// Says when a violation ended, such as "until 10s".
 pub fn until(violation: &Violation) -> Text {
     match violation.until {
-        _ if violation.open => tr!("indefinitely (still open when the run was cut off)", "到运行截止时仍未结束"),
-        Time::NEVER => tr!("forever", "永不结束"),
-        until => tr!("until {until}", "直到 {until}", until),
+        _ if violation.open => tr!("indefinitely (still open when the run was cut off)"),
+        Time::NEVER => tr!("forever"),
+        until => tr!("until {until}", until),
     }
 }
 
 pub fn lock_failure(reason: &LockFailure) -> Text {
     match reason {
         // The client cannot tell who refused it: another holder, its own key, or a failed WAIT.
-        LockFailure::Held => Text::new("refused", "被拒绝"),
-        LockFailure::Expired => Text::new("lease already expired", "租约已过期"),
-        LockFailure::NoQuorum => Text::new("no quorum", "未达到多数派"),
-        LockFailure::NotHolder => Text::new("not the holder", "不是持有者"),
-        LockFailure::TimedOut => Text::new("timed out", "等待回复超时"),
-        LockFailure::Cancelled => Text::new("cancelled", "已取消"),
-        LockFailure::Disconnected => Text::new("connection lost", "连接中断"),
+        LockFailure::Held => tr!("refused"),
+        LockFailure::Expired => tr!("lease already expired"),
+        LockFailure::NoQuorum => tr!("no quorum"),
+        LockFailure::NotHolder => tr!("not the holder"),
+        LockFailure::TimedOut => tr!("timed out"),
+        LockFailure::Cancelled => tr!("cancelled"),
+        LockFailure::Disconnected => tr!("connection lost"),
         LockFailure::Error(code) if **code == *LockFailure::UNEXPECTED => {
-            tr!("unexpected reply", "意外的回复")
+            tr!("unexpected reply")
         }
-        LockFailure::Error(code) => tr!("error {code}", "错误 {code}", code),
+        LockFailure::Error(code) => tr!("error {code}", code),
     }
 }
 

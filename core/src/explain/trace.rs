@@ -157,24 +157,24 @@ impl<'a> Trace<'a> {
     /// Formats a command with its reply and its place in the definition: `` `GET lock` → "A-1" (line 4) ``.
     pub fn cite(&self, call: &Call) -> Text {
         let command = names::command(self.header, call.command, call.location);
-        let reply = call.reply.map_or_else(|| tr!("no reply", "无回复"), |reply| Text::same(names::reply(reply)));
+        let reply = call.reply.map_or_else(|| tr!("no reply"), |reply| Text::same(names::reply(reply)));
         let node = (self.header.nodes.len() > 1).then(|| Text::same(names::node(self.header, call.node)));
-        let line = call.location.map(|at| tr!("line {line}", "第 {line} 行", line = at.line.to_string()));
+        let line = call.location.map(|at| tr!("line {line}", line = at.line.to_string()));
         let script = self.script_lines(call).map(|lines| match [lines.start(), lines.end()].map(u16::to_string) {
-            [from, to] if from == to => tr!("script on line {from}", "脚本见第 {from} 行", from),
-            [from, to] => tr!("script on lines {from}-{to}", "脚本见第 {from}-{to} 行", from, to),
+            [from, to] if from == to => tr!("script on line {from}", from),
+            [from, to] => tr!("script on lines {from}-{to}", from, to),
         });
         let is_unheard = call.reply.is_some() && call.received == NEVER && call.failed != NEVER;
-        let unheard = is_unheard.then(|| tr!("reply not received", "回复未送达"));
+        let unheard = is_unheard.then(|| tr!("reply not received"));
         let was_blocked = matches!(self.history.events[call.position()].kind, EventKind::Executed { reply: None, .. });
-        let answered = (was_blocked && call.received != NEVER)
-            .then(|| tr!("answered at {at}", "{at}时得到回复", at = self.time(call.received)));
+        let answered =
+            (was_blocked && call.received != NEVER).then(|| tr!("answered at {at}", at = self.time(call.received)));
         let notes: Vec<Text> = [node, line, script, unheard, answered].into_iter().flatten().collect();
         if notes.is_empty() {
-            return tr!("`{command}` → {reply}", "`{command}` → {reply}", command, reply);
+            return tr!("`{command}` → {reply}", command, reply);
         }
         let notes = Text::join_clauses(notes);
-        tr!("`{command}` → {reply} ({notes})", "`{command}` → {reply}（{notes}）", command, reply, notes)
+        tr!("`{command}` → {reply} ({notes})", command, reply, notes)
     }
 
     /// Returns the definition lines of the script that a command runs.

@@ -42,16 +42,16 @@ impl Environment {
     /// Returns a localized description.
     pub fn description(&self) -> Text {
         match self {
-            Environment::Simulator => tr!("the simulator", "模拟器"),
+            Environment::Simulator => tr!("the simulator"),
             Environment::Servers { servers, clock } => {
                 let clock = match clock {
-                    EnvironmentClock::Virtual => tr!("virtual clock", "虚拟时钟"),
-                    EnvironmentClock::Wall { scale: 1 } => tr!("wall clock", "真实时钟"),
+                    EnvironmentClock::Virtual => tr!("virtual clock"),
+                    EnvironmentClock::Wall { scale: 1 } => tr!("wall clock"),
                     EnvironmentClock::Wall { scale } => {
-                        tr!("wall clock at {scale}x speed", "真实时钟，{scale} 倍速", scale = *scale)
+                        tr!("wall clock at {scale}x speed", scale = *scale)
                     }
                 };
-                tr!("{servers}, {clock}", "{servers}，{clock}", servers = servers.as_str(), clock)
+                tr!("{servers}, {clock}", servers = servers.as_str(), clock)
             }
             Environment::Other(description) => Text::same(description.as_str()),
         }

@@ -70,11 +70,11 @@ impl Localize for Span {
         let split = short.find(|char: char| char.is_ascii_alphabetic()).unwrap_or(short.len());
         let (number, unit) = short.split_at(split);
         let unit = match unit {
-            "h" => msg!("unit" => "h", "小时"),
-            "m" => msg!("unit" => "min", "分钟"),
-            "s" => msg!("unit" => "s", "秒"),
-            "ms" => msg!("unit" => "ms", "毫秒"),
-            _ => msg!("unit" => "µs", "微秒"),
+            "h" => msg!("unit" => "h"),
+            "m" => msg!("unit" => "min"),
+            "s" => msg!("unit" => "s"),
+            "ms" => msg!("unit" => "ms"),
+            _ => msg!("unit" => "µs"),
         };
         format!("{number} {}", unit.in_language(language))
     }
@@ -96,15 +96,15 @@ impl Localize for Short {
 /// Formats as seconds since the start of the run: `10.001s`, `10.001 秒`.
 impl Localize for Time {
     fn localize(&self, language: Language) -> String {
-        tr!("{seconds}s", "{seconds} 秒", seconds = self.to_string().trim_end_matches('s')).localize(language)
+        tr!("{seconds}s", seconds = self.to_string().trim_end_matches('s')).localize(language)
     }
 }
 
 /// Formats as a list: `A, B and C`, `A、B 和 C`.
 impl<T: Localize> Localize for [T] {
     fn localize(&self, language: Language) -> String {
-        let comma = msg!("list" => ", ", "、").in_language(language);
-        let and = msg!("list" => " and ", " 和 ").in_language(language);
+        let comma = msg!("list" => ", ").in_language(language);
+        let and = msg!("list" => " and ").in_language(language);
         match self {
             [] => String::new(),
             [one] => one.localize(language),

@@ -36,13 +36,13 @@ pub fn sort_by_similarity<'n>(input: &str, mut names: Vec<&'n str>) -> Vec<&'n s
 pub fn suggest_or_list(input: &str, names: &[&str]) -> Text {
     match nearest(input, names.iter().copied()) {
         Some(name) => did_you_mean(name),
-        None => tr!("expected one of: {all}", "可选值：{all}", all = Text::list(names)),
+        None => tr!("expected one of: {all}", all = Text::list(names)),
     }
 }
 
 /// Returns a hint that suggests `name`.
 pub fn did_you_mean(name: &str) -> Text {
-    tr!("did you mean \"{name}\"?", "是不是想写 \"{name}\"？", name)
+    tr!("did you mean \"{name}\"?", name)
 }
 
 fn normalize(input: &str) -> String {

@@ -33,7 +33,7 @@ impl Text {
     pub fn list<N: AsRef<str>>(names: impl IntoIterator<Item = N>) -> Text {
         let names: Vec<N> = names.into_iter().collect();
         let names: Vec<&str> = names.iter().map(AsRef::as_ref).collect();
-        Text::from_fn(|language| names.join(msg!("list" => ", ", "、").in_language(language)))
+        Text::from_fn(|language| names.join(msg!("list" => ", ").in_language(language)))
     }
 
     /// Joins clauses with each language's comma.
@@ -41,7 +41,7 @@ impl Text {
         let parts: Vec<Text> = parts.into_iter().collect();
         Text::from_fn(|language| {
             let parts: Vec<&str> = parts.iter().map(|part| part.in_language(language)).collect();
-            parts.join(msg!("clauses" => ", ", "，").in_language(language))
+            parts.join(msg!("clauses" => ", ").in_language(language))
         })
     }
 

@@ -9,7 +9,7 @@ use crate::tr;
 impl UnknownLock {
     /// Returns the error message.
     pub fn message(&self) -> Text {
-        tr!("unknown lock \"{name}\"", "未知的锁 \"{name}\"", name = &self.name)
+        tr!("unknown lock \"{name}\"", name = &self.name)
     }
 
     /// Suggests a similar lock name, if there is one.
@@ -29,32 +29,24 @@ impl ParamError {
     pub fn message(&self) -> Text {
         let name = &self.name;
         match &self.kind {
-            ParamErrorKind::Unknown { lock, allowed, .. } if allowed.is_empty() => tr!(
-                "lock {lock} has no parameter \"{name}\"; it takes no lock-specific parameters",
-                "锁 {lock} 没有参数 \"{name}\"；该锁没有专用参数",
-                lock,
-                name
-            ),
+            ParamErrorKind::Unknown { lock, allowed, .. } if allowed.is_empty() => {
+                tr!("lock {lock} has no parameter \"{name}\"; it takes no lock-specific parameters", lock, name)
+            }
             ParamErrorKind::Unknown { lock, allowed, .. } => tr!(
                 "lock {lock} has no parameter \"{name}\"; expected one of {allowed}",
-                "锁 {lock} 没有参数 \"{name}\"；可用的参数：{allowed}",
                 lock,
                 name,
                 allowed = Text::list(allowed)
             ),
             ParamErrorKind::OutOfRange(range) => {
-                tr!("\"{name}\" must be {range}", "\"{name}\" 必须是 {range}", name, range = range.describe())
+                tr!("\"{name}\" must be {range}", name, range = range.describe())
             }
-            ParamErrorKind::NotWholeSeconds => tr!(
-                "\"{name}\" must be whole seconds, because this lock sets its TTL in seconds",
-                "\"{name}\" 必须是整秒：该锁以秒为单位设置 TTL",
-                name
-            ),
-            ParamErrorKind::NotWholeMilliseconds => tr!(
-                "\"{name}\" must be whole milliseconds, the finest TTL resolution that servers support",
-                "\"{name}\" 必须是整毫秒：服务器的 TTL 精度最高为毫秒",
-                name
-            ),
+            ParamErrorKind::NotWholeSeconds => {
+                tr!("\"{name}\" must be whole seconds, because this lock sets its TTL in seconds", name)
+            }
+            ParamErrorKind::NotWholeMilliseconds => {
+                tr!("\"{name}\" must be whole milliseconds, the finest TTL resolution that servers support", name)
+            }
         }
     }
 
@@ -75,17 +67,17 @@ impl Range {
     /// Describes the accepted values, such as "an integer from 1 to 15".
     pub fn describe(&self) -> Text {
         match self {
-            Range::Bool => Text::new("true or false", "true 或 false"),
-            Range::Integer { min: i64::MIN, max: i64::MAX } => Text::new("an integer", "整数"),
+            Range::Bool => tr!("true or false"),
+            Range::Integer { min: i64::MIN, max: i64::MAX } => tr!("an integer"),
             Range::Integer { min, max } => {
                 let (from, to) = (min.to_string(), max.to_string());
-                tr!("an integer from {from} to {to}", "{from} 到 {to} 的整数", from, to)
+                tr!("an integer from {from} to {to}", from, to)
             }
             Range::Span { min, max } => {
                 let (from, to) = (min.to_string(), max.to_string());
-                tr!("a duration from {from} to {to}", "{from} 到 {to} 的时长", from, to)
+                tr!("a duration from {from} to {to}", from, to)
             }
-            Range::Keyword(keywords) => tr!("one of {keywords}", "{keywords} 之一", keywords = Text::list(*keywords)),
+            Range::Keyword(keywords) => tr!("one of {keywords}", keywords = Text::list(*keywords)),
         }
     }
 }

@@ -138,7 +138,7 @@ impl LockSpec {
             name: name.into(),
             aliases: &[],
             category: LockCategory::Algorithm,
-            summary: Text::new("A user-defined lock.", "自定义锁。"),
+            summary: tr!("A user-defined lock."),
             explanation: Text::default(),
             source: definition.text.clone(),
             requires: if definition.is_sql() { ServerRequirement::Database } else { ServerRequirement::Redis },
@@ -323,26 +323,16 @@ pub(super) fn definition_parameters(definition: &Definition) -> Vec<Parameter> {
             }
             _ => Range::Integer { min: i64::MIN, max: i64::MAX },
         };
-        let summary = Text::new("Declared in the lock definition.", "锁定义中声明的参数。");
+        let summary = tr!("Declared in the lock definition.");
         Parameter { name: name.clone(), range, default: Some(default.clone()), summary }
     });
     let renewal = [
-        Parameter::span(
-            RENEW_EVERY,
-            None,
-            tr!(
-                "Renewal interval. Defaults to the interval in the lock definition.",
-                "续期间隔，默认使用锁定义中的间隔。"
-            ),
-        ),
+        Parameter::span(RENEW_EVERY, None, tr!("Renewal interval. Defaults to the interval in the lock definition.")),
         Parameter::integer(
             MAX_RENEWALS,
             1..=u32::MAX.into(),
             None,
-            tr!(
-                "Maximum number of renewals per acquisition. Unlimited by default.",
-                "每次获取锁后的最大续期次数，默认不限。"
-            ),
+            tr!("Maximum number of renewals per acquisition. Unlimited by default."),
         ),
     ];
     declared.chain(renewal.into_iter().filter(|_| definition.renewal.is_some())).collect()

@@ -77,7 +77,7 @@ pub struct Override {
 impl Override {
     /// Returns the note that lists the overrides under a scenario's title.
     pub fn note(overrides: &Text) -> Text {
-        tr!("Overrides: {overrides}", "参数覆盖：{overrides}", overrides)
+        tr!("Overrides: {overrides}", overrides)
     }
 }
 

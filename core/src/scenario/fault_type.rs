@@ -107,46 +107,35 @@ impl FaultType {
     pub fn description(self) -> Text {
         match self {
             FaultType::Pause => tr!(
-                "Pauses a client's whole process (as in a GC or VM pause), only its task, or only its renewal timer.",
-                "暂停客户端的整个进程（如垃圾回收、虚拟机挂起），或只暂停业务线程，或只暂停续期定时器。"
+                "Pauses a client's whole process (as in a GC or VM pause), only its task, or only its renewal timer."
             ),
-            FaultType::Crash => tr!(
-                "Crashes a client or server and optionally restarts it. A server may lose its data.",
-                "使客户端或服务器崩溃，并可选择重启。服务器可能丢失数据。"
-            ),
-            FaultType::Failover => tr!("Crashes the master and promotes a replica.", "主节点宕机，副本接管。"),
-            FaultType::Promote => tr!(
-                "Promotes a replica while the old master keeps running.",
-                "副本被提升为主节点，而旧主节点仍在运行。"
-            ),
-            FaultType::Partition => tr!(
-                "Blocks traffic between two machines. Connections fail immediately, or hang with silent = true.",
-                "两台机器之间发生网络分区。连接立即失败；silent = true 时则没有任何响应。"
-            ),
-            FaultType::Reset => tr!(
-                "Resets a client's connections. It cannot tell whether a command in flight was executed.",
-                "重置客户端的连接。客户端无法得知进行中的命令是否已执行。"
-            ),
-            FaultType::RefuseWrites => tr!(
-                "Makes Redis reject all writes (NOREPLICAS) or those that need memory (OOM).",
-                "Redis 拒绝所有写入（NOREPLICAS）或需要内存的写入（OOM）。"
-            ),
-            FaultType::Drop => tr!(
-                "Drops one request, or drops the reply after the server has executed the request.",
-                "丢失一条消息：请求丢失，或服务器执行之后回复丢失。"
-            ),
-            FaultType::Delay => tr!("Delays one message.", "一条消息延迟到达。"),
-            FaultType::Duplicate => tr!("Delivers one message twice.", "一条消息重复到达。"),
-            FaultType::Clock => tr!("Makes a machine's wall clock jump or drift.", "某台机器的时钟跳变或漂移。"),
+            FaultType::Crash => {
+                tr!("Crashes a client or server and optionally restarts it. A server may lose its data.")
+            }
+            FaultType::Failover => tr!("Crashes the master and promotes a replica."),
+            FaultType::Promote => tr!("Promotes a replica while the old master keeps running."),
+            FaultType::Partition => {
+                tr!("Blocks traffic between two machines. Connections fail immediately, or hang with silent = true.")
+            }
+            FaultType::Reset => {
+                tr!("Resets a client's connections. It cannot tell whether a command in flight was executed.")
+            }
+            FaultType::RefuseWrites => {
+                tr!("Makes Redis reject all writes (NOREPLICAS) or those that need memory (OOM).")
+            }
+            FaultType::Drop => tr!("Drops one request, or drops the reply after the server has executed the request."),
+            FaultType::Delay => tr!("Delays one message."),
+            FaultType::Duplicate => tr!("Delivers one message twice."),
+            FaultType::Clock => tr!("Makes a machine's wall clock jump or drift."),
             FaultType::Slow => {
-                tr!("Increases the time that a server takes for each command.", "服务器执行每条命令都变慢。")
+                tr!("Increases the time that a server takes for each command.")
             }
             FaultType::Evict => {
-                tr!("Evicts a key, as a server does under memory pressure.", "服务器内存不足，淘汰了一个键。")
+                tr!("Evicts a key, as a server does under memory pressure.")
             }
-            FaultType::FlushScripts => tr!("Clears a server's script cache.", "服务器的脚本缓存被清空。"),
+            FaultType::FlushScripts => tr!("Clears a server's script cache."),
             FaultType::Command => {
-                tr!("Runs a command on a server, as an operator would.", "运维人员手动执行一条命令。")
+                tr!("Runs a command on a server, as an operator would.")
             }
         }
     }

@@ -36,12 +36,12 @@ const TOP_LEVEL_KEYS: [&str; 3] = ["seed", "time_limit", "liveness_timeout"];
 pub fn set(text: &str, setting: &str) -> Result<String, SetError> {
     let Some((key, value)) = setting.split_once('=') else {
         return Err(SetError {
-            message: tr!("expected KEY=VALUE, found \"{setting}\"", "应为 KEY=VALUE，实际为 \"{setting}\"", setting),
-            hint: Some(Text::new("for example: ttl=5s", "例如写成 ttl=5s")),
+            message: tr!("expected KEY=VALUE, found \"{setting}\"", setting),
+            hint: Some(tr!("for example: ttl=5s")),
         });
     };
     let mut document: DocumentMut = text.parse().map_err(|error: toml_edit::TomlError| SetError {
-        message: tr!("invalid TOML in the scenario: {error}", "场景不符合 TOML 语法：{error}", error = error.message()),
+        message: tr!("invalid TOML in the scenario: {error}", error = error.message()),
         hint: None,
     })?;
     let (key, value) = (key.trim(), parse_value(value.trim()));
@@ -119,11 +119,8 @@ fn resolve<'d, 'k>(document: &'d mut DocumentMut, key: &'k str) -> Result<(&'d m
     }
     if first == "expect" {
         return Err(SetError {
-            message: tr!(
-                "cannot override expectations: they are ignored when a scenario has overrides",
-                "不能覆盖预期：带有参数覆盖的场景不检查预期"
-            ),
-            hint: Some(tr!("edit `[expect]` in the scenario file", "请在场景文件里写 `[expect]`")),
+            message: tr!("cannot override expectations: they are ignored when a scenario has overrides"),
+            hint: Some(tr!("edit `[expect]` in the scenario file")),
         });
     }
     if !TABLES.contains(&first) {
@@ -158,12 +155,11 @@ fn fault<'d>(document: &'d mut DocumentMut, key: &str, number: &str) -> Result<&
     match index.and_then(|index| table_at(document, "fault", index)) {
         Some(fault) => Ok(fault),
         None => Err(SetError {
-            message: tr!("unknown fault number \"{number}\"", "没有编号为 \"{number}\" 的故障", number),
+            message: tr!("unknown fault number \"{number}\"", number),
             hint: Some(match count {
-                0 => Text::new("this scenario has no faults", "这个场景没有故障"),
+                0 => tr!("this scenario has no faults"),
                 _ => tr!(
                     "faults are numbered 1 to {count} in file order: {key}",
-                    "故障按文件中的顺序编号，从 1 到 {count}：{key}",
                     count = count as u64,
                     key = key.replacen(number, "1", 1),
                 ),
@@ -193,13 +189,10 @@ fn unknown_key(key: &str, known: impl IntoIterator<Item = String>) -> SetError {
 
 fn key_error(key: &str, suggestion: Option<&str>) -> SetError {
     SetError {
-        message: tr!("unknown scenario key \"{key}\"", "未知的场景键 \"{key}\"", key),
+        message: tr!("unknown scenario key \"{key}\"", key),
         hint: Some(match suggestion {
             Some(closest) => did_you_mean(closest),
-            None => tr!(
-                "example keys: ttl, lock.ttl, A.work (for client A), fault.1.for",
-                "键可以写成 ttl、lock.ttl、A.work（客户端 A）或 fault.1.for"
-            ),
+            None => tr!("example keys: ttl, lock.ttl, A.work (for client A), fault.1.for"),
         }),
     }
 }

@@ -25,12 +25,7 @@ impl Scenario {
         };
         let is_complete = has_servers && !self.clients.is_empty() && !self.lock.keys.is_empty();
         let problem = (!is_complete)
-            .then(|| {
-                tr!(
-                    "a scenario needs a server, a client and a lock key",
-                    "场景至少需要一台服务器、一个客户端和一个锁键"
-                )
-            })
+            .then(|| tr!("a scenario needs a server, a client and a lock key"))
             .or_else(|| self.resource_problem())
             .or_else(|| self.clients.iter().find_map(|client| self.client_problem(client)))
             .or_else(|| (1..).zip(&self.faults).find_map(|(number, fault)| self.fault_problem(number, fault)));
@@ -39,48 +34,32 @@ impl Scenario {
 
     fn resource_problem(&self) -> Option<Text> {
         let is_independent = matches!(self.servers.topology, Some(Topology::Independent { .. }));
-        (is_independent && self.resource.stored_in == ResourceStore::Redis).then(|| {
-            tr!(
-                "`stored_in = \"redis\"` requires a single or replicated Redis",
-                "`stored_in = \"redis\"` 需要单机或主从 Redis"
-            )
-        })
+        (is_independent && self.resource.stored_in == ResourceStore::Redis)
+            .then(|| tr!("`stored_in = \"redis\"` requires a single or replicated Redis"))
     }
 
     fn client_problem(&self, client: &ClientSettings) -> Option<Text> {
         let name = &client.name;
         if usize::from(client.cell.0) >= self.resource.cells.len() {
-            return Some(tr!(
-                "client {name} uses an unknown resource cell",
-                "客户端 {name} 使用了未知的资源单元",
-                name
-            ));
+            return Some(tr!("client {name} uses an unknown resource cell", name));
         }
         let mut slots = client.steps.iter().filter_map(|step| step.slot());
         let uses_unknown_lock = slots.any(|slot| usize::from(slot) >= client.locks.len())
             || client.locks.iter().any(|(lock, _)| usize::from(lock.0) >= self.lock.keys.len());
-        uses_unknown_lock.then(|| tr!("client {name} uses an unknown lock key", "客户端 {name} 使用了未知的锁键", name))
+        uses_unknown_lock.then(|| tr!("client {name} uses an unknown lock key", name))
     }
 
     fn fault_problem(&self, number: u32, fault: &Fault) -> Option<Text> {
         if fault.clone().clients_mut().any(|client| usize::from(client.0) >= self.clients.len()) {
-            return Some(tr!("fault {number} refers to an unknown client", "故障 {number} 指定了未知的客户端", number));
+            return Some(tr!("fault {number} refers to an unknown client", number));
         }
         if fault.at.occurrence == 0 {
-            return Some(tr!(
-                "fault {number} waits for occurrence 0, but the first is 1",
-                "故障 {number} 等待第 0 次事件，但次数从 1 开始",
-                number
-            ));
+            return Some(tr!("fault {number} waits for occurrence 0, but the first is 1", number));
         }
         let (FaultKind::Failover { to, .. } | FaultKind::Promote { to }) = fault.kind else { return None };
         let shard_size = self.servers.topology.as_ref().map_or(1, Topology::shard_size);
-        usize::from(to.0).is_multiple_of(shard_size).then(|| {
-            tr!(
-                "fault {number} promotes a server that is not a replica",
-                "故障 {number} 要提升的服务器不是副本",
-                number
-            )
-        })
+        usize::from(to.0)
+            .is_multiple_of(shard_size)
+            .then(|| tr!("fault {number} promotes a server that is not a replica", number))
     }
 }

@@ -28,23 +28,14 @@ impl Expectation {
             report.verdicts.iter().filter_map(|(property, verdict)| self.verdict_mismatch(*property, verdict));
         let events = self.events.iter().filter_map(|name| match happened(history, name) {
             Ok(true) => None,
-            Ok(false) => {
-                Some(tr!("expected event {name} did not occur", "预期发生 {name}，但没有发生", name = &**name))
-            }
+            Ok(false) => Some(tr!("expected event {name} did not occur", name = &**name)),
             // An imported history may have different clients than the scenario.
             Err(error) => Some(Text::same(error.to_string())),
         });
         let metrics = self.metrics.iter().filter_map(|(name, expected)| {
             let found = report.metrics.by_name(name).ok()?;
-            (!matches(expected, &found, history)).then(|| {
-                tr!(
-                    "expected {name} = {expected}, found {found}",
-                    "预期 {name} 为 {expected}，实际为 {found}",
-                    name = &**name,
-                    expected,
-                    found,
-                )
-            })
+            (!matches(expected, &found, history))
+                .then(|| tr!("expected {name} = {expected}, found {found}", name = &**name, expected, found,))
         });
         ExpectationDiff {
             differences: verdicts.chain(events).chain(metrics).chain(self.fault_mismatches(report)).collect(),
@@ -62,17 +53,14 @@ impl Expectation {
             .map(|ineffective| {
                 tr!(
                     "fault {fault} had no effect; if this is intended, add ineffective_faults = [{fault}] to [expect]",
-                    "故障 {fault} 未生效；如果这符合预期，请在 [expect] 中加上 ineffective_faults = [{fault}]",
                     fault = ineffective.fault
                 )
             });
-        let unexpected = self.ineffective_faults.iter().filter(move |fault| !was_ineffective(**fault)).map(|fault| {
-            tr!(
-                "expected fault {fault} to have no effect, but it was injected",
-                "预期故障 {fault} 不生效，但它已被注入",
-                fault = *fault
-            )
-        });
+        let unexpected = self
+            .ineffective_faults
+            .iter()
+            .filter(move |fault| !was_ineffective(**fault))
+            .map(|fault| tr!("expected fault {fault} to have no effect, but it was injected", fault = *fault));
         missing.chain(unexpected)
     }
 
@@ -82,18 +70,13 @@ impl Expectation {
         match verdict {
             Verdict::Unknown if !expected && self.unknown.contains(&property) => None,
             Verdict::Violated { .. } if expected => None,
-            Verdict::Violated { .. } => {
-                Some(tr!("expected {name} to hold, but it was violated", "预期 {name} 成立，实际被违反", name))
-            }
+            Verdict::Violated { .. } => Some(tr!("expected {name} to hold, but it was violated", name)),
             Verdict::Holds | Verdict::NotApplicable if !expected => None,
-            Verdict::Holds | Verdict::NotApplicable | Verdict::Unknown if expected => Some(tr!(
-                "expected {name} to be violated, but the verdict is: {found}",
-                "预期 {name} 被违反，实际结论为：{found}",
-                name,
-                found,
-            )),
+            Verdict::Holds | Verdict::NotApplicable | Verdict::Unknown if expected => {
+                Some(tr!("expected {name} to be violated, but the verdict is: {found}", name, found,))
+            }
             Verdict::Holds | Verdict::NotApplicable | Verdict::Unknown => {
-                Some(tr!("expected {name} to hold, but the verdict is unknown", "预期 {name} 成立，但无法判定", name))
+                Some(tr!("expected {name} to hold, but the verdict is unknown", name))
             }
         }
     }

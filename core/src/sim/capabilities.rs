@@ -10,30 +10,23 @@ use crate::tr;
 /// Checks the connection settings, and the steps and settings of every client.
 pub(super) fn check(scenario: &Scenario, lock: &LockSpec, params: &Params) -> Result<(), NotApplicable> {
     let reject = |feature: Text| {
-        let reason =
-            tr!("lock {lock} does not support {feature}", "锁 {lock} 不支持 {feature}", lock = lock.name, feature);
+        let reason = tr!("lock {lock} does not support {feature}", lock = lock.name, feature);
         Err(NotApplicable { reason })
     };
     let uses_redis = matches!(lock.requires, ServerRequirement::Redis | ServerRequirement::IndependentRedis { .. });
     if scenario.lock.connection.has_overrides() && !uses_redis {
-        return reject(tr!(
-            "`read_timeout`, `reconnects`, `resends` or `reconnect_delay`; use `timeout`",
-            "`read_timeout`、`reconnects`、`resends` 和 `reconnect_delay`；请使用 `timeout`"
-        ));
+        return reject(tr!("`read_timeout`, `reconnects`, `resends` or `reconnect_delay`; use `timeout`"));
     }
     if scenario.lock.has_explicit_token
         && params.token != lock.defaults.token
         && lock.build(params, Identity::new("")).ignored_params().contains(&"token")
     {
-        return reject(tr!("`token`, because it generates its own owner ID", "`token`，因为它自行生成持有者 ID"));
+        return reject(tr!("`token`, because it generates its own owner ID"));
     }
     let is_custom = scenario.lock.definition.is_some() && scenario.lock.kind == lock.name;
     let has_several_nodes = matches!(scenario.servers.topology, Some(Topology::Independent { nodes: 2.. }));
     if is_custom && has_several_nodes && lock.requires == ServerRequirement::Redis {
-        return reject(tr!(
-            "`redis = \"independent\"` unless its definition has the header `acquire, on a quorum:`",
-            "`redis = \"independent\"`，除非锁定义使用 `acquire, on a quorum:`"
-        ));
+        return reject(tr!("`redis = \"independent\"` unless its definition has the header `acquire, on a quorum:`"));
     }
     let starves = scenario.faults.iter().any(|fault| matches!(fault.kind, FaultKind::StarveRenewal { .. }));
     let mut needed = scenario.clients.iter().flat_map(needed_by).chain(starves.then_some(Capability::Watchdog));
@@ -60,21 +53,17 @@ fn needed_by(client: &ClientSettings) -> impl Iterator<Item = Capability> {
 
 fn describe(capability: Capability) -> Text {
     match capability {
-        Capability::TtlPerAcquire => tr!("`ttl=` in a `lock` step", "`lock` 步骤的 `ttl=` 选项"),
-        Capability::Extend => tr!(
-            "the `extend` step; use redis-py, redlock or a lock definition with a `renew on request:` section",
-            "`extend` 步骤；请使用 redis-py、redlock 或带 `renew on request:` 小节的锁定义"
-        ),
-        Capability::Cancel => tr!("`cancel=`; use `wait` or `timeout`", "`cancel=`；请使用 `wait` 或 `timeout`"),
-        Capability::SharedToken => tr!(
-            "`shares_token`, because it identifies the owner by thread or session",
-            "`shares_token`，因为它按线程或会话识别持有者"
-        ),
+        Capability::TtlPerAcquire => tr!("`ttl=` in a `lock` step"),
+        Capability::Extend => {
+            tr!("the `extend` step; use redis-py, redlock or a lock definition with a `renew on request:` section")
+        }
+        Capability::Cancel => tr!("`cancel=`; use `wait` or `timeout`"),
+        Capability::SharedToken => tr!("`shares_token`, because it identifies the owner by thread or session"),
         Capability::Watchdog => {
-            tr!("`scope = \"renewal\"`, because it has no watchdog", "`scope = \"renewal\"`，因为它没有看门狗")
+            tr!("`scope = \"renewal\"`, because it has no watchdog")
         }
         Capability::Threads => {
-            tr!("`process`, because its local mutex is not modelled", "`process`，因为其进程内互斥锁未建模")
+            tr!("`process`, because its local mutex is not modelled")
         }
     }
 }

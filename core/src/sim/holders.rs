@@ -28,7 +28,6 @@ impl Plan {
         Err(NotApplicable {
             reason: tr!(
                 "the verdict for {names} is unknown; select other properties with --property. {reason}",
-                "无法判定 {names}；可用 --property 选择其他性质。{reason}",
                 names,
                 reason
             ),
@@ -59,7 +58,6 @@ impl Plan {
         Err(NotApplicable {
             reason: tr!(
                 "client {client} uses the mode \"shared\", but lock {lock} is always exclusive; use redisson-read-write or a lock definition with a `shared acquire:` section",
-                "客户端 {client} 使用 \"shared\" 模式，但锁 {lock} 只有独占模式；请改用 redisson-read-write，或带 `shared acquire:` 小节的锁定义",
                 client = reader.name,
                 lock = self.lock.name
             ),
@@ -132,17 +130,14 @@ impl Plan {
 fn advice(mismatch: Mismatch, section: &str) -> Text {
     let declaration = match mismatch {
         Mismatch::HolderWithoutLease | Mismatch::LeaseWithoutHolder => tr!(
-            "the entry that stands for one lease, such as `lease = {{key}} member {{token}}`, and `permits = N` for a semaphore. A bare counter does not identify its holders",
-            "代表一个租约的条目（如 `lease = {{key}} member {{token}}`），信号量还需声明 `permits = N`。单纯的计数器无法标识持有者"
+            "the entry that stands for one lease, such as `lease = {{key}} member {{token}}`, and `permits = N` for a semaphore. A bare counter does not identify its holders"
         ),
         Mismatch::UnseenExpiry | Mismatch::UnseenLease => tr!(
-            "where a lease and its end are stored, such as `lease = {{key}} field owner value {{token}}` and `expiry = {{key}} field deadline value {{until_ms}}`",
-            "租约及其到期时间的存储位置，如 `lease = {{key}} field owner value {{token}}` 和 `expiry = {{key}} field deadline value {{until_ms}}`"
+            "where a lease and its end are stored, such as `lease = {{key}} field owner value {{token}}` and `expiry = {{key}} field deadline value {{until_ms}}`"
         ),
     };
     tr!(
         "{reason} In the `{section}:` section of the lock definition, declare {declaration}.",
-        "{reason}请在锁定义的 `{section}:` 段中声明{declaration}。",
         reason = mismatch.message(),
         section,
         declaration

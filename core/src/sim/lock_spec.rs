@@ -90,15 +90,11 @@ fn nontermination_error(lock: &LockSpec, location: CodeLocation) -> InvalidLock 
     InvalidLock {
         message: tr!(
             "lock \"{lock}\": the script called on line {line} does not terminate: {call}",
-            "锁 \"{lock}\"：第 {line} 行调用的脚本不会结束：{call}",
             lock = &*lock.name,
             line = line.to_string(),
             call
         ),
-        hint: Some(tr!(
-            "check its loops; a running script blocks all other Redis clients until SCRIPT KILL",
-            "请检查脚本中的循环；脚本运行期间会阻塞 Redis 的所有其他客户端，直到执行 SCRIPT KILL"
-        )),
+        hint: Some(tr!("check its loops; a running script blocks all other Redis clients until SCRIPT KILL")),
     }
 }
 

@@ -218,7 +218,6 @@ impl Plan {
         Err(NotApplicable {
             reason: tr!(
                 "failover requires a replica, but lock {lock} has none in this scenario",
-                "故障转移需要副本，但锁 {lock} 在此场景中没有副本",
                 lock = self.lock.name
             ),
         })
@@ -290,12 +289,9 @@ fn resource_observer(
             let statements = statements(scenario, spec);
             Ok(Some(Observer::Database(DatabaseObserver::new(statements, resource.initial, cells))))
         }
-        ResourceStore::Redis | ResourceStore::Database => Err(NotApplicable {
-            reason: Text::new(
-                "the resource is stored in a service that this lock does not use",
-                "资源存储在该锁未使用的服务中",
-            ),
-        }),
+        ResourceStore::Redis | ResourceStore::Database => {
+            Err(NotApplicable { reason: tr!("the resource is stored in a service that this lock does not use") })
+        }
     }
 }
 
@@ -324,16 +320,11 @@ fn check_faults(scenario: &Scenario, spec: &LockSpec, topology: &Topology) -> Re
     for fault in &scenario.faults {
         let fault_type = fault.kind.fault_type();
         if fault_type.requires_redis() && !topology.is_redis() {
-            let reason = tr!("`{key}` requires Redis", "`{key}` 仅适用于 Redis", key = fault_type.key());
+            let reason = tr!("`{key}` requires Redis", key = fault_type.key());
             return Err(NotApplicable { reason });
         }
         if fault.kind.machines().iter().any(|machine| matches!(machine, Machine::Node(node) if missing_node(*node))) {
-            return Err(NotApplicable {
-                reason: Text::new(
-                    "a fault targets a server that this lock does not use",
-                    "故障指定了该锁未使用的服务器",
-                ),
-            });
+            return Err(NotApplicable { reason: tr!("a fault targets a server that this lock does not use") });
         }
         let trigger_command = match &fault.at.trigger {
             Trigger::Sent { command, .. } | Trigger::Received { command, .. } => Some(command),
@@ -347,7 +338,6 @@ fn check_faults(scenario: &Scenario, spec: &LockSpec, topology: &Topology) -> Re
             return Err(NotApplicable {
                 reason: tr!(
                     "a fault is triggered by {command}, which lock {lock} never sends",
-                    "故障由 {command} 命令触发，但锁 {lock} 从不发送该命令",
                     command,
                     lock = spec.name
                 ),

@@ -51,7 +51,6 @@ impl Plan {
         if self.replication.is_automatic() && matches!(self.lock.requires, ServerRequirement::IndependentRedis { .. }) {
             let reason = tr!(
                 "lock {lock} needs independent masters, not Sentinel or Cluster; set `redis = \"independent\"`",
-                "锁 {lock} 需要相互独立的主节点，不能使用 Sentinel 或 Cluster；请设置 `redis = \"independent\"`",
                 lock = self.lock.name
             );
             return Err(NotApplicable { reason });
@@ -62,10 +61,7 @@ impl Plan {
             kind => kind.target() == Some(sentinels) && !kind.is_crash(),
         };
         if self.faults.iter().any(|fault| is_unsupported(&fault.kind)) {
-            let reason = tr!(
-                "only `crash` and `partition` faults apply to `sentinels`",
-                "`sentinels` 只支持 `crash` 和 `partition` 故障"
-            );
+            let reason = tr!("only `crash` and `partition` faults apply to `sentinels`");
             return Err(NotApplicable { reason });
         }
         Ok(())

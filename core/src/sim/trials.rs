@@ -200,7 +200,6 @@ impl<'a> Trials<'a> {
         let failed = |reason: Text| {
             tr!(
                 "Locklab cannot tell who holds this lock, because a simulated trial run failed ({reason}). For a live run, declare `lease = ...` in the `holder:` section of the lock definition.",
-                "模拟试运行失败（{reason}），Locklab 无法确定这把锁的持有者。如需真实运行，请在锁定义的 `holder:` 段中声明 `lease = ...`。",
                 reason
             )
         };
@@ -218,7 +217,7 @@ impl<'a> Trials<'a> {
             let seen = world.sink().events.len();
             let Ok(progress) = world.step();
             if world.sink().events[seen..].iter().any(is_killed_script) {
-                return Err(failed(tr!("a script does not terminate", "有脚本不会结束")));
+                return Err(failed(tr!("a script does not terminate")));
             }
             if progress != Progress::Running {
                 break;

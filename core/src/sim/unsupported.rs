@@ -47,12 +47,11 @@ impl<S: Sink> World<Model, S> {
     pub(crate) fn check_supported(&self) -> Result<(), NotApplicable> {
         let Some(unsupported) = self.backend.unsupported.as_deref() else { return Ok(()) };
         let server = match self.plan.redis_settings.version {
-            Version::Unspecified => tr!("the simulator", "模拟器"),
-            version => tr!("the model of {version}", "{version} 的模型", version = version.to_string()),
+            Version::Unspecified => tr!("the simulator"),
+            version => tr!("the model of {version}", version = version.to_string()),
         };
         let reason = tr!(
             "{server} cannot execute {command}: {error}. If the command is correct, run it on real servers with locklab run --live",
-            "{server}无法执行 {command}：{error}。如果命令无误，请使用 locklab run --live 在真实服务器上运行",
             server,
             command = unsupported.command_text(),
             error = unsupported.error.as_str()

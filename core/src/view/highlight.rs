@@ -50,14 +50,14 @@ fn highlight(violation: &Violation, header: &Header) -> Highlight {
     let is_interval = matches!(violation.property, Property::MutualExclusion | Property::NoOverrun);
     let name = violation.property.violation();
     let duration = match violation.duration() {
-        Some(span) if violation.until > violation.from => tr!(" for {span}", "，持续 {span}", span = Short(span)),
+        Some(span) if violation.until > violation.from => tr!(" for {span}", span = Short(span)),
         Some(_) => Text::default(),
-        None if violation.open => tr!(", still open at the end", "，到运行截止时仍未结束"),
-        None => tr!(" forever", "，永久持续"),
+        None if violation.open => tr!(", still open at the end"),
+        None => tr!(" forever"),
     };
     let clients = names::clients(header, &violation.clients);
-    let involved = if clients.is_empty() { Text::default() } else { tr!(" ({clients})", "（{clients}）", clients) };
-    let detail = tr!("{summary}{duration}", "{summary}{duration}", summary = describe(violation, &clients), duration);
+    let involved = if clients.is_empty() { Text::default() } else { tr!(" ({clients})", clients) };
+    let detail = tr!("{summary}{duration}", summary = describe(violation, &clients), duration);
     Highlight {
         property: violation.property,
         from: violation.from,
@@ -65,8 +65,8 @@ fn highlight(violation: &Violation, header: &Header) -> Highlight {
         event: (!is_interval).then_some(violation.event as u32),
         clients: violation.clients.clone(),
         involves_resource: violation.cell.is_some(),
-        label: tr!("{name}{involved}{duration}", "{name}{involved}{duration}", name, involved, duration),
-        description: tr!("{name}: {detail}", "{name}：{detail}", name, detail),
+        label: tr!("{name}{involved}{duration}", name, involved, duration),
+        description: tr!("{name}: {detail}", name, detail),
         detail,
     }
 }
@@ -74,51 +74,46 @@ fn highlight(violation: &Violation, header: &Header) -> Highlight {
 fn describe(violation: &Violation, clients: &[String]) -> Text {
     let [first, second] = [0, 1].map(|index| clients.get(index).map_or("", String::as_str));
     match violation.property {
-        Property::MutualExclusion => tr!("{clients} overlap", "{clients} 同时处于临界区", clients),
+        Property::MutualExclusion => tr!("{clients} overlap", clients),
         Property::NoOverrun | Property::NoFalseSuccess | Property::Continuity => {
-            tr!("{first} has no lease", "{first} 没有租约", first)
+            tr!("{first} has no lease", first)
         }
         Property::NoStaleWrite => {
-            tr!(
-                "accepted from {first} after {second} took over",
-                "{second} 接手后，{first} 的写入仍被接受",
-                first,
-                second
-            )
+            tr!("accepted from {first} after {second} took over", first, second)
         }
         Property::NoLostUpdate => {
-            tr!("{first} overwrites {second}'s update", "{first} 覆盖了 {second} 的更新", first, second)
+            tr!("{first} overwrites {second}'s update", first, second)
         }
         Property::NoForeignRelease if clients.len() == 1 => {
-            tr!("{first}'s lock is deleted while in use", "{first} 的锁在使用中被删除", first)
+            tr!("{first}'s lock is deleted while in use", first)
         }
         Property::NoForeignRelease => {
             let verb = match violation.manner {
-                Some(Manner::Extended) => tr!("extends", "延长"),
-                Some(Manner::Shortened) => tr!("shortens", "缩短"),
-                _ => tr!("deletes", "删除"),
+                Some(Manner::Extended) => tr!("extends"),
+                Some(Manner::Shortened) => tr!("shortens"),
+                _ => tr!("deletes"),
             };
-            tr!("{first} {verb} {second}'s lock", "{first} {verb}了 {second} 的锁", first, verb, second)
+            tr!("{first} {verb} {second}'s lock", first, verb, second)
         }
         Property::NoLeak if violation.manner == Some(Manner::OwnKey) => {
-            tr!("{first}'s own key blocks it", "{first} 被自己的键挡住", first)
+            tr!("{first}'s own key blocks it", first)
         }
-        Property::NoLeak => tr!("{first}'s unused lease stays", "{first} 的租约无人使用却仍然存在", first),
+        Property::NoLeak => tr!("{first}'s unused lease stays", first),
         Property::NoDeadlock if violation.grant.is_some() => {
-            tr!("{first}'s abandoned lock stays held", "{first} 遗留的锁未被释放", first)
+            tr!("{first}'s abandoned lock stays held", first)
         }
         Property::NoDeadlock if clients.len() == 1 => {
-            tr!("{first} waits for its own lock", "{first} 等待自己持有的锁", first)
+            tr!("{first} waits for its own lock", first)
         }
-        Property::NoDeadlock => tr!("{clients} wait for each other", "{clients} 互相等待", clients),
-        Property::Progress => tr!("clients wait on an unused lock", "客户端等待一把无人使用的锁"),
-        Property::Available => tr!("clients fail to acquire the lock", "客户端无法获取锁"),
+        Property::NoDeadlock => tr!("{clients} wait for each other", clients),
+        Property::Progress => tr!("clients wait on an unused lock"),
+        Property::Available => tr!("clients fail to acquire the lock"),
         Property::FencingMonotonic => {
-            tr!("{first}'s token is not higher than {second}'s", "{first} 的令牌不大于 {second} 的令牌", first, second)
+            tr!("{first}'s token is not higher than {second}'s", first, second)
         }
-        Property::NoOversell => tr!("{first}'s sale exceeds the stock", "{first} 的售出超过库存", first),
-        Property::ExactlyOnce if clients.is_empty() => tr!("a scheduled run never takes effect", "一次调度始终未生效"),
-        Property::ExactlyOnce => tr!("{first} runs the job again", "{first} 重复执行了任务", first),
-        Property::Fairness => tr!("{first} overtakes {second}", "{first} 插队到 {second} 之前", first, second),
+        Property::NoOversell => tr!("{first}'s sale exceeds the stock", first),
+        Property::ExactlyOnce if clients.is_empty() => tr!("a scheduled run never takes effect"),
+        Property::ExactlyOnce => tr!("{first} runs the job again", first),
+        Property::Fairness => tr!("{first} overtakes {second}", first, second),
     }
 }

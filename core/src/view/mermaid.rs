@@ -33,8 +33,7 @@ pub fn render(scene: &Scene, language: Language) -> String {
         let text =
             super::wrap::wrap(&text, WIDTH, WIDTH).iter().map(|line| escape(line)).collect::<Vec<_>>().join("<br/>");
         if diagram.len() + text.len() > MAX_BYTES {
-            let omitted =
-                tr!("Steps omitted: {count}", "省略了 {count} 个步骤", count = (rows.len() - index).to_string());
+            let omitted = tr!("Steps omitted: {count}", count = (rows.len() - index).to_string());
             return diagram + &format!("    {wide_note}: {}\n", omitted.in_language(language));
         }
         let statement = match (&row.arrow, lane(scene, row).filter(|lane| participants.contains(lane))) {

@@ -26,7 +26,7 @@ impl StateLine {
     /// Joins all parts into one line.
     pub fn state(&self) -> Text {
         let parts = self.parts.iter().chain(&self.code).cloned();
-        parts.reduce(|left, right| tr!("{left}; {right}", "{left}；{right}", left, right)).unwrap_or_default()
+        parts.reduce(|left, right| tr!("{left}; {right}", left, right)).unwrap_or_default()
     }
 }
 
@@ -56,16 +56,10 @@ impl Snapshot {
         }
         for (index, cell) in header.resource.cells.iter().enumerate() {
             let part = match self.cells.get(&CellId(index as u8)) {
-                None => tr!("not accessed yet", "尚未被访问"),
+                None => tr!("not accessed yet"),
                 Some(stored) => {
                     let (version, by) = (stored.version.to_string(), names::client(header, stored.by));
-                    tr!(
-                        "{value}, version {version}, last accessed by {by}",
-                        "{value}，版本 {version}，最近由 {by} 访问",
-                        value = value(&stored.value),
-                        version,
-                        by
-                    )
+                    tr!("{value}, version {version}, last accessed by {by}", value = value(&stored.value), version, by)
                 }
             };
             let parts =
@@ -77,31 +71,27 @@ impl Snapshot {
 
     fn client_state(&self, id: ClientId, client: &ClientSnapshot) -> Vec<Text> {
         let mut parts = vec![match client.belief {
-            Belief::Idle => tr!("outside the critical section", "在临界区外"),
-            Belief::Waiting => tr!("waiting for the lock", "等待锁"),
-            Belief::Holding => tr!("in the critical section", "在临界区内"),
-            Belief::Lost => tr!("knows it lost the lock", "得知锁已丢失"),
-            Belief::Crashed => tr!("crashed", "已崩溃"),
+            Belief::Idle => tr!("outside the critical section"),
+            Belief::Waiting => tr!("waiting for the lock"),
+            Belief::Holding => tr!("in the critical section"),
+            Belief::Lost => tr!("knows it lost the lock"),
+            Belief::Crashed => tr!("state" => "crashed"),
         }];
         if let (Belief::Holding, Some(until)) = (client.belief, client.valid_until) {
             parts.push(match until > self.at {
                 true => {
-                    tr!(
-                        "expects its lease to last another {remaining}",
-                        "预计租约还剩 {remaining}",
-                        remaining = Short(until.since(self.at))
-                    )
+                    tr!("expects its lease to last another {remaining}", remaining = Short(until.since(self.at)))
                 }
-                false => tr!("its lease was valid until {until}", "租约有效期截至 {until}", until),
+                false => tr!("its lease was valid until {until}", until),
             });
         }
         if let Some(since) = self.paused_since(id) {
-            parts.push(tr!("paused since {since}", "从 {since}起暂停", since));
+            parts.push(tr!("paused since {since}", since));
         }
         if let Some(step) = client.step {
             parts.push(match step {
-                Step::Work(work) => tr!("step: work for {work}", "步骤：工作 {work}", work),
-                _ => tr!("step: {step}", "步骤：{step}", step = step.to_string()),
+                Step::Work(work) => tr!("step: work for {work}", work),
+                _ => tr!("step: {step}", step = step.to_string()),
             });
         }
         parts.extend(clock(client.clock_offset));
@@ -111,10 +101,10 @@ impl Snapshot {
     fn node_state(&self, id: NodeId, node: &NodeSnapshot) -> Vec<Text> {
         let mut parts = Vec::new();
         if self.is_down(id) {
-            parts.push(tr!("down", "宕机"));
+            parts.push(tr!("down"));
         }
         match node.records.is_empty() {
-            true => parts.push(tr!("no keys", "没有记录")),
+            true => parts.push(tr!("records" => "no keys")),
             false => parts.extend(node.records.iter().map(|(key, record)| self.record(key, record))),
         }
         parts.extend(clock(node.clock_offset));
@@ -125,15 +115,9 @@ impl Snapshot {
         let value = record_value(record);
         match self.remaining(record) {
             Some(remaining) => {
-                tr!(
-                    "{key} = {value}, TTL {remaining}",
-                    "{key} = {value}，还剩 {remaining}",
-                    key,
-                    value,
-                    remaining = Short(remaining)
-                )
+                tr!("{key} = {value}, TTL {remaining}", key, value, remaining = Short(remaining))
             }
-            None => tr!("{key} = {value}, no TTL", "{key} = {value}，永不到期", key, value),
+            None => tr!("{key} = {value}, no TTL", key, value),
         }
     }
 }
@@ -142,11 +126,11 @@ fn code(client: &ClientSnapshot, header: &Header) -> Option<Text> {
     let code = client.location?;
     let line = header.definition.lines().nth(usize::from(code.line).checked_sub(1)?)?;
     let number = code.line.to_string();
-    Some(tr!("line {number}: {line}", "代码第 {number} 行：{line}", number, line = line.trim()))
+    Some(tr!("line {number}: {line}", number, line = line.trim()))
 }
 
 fn clock(offset: i64) -> Option<Text> {
-    (offset != 0).then(|| tr!("clock {offset}", "时钟 {offset}", offset = clock_offset(offset)))
+    (offset != 0).then(|| tr!("clock {offset}", offset = clock_offset(offset)))
 }
 
 /// Formats a record's value on one line.
@@ -164,6 +148,5 @@ pub(super) fn record_value(record: &Record) -> String {
 }
 
 pub(super) fn highest_token(cell: &CellSnapshot) -> Option<Text> {
-    cell.highest_token
-        .map(|token| tr!("highest token seen: {token}", "已见最大令牌：{token}", token = token.to_string()))
+    cell.highest_token.map(|token| tr!("highest token seen: {token}", token = token.to_string()))
 }

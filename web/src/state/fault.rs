@@ -78,9 +78,9 @@ impl LaneFault {
     /// Returns the button label.
     pub fn name(self) -> Text {
         match self {
-            LaneFault::Pause => tr!("Pause", "暂停"),
-            LaneFault::Crash => tr!("Crash", "崩溃"),
-            LaneFault::ClockJump => tr!("Clock jump", "时钟跳变"),
+            LaneFault::Pause => tr!("Pause"),
+            LaneFault::Crash => tr!("Crash"),
+            LaneFault::ClockJump => tr!("Clock jump"),
         }
     }
 }

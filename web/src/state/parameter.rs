@@ -66,11 +66,11 @@ impl LoadedRun {
         parameters.sort_by_key(|parameter| parameter.key.ends_with(".starts"));
         if self.accepts("ttl", lock.ttl) {
             // Some locks only accept leases in whole seconds.
-            parameters.insert(0, duration_parameter("ttl", tr!("Lease", "租约"), lock.ttl, 1_000));
+            parameters.insert(0, duration_parameter("ttl", tr!("Lease"), lock.ttl, 1_000));
         }
         if let Some(Topology::Independent { nodes }) = &servers.topology {
             let stops = NODE_STOPS.into_iter().map(ParameterValue::Count);
-            parameters.push(parameter("servers.nodes", tr!("Nodes", "节点数"), ParameterValue::Count(*nodes), stops));
+            parameters.push(parameter("servers.nodes", tr!("Nodes"), ParameterValue::Count(*nodes), stops));
         }
         if parameters.iter().all(|parameter| parameter.key != LATENCY_KEY) {
             parameters.extend(stated(LATENCY_KEY, &network.default.latency.to_string(), &settings));
@@ -195,22 +195,22 @@ fn name(table: &str, field: &str, settings: &[(String, String)]) -> Text {
     });
     let (kind, name) = fault.filter(|_| table.starts_with("fault.")).unwrap_or((table, table));
     match (kind, field) {
-        ("pause", _) => tr!("{name} pause", "{name} 暂停", name),
-        ("crash", _) => tr!("{name} downtime", "{name} 停机", name),
-        ("partition", _) => tr!("{name} partition", "{name} 分区", name),
-        ("clock", "step" | "drift") => tr!("{name} clock", "{name} 时钟", name),
-        ("clocks", name) => tr!("{name} clock", "{name} 时钟", name),
-        ("slow", "by") => tr!("{name} delay", "{name} 延迟", name),
-        ("delay", _) => tr!("Delay", "消息延迟"),
-        ("failover", _) => tr!("Failover time", "切换耗时"),
-        (_, "for") => tr!("Fault duration", "故障时长"),
-        ("servers", "down_after") => tr!("Detection time", "故障判定时间"),
-        ("servers", "lag") => tr!("Replica lag", "复制延迟"),
-        ("network", "latency") => tr!("Latency", "网络延迟"),
-        ("lock", "retry") => tr!("Retry", "重试间隔"),
+        ("pause", _) => tr!("{name} pause", name),
+        ("crash", _) => tr!("{name} downtime", name),
+        ("partition", _) => tr!("{name} partition", name),
+        ("clock", "step" | "drift") => tr!("{name} clock", name),
+        ("clocks", name) => tr!("{name} clock", name),
+        ("slow", "by") => tr!("{name} delay", name),
+        ("delay", _) => tr!("Delay"),
+        ("failover", _) => tr!("Failover time"),
+        (_, "for") => tr!("Fault duration"),
+        ("servers", "down_after") => tr!("Detection time"),
+        ("servers", "lag") => tr!("Replica lag"),
+        ("network", "latency") => tr!("Latency"),
+        ("lock", "retry") => tr!("Retry"),
         ("lock" | "servers" | "network" | "resource", _) => Text::same(field),
-        (_, "work" | "steps") => tr!("{name} work", "{name} 工作", name),
-        (_, "starts") => tr!("{name} starts", "{name} 开始", name),
+        (_, "work" | "steps") => tr!("{name} work", name),
+        (_, "starts") => tr!("{name} starts", name),
         _ => Text::same(format!("{name} {field}")),
     }
 }

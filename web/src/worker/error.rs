@@ -18,23 +18,17 @@ pub enum JobError {
 impl From<JobError> for Error {
     fn from(error: JobError) -> Error {
         Error::new(match error {
-            JobError::Terminated => tr!(
-                "the background worker stopped, possibly because it ran out of memory",
-                "后台任务已终止，可能是内存不足"
-            ),
+            JobError::Terminated => tr!("the background worker stopped, possibly because it ran out of memory"),
             JobError::Protocol(cause) => {
-                tr!("invalid worker message: {cause}", "后台任务的消息无效：{cause}", cause = cause.to_string())
+                tr!("invalid worker message: {cause}", cause = cause.to_string())
             }
-            JobError::UnknownLevel => tr!("unknown level", "未知的关卡"),
-            JobError::ReportTooLarge => tr!(
-                "the report has more than {max} findings, trials and notes",
-                "报告中的问题、试验和备注超过 {max} 条",
-                max = MAX_REPORT_ENTRIES as u64
-            ),
-            JobError::EmptyHistory => tr!("the history has no events to display", "历史记录中没有可显示的事件"),
+            JobError::UnknownLevel => tr!("unknown level"),
+            JobError::ReportTooLarge => {
+                tr!("the report has more than {max} findings, trials and notes", max = MAX_REPORT_ENTRIES as u64)
+            }
+            JobError::EmptyHistory => tr!("the history has no events to display"),
             JobError::HistoryTooLarge { events, lanes } => tr!(
                 "the history has {events} events and {lanes} lanes; the limits are {max_events} and {max_lanes}",
-                "历史记录有 {events} 个事件、{lanes} 条泳道，上限分别为 {max_events} 和 {max_lanes}",
                 events = events as u64,
                 lanes = lanes as u64,
                 max_events = MAX_EVENTS as u64,

@@ -20,6 +20,8 @@ use serde::Serialize;
 
 use machine::Machine;
 
+locklab_core::translations!();
+
 /// The allocator that the CLI uses. It applies to the peers too.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

@@ -72,27 +72,26 @@ fn simulator_table(results: &simulator::Results, language: Language) -> String {
     let localize = |text: Text| text.in_language(language).to_owned();
     let rows =
         results.rows().map(|(name, rate, ratio)| vec![localize(name), format_count(rate), format!("{ratio:.1}")]);
-    let headings = ["".to_owned(), localize(tr!("commands/s", "每秒命令数")), localize(tr!("ratio", "倍数"))];
+    let headings = ["".to_owned(), localize(tr!("commands/s")), localize(tr!("ratio"))];
     table(&headings, rows)
 }
 
 fn search_table(results: &SearchResults, localize: &impl Fn(Text) -> String) -> String {
     let search = &results.search;
     let rows = [
-        (tr!("Locklab, 1 thread", "Locklab，1 个线程"), &search.locklab[0]),
-        (tr!("Locklab, 2 threads", "Locklab，2 个线程"), &search.locklab[1]),
-        (tr!("Locklab's model in stateright, 1 thread", "stateright 搜索同一模型，1 个线程"), &search.adapter[0]),
-        (tr!("Locklab's model in stateright, 2 threads", "stateright 搜索同一模型，2 个线程"), &search.adapter[1]),
-        (tr!("a hand-written stateright model", "为 stateright 手写的同一把锁"), &search.handwritten),
+        (tr!("Locklab, 1 thread"), &search.locklab[0]),
+        (tr!("Locklab, 2 threads"), &search.locklab[1]),
+        (tr!("Locklab's model in stateright, 1 thread"), &search.adapter[0]),
+        (tr!("Locklab's model in stateright, 2 threads"), &search.adapter[1]),
+        (tr!("a hand-written stateright model"), &search.handwritten),
     ];
     let larger = [
-        (tr!("two pauses, undivided", "两次暂停，不拆分"), &search.larger[0]),
-        (tr!("two pauses, 1 thread", "两次暂停，1 个线程"), &search.larger[1]),
-        (tr!("two pauses, 2 threads", "两次暂停，2 个线程"), &search.larger[2]),
+        (tr!("two pauses, undivided"), &search.larger[0]),
+        (tr!("two pauses, 1 thread"), &search.larger[1]),
+        (tr!("two pauses, 2 threads"), &search.larger[2]),
     ];
     let memory = tr!(
         "Memory use of the undivided search: {per_state} bytes per state at the end; {peak} at the peak, including the frontier.",
-        "不拆分时搜索的内存占用：结束时每个状态 {per_state} 字节；峰值 {peak}（含待搜索队列）。",
         per_state = format!("{:.0}", search.bytes_per_state),
         peak = format_size(search.peak_bytes)
     );
@@ -105,12 +104,7 @@ fn throughput_table(rows: &[(Text, &Throughput)], localize: &impl Fn(Text) -> St
         let ratio = format!("{:.2}", throughput.per_second / rows[0].1.per_second);
         vec![localize(name.clone()), format_count(throughput.states as f64), format_count(throughput.per_second), ratio]
     });
-    let headings = [
-        String::new(),
-        localize(tr!("distinct states", "不同状态数")),
-        localize(tr!("states/s", "每秒状态数")),
-        localize(tr!("ratio", "倍数")),
-    ];
+    let headings = [String::new(), localize(tr!("distinct states")), localize(tr!("states/s")), localize(tr!("ratio"))];
     table(&headings, rows)
 }
 
@@ -126,12 +120,12 @@ fn counterexamples(results: &SearchResults, localize: &impl Fn(Text) -> String) 
         ]
     });
     let headings = [
-        localize(tr!("counterexample", "反例")),
-        localize(tr!("retry interval", "客户端重试间隔")),
-        localize(tr!("found in", "耗时")),
-        localize(tr!("states explored", "已搜索状态数")),
-        localize(tr!("faults", "故障数")),
-        localize(tr!("scheduling choices", "调度选择数")),
+        localize(tr!("counterexample")),
+        localize(tr!("retry interval")),
+        localize(tr!("found in")),
+        localize(tr!("states explored")),
+        localize(tr!("faults")),
+        localize(tr!("scheduling choices")),
     ];
     table(&headings, rows)
 }
@@ -140,7 +134,6 @@ fn sample(results: &SearchResults, localize: &impl Fn(Text) -> String) -> String
     let sample = &results.sample;
     let summary = tr!(
         "{runs} seeded runs of `expiry/gc-pause` on {cores} cores: {seconds} s, {rate} runs/s.",
-        "`expiry/gc-pause` 的 {runs} 次带种子的运行，{cores} 个核：{seconds} 秒，每秒 {rate} 次。",
         runs = format_count(sample.runs as f64),
         cores = sample.cores as u64,
         seconds = format!("{:.1}", sample.seconds),
@@ -154,8 +147,8 @@ fn growth(cells: &[Cell], localize: &impl Fn(Text) -> String) -> String {
     let mut out = String::new();
     for nodes in NODES {
         let title = match nodes {
-            1 => tr!("One node, `token-lua`", "一个节点，`token-lua`"),
-            nodes => tr!("{nodes} nodes, `redlock`", "{nodes} 个节点，`redlock`", nodes),
+            1 => tr!("One node, `token-lua`"),
+            nodes => tr!("{nodes} nodes, `redlock`", nodes),
         };
         let rows = CLIENTS.map(|clients| {
             let columns = FAULTS.map(|faults| {
@@ -164,10 +157,8 @@ fn growth(cells: &[Cell], localize: &impl Fn(Text) -> String) -> String {
             });
             [clients.to_string()].into_iter().chain(columns).collect()
         });
-        let headings: Vec<String> = [localize(tr!("clients", "客户端"))]
-            .into_iter()
-            .chain(FAULTS.map(|faults| format!("`{faults}`")))
-            .collect();
+        let headings: Vec<String> =
+            [localize(tr!("clients"))].into_iter().chain(FAULTS.map(|faults| format!("`{faults}`"))).collect();
         let gap = if out.is_empty() { "" } else { "\n" };
         let _ = write!(out, "{gap}**{}**\n\n{}", localize(title), table(&headings, rows));
     }
@@ -178,16 +169,9 @@ fn cell(cell: &Cell) -> Text {
     let (states, bytes) = (format_count(cell.states as f64), format_size(cell.bytes));
     let seconds = format!("{:.2}", cell.seconds);
     match cell.is_complete {
-        true => tr!(
-            "{states} states, {seconds} s, {bytes}",
-            "{states} 个状态，{seconds} 秒，{bytes}",
-            states,
-            seconds,
-            bytes
-        ),
+        true => tr!("{states} states, {seconds} s, {bytes}", states, seconds, bytes),
         false => tr!(
             "incomplete after {seconds} s: {states} states, {bytes}; reached {faults} faults and {choices} choices",
-            "{seconds} 秒内未完成：{states} 个状态，{bytes}；到达 {faults} 次故障、{choices} 次选择",
             seconds,
             states,
             bytes,

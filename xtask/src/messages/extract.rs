@@ -50,7 +50,11 @@ impl Source {
                     {
                         let tokens: Vec<TokenTree> = group.stream().into_iter().collect();
                         let arguments = (name == "tr").then(|| argument_names(&tokens));
-                        self.calls.extend(key(&tokens).map(|key| Call { key, line: name.span().start().line, arguments }));
+                        self.calls.extend(key(&tokens).map(|key| Call {
+                            key,
+                            line: name.span().start().line,
+                            arguments,
+                        }));
                     }
                     self.scan(group.stream());
                 }

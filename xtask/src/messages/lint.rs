@@ -63,7 +63,8 @@ fn problem(call: &Call, catalog: &Catalog, path: &str) -> Option<String> {
     if plural.is_some() && !placeholders(english).is_subset(arguments) {
         return Some(format!("{english:?} has a placeholder that is not among the arguments {arguments:?}"));
     }
-    let mismatch = [plural.as_ref().unwrap_or(english), chinese].into_iter().find(|text| placeholders(text) != *arguments)?;
+    let mismatch =
+        [plural.as_ref().unwrap_or(english), chinese].into_iter().find(|text| placeholders(text) != *arguments)?;
     Some(format!("the placeholders of {mismatch:?} differ from the arguments {arguments:?}"))
 }
 
@@ -126,7 +127,10 @@ mod tests {
     fn placeholders_must_match_the_arguments_in_both_languages() {
         assert_one(&lint("tr!(\"{client} waits\")", WAITS), "differ");
         assert_one(&lint("tr!(\"{client} waits\", client, extra)", WAITS), "differ");
-        assert_one(&lint("tr!(\"{client} waits\", client)", &WAITS.replace("{client} 在", "{name} 在")), "{name} 在等待");
+        assert_one(
+            &lint("tr!(\"{client} waits\", client)", &WAITS.replace("{client} 在", "{name} 在")),
+            "{name} 在等待",
+        );
     }
 
     #[test]

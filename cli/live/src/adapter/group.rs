@@ -192,8 +192,7 @@ impl AdapterGroup {
             return Ok(());
         }
         Err(LiveError::not_applicable(tr!(
-            "the program's clock cannot be skewed, because it does not read the time through the C library",
-            "该程序不通过 C 库读取时间，因此无法改变它的时钟"
+            "the program's clock cannot be skewed, because it does not read the time through the C library"
         )))
     }
 

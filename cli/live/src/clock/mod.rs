@@ -51,21 +51,11 @@ pub fn install_shim(dir: &Path) -> Result<Option<Shim>, LiveError> {
 /// Returns the error for a run that needs the shim when this build has none.
 pub fn shim_unavailable() -> LiveError {
     let cause = if cfg!(shim_supported) {
-        tr!(
-            "the clock shim failed to compile when Locklab was built (see the build warning)",
-            "构建 Locklab 时，时钟控制库编译失败（见构建警告）"
-        )
+        tr!("the clock shim failed to compile when Locklab was built (see the build warning)")
     } else {
-        tr!(
-            "server clock control requires Linux on x86-64 or aarch64",
-            "控制服务器时钟需要 x86-64 或 aarch64 上的 Linux"
-        )
+        tr!("server clock control requires Linux on x86-64 or aarch64")
     };
-    LiveError::not_applicable(tr!(
-        "{cause}; without clock faults, you can use --clock wall",
-        "{cause}；没有时钟故障的场景可使用 --clock wall",
-        cause
-    ))
+    LiveError::not_applicable(tr!("{cause}; without clock faults, you can use --clock wall", cause))
 }
 
 /// Returns whether a server's clock can read earlier than time zero.

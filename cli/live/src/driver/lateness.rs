@@ -37,7 +37,6 @@ impl Lateness {
         tr!(
             "this run was late, which can change its outcome: this machine lagged by {lag} ms, and the run tolerates \
              only {tolerance} ms",
-            "本次运行出现滞后，结果可能因此改变：本机滞后 {lag} 毫秒，而该运行只能容忍 {tolerance} 毫秒",
             lag,
             tolerance
         )

@@ -208,11 +208,6 @@ impl Launch<'_> {
 }
 
 fn print_cleanup_command(server: impl Display, command: &str, language: Language) {
-    let message = tr!(
-        "if automatic cleanup of {server} fails, run: {command}",
-        "如果 {server} 的自动清理失败，请执行：{command}",
-        server = server.to_string(),
-        command
-    );
+    let message = tr!("if automatic cleanup of {server} fails, run: {command}", server = server.to_string(), command);
     eprintln!("{}", message.in_language(language));
 }

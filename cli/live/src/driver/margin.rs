@@ -62,12 +62,12 @@ impl Outcome {
     /// Names a part in which the two outcomes differ.
     fn difference(&self, other: &Outcome) -> Option<Text> {
         if self.meets_expectation != other.meets_expectation {
-            return Some(tr!("the outcome", "运行结果"));
+            return Some(tr!("the outcome"));
         }
         if let Some(property) = self.violated.symmetric_difference(&other.violated).next() {
-            return Some(tr!("the verdict on {property}", "{property} 的结论", property = property.name()));
+            return Some(tr!("the verdict on {property}", property = property.name()));
         }
-        (self.terminates != other.terminates).then(|| tr!("whether the run terminates", "运行能否结束"))
+        (self.terminates != other.terminates).then(|| tr!("whether the run terminates"))
     }
 }
 
@@ -148,12 +148,11 @@ fn with_delays(scenario: &Scenario, max_delay: Span, fault_delay: Span) -> Scena
 
 fn too_fast(scale: u32, changed: Text, slower: Option<u32>) -> LiveError {
     let suggestion = match slower {
-        Some(scale) => tr!("use --time-scale {scale}", "请用 --time-scale {scale}", scale),
-        None => tr!("omit --time-scale", "请去掉 --time-scale"),
+        Some(scale) => tr!("use --time-scale {scale}", scale),
+        None => tr!("omit --time-scale"),
     };
     LiveError::not_applicable(tr!(
         "at {scale}x speed, a message delay of {millis} ms would change {changed}; {suggestion}",
-        "在 {scale} 倍速下，消息延迟 {millis} 毫秒就会改变{changed}；{suggestion}",
         scale,
         millis = MIN_SCALED_TOLERANCE_MS,
         changed,

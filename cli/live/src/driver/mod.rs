@@ -153,14 +153,12 @@ fn check_time_scale(scaled: &Scenario, lock: &LockSpec, scale: u32) -> Result<()
         && let Some(RenewalInterval::Fixed(_)) = definition.renewal
     {
         return Err(LiveError::not_applicable(tr!(
-            "--time-scale cannot scale a fixed renewal interval; omit it, or use `renew every {{ttl}}/N`",
-            "--time-scale 无法缩放固定的续期间隔；请去掉该选项，或改用 `renew every {{ttl}}/N`"
+            "--time-scale cannot scale a fixed renewal interval; omit it, or use `renew every {{ttl}}/N`"
         )));
     }
     let reject = |error: NotApplicable| {
         LiveError::not_applicable(tr!(
             "this scenario cannot run at {scale}x speed: {reason}; use another --time-scale",
-            "该场景无法以 {scale} 倍速运行：{reason}；请使用其他 --time-scale",
             scale,
             reason = error.reason
         ))
@@ -179,8 +177,7 @@ fn expected_duration(plan: &Arc<Plan>, choices: &Choices) -> Result<Span, LiveEr
     let simulated = simulate(plan, choices);
     if simulated.end == EndReason::EventLimit {
         return Err(LiveError::not_applicable(tr!(
-            "this run does not terminate, because a client waits forever; set `time_limit` in the scenario",
-            "有客户端会无限等待，本次运行无法结束；请在场景中设置 `time_limit`"
+            "this run does not terminate, because a client waits forever; set `time_limit` in the scenario"
         )));
     }
     Ok(simulated.history.events.last().map_or(Span::ZERO, |event| event.at.since(Time::START)))

@@ -54,7 +54,7 @@ impl<'a> Servers<'a> {
             Topology::Etcd => Servers::Etcd,
             Topology::ZooKeeper => Servers::ZooKeeper,
             Topology::Kubernetes => {
-                return Err(LiveError::not_applicable(tr!("Kubernetes is simulated only", "Kubernetes 只能模拟")));
+                return Err(LiveError::not_applicable(tr!("Kubernetes is simulated only")));
             }
         };
         let language = options.language;
@@ -76,26 +76,14 @@ impl<'a> Servers<'a> {
     pub fn check_clock(&self, plan: &Plan, clock: Clock) -> Result<(), LiveError> {
         let is_local_redis = matches!(self, Servers::Redis { .. });
         let reason = if clock == Clock::Virtual && !is_local_redis {
-            tr!(
-                "only Redis supports the virtual clock; omit --clock or use --clock wall",
-                "只有 Redis 支持虚拟时钟；请去掉 --clock，或使用 --clock wall"
-            )
+            tr!("only Redis supports the virtual clock; omit --clock or use --clock wall")
         } else if has_clock_faults(plan) && !matches!(self, Servers::Redis { .. } | Servers::Postgres) {
-            tr!(
-                "clock faults require a Redis or PostgreSQL server that Locklab starts",
-                "时钟故障仅适用于由 Locklab 启动的 Redis 或 PostgreSQL"
-            )
+            tr!("clock faults require a Redis or PostgreSQL server that Locklab starts")
         } else if clock != Clock::Virtual && is_local_redis && plan.replication.is_automatic() {
-            tr!(
-                "Sentinel and Cluster run on the virtual clock, which follows real time during a failover; \
-                 omit --clock and --time-scale",
-                "Sentinel 和 Cluster 使用虚拟时钟，故障转移期间它按真实时间推进；请去掉 --clock 和 --time-scale"
-            )
+            tr!("Sentinel and Cluster run on the virtual clock, which follows real time during a failover; \
+                 omit --clock and --time-scale")
         } else if clock != Clock::Virtual && plan.reorders_events {
-            tr!(
-                "this run specifies the order of simultaneous events, which requires the virtual clock",
-                "本次运行指定了同时发生的事件的顺序，必须使用虚拟时钟"
-            )
+            tr!("this run specifies the order of simultaneous events, which requires the virtual clock")
         } else {
             return Ok(());
         };
@@ -106,8 +94,7 @@ impl<'a> Servers<'a> {
     pub fn check_tolerance(&self, tolerance: Duration) -> Result<(), LiveError> {
         if tolerance.is_zero() && matches!(self, Servers::Redis { .. }) {
             return Err(LiveError::not_applicable(tr!(
-                "a message delay of 1 ms changes the outcome; omit --clock and --time-scale to use the virtual clock",
-                "消息延迟 1 毫秒就会改变结果；请去掉 --clock 和 --time-scale 以使用虚拟时钟"
+                "a message delay of 1 ms changes the outcome; omit --clock and --time-scale to use the virtual clock"
             )));
         }
         Ok(())
@@ -137,14 +124,11 @@ impl<'a> Servers<'a> {
 fn wrong_kind_of_server(external: &ExternalServers) -> LiveError {
     LiveError::not_applicable(match external {
         ExternalServers { postgres: None, .. } => {
-            tr!("--redis was given, but this lock does not use Redis", "指定了 --redis，但该锁不使用 Redis")
+            tr!("--redis was given, but this lock does not use Redis")
         }
         ExternalServers { redis: None, .. } => {
-            tr!("--postgres was given, but this lock does not use a database", "指定了 --postgres，但该锁不使用数据库")
+            tr!("--postgres was given, but this lock does not use a database")
         }
-        ExternalServers { .. } => tr!(
-            "--redis and --postgres were given, but this lock uses neither",
-            "指定了 --redis 和 --postgres，但该锁不使用这两种服务"
-        ),
+        ExternalServers { .. } => tr!("--redis and --postgres were given, but this lock uses neither"),
     })
 }

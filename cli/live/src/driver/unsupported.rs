@@ -65,14 +65,12 @@ fn cannot_execute(servers: &str, unsupported: &Unsupported) -> LiveError {
     if unsupported.error.starts_with("ERR DB index") {
         return LiveError::not_applicable(tr!(
             "cannot run {command}: Locklab observes only database 0",
-            "无法执行 {command}：Locklab 只观察 0 号数据库",
             command = unsupported.command_text()
         ));
     }
     LiveError::not_applicable(tr!(
         "{servers} cannot execute {command}: {error}. Check the command, or choose another server with \
          --server-binary or --redis",
-        "{servers} 无法执行 {command}：{error}。请检查命令，或用 --server-binary 或 --redis 选择其他服务器",
         servers,
         command = unsupported.command_text(),
         error = unsupported.error.as_str()

@@ -46,11 +46,7 @@ impl LiveError {
 pub fn malformed(problem: Text, received: &[u8]) -> io::Error {
     let quoted = &received[..received.len().min(MAX_QUOTED_BYTES)];
     let excerpt = format!("\"{}{}\"", quoted.escape_ascii(), if quoted == received { "" } else { "…" });
-    let description = if received.is_empty() {
-        problem
-    } else {
-        tr!("{problem}: {excerpt}", "{problem}：{excerpt}", problem, excerpt)
-    };
+    let description = if received.is_empty() { problem } else { tr!("{problem}: {excerpt}", problem, excerpt) };
     // An alert or handshake record (RFC 8446, section 5.1).
     let is_tls = matches!(received, [0x15 | 0x16, 0x03, ..]);
     io::Error::new(ErrorKind::InvalidData, Cause { description, is_tls })
@@ -58,28 +54,23 @@ pub fn malformed(problem: Text, received: &[u8]) -> io::Error {
 
 /// Creates the error for input that is not a message of the named protocol.
 pub fn invalid_message(protocol: &str, received: &[u8]) -> io::Error {
-    malformed(tr!("invalid {protocol} message", "无效的 {protocol} 消息", protocol), received)
+    malformed(tr!("invalid {protocol} message", protocol), received)
 }
 
 /// Creates the error for a reply that exceeds a size limit.
 pub fn too_large(max_bytes: usize, received: &[u8]) -> io::Error {
-    malformed(tr!("reply exceeds {max} MB", "回复超过 {max} MB", max = (max_bytes >> 20).to_string()), received)
+    malformed(tr!("reply exceeds {max} MB", max = (max_bytes >> 20).to_string()), received)
 }
 
 /// Creates the error for a command that timed out.
 pub fn no_reply(command: &str, limit: Duration) -> io::Error {
     let seconds = limit.as_secs();
-    timed_out(tr!(
-        "no reply to {command} within {seconds} s",
-        "{seconds} 秒内未收到 {command} 的回复",
-        command,
-        seconds
-    ))
+    timed_out(tr!("no reply to {command} within {seconds} s", command, seconds))
 }
 
 /// Creates the error for a login that timed out.
 pub fn login_timeout(limit: Duration) -> io::Error {
-    timed_out(tr!("login timed out after {seconds} s", "登录超时（{seconds} 秒）", seconds = limit.as_secs()))
+    timed_out(tr!("login timed out after {seconds} s", seconds = limit.as_secs()))
 }
 
 /// Translates common I/O errors. Others keep the operating system's text.
@@ -88,13 +79,13 @@ pub fn describe_io_error(error: &io::Error) -> Text {
         return cause.description.clone();
     }
     match error.kind() {
-        _ if is_closed(error) => tr!("connection closed by peer", "连接被对端关闭"),
-        ErrorKind::ConnectionRefused => tr!("connection refused", "连接被拒绝"),
-        ErrorKind::TimedOut | ErrorKind::WouldBlock => tr!("timed out", "超时"),
-        ErrorKind::NotFound => tr!("no such file or directory", "文件或目录不存在"),
-        ErrorKind::PermissionDenied => tr!("permission denied", "没有权限"),
-        ErrorKind::StorageFull => tr!("the disk is full", "磁盘已满"),
-        ErrorKind::ReadOnlyFilesystem => tr!("read-only file system", "文件系统只读"),
+        _ if is_closed(error) => tr!("connection closed by peer"),
+        ErrorKind::ConnectionRefused => tr!("connection refused"),
+        ErrorKind::TimedOut | ErrorKind::WouldBlock => tr!("timed out"),
+        ErrorKind::NotFound => tr!("no such file or directory"),
+        ErrorKind::PermissionDenied => tr!("permission denied"),
+        ErrorKind::StorageFull => tr!("the disk is full"),
+        ErrorKind::ReadOnlyFilesystem => tr!("read-only file system"),
         _ => Text::same(error.to_string()),
     }
 }
@@ -105,22 +96,19 @@ fn payload<T: std::error::Error + 'static>(error: &io::Error) -> Option<&T> {
 
 fn malformed_reply(server: &str, Cause { description, is_tls }: &Cause) -> LiveError {
     let cause = description.clone();
-    let message = tr!("malformed reply from {server}: {cause}", "{server} 的回复格式错误：{cause}", server, cause);
+    let message = tr!("malformed reply from {server}: {cause}", server, cause);
     LiveError::new(LiveErrorKind::Other, message).with_hint(if *is_tls {
-        tr!("the server requires TLS; for Redis, use rediss://", "服务器要求 TLS；Redis 请使用 rediss://")
+        tr!("the server requires TLS; for Redis, use rediss://")
     } else {
-        tr!("check the port; another program may be listening on it", "请检查端口，监听它的可能是其他程序")
+        tr!("check the port; another program may be listening on it")
     })
 }
 
 fn unreachable_server(server: &str, error: &io::Error) -> LiveError {
     let kind = if is_closed(error) { LiveErrorKind::ConnectionClosed } else { LiveErrorKind::Unreachable };
     let cause = describe_io_error(error);
-    LiveError::new(
-        kind,
-        tr!("cannot reach the server {server}: {cause}", "无法连接服务器 {server}：{cause}", server, cause),
-    )
-    .with_hint(tr!("check that it is running and listening on that address", "请检查服务器是否正在运行并监听该地址"))
+    LiveError::new(kind, tr!("cannot reach the server {server}: {cause}", server, cause))
+        .with_hint(tr!("check that it is running and listening on that address"))
 }
 
 fn timed_out(description: Text) -> io::Error {

@@ -87,63 +87,57 @@ impl LiveError {
 
     /// Reports that the driver or one of its processes has reached an unexpected state.
     pub(crate) fn internal(cause: impl Display) -> LiveError {
-        let message = tr!("the live run failed: {cause}", "真实运行失败：{cause}", cause = cause.to_string());
+        let message = tr!("the live run failed: {cause}", cause = cause.to_string());
         LiveError::new(LiveErrorKind::Other, message)
     }
 
     pub(crate) fn not_installed(server: &str, packages: &'static str) -> LiveError {
-        let message = tr!("{server} is not installed", "未安装 {server}", server);
-        LiveError::new(LiveErrorKind::NotInstalled { packages }, message).with_hint(tr!(
-            "on Debian and Ubuntu: apt-get install {packages}; elsewhere, add it to PATH",
-            "在 Debian 和 Ubuntu 上：apt-get install {packages}；其他系统请将其加入 PATH",
-            packages
-        ))
+        let message = tr!("{server} is not installed", server);
+        LiveError::new(LiveErrorKind::NotInstalled { packages }, message)
+            .with_hint(tr!("on Debian and Ubuntu: apt-get install {packages}; elsewhere, add it to PATH", packages))
     }
 
     pub(crate) fn not_started(server: &str, reason: &str) -> LiveError {
-        let message = tr!("{server} failed to start: {reason}", "{server} 启动失败：{reason}", server, reason);
+        let message = tr!("{server} failed to start: {reason}", server, reason);
         LiveError::new(LiveErrorKind::NotStarted, message)
     }
 
     pub(crate) fn refused(server: impl Display, reply: &str) -> LiveError {
         let (server, reply) = (server.to_string(), truncate(reply));
-        let message = tr!("{server} returned an error: {reply}", "{server} 返回错误：{reply}", server, reply);
+        let message = tr!("{server} returned an error: {reply}", server, reply);
         LiveError::new(LiveErrorKind::Refused, message)
     }
 
     /// Reports that a server or a file does not meet a requirement.
     pub(crate) fn unusable(subject: impl Display, cause: Text, hint: Text) -> LiveError {
         let subject = subject.to_string();
-        let message = tr!("cannot use {subject}: {cause}", "无法使用 {subject}：{cause}", subject, cause);
+        let message = tr!("cannot use {subject}: {cause}", subject, cause);
         LiveError::new(LiveErrorKind::Other, message).with_hint(hint)
     }
 
     pub(crate) fn spawn(program: &str) -> impl FnOnce(std::io::Error) -> LiveError {
-        move |error| LiveError::failed_to(tr!("start {program}", "启动 {program}", program), &error)
+        move |error| LiveError::failed_to(tr!("start {program}", program), &error)
     }
 
     pub(crate) fn helper_io(error: std::io::Error) -> LiveError {
-        LiveError::failed_to(tr!("communicate with a helper process", "与辅助进程通信"), &error)
+        LiveError::failed_to(tr!("communicate with a helper process"), &error)
     }
 
     pub(crate) fn listen(error: std::io::Error) -> LiveError {
-        LiveError::failed_to(tr!("listen on a loopback port", "监听回环端口"), &error)
+        LiveError::failed_to(tr!("listen on a loopback port"), &error)
     }
 
     pub(crate) fn temp_file(path: impl AsRef<Path>) -> impl FnOnce(std::io::Error) -> LiveError {
         move |error| {
             let path = path.as_ref().display().to_string();
-            LiveError::failed_to(tr!("write temporary data to {path}", "向 {path} 写入临时数据", path), &error)
-                .with_hint(tr!(
-                    "set TMPDIR to a writable directory with free space",
-                    "请将 TMPDIR 设为可写且有剩余空间的目录"
-                ))
+            LiveError::failed_to(tr!("write temporary data to {path}", path), &error)
+                .with_hint(tr!("set TMPDIR to a writable directory with free space"))
         }
     }
 
     pub(crate) fn failed_to(action: Text, error: &std::io::Error) -> LiveError {
         let cause = describe_io_error(error);
-        LiveError::new(LiveErrorKind::Other, tr!("failed to {action}: {cause}", "无法{action}：{cause}", action, cause))
+        LiveError::new(LiveErrorKind::Other, tr!("failed to {action}: {cause}", action, cause))
     }
 }
 

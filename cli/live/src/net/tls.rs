@@ -104,7 +104,7 @@ impl Tls {
                 let key_path = self.options.key.as_ref().unwrap_or(path);
                 let chain = certificates(path, chain)?;
                 let key = PrivateKeyDer::from_pem_slice(key)
-                    .map_err(|_| invalid(key_path, tr!("it contains no private key", "文件中没有私钥")))?;
+                    .map_err(|_| invalid(key_path, tr!("it contains no private key")))?;
                 builder.with_client_auth_cert(chain, key).map_err(|error| rejected(path, &error))?
             }
             _ => builder.with_no_client_auth(),
@@ -136,23 +136,21 @@ fn certificates(path: &str, pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, 
     parsed
         .ok()
         .filter(|certificates| !certificates.is_empty())
-        .ok_or_else(|| invalid(path, tr!("it contains no certificate", "文件中没有证书")))
+        .ok_or_else(|| invalid(path, tr!("it contains no certificate")))
 }
 
 fn rejected(path: &str, error: &rustls::Error) -> LiveError {
     let cause = match error {
         rustls::Error::InvalidCertificate(error) => unusable_certificate(error),
-        rustls::Error::InconsistentKeys(_) => tr!("the certificate does not match the private key", "证书与私钥不匹配"),
+        rustls::Error::InconsistentKeys(_) => tr!("the certificate does not match the private key"),
         other => Text::same(other.to_string()),
     };
     invalid(path, cause)
 }
 
 fn invalid(path: &str, cause: Text) -> LiveError {
-    let hint = tr!(
-        "--cacert and --cert take X.509 v3 certificates, and --key the unencrypted key of --cert, all as PEM",
-        "--cacert 和 --cert 应为 X.509 v3 证书，--key 应为 --cert 对应的未加密私钥，均为 PEM 格式"
-    );
+    let hint =
+        tr!("--cacert and --cert take X.509 v3 certificates, and --key the unencrypted key of --cert, all as PEM");
     LiveError::unusable(path, cause, hint).with_kind(LiveErrorKind::InvalidInput)
 }
 

@@ -26,30 +26,21 @@ impl UrlError {
     pub fn expecting(&self, syntax: Text) -> LiveError {
         let problem = match self {
             UrlError::Syntax(error) => Text::same(error),
-            UrlError::Unescaped => tr!("unexpected text after the address", "地址之后有多余的内容"),
-            UrlError::WrongScheme(scheme) => tr!("unsupported scheme {scheme}://", "不支持 {scheme}://", scheme),
-            UrlError::MissingScheme => tr!("missing scheme", "缺少协议名"),
-            UrlError::MissingHost => tr!("missing host", "缺少主机"),
-            UrlError::MissingUser => tr!("missing user", "缺少用户名"),
-            UrlError::UnknownParameter(name) => tr!("unsupported parameter {name}", "不支持参数 {name}", name),
-            UrlError::InvalidSslMode => tr!(
-                "sslmode must be disable, allow, prefer, require, verify-ca or verify-full",
-                "sslmode 必须是 disable、allow、prefer、require、verify-ca 或 verify-full"
-            ),
+            UrlError::Unescaped => tr!("unexpected text after the address"),
+            UrlError::WrongScheme(scheme) => tr!("unsupported scheme {scheme}://", scheme),
+            UrlError::MissingScheme => tr!("missing scheme"),
+            UrlError::MissingHost => tr!("missing host"),
+            UrlError::MissingUser => tr!("missing user"),
+            UrlError::UnknownParameter(name) => tr!("unsupported parameter {name}", name),
+            UrlError::InvalidSslMode => {
+                tr!("sslmode must be disable, allow, prefer, require, verify-ca or verify-full")
+            }
         };
         let hint = matches!(self, UrlError::Syntax(_) | UrlError::Unescaped).then(|| {
-            tr!(
-                "percent-encode special characters in a password, such as %2F for /, %23 for # and %40 for @",
-                "密码中的特殊字符需要百分号编码，如 / 写作 %2F，# 写作 %23，@ 写作 %40"
-            )
+            tr!("percent-encode special characters in a password, such as %2F for /, %23 for # and %40 for @")
         });
-        LiveError::invalid_input(tr!(
-            "invalid server URL: {problem}; expected {syntax}",
-            "服务器 URL 无效：{problem}；格式应为 {syntax}",
-            problem,
-            syntax
-        ))
-        .with_hint(hint)
+        LiveError::invalid_input(tr!("invalid server URL: {problem}; expected {syntax}", problem, syntax))
+            .with_hint(hint)
     }
 }
 

@@ -29,11 +29,7 @@ impl AllowList {
     /// Checks a statement, and records the table if it creates one.
     pub fn check(&mut self, text: &str) -> Result<(), LiveError> {
         let Ok(parsed) = Statement::parse(text) else {
-            return reject(tr!(
-                "this statement is not allowed on an external server: {text}",
-                "不允许在外部服务器上执行该语句：{text}",
-                text
-            ));
+            return reject(tr!("this statement is not allowed on an external server: {text}", text));
         };
         match parsed {
             Statement::Begin | Statement::Commit | Statement::Rollback | Statement::Set(..) => Ok(()),
@@ -48,11 +44,7 @@ impl AllowList {
                 if self.tables.contains(&table) {
                     return Ok(());
                 }
-                reject(tr!(
-                    "the run would access the table \"{table}\", which it did not create",
-                    "本次运行会访问并非由它创建的表 \"{table}\"",
-                    table = &*table
-                ))
+                reject(tr!("the run would access the table \"{table}\", which it did not create", table = &*table))
             }
             Statement::Advisory(Advisory::UnlockAll | Advisory::Count) => Ok(()),
             Statement::Advisory(Advisory::Call(_, AdvisoryKey::Text(name))) if name.starts_with(&self.prefix) => Ok(()),
@@ -63,7 +55,6 @@ impl AllowList {
                 };
                 reject(tr!(
                     "the advisory lock {key} may be in use elsewhere; use hashtext('{{key}}') in the lock definition",
-                    "咨询锁 {key} 可能正被其他程序使用；请在锁定义中使用 hashtext('{{key}}')",
                     key
                 ))
             }
@@ -74,19 +65,13 @@ impl AllowList {
 /// Rejects plans that need a connection pooler or inject faults into the server.
 pub fn check_plan(plan: &Plan) -> Result<(), LiveError> {
     if let ConnectionMode::Pooled { .. } = plan.database_settings.connection_mode {
-        return reject(tr!(
-            "this scenario needs a connection pooler, which is not supported with an external server",
-            "该场景需要连接池，使用外部服务器时不支持"
-        ));
+        return reject(tr!("this scenario needs a connection pooler, which is not supported with an external server"));
     }
     let is_server_fault = |kind: &FaultKind| {
         matches!(kind, FaultKind::Down { .. } | FaultKind::Failover { .. } | FaultKind::Promote { .. })
     };
     if plan.faults.iter().any(|fault| is_server_fault(&fault.kind)) {
-        return reject(tr!(
-            "this scenario injects server faults, which are not allowed on an external server",
-            "该场景会向服务器注入故障，外部服务器不允许此操作"
-        ));
+        return reject(tr!("this scenario injects server faults, which are not allowed on an external server"));
     }
     Ok(())
 }

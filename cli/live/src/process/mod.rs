@@ -15,8 +15,7 @@ use crate::error::LiveError;
 
 /// Returns a command that runs a hidden subcommand of the current executable.
 pub fn helper_command(subcommand: &str) -> Result<Command, LiveError> {
-    let not_found =
-        |error| LiveError::failed_to(tr!("locate the locklab executable", "定位 locklab 可执行文件"), &error);
+    let not_found = |error| LiveError::failed_to(tr!("locate the locklab executable"), &error);
     let mut command = Command::new(env::current_exe().map_err(not_found)?);
     command.arg(subcommand);
     Ok(command)

@@ -74,7 +74,7 @@ impl Frame {
             }
             _ => None,
         };
-        args.map(Command::new).ok_or_else(|| malformed(tr!("expected an array of bulk strings", "应为字符串数组"), &[]))
+        args.map(Command::new).ok_or_else(|| malformed(tr!("expected an array of bulk strings"), &[]))
     }
 }
 
@@ -124,10 +124,7 @@ impl Decoder {
             let frame = match element {
                 Element::Value(reply) => self.push_value(reply),
                 Element::Array(_) if self.open_arrays.len() == MAX_DEPTH => {
-                    return Err(malformed(
-                        tr!("arrays nested too deeply", "数组嵌套过深"),
-                        &self.bytes[self.position..],
-                    ));
+                    return Err(malformed(tr!("arrays nested too deeply"), &self.bytes[self.position..]));
                 }
                 Element::Array(remaining) => {
                     let has_attributes = self.bytes[self.position] == b'|';
@@ -180,14 +177,10 @@ fn element(bytes: &[u8]) -> io::Result<Option<(Element, usize)>> {
     };
     let window = &bytes[..bytes.len().min(max_length)];
     let Some(end) = window.windows(2).position(|pair| pair == b"\r\n") else {
-        return if window.len() == max_length {
-            Err(malformed(tr!("line too long", "行过长"), bytes))
-        } else {
-            Ok(None)
-        };
+        return if window.len() == max_length { Err(malformed(tr!("line too long"), bytes)) } else { Ok(None) };
     };
     let (line, header_length) = (String::from_utf8_lossy(&bytes[1..end]), end + 2);
-    let number = || line.parse::<i64>().map_err(|_| malformed(tr!("invalid integer", "无效的整数"), bytes));
+    let number = || line.parse::<i64>().map_err(|_| malformed(tr!("invalid integer"), bytes));
     let reply = match kind {
         b'+' => Reply::Status(line.into_owned()),
         b'-' => Reply::Error(line.into_owned()),
@@ -198,12 +191,12 @@ fn element(bytes: &[u8]) -> io::Result<Option<(Element, usize)>> {
         b'$' | b'!' | b'=' => match usize::try_from(number()?) {
             Err(_) => Reply::Nil,
             Ok(length) if length > MAX_FRAME_BYTES => {
-                return Err(malformed(tr!("bulk string too long", "字符串过长"), bytes));
+                return Err(malformed(tr!("bulk string too long"), bytes));
             }
             Ok(length) => {
                 let Some(content) = bytes.get(header_length..header_length + length + 2) else { return Ok(None) };
                 let Some(content) = content.strip_suffix(b"\r\n") else {
-                    return Err(malformed(tr!("bulk string length mismatch", "字符串长度与声明不符"), bytes));
+                    return Err(malformed(tr!("bulk string length mismatch"), bytes));
                 };
                 let reply = match kind {
                     b'!' => Reply::Error(String::from_utf8_lossy(content).into_owned()),
@@ -215,7 +208,7 @@ fn element(bytes: &[u8]) -> io::Result<Option<(Element, usize)>> {
         },
         _ => match usize::try_from(number()?) {
             Err(_) => Reply::NilArray,
-            Ok(length) if length > MAX_FRAME_BYTES => return Err(malformed(tr!("array too long", "数组过长"), bytes)),
+            Ok(length) if length > MAX_FRAME_BYTES => return Err(malformed(tr!("array too long"), bytes)),
             Ok(pairs) if *kind == b'|' => return Ok(Some((Element::Array(2 * pairs + 1), header_length))),
             Ok(0) => Reply::Array(Vec::new()),
             Ok(pairs) if *kind == b'%' => return Ok(Some((Element::Array(2 * pairs), header_length))),

@@ -62,7 +62,7 @@ pub fn parse_work(text: &str) -> Result<WorkDuration, InvalidValue> {
     if text == "unknown" {
         return Ok(WorkDuration::Unknown);
     }
-    text.parse().map(WorkDuration::AtMost).map_err(|_| {
-        InvalidValue(tr!("expected a duration such as 200ms, or unknown", "应为时长（如 200ms）或 unknown"))
-    })
+    text.parse()
+        .map(WorkDuration::AtMost)
+        .map_err(|_| InvalidValue(tr!("expected a duration such as 200ms, or unknown")))
 }

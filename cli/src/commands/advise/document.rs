@@ -16,20 +16,18 @@ pub fn build(situation: &Situation, advice: &Advice) -> Document {
         doc.paragraph(&advice.choice.lock.summary);
     }
     doc.paragraph(rationale(situation));
-    doc.section(tr!("Evidence", "依据"), |doc| evidence(doc, advice));
-    doc.section(tr!("Rejected", "已排除的方案"), |doc| rejected(doc, advice));
+    doc.section(tr!("Evidence"), |doc| evidence(doc, advice));
+    doc.section(tr!("Rejected"), |doc| rejected(doc, advice));
     let alternatives = advice.alternatives.iter().map(|mechanism| mechanism.title());
-    doc.section(tr!("Equally good alternatives", "同样可行的方案"), |doc| doc.bullets(alternatives));
-    doc.section(tr!("Remaining risks and mitigations", "剩余风险与对策"), |doc| {
-        remaining_risks(doc, advice, situation.check)
-    });
+    doc.section(tr!("Equally good alternatives"), |doc| doc.bullets(alternatives));
+    doc.section(tr!("Remaining risks and mitigations"), |doc| remaining_risks(doc, advice, situation.check));
     doc.gap();
     doc.paragraph(workload_note(situation.timing));
     if let Some(example) = advice.remaining_risks.first().or(advice.reasons.first()) {
         let (choice, fault, ttl) = (advice.choice, example.cell.failure_mode, situation.timing.ttl());
         let work = situation.timing.work().map_or(String::new(), |work| format!(" --work {work}"));
         let command = format!("locklab compare --lock {choice} --faults {fault} --ttl {ttl}{work}");
-        doc.line(Tone::Hint.text(tr!("To see the runs: {command}", "查看相关运行：{command}", command)));
+        doc.line(Tone::Hint.text(tr!("To see the runs: {command}", command)));
     }
     doc
 }
@@ -38,38 +36,30 @@ fn headline(advice: &Advice) -> Text {
     let (name, title) = (advice.choice.name(), advice.choice.title());
     let choice = match advice.choice.protection {
         Protection::Nothing => title,
-        _ => tr!("{title} ({name})", "{title}，即 {name}", title, name),
+        _ => tr!("{title} ({name})", title, name),
     };
     if advice.is_sufficient() {
-        tr!("Recommendation: {choice}", "建议：{choice}", choice)
+        tr!("Recommendation: {choice}", choice)
     } else {
-        tr!(
-            "No option meets all requirements. Closest: {choice}",
-            "没有方案能满足全部要求。最接近的是：{choice}",
-            choice
-        )
+        tr!("No option meets all requirements. Closest: {choice}", choice)
     }
 }
 
 fn rationale(situation: &Situation) -> Text {
     match situation.impact {
-        Impact::WastedWork => tr!(
-            "The goal is efficiency: an occasional duplicate only wastes work, so some faults are acceptable.",
-            "目标是效率：偶尔重复执行只会浪费资源，因此不必容忍所有故障。"
-        ),
-        Impact::DataCorruption | Impact::FinancialLoss if situation.check == Check::None => tr!(
-            "The goal is correctness, but the resource cannot validate requests, and a lock alone is not enough.",
-            "目标是正确性，但资源无法校验请求，仅靠锁不足以保证数据安全。"
-        ),
-        Impact::DataCorruption => tr!(
-            "The goal is correctness: the resource must enforce its own invariants, with or without a lock.",
-            "目标是正确性：无论是否加锁，资源都必须自行保证其不变量。"
-        ),
-        Impact::FinancialLoss => tr!(
-            "The goal is strong consistency: the resource must enforce its own invariants, and a lock service \
-             must not lose locks when a server fails.",
-            "目标是强一致：资源必须自行保证其不变量，锁服务在服务器故障时也不能丢失锁。"
-        ),
+        Impact::WastedWork => {
+            tr!("The goal is efficiency: an occasional duplicate only wastes work, so some faults are acceptable.")
+        }
+        Impact::DataCorruption | Impact::FinancialLoss if situation.check == Check::None => {
+            tr!("The goal is correctness, but the resource cannot validate requests, and a lock alone is not enough.")
+        }
+        Impact::DataCorruption => {
+            tr!("The goal is correctness: the resource must enforce its own invariants, with or without a lock.")
+        }
+        Impact::FinancialLoss => {
+            tr!("The goal is strong consistency: the resource must enforce its own invariants, and a lock service \
+             must not lose locks when a server fails.")
+        }
     }
 }
 
@@ -84,7 +74,7 @@ fn evidence(doc: &mut Document, advice: &Advice) {
     }
     for (cause, faults) in group_by_key(inapplicable.into_iter()) {
         let (cause, faults) = (cause.message(), Text::join_clauses(faults));
-        doc.bullets([tr!("{faults}: not applicable ({cause})", "{faults}：不适用（{cause}）", faults, cause)]);
+        doc.bullets([tr!("{faults}: not applicable ({cause})", faults, cause)]);
     }
 }
 
@@ -93,9 +83,9 @@ fn rejected(doc: &mut Document, advice: &Advice) {
         let (mechanism, failure) = (evidence.cell.mechanism.title(), describe(evidence));
         let chosen = advice.reasons.iter().find(|chosen| chosen.cell.failure_mode == evidence.cell.failure_mode);
         doc.bullet(|doc| {
-            doc.paragraph(tr!("{mechanism}: {failure}", "{mechanism}：{failure}", mechanism, failure));
+            doc.paragraph(tr!("{mechanism}: {failure}", mechanism, failure));
             if let Some(summary) = chosen.filter(|chosen| !chosen.passes()).map(|chosen| chosen.result.summary()) {
-                doc.paragraph(tr!("(closest option: {summary})", "（最接近的方案：{summary}）", summary));
+                doc.paragraph(tr!("(closest option: {summary})", summary));
             }
         });
     }
@@ -113,15 +103,10 @@ fn remaining_risks(doc: &mut Document, advice: &Advice, check: Check) {
 
 fn describe(evidence: &Evidence) -> Text {
     let (fault, summary) = (evidence.cell.failure_mode.title(), evidence.result.summary());
-    let line = tr!("{fault}: {summary}", "{fault}：{summary}", fault, summary);
+    let line = tr!("{fault}: {summary}", fault, summary);
     let count = evidence.result.overlapped;
     if evidence.is_strict && count > 0 {
-        return tr!(
-            "{line}; mutual exclusion was violated in {count}",
-            "{line}；其中 {count} 次违反了互斥",
-            line,
-            count
-        );
+        return tr!("{line}; mutual exclusion was violated in {count}", line, count);
     }
     line
 }

@@ -70,7 +70,7 @@ impl Prompter {
 
     fn servers(&self) -> Result<Vec<Server>, CliError> {
         self.list(&Server::prompt(), Server::ALL, Server::name, Server::title);
-        self.print(&tr!("separate multiple answers with commas", "可多选，用逗号分隔"));
+        self.print(&tr!("separate multiple answers with commas"));
         self.ask("--servers", &names(Server::ALL, Server::name), &choice_hint(), |line| {
             let parts = line.split([',', ' ', '，', '、']).filter(|part| !part.is_empty());
             let picked: Option<Vec<Server>> = parts.map(|part| pick(part, Server::ALL, Server::name)).collect();
@@ -79,17 +79,16 @@ impl Prompter {
     }
 
     fn work(&self) -> Result<WorkDuration, CliError> {
-        self.heading(&tr!("What is the maximum duration of the work?", "工作最长需要多久？"));
-        let allowed = tr!("a duration such as 200ms or 3s, or \"unknown\"", "时长（如 200ms 或 3s），或 unknown");
+        self.heading(&tr!("What is the maximum duration of the work?"));
+        let allowed = tr!("a duration such as 200ms or 3s, or \"unknown\"");
         self.print(&allowed);
-        let retry_hint = tr!("enter {allowed}", "请输入{allowed}", allowed);
+        let retry_hint = tr!("enter {allowed}", allowed);
         self.ask("--work", &["200ms", "3s", "unknown"], &retry_hint, |line| parse_work(line).ok())
     }
 
     fn timing(&self, work: Option<Span>) -> Result<Timing, CliError> {
-        self.heading(&tr!("What is the lock's TTL?", "锁的 TTL 是多少？"));
-        let hint =
-            tr!("enter a duration from 100ms to 1h, or \"unknown\"", "请输入 100ms 到 1h 之间的时长，或 unknown");
+        self.heading(&tr!("What is the lock's TTL?"));
+        let hint = tr!("enter a duration from 100ms to 1h, or \"unknown\"");
         self.print(&hint);
         self.ask("--ttl", &["3s", "30s"], &hint, |line| Timing::new(parse_work(line).ok()?.bound(), work).ok())
     }
@@ -117,7 +116,7 @@ impl Prompter {
         let width = answers.iter().map(|answer| name(*answer).len()).max().unwrap_or(0);
         for (number, answer) in (1..).zip(answers) {
             let label = format!("{number} {:<width$} ", name(*answer));
-            self.print(&tr!("{label} {title}", "{label} {title}", label, title = title(*answer)));
+            self.print(&tr!("{label} {title}", label, title = title(*answer)));
         }
     }
 
@@ -158,26 +157,21 @@ fn names<A: Copy>(answers: &[A], name: fn(A) -> &'static str) -> Vec<&'static st
 }
 
 fn choice_hint() -> Text {
-    tr!("enter a number or a name from the list", "请输入列表中的编号或名称")
+    tr!("enter a number or a name from the list")
 }
 
 fn end_of_input(option: &str, answers: &[&str]) -> CliError {
-    let message = tr!("unexpected end of input: no value for {option}", "输入意外结束：缺少 {option} 的值", option);
+    let message = tr!("unexpected end of input: no value for {option}", option);
     CliError::input(message).hint(values_hint(option, answers))
 }
 
 fn too_many_attempts(option: &str, answers: &[&str]) -> CliError {
-    let message = tr!(
-        "no valid value for {option} after {count} attempts",
-        "尝试 {count} 次后仍未得到有效的 {option} 值",
-        count = MAX_ATTEMPTS,
-        option
-    );
+    let message = tr!("no valid value for {option} after {count} attempts", count = MAX_ATTEMPTS, option);
     CliError::input(message).hint(values_hint(option, answers))
 }
 
 fn values_hint(option: &str, answers: &[&str]) -> Text {
-    tr!("possible values for {option}: {names}", "{option} 可以是 {names}", option, names = Text::list(answers))
+    tr!("possible values for {option}: {names}", option, names = Text::list(answers))
 }
 
 #[cfg(test)]

@@ -29,7 +29,7 @@ pub fn compare(args: &CompareArgs, language: Language) -> Result<Exit, CliError>
     let executor = Executor::new(None, Interrupt::install(), language);
     let request = request(args)?;
     let mut job = CompareJob::new(&request).map_err(with_list_hint)?.with_shard(args.shard.unwrap_or(Shard::WHOLE));
-    executor.run(&mut job, &tr!("cells", "个单元格"));
+    executor.run(&mut job, &tr!("cells"));
     match args.shard {
         Some(shard) => ShardFile::new(JobKind::Compare, shard, request, job.shard_result()?).write(output),
         None => output::compare::write(&request, &job.report()?, format, output, language),
@@ -57,14 +57,14 @@ fn select_lock(name: &str) -> Result<LockSelector, CliError> {
 }
 
 fn parse_failure_mode(name: &str) -> Result<FailureMode, CliError> {
-    name.trim().parse::<FailureMode>().map_err(|error| {
-        CliError::input(tr!("unknown failure mode \"{name}\"", "未知的故障模式 \"{name}\"", name)).hint(error.hint())
-    })
+    name.trim()
+        .parse::<FailureMode>()
+        .map_err(|error| CliError::input(tr!("unknown failure mode \"{name}\"", name)).hint(error.hint()))
 }
 
 fn with_list_hint(error: api::Error) -> api::Error {
     match error {
-        api::Error::Invalid { hint: None, .. } => error.hint(tr!("see locklab list locks", "参见 locklab list locks")),
+        api::Error::Invalid { hint: None, .. } => error.hint(tr!("see locklab list locks")),
         _ => error,
     }
 }

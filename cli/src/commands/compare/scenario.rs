@@ -23,11 +23,11 @@ const OVERHEAD_METRICS: [&str; 5] = ["messages_per_acquisition", "commands", "wa
 /// Runs the scenario once per lock and renders the results.
 pub fn compare(file: &Path, args: &CompareArgs, format: CompareFormat, language: Language) -> Result<String, CliError> {
     if !args.faults.is_empty() {
-        return Err(CliError::input(tr!("--faults cannot be used with a scenario", "--faults 不能与场景同时使用"))
-            .hint(tr!("a scenario defines its own faults", "场景已经定义了自己的故障")));
+        return Err(CliError::input(tr!("--faults cannot be used with a scenario"))
+            .hint(tr!("a scenario defines its own faults")));
     }
     let [source] = <[ScenarioSource; 1]>::try_from(input::read_scenarios(&[file.to_owned()])?)
-        .map_err(|_| CliError::input(tr!("expected a single scenario", "一次只能对比一个场景")))?;
+        .map_err(|_| CliError::input(tr!("expected a single scenario")))?;
     let overrides = api::parse_overrides(&args.overrides)?;
     let mut runs = Vec::new();
     for (source, locks) in lock_file::embed_each(source, &args.locks)? {
@@ -39,7 +39,7 @@ pub fn compare(file: &Path, args: &CompareArgs, format: CompareFormat, language:
     let first = runs.first().expect("a scenario has at least one lock");
     let assignments = overrides.iter().map(|Override { key, value }| format!("{key}={value}"));
     let name = Text::list([first.scenario.clone()].into_iter().chain(assignments));
-    let heading = tr!("{title} ({name})", "{title}（{name}）", title = first.title, name);
+    let heading = tr!("lock name" => "{title} ({name})", title = first.title, name);
     Ok(match format {
         CompareFormat::Text => terminal::render(&document(heading, &runs), language),
         CompareFormat::Md => document(heading, &runs).markdown(language),
@@ -60,13 +60,10 @@ fn document(title: Text, runs: &[RunResult]) -> Document {
     doc.table(table(Text::default(), runs));
     for run in runs {
         if let Some(reason) = skip_reason(run) {
-            doc.paragraph(tr!("{lock}: {reason}", "{lock}：{reason}", lock = run.lock, reason));
+            doc.paragraph(tr!("{lock}: {reason}", lock = run.lock, reason));
         }
     }
-    doc.paragraph(tr!(
-        "Each lock was run once with the scenario's faults. To try other faults, use locklab explore.",
-        "每把锁按场景中的故障各运行一次。要尝试其他故障，请使用 locklab explore。"
-    ));
+    doc.paragraph(tr!("Each lock was run once with the scenario's faults. To try other faults, use locklab explore."));
     doc
 }
 
@@ -76,9 +73,9 @@ fn table(corner: Text, runs: &[RunResult]) -> Table {
     let mut table = Table::matrix();
     table.header(corner, runs.iter().map(|run| &run.lock));
     let mut push = |label: Text, cell: &dyn Fn(&Report) -> Inline| {
-        table.row(label, reports.iter().map(|report| report.map_or_else(|| tr!("n/a", "不适用").into(), cell)));
+        table.row(label, reports.iter().map(|report| report.map_or_else(|| tr!("n/a").into(), cell)));
     };
-    push(tr!("verdict", "结论"), &|report| Tone::from(report.run_verdict).text(report.run_verdict.title()));
+    push(tr!("verdict"), &|report| Tone::from(report.run_verdict).text(report.run_verdict.title()));
     for property in Property::ALL {
         if reports.iter().flatten().any(|report| report.verdict(property).is_violated()) {
             push(property.title(), &|report| report.verdict(property).title().into());

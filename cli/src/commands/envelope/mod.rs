@@ -22,7 +22,7 @@ pub fn envelope(args: &EnvelopeArgs, language: Language) -> Result<Exit, CliErro
     let output = Output::create(args.output.as_deref())?;
     let spec = run_spec(&args.file, args.lock.as_ref(), &args.overrides)?;
     let mut job = EnvelopeJob::new(&request(args, spec)?)?;
-    executor.run(&mut job, &tr!("points", "个点"));
+    executor.run(&mut job, &tr!("points"));
     analysis::envelope::write(&job.report()?, format, output, language)
 }
 
@@ -52,8 +52,7 @@ fn parse_second_axis(text: &str, rows: u64) -> Result<SecondAxis, api::Error> {
     };
     let axis = Axis::from_name(name)?;
     let (from, to) = range.split_once("..").ok_or_else(|| {
-        api::Error::new(tr!("invalid range \"{range}\"", "无效的范围 \"{range}\"", range))
-            .hint(tr!("use FROM..TO, such as 1s..20s", "请使用 起点..终点 的格式，例如 1s..20s"))
+        api::Error::new(tr!("invalid range \"{range}\"", range)).hint(tr!("use FROM..TO, such as 1s..20s"))
     })?;
     Ok(SecondAxis { axis, range: Some((axis.parse_value(from)?, axis.parse_value(to)?)), rows })
 }

@@ -23,13 +23,13 @@ pub fn lock(doc: &mut Document, lock: &LockSpec, language: Language) {
         preset_differences(doc, preset);
     }
     markdown::append(doc, lock.explanation.in_language(language));
-    code_section(doc, tr!("Code", "代码"), &lock.source);
+    code_section(doc, tr!("Code"), &lock.source);
     if !lock.parameters.is_empty() {
-        doc.heading(tr!("Parameters", "参数"));
+        doc.heading(tr!("Parameters"));
     }
     for parameter in &lock.parameters {
         let (summary, range) = (&parameter.summary, parameter.range.describe());
-        bullet(doc, &parameter.name, &tr!("{summary} ({range})", "{summary}（{range}）", summary, range));
+        bullet(doc, &parameter.name, &tr!("{summary} ({range})", summary, range));
     }
     related_scenarios(doc, |scenario| scenario.expectations.iter().any(|expected| expected.lock == lock.name));
 }
@@ -55,12 +55,12 @@ pub fn property(doc: &mut Document, property: Property) {
 /// Describes a fault type, followed by its cases in a search and in the comparison.
 pub fn fault(doc: &mut Document, fault: FaultType) {
     title(doc, fault.key(), &fault.description());
-    code_section(doc, tr!("Example", "示例"), &format!("[[fault]]\n{}", fault.example()));
+    code_section(doc, tr!("Example"), &format!("[[fault]]\n{}", fault.example()));
     let classes = FaultClass::ALL.into_iter().filter(|class| class.case().0 == fault);
     let searches: Vec<_> =
         classes.map(|class| format!("locklab explore SCENARIO --faults {}=1", class.name())).collect();
     if !searches.is_empty() {
-        code_section(doc, tr!("Search for a counterexample", "搜索反例"), &searches.join("\n"));
+        code_section(doc, tr!("Search for a counterexample"), &searches.join("\n"));
     }
     for mode in FailureMode::ALL {
         if mode.case().is_some_and(|(injected, _)| injected == fault) {
@@ -71,7 +71,7 @@ pub fn fault(doc: &mut Document, fault: FaultType) {
 
 pub fn failure_mode(doc: &mut Document, mode: FailureMode) {
     let (id, label) = (mode.name(), mode.title());
-    doc.heading(tr!("{id} (failure mode: {label})", "{id}（故障模式：{label}）", id, label));
+    doc.heading(tr!("{id} (failure mode: {label})", id, label));
     doc.paragraph(mode.description());
     doc.code(&format!("locklab compare --faults {id}"));
 }
@@ -80,8 +80,8 @@ pub fn built_in_scenario(doc: &mut Document, built_in: &library::BuiltIn) -> Res
     let scenario = built_in.scenario();
     title(doc, built_in.name, &scenario.title);
     doc.paragraph(&scenario.question);
-    code_section(doc, tr!("Source", "源文件"), built_in.text);
-    code_section(doc, tr!("Run it", "运行"), &format!("locklab run {}", built_in.name));
+    code_section(doc, tr!("Source"), built_in.text);
+    code_section(doc, tr!("Run it"), &format!("locklab run {}", built_in.name));
     Ok(())
 }
 
@@ -91,7 +91,7 @@ pub fn custom_scenario(doc: &mut Document, path: &str) -> Result<(), CliError> {
     title(doc, &scenario.name, &scenario.title);
     doc.paragraph(&scenario.question);
     if let Some(definition) = &scenario.lock.definition {
-        code_section(doc, tr!("Lock definition: {name}", "锁定义：{name}", name = &*scenario.lock.kind), definition);
+        code_section(doc, tr!("Lock definition: {name}", name = &*scenario.lock.kind), definition);
     }
     next_steps(doc, path);
     Ok(())
@@ -101,13 +101,13 @@ pub fn custom_scenario(doc: &mut Document, path: &str) -> Result<(), CliError> {
 pub fn custom_lock(doc: &mut Document, path: &str) -> Result<(), CliError> {
     let lock = lock_file::read(path)?;
     title(doc, &lock.name, &lock.summary);
-    code_section(doc, tr!("Code", "代码"), &lock.source);
+    code_section(doc, tr!("Code"), &lock.source);
     let loaded = lock_file::trial_scenario(&lock);
     if let Some(run) = loaded.run(&lock, loaded.choices(None))?.checked() {
-        doc.heading(tr!("Timeline with one client and no faults", "单个客户端、无故障时的时间线"));
+        doc.heading(tr!("Timeline with one client and no faults"));
         doc.timeline(run.scene());
         if let Some(warning) = run.explanation.causes.iter().find(|cause| cause.kind == CauseKind::WrongTtl) {
-            doc.heading(tr!("Possible unit mismatch", "时间单位可能有误"));
+            doc.heading(tr!("Possible unit mismatch"));
             doc.paragraph(&warning.summary);
         }
     }
@@ -125,9 +125,9 @@ fn preset_differences(doc: &mut Document, preset: &Preset) {
     let base = preset.base;
     let differences = preset.overrides();
     doc.heading(match (preset.has_custom_definition(), differences.is_empty()) {
-        (true, _) => tr!("Based on {base}, with different commands", "基于 {base}，但命令不同", base),
-        (false, false) => tr!("Differences from {base}", "与 {base} 的区别", base),
-        (false, true) => tr!("Identical to {base}", "与 {base} 相同", base),
+        (true, _) => tr!("Based on {base}, with different commands", base),
+        (false, false) => tr!("Differences from {base}", base),
+        (false, true) => tr!("Identical to {base}", base),
     });
     for PresetOverride { name, value, summary } in differences {
         bullet(doc, &format!("{name} = {value}"), &summary);
@@ -138,7 +138,7 @@ fn related_scenarios(doc: &mut Document, is_related: impl Fn(&Scenario) -> bool)
     let scenarios = library::all().iter().map(library::BuiltIn::scenario);
     let related: Vec<Scenario> = scenarios.filter(is_related).collect();
     if !related.is_empty() {
-        doc.heading(tr!("Related scenarios (locklab run NAME)", "相关场景（locklab run 名称）"));
+        doc.heading(tr!("Related scenarios (locklab run NAME)"));
     }
     for scenario in related {
         bullet(doc, &scenario.name, &scenario.title);
@@ -146,8 +146,8 @@ fn related_scenarios(doc: &mut Document, is_related: impl Fn(&Scenario) -> bool)
 }
 
 fn next_steps(doc: &mut Document, args: &str) {
-    code_section(doc, tr!("Run it", "运行"), &format!("locklab run {args}"));
-    code_section(doc, tr!("Search for a counterexample", "搜索反例"), &format!("locklab explore {args}"));
+    code_section(doc, tr!("Run it"), &format!("locklab run {args}"));
+    code_section(doc, tr!("Search for a counterexample"), &format!("locklab explore {args}"));
 }
 
 fn title(doc: &mut Document, name: &str, summary: &Text) {
@@ -162,9 +162,5 @@ fn code_section(doc: &mut Document, heading: Text, code: &str) {
 
 fn bullet(doc: &mut Document, term: &str, details: &Text) {
     let has_details = *details != Text::default();
-    doc.bullets([if has_details {
-        tr!("{term}: {details}", "{term}：{details}", term, details)
-    } else {
-        Text::same(term)
-    }]);
+    doc.bullets([if has_details { tr!("{term}: {details}", term, details) } else { Text::same(term) }]);
 }

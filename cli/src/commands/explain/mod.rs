@@ -82,8 +82,8 @@ fn find_property(name: &str) -> Option<Property> {
 }
 
 fn unknown_name(name: &str) -> CliError {
-    CliError::input(tr!("unknown name \"{name}\"", "未知的名称 \"{name}\"", name)).hint(match catalog::suggest(name) {
+    CliError::input(tr!("unknown name \"{name}\"", name)).hint(match catalog::suggest(name) {
         Some(suggestion) => did_you_mean(&suggestion),
-        None => tr!("to see all names: locklab list", "查看所有名称：locklab list"),
+        None => tr!("to see all names: locklab list"),
     })
 }

@@ -73,7 +73,7 @@ fn requests(args: &ExploreArgs, language: Language) -> Result<Vec<ExploreRequest
 
 fn search(request: &ExploreRequest, shard: Shard, executor: &Executor) -> Result<ExploreJob, CliError> {
     let mut job = ExploreJob::new(request)?.with_shard(shard);
-    executor.run(&mut job, &tr!("states", "个状态"));
+    executor.run(&mut job, &tr!("states"));
     Ok(job)
 }
 
@@ -96,9 +96,6 @@ fn print_speed(states: u64, elapsed: Duration, language: Language) {
     if std::io::stderr().is_terminal() {
         let millis = elapsed.as_millis() as u64;
         let (time, rate) = (Span::from_millis(millis), states * 1_000 / millis.max(1));
-        note(
-            &tr!("searched for {time} ({rate} states/s)", "搜索用时 {time}（每秒 {rate} 个状态）", time, rate),
-            language,
-        );
+        note(&tr!("searched for {time} ({rate} states/s)", time, rate), language);
     }
 }

@@ -29,7 +29,7 @@ pub fn run(
     let mut swarms = Vec::new();
     for request in requests {
         let mut job = SwarmJob::new(request, runs, seed)?;
-        executor.run(&mut job, &tr!("runs", "次运行"));
+        executor.run(&mut job, &tr!("runs"));
         let report = job.report()?;
         let mut shrunk = Vec::new();
         for (run, counterexample) in &report.counterexamples {
@@ -56,31 +56,30 @@ fn document(report: &SwarmReport, shrunk: &[(u64, ShrinkReport)], seed: u64) -> 
     let (tone, mut headline) = if shrunk.is_empty() {
         (
             Tone::Warning,
-            tr!("Unknown: no violations in {runs} random runs", "无法判定：{runs} 次随机运行中未发现违例", runs),
+            tr!("Unknown: no violations in {runs} random run" | "Unknown: no violations in {runs} random runs", runs),
         )
     } else {
         let names = Text::join_clauses(shrunk.iter().map(|(_, counterexample)| counterexample.property.violation()));
         (
             Tone::Error,
-            tr!("Violations in {runs} random runs: {names}", "{runs} 次随机运行中发现违例：{names}", runs, names),
+            tr!("Violations in {runs} random run: {names}" | "Violations in {runs} random runs: {names}", runs, names),
         )
     };
     if let Some(reason) = report.stopped {
-        headline = tr!("{headline} ({reason})", "{headline}（{reason}）", headline, reason = reason.description());
+        headline = tr!("{headline} ({reason})", headline, reason = reason.description());
     }
     let mut doc = Document::default();
     doc.title(tone.text(headline));
     doc.line(subject(&report.title, &report.scenario, &report.lock));
     if report.truncated > 0 {
         let (count, steps) = (report.truncated, Swarm::MAX_STEPS);
-        let warning =
-            tr!("Runs cut off after {steps} steps: {count}", "在 {steps} 步后被截断的运行：{count} 次", steps, count);
+        let warning = tr!("Runs cut off after {steps} steps: {count}", steps, count);
         doc.paragraph(Tone::Warning.text(warning));
     }
     let seed = seed.to_string();
     for (run, counterexample) in shrunk {
         doc.append(shrink::document(counterexample));
-        let origin = tr!("Found in run {run} with seed {seed}.", "发现于种子 {seed} 的第 {run} 次运行。", run, seed);
+        let origin = tr!("Found in run {run} with seed {seed}.", run, seed);
         doc.paragraph(Tone::Muted.text(origin));
     }
     doc

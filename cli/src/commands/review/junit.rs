@@ -18,8 +18,7 @@ pub fn render(report: &ReviewReport, language: Language) -> String {
     };
     let findings = report.findings.iter().map(|finding| {
         let status = if finding.is_new_defect() { Status::Failed } else { Status::Skipped };
-        let details =
-            finding.details().into_iter().map(|(label, text)| tr!("{label}: {text}", "{label}：{text}", label, text));
+        let details = finding.details().into_iter().map(|(label, text)| tr!("{label}: {text}", label, text));
         case(&finding.id, status, finding.heading(), details.chain([Text::same(&finding.reproduce)]).collect())
     });
     let status = if report.incomplete.is_empty() { Status::Passed } else { Status::Failed };

@@ -59,7 +59,7 @@ fn request(args: &ReviewArgs) -> Result<ReviewRequest, CliError> {
 }
 
 fn execute(args: &ReviewArgs, request: &ReviewRequest, language: Language) -> Result<ReviewReport, CliError> {
-    let unit = tr!("trials", "项试验");
+    let unit = tr!("trials");
     let Some(command) = &args.exec else {
         let mut job = ReviewJob::new(request)?;
         Executor::new(args.threads, Interrupt::install(), language).run(&mut job, &unit);

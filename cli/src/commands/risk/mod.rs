@@ -32,7 +32,7 @@ pub fn risk(args: &RiskArgs, language: Language) -> Result<Exit, CliError> {
     let properties = api::parse_properties(&args.properties)?;
     let mut request = RiskRequest { spec, model, log, properties, runs: args.runs, seed: args.seed };
     let mut job = RiskJob::new(&request)?.with_shard(args.shard.unwrap_or(Shard::WHOLE));
-    executor.run(&mut job, &tr!("runs", "次运行"));
+    executor.run(&mut job, &tr!("runs"));
     if let Some(shard) = args.shard {
         strip_path(&mut request.spec);
         return ShardFile::new(JobKind::Risk, shard, request, job.shard_result()).write(output);

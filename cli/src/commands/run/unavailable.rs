@@ -52,15 +52,9 @@ impl ErrorGroup {
     fn into_error(self) -> CliError {
         let ErrorGroup { message, hint, first, others } = self;
         let message = match others {
-            0 => tr!("{first}: {message}", "{first}：{message}", first, message),
-            1 => tr!("{first} and another run: {message}", "{first} 和另一次运行：{message}", first, message),
-            _ => tr!(
-                "{first} and {others} other runs: {message}",
-                "{first} 和另外 {others} 次运行：{message}",
-                first,
-                others = others.to_string(),
-                message
-            ),
+            0 => tr!("{first}: {message}", first, message),
+            1 => tr!("{first} and another run: {message}", first, message),
+            _ => tr!("{first} and {others} other runs: {message}", first, others = others.to_string(), message),
         };
         CliError::Server { message, hint }
     }

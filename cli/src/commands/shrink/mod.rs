@@ -26,7 +26,6 @@ pub fn shrink(args: &ShrinkArgs, language: Language) -> Result<Exit, CliError> {
         if let Some(code) = report.result.replay_code().filter(|_| report.needs_replay_code()) {
             let warning = tr!(
                 "a scenario file cannot express the event order of this violation; use locklab replay {code}",
-                "场景文件无法表达此违例的事件顺序；请使用 locklab replay {code}",
                 code = code.to_string()
             );
             note(&warning, language);
@@ -62,14 +61,8 @@ fn request(args: &ShrinkArgs, language: Language) -> Result<ShrinkRequest, CliEr
 }
 
 fn options_with_replay_code() -> CliError {
-    CliError::input(tr!(
-        "--lock, --set and --seed cannot be used with a replay code",
-        "--lock、--set 和 --seed 不能与重放码同时使用"
-    ))
-    .hint(tr!(
-        "the code already specifies them; to change them, pass the scenario instead",
-        "重放码已包含这些设置；如需修改，请改为传入场景"
-    ))
+    CliError::input(tr!("--lock, --set and --seed cannot be used with a replay code"))
+        .hint(tr!("the code already specifies them; to change them, pass the scenario instead"))
 }
 
 fn recorded_scenario(recorded: &RunResult) -> Result<ScenarioSource, api::Error> {
@@ -77,7 +70,6 @@ fn recorded_scenario(recorded: &RunResult) -> Result<ScenarioSource, api::Error>
         error.hint(tr!(
             "a history does not include its scenario; use locklab shrink FILE --lock {lock} with the original --set \
              and --seed",
-            "历史记录不包含场景；请使用 locklab shrink 场景文件 --lock {lock}，并带上原来的 --set 和 --seed",
             lock = recorded.lock
         ))
     })

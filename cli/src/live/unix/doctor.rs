@@ -26,14 +26,13 @@ fn deployment(doc: &mut Document, diagnosis: &Diagnosis) {
             doc.field_with(label, |doc| values.iter().for_each(|value| doc.paragraph(value)));
         }
     });
-    let heading = tr!("Risks, each with a simulation that demonstrates it", "风险及演示它的模拟命令");
+    let heading = tr!("Risks, each with a simulation that demonstrates it");
     doc.section(heading, |doc| risks(doc, &diagnosis.risks));
-    doc.section(tr!("Could not be checked", "无法检查的项目"), |doc| {
+    doc.section(tr!("Could not be checked"), |doc| {
         if !diagnosis.forbidden.is_empty() {
             doc.paragraph(tr!(
                 "The server restricts {commands}. Look up the settings marked \"not visible\" in its configuration or \
                  your provider's console.",
-                "服务器限制了 {commands}。请在其配置文件或服务商的控制台中查看标为“无法查看”的设置。",
                 commands = Text::list(&diagnosis.forbidden)
             ));
         }
@@ -54,31 +53,29 @@ fn risks(doc: &mut Document, risks: &[Risk]) {
 fn installed_servers(doc: &mut Document) {
     let Capabilities { redis, virtual_clock, etcd, zookeeper, postgresql, pgbouncer } = probe();
 
-    doc.heading(tr!("Simulation", "模拟运行"));
-    status(doc, "locklab run", Ok(tr!("no server required", "无需服务器")), None);
+    doc.heading(tr!("Simulation"));
+    status(doc, "locklab run", Ok(tr!("no server required")), None);
 
-    doc.heading(tr!("Live runs with Redis (--live)", "Redis 真实运行（--live）"));
+    doc.heading(tr!("Live runs with Redis (--live)"));
     let redis = redis.map(|(path, version)| Text::same(format!("{version}, {}", path.display())));
     status(doc, "redis-server", redis, Some("redis-server"));
-    let clock = virtual_clock.map(|()| tr!("supported, with millisecond precision", "支持，精确到毫秒"));
+    let clock = virtual_clock.map(|()| tr!("supported, with millisecond precision"));
     status(doc, "--clock virtual", clock, None);
 
-    doc.heading(tr!("Live runs with other servers (optional)", "其他服务器的真实运行（可选）"));
-    let wall_clock = |version: String| tr!("{version}, wall clock only", "{version}，仅支持真实时钟", version);
+    doc.heading(tr!("Live runs with other servers (optional)"));
+    let wall_clock = |version: String| tr!("{version}, wall clock only", version);
     status(doc, "etcd", etcd.map(wall_clock), None);
     status(doc, "ZooKeeper", zookeeper.map(wall_clock), None);
     status(doc, "PostgreSQL", postgresql.map(|path| Text::same(path.display().to_string())), Some("postgresql"));
     status(doc, "PgBouncer", pgbouncer.map(Text::same), None);
-    row(doc, Tone::Muted.text("-"), "Kubernetes", &tr!("simulation only", "仅支持模拟"));
+    row(doc, Tone::Muted.text("-"), "Kubernetes", &tr!("simulation only"));
 }
 
 /// Adds the result of one probe. `package` is the Debian package to suggest if the error does not name one.
 fn status(doc: &mut Document, name: &str, probe: Result<Text, LiveError>, package: Option<&str>) {
     let (problem, packages) = match probe {
         Ok(details) => return row(doc, Tone::Success.text("✓"), name, &details),
-        Err(LiveError { kind: LiveErrorKind::NotInstalled { packages }, .. }) => {
-            (tr!("not installed", "未安装"), Some(packages))
-        }
+        Err(LiveError { kind: LiveErrorKind::NotInstalled { packages }, .. }) => (tr!("not installed"), Some(packages)),
         Err(error) => (error.message, package),
     };
     row(doc, Tone::Error.text("✗"), name, &problem);

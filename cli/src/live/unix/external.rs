@@ -23,14 +23,8 @@ pub fn external_servers(args: &ExternalArgs, postgres: Option<&str>) -> Result<E
     let uses_tls = redis.iter().any(ExternalRedis::uses_tls) || postgres.iter().any(PostgresEndpoint::uses_tls);
     // Do not send a password in plain text if the user expects TLS.
     if options.tls != TlsOptions::default() && !uses_tls {
-        return Err(CliError::input(tr!(
-            "TLS options were given, but no URL uses TLS",
-            "指定了 TLS 选项，但没有 URL 使用 TLS"
-        ))
-        .hint(tr!(
-            "use rediss:// for Redis, or ?sslmode=verify-full for PostgreSQL",
-            "Redis 请使用 rediss://，PostgreSQL 请加上 ?sslmode=verify-full"
-        )));
+        return Err(CliError::input(tr!("TLS options were given, but no URL uses TLS"))
+            .hint(tr!("use rediss:// for Redis, or ?sslmode=verify-full for PostgreSQL")));
     }
     Ok(ExternalServers { redis: redis.map(External::new), postgres: postgres.map(External::new) })
 }

@@ -44,11 +44,8 @@ impl LiveRunner {
             (Some(ClockKind::Wall), _) | (None, true) => Some(Clock::Wall { scale: args.time_scale.unwrap_or(1) }),
             (Some(ClockKind::Virtual), false) => Some(Clock::Virtual),
             (Some(ClockKind::Virtual), true) => {
-                return Err(CliError::input(tr!(
-                    "--redis, --postgres and --time-scale require the wall clock",
-                    "--redis、--postgres 和 --time-scale 需要使用真实时钟"
-                ))
-                .hint(tr!("remove --clock virtual", "请去掉 --clock virtual")));
+                return Err(CliError::input(tr!("--redis, --postgres and --time-scale require the wall clock"))
+                    .hint(tr!("remove --clock virtual")));
             }
         };
         let server_binary = args.server_binary.clone();
@@ -63,8 +60,7 @@ impl LiveRunner {
         language: Language,
     ) -> Result<LiveRunner, CliError> {
         if args.clock == Some(ClockKind::Virtual) {
-            return Err(CliError::input(tr!("--exec requires the wall clock", "--exec 需要使用真实时钟"))
-                .hint(tr!("remove --clock virtual", "请去掉 --clock virtual")));
+            return Err(CliError::input(tr!("--exec requires the wall clock")).hint(tr!("remove --clock virtual")));
         }
         let adapter = Box::new(Adapter::new(command, args.server_binary.clone()));
         Ok(LiveRunner::Program { adapter, nodes, scale: args.time_scale.unwrap_or(1), language })
@@ -148,7 +144,7 @@ fn history_or_reason(
         run => run?,
     };
     if let Some(lateness) = lateness {
-        note(&tr!("{name}: {message}", "{name}：{message}", name, message = lateness.message()), language);
+        note(&tr!("{name}: {message}", name, message = lateness.message()), language);
     }
     Ok(Ok(history))
 }

@@ -36,9 +36,7 @@ pub fn write(
 
 fn document(report: &EnvelopeReport, language: Language) -> Document {
     let mut doc = Document::default();
-    doc.section(tr!("Verdicts by {axis}", "各{axis}下的结论", axis = report.axis.title()), |doc| {
-        intervals(doc, report)
-    });
+    doc.section(tr!("Verdicts by {axis}", axis = report.axis.title()), |doc| intervals(doc, report));
     doc.gap();
     doc.line(subject(&report.title, &report.scenario, &report.lock));
     doc.gap();
@@ -47,27 +45,25 @@ fn document(report: &EnvelopeReport, language: Language) -> Document {
         doc.gap();
         doc.paragraph(note);
     }
-    doc.section(
-        tr!("Counterexamples at the lowest violating value", "发生违例的最小取值及其反例"),
-        |doc| {
-            for threshold in &report.thresholds {
-                let values =
-                    [report.axis.label(threshold.value)].into_iter().chain(threshold.second_axis.map(AxisValue::label));
-                let (name, values) = (threshold.property.violation(), Text::join_clauses(values));
-                doc.paragraph(tr!("{name}: {values}", "{name}：{values}", name, values));
-                reproduction(doc, &threshold.counterexample);
-            }
-        },
-    );
+    doc.section(tr!("Counterexamples at the lowest violating value"), |doc| {
+        for threshold in &report.thresholds {
+            let values =
+                [report.axis.label(threshold.value)].into_iter().chain(threshold.second_axis.map(AxisValue::label));
+            let (name, values) = (threshold.property.violation(), Text::join_clauses(values));
+            doc.paragraph(tr!("{name}: {values}", name, values));
+            reproduction(doc, &threshold.counterexample);
+        }
+    });
     let bounds = report.bounds.iter().map(|bound| bound.description());
-    doc.section(tr!("Search bounds at each point", "每个点的搜索范围"), |doc| doc.bullets(bounds));
+    doc.section(tr!("Search bounds at each point"), |doc| doc.bullets(bounds));
     doc.paragraph(Tone::Muted.text(report.coverage()));
     if let Some(reason) = report.stopped {
-        doc.paragraph(Tone::Warning.text(tr!(
-            "Incomplete ({reason}): some points were not fully searched.",
-            "未完成（{reason}）：部分点尚未搜索完毕。",
-            reason = reason.description()
-        )));
+        doc.paragraph(
+            Tone::Warning.text(tr!(
+                "Incomplete ({reason}): some points were not fully searched.",
+                reason = reason.description()
+            )),
+        );
     }
     doc
 }
@@ -81,8 +77,7 @@ fn intervals(doc: &mut Document, report: &EnvelopeReport) {
         };
         let verdicts = tr!(
             "{row}: {verdicts}",
-            "{row}：{verdicts}",
-            row = second_axis.map(|fixed| tr!(" ({label})", "（{label}）", label = fixed.label())).unwrap_or_default(),
+            row = second_axis.map(|fixed| tr!(" ({label})", label = fixed.label())).unwrap_or_default(),
             verdicts = report.axis.describe_intervals(&result.intervals)
         );
         doc.paragraph(tone.text(result.property.label()) + verdicts);

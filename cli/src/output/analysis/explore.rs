@@ -58,10 +58,9 @@ fn document(report: &ExploreReport, source: &ScenarioSource) -> Result<Document,
     doc.line(subject(&report.title, &report.scenario, &report.lock));
     doc.paragraph(report.coverage());
     if report.bounds.contains(&Bound::NoFaults) {
-        doc.paragraph(Tone::Warning.text(tr!(
-            "No faults were injected. To add some, use for example --faults pause=1,crash=1.",
-            "未注入任何故障。如需注入，可使用 --faults pause=1,crash=1 等选项。"
-        )));
+        doc.paragraph(
+            Tone::Warning.text(tr!("No faults were injected. To add some, use for example --faults pause=1,crash=1.")),
+        );
     }
     let verdicts = Verdicts {
         violated: report.counterexamples().map(|(property, _)| property).collect(),
@@ -73,15 +72,13 @@ fn document(report: &ExploreReport, source: &ScenarioSource) -> Result<Document,
     verdicts.write(&mut doc, false);
     if let Some((property, counterexample)) = report.counterexamples().next() {
         let (heading, name) = (report.counterexample_heading(), property.violation());
-        doc.section(tr!("{heading}: {name}", "{heading}：{name}", heading, name), |doc| {
-            doc.paragraph(counterexample.summary())
-        });
+        doc.section(tr!("{heading}: {name}", heading, name), |doc| doc.paragraph(counterexample.summary()));
         if let Some(run) = counterexample.replay(source)?.checked() {
             doc.append(run.cause_and_timeline());
         }
     }
-    doc.section(tr!("Counterexample for each violation", "各项违例的反例"), |doc| counterexamples(doc, report));
-    let heading = tr!("Search bounds (the verdicts cover only these runs)", "搜索范围（结论仅适用于以下运行）");
+    doc.section(tr!("Counterexample for each violation"), |doc| counterexamples(doc, report));
+    let heading = tr!("Search bounds (the verdicts cover only these runs)");
     doc.section(heading, |doc| doc.bullets(report.bounds.iter().map(Bound::description)));
     Ok(doc)
 }
@@ -90,13 +87,12 @@ fn counterexamples(doc: &mut Document, report: &ExploreReport) {
     let by_run = report.counterexamples().map(|(property, counterexample)| (counterexample, property.violation()));
     for (counterexample, names) in group_by_key(by_run) {
         let (names, summary) = (Text::join_clauses(names), counterexample.summary());
-        doc.paragraph(tr!("{names}: {summary}", "{names}：{summary}", names, summary));
+        doc.paragraph(tr!("{names}: {summary}", names, summary));
         reproduction(doc, counterexample);
     }
     if report.counterexamples().any(|(_, counterexample)| counterexample.cost.choices() > 0) {
         doc.paragraph(tr!(
-            "A scheduling change is a non-default event order, latency or jitter. Only the replay code records it.",
-            "调度变更指非默认的事件顺序、网络延迟或抖动，只记录在重放码中。"
+            "A scheduling change is a non-default event order, latency or jitter. Only the replay code records it."
         ));
     }
 }
@@ -117,15 +113,13 @@ fn compare_locks(reports: &[ExploreReport]) -> Document {
         });
         properties
     };
-    let mut rows = vec![(tr!("all locks", "所有锁"), violations(&reports[0], reports.len()))];
-    rows.extend(
-        reports.iter().map(|report| (tr!("only {lock}", "仅 {lock}", lock = report.lock), violations(report, 1))),
-    );
+    let mut rows = vec![(tr!("all locks"), violations(&reports[0], reports.len()))];
+    rows.extend(reports.iter().map(|report| (tr!("only {lock}", lock = report.lock), violations(report, 1))));
     rows.retain(|(_, properties)| !properties.is_empty());
-    doc.section(tr!("Violations by lock", "各锁的违例对比"), |doc| {
+    doc.section(tr!("Violations by lock"), |doc| {
         for (locks, properties) in rows {
             let names = Text::join_clauses(properties.into_iter().map(Property::violation));
-            doc.paragraph(tr!("{locks}: {names}", "{locks}：{names}", locks, names));
+            doc.paragraph(tr!("{locks}: {names}", locks, names));
         }
     });
     doc

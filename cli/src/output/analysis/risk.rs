@@ -38,10 +38,10 @@ fn document(report: &RiskReport, language: Language) -> Document {
     doc.gap();
     doc.line(subject(&report.title, &report.scenario, &report.lock));
     if !report.model.is_empty() {
-        doc.paragraph(Tone::Muted.text(tr!("Model: {model}", "模型：{model}", model = report.model)));
+        doc.paragraph(Tone::Muted.text(tr!("Model: {model}", model = report.model)));
     }
     if !report.source.is_empty() {
-        doc.paragraph(Tone::Muted.text(tr!("Data source: {source}", "数据来源：{source}", source = report.source)));
+        doc.paragraph(Tone::Muted.text(tr!("Data source: {source}", source = report.source)));
     }
     if let Some(advice) = precision_advice(report) {
         doc.gap();
@@ -67,16 +67,14 @@ fn estimates(doc: &mut Document, risk: &PropertyRisk) {
     let (name, id) = (risk.property.violation(), risk.property.name());
     let yearly = tr!(
         "{estimate}, out of {count} {contended}acquisitions",
-        "{estimate}，按 {count} 次{contended}获取计算",
         estimate = risk.year.description(),
         count = risk.acquisitions_per_year,
-        contended =
-            if risk.property.requires_contention() { tr!("contended ", "有竞争的") } else { Text::default() }
+        contended = if risk.property.requires_contention() { tr!("contended ") } else { Text::default() }
     );
     let mut table = Table::listing();
-    table.row(tr!("per acquisition", "每次获取"), [risk.acquisition.description()]);
-    table.row(tr!("per year", "每年次数"), [yearly]);
-    doc.section(tone.text(tr!("Risk of {name} [{id}]", "{name}的风险 [{id}]", name, id)), |doc| doc.table(table));
+    table.row(tr!("per acquisition"), [risk.acquisition.description()]);
+    table.row(tr!("per year"), [yearly]);
+    doc.section(tone.text(tr!("Risk of {name} [{id}]", name, id)), |doc| doc.table(table));
 }
 
 fn precision_advice(report: &RiskReport) -> Option<Text> {
@@ -84,7 +82,6 @@ fn precision_advice(report: &RiskReport) -> Option<Text> {
         return Some(tr!(
             "Most of the uncertainty comes from runs with {faults}: {runs} samples without a violation are too few to \
              rule one out. For a tighter estimate, use --runs {suggested}.",
-            "不确定性主要来自“{faults}”这类运行：{runs} 个样本中没有违例，还不足以排除风险。要得到更精确的估计，请使用 --runs {suggested}。",
             faults = stratum.title,
             runs = stratum.runs,
             suggested = suggested.to_string()
@@ -96,7 +93,6 @@ fn precision_advice(report: &RiskReport) -> Option<Text> {
         tr!(
             "Not observed: {names}. This gives an upper bound, not a proof; ten times as many runs lower the bound \
              tenfold. To check whether a violation is possible at all, use locklab explore.",
-            "未观察到：{names}。这只给出上限，不是证明；运行次数增至十倍，上限降为十分之一。要检查是否可能发生违例，请使用 locklab explore。",
             names = Text::join_clauses(names)
         )
     })
@@ -104,20 +100,14 @@ fn precision_advice(report: &RiskReport) -> Option<Text> {
 
 fn strata(doc: &mut Document, report: &RiskReport) {
     let mut table = Table::listing();
-    table.header(
-        tr!("Faults", "故障"),
-        [tr!("Probability", "概率"), tr!("Samples", "样本数"), tr!("Share of risk", "风险占比")],
-    );
+    table.header(tr!("Faults"), [tr!("Probability"), tr!("Samples"), tr!("Share of risk")]);
     for stratum in &report.strata {
         let cells: [Inline; 3] =
             [format_number(stratum.weight).into(), stratum.runs.into(), report.contribution(stratum).into()];
         table.row(&stratum.title, cells);
     }
     let duration = report.run_duration;
-    doc.section(
-        tr!("Sources of risk in a {duration} run", "风险来源（每次运行 {duration}）", duration),
-        |doc| doc.table(table),
-    );
+    doc.section(tr!("Sources of risk in a {duration} run", duration), |doc| doc.table(table));
 }
 
 fn convergence(doc: &mut Document, risk: &PropertyRisk) {
@@ -127,16 +117,13 @@ fn convergence(doc: &mut Document, risk: &PropertyRisk) {
         table.row(runs, [point.acquisition.description()]);
     }
     let name = risk.property.violation();
-    doc.section(
-        tr!("Convergence by number of runs: {name}", "估计值随运行次数的收敛：{name}", name),
-        |doc| doc.table(table),
-    );
+    doc.section(tr!("Convergence by number of runs: {name}", name), |doc| doc.table(table));
 }
 
 fn counterexamples(doc: &mut Document, report: &RiskReport) {
     let by_run =
         report.properties.iter().filter_map(|risk| Some((risk.replay_code.as_ref()?, risk.property.violation())));
-    doc.section(tr!("Counterexamples", "反例"), |doc| {
+    doc.section(tr!("Counterexamples"), |doc| {
         for (code, names) in group_by_key(by_run) {
             doc.paragraph(Text::join_clauses(names));
             doc.code(&format!("locklab replay {code}"));

@@ -7,15 +7,14 @@ use locklab_core::view::document::{Document, Tone};
 /// Builds the report.
 pub fn document(report: &ShrinkReport) -> Document {
     let mut doc = Document::default();
-    doc.heading(tr!("Shrunk counterexample: {name}", "最小化后的反例：{name}", name = report.property.violation()));
+    doc.heading(tr!("Shrunk counterexample: {name}", name = report.property.violation()));
     doc.append(report.result.document(false, ""));
-    doc.heading(tr!("Scenario", "场景"));
+    doc.heading(tr!("Scenario"));
     doc.code(report.scenario.trim());
     doc.gap();
     if report.needs_replay_code() {
         doc.paragraph(tr!(
-            "Only the replay code reproduces this violation: a scenario file cannot express its event order.",
-            "只有重放码能复现此违例：场景文件无法表达它的事件顺序。"
+            "Only the replay code reproduces this violation: a scenario file cannot express its event order."
         ));
     }
     if let Some(code) = report.result.replay_code() {
@@ -24,14 +23,14 @@ pub fn document(report: &ShrinkReport) -> Document {
     let attempts = report.attempts;
     let footer = if report.is_minimal {
         tr!(
-            "Tried {attempts} candidates; no single further simplification preserves the violation.",
-            "已尝试 {attempts} 个候选；再做任何一处简化，违例都会消失。",
+            "Tried {attempts} candidate; no single further simplification preserves the violation."
+                | "Tried {attempts} candidates; no single further simplification preserves the violation.",
             attempts
         )
     } else {
         tr!(
-            "Stopped after {attempts} candidates; a smaller counterexample may exist.",
-            "尝试 {attempts} 个候选后停止；可能存在更小的反例。",
+            "Stopped after {attempts} candidate; a smaller counterexample may exist."
+                | "Stopped after {attempts} candidates; a smaller counterexample may exist.",
             attempts
         )
     };

@@ -45,7 +45,7 @@ impl<'a> Comparison<'a> {
     /// Returns the overview and every cell with its explanation.
     pub fn page(&self) -> Document {
         let mut doc = Document::default();
-        doc.title(tr!("Lock comparison", "锁的对比"));
+        doc.title(tr!("Lock comparison"));
         doc.append(self.overview(None));
         self.report.cells().for_each(|(row, cell)| details(&mut doc, row, cell, true));
         doc
@@ -68,13 +68,10 @@ impl<'a> Comparison<'a> {
             cells.into_iter().for_each(|(row, cell)| details(&mut doc, row, cell, false));
         } else {
             doc.gap();
-            doc.paragraph(tr!(
-                "Details of one cell:  locklab compare --lock v4 --faults pause",
-                "查看单元格详情：locklab compare --lock v4 --faults pause"
-            ));
+            doc.paragraph(tr!("Details of one cell:  locklab compare --lock v4 --faults pause"));
         }
         if self.is_summary {
-            doc.paragraph(tr!("All locks and faults: locklab compare --all", "全部的锁和故障：locklab compare --all"));
+            doc.paragraph(tr!("All locks and faults: locklab compare --all"));
         }
         Ok(doc)
     }
@@ -94,7 +91,7 @@ impl<'a> Comparison<'a> {
             false => rows.iter().map(|row| row.mechanism.split_at(row.lock.len())).collect(),
         };
         let mut table = Table::matrix();
-        table.header(tr!("Fault", "故障"), headings.iter().map(|(name, _)| name));
+        table.header(tr!("Fault"), headings.iter().map(|(name, _)| name));
         table.header(
             option.map(|option| format!("({option})")).unwrap_or_default(),
             headings.iter().map(|(_, detail)| detail),

@@ -28,15 +28,21 @@ fn message(error: &Error) -> Text {
     let argument = context(error, ContextKind::InvalidArg);
     let value = context(error, ContextKind::InvalidValue);
     match error.kind() {
-        ErrorKind::InvalidValue if value == Text::default() => tr!("{argument} needs a value", "{argument} 需要一个值", argument),
-        ErrorKind::InvalidValue | ErrorKind::ValueValidation => tr!("invalid value \"{value}\" for {argument}", "{argument} 的值 \"{value}\" 无效", value, argument),
-        ErrorKind::UnknownArgument => tr!("unknown argument {argument}", "未知参数 {argument}", argument),
-        ErrorKind::InvalidSubcommand => tr!("unknown command {name}", "未知命令 {name}", name = context(error, ContextKind::InvalidSubcommand)),
-        ErrorKind::MissingRequiredArgument => tr!("missing argument {argument}", "缺少参数 {argument}", argument),
-        ErrorKind::MissingSubcommand => tr!("missing subcommand", "缺少子命令"),
-        ErrorKind::ArgumentConflict => tr!("{argument} cannot be used with {other}", "{argument} 不能与 {other} 同时使用", argument, other = context(error, ContextKind::PriorArg)),
-        ErrorKind::TooManyValues => tr!("{argument} takes no value, but got \"{value}\"", "{argument} 不接受值，但收到了 \"{value}\"", argument, value),
-        ErrorKind::InvalidUtf8 => tr!("an argument is not valid UTF-8", "参数不是 UTF-8 文本"),
+        ErrorKind::InvalidValue if value == Text::default() => tr!("{argument} needs a value", argument),
+        ErrorKind::InvalidValue | ErrorKind::ValueValidation => {
+            tr!("invalid value \"{value}\" for {argument}", value, argument)
+        }
+        ErrorKind::UnknownArgument => tr!("unknown argument {argument}", argument),
+        ErrorKind::InvalidSubcommand => {
+            tr!("unknown command {name}", name = context(error, ContextKind::InvalidSubcommand))
+        }
+        ErrorKind::MissingRequiredArgument => tr!("missing argument {argument}", argument),
+        ErrorKind::MissingSubcommand => tr!("missing subcommand"),
+        ErrorKind::ArgumentConflict => {
+            tr!("{argument} cannot be used with {other}", argument, other = context(error, ContextKind::PriorArg))
+        }
+        ErrorKind::TooManyValues => tr!("{argument} takes no value, but got \"{value}\"", argument, value),
+        ErrorKind::InvalidUtf8 => tr!("an argument is not valid UTF-8"),
         _ => Text::same(error.to_string().trim_start_matches("error: ").trim_end()),
     }
 }
@@ -46,9 +52,9 @@ fn hint(error: &Error) -> Text {
     let mut suggestions = suggestions.into_iter().map(|kind| context(error, kind));
     let all = context(error, ContextKind::ValidValue);
     match suggestions.find(|suggestion| *suggestion != Text::default()) {
-        Some(name) => tr!("did you mean \"{name}\"?", "是不是想写 \"{name}\"？", name),
-        None if all != Text::default() => tr!("expected one of: {all}", "可选值：{all}", all),
-        None => constraint(error).unwrap_or_else(|| tr!("for usage, see locklab --help", "查看用法：locklab --help")),
+        Some(name) => tr!("did you mean \"{name}\"?", name),
+        None if all != Text::default() => tr!("expected one of: {all}", all),
+        None => constraint(error).unwrap_or_else(|| tr!("for usage, see locklab --help")),
     }
 }
 
@@ -63,13 +69,13 @@ fn constraint(error: &Error) -> Option<Text> {
     }
     if let Some(error) = source.downcast_ref::<SpanError>() {
         return Some(match error {
-            SpanError::NoNumber => tr!("a duration must start with a number, as in 10s", "时长必须以数字开头，如 10s"),
-            SpanError::NoUnit => tr!("a duration must end with a unit: us, ms, s, m, h or d", "时长必须以单位结尾：us、ms、s、m、h 或 d"),
-            SpanError::TooPrecise => tr!("a duration must be a whole number of microseconds", "时长的最小单位是微秒"),
-            SpanError::TooLong => tr!("a duration must be at most 100000d", "时长不能超过 100000d"),
+            SpanError::NoNumber => tr!("a duration must start with a number, as in 10s"),
+            SpanError::NoUnit => tr!("a duration must end with a unit: us, ms, s, m, h or d"),
+            SpanError::TooPrecise => tr!("a duration must be a whole number of microseconds"),
+            SpanError::TooLong => tr!("a duration must be at most 100000d"),
         });
     }
-    source.is::<std::num::ParseIntError>().then(|| tr!("expected an unsigned 64-bit integer", "应为 64 位无符号整数"))
+    source.is::<std::num::ParseIntError>().then(|| tr!("expected an unsigned 64-bit integer"))
 }
 
 /// Returns a field of the error's context, or an empty text if it is absent.

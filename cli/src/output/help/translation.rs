@@ -16,7 +16,7 @@ static CATALOG: LazyLock<Catalog> = LazyLock::new(|| Catalog::parse(include_str!
 /// Translates the help of the root command and of all subcommands.
 pub fn translate(root: Command) -> Command {
     let version = Arg::new("version").short('V').long("version").action(ArgAction::Version);
-    let version = version.help(msg!("Print version", "显示版本").in_language(LANGUAGE));
+    let version = version.help(msg!("Print version").in_language(LANGUAGE));
     translate_usage(translate_command(root).disable_version_flag(true).arg(version))
 }
 
@@ -26,10 +26,10 @@ fn translate_command(command: Command) -> Command {
     };
     let template = [
         "{about-with-newline}\n".to_owned(),
-        section(true, tr!("Usage: ", "用法："), "{usage}\n\n"),
-        section(command.has_subcommands(), tr!("Commands:", "命令："), "\n{subcommands}\n\n"),
-        section(command.get_positionals().next().is_some(), tr!("Arguments:", "参数："), "\n{positionals}\n\n"),
-        section(true, tr!("Options:", "选项："), "\n{options}{after-help}"),
+        section(true, tr!("Usage: "), "{usage}\n\n"),
+        section(command.has_subcommands(), tr!("Commands:"), "\n{subcommands}\n\n"),
+        section(command.get_positionals().next().is_some(), tr!("Arguments:"), "\n{positionals}\n\n"),
+        section(true, tr!("Options:"), "\n{options}{after-help}"),
     ];
     let help = Arg::new("help").short('h').long("help").action(ArgAction::Help);
     let [about, long_about, after_help] = descriptions(&command).map(|text| text.map(lookup).map(StyledStr::from));
@@ -40,7 +40,7 @@ fn translate_command(command: Command) -> Command {
         .help_template(template.concat())
         .mut_args(translate_arg)
         .disable_help_flag(true)
-        .arg(help.help(msg!("Print help", "显示帮助").in_language(LANGUAGE)))
+        .arg(help.help(msg!("Print help").in_language(LANGUAGE)))
         .mut_subcommands(translate_command)
 }
 
@@ -59,10 +59,10 @@ fn translate_arg(arg: Arg) -> Arg {
     let values = arg.get_possible_values();
     if takes_values && !values.is_empty() {
         let values = Text::list(values.iter().map(|value| value.get_name()));
-        help += tr!(" [possible values: {values}]", "（可选值：{values}）", values).in_language(LANGUAGE);
+        help += tr!(" [possible values: {values}]", values).in_language(LANGUAGE);
     }
     if let [default] = arg.get_default_values() {
-        help += tr!(" [default: {value}]", "（默认：{value}）", value = default.to_string_lossy().into_owned()).in_language(LANGUAGE);
+        help += tr!(" [default: {value}]", value = default.to_string_lossy().into_owned()).in_language(LANGUAGE);
     }
     arg.help(help).long_help(None).hide_possible_values(takes_values).hide_default_value(takes_values)
 }
@@ -80,7 +80,9 @@ fn translate_usage(root: Command) -> Command {
 
 fn usage(command: &mut Command) -> String {
     let line = command.render_usage().to_string();
-    line.trim_start_matches("Usage: ").replace("[OPTIONS]", msg!("[OPTIONS]", "[选项]").in_language(LANGUAGE)).replace("<COMMAND>", msg!("<COMMAND>", "<命令>").in_language(LANGUAGE))
+    line.trim_start_matches("Usage: ")
+        .replace("[OPTIONS]", msg!("[OPTIONS]").in_language(LANGUAGE))
+        .replace("<COMMAND>", msg!("<COMMAND>").in_language(LANGUAGE))
 }
 
 #[cfg(test)]

@@ -68,7 +68,7 @@ impl PageServer {
     /// Opens the page in the default browser, showing the run for `code`, and serves it.
     pub fn open(self, code: Option<&ReplayCode>, language: Language) -> Result<Exit, CliError> {
         let url = code.map_or_else(|| self.url(), |code| format!("{}#{code}", self.url()));
-        note(&tr!("serving {url} (press Ctrl-C to stop)", "网页地址：{url}（按 Ctrl-C 停止）", url), language);
+        note(&tr!("serving {url} (press Ctrl-C to stop)", url), language);
         // If no opener is installed, the user can still copy the URL.
         for (program, args) in OPENERS {
             let mut command = Command::new(program);
@@ -83,19 +83,16 @@ impl PageServer {
 
 fn page_missing() -> CliError {
     CliError::Server {
-        message: tr!("this binary was built without the web UI", "此程序在构建时未包含网页界面"),
-        hint: Some(tr!(
-            "run `cargo xtask install` in the Locklab repository to install a binary that includes it",
-            "在 Locklab 仓库中运行 `cargo xtask install`，安装包含网页界面的程序"
-        )),
+        message: tr!("this binary was built without the web UI"),
+        hint: Some(tr!("run `cargo xtask install` in the Locklab repository to install a binary that includes it")),
     }
 }
 
 fn cannot_listen(address: SocketAddr, error: &io::Error) -> CliError {
     let (address, cause) = (address.to_string(), describe_io_error(error));
     CliError::Server {
-        message: tr!("cannot listen on {address}: {cause}", "无法监听 {address}：{cause}", address, cause),
-        hint: Some(tr!("use --port 0 to select a free port", "可用 --port 0 自动选择空闲端口")),
+        message: tr!("cannot listen on {address}: {cause}", address, cause),
+        hint: Some(tr!("use --port 0 to select a free port")),
     }
 }
 

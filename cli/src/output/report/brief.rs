@@ -37,24 +37,17 @@ pub fn safety_metrics(doc: &mut Document, result: &RunResult) {
 /// Returns the last line, such as `303 passed, 0 failed (201 scenarios; use -v for details)`.
 pub fn summary(batch: &Batch, counts: &Counts, verbose: bool) -> Inline {
     let not_run = batch.runs - counts.total();
-    let always = [(counts.passed, tr!("passed", "通过")), (counts.failed, tr!("failed", "失败"))];
+    let always = [(counts.passed, tr!("passed")), (counts.failed, tr!("failed"))];
     let if_nonzero = [
-        (counts.without_expectation, tr!("without an expectation", "未设预期")),
-        (counts.not_applicable, tr!("not applicable", "不适用")),
-        (not_run, tr!("not run", "未运行")),
+        (counts.without_expectation, tr!("without an expectation")),
+        (counts.not_applicable, tr!("not applicable")),
+        (not_run, tr!("not run")),
     ];
     let parts = always.into_iter().chain(if_nonzero.into_iter().filter(|(count, _)| *count > 0));
-    let totals =
-        Text::join_clauses(parts.map(|(count, label)| tr!("{n} {label}", "{n} 次{label}", n = count as u64, label)));
-    let scenarios = match batch.scenarios {
-        1 => tr!("1 scenario", "1 个场景"),
-        count => tr!("{n} scenarios", "{n} 个场景", n = count as u64),
-    };
-    let suffix = if verbose {
-        tr!(" ({scenarios})", "（{scenarios}）", scenarios)
-    } else {
-        tr!(" ({scenarios}; use -v for details)", "（{scenarios}；使用 -v 查看详情）", scenarios)
-    };
+    let totals = Text::join_clauses(parts.map(|(count, label)| tr!("{n} {label}", n = count as u64, label)));
+    let scenarios = tr!("{n} scenario" | "{n} scenarios", n = batch.scenarios as u64);
+    let suffix =
+        if verbose { tr!(" ({scenarios})", scenarios) } else { tr!(" ({scenarios}; use -v for details)", scenarios) };
     let tone = if counts.failed + not_run > 0 { Tone::Error } else { Tone::Strong };
     tone.text(totals) + Tone::Muted.text(suffix)
 }
@@ -92,5 +85,5 @@ fn headline_details(result: &RunResult) -> Text {
         Outcome::Checked(run) if run.report.run_verdict.is_violation() => run.report.violation_names(),
         Outcome::Checked(_) => return Text::default(),
     };
-    tr!(": {details}", "：{details}", details)
+    tr!(": {details}", details)
 }

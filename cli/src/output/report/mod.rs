@@ -128,7 +128,7 @@ impl Reporter {
         }
         let mut doc = Document::default();
         if single_scenario && position == 2 {
-            doc.heading(tr!("Other runs of this scenario", "该场景的其他运行"));
+            doc.heading(tr!("Other runs of this scenario"));
         }
         doc.line(brief::line(result, &self.batch));
         if single_scenario {
@@ -153,12 +153,8 @@ pub fn write_one(
 
 /// Returns the error for several runs in a format that supports only one.
 fn single_run_format(runs: usize) -> CliError {
-    CliError::input(tr!(
-        "this format supports only one run, but {runs} were selected",
-        "此格式只支持单次运行，但选择了 {runs} 次",
-        runs = runs as u64
-    ))
-    .hint(tr!("pass one scenario and select one lock with --lock", "请只指定一个场景，并用 --lock 选择一把锁"))
+    CliError::input(tr!("this format supports only one run, but {runs} were selected", runs = runs as u64))
+        .hint(tr!("pass one scenario and select one lock with --lock"))
 }
 
 fn require_checked(result: &RunResult) -> Result<&CheckedRun, CliError> {

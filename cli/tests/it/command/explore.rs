@@ -1,6 +1,6 @@
 //! Tests of `locklab explore`.
 
-use super::{GC_PAUSE, command, locklab, locklab_with};
+use super::{GC_PAUSE, locklab, locklab_with};
 
 /// A short lease, which keeps the state space small.
 const SMALL: [&str; 6] = ["--set", "ttl=1s", "--set", "A.work=300ms", "--set", "B.work=200ms"];

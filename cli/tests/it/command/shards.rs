@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use super::{GC_PAUSE, command, locklab, workspace};
+use super::{GC_PAUSE, locklab, workspace};
 
 /// Frequent long pauses, so that 1,000 runs include violations.
 const MODEL: &str = "title = \"a test\"\nsource = \"synthetic\"\n[pause]\nper_minute = 0.5\n\

@@ -98,18 +98,18 @@ impl Operation {
     /// Returns the id and the title of a command.
     fn describe(self, history: &History, command: &SentCommand, position: usize, nodes: u8) -> (String, Text) {
         let (operation, label) = match self {
-            Operation::Acquire => ("acquire", tr!("acquire", "获取")),
-            Operation::Wait => ("wait", tr!("wait", "等待")),
-            Operation::Renew => ("renew", tr!("renew", "续期")),
-            Operation::Release => ("release", tr!("release", "释放")),
+            Operation::Acquire => ("acquire", tr!("acquire")),
+            Operation::Wait => ("wait", tr!("wait")),
+            Operation::Renew => ("renew", tr!("renew")),
+            Operation::Release => ("release", tr!("release")),
         };
         let (client, name) = (&history.header.clients[usize::from(self.client().0)].name, &command.name);
-        let title = tr!("{client}'s {name} ({label})", "{client} 的 {name}（{label}）", client, name, label);
+        let title = tr!("{client}'s {name} ({label})", client, name, label);
         if nodes == 1 {
             return (format!("{operation}-{position}"), title);
         }
         let node = &history.header.nodes[usize::from(command.node.0)].name;
-        (format!("{operation}-{position}@{node}"), tr!("{title} on {node}", "{node} 上 {title}", title, node))
+        (format!("{operation}-{position}@{node}"), tr!("{title} on {node}", title, node))
     }
 
     /// Returns the moments at which a command is sent and executed. It is this `occurrence` of its name on its node.

@@ -25,7 +25,7 @@ impl ReviewReport {
             let tone = if is_defect { Tone::Error } else { Tone::Plain };
             doc.details(tone.text(finding.heading()), is_defect, |doc| {
                 finding.details().into_iter().for_each(|(label, text)| doc.field(label, text));
-                doc.field_with(tr!("Reproduce", "复现命令"), |doc| doc.command(&finding.reproduce));
+                doc.field_with(tr!("Reproduce"), |doc| doc.command(&finding.reproduce));
                 if verbose || finding.is_new_defect() {
                     evidence(doc, finding);
                 }
@@ -57,7 +57,7 @@ fn evidence(doc: &mut Document, Finding { history, log, .. }: &Finding) {
     doc.timeline(view::scene(history, Highlight::from_report(&check(history), &history.header)));
     if !log.is_empty() {
         doc.gap();
-        doc.paragraph(tr!("The end of the program's output:", "程序输出的末尾："));
+        doc.paragraph(tr!("The end of the program's output:"));
         doc.code(log);
     }
 }

@@ -90,11 +90,7 @@ fn classify(trial: &Trial, history: &History, cause: &RootCause) -> Observation 
     if never_expires && trial.sets_ttl_later {
         // A history does not show the command that a real program never got to send.
         (kind, fix) = (CauseKind::SeparateExpiry, CauseKind::SeparateExpiry.fix());
-        summary = tr!(
-            "The acquire sets the TTL only after it has created the lock. {summary}",
-            "获取操作先创建锁，之后才设置 TTL。{summary}",
-            summary
-        );
+        summary = tr!("The acquire sets the TTL only after it has created the lock. {summary}", summary);
     }
     Observation { id: kind.id(), class, title: kind.title(), cause: summary, fix, properties }
 }
@@ -111,17 +107,9 @@ fn wrong_lease(trial: &Trial, history: &History) -> Option<Observation> {
     }
     Some(defect(
         CauseKind::WrongTtl.id(),
-        tr!("The lease differs from the requested TTL", "租约与请求的 TTL 不符"),
-        tr!(
-            "A asked for a lease of {requested}, but the server granted {granted}.",
-            "A 请求了 {requested}的租约，但服务器授予的是 {granted}。",
-            requested,
-            granted
-        ),
-        tr!(
-            "Check the unit and the rounding of the TTL. If the lease is fixed on purpose, pass its length to --ttl.",
-            "请检查 TTL 的单位和取整方式。如果租约是有意固定的，请通过 --ttl 指定其时长。"
-        ),
+        tr!("The lease differs from the requested TTL"),
+        tr!("A asked for a lease of {requested}, but the server granted {granted}.", requested, granted),
+        tr!("Check the unit and the rounding of the TTL. If the lease is fixed on purpose, pass its length to --ttl."),
     ))
 }
 
@@ -150,17 +138,15 @@ fn wait_timeout(history: &History) -> Option<Observation> {
     before.iter().find(|event| is_blocked(event))?;
     Some(defect(
         "wait-exceeds-socket-timeout",
-        tr!("Waiting for the lock fails with a timeout error", "等待锁时因超时而报错"),
+        tr!("Waiting for the lock fails with a timeout error"),
         tr!(
             "{client}'s {command} was still blocked after {waited}. The client closed the connection and its acquire failed with an error, although the server was healthy.",
-            "{client} 的 {command} 在 {waited}后仍处于阻塞状态。客户端关闭了连接，获取锁报错，而服务器一切正常。",
             client = name(history, waiter),
             command,
             waited = whole_millis(after[0].at.since(sent_at))
         ),
         tr!(
-            "Block for less than the client's socket timeout and then try again, or raise that timeout above the longest wait.",
-            "每次阻塞的时间应短于客户端的套接字超时，之后再重试；或将该超时调到大于最长等待时间。"
+            "Block for less than the client's socket timeout and then try again, or raise that timeout above the longest wait."
         ),
     ))
 }
@@ -176,17 +162,15 @@ fn false_loss(trial: &Trial, history: &History) -> Option<Observation> {
     })?;
     Some(defect(
         "valid-lock-reported-lost",
-        tr!("A valid lock is reported as lost", "有效的锁被报告为已丢失"),
+        tr!("A valid lock is reported as lost"),
         tr!(
             "At {at}, {client} was told that it had lost the lock, but its lease on the server was valid for another {remaining}.",
-            "{at}时，{client} 被告知锁已丢失，但它在服务器上的租约还有 {remaining}才到期。",
             at,
             client = name(history, client),
             remaining
         ),
         tr!(
-            "Check how the client computes the end of its lease. It must count from the attempt that succeeded, not from the first attempt.",
-            "请检查客户端如何计算租约的到期时间：应从成功的那次尝试算起，而不是从第一次尝试算起。"
+            "Check how the client computes the end of its lease. It must count from the attempt that succeeded, not from the first attempt."
         ),
     ))
 }
@@ -210,14 +194,13 @@ fn blocked_by_one_node(trial: &Trial, history: &History) -> Option<Observation> 
     let result = match (while_free().find(has_entered).map(time), while_free().find(has_failed).map(time)) {
         (Some(time), _) if time.since(free_since) <= trial.settings.ttl => return None,
         (Some(time), _) => {
-            tr!("succeeded only at {time}, more than one TTL later", "直到 {time}才成功，晚了一个 TTL 以上", time)
+            tr!("succeeded only at {time}, more than one TTL later", time)
         }
-        (None, Some(time)) => tr!("failed at {time}", "在 {time}失败", time),
-        (None, None) => tr!("had not returned when the run ended", "直到运行结束仍未返回"),
+        (None, Some(time)) => tr!("failed at {time}", time),
+        (None, None) => tr!("had not returned when the run ended"),
     };
     let cause = tr!(
         "The lock was free from {free_since} and {healthy} of {nodes} nodes were healthy, but {name}'s acquire {result}.",
-        "锁从 {free_since}起空闲，{nodes} 个节点中有 {healthy} 个正常，但 {name} 的获取操作{result}。",
         free_since,
         name = name(history, client),
         healthy = u32::from(trial.settings.nodes - 1),
@@ -227,24 +210,14 @@ fn blocked_by_one_node(trial: &Trial, history: &History) -> Option<Observation> 
     if trial.kind == TrialKind::FailedNode {
         return Some(failed_node(cause));
     }
-    let fix = tr!(
-        "Give each node a timeout far below the TTL, and check that the Redis client applies it to reads.",
-        "为每个节点设置远小于 TTL 的超时，并确认 Redis 客户端在读取回复时也应用该超时。"
-    );
-    Some(defect(
-        "silent-node-blocks-quorum",
-        tr!("One unresponsive node blocks the acquire", "单个节点无响应导致无法获取锁"),
-        cause,
-        fix,
-    ))
+    let fix = tr!("Give each node a timeout far below the TTL, and check that the Redis client applies it to reads.");
+    Some(defect("silent-node-blocks-quorum", tr!("One unresponsive node blocks the acquire"), cause, fix))
 }
 
 fn failed_node(cause: Text) -> Observation {
-    let title = tr!("One failed node blocks the acquire", "单个节点故障导致无法获取锁");
-    let fix = tr!(
-        "Count a connection error as one missing vote and go on to the other nodes, without waiting to reconnect.",
-        "将连接错误计为少一票，并继续请求其他节点，不要等待重连。"
-    );
+    let title = tr!("One failed node blocks the acquire");
+    let fix =
+        tr!("Count a connection error as one missing vote and go on to the other nodes, without waiting to reconnect.");
     defect("failed-node-blocks-quorum", title, cause, fix)
 }
 

@@ -76,23 +76,21 @@ impl Sweep {
         let pause = faults::pause(HOLDER, self.of_ttl(HOLDER_PAUSE));
         let reset = FaultKind::Reset { client: HOLDER, node: Some(SERVER) };
         [
-            trial(faults::crash(HOLDER, None), tr!("The holder crashes", "持有者崩溃"))
-                .measuring(Measurement::HolderCrash),
-            trial(pause, tr!("The holder is paused for longer than the TTL", "持有者暂停的时间超过 TTL"))
+            trial(faults::crash(HOLDER, None), tr!("The holder crashes")).measuring(Measurement::HolderCrash),
+            trial(pause, tr!("The holder is paused for longer than the TTL"))
                 .working(self.work_if_renewed(WORK_PAST_PAUSE)),
-            trial(reset, tr!("The holder's idle connection is reset", "持有者的空闲连接被重置"))
-                .working(self.work_if_renewed(LONG_WORK)),
+            trial(reset, tr!("The holder's idle connection is reset")).working(self.work_if_renewed(LONG_WORK)),
         ]
     }
 
     /// Returns the trials in which a single Redis fails.
     fn server_faults(&self) -> [Trial; 2] {
-        let title = tr!("The master fails before it has replicated the lock", "主节点在复制锁之前宕机");
+        let title = tr!("The master fails before it has replicated the lock");
         let mut failover = self.trial("holding", self.failover(), "", &self.while_holding(), title);
         let starts = self.of_ttl(WAITER_START_AFTER_FAILOVER);
         failover.waiter = Some(Client { starts, ..Client::waiter(self.settings.ttl) });
 
-        let title = tr!("The server answers writes with an error", "服务器对写命令返回错误");
+        let title = tr!("The server answers writes with an error");
         let duration = Some(self.of_ttl(REFUSED_WRITES));
         let refuse_writes = FaultKind::RefuseWrites { node: SERVER, error: WriteError::NoReplicas, duration };
         [
@@ -116,24 +114,24 @@ impl Sweep {
         let slow = FaultKind::Slow { node: first.node, by: self.of_ttl(SLOW_COMMAND), duration: None };
         let silence = |client| faults::partition_silent(client, first.node, None);
 
-        let title = tr!("{node} does not answer a waiter", "{node} 对等待者无响应", node);
+        let title = tr!("{node} does not answer a waiter", node);
         let silent_to_waiter = Trial {
             kind: TrialKind::SilentNode,
             waiter: Some(Client { starts: self.of_ttl(WAITER_START), ..holder }),
             ..self.trial(node, silence(WAITER), "silent-waiter", &start, title)
         };
-        let title = tr!("{node} goes down while A holds the lock", "A 持有锁期间 {node} 宕机", node);
+        let title = tr!("{node} goes down while A holds the lock", node);
         let crash_while_held = Trial {
             kind: TrialKind::DyingNode,
             ..self.trial(node, crash.clone(), "server-holding", &self.while_holding(), title)
         };
         let (failed, silent) = (TrialKind::FailedNode, TrialKind::SilentNode);
         [
-            alone(failed, crash, "server", &start, tr!("{node} is down", "{node} 宕机", node)),
-            alone(failed, reset, "", &first.executed, tr!("{node} resets one connection", "{node} 重置一次连接", node)),
-            alone(silent, silence(HOLDER), "silent", &start, tr!("{node} does not answer", "{node} 无响应", node)),
+            alone(failed, crash, "server", &start, tr!("{node} is down", node)),
+            alone(failed, reset, "", &first.executed, tr!("{node} resets one connection", node)),
+            alone(silent, silence(HOLDER), "silent", &start, tr!("{node} does not answer", node)),
             silent_to_waiter,
-            alone(silent, slow, "", &start, tr!("{node} is slow", "{node} 响应缓慢", node)),
+            alone(silent, slow, "", &start, tr!("{node} is slow", node)),
             crash_while_held.working(self.work_if_renewed(LONG_WORK)),
         ]
     }
@@ -150,53 +148,33 @@ impl Sweep {
         let (long_before, long_after) = self.long_faults(command);
         let reset = FaultKind::Reset { client, node: Some(node) };
         let mut trials = vec![
-            after(faults::crash(client, None), "", tr!("A crash after {title}", "{title}执行后客户端崩溃", title)),
-            after(
-                faults::pause(client, long_after),
-                "",
-                tr!("A long pause after {title}", "{title}执行后客户端长时间暂停", title),
-            ),
-            before(
-                reset.clone(),
-                "request",
-                tr!("A connection reset before {title}", "{title}执行前连接被重置", title),
-            ),
-            after(reset, "reply", tr!("A connection reset after {title}", "{title}执行后连接被重置", title)),
-            before(
-                faults::delay(client, Request, long_before),
-                "request",
-                tr!("{title} arrives late", "{title}延迟到达", title),
-            ),
-            after(
-                faults::delay(client, Reply, long_after),
-                "reply",
-                tr!("The reply to {title} arrives late", "{title}的回复延迟到达", title),
-            ),
+            after(faults::crash(client, None), "", tr!("A crash after {title}", title)),
+            after(faults::pause(client, long_after), "", tr!("A long pause after {title}", title)),
+            before(reset.clone(), "request", tr!("A connection reset before {title}", title)),
+            after(reset, "reply", tr!("A connection reset after {title}", title)),
+            before(faults::delay(client, Request, long_before), "request", tr!("{title} arrives late", title)),
+            after(faults::delay(client, Reply, long_after), "reply", tr!("The reply to {title} arrives late", title)),
         ];
         // The other services tie the lock to a session, which does not go on after losing a message.
         if self.is_redis {
             trials.extend([
-                before(faults::drop(client, Request), "request", tr!("{title} is lost", "{title}丢失", title)),
-                after(
-                    faults::drop(client, Reply),
-                    "reply",
-                    tr!("The reply to {title} is lost", "{title}的回复丢失", title),
-                ),
+                before(faults::drop(client, Request), "request", tr!("{title} is lost", title)),
+                after(faults::drop(client, Reply), "reply", tr!("The reply to {title} is lost", title)),
             ]);
         }
         if *operation == Operation::Acquire {
-            let title = tr!("A short pause after {title}", "{title}执行后客户端短暂暂停", title);
+            let title = tr!("A short pause after {title}", title);
             trials.push(after(faults::pause(client, self.of_ttl(SHORT_PAUSE)), "short", title));
         }
         if command.uses_script_cache {
-            let title = tr!("The script cache is flushed before {title}", "{title}执行前脚本缓存被清空", title);
+            let title = tr!("The script cache is flushed before {title}", title);
             trials.push(before(FaultKind::FlushScripts { node }, "", title));
         }
         if self.settings.nodes > 1 {
-            let title = tr!("The node restarts empty after {title}", "{title}执行后节点重启并丢失数据", title);
+            let title = tr!("The node restarts empty after {title}", title);
             trials.push(after(faults::crash_data_loss(node, self.of_ttl(DOWNTIME)), "data-loss", title));
         } else if self.is_redis {
-            let title = tr!("A failover after {title}", "{title}执行后发生故障转移", title);
+            let title = tr!("A failover after {title}", title);
             trials.push(after(self.failover(), "", title).with_replica(SHORT_LAG));
         }
         trials
@@ -212,13 +190,9 @@ impl Sweep {
         };
         let offset = skew.0.cast_signed();
         [
-            trial("ahead", (WAITER, offset), tr!("The waiter's clock is {skew} ahead", "等待者的时钟快 {skew}", skew)),
-            trial(
-                "behind",
-                (HOLDER, -offset),
-                tr!("The holder's clock is {skew} behind", "持有者的时钟慢 {skew}", skew),
-            )
-            .postponed(SLOW_CLOCK_START),
+            trial("ahead", (WAITER, offset), tr!("The waiter's clock is {skew} ahead", skew)),
+            trial("behind", (HOLDER, -offset), tr!("The holder's clock is {skew} behind", skew))
+                .postponed(SLOW_CLOCK_START),
         ]
     }
 

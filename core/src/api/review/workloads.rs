@@ -13,9 +13,9 @@ use crate::tr;
 
 /// Returns the trials from whose histories the others are planned.
 pub(super) fn baseline(settings: Settings) -> [Trial; 3] {
-    let alone = fault_free("alone", tr!("One client, no fault", "单个客户端，无故障"), settings).without_waiter();
-    let contended = fault_free("contended", tr!("Two clients compete, no fault", "两个客户端竞争，无故障"), settings);
-    let long_work = fault_free("long-work", tr!("The work takes 1.5 TTLs", "工作耗时为 1.5 个 TTL"), settings);
+    let alone = fault_free("alone", tr!("One client, no fault"), settings).without_waiter();
+    let contended = fault_free("contended", tr!("Two clients compete, no fault"), settings);
+    let long_work = fault_free("long-work", tr!("The work takes 1.5 TTLs"), settings);
     [
         Trial { kind: TrialKind::OwnWorkload, ..alone }.working_for(settings.work).measuring(Measurement::Alone),
         contended.working(CONTENDED_WORK).measuring(Measurement::Contended),
@@ -27,7 +27,7 @@ pub(super) fn baseline(settings: Settings) -> [Trial; 3] {
 pub(super) fn variations(settings: Settings, renews: bool) -> Vec<Trial> {
     let mut trials = vec![long_wait(settings), give_up(settings), race(settings)];
     if renews {
-        let title = tr!("The work takes three TTLs", "工作耗时为三个 TTL");
+        let title = tr!("The work takes three TTLs");
         trials.push(fault_free("renewals", title, settings).working(VERY_LONG_WORK));
     }
     trials
@@ -41,12 +41,8 @@ pub(super) fn extensions(settings: Settings) -> [Trial; 2] {
         trial
     };
     [
-        trial("in-time", TIMELY_EXTENSION, tr!("The holder extends its lease", "持有者手动续期")),
-        trial(
-            "too-late",
-            LATE_EXTENSION,
-            tr!("The holder extends a lease that has expired", "持有者在租约到期后才手动续期"),
-        ),
+        trial("in-time", TIMELY_EXTENSION, tr!("The holder extends its lease")),
+        trial("too-late", LATE_EXTENSION, tr!("The holder extends a lease that has expired")),
     ]
 }
 
@@ -57,13 +53,13 @@ pub(super) fn searches(settings: Settings) -> [Trial; 2] {
         Trial { kind: TrialKind::Search(class), waiter: Some(trial.holder), ..trial }
     };
     [
-        search(FaultClass::Pause, tr!("Search with one pause", "搜索：一次暂停")),
-        search(FaultClass::Crash, tr!("Search with one client crash", "搜索：一次客户端崩溃")),
+        search(FaultClass::Pause, tr!("Search with one pause")),
+        search(FaultClass::Crash, tr!("Search with one client crash")),
     ]
 }
 
 fn long_wait(settings: Settings) -> Trial {
-    let title = tr!("A long lease and a long wait", "长租约与长时间等待");
+    let title = tr!("A long lease and a long wait");
     let mut trial = fault_free("long-wait", title, settings).working_for(PAST_SOCKET_TIMEOUT);
     trial.settings.ttl = settings.ttl.max(LONG_LEASE);
     trial.waiter =
@@ -73,12 +69,12 @@ fn long_wait(settings: Settings) -> Trial {
 
 fn give_up(settings: Settings) -> Trial {
     let waiter = Client { wait: IMPATIENT_WAIT.of(settings.ttl), retries: false, ..Client::waiter(settings.ttl) };
-    let trial = fault_free("give-up", tr!("A waiter gives up", "等待者放弃等待"), settings);
+    let trial = fault_free("give-up", tr!("A waiter gives up"), settings);
     Trial { waiter: Some(waiter), ..trial.working(CONTENDED_WORK) }
 }
 
 fn race(settings: Settings) -> Trial {
-    let title = tr!("Two clients start together and lock twice", "两个客户端同时开始，各加锁两次");
+    let title = tr!("Two clients start together and lock twice");
     let client = Client { runs: 2, retries: true, ..Client::holder(settings.ttl) };
     let latency = RACE_LATENCY.of(settings.ttl).min(MAX_RACE_LATENCY);
     Trial { holder: client, waiter: Some(client), latency, ..fault_free("race", title, settings) }

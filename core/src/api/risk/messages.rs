@@ -19,7 +19,6 @@ impl RiskReport {
         });
         let title = tr!(
             "{title} ({lock}): probability of {violation} per acquisition",
-            "{title}（{lock}）：每次获取锁发生{violation}的概率",
             title = self.title,
             lock = self.lock,
             violation = risk.property.violation()
@@ -31,10 +30,10 @@ impl RiskReport {
     /// Describes a stratum's contribution to each risk, such as "stale write 30%".
     pub fn contribution(&self, stratum: &StratumReport) -> Text {
         if stratum.excluded.iter().all(|excluded| *excluded) {
-            return tr!("ruled out by exhaustive search", "已由穷举搜索排除");
+            return tr!("ruled out by exhaustive search");
         }
         if stratum.violations.iter().all(|count| *count == 0) {
-            return tr!("no violations observed", "未观察到违例");
+            return tr!("no violations observed");
         }
         let shares = self.properties.iter().zip(&stratum.shares).filter(|(_, share)| **share > 0.0);
         Text::join_clauses(shares.map(|(risk, share)| {
@@ -46,34 +45,32 @@ impl RiskReport {
     /// Returns the sample size and the caveats of the estimate.
     pub fn notes(&self) -> Vec<Text> {
         let mut notes = vec![tr!(
-            "{runs} runs, seed {seed}, {acquisitions} acquisitions per run. The 95% confidence intervals (CI) cover \
+            "{runs} run, seed {seed}, {acquisitions} acquisitions per run. The 95% confidence intervals (CI) cover \
+             sampling error only, not errors in the model."
+                | "{runs} runs, seed {seed}, {acquisitions} acquisitions per run. The 95% confidence intervals (CI) cover \
              sampling error only, not errors in the model.",
-            "{runs} 次运行，种子 {seed}，每次运行获取锁 {acquisitions} 次。95% 置信区间只反映抽样误差，不包含模型本身的误差。",
             runs = self.runs,
             seed = self.seed.to_string(),
             acquisitions = self.acquisitions_per_run
         )];
         if self.failovers_ignored {
-            notes.push(tr!(
-                "The model's failovers were ignored because the scenario has no replicas.",
-                "场景中没有副本，已忽略模型中的故障转移。"
-            ));
+            notes.push(tr!("The model's failovers were ignored because the scenario has no replicas."));
         }
         if let Some(reason) = self.stopped {
             notes.push(tr!(
-                "Incomplete ({reason}): {runs} runs were requested. The chart omits TTLs that were not fully sampled.",
-                "未完成（{reason}）：原定 {runs} 次运行。图表省略了未完成抽样的 TTL。",
-                reason = reason.description(),
-                runs = self.requested_runs
+                "Incomplete ({reason}): {runs} run was requested. The chart omits TTLs that were not fully sampled."
+                    | "Incomplete ({reason}): {runs} runs were requested. The chart omits TTLs that were not fully sampled.",
+                runs = self.requested_runs,
+                reason = reason.description()
             ));
         }
         if let count @ 1.. = self.unfinished_runs {
-            notes.push(tr!("Runs that hit the step limit: {count}.", "{count} 次运行达到了步数上限。", count));
+            notes.push(tr!("Runs that hit the step limit: {count}.", count));
         }
         notes
     }
 }
 
 pub(super) fn missing_log() -> Text {
-    tr!("log files are not available here; use `percentiles` instead", "此处无法读取日志文件，请改用 `percentiles`")
+    tr!("log files are not available here; use `percentiles` instead")
 }

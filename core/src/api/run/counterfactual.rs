@@ -107,40 +107,33 @@ impl Experiment {
         let needs = (!needed.is_empty()).then(|| match needed.len() {
             _ if !replaced.is_empty() => tr!(
                 "This cause requires {needed}. Without {fault}, the same properties are still violated for another reason.",
-                "需要 {needed}。但去掉 {fault} 后，同样的属性会因其他原因被违反。",
                 needed,
                 fault = replaced[0]
             ),
             1 => tr!(
                 "Requires {needed}. Without it, the problem disappears.",
-                "需要 {needed}：去掉后重新运行，问题不再出现。",
                 needed
             ),
             _ => tr!(
                 "Requires {needed}. If any one is removed, the problem disappears.",
-                "需要 {needed}：去掉其中任意一项后重新运行，问题不再出现。",
                 needed
             ),
         });
         let harmful = self.removed(false, |rerun| {
             corrupts_data && rerun.has(cause) == Some(true) && rerun.report.run_verdict == RunVerdict::DataSafe
         });
-        let damage = harmful.first().map(|setting| {
-            tr!("Without {setting}, the data stays safe.", "去掉 {setting} 后，数据保持安全。", setting)
-        });
+        let damage = harmful.first().map(|setting| tr!("Without {setting}, the data stays safe.", setting));
         let mut reruns =
             self.variants.iter().map(|(_, rerun)| rerun).chain(self.fault_free.iter().filter(|_| faults.is_empty()));
         let is_partial = !self.is_exhaustive || reruns.any(|rerun| rerun.has(cause).is_none());
-        let caveat = is_partial.then(|| {
-            tr!("The run is too large to test every fault and setting.", "运行规模过大，未能逐一检验所有故障和设置。")
-        });
+        let caveat = is_partial.then(|| tr!("The run is too large to test every fault and setting."));
         let others = self.other_faults(cause, !faults.is_empty()).filter(|_| !is_partial || !self.has_faults);
-        let join = |left: Text, right: Text| tr!("{left} {right}", "{left}{right}", left, right);
+        let join = |left: Text, right: Text| tr!("{left} {right}", left, right);
         cause.trigger = [needs, damage, others, caveat].into_iter().flatten().reduce(join);
         let options = self.variants.iter().filter(|(variant, rerun)| variant.changes_lock && rerun.is_cured_of(cause));
         let options: Vec<&str> = options.map(|(variant, _)| variant.removed.as_str()).collect();
         if !options.is_empty() {
-            cause.fix = join(tr!("Reconsider {options}.", "请重新考虑 {options}。", options), cause.fix.clone());
+            cause.fix = join(tr!("Reconsider {options}.", options), cause.fix.clone());
         }
     }
 
@@ -148,16 +141,15 @@ impl Experiment {
     fn other_faults(&self, cause: &RootCause, needs_a_fault: bool) -> Option<Text> {
         let spare = self.removed(true, |rerun| rerun.has(cause) == Some(true));
         if needs_a_fault {
-            return (!spare.is_empty())
-                .then(|| tr!("No other single fault is necessary.", "其余故障单独来看都不是必要条件。"));
+            return (!spare.is_empty()).then(|| tr!("No other single fault is necessary."));
         }
         let only_fault =
             self.variants.iter().find(|(variant, _)| variant.is_fault && variant.scenario.faults.is_empty());
         let fault_free = self.fault_free.as_ref().or(only_fault.map(|(_, rerun)| rerun));
         Some(match !self.has_faults || fault_free?.has(cause)? {
-            true => tr!("It happens without any injected fault.", "无需注入任何故障即可出现。"),
+            true => tr!("It happens without any injected fault."),
             false => {
-                tr!("Requires some of the faults, but no particular one.", "需要其中一些故障，但不依赖特定的某一个。")
+                tr!("Requires some of the faults, but no particular one.")
             }
         })
     }

@@ -14,7 +14,7 @@ impl RunResult {
     pub fn headline(&self) -> (Text, Tone) {
         match self.checked() {
             Some(run) => (run.report.headline(), run.report.run_verdict.into()),
-            None => (tr!("Not applicable", "不适用"), Tone::Muted),
+            None => (tr!("Not applicable"), Tone::Muted),
         }
     }
 
@@ -43,21 +43,20 @@ impl CheckedRun {
     /// Builds the part of a report that explains the run.
     pub fn cause_and_timeline(&self) -> Document {
         let Explanation { causes, steps } = &self.explanation;
-        let heading =
-            if self.report.run_verdict.is_violation() { tr!("Cause", "原因") } else { tr!("Summary", "概要") };
+        let heading = if self.report.run_verdict.is_violation() { tr!("Cause") } else { tr!("Summary") };
         let mut doc = Document::default();
         doc.section(heading, |doc| {
             for cause in causes {
                 cause.labelled().into_iter().for_each(|(label, text)| doc.field(label, text));
                 if causes.len() > 1 {
                     let names = Text::join_clauses(cause.properties.iter().map(|property| property.violation()));
-                    doc.field(tr!("Explains", "导致"), names);
+                    doc.field(tr!("Explains"), names);
                 }
                 doc.gap();
             }
             steps.iter().for_each(|step| doc.step(|doc| doc.paragraph(&step.text)));
         });
-        doc.heading(tr!("Timeline", "时间线"));
+        doc.heading(tr!("Timeline"));
         doc.player(self.scene(), self.history.clone());
         doc
     }
@@ -83,41 +82,35 @@ impl Verdicts<'_> {
     pub fn write(&self, doc: &mut Document, verbose: bool) {
         doc.gap();
         for property in &self.violated {
-            doc.field_with(Tone::Error.text(tr!("Violation", "违例")), |doc| {
-                doc.paragraph(tr!("{name} [{id}]", "{name} [{id}]", name = property.violation(), id = property.name()));
+            doc.field_with(Tone::Error.text(tr!("Violation")), |doc| {
+                doc.paragraph(tr!("{name} [{id}]", name = property.violation(), id = property.name()));
                 if verbose {
-                    doc.paragraph(tr!("Property: {rule}", "性质：{rule}", rule = property.description()));
+                    doc.paragraph(tr!("Property: {rule}", rule = property.description()));
                 }
             });
         }
-        doc.field_with(Tone::Warning.text(tr!("Unknown", "无法判定")), |doc| {
+        doc.field_with(Tone::Warning.text(tr!("Unknown")), |doc| {
             doc.paragraph(property_list(&self.unknown));
             self.untracked.into_iter().for_each(|reason| doc.paragraph(reason));
         });
-        doc.field(Tone::Success.text(tr!("Holds", "成立")), property_list(&self.holding));
-        doc.field(Tone::Muted.text(tr!("Not tested", "未经检验")), property_list(&self.untested));
+        doc.field(Tone::Success.text(tr!("Holds")), property_list(&self.holding));
+        doc.field(Tone::Muted.text(tr!("Not tested")), property_list(&self.untested));
     }
 }
 
 /// Returns the line that identifies a report's scenario and lock.
 pub fn subject(title: &Text, scenario: &str, lock: &str) -> Text {
-    tr!(
-        "Scenario: {title} ({scenario}), lock: {lock}",
-        "场景：{title}（{scenario}），锁：{lock}",
-        title,
-        scenario,
-        lock
-    )
+    tr!("Scenario: {title} ({scenario}), lock: {lock}", title, scenario, lock)
 }
 
 fn title(result: &RunResult) -> Inline {
     let (mut text, tone) = result.headline();
     if let Some(details) = result.checked().and_then(title_details) {
-        text = tr!("{text}: {details}", "{text}：{details}", text, details);
+        text = tr!("{text}: {details}", text, details);
     }
     match result.as_expected() {
-        Some(true) => tone.text(text) + Tone::Muted.text(tr!(" (as expected)", "（符合预期）")),
-        Some(false) => tone.text(text) + Tone::Error.text(tr!(" (not as expected)", "（不符合预期）")),
+        Some(true) => tone.text(text) + Tone::Muted.text(tr!(" (as expected)")),
+        Some(false) => tone.text(text) + Tone::Error.text(tr!(" (not as expected)")),
         None => tone.text(text),
     }
 }
@@ -130,7 +123,7 @@ fn title_details(run: &CheckedRun) -> Option<Text> {
     }
     let names = run.report.violation_names();
     Some(match data {
-        Some(data) => tr!("{names}; {data}", "{names}；{data}", names, data),
+        Some(data) => tr!("{names}; {data}", names, data),
         None => names,
     })
 }
@@ -148,7 +141,6 @@ fn setup(doc: &mut Document, run: &CheckedRun) {
     if header.environment != Environment::Simulator {
         doc.paragraph(tr!(
             "Ran on {environment}. Each client was a separate process.",
-            "运行环境：{environment}。每个客户端都是独立的进程。",
             environment = header.environment.description()
         ));
     }
@@ -168,10 +160,10 @@ fn findings(doc: &mut Document, run: &CheckedRun, verbose: bool) {
     verdicts.write(doc, verbose);
     // Without this warning, a reader could conclude that the lock tolerated the fault.
     for fault in &run.report.ineffective_faults {
-        doc.field(Tone::Warning.text(tr!("Warning", "警告")), &fault.reason);
+        doc.field(Tone::Warning.text(tr!("Warning")), &fault.reason);
     }
     for difference in run.expectation.differences() {
-        doc.field(Tone::Error.text(tr!("Mismatch", "不符预期")), difference);
+        doc.field(Tone::Error.text(tr!("Mismatch")), difference);
     }
 }
 
@@ -188,14 +180,14 @@ fn metrics(doc: &mut Document, run: &CheckedRun, verbose: bool) {
         let definition = verbose.then(|| info.description().into());
         table.row(info.name, [Inline::from(value)].into_iter().chain(definition));
     }
-    doc.section(tr!("Metrics", "指标"), |doc| doc.table(table));
+    doc.section(tr!("Metrics"), |doc| doc.table(table));
 }
 
 fn key_point(doc: &mut Document, result: &RunResult) {
     // The text describes the scenario's intended result, which other runs may not have.
     let heading = match result.as_expected() {
-        Some(true) => tr!("Key point", "要点"),
-        Some(false) | None => tr!("About this scenario", "场景说明"),
+        Some(true) => tr!("Key point"),
+        Some(false) | None => tr!("About this scenario"),
     };
     doc.section(heading, |doc| doc.paragraph(&result.takeaway));
 }
@@ -203,8 +195,8 @@ fn key_point(doc: &mut Document, result: &RunResult) {
 fn replay(doc: &mut Document, run: &CheckedRun, flags: &str) {
     let Some(command) = run.replay_command(flags) else { return };
     let digest = match run.timing {
-        Timing::Deterministic => tr!(" (digest {digest})", "（摘要 {digest}）", digest = run.history.digest().short()),
+        Timing::Deterministic => tr!(" (digest {digest})", digest = run.history.digest().short()),
         Timing::WallClock => Text::default(),
     };
-    doc.section(Inline::from(tr!("Replay", "重放")) + Tone::Muted.text(digest), |doc| doc.command(&command));
+    doc.section(Inline::from(tr!("Replay")) + Tone::Muted.text(digest), |doc| doc.command(&command));
 }

@@ -72,56 +72,56 @@ macro_rules! question {
 
 question! {
     /// The kind of operation to protect.
-    Task, "task", tr!("What kind of operation do you need to protect?", "需要保护哪类操作？");
+    Task, "task", tr!("What kind of operation do you need to protect?");
     /// A read-modify-write.
-    Update = "update", tr!("a read-modify-write of one value", "读取一个值，处理后写回");
+    Update = "update", tr!("a read-modify-write of one value");
     /// An operation that must not be repeated.
-    Once = "once", tr!("an operation that must happen only once, such as an order or a payment", "某件事只能做一次，如下单、付款");
+    Once = "once", tr!("an operation that must happen only once, such as an order or a payment");
     /// An increment or decrement.
-    Counter = "counter", tr!("a change to a counter, such as stock or a balance", "扣减库存、修改余额");
+    Counter = "counter", tr!("a change to a counter, such as stock or a balance");
     /// An update of several resources.
-    MultiResource = "multi-resource", tr!("an update of several resources together", "一次操作要改动多个资源");
+    MultiResource = "multi-resource", tr!("an update of several resources together");
     /// A singleton scheduled job.
-    Job = "job", tr!("a scheduled job that must run on only one machine", "定时任务只能在一台机器上运行");
+    Job = "job", tr!("a scheduled job that must run on only one machine");
 }
 
 question! {
     /// The cost of a duplicate execution: efficiency or correctness, in Kleppmann's terms.
-    Impact, "cost of a double execution", tr!("What happens if the operation runs twice?", "万一执行了两次，代价是什么？");
+    Impact, "cost of a double execution", tr!("What happens if the operation runs twice?");
     /// Wasted work.
-    WastedWork = "wasted-work", tr!("some wasted work: the lock is for efficiency", "浪费一点资源：加锁是为了效率");
+    WastedWork = "wasted-work", tr!("some wasted work: the lock is for efficiency");
     /// Corrupted data.
-    DataCorruption = "data-corruption", tr!("corrupted data: the lock is for correctness", "数据出错：加锁是为了正确性");
+    DataCorruption = "data-corruption", tr!("corrupted data: the lock is for correctness");
     /// Financial loss, which calls for strong consistency.
-    FinancialLoss = "financial-loss", tr!("financial loss: it must never happen, even if servers fail", "资金损失：即使服务器故障也绝不允许发生");
+    FinancialLoss = "financial-loss", tr!("financial loss: it must never happen, even if servers fail");
 }
 
 question! {
     /// The checks that the resource can enforce.
-    Check, "check at the resource", tr!("Which checks can the resource enforce?", "资源支持哪些校验？");
+    Check, "check at the resource", tr!("Which checks can the resource enforce?");
     /// No checks.
-    None = "none", tr!("none, as with a third-party API or a plain file", "不支持校验，如第三方接口、普通文件");
+    None = "none", tr!("none, as with a third-party API or a plain file");
     /// Conditional writes and unique keys.
-    ConditionalWrite = "conditional-write", tr!("conditional writes, versions and unique keys, as in a database", "条件写入、版本号和唯一键，如数据库");
+    ConditionalWrite = "conditional-write", tr!("conditional writes, versions and unique keys, as in a database");
     /// Fencing tokens as well.
-    FencingToken = "fencing-token", tr!("all of those, and fencing tokens issued by the lock", "以上全部，以及锁发放的防护令牌");
+    FencingToken = "fencing-token", tr!("all of those, and fencing tokens issued by the lock");
 }
 
 question! {
     /// An available kind of server.
-    Server, "server", tr!("Which servers are available?", "现有哪些服务？");
+    Server, "server", tr!("Which servers are available?");
     /// One Redis, with or without replicas.
-    Redis = "redis", tr!("Redis, standalone or with replicas", "Redis，单机或主从");
+    Redis = "redis", tr!("Redis, standalone or with replicas");
     /// Independent Redis nodes.
-    Redlock = "redlock", tr!("independent Redis nodes, for Redlock", "多个互相独立的 Redis 节点，用于 Redlock");
+    Redlock = "redlock", tr!("independent Redis nodes, for Redlock");
     /// ZooKeeper.
-    ZooKeeper = "zookeeper", tr!("ZooKeeper", "ZooKeeper");
+    ZooKeeper = "zookeeper", tr!("ZooKeeper");
     /// etcd.
-    Etcd = "etcd", tr!("etcd", "etcd");
+    Etcd = "etcd", tr!("etcd");
     /// Kubernetes.
-    Kubernetes = "kubernetes", tr!("Kubernetes", "Kubernetes");
+    Kubernetes = "kubernetes", tr!("Kubernetes");
     /// A relational database.
-    Database = "database", tr!("a relational database", "关系数据库");
+    Database = "database", tr!("a relational database");
 }
 
 impl Server {

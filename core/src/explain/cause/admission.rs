@@ -54,12 +54,8 @@ pub fn explain<'a>(
         }
     }
     let others: Vec<String> = earlier.iter().map(|hold| trace.name(hold.client)).collect();
-    let claim = tr!(
-        "{name}'s acquire succeeded while {others} still held the lock.",
-        "{others} 仍持有锁时，{name} 的获取操作却成功了。",
-        name = trace.name(last.client),
-        others
-    );
+    let claim =
+        tr!("{name}'s acquire succeeded while {others} still held the lock.", name = trace.name(last.client), others);
     let leases_coexist = lease.is_some_and(|lease| lease.end > last.entered) && first.mode == last.mode;
     let first_attempt = trace.last_attempt(first.client, Phase::Acquire, first.requested..first.entered);
     let are_identical = attempt.iter().any(|call| call.is_script())
@@ -69,38 +65,26 @@ pub fn explain<'a>(
         _ if first.mode != last.mode => (
             claim,
             tr!(
-                "Admit a writer only if there is no reader, and a reader only if there is no writer, each in one script.",
-                "没有读者时才允许写者进入，没有写者时才允许读者进入，并且各自在一个脚本中完成。"
+                "Admit a writer only if there is no reader, and a reader only if there is no writer, each in one script."
             ),
         ),
         Some(permits) => (
             claim,
             tr!(
                 "Count the holders and add the new one in one script, and only if there are fewer than {permits}.",
-                "在同一个脚本中统计持有者，仅当数量少于 {permits} 时才加入新的持有者。",
                 permits
             ),
         ),
         None if leases_coexist => (
+            tr!("{claim} (If this is a semaphore, declare `permits = N` in its `holder:` section.)", claim),
             tr!(
-                "{claim} (If this is a semaphore, declare `permits = N` in its `holder:` section.)",
-                "{claim}（如果这是信号量，请在 `holder:` 段中声明 `permits = N`。）",
-                claim
-            ),
-            tr!(
-                "Make all clients compete for the same key, and refuse the lock while it has an entry of any other client.",
-                "让所有客户端竞争同一个键；只要其中还有其他客户端的记录，就拒绝授予锁。"
+                "Make all clients compete for the same key, and refuse the lock while it has an entry of any other client."
             ),
         ),
         None if are_identical => (
+            tr!("{claim} Both sent the same arguments, so the lock cannot tell them apart.", claim),
             tr!(
-                "{claim} Both sent the same arguments, so the lock cannot tell them apart.",
-                "{claim}两者发送的参数完全相同，锁无法区分它们。",
-                claim
-            ),
-            tr!(
-                "Identify the owner by a token that is unique across processes, and refuse the lock while another owner has it.",
-                "用跨进程唯一的令牌标识持有者；锁属于其他持有者时应拒绝授予。"
+                "Identify the owner by a token that is unique across processes, and refuse the lock while another owner has it."
             ),
         ),
         None => (claim, CauseKind::Overwrite.fix()),
@@ -126,13 +110,12 @@ fn shared_entry<'a>(trace: &Trace<'a>, hold: &Hold<'a>, end: usize) -> Option<Fi
             continue;
         }
         let ended = match by {
-            Some(other) => tr!("{other} removed it", "被 {other} 删除", other = trace.name(*other)),
-            None if matches!(change, KeyChange::Expired) => tr!("it expired", "过期"),
+            Some(other) => tr!("{other} removed it", other = trace.name(*other)),
+            None if matches!(change, KeyChange::Expired) => tr!("it expired"),
             None => continue,
         };
         let claim = tr!(
             "{name} shared the key \"{key}\" with other holders, and {ended} at {at}, while {name} was still in the critical section.",
-            "{name} 与其他持有者共用键“{key}”，该键在 {at}{ended}，而 {name} 仍在临界区内。",
             name = trace.name(hold.client),
             key = names::shorten(key),
             at = trace.time(position),

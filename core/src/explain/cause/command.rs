@@ -32,13 +32,12 @@ pub fn interference<'a>(trace: &Trace<'a>, lease: &Lease, position: usize) -> Op
     let earlier = trace.lock_events(call.client, 0..call.sent).rfind(|(_, event)| **event != LockEvent::Releasing);
     let operation = match earlier {
         Some((_, LockEvent::AcquireFailed { .. })) => {
-            tr!("{operation} after a failed acquire", "获取失败后执行的{operation}", operation)
+            tr!("{operation} after a failed acquire", operation)
         }
         _ => operation,
     };
     let claim = tr!(
         "{name}'s {operation} {changed} {holder}'s lock, because no owner check stopped it.",
-        "由于没有有效的持有者校验，{name} 的{operation}操作{changed} {holder} 的锁。",
         name,
         operation,
         changed = names::change(lease, position),
@@ -47,8 +46,7 @@ pub fn interference<'a>(trace: &Trace<'a>, lease: &Lease, position: usize) -> Op
     let finding = CauseKind::NoOwnerCheck.at(position, claim).citing(preceding_read(trace, call)).citing([call]);
     Some(match call.phase {
         Phase::Acquire => finding.with_fix(tr!(
-            "Write the value and the TTL only if the attempt wins the lock, as SET with NX and PX does.",
-            "只有本次尝试抢到锁时才写入值和 TTL，例如带 NX 和 PX 的 SET。"
+            "Write the value and the TTL only if the attempt wins the lock, as SET with NX and PX does."
         )),
         _ => finding,
     })
@@ -57,12 +55,7 @@ pub fn interference<'a>(trace: &Trace<'a>, lease: &Lease, position: usize) -> Op
 /// Describes an acquire that overwrote a valid lease.
 pub fn takeover<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>, position: usize) -> Finding<'a> {
     let (name, holder) = (trace.name(call.client), trace.name(lease.holder));
-    let claim = tr!(
-        "{name}'s acquire took the lock away from {holder}, whose lease was still valid.",
-        "{holder} 的租约仍然有效，{name} 的获取操作却夺走了锁。",
-        name,
-        holder
-    );
+    let claim = tr!("{name}'s acquire took the lock away from {holder}, whose lease was still valid.", name, holder);
     CauseKind::Overwrite.at(position, claim).citing(preceding_read(trace, call)).citing([call])
 }
 
@@ -71,16 +64,12 @@ fn other_lock<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>, position: us
     let uses_lock = |(_, kind): (usize, &EventKind)| matches!(kind, EventKind::Client { client, event: ClientEvent::Lock { lock, .. } } if (*client, *lock) == (call.client, lease.lock));
     let claim = tr!(
         "{name}'s {operation} of another lock {changed} {holder}'s lock.",
-        "{name} 对另一把锁的{operation}操作{changed} {holder} 的锁。",
         name = trace.name(call.client),
         operation = names::phase(call.phase),
         changed = names::change(lease, position),
         holder = trace.name(lease.holder)
     );
-    let fix = tr!(
-        "Give each lock its own key and change only that key. A key has only one TTL.",
-        "为每把锁使用单独的键，并且只修改该键。一个键只有一个 TTL。"
-    );
+    let fix = tr!("Give each lock its own key and change only that key. A key has only one TTL.");
     (trace.header.locks.len() > 1 && !trace.events(0..position).any(uses_lock))
         .then(|| CauseKind::SharedEntry.at(position, claim).citing([call]).with_fix(fix))
 }
@@ -88,15 +77,13 @@ fn other_lock<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>, position: us
 fn self_removal<'a>(trace: &Trace<'a>, call: Call<'a>, position: usize) -> Finding<'a> {
     let claim = tr!(
         "{name}'s own {operation} command removed its lock while {name} still relied on it.",
-        "{name} 仍依赖这把锁时，它自己的{operation}命令却删除了锁。",
         name = trace.name(call.client),
         operation = names::phase(call.phase)
     );
     let finding = CauseKind::SelfRemoval.at(position, claim).citing([call]);
     match call.phase {
         Phase::Renew => finding.with_fix(tr!(
-            "Check the expiry that the renewal sets: a TTL of zero or less, or a time in the past, deletes the key.",
-            "检查续期设置的到期时间：TTL 小于等于零或时间已经过去，都会删除键。"
+            "Check the expiry that the renewal sets: a TTL of zero or less, or a time in the past, deletes the key."
         )),
         _ => finding,
     }
@@ -108,7 +95,6 @@ fn operator<'a>(trace: &Trace<'a>, lease: &Lease, position: usize) -> Option<Fin
     };
     let claim = tr!(
         "An operator's `{command}` {changed} {holder}'s lock at {at}.",
-        "运维人员在 {at}执行的 `{command}` {changed} {holder} 的锁。",
         command = names::command(trace.header, command, None),
         changed = names::change(lease, position),
         holder = trace.name(lease.holder),
@@ -139,7 +125,6 @@ pub fn race<'a>(trace: &Trace<'a>, holder: ClientId, granted: usize, call: Call<
     let check = preceding_read(trace, call).filter(|check| (check.executed..call.executed).contains(&granted))?;
     let claim = tr!(
         "{name}'s {operation} checks the lock and changes it in separate commands, and {holder} acquired it in between, at {at}.",
-        "{name} 的{operation}操作用两条命令分别检查和修改锁，而 {holder} 恰在两者之间（{at}）获得了锁。",
         name = trace.name(call.client),
         operation = names::phase(call.phase),
         holder = trace.name(holder),
@@ -153,7 +138,6 @@ pub fn repeated<'a>(trace: &Trace<'a>, call: Call<'a>) -> Option<Finding<'a>> {
     let first = predecessors(trace, call).find(|first| call.wrote && first.wrote && first.command == call.command)?;
     let claim = tr!(
         "One {operation} by {name} reached the server twice, and the server applied it both times.",
-        "{name} 的同一次{operation}操作两次到达服务器，并且两次都生效了。",
         name = trace.name(call.client),
         operation = names::phase(call.phase)
     );
@@ -186,7 +170,6 @@ pub fn shared_token<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>) -> Opt
     let token = stored.filter(|value| has_value(&creator, value) && !is_key(value)).find(is_presented)?;
     let claim = tr!(
         "{name} and {holder} used the same owner token, \"{token}\", so {name}'s {operation} treated {holder}'s lock as its own.",
-        "{name} 和 {holder} 使用了相同的持有者令牌“{token}”，因此 {name} 的{operation}操作把 {holder} 的锁当成了自己的。",
         name = trace.name(call.client),
         holder = trace.name(lease.holder),
         token = names::shorten(token),
@@ -218,7 +201,6 @@ fn fast_clock<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>) -> Option<Fi
     let sends_time = trace.origin(term.position).map(large_numbers) != Some(large_numbers(call));
     let claim = tr!(
         "{name}'s clock was {skew} ahead of {holder}'s, so {name} treated {holder}'s valid lease as expired and took the lock.",
-        "{name} 的时钟比 {holder} 快 {skew}，因此它把 {holder} 仍然有效的租约当作已到期，夺走了锁。",
         name = trace.name(call.client),
         holder = trace.name(lease.holder),
         skew

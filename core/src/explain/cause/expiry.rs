@@ -48,7 +48,6 @@ pub fn outlasted_ttl<'a>(trace: &Trace<'a>, hold: &Hold, end: usize) -> Option<F
     };
     let claim = tr!(
         "{title}: {name} had asked for a TTL of {ttl}, and was still in the critical section {age} later, when the next client entered.",
-        "{title}：{name} 申请的 TTL 为 {ttl}，而 {age}后下一个客户端进入时，它仍在临界区内。",
         title = kind.title(),
         name = trace.name(hold.client),
         age = trace.span(range),
@@ -65,7 +64,6 @@ pub fn slow_acquire<'a>(trace: &Trace<'a>, write: Call<'a>, end: usize) -> Optio
     let (kind, lost) = [paused, delayed].into_iter().find(|(_, lost)| *lost >= ttl)?;
     let claim = tr!(
         "{name}'s acquire was held up for {lost}, which used up its TTL of {ttl}, and then reported success.",
-        "{name} 的获取操作被耽搁了 {lost}，耗尽了 {ttl}的 TTL，之后却返回成功。",
         name = trace.name(write.client),
         lost,
         ttl
@@ -83,27 +81,20 @@ pub fn wrong_unit<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> {
         let shorter = Span::from_millis(seconds);
         let is_shorter = length.0.abs_diff(shorter.0) <= TOLERANCE.0 && length.0 < intended.0 / 10;
         let (actual, mistake) = if length.0.abs_diff(longer.0) <= longer.0 / 1_000 {
-            (
-                longer,
-                tr!("milliseconds were passed to a command that expects seconds", "命令以秒为单位，传入的却是毫秒数"),
-            )
+            (longer, tr!("milliseconds were passed to a command that expects seconds"))
         } else if let Some(actual) = [1_000, 1_000_000]
             .map(|factor| longer.0.saturating_mul(factor))
             .into_iter()
             .find(|actual| length.0.abs_diff(*actual) <= actual / 1_000)
         {
-            (Span(actual), tr!("it was passed in microseconds or nanoseconds", "传入的是微秒数或纳秒数"))
+            (Span(actual), tr!("it was passed in microseconds or nanoseconds"))
         } else if is_shorter && call.is_some_and(has_seconds) {
-            (
-                shorter,
-                tr!("seconds were passed to a command that expects milliseconds", "命令以毫秒为单位，传入的却是秒数"),
-            )
+            (shorter, tr!("seconds were passed to a command that expects milliseconds"))
         } else {
             return None;
         };
         let claim = tr!(
             "The intended TTL is {intended}, but the server received {actual}: {mistake}.",
-            "预期的 TTL 是 {intended}，服务器收到的却是 {actual}：{mistake}。",
             intended,
             actual,
             mistake
@@ -127,7 +118,6 @@ pub fn grown<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> {
     let renewal = trace.origin(last.position).filter(|call| has_grown && is_watchdog(call))?;
     let claim = tr!(
         "{name}'s renewals grew its lease from {initial} to {length}, so a crash blocks the lock for that long.",
-        "{name} 的续期把租约从 {initial}累加到了 {length}，一旦崩溃，锁就会被占用这么久。",
         name = trace.name(lease.holder),
         initial,
         length
@@ -158,17 +148,16 @@ fn cut_short<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> {
         FaultEvent::ClockJumped { machine: Machine::Node(node), by: by @ 1.. }
             if was_moved && position > own.position =>
         {
-            Some((node, tr!("jumped forward by {by}", "向前跳了 {by}", by = Span(by.unsigned_abs()))))
+            Some((node, tr!("jumped forward by {by}", by = Span(by.unsigned_abs()))))
         }
         FaultEvent::ClockDrifted { machine: Machine::Node(node), ppm: 1.. } if shortfall > TOLERANCE => {
-            Some((node, tr!("ran fast", "走得偏快")))
+            Some((node, tr!("ran fast")))
         }
         _ => None,
     });
     if let Some((node, error)) = server_clock {
         let claim = tr!(
             "{node}'s clock {error}, so {name}'s lease expired early, at {at}.",
-            "{node} 的时钟{error}，使 {name} 的租约提前在 {at}到期。",
             node = names::node(trace.header, node),
             error,
             name,
@@ -180,7 +169,6 @@ fn cut_short<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> {
         let kind = loss::server_fault(trace, lease.holder, own.position..lease.end).map(|finding| finding.kind);
         let claim = tr!(
             "After a server failure, the remaining copy of {name}'s lock had an earlier expiry, so the lease ended at {at}.",
-            "服务器故障后，{name} 的锁剩下的副本到期时间更早，租约因此在 {at}结束。",
             name,
             at
         );
@@ -200,7 +188,6 @@ pub fn slow_clock<'a>(trace: &Trace<'a>, call: Call<'a>, shortfall: Span, end: u
     let lag = Span(u64::try_from(lag).ok()?);
     let claim = tr!(
         "{name} computed the expiry from its own clock, which was {lag} behind the server's, so its lease ended early, at {at}.",
-        "{name} 用自己的时钟计算到期时间，而它比服务器慢 {lag}，租约因此提前在 {at}结束。",
         name,
         lag,
         at
@@ -235,7 +222,6 @@ fn shortened<'a>(trace: &Trace<'a>, lease: &Lease, left: usize) -> Option<Findin
     let is_shorter = term.by == Some(lease.holder) && ttl < requested_ttl(trace, lease.holder, before.position)?;
     let claim = tr!(
         "{name} replaced its own lease with a shorter one of {ttl}, so the lock expired at {at}.",
-        "{name} 把自己的租约换成了更短的 {ttl}，锁因此在 {at}到期。",
         name = trace.name(lease.holder),
         ttl,
         at = trace.time(lease.end)
@@ -252,7 +238,6 @@ fn renewal_starved<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> 
     })?;
     let claim = tr!(
         "{name}'s renewal timer did not run after {since}, so its lease expired at {at}.",
-        "{name} 的续期定时器在 {since}之后没有运行，租约在 {at}到期。",
         name = trace.name(lease.holder),
         since = trace.time(position),
         at = trace.time(lease.end)
@@ -286,7 +271,6 @@ fn renewal_stopped<'a>(trace: &Trace<'a>, lease: &Lease, left: usize) -> Option<
     let was_told = trace.lock_events(holder, failed..left).any(|(_, event)| *event == LockEvent::Lost);
     let claim = tr!(
         "{name} never renewed again after one renewal failed, so its lease expired at {at} while it was still working.",
-        "一次续期失败后，{name} 再也没有续期，租约在 {at}到期，而它仍在工作。",
         name = trace.name(holder),
         at = trace.time(lease.end)
     );
@@ -317,22 +301,15 @@ fn renewal_failed<'a>(trace: &Trace<'a>, lease: &Lease, since: usize) -> Option<
     if unanswered.is_some() || (has_failed && renewals().next().is_none()) {
         let claim = tr!(
             "{name} could not get a renewal through, so its lease expired at {at} while it was still working.",
-            "{name} 的续期未能完成，租约在 {at}到期，而它仍在工作。",
             name,
             at
         );
         return Some(CauseKind::CutOff.at(lease.end, claim).citing(unanswered));
     }
     let idle = renewals().next_back().filter(|call| !call.wrote && call.sent > since)?;
-    let claim = tr!(
-        "{name}'s renewal did not extend its valid lease, which expired at {at}.",
-        "{name} 的续期没有延长它仍然有效的租约，租约在 {at}到期。",
-        name,
-        at
-    );
+    let claim = tr!("{name}'s renewal did not extend its valid lease, which expired at {at}.", name, at);
     let fix = tr!(
-        "Renew with the key and token of the acquire, without a condition such as NX that leaves the TTL unchanged, and check the reply.",
-        "续期时使用获取时的键和令牌，不要带 NX 等会让 TTL 保持不变的条件，并检查回复。"
+        "Renew with the key and token of the acquire, without a condition such as NX that leaves the TTL unchanged, and check the reply."
     );
     (trace.faults(window).next().is_none() || idle.is_error()).then(|| {
         CauseKind::IneffectiveRenewal
@@ -361,39 +338,22 @@ fn used_up<'a>(trace: &Trace<'a>, lease: &Lease, since: usize, section: Range<us
         if paused_before > Span::ZERO && paused >= delayed && (is_enough(paused + delayed) || late_renewal.is_some()) {
             (CauseKind::Pause, describe_pause(trace, holder, lease.end))
         } else if delayed > TOLERANCE && is_enough(paused + delayed) {
-            (
-                CauseKind::Delay,
-                tr!("{name} spent {delayed} waiting for replies", "{name} 等待回复用去了 {delayed}", name, delayed),
-            )
+            (CauseKind::Delay, tr!("{name} spent {delayed} waiting for replies", name, delayed))
         } else if late_renewal.is_some() && trace.faults(0..lease.end).next().is_none() {
-            (CauseKind::IneffectiveRenewal, tr!("{name} renewed too late", "{name} 续期太晚", name))
+            (CauseKind::IneffectiveRenewal, tr!("{name} renewed too late", name))
         } else {
-            (
-                CauseKind::LongWork,
-                tr!(
-                    "{name}'s work took longer than its lease and no renewal came in time",
-                    "{name} 的工作耗时超过了租约，又没有及时续期",
-                    name
-                ),
-            )
+            (CauseKind::LongWork, tr!("{name}'s work took longer than its lease and no renewal came in time", name))
         };
     let moment = match section.start > lease.end {
-        true => tr!("before it entered the critical section", "此时它还未进入临界区"),
-        false => tr!("while it was still in the critical section", "此时它仍在临界区内"),
+        true => tr!("before it entered the critical section"),
+        false => tr!("while it was still in the critical section"),
     };
     let renewed = match trace.origin(since).map(|call| call.phase) {
-        Some(Phase::Renew) => tr!(", last renewed at {at},", "（最后一次续期在 {at}）", at = trace.time(since)),
+        Some(Phase::Renew) => tr!(", last renewed at {at},", at = trace.time(since)),
         _ => Text::default(),
     };
-    let claim = tr!(
-        "{reason}, so its {length} lease{renewed} expired at {at}, {moment}.",
-        "{reason}，因此 {length}的租约{renewed}在 {at}到期，{moment}。",
-        reason,
-        length,
-        at,
-        moment,
-        renewed
-    );
+    let claim =
+        tr!("{reason}, so its {length} lease{renewed} expired at {at}, {moment}.", reason, length, at, moment, renewed);
     kind.at(lease.end, claim).citing(late_renewal.filter(|_| kind == CauseKind::IneffectiveRenewal))
 }
 
@@ -412,18 +372,13 @@ fn describe_pause(trace: &Trace, of: ClientId, end: usize) -> Text {
     let start = trace.faults(0..end).rfind(is_start);
     let (name, position) = (trace.name(of), start.map_or(0, |(position, _)| position));
     let subject = match start {
-        Some((_, FaultEvent::Paused { worker_only: true, .. })) => tr!("{name}'s work", "{name} 的工作", name),
-        _ => tr!("{name}", "{name} ", name),
+        Some((_, FaultEvent::Paused { worker_only: true, .. })) => tr!("{name}'s work", name),
+        _ => tr!("{name}", name),
     };
     match trace.faults(position..NEVER).find(|(_, fault)| pause_change(fault) == Some((of, false))) {
-        Some((resumed, _)) => tr!(
-            "{subject} was paused for {span}",
-            "{subject}暂停了 {span}",
-            subject,
-            span = trace.span(position..resumed)
-        ),
+        Some((resumed, _)) => tr!("{subject} was paused for {span}", subject, span = trace.span(position..resumed)),
         None => {
-            tr!("{subject} was paused from {at} on", "{subject}从 {at}起一直暂停", subject, at = trace.time(position))
+            tr!("{subject} was paused from {at} on", subject, at = trace.time(position))
         }
     }
 }

@@ -16,12 +16,7 @@ pub fn leak<'a>(trace: &Trace<'a>, lease: &Lease, violation: &Violation) -> Opti
     let attempt = |phase| trace.last_attempt(holder, phase, lease.start..end);
     let finding = match violation.manner? {
         Manner::IneffectiveRelease => {
-            let claim = tr!(
-                "{name} held the lock, but its release left the lease in place {until}.",
-                "{name} 是锁的持有者，但它的释放操作没有解除租约，锁一直被占用，{until}。",
-                name,
-                until
-            );
+            let claim = tr!("{name} held the lock, but its release left the lease in place {until}.", name, until);
             let twice = attempt(Phase::Acquire).into_iter().find_map(|call| command::repeated(trace, call));
             let release = attempt(Phase::Release);
             let position = release.last().map_or(violation.event, Call::position);
@@ -33,7 +28,6 @@ pub fn leak<'a>(trace: &Trace<'a>, lease: &Lease, violation: &Violation) -> Opti
         Manner::OwnKey => {
             let claim = tr!(
                 "{name} was refused by its own key: its earlier attempt had taken the lock, which then stayed unused {until}.",
-                "{name} 被自己的键拒绝：它先前的尝试已经拿到锁，此后锁一直无人使用，{until}。",
                 name,
                 until
             );
@@ -53,7 +47,6 @@ pub fn leak<'a>(trace: &Trace<'a>, lease: &Lease, violation: &Violation) -> Opti
         Manner::FailedAcquire => {
             let claim = tr!(
                 "{name}'s acquire reported failure after it had taken the lock, and left the lease in place {until}.",
-                "{name} 的获取操作拿到锁之后却返回失败，并且没有解除租约，锁一直被占用，{until}。",
                 name,
                 until
             );
@@ -68,12 +61,7 @@ pub fn leak<'a>(trace: &Trace<'a>, lease: &Lease, violation: &Violation) -> Opti
         Manner::RenewedAfterWork => {
             let (kind, ending) = departure(trace, lease);
             let kind = if kind == CauseKind::NoUnlock { kind } else { CauseKind::RenewedAfterRelease };
-            let claim = tr!(
-                "{ending}, and its renewals kept the unused lock alive {until}.",
-                "{ending}，而它的续期让这把无人使用的锁一直有效，{until}。",
-                ending,
-                until
-            );
+            let claim = tr!("{ending}, and its renewals kept the unused lock alive {until}.", ending, until);
             return Some(kind.at(violation.event, claim).citing(attempt(Phase::Release)).citing(attempt(Phase::Renew)));
         }
         Manner::Removed | Manner::Extended | Manner::Shortened => return None,
@@ -82,10 +70,7 @@ pub fn leak<'a>(trace: &Trace<'a>, lease: &Lease, violation: &Violation) -> Opti
 }
 
 fn misread_reply_fix() -> Text {
-    tr!(
-        "Check how the acquire reads its replies: it treated one as a failure although it had taken the lock.",
-        "检查获取操作对回复的判断：它已经拿到锁，却把回复当成了失败。"
-    )
+    tr!("Check how the acquire reads its replies: it treated one as a failure although it had taken the lock.")
 }
 
 /// Detects a counter that `release` could not bring to zero, because another client's attempt had also changed it.
@@ -97,7 +82,6 @@ fn counted_attempt<'a>(trace: &Trace<'a>, lease: &Lease, release: Call<'a>) -> O
         .filter(|call| call.command == creator.command)?;
     let claim = tr!(
         "{name}'s refused attempt also changed the counter and had not been undone, so {holder}'s release did not free the lock.",
-        "{name} 被拒绝的尝试也修改了计数器且尚未撤销，{holder} 的释放因此没能解除锁。",
         name = trace.name(attempt.client),
         holder = trace.name(lease.holder)
     );
@@ -110,14 +94,10 @@ fn left_in_queue<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> {
     let (gave_up, event) = trace.lock_events(lease.holder, 0..lease.start).next_back()?;
     let claim = tr!(
         "{name} gave up waiting at {at} but left its entry in the queue, so the lock passed to it and nobody released it.",
-        "{name} 在 {at}放弃等待，却把记录留在了队列中；随后锁被授予它，却无人释放。",
         name = trace.name(lease.holder),
         at = trace.time(gave_up)
     );
-    let fix = tr!(
-        "Leave the queue when an acquire fails, and let queue entries expire.",
-        "获取失败时退出队列，并为队列记录设置到期时间。"
-    );
+    let fix = tr!("Leave the queue when an acquire fails, and let queue entries expire.");
     let enqueued = trace.calls(lease.holder, Phase::Acquire, 0..gave_up).rfind(|call| call.wrote);
     (*event == LockEvent::AcquireFailed { reason: LockFailure::Held })
         .then(|| CauseKind::NoRollback.at(gave_up, claim).citing(enqueued).with_fix(fix))
@@ -127,16 +107,11 @@ fn left_in_queue<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> {
 fn release_fix(release: &[Call]) -> Text {
     match release.last() {
         None => tr!(
-            "The release sent no command: make it remove the lease. If the lease is meant to expire, do not unlock.",
-            "释放操作没有发送任何命令，应让它解除租约。如果本意是等待租约到期，就不要执行释放。"
+            "The release sent no command: make it remove the lease. If the lease is meant to expire, do not unlock."
         ),
-        Some(call) if call.is_error() => tr!(
-            "Fix or handle the error that the server returns for the release.",
-            "修复或处理服务器对释放命令返回的错误。"
-        ),
+        Some(call) if call.is_error() => tr!("Fix or handle the error that the server returns for the release."),
         Some(call) if call.command.name() == "EXEC" && !matches!(call.reply, Some(Reply::Array(_))) => tr!(
-            "A watched key changed, which aborted the transaction. Retry it, and end every earlier WATCH with UNWATCH.",
-            "被监视的键发生变化，事务因此中止。请重试事务，并用 UNWATCH 结束之前的每个 WATCH。"
+            "A watched key changed, which aborted the transaction. Retry it, and end every earlier WATCH with UNWATCH."
         ),
         Some(_) => CauseKind::IneffectiveRelease.fix(),
     }
@@ -156,7 +131,6 @@ pub fn hung_holder<'a>(trace: &Trace<'a>) -> Option<Finding<'a>> {
             .filter(|call| call.phase == Phase::Renew && call.sent > position)?;
         let claim = tr!(
             "{name}'s work hung at {at}, but its renewals kept the lock held until the run ended.",
-            "{name} 的工作在 {at}挂起，续期却让锁一直被占用到运行结束。",
             name = trace.name(client),
             at = trace.time(position)
         );
@@ -176,33 +150,23 @@ fn departure(trace: &Trace, lease: &Lease) -> (CauseKind, Text) {
             let at = trace.time(position);
             match *kind {
                 EventKind::Fault(FaultEvent::Crashed { client }) if client == lease.holder => {
-                    Some((CauseKind::Abandoned, tr!("{name} crashed at {at}", "{name} 在 {at}崩溃", name, at)))
+                    Some((CauseKind::Abandoned, tr!("{name} crashed at {at}", name, at)))
                 }
                 EventKind::Client { client, event: ClientEvent::Left { lock, reason, .. } }
                     if (client, lock) == (lease.holder, lease.lock) && reason != LeaveReason::Crashed =>
                 {
                     Some(if reason == LeaveReason::Aborted {
-                        let text = tr!(
-                            "{name} ended its work at {at} without unlocking",
-                            "{name} 在 {at}结束工作却没有释放锁",
-                            name,
-                            at
-                        );
+                        let text = tr!("{name} ended its work at {at} without unlocking", name, at);
                         (CauseKind::NoUnlock, text)
                     } else {
-                        let text = tr!(
-                            "{name}'s release at {at} did not free the lock",
-                            "{name} 在 {at}的释放没能解除锁",
-                            name,
-                            at
-                        );
+                        let text = tr!("{name}'s release at {at} did not free the lock", name, at);
                         (CauseKind::Abandoned, text)
                     })
                 }
                 _ => None,
             }
         });
-    found.unwrap_or((CauseKind::Abandoned, tr!("{name} never released the lock", "{name} 始终没有释放锁", name)))
+    found.unwrap_or((CauseKind::Abandoned, tr!("{name} never released the lock", name)))
 }
 
 /// Explains why a lease outlived its use.
@@ -226,12 +190,7 @@ pub fn abandoned<'a>(trace: &Trace<'a>, report: &Report, lease: &Lease) -> Optio
     let ((kind, ending), term) = (departure(trace, lease), lease.last_term());
     let set_by = trace.origin(term.position);
     if let Some(at) = term.expires_at {
-        let claim = tr!(
-            "{ending}, and its lease, valid until {at}, kept other attempts out.",
-            "{ending}，而它的租约有效期到 {at}，挡住了其他获取尝试。",
-            ending,
-            at
-        );
+        let claim = tr!("{ending}, and its lease, valid until {at}, kept other attempts out.", ending, at);
         return expiry::wrong_unit(trace, lease)
             .or_else(|| expiry::grown(trace, lease))
             .or(Some(kind.at(term.position, claim).citing(set_by)));
@@ -239,13 +198,12 @@ pub fn abandoned<'a>(trace: &Trace<'a>, report: &Report, lease: &Lease) -> Optio
     if let Some(next) = set_by.and_then(|call| pending_expiry(trace, call)) {
         let claim = tr!(
             "The lock is created first and gets its TTL from a separate command{next}; {ending} before that took effect, so the lock never expires.",
-            "锁先被创建，再由另一条命令{next}设置 TTL；该命令生效之前，{ending}，锁因此永不过期。",
             next,
             ending
         );
         return Some(CauseKind::SeparateExpiry.at(term.position, claim).citing(set_by));
     }
-    let claim = tr!("{ending}, and the lock has no TTL to free it.", "{ending}，而锁没有 TTL，不会自动解除。", ending);
+    let claim = tr!("{ending}, and the lock has no TTL to free it.", ending);
     let kind = if kind == CauseKind::NoUnlock { kind } else { CauseKind::NoExpiry };
     Some(kind.at(term.position, claim).citing(set_by))
 }
@@ -257,8 +215,8 @@ fn pending_expiry(trace: &Trace, creator: Call) -> Option<Text> {
     let rest = trace.header.definition.lines().zip(1_u32..).skip(line).take_while(|(text, _)| !text.ends_with(':'));
     let mut commands = rest.filter_map(|(text, number)| Some((text.split_whitespace().next()?, number)));
     if let Some((name, number)) = commands.find(|(name, _)| expires(name)) {
-        return Some(tr!(" (`{name}`, line {number})", "（`{name}`，第 {number} 行）", name, number));
+        return Some(tr!(" (`{name}`, line {number})", name, number));
     }
     let call = trace.calls.iter().find(|call| call.phase == creator.phase && expires(&call.command.name()))?;
-    Some(tr!(" (`{name}`)", "（`{name}`）", name = call.command.name()))
+    Some(tr!(" (`{name}`)", name = call.command.name()))
 }

@@ -34,22 +34,10 @@ pub fn circular_wait<'a>(trace: &Trace<'a>, clients: &[ClientId], end: usize) ->
     let position = calls.iter().map(Call::position).max().unwrap_or(end);
     let names = names::clients(trace.header, clients);
     let (kind, claim) = match clients {
-        [_] => (
-            CauseKind::Reentry,
-            tr!(
-                "{names} asked for a lock that it already held, and waited for itself.",
-                "{names} 再次请求自己已持有的锁，于是陷入对自己的等待。",
-                names
-            ),
-        ),
-        _ => (
-            CauseKind::LockOrder,
-            tr!(
-                "{names} each held one lock while waiting for another's.",
-                "{names} 各自持有一把锁，同时等待对方的锁。",
-                names
-            ),
-        ),
+        [_] => {
+            (CauseKind::Reentry, tr!("{names} asked for a lock that it already held, and waited for itself.", names))
+        }
+        _ => (CauseKind::LockOrder, tr!("{names} each held one lock while waiting for another's.", names)),
     };
     kind.at(position, claim).citing(calls)
 }
@@ -84,14 +72,9 @@ fn obstacle<'a>(
     let unreachable: BTreeSet<String> = failed.iter().map(|call| names::node(trace.header, call.node)).collect();
     if unreachable.len() * 2 >= nodes || (last.is_none() && longest.is_none()) {
         let servers: Vec<String> = unreachable.into_iter().collect();
-        let servers = if servers.is_empty() {
-            tr!("the lock service", "锁服务")
-        } else {
-            tr!("{servers}", "{servers} ", servers)
-        };
+        let servers = if servers.is_empty() { tr!("the lock service") } else { tr!("{servers}", servers) };
         let claim = tr!(
             "{name} could not acquire the lock because {servers} could not be reached or refused requests.",
-            "{servers}不可达或拒绝请求，{name} 因此无法获取锁。",
             name,
             servers
         );
@@ -115,16 +98,11 @@ fn obstacle<'a>(
         .find(|call| is_long(call) && call.received.min(call.failed) > range.start)
         .filter(|call| awaits_signal(trace, call))
     {
-        let claim = tr!(
-            "No other client was using the lock, but {name} stayed blocked waiting for a signal.",
-            "没有其他客户端在使用锁，{name} 却一直阻塞着等待信号。",
-            name
-        );
+        let claim = tr!("No other client was using the lock, but {name} stayed blocked waiting for a signal.", name);
         return Some(CauseKind::MissedWakeup.at(call.sent, claim).citing([call]));
     }
     if let Some(call) = last.filter(|call| !is_over(call) && is_long(call)) {
-        let claim =
-            tr!("{name} kept waiting for a reply that did not arrive.", "{name} 一直在等待一个没有到达的回复。", name);
+        let claim = tr!("{name} kept waiting for a reply that did not arrive.", name);
         return Some(CauseKind::NoTimeout.at(call.sent, claim).citing([call]));
     }
     let end = calls().find(is_over).map_or(range.end, |call| call.sent + 1);
@@ -139,12 +117,7 @@ fn obstacle<'a>(
         return Some(finding);
     }
     let (kind, reason) = failed_attempt(trace, &attempt, &failed);
-    let claim = tr!(
-        "No other client was using the lock, but {name} did not acquire it: {reason}.",
-        "没有其他客户端在使用锁，{name} 却没能获取：{reason}。",
-        name,
-        reason
-    );
+    let claim = tr!("No other client was using the lock, but {name} did not acquire it: {reason}.", name, reason);
     Some(kind.at(range.start, claim).citing(attempt).citing(failed.first().copied()))
 }
 
@@ -171,7 +144,6 @@ fn foreign_key<'a>(trace: &Trace<'a>, refused: Call<'a>) -> Option<Finding<'a>> 
     let (_, FaultEvent::Operator { command, .. }) = trace.faults(0..written).next_back()? else { return None };
     let claim = tr!(
         "{name} could not acquire the lock, because `{command}` had stored other data in the key \"{key}\".",
-        "`{command}` 在键“{key}”中保存了其他数据，{name} 因此无法获取锁。",
         name = trace.name(refused.client),
         command = names::command(trace.header, command, None),
         key = names::shorten(key)
@@ -182,21 +154,17 @@ fn foreign_key<'a>(trace: &Trace<'a>, refused: Call<'a>) -> Option<Finding<'a>> 
 /// Says how an attempt on a free lock went wrong. `failed` are its commands that no server executed.
 fn failed_attempt(trace: &Trace, attempt: &[Call], failed: &[Call]) -> (CauseKind, Text) {
     let reason = if attempt.iter().any(|call| call.command.name().starts_with("WAIT")) {
-        return (CauseKind::Outage, tr!("too few replicas confirmed its write", "确认其写入的副本太少"));
+        return (CauseKind::Outage, tr!("too few replicas confirmed its write"));
     } else if !failed.is_empty() {
-        tr!("it failed although only a minority of the nodes was unreachable", "只有少数节点不可达，它却失败了")
+        tr!("it failed although only a minority of the nodes was unreachable")
     } else if attempt.iter().any(Call::is_error) {
-        tr!("the server answered with an error", "服务器返回了错误")
+        tr!("the server answered with an error")
     } else if trace.header.uses_quorum() {
-        tr!("none of its attempts won a majority of the nodes in time", "它的尝试都没能及时赢得多数节点")
+        tr!("none of its attempts won a majority of the nodes in time")
     } else if let crashed @ [_, ..] = &crashed_waiters(trace, attempt.last().map_or(0, Call::position))[..] {
-        tr!(
-            "it was still refused after {crashed} had crashed while waiting, leaving entries on the server",
-            "{crashed} 在等待期间崩溃并在服务器上留下了记录，此后它一直被拒绝",
-            crashed
-        )
+        tr!("it was still refused after {crashed} had crashed while waiting, leaving entries on the server", crashed)
     } else {
-        tr!("its last attempt did not succeed", "它的最后一次尝试没有成功")
+        tr!("its last attempt did not succeed")
     };
     (CauseKind::Stalled, reason)
 }
@@ -239,9 +207,8 @@ pub fn missed_job<'a>(trace: &Trace<'a>, report: &Report) -> Option<Finding<'a>>
     let (position, client) = crash.or(stop.min().map(|(_, position, client)| (position, client)))?;
     let claim = tr!(
         "A run of the job had not taken effect when {name} {stopped} at {at}, and no client repeated it.",
-        "{name} 在 {at}{stopped}时，任务的一次运行尚未生效，此后也没有客户端重新执行。",
         name = trace.name(client),
-        stopped = if crash.is_some() { tr!("crashed", "崩溃") } else { tr!("stopped", "停止") },
+        stopped = if crash.is_some() { tr!("crashed") } else { tr!("stopped") },
         at = trace.time(position)
     );
     Some(CauseKind::GaveUp.at(position, claim))
@@ -252,7 +219,6 @@ pub fn overtaking<'a>(trace: &Trace<'a>, violation: &Violation) -> Option<Findin
     let [winner, waiter] = violation.clients[..] else { return None };
     let claim = tr!(
         "The lock service served {winner} first, although {waiter} had started to acquire earlier.",
-        "{waiter} 更早开始获取锁，锁服务却先满足了 {winner}。",
         winner = trace.name(winner),
         waiter = trace.name(waiter)
     );

@@ -19,7 +19,6 @@ pub fn lost<'a>(trace: &Trace<'a>, lease: &Lease) -> Finding<'a> {
     let finding = server_fault(trace, lease.holder, start..end).unwrap_or_else(|| {
         let claim = tr!(
             "{name}'s lock ended with its session at {at}, but {name} went on working.",
-            "{name} 的锁在 {at}随会话一起结束，而 {name} 仍在继续工作。",
             name = trace.name(lease.holder),
             at = trace.time(lease.end)
         );
@@ -34,7 +33,7 @@ pub fn lost<'a>(trace: &Trace<'a>, lease: &Lease) -> Finding<'a> {
 pub fn server_fault<'a>(trace: &Trace<'a>, client: ClientId, range: Range<usize>) -> Option<Finding<'a>> {
     let name = trace.name(client);
     let consequence = match trace.header.uses_quorum() {
-        true => tr!(", which left {name} without a majority", "，{name} 因此不再占有多数节点", name),
+        true => tr!(", which left {name} without a majority", name),
         false => Text::default(),
     };
     trace.faults(range.clone()).rev().find_map(|(position, fault)| match fault {
@@ -47,7 +46,6 @@ pub fn server_fault<'a>(trace: &Trace<'a>, client: ClientId, range: Range<usize>
             }
             let claim = tr!(
                 "{node} went down at {at} and did not keep {name}'s lock{consequence}.",
-                "{node} 在 {at}宕机，没有保留 {name} 的锁{consequence}。",
                 node = names::node(trace.header, *node),
                 at = trace.time(position),
                 name,
@@ -58,7 +56,6 @@ pub fn server_fault<'a>(trace: &Trace<'a>, client: ClientId, range: Range<usize>
         FaultEvent::Evicted { node, key } => {
             let claim = tr!(
                 "{node} evicted the key \"{key}\" at {at}, while {name} was using the lock{consequence}.",
-                "{name} 仍在使用锁时，{node} 在 {at}淘汰了键“{key}”{consequence}。",
                 node = names::node(trace.header, *node),
                 key = names::shorten(key),
                 at = trace.time(position),
@@ -85,20 +82,19 @@ fn failover<'a>(trace: &Trace<'a>, client: ClientId, replica: NodeId, range: Ran
     }
     let state = match gone {
         Some((at, KeyChange::Expired)) => {
-            tr!("had reached it but had expired there at {at}", "曾复制到该节点，但已于 {at}在那里过期", at)
+            tr!("had reached it but had expired there at {at}", at)
         }
-        Some((at, _)) => tr!("had reached it but was lost there at {at}", "曾复制到该节点，但已于 {at}在那里丢失", at),
+        Some((at, _)) => tr!("had reached it but was lost there at {at}", at),
         None if expiry::clock_offset(trace, Machine::Node(replica), range.end) > 0 => {
-            tr!("was not valid on that server, whose clock was ahead", "在这个时钟偏快的节点上无效")
+            tr!("was not valid on that server, whose clock was ahead")
         }
         None if arrived.is_some() => {
-            tr!("had reached it but was no longer valid there", "曾复制到该节点，但在那里已失效")
+            tr!("had reached it but was no longer valid there")
         }
-        None => tr!("had not been replicated to it", "尚未复制到该节点"),
+        None => tr!("had not been replicated to it"),
     };
     let claim = tr!(
         "The failover at {at} promoted {node}, and {name}'s lock {state}.",
-        "{at}开始的故障转移提升了 {node}，而 {name} 的锁{state}。",
         at = trace.time(range.end),
         node = names::node(trace.header, replica),
         name = trace.name(client),
@@ -129,7 +125,6 @@ pub fn lost_vote<'a>(trace: &Trace<'a>, client: ClientId, acquire: Range<usize>)
         })?;
         let claim = tr!(
             "{name} counted a key towards its majority that had expired at {at}, before the acquire returned.",
-            "{name} 计入多数派的一个键已在 {at}过期，早于获取操作返回。",
             name = trace.name(client),
             at = trace.time(position)
         );

@@ -60,11 +60,10 @@ pub struct RootCause {
 impl RootCause {
     /// Returns the summary, the trigger and the fix, each after its label.
     pub fn labelled(&self) -> Vec<(Text, Text)> {
-        let label =
-            if self.properties.is_empty() { tr!("Warning", "警告") } else { tr!("Root cause", "根本原因") };
+        let label = if self.properties.is_empty() { tr!("Warning") } else { tr!("Root cause") };
         let mut parts = vec![(label, self.summary.clone())];
-        parts.extend(self.trigger.clone().map(|trigger| (tr!("Trigger", "触发条件"), trigger)));
-        parts.push((tr!("Fix", "修复方法"), self.fix.clone()));
+        parts.extend(self.trigger.clone().map(|trigger| (tr!("Trigger"), trigger)));
+        parts.push((tr!("Fix"), self.fix.clone()));
         parts
     }
 }
@@ -101,7 +100,7 @@ impl<'a> Finding<'a> {
         let Finding { kind, event, claim, calls, fix } = self;
         let scripts = calls.iter().filter_map(|call| trace.script_lines(call)).flatten();
         let lines: BTreeSet<u16> = calls.iter().filter_map(|call| Some(call.location?.line)).chain(scripts).collect();
-        let join = |first: Text, second: Text| tr!("{first} {second}", "{first}{second}", first, second);
+        let join = |first: Text, second: Text| tr!("{first} {second}", first, second);
         RootCause {
             kind,
             class: kind.class(),
@@ -172,7 +171,6 @@ fn diagnose<'a>(trace: &Trace<'a>, report: &Report, violation: &Violation) -> Op
 fn undetermined<'a>(violation: &Violation) -> Finding<'a> {
     let claim = tr!(
         "The history does not show what caused the violation at {at} ({name}).",
-        "历史记录未能表明 {at}时的违例（{name}）由何引起。",
         at = violation.from,
         name = violation.property.violation()
     );
@@ -184,12 +182,12 @@ fn evidence(trace: &Trace, calls: &[Call]) -> Option<Text> {
     let clauses = calls.iter().map(|call| {
         let (name, cite, at) = (trace.name(call.client), trace.cite(call), trace.time(call.position()));
         match call.executed {
-            NEVER => tr!("{name} sent {cite} at {at}", "{name} 在 {at}发送 {cite}", name, cite, at),
-            _ => tr!("{name} ran {cite} at {at}", "{name} 在 {at}执行 {cite}", name, cite, at),
+            NEVER => tr!("{name} sent {cite} at {at}", name, cite, at),
+            _ => tr!("{name} ran {cite} at {at}", name, cite, at),
         }
     });
-    let list = clauses.reduce(|left, right| tr!("{left}; {right}", "{left}；{right}", left, right))?;
-    Some(tr!("{list}.", "{list}。", list))
+    let list = clauses.reduce(|left, right| tr!("{left}; {right}", left, right))?;
+    Some(tr!("{list}.", list))
 }
 
 /// Says what the resource must do about a holder that cannot know that its lease has ended.
@@ -198,12 +196,9 @@ fn fencing_advice(trace: &Trace, report: &Report, kind: CauseKind) -> Option<Tex
     let is_guarded = matches!(trace.header.resource.guard, Guard::Fencing | Guard::Version);
     matches!(kind, CutOff | Delay | LongWork | Pause | ServerClock).then(|| {
         if is_guarded && report.corrupting_properties(trace.history).is_empty() {
-            tr!("Keep the resource's check on every write.", "请保留资源对每次写入的校验。")
+            tr!("Keep the resource's check on every write.")
         } else {
-            tr!(
-                "To protect the data, have the resource check a fencing token or a version on every request.",
-                "要保护数据，应让资源对每个请求校验防护令牌或版本号。"
-            )
+            tr!("To protect the data, have the resource check a fencing token or a version on every request.")
         }
     })
 }

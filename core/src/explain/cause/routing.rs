@@ -19,7 +19,6 @@ fn misrouted<'a>(trace: &Trace<'a>, call: &Call) -> Option<Finding<'a>> {
     if call.reply.is_some_and(|reply| reply.error_code() == Some("CROSSSLOT")) {
         let claim = tr!(
             "The cluster rejected {name}'s command with CROSSSLOT, because its keys are in different hash slots.",
-            "{name} 的命令涉及的键位于不同的哈希槽，集群以 CROSSSLOT 拒绝了它。",
             name
         );
         return Some(CauseKind::CrossSlot.at(call.executed, claim));
@@ -32,20 +31,13 @@ fn misrouted<'a>(trace: &Trace<'a>, call: &Call) -> Option<Finding<'a>> {
     if call.wrote {
         let claim = tr!(
             "{node} still accepted {name}'s write after {master} had replaced it as the master (split brain).",
-            "{master} 已经取代 {node} 成为主节点，{node} 却仍接受了 {name} 的写入（脑裂）。",
             node,
             name,
             master
         );
         return Some(CauseKind::SplitBrain.at(call.executed, claim));
     }
-    let claim = tr!(
-        "{name} read the lock from {node}, which was behind the master, {master}.",
-        "{name} 从 {node} 读取锁的状态，而它落后于主节点 {master}。",
-        name,
-        node,
-        master
-    );
+    let claim = tr!("{name} read the lock from {node}, which was behind the master, {master}.", name, node, master);
     is_stale_read(trace, call, current).then(|| CauseKind::ReplicaRead.at(call.executed, claim))
 }
 

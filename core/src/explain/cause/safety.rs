@@ -41,11 +41,8 @@ pub fn overlap<'a>(trace: &Trace<'a>, report: &Report, violation: &Violation) ->
 /// Explains why a critical section had no lease at `position`. Returns `None` if it had one, or if that is unknown.
 fn unprotected<'a>(trace: &Trace<'a>, report: &Report, hold: &Hold, position: usize) -> Option<Finding<'a>> {
     if !hold.acquired {
-        let claim = tr!(
-            "{name} entered the critical section although its acquire had failed.",
-            "{name} 获取锁失败，却仍然进入了临界区。",
-            name = trace.name(hold.client)
-        );
+        let claim =
+            tr!("{name} entered the critical section although its acquire had failed.", name = trace.name(hold.client));
         let attempt = trace.last_attempt(hold.client, Phase::Acquire, hold.requested..hold.entered);
         return Some(CauseKind::FailOpen.at(hold.entered, claim).citing(attempt));
     }
@@ -110,22 +107,13 @@ fn never_granted<'a>(trace: &Trace<'a>, client: ClientId, lock: LockId, acquire:
         return finding;
     }
     let claim = match rival.map(|rival| trace.name(rival.holder)) {
-        _ if trace.header.uses_quorum() => tr!(
-            "{name}'s acquire reported success without holding a majority of the nodes.",
-            "{name} 并未占有多数节点，获取操作却返回成功。",
-            name
-        ),
-        Some(rival) => tr!(
-            "{name}'s acquire reported success although the lock still belonged to {rival}.",
-            "锁仍属于 {rival}，{name} 的获取操作却返回成功。",
-            name,
-            rival
-        ),
-        None => tr!(
-            "{name}'s acquire reported success although it left no lease on the server.",
-            "{name} 的获取操作没有在服务器上留下租约，却返回成功。",
-            name
-        ),
+        _ if trace.header.uses_quorum() => {
+            tr!("{name}'s acquire reported success without holding a majority of the nodes.", name)
+        }
+        Some(rival) => {
+            tr!("{name}'s acquire reported success although the lock still belonged to {rival}.", name, rival)
+        }
+        None => tr!("{name}'s acquire reported success although it left no lease on the server.", name),
     };
     let was_accepted = rival.is_none() && !trace.header.uses_quorum() && attempt.last().is_some_and(is_accepted);
     let finding = CauseKind::FalseSuccess.at(end, claim).citing(attempt).citing(vote);
@@ -133,8 +121,7 @@ fn never_granted<'a>(trace: &Trace<'a>, client: ClientId, lock: LockId, acquire:
         return finding;
     }
     finding.with_fix(tr!(
-        "Check that the acquire stores the lock, and which expiry it sets: a TTL of zero or less, or a time in the past, deletes the key.",
-        "检查获取操作是否保存了锁，以及它设置的到期时间：TTL 小于等于零或时间已经过去，都会删除键。"
+        "Check that the acquire stores the lock, and which expiry it sets: a TTL of zero or less, or a time in the past, deletes the key."
     ))
 }
 
@@ -167,7 +154,6 @@ pub fn false_success<'a>(trace: &Trace<'a>, violation: &Violation) -> Option<Fin
         let rival = trace.leases.during(lock, call.executed..call.executed).find(|lease| lease.holder != client)?;
         let claim = tr!(
             "The server accepted {name}'s renewal of {holder}'s lock, because no owner check stopped it.",
-            "由于没有有效的持有者校验，服务器接受了 {name} 对 {holder} 的锁的续期。",
             name = trace.name(client),
             holder = trace.name(rival.holder)
         );
@@ -176,11 +162,7 @@ pub fn false_success<'a>(trace: &Trace<'a>, violation: &Violation) -> Option<Fin
             .then(|| CauseKind::NoOwnerCheck.at(call.executed, claim).citing([call]))
     };
     let own = last_lease(trace, client, lock, 0..end).filter(|lease| call.wrote || lease.end > call.executed);
-    let claim = tr!(
-        "{name}'s renewal reported success although {name} had no lease.",
-        "{name} 没有租约，续期却返回成功。",
-        name = trace.name(client)
-    );
+    let claim = tr!("{name}'s renewal reported success although {name} had no lease.", name = trace.name(client));
     changed
         .or_else(|| lease_end(trace, own?))
         .or_else(unchanged)
@@ -199,7 +181,6 @@ pub fn gap<'a>(trace: &Trace<'a>, lease: &Lease, violation: &Violation) -> Optio
     }
     let claim = tr!(
         "{name}'s renewal gave it the lock again, which hid that its lease had ended at {at}.",
-        "{name} 的续期让它重新得到锁，掩盖了租约已在 {at}结束的事实。",
         name = trace.name(lease.holder),
         at = violation.from
     );
@@ -218,10 +199,7 @@ pub fn token_order<'a>(trace: &Trace<'a>, violation: &Violation) -> Option<Findi
     let (to, new) = tokens(later, violation.event + 1)?;
     let (from, old) = tokens(earlier, if later == earlier { to } else { violation.event + 1 })?;
     let (Token::Fencing(new), Token::Fencing(old)) = (new, old) else {
-        let claim = tr!(
-            "The resource compares tokens, but this lock's tokens are identifiers that have no order.",
-            "资源会比较令牌的大小，但这把锁的令牌只是没有顺序的标识符。"
-        );
+        let claim = tr!("The resource compares tokens, but this lock's tokens are identifiers that have no order.");
         return Some(CauseKind::OpaqueToken.at(to, claim));
     };
     let attempt = trace.last_attempt(later, Phase::Acquire, 0..to);
@@ -229,7 +207,6 @@ pub fn token_order<'a>(trace: &Trace<'a>, violation: &Violation) -> Option<Findi
     let kind = loss::server_fault(trace, earlier, from..to).map_or(CauseKind::TokenOrder, |finding| finding.kind);
     let claim = tr!(
         "{title}: {later} received fencing token {new}, although the earlier holder, {earlier}, had {old}.",
-        "{title}：{later} 得到防护令牌 {new}，而更早的持有者 {earlier} 的令牌是 {old}。",
         title = kind.title(),
         later = trace.name(later),
         earlier = trace.name(earlier),
@@ -278,7 +255,6 @@ fn unserialized<'a>(
     if violation.property == Property::ExactlyOnce {
         let claim = tr!(
             "{other} had already done the job at {at}, and nothing stopped {name}'s request from doing it again.",
-            "{other} 已在 {at}完成任务，却没有任何机制阻止 {name} 的请求再执行一次。",
             name,
             other,
             at
@@ -287,23 +263,16 @@ fn unserialized<'a>(
     }
     let reason = match (hold_of(trace, write), hold_of(trace, rival)) {
         _ if trace.header.resource.guard == Guard::Timestamp => {
-            tr!("the timestamps did not reveal the conflict", "时间戳没能暴露这次冲突")
+            tr!("the timestamps did not reveal the conflict")
         }
-        _ if !trace.header.guarantees.exclusion => tr!("no lock kept them apart", "没有锁将两者隔开"),
-        (Some(one), Some(two)) if one.lock != two.lock => tr!("they held different locks", "两者持有的不是同一把锁"),
+        _ if !trace.header.guarantees.exclusion => tr!("no lock kept them apart"),
+        (Some(one), Some(two)) if one.lock != two.lock => tr!("they held different locks"),
         (Some(one), Some(two)) if one.mode == Mode::Shared || (one.entered < two.left && two.entered < one.left) => {
-            tr!("the lock admits both at once", "这把锁允许两者同时持有")
+            tr!("the lock admits both at once")
         }
         _ => return None,
     };
-    let claim = tr!(
-        "{name}'s write conflicted with {other}'s request at {at}, and {reason}.",
-        "{name} 的写入与 {other} 在 {at}的请求冲突，而{reason}。",
-        name,
-        other,
-        at,
-        reason
-    );
+    let claim = tr!("{name}'s write conflicted with {other}'s request at {at}, and {reason}.", name, other, at, reason);
     Some(CauseKind::Unprotected.at(violation.event, claim))
 }
 
@@ -311,12 +280,7 @@ fn unserialized<'a>(
 fn uncovered<'a>(trace: &Trace<'a>, report: &Report, position: usize, effect: &Effect) -> Option<Finding<'a>> {
     let (name, at) = (trace.name(effect.client), trace.time(position));
     let Some(hold) = hold_of(trace, effect) else {
-        let claim = tr!(
-            "{name} used the resource at {at} without holding the lock.",
-            "{name} 在 {at}未持有锁就访问了资源。",
-            name,
-            at
-        );
+        let claim = tr!("{name} used the resource at {at} without holding the lock.", name, at);
         return Some(CauseKind::Unprotected.at(position, claim));
     };
     let mut own = trace.leases.during(hold.lock, hold.entered..position).filter(|lease| lease.holder == hold.client);
@@ -327,7 +291,6 @@ fn uncovered<'a>(trace: &Trace<'a>, report: &Report, position: usize, effect: &E
     if hold.left < position {
         let claim = tr!(
             "A request from {name} reached the resource at {at}, after {name} had left the critical section.",
-            "{name} 的请求在 {at}才到达资源，此时它已离开临界区。",
             name,
             at
         );
@@ -337,7 +300,6 @@ fn uncovered<'a>(trace: &Trace<'a>, report: &Report, position: usize, effect: &E
         .find(|(_, read)| read.client == effect.client && read.operation == Operation::Read)?;
     let claim = tr!(
         "{name} wrote a value based on its read at {at}, which was before it acquired the lock.",
-        "{name} 写入的值基于 {at}的读取，而那次读取发生在获取锁之前。",
         name,
         at = trace.time(read)
     );

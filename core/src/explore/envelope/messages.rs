@@ -9,12 +9,12 @@ impl Axis {
     /// Returns the display name.
     pub fn title(self) -> Text {
         match self {
-            Axis::Pause => tr!("pause duration", "暂停时长"),
-            Axis::Ttl => tr!("lease TTL", "租约时长"),
-            Axis::Latency => tr!("one-way latency", "单程延迟"),
-            Axis::Drift => tr!("server clock drift", "服务器时钟漂移"),
-            Axis::ClockStep => tr!("clock jump size", "时钟跳变幅度"),
-            Axis::Lag => tr!("replication lag", "复制延迟"),
+            Axis::Pause => tr!("pause duration"),
+            Axis::Ttl => tr!("lease TTL"),
+            Axis::Latency => tr!("one-way latency"),
+            Axis::Drift => tr!("server clock drift"),
+            Axis::ClockStep => tr!("clock jump size"),
+            Axis::Lag => tr!("replication lag"),
         }
     }
 
@@ -22,12 +22,12 @@ impl Axis {
     pub fn describe_intervals(self, intervals: &[Interval]) -> Text {
         Text::join_clauses(intervals.iter().map(|interval| {
             let verdict = match interval.outcome {
-                Outcome::Holds => tr!("holds", "成立"),
-                Outcome::Violated => tr!("violated", "违反"),
-                Outcome::Unknown => tr!("unknown", "无法判定"),
+                Outcome::Holds => tr!("holds"),
+                Outcome::Violated => tr!("violated"),
+                Outcome::Unknown => tr!("unknown"),
             };
             let (from, to) = (self.localize_value(interval.from), self.localize_value(interval.to));
-            tr!("{verdict} from {from} to {to}", "{from}到 {to}{verdict}", verdict, from, to)
+            tr!("{verdict} from {from} to {to}", verdict, from, to)
         }))
     }
 
@@ -47,43 +47,33 @@ impl Axis {
 
 pub(super) fn unknown_axis(name: &str) -> AxisError {
     AxisError {
-        message: tr!("cannot vary \"{name}\"", "无法扫描参数 \"{name}\"", name),
+        message: tr!("cannot vary \"{name}\"", name),
         hint: suggest_or_list(name, &Axis::ALL.map(|(known, _)| known)),
     }
 }
 
 pub(super) fn invalid_value(axis: Axis, text: &str) -> AxisError {
     AxisError {
-        message: tr!("invalid value \"{text}\" for {name}", "{name} 的取值 \"{text}\" 无效", text, name = axis.name()),
-        hint: if axis.is_time() {
-            tr!("use a duration such as 250ms or 12s", "请使用时长，例如 250ms 或 12s")
-        } else {
-            tr!("use 0ppm to 200000ppm", "请使用 0ppm 到 200000ppm")
-        },
+        message: tr!("invalid value \"{text}\" for {name}", text, name = axis.name()),
+        hint: if axis.is_time() { tr!("use a duration such as 250ms or 12s") } else { tr!("use 0ppm to 200000ppm") },
     }
 }
 
 pub(super) fn out_of_range(axis: Axis, value: u64, min: u64, max: u64) -> AxisError {
     let (min, max) = (axis.format_value(min), axis.format_value(max));
-    AxisError {
-        hint: tr!("allowed: {min} to {max}", "允许的范围：{min} 到 {max}", min, max),
-        ..invalid_value(axis, &axis.format_value(value))
-    }
+    AxisError { hint: tr!("allowed: {min} to {max}", min, max), ..invalid_value(axis, &axis.format_value(value)) }
 }
 
 pub(super) fn no_replicas() -> AxisError {
     AxisError {
-        message: tr!("this scenario has no replicas", "此场景没有副本"),
-        hint: tr!(
-            "use a scenario with redis = \"replicated\", such as failover/before-replication",
-            "请选用 redis = \"replicated\" 的场景，例如 failover/before-replication"
-        ),
+        message: tr!("this scenario has no replicas"),
+        hint: tr!("use a scenario with redis = \"replicated\", such as failover/before-replication"),
     }
 }
 
 pub(super) fn no_scripted_fault(name: &str) -> AxisError {
     AxisError {
-        message: tr!("this scenario has no {name} fault", "此场景没有 {name} 故障", name),
-        hint: tr!("omit --scripted-faults to let the search inject one", "去掉 --scripted-faults，即可由搜索注入"),
+        message: tr!("this scenario has no {name} fault", name),
+        hint: tr!("omit --scripted-faults to let the search inject one"),
     }
 }

@@ -11,37 +11,21 @@ impl Estimate {
         let (low, high, unobserved) =
             (format_number(self.low), format_number(self.high), format_number(self.unobserved));
         let Some(probability) = self.probability else {
-            return tr!(
-                "not observed; at most {unobserved} (95% confidence)",
-                "未观察到；至多 {unobserved}（95% 置信度）",
-                unobserved
-            );
+            return tr!("not observed; at most {unobserved} (95% confidence)", unobserved);
         };
         if self.is_imprecise() {
             return tr!(
                 "between {low} and {upper} (too few runs; observed {value})",
-                "{low} 到 {upper} 之间（运行次数不足；观测值 {value}）",
                 low,
                 upper = format_number(self.upper_bound()),
                 value = format_number(probability)
             );
         }
-        let observed = tr!(
-            "{value} (95% CI: {low} to {high})",
-            "{value}（95% 置信区间：{low} 到 {high}）",
-            value = format_number(probability),
-            low,
-            high
-        );
+        let observed = tr!("{value} (95% CI: {low} to {high})", value = format_number(probability), low, high);
         if self.unobserved < self.high - probability {
             return observed;
         }
-        tr!(
-            "{observed}, plus at most {unobserved} from kinds of run with no observed violation",
-            "{observed}；未观察到违例的各类运行至多再增加 {unobserved}",
-            observed,
-            unobserved
-        )
+        tr!("{observed}, plus at most {unobserved} from kinds of run with no observed violation", observed, unobserved)
     }
 
     /// Formats the point estimate, or `< bound` if it is missing or imprecise.
@@ -55,35 +39,26 @@ impl StratumKind {
     /// Describes the faults in the stratum's runs.
     pub fn title(&self) -> Text {
         match self {
-            StratumKind::FaultFree => tr!("no faults", "无故障"),
+            StratumKind::FaultFree => tr!("no faults"),
             StratumKind::One(FaultSource::Pause(band)) if band.min == band.max => {
-                tr!("one pause of {max}", "一次 {max}的暂停", max = band.max)
+                tr!("one pause of {max}", max = band.max)
             }
             StratumKind::One(FaultSource::Pause(band)) => {
-                tr!("one pause of {min} to {max}", "一次 {min}到 {max}的暂停", min = band.min, max = band.max)
+                tr!("one pause of {min} to {max}", min = band.min, max = band.max)
             }
-            StratumKind::One(FaultSource::Failover(_)) => tr!("one failover", "一次故障转移"),
-            StratumKind::One(FaultSource::Restart(..)) => tr!("one server restart", "一次服务器重启"),
-            StratumKind::Several(_) => tr!("two or more faults", "两次及以上故障"),
+            StratumKind::One(FaultSource::Failover(_)) => tr!("one failover"),
+            StratumKind::One(FaultSource::Restart(..)) => tr!("one server restart"),
+            StratumKind::Several(_) => tr!("two or more faults"),
         }
     }
 }
 
 pub(super) fn no_acquisition() -> RiskError {
-    RiskError {
-        reason: tr!("no client acquires the lock in the fault-free run", "无故障运行中没有客户端获取到锁")
-    }
+    RiskError { reason: tr!("no client acquires the lock in the fault-free run") }
 }
 
 pub(super) fn too_many_faults(max: u64, window: Span) -> RiskError {
-    RiskError {
-        reason: tr!(
-            "the model predicts more than {max} faults in a {window} run",
-            "按此模型，一次 {window}的运行中故障超过 {max} 次",
-            max,
-            window
-        ),
-    }
+    RiskError { reason: tr!("the model predicts more than {max} faults in a {window} run", max, window) }
 }
 
 /// Formats a number with about three significant digits: `1,410,000`, `14.1` or, below 0.01, `1.41e-6`.

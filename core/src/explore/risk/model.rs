@@ -9,7 +9,7 @@ use crate::config::{
 use crate::i18n::Text;
 use crate::scenario::MAX_LATENCY;
 use crate::time::Span;
-use crate::tr;
+use crate::{msg, tr};
 
 /// The fault rates, latency and load of a deployment.
 #[derive(Clone, Debug, PartialEq)]
@@ -135,23 +135,17 @@ fn percentiles(fields: &Fields, max: Span, diagnostics: &mut Diagnostics) -> Opt
     }
     knots.sort_unstable_by_key(|(quantile, ..)| *quantile);
     for pair in knots.windows(2).filter(|pair| pair[1].0 == pair[0].0) {
-        diagnostics.add(pair[1].2.clone(), tr!("duplicate percentile", "百分位重复"));
+        diagnostics.add(pair[1].2.clone(), tr!("duplicate percentile"));
     }
     for pair in knots.windows(2).filter(|pair| pair[1].1 < pair[0].1) {
         let (shorter, longer) = (pair[1].1.to_string(), pair[0].1.to_string());
-        let message = tr!(
-            "percentiles must not decrease: {shorter} follows {longer}",
-            "百分位的值不能递减：{longer} 之后是 {shorter}",
-            shorter,
-            longer
-        );
+        let message = tr!("percentiles must not decrease: {shorter} follows {longer}", shorter, longer);
         diagnostics.add(pair[1].2.clone(), message);
     }
     if diagnostics.count() == previous_errors && knots.last().is_none_or(|(quantile, ..)| *quantile < BILLION) {
-        diagnostics.add(value.span(), tr!("missing `max`", "缺少 `max`")).hint(tr!(
-            "the risk depends on the tail, so specify the longest possible duration",
-            "风险取决于分布的尾部，请指定可能的最长时长"
-        ));
+        diagnostics
+            .add(value.span(), tr!("missing `max`"))
+            .hint(tr!("the risk depends on the tail, so specify the longest possible duration"));
     }
     if diagnostics.count() > previous_errors {
         return None;
@@ -171,8 +165,8 @@ fn pauses(
 ) -> Option<(f64, Quantiles)> {
     for (key, other) in [("log", "percentiles"), ("log_covers", "per_minute")] {
         if pause.value(key).is_some() && pause.value(other).is_some() {
-            let message = tr!("`{key}` conflicts with `{other}`", "`{key}` 与 `{other}` 冲突", key, other);
-            diagnostics.add(pause.key_range(other), message).hint(tr!("remove one of them", "请去掉其中一个"));
+            let message = tr!("`{key}` conflicts with `{other}`", key, other);
+            diagnostics.add(pause.key_range(other), message).hint(tr!("remove one of them"));
         }
     }
     let Some(path) = pause.string("log", diagnostics) else {
@@ -183,21 +177,17 @@ fn pauses(
     let text = match read_log(path.text) {
         Ok(text) => text,
         Err(reason) => {
-            diagnostics
-                .add(path.at, reason)
-                .hint(tr!("the path is relative to the model's directory", "日志路径相对于模型文件所在的文件夹"));
+            diagnostics.add(path.at, reason).hint(tr!("the path is relative to the model's directory"));
             return None;
         }
     };
     let pauses = parse_pause_log(&text);
     let count = pauses.len() as f64;
     let Some(quantiles) = Quantiles::from_sample(pauses).filter(|quantiles| quantiles.at(BILLION) <= YEAR) else {
-        let message =
-            tr!("this log has no pauses, or has one longer than a year", "日志中没有暂停记录，或有超过一年的暂停");
-        diagnostics.add(path.at, message).hint(tr!(
-            "each line must be a duration such as 12.3ms, or contain \"Pause\" and end with a duration",
-            "每行一个时长（如 12.3ms），或含 Pause 字样并以时长结尾"
-        ));
+        let message = tr!("this log has no pauses, or has one longer than a year");
+        diagnostics
+            .add(path.at, message)
+            .hint(tr!("each line must be a duration such as 12.3ms, or contain \"Pause\" and end with a duration"));
         return None;
     };
     let per_second = match pause.value("log_covers") {
@@ -223,12 +213,9 @@ fn quantile(name: &str) -> Option<u64> {
 fn report_invalid_percentile(at: std::ops::Range<usize>, name: &str, diagnostics: &mut Diagnostics) {
     let given = excerpt(name);
     diagnostics
-        .add(at, tr!("invalid percentile `{given}`", "`{given}` 不是百分位", given))
+        .add(at, tr!("invalid percentile `{given}`", given))
         .names(&given, ["min", "p50", "p90", "p99", "p999", "max"])
-        .allowed(tr!(
-            "min, max, p01 to p99; from p90, extra digits are decimals (p999 is 99.9%)",
-            "min、max、p01 到 p99；从 p90 起，更多的数字是小数位：p999 即 99.9%"
-        ));
+        .allowed(tr!("min, max, p01 to p99; from p90, extra digits are decimals (p999 is 99.9%)"));
 }
 
 /// Parses a number in `0..=max`.
@@ -239,17 +226,13 @@ fn parse_number(value: &Value, max: f64, diagnostics: &mut Diagnostics) -> Optio
             i64::from_str_radix(integer.as_str(), integer.radix()).ok().map(|integer| integer as f64)
         }
         other => {
-            wrong_type(value.span(), ("a number", "数字"), other, diagnostics);
+            wrong_type(value.span(), msg!("a number"), other, diagnostics);
             return None;
         }
     };
     let number = number.filter(|number| (0.0..=max).contains(number));
     if number.is_none() {
-        diagnostics.add(value.span(), tr!("value out of range", "超出范围")).allowed(tr!(
-            "0 to {max}",
-            "0 到 {max}",
-            max = max as u64
-        ));
+        diagnostics.add(value.span(), tr!("value out of range")).allowed(tr!("0 to {max}", max = max as u64));
     }
     number
 }

@@ -123,161 +123,114 @@ impl ErrorKind {
     fn message(&self) -> Text {
         match self {
             ErrorKind::OutsideSection => {
-                tr!("expected a section header: {sections}", "此处应为小节标题：{sections}", sections = SECTIONS)
+                tr!("expected a section header: {sections}", sections = SECTIONS)
             }
             ErrorKind::FullWidthPunctuation => {
-                Text::new("full-width punctuation; use ASCII `:` or `,`", "这是全角标点，请写半角的 `:` 或 `,`")
+                tr!("full-width punctuation; use ASCII `:` or `,`")
             }
-            ErrorKind::UnknownSection { found, .. } => tr!(
-                "unknown section \"{found}\"; expected one of {sections}",
-                "未知的小节 \"{found}\"；可用的小节：{sections}",
-                found,
-                sections = SECTIONS
-            ),
+            ErrorKind::UnknownSection { found, .. } => {
+                tr!("unknown section \"{found}\"; expected one of {sections}", found, sections = SECTIONS)
+            }
             ErrorKind::DuplicateSection { name } => {
-                tr!("duplicate section \"{name}\"", "小节 \"{name}\" 重复", name)
+                tr!("duplicate section \"{name}\"", name)
             }
             ErrorKind::MissingSection { section } => {
-                tr!("missing section `{section}:` (it may be empty)", "缺少小节 `{section}:`（可以为空）", section)
+                tr!("missing section `{section}:` (it may be empty)", section)
             }
             ErrorKind::InvalidQuorum => tr!(
-                "a lock on a quorum needs Redis commands in `acquire` and `release`, and cannot use `shared`, `reentrant` or a renewal modifier",
-                "多数派锁的 `acquire` 和 `release` 必须包含 Redis 命令，且不能使用 `shared`、`reentrant` 或续期修饰语"
+                "a lock on a quorum needs Redis commands in `acquire` and `release`, and cannot use `shared`, `reentrant` or a renewal modifier"
             ),
-            ErrorKind::InvalidInterval { found } => tr!(
-                "invalid renewal interval \"{found}\"; use `renew every {{ttl}}/3:` or `renew every 2s:`",
-                "无效的续期间隔 \"{found}\"；请写 `renew every {{ttl}}/3:` 或 `renew every 2s:`",
-                found
-            ),
+            ErrorKind::InvalidInterval { found } => {
+                tr!("invalid renewal interval \"{found}\"; use `renew every {{ttl}}/3:` or `renew every 2s:`", found)
+            }
             ErrorKind::UnsupportedSyntax { found } => {
-                tr!(
-                    "unexpected \"{found}\"; each line must be a single command",
-                    "不支持 \"{found}\"；每行只能是一条命令",
-                    found
-                )
+                tr!("unexpected \"{found}\"; each line must be a single command", found)
             }
             ErrorKind::UnknownCommand { found, .. } => {
-                tr!("unknown command \"{found}\"", "未知的命令 \"{found}\"", found)
+                tr!("unknown command \"{found}\"", found)
             }
             ErrorKind::LowercaseCommand { found } => {
-                tr!("command \"{found}\" must be uppercase", "命令 \"{found}\" 必须大写", found)
+                tr!("command \"{found}\" must be uppercase", found)
             }
-            ErrorKind::UncheckedReply { command, .. } => tr!(
-                "the reply to {command} is not checked, so the client proceeds even if the lock is taken",
-                "未检查 {command} 的回复，即使锁已被占用，客户端也会继续执行",
-                command
-            ),
-            ErrorKind::HardCodedTtl { found, placeholder } => tr!(
-                "hard-coded TTL; replace {found} with {{{placeholder}}}",
-                "不能硬编码 TTL；请把 {found} 改为 {{{placeholder}}}",
-                placeholder,
-                found
-            ),
+            ErrorKind::UncheckedReply { command, .. } => {
+                tr!("the reply to {command} is not checked, so the client proceeds even if the lock is taken", command)
+            }
+            ErrorKind::HardCodedTtl { found, placeholder } => {
+                tr!("hard-coded TTL; replace {found} with {{{placeholder}}}", placeholder, found)
+            }
             ErrorKind::TtlAsTimestamp { command } => tr!(
                 "{command} takes a Unix time, so with a TTL a real server deletes the key at once; use {relative}",
-                "{command} 的参数是 Unix 时间，传入 TTL 会让真实服务器立即删除该键；请改用 {relative}",
                 command,
                 relative = command.trim_end_matches("AT")
             ),
-            ErrorKind::MissingKey { section } => tr!(
-                "section `{section}` does not use the lock's key; write the key as {{key}}",
-                "小节 `{section}` 没有用到锁的键；请用 {{key}} 表示该键",
-                section
-            ),
+            ErrorKind::MissingKey { section } => {
+                tr!("section `{section}` does not use the lock's key; write the key as {{key}}", section)
+            }
             ErrorKind::UnsupportedCommand { found } => tr!(
                 "{found} is not supported; a lock definition can read and write keys, but cannot wait for messages or administer the server",
-                "不支持 {found}；锁定义可以读写键，但不能等待消息或管理服务器",
                 found
             ),
-            ErrorKind::MissingCommand => Text::new("expected a command", "这一行缺少命令"),
+            ErrorKind::MissingCommand => tr!("expected a command"),
             ErrorKind::UnknownPlaceholder { found, allowed, .. } => tr!(
                 "unknown placeholder {{{found}}}; expected one of {allowed}",
-                "未知的占位符 {{{found}}}；可用的有 {allowed}",
                 found,
                 allowed = placeholder_list(allowed)
             ),
-            ErrorKind::UnmatchedBrace => Text::new("unmatched `{` or `}`", "`{` 与 `}` 必须成对"),
-            ErrorKind::UnterminatedString => Text::new("unterminated string", "引号没有闭合"),
+            ErrorKind::UnmatchedBrace => tr!("unmatched `{{` or `}}`"),
+            ErrorKind::UnterminatedString => tr!("unterminated string"),
             ErrorKind::SingleQuote => {
-                Text::new("use double quotes for arguments that contain spaces", "含空格的参数必须使用双引号")
+                tr!("use double quotes for arguments that contain spaces")
             }
             ErrorKind::EmptyRenewSection => {
-                Text::new("the `renew` section needs at least one command", "`renew` 小节至少需要一条命令")
+                tr!("the `renew` section needs at least one command")
             }
             ErrorKind::UnknownScript { found, .. } => {
-                tr!("script \"{found}\" is not defined", "脚本 \"{found}\" 未定义", found)
+                tr!("script \"{found}\" is not defined", found)
             }
             ErrorKind::UnusedScript { name } => {
-                tr!("script \"{name}\" is never used", "脚本 \"{name}\" 未被使用", name)
+                tr!("script \"{name}\" is never used", name)
             }
             ErrorKind::EmptyScript { name } => {
-                tr!("script \"{name}\" is empty", "脚本 \"{name}\" 是空的", name)
+                tr!("script \"{name}\" is empty", name)
             }
             ErrorKind::Lua { message } => {
-                tr!("Lua 5.1 syntax error: {message}", "Lua 5.1 语法错误：{message}", message)
+                tr!("Lua 5.1 syntax error: {message}", message)
             }
-            ErrorKind::UnknownPattern { found, .. } => tr!(
-                "invalid reply pattern \"{found}\"; valid forms are {patterns}",
-                "无效的回复模式 \"{found}\"；可用的模式：{patterns}",
-                found,
-                patterns = PATTERNS
-            ),
-            ErrorKind::MalformedCase { found } => tr!(
-                "expected `-> pattern: outcome, ...`, found \"{found}\"",
-                "`->` 之后应是 `模式: 结果`，而不是 \"{found}\"",
-                found
-            ),
-            ErrorKind::UnknownOutcome { found, allowed, .. } => tr!(
-                "unknown outcome \"{found}\"; expected one of {allowed}",
-                "未知的结果 \"{found}\"；此处可用：{allowed}",
-                found,
-                allowed = Text::list(allowed)
-            ),
+            ErrorKind::UnknownPattern { found, .. } => {
+                tr!("invalid reply pattern \"{found}\"; valid forms are {patterns}", found, patterns = PATTERNS)
+            }
+            ErrorKind::MalformedCase { found } => tr!("expected `-> pattern: outcome, ...`, found \"{found}\"", found),
+            ErrorKind::UnknownOutcome { found, allowed, .. } => {
+                tr!("unknown outcome \"{found}\"; expected one of {allowed}", found, allowed = Text::list(allowed))
+            }
             ErrorKind::MisplacedOutcome { outcome, section, allowed } => tr!(
                 "outcome \"{outcome}\" is not allowed in `{section}`; expected one of {allowed}",
-                "`{section}` 中不能使用结果 \"{outcome}\"；此处可用：{allowed}",
                 outcome,
                 section,
                 allowed = Text::list(allowed)
             ),
-            ErrorKind::UnreachablePattern { pattern } => tr!(
-                "unreachable pattern \"{pattern}\"; an earlier pattern already covers it",
-                "\"{pattern}\" 永远匹配不到：前面的模式已经全部覆盖",
-                pattern
-            ),
+            ErrorKind::UnreachablePattern { pattern } => {
+                tr!("unreachable pattern \"{pattern}\"; an earlier pattern already covers it", pattern)
+            }
             ErrorKind::InvalidName { found } => tr!(
                 "invalid name \"{found}\"; choose an unused name of lowercase letters, digits and underscores",
-                "\"{found}\" 不能用作名字；请用小写字母、数字和 _，并且不要与已有名字重复",
                 found
             ),
-            ErrorKind::InvalidValue { found } => tr!(
-                "invalid parameter value \"{found}\"; expected an integer or a duration such as `100ms`",
-                "\"{found}\" 不能作为参数值；请写整数或时长，如 `100ms`",
-                found
-            ),
-            ErrorKind::UnitMismatch { name, is_duration: true } => tr!(
-                "{{{name}}} is a duration and needs a unit; use {{{name}_ms}} or {{{name}_s}}",
-                "{{{name}}} 是时长，需要单位；请写 {{{name}_ms}} 或 {{{name}_s}}",
-                name
-            ),
-            ErrorKind::UnitMismatch { name, is_duration: false } => tr!(
-                "{{{name}}} is an integer and takes no unit; use {{{name}}}",
-                "{{{name}}} 是整数，没有单位；请写 {{{name}}}",
-                name
-            ),
-            ErrorKind::InvalidHolder { found } => {
-                tr!("invalid holder declaration \"{found}\"", "无效的持有者声明 \"{found}\"", found)
+            ErrorKind::InvalidValue { found } => {
+                tr!("invalid parameter value \"{found}\"; expected an integer or a duration such as `100ms`", found)
             }
-            ErrorKind::RequiresRedis => Text::new(
-                "`holder` and `shared` sections are only available for Redis locks",
-                "`holder` 和 `shared` 小节仅适用于 Redis 锁",
-            ),
+            ErrorKind::UnitMismatch { name, is_duration: true } => {
+                tr!("{{{name}}} is a duration and needs a unit; use {{{name}_ms}} or {{{name}_s}}", name)
+            }
+            ErrorKind::UnitMismatch { name, is_duration: false } => {
+                tr!("{{{name}}} is an integer and takes no unit; use {{{name}}}", name)
+            }
+            ErrorKind::InvalidHolder { found } => {
+                tr!("invalid holder declaration \"{found}\"", found)
+            }
+            ErrorKind::RequiresRedis => tr!("`holder` and `shared` sections are only available for Redis locks"),
             ErrorKind::TooLong { max } => {
-                tr!(
-                    "the lock definition exceeds the limit of {max} bytes",
-                    "锁定义超过了 {max} 字节的上限",
-                    max = max.to_string()
-                )
+                tr!("the lock definition exceeds the limit of {max} bytes", max = max.to_string())
             }
         }
     }
@@ -292,46 +245,33 @@ impl ErrorKind {
             ErrorKind::UnknownScript { nearest, .. } => nearest.as_ref().map(|name| format!("@{name}")),
             ErrorKind::LowercaseCommand { found } => Some(found.to_ascii_uppercase()),
             ErrorKind::UnusedScript { name } => {
-                return Some(tr!(
-                    "call it with `EVAL @{name} 1 {{key}} ...`, or remove it",
-                    "用 `EVAL @{name} 1 {{key}} ...` 调用它，或者删掉它",
-                    name
-                ));
+                return Some(tr!("call it with `EVAL @{name} 1 {{key}} ...`, or remove it", name));
             }
             ErrorKind::UncheckedReply { replies, .. } => {
                 return Some(tr!(
                     "add `-> {replies}`, or `-> *: ignore` if your code really ignores the reply",
-                    "请添加 `-> {replies}`；如果你的代码确实忽略回复，请写 `-> *: ignore`",
                     replies
                 ));
             }
             ErrorKind::HardCodedTtl { found, placeholder } => {
                 let unit = if *placeholder == "ttl_s" { "s" } else { "ms" };
-                return Some(tr!(
-                    "set the TTL in the scenario's [lock] table: ttl = \"{found}{unit}\"",
-                    "请在场景的 [lock] 表中设置 TTL：ttl = \"{found}{unit}\"",
-                    found,
-                    unit
-                ));
+                return Some(tr!("set the TTL in the scenario's [lock] table: ttl = \"{found}{unit}\"", found, unit));
             }
             ErrorKind::InvalidHolder { .. } => {
                 return Some(tr!(
                     "write each at most once: `permits = N` (1 to {max}, not for readers), `lease = ENTRY`, `expiry = ENTRY`; an ENTRY is `{entry}` with at most three wildcards",
-                    "以下各项最多写一次：`permits = N`（1 到 {max}，不适用于读者）、`lease = ENTRY`、`expiry = ENTRY`；ENTRY 的格式为 `{entry}`，最多包含三个通配符",
                     max = super::MAX_PERMITS,
                     entry = "KEY [field|member NAME] [value|score VALUE] [in seconds|microseconds]"
                 ));
             }
             ErrorKind::UnsupportedSyntax { .. } => {
-                return Some(Text::new(
-                    "save a reply with `value = GET {key}`, or branch on it with `GET {key} -> {token}: next, *: lost`",
-                    "用 `value = GET {key}` 保存回复，在命令后面比较回复：`GET {key} -> {token}: next, *: lost`",
+                return Some(tr!(
+                    "save a reply with `value = GET {{key}}`, or branch on it with `GET {{key}} -> {{token}}: next, *: lost`"
                 ));
             }
             ErrorKind::OutsideSection => {
-                return Some(Text::new(
-                    "a section header is not indented and ends with `:`; the lines below it are indented",
-                    "小节名顶格书写、以 `:` 结尾，小节里的行要缩进",
+                return Some(tr!(
+                    "a section header is not indented and ends with `:`; the lines below it are indented"
                 ));
             }
             _ => None,

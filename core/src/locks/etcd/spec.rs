@@ -15,26 +15,16 @@ pub(in crate::locks) fn spec() -> LockSpec {
     LockSpec {
         guarantees: Guarantees { exclusion: true, fencing: true, max_overtakes: None },
         parameters: vec![
-            Parameter::span(
-                RENEW_EVERY,
-                None,
-                tr!("Keep-alive interval. Defaults to TTL/3.", "keep-alive 间隔，默认为 TTL/3。"),
-            ),
+            Parameter::span(RENEW_EVERY, None, tr!("Keep-alive interval. Defaults to TTL/3.")),
             Parameter::flag(
                 "verify_key",
                 true,
-                tr!(
-                    "Verify that the client's key still exists after waiting. etcd 3.4.3 did not.",
-                    "等待结束后是否确认自己的键仍然存在；etcd 3.4.3 不做此检查。"
-                ),
+                tr!("Verify that the client's key still exists after waiting. etcd 3.4.3 did not."),
             ),
             Parameter::flag(
                 "reacquire",
                 false,
-                tr!(
-                    "Silently reacquire an expired lock if it is free, as Patroni does with its leader key.",
-                    "租约过期后，若锁空闲则静默地重新获取（Patroni 对 leader 键的做法）。"
-                ),
+                tr!("Silently reacquire an expired lock if it is free, as Patroni does with its leader key."),
             ),
         ],
         ..LockSpec::native(PSEUDOCODE, ServerRequirement::Etcd, implementation)

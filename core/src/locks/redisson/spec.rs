@@ -85,8 +85,7 @@ fn parameters(flavor: Flavor) -> Vec<Parameter> {
         "lease",
         None,
         tr!(
-            "Explicit lease time, which disables the watchdog. By default, the lease is `ttl` and is renewed every TTL/3.",
-            "显式指定的租约时长，设置后不启用看门狗。默认使用 `ttl`，每隔 TTL/3 续期。"
+            "Explicit lease time, which disables the watchdog. By default, the lease is `ttl` and is renewed every TTL/3."
         ),
     )];
     if !flavor.is_child() {
@@ -94,11 +93,11 @@ fn parameters(flavor: Flavor) -> Vec<Parameter> {
     }
     parameters.extend(match flavor {
         Flavor::Reentrant => rlock_parameters(),
-        Flavor::Fair => vec![Parameter::span("waiter_timeout", Some(WAITER_TIMEOUT), tr!("Time after which an unresponsive waiter is removed from the head of the queue.", "队首的等待者无响应多久后被移出队列。"))],
-        Flavor::ReadWrite => vec![Parameter::keyword("exclusive_lock", &["write", "plain"], tr!("Lock used by exclusive clients: the write lock, or a plain lock with the same name.", "独占客户端使用的锁：写锁，或同名的普通锁。"))],
+        Flavor::Fair => vec![Parameter::span("waiter_timeout", Some(WAITER_TIMEOUT), tr!("Time after which an unresponsive waiter is removed from the head of the queue."))],
+        Flavor::ReadWrite => vec![Parameter::keyword("exclusive_lock", &["write", "plain"], tr!("Lock used by exclusive clients: the write lock, or a plain lock with the same name."))],
         Flavor::MultiLockChild => vec![
-            Parameter::integer("children", 2..=9, Some(multi::DEFAULT_CHILDREN), tr!("Number of child locks.", "子锁的数量。")),
-            Parameter::flag("negative_lease_bug", false, tr!("Without a deadline, compute the provisional leases from a wait time of -1 ms instead of 1.5 s per child (old versions).", "无限等待时，按 -1 毫秒而非每把子锁 1.5 秒的等待时间计算临时租约（旧版本）。")),
+            Parameter::integer("children", 2..=9, Some(multi::DEFAULT_CHILDREN), tr!("Number of child locks.")),
+            Parameter::flag("negative_lease_bug", false, tr!("Without a deadline, compute the provisional leases from a wait time of -1 ms instead of 1.5 s per child (old versions).")),
         ],
         Flavor::Fenced | Flavor::Spin | Flavor::RedLockChild => Vec::new(),
     });
@@ -108,42 +107,30 @@ fn parameters(flavor: Flavor) -> Vec<Parameter> {
 /// Returns the parameters that reproduce reported bugs in hold counting and renewal.
 fn common_parameters() -> Vec<Parameter> {
     vec![
-        Parameter::flag(
-            "resend",
-            false,
-            tr!("Resend an acquire or release command after a timeout.", "获取或释放命令超时后是否重发。"),
-        ),
+        Parameter::flag("resend", false, tr!("Resend an acquire or release command after a timeout.")),
         Parameter::keyword(
             "stop_watchdog_on",
             &["unlock", "confirmed-release"],
             tr!(
-                "When the watchdog stops: after the last unlock call, even if it fails, or only once the server reports the lock free (old versions).",
-                "看门狗何时停止：最后一次解锁调用之后（无论成败），或仅在服务器确认锁已空闲之后（旧版本）。"
+                "When the watchdog stops: after the last unlock call, even if it fails, or only once the server reports the lock free (old versions)."
             ),
         ),
         Parameter::flag(
             "stale_registration",
             false,
             tr!(
-                "Leave a stale watchdog entry after a failed renewal, so later acquisitions are never renewed (old versions).",
-                "续期失败后是否残留看门狗注册项，导致之后获取的锁不再续期（旧版本）。"
+                "Leave a stale watchdog entry after a failed renewal, so later acquisitions are never renewed (old versions)."
             ),
         ),
         Parameter::keyword(
             "nested_unlock_ttl",
             &["lease", "watchdog"],
-            tr!(
-                "TTL set by a nested unlock: the last requested lease time, or the watchdog timeout (old versions).",
-                "内层解锁设置的 TTL：最近一次请求的租约时长，或看门狗超时（旧版本）。"
-            ),
+            tr!("TTL set by a nested unlock: the last requested lease time, or the watchdog timeout (old versions)."),
         ),
         Parameter::keyword(
             "unlock_thread",
             &["same", "another"],
-            tr!(
-                "Unlock from the thread that locked, or from another thread, as can happen in asynchronous code.",
-                "在加锁线程中解锁，或在其他线程中解锁（常见于异步代码）。"
-            ),
+            tr!("Unlock from the thread that locked, or from another thread, as can happen in asynchronous code."),
         ),
     ]
 }
@@ -155,44 +142,26 @@ fn rlock_parameters() -> Vec<Parameter> {
             "unlock_latch",
             false,
             tr!(
-                "Cache each unlock result in a separate key, so a resent unlock is idempotent. Real Redisson always does this.",
-                "是否用单独的键缓存解锁结果，使重发的解锁幂等；真实的 Redisson 总是这样做。"
+                "Cache each unlock result in a separate key, so a resent unlock is idempotent. Real Redisson always does this."
             ),
         ),
         Parameter::integer(
             "wait_replicas",
             0..=5,
             Some(0),
-            tr!(
-                "Number of replicas to WAIT for. Use 0 for a standalone server.",
-                "WAIT 等待确认的副本数；0 表示单机。"
-            ),
+            tr!("Number of replicas to WAIT for. Use 0 for a standalone server."),
         ),
-        Parameter::span(
-            "sync_timeout",
-            Some(SYNC_TIMEOUT),
-            tr!("Timeout for replica acknowledgments.", "等待副本确认的超时时间。"),
-        ),
+        Parameter::span("sync_timeout", Some(SYNC_TIMEOUT), tr!("Timeout for replica acknowledgments.")),
         Parameter::span(
             "sync_delay",
             Some(SYNC_DELAY),
-            tr!(
-                "Retry delay if no replica acknowledges the lock. The client makes at most four attempts.",
-                "没有副本确认时的重试间隔；最多尝试四次。"
-            ),
+            tr!("Retry delay if no replica acknowledges the lock. The client makes at most four attempts."),
         ),
-        Parameter::flag(
-            "check_sync",
-            true,
-            tr!("Fail the attempt if no replica acknowledges the lock.", "没有副本确认时，是否视为获取失败。"),
-        ),
+        Parameter::flag("check_sync", true, tr!("Fail the attempt if no replica acknowledges the lock.")),
         Parameter::flag(
             "sync_rollback",
             true,
-            tr!(
-                "Release an unacknowledged lock before retrying. Some versions do not.",
-                "重试前是否释放未获副本确认的锁；有些版本不释放。"
-            ),
+            tr!("Release an unacknowledged lock before retrying. Some versions do not."),
         ),
     ]
 }

@@ -15,18 +15,11 @@ pub(in crate::locks) fn spec() -> LockSpec {
     LockSpec {
         guarantees: Guarantees { exclusion: true, fencing: true, max_overtakes: None },
         parameters: vec![
-            Parameter::span(
-                RENEW_EVERY,
-                None,
-                tr!("Ping interval. Defaults to 1/3 of the session timeout.", "ping 间隔，默认为会话超时的 1/3。"),
-            ),
+            Parameter::span(RENEW_EVERY, None, tr!("Ping interval. Defaults to 1/3 of the session timeout.")),
             Parameter::keyword(
                 "lost_on",
                 CONNECTION_STATES,
-                tr!(
-                    "Connection state at which the holder considers the lock lost: LOST, or the earlier SUSPENDED.",
-                    "持有者在哪种连接状态下认为锁已丢失：LOST，或更早的 SUSPENDED。"
-                ),
+                tr!("Connection state at which the holder considers the lock lost: LOST, or the earlier SUSPENDED."),
             ),
         ],
         ..LockSpec::native(PSEUDOCODE, ServerRequirement::ZooKeeper, implementation)

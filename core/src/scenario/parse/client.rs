@@ -10,68 +10,48 @@ use super::lock::{KeyScheme, ParsedLock, wait};
 use super::steps::{self, Steps};
 use crate::config::{Diagnostics, Fields, YEAR, excerpt, unknown_name};
 use crate::history::Mode;
-use crate::i18n::Text;
 use crate::scenario::{ClientSettings, ResourceSettings};
 use crate::time::{Span, Time};
-use crate::tr;
 use crate::wire::LockId;
 use crate::worker::Reaction;
+use crate::{msg, tr};
 
 pub(super) const KEYS: &[Key] = &[
-    Key::required("name", ValueType::String, || tr!("The client's name.", "客户端名称。")),
+    Key::required("name", ValueType::String, || tr!("The client's name.")),
     Key::optional("count", ValueType::Integer(COUNTS), || {
-        tr!("Creates this many clients, named NAME-1, NAME-2 and so on.", "创建多个客户端，名为 NAME-1、NAME-2 等。")
+        tr!("Creates this many clients, named NAME-1, NAME-2 and so on.")
     }),
-    Key::optional("process", ValueType::String, || {
-        tr!("Clients with the same value are threads of one process.", "此值相同的客户端是同一进程中的线程。")
-    }),
+    Key::optional("process", ValueType::String, || tr!("Clients with the same value are threads of one process.")),
     Key::optional("shares_token", ValueType::Boolean, || {
-        tr!(
-            "Whether the owner token is stored in a lock object that the threads share.",
-            "持有者令牌是否保存在各线程共用的锁对象中。"
-        )
+        tr!("Whether the owner token is stored in a lock object that the threads share.")
     }),
-    Key::optional("starts", ValueType::Duration, || tr!("The start time.", "启动时间。")),
-    Key::optional("runs", ValueType::Integer(RUNS), || tr!("How many times to execute the steps.", "执行的轮数。")),
-    Key::optional("every", ValueType::Duration, || {
-        tr!("The interval between the starts of two repetitions.", "相邻两轮开始时间的间隔。")
-    }),
+    Key::optional("starts", ValueType::Duration, || tr!("The start time.")),
+    Key::optional("runs", ValueType::Integer(RUNS), || tr!("How many times to execute the steps.")),
+    Key::optional("every", ValueType::Duration, || tr!("The interval between the starts of two repetitions.")),
     Key::optional("work", ValueType::Duration, || {
-        tr!(
-            "Shorthand for the steps: lock, read, work for this long, write, unlock.",
-            "以下步骤的简写：加锁、读取、工作这段时间、写入、解锁。"
-        )
+        tr!("Shorthand for the steps: lock, read, work for this long, write, unlock.")
     }),
     Key::optional("steps", ValueType::OneOrMore(&ValueType::StringLike(&steps::KEYWORDS)), || {
-        tr!(
-            "The steps to execute, in order. A duration is a period of work.",
-            "按顺序执行的步骤。时长表示工作一段时间。"
-        )
+        tr!("The steps to execute, in order. A duration is a period of work.")
     }),
-    Key::optional("mode", ValueType::Keyword(|| keywords(&MODES)), || {
-        tr!("The lock mode. Readers use \"shared\".", "加锁模式。读者使用 \"shared\"。")
-    }),
-    Key::optional("wait", ValueType::DurationOrForever, || {
-        tr!("How long this client waits for the lock.", "此客户端等待锁的时间。")
-    }),
-    Key::optional("cell", ValueType::String, || tr!("The resource cell to work on.", "操作的资源单元。")),
-    Key::optional("amount", ValueType::Integer(AMOUNTS), || {
-        tr!("The amount to add to a ledger.", "向账本增加的金额。")
-    }),
+    Key::optional("mode", ValueType::Keyword(|| keywords(&MODES)), || tr!("The lock mode. Readers use \"shared\".")),
+    Key::optional("wait", ValueType::DurationOrForever, || tr!("How long this client waits for the lock.")),
+    Key::optional("cell", ValueType::String, || tr!("The resource cell to work on.")),
+    Key::optional("amount", ValueType::Integer(AMOUNTS), || tr!("The amount to add to a ledger.")),
     Key::optional("on_acquire_failure", ValueType::Keyword(|| keywords(&ACQUIRE_REACTIONS)), || {
-        tr!("The action if the acquire fails.", "获取失败时的动作。")
+        tr!("The action if the acquire fails.")
     }),
     Key::optional("on_lock_lost", ValueType::Keyword(|| keywords(&REACTIONS)), || {
-        tr!("The action if the client learns that it has lost the lock.", "得知锁已丢失时的动作。")
+        tr!("The action if the client learns that it has lost the lock.")
     }),
     Key::optional("on_write_rejected", ValueType::Keyword(|| keywords(&REACTIONS)), || {
-        tr!("The action if the guard rejects a write.", "写入被防护机制拒绝时的动作。")
+        tr!("The action if the guard rejects a write.")
     }),
     Key::optional("write_attempts", ValueType::Integer(WRITE_ATTEMPTS), || {
-        tr!("The maximum number of writes if rejected writes are retried.", "重试被拒绝的写入时，最多写入的次数。")
+        tr!("The maximum number of writes if rejected writes are retried.")
     }),
     Key::optional("on_resource_timeout", ValueType::Keyword(|| keywords(&REACTIONS)), || {
-        tr!("The action if the resource does not respond.", "资源无响应时的动作。")
+        tr!("The action if the resource does not respond.")
     }),
 ];
 
@@ -124,9 +104,7 @@ pub(super) fn clients(
     match fields.string("name", diagnostics) {
         Some(name) if !super::is_valid_name(name.text) || name.text == super::names::RESOURCE => {
             let given = excerpt(name.text);
-            diagnostics
-                .add(name.at, tr!("invalid client name \"{given}\"", "客户端名称 \"{given}\" 无效", given))
-                .allowed(Text::new(super::NAME_RULE.0, super::NAME_RULE.1));
+            diagnostics.add(name.at, tr!("invalid client name \"{given}\"", given)).allowed(super::NAME_RULE.text());
         }
         Some(_) => {}
         None if fields.value("name").is_none() => fields.report_missing("name", "name = \"A\"", diagnostics),
@@ -143,18 +121,15 @@ fn client(fields: &Fields, context: &Context, diagnostics: &mut Diagnostics) -> 
     let every = fields.span("every", Span(1)..=YEAR, diagnostics).unwrap_or_default();
     if every > Span::ZERO && fields.value("runs").is_none() {
         diagnostics
-            .add(fields.key_range("every"), tr!("`every` requires `runs`", "`every` 需要与 `runs` 一起使用"))
-            .hint(tr!("set the number of iterations, such as `runs = 10`", "写上次数：`runs = 10`"));
+            .add(fields.key_range("every"), tr!("`every` requires `runs`"))
+            .hint(tr!("set the number of iterations, such as `runs = 10`"));
     }
     let cell = cell(fields, context.resource, diagnostics);
     let amount = fields.integer("amount", AMOUNTS, diagnostics);
     if amount.is_some() && context.resource.kind != crate::history::ResourceKind::Ledger {
         diagnostics
-            .add(
-                fields.key_range("amount"),
-                tr!("`amount` requires a ledger resource", "`amount` 仅适用于 ledger 资源"),
-            )
-            .hint(tr!("set `kind = \"ledger\"` in [resource]", "在 [resource] 里写 `kind = \"ledger\"`"));
+            .add(fields.key_range("amount"), tr!("`amount` requires a ledger resource"))
+            .hint(tr!("set `kind = \"ledger\"` in [resource]"));
     }
     let mode = fields.one_of("mode", &MODES, diagnostics).unwrap_or_default();
     let steps = steps::steps(fields, context.lock, mode, diagnostics);
@@ -170,11 +145,8 @@ fn client(fields: &Fields, context: &Context, diagnostics: &mut Diagnostics) -> 
         fields.integer("write_attempts", WRITE_ATTEMPTS, diagnostics).map(|write_attempts| write_attempts as u32);
     if write_attempts.is_some() && on_write_rejected != Reaction::Retry {
         diagnostics
-            .add(
-                fields.key_range("write_attempts"),
-                tr!("`write_attempts` has no effect without retries", "未启用重试时 `write_attempts` 无效"),
-            )
-            .hint(tr!("set `on_write_rejected = \"retry\"`", "写 `on_write_rejected = \"retry\"`"));
+            .add(fields.key_range("write_attempts"), tr!("`write_attempts` has no effect without retries"))
+            .hint(tr!("set `on_write_rejected = \"retry\"`"));
     }
     let starts = Time::START + fields.span("starts", Span::ZERO..=YEAR, diagnostics).unwrap_or_default();
     let wait = if fields.value("wait").is_some() {
@@ -213,18 +185,13 @@ fn process(fields: &Fields, diagnostics: &mut Diagnostics) -> (Option<Arc<str>>,
     let name = fields.string("process", diagnostics);
     if let Some(name) = name.as_ref().filter(|name| !super::is_valid_name(name.text)) {
         let given = excerpt(name.text);
-        diagnostics
-            .add(name.at.clone(), tr!("invalid name \"{given}\"", "名称 \"{given}\" 无效", given))
-            .allowed(Text::new(super::NAME_RULE.0, super::NAME_RULE.1));
+        diagnostics.add(name.at.clone(), tr!("invalid name \"{given}\"", given)).allowed(super::NAME_RULE.text());
     }
     let shares_token = fields.boolean("shares_token", diagnostics).unwrap_or(false);
     if shares_token && fields.value("process").is_none() {
         diagnostics
-            .add(
-                fields.key_range("shares_token"),
-                tr!("`shares_token` requires `process`", "`shares_token` 需要与 `process` 一起使用"),
-            )
-            .hint(tr!("give the threads the same `process = \"app\"`", "为各线程写上相同的 `process = \"app\"`"));
+            .add(fields.key_range("shares_token"), tr!("`shares_token` requires `process`"))
+            .hint(tr!("give the threads the same `process = \"app\"`"));
     }
     (name.map(|name| Arc::from(name.text)), shares_token)
 }
@@ -233,7 +200,7 @@ fn cell(fields: &Fields, resource: &ResourceSettings, diagnostics: &mut Diagnost
     let Some(input) = fields.string("cell", diagnostics) else { return 0 };
     let found = resource.cells.iter().position(|cell| **cell == *input.text);
     if found.is_none() {
-        unknown_name(&input, ("resource cell", "资源单元"), resource.cells.iter().map(|cell| &**cell), diagnostics);
+        unknown_name(&input, msg!("resource cell"), resource.cells.iter().map(|cell| &**cell), diagnostics);
     }
     found.unwrap_or(0) as u8
 }

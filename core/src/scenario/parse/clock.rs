@@ -38,8 +38,8 @@ pub(super) fn step(input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<
     if offset.is_none() {
         let given = excerpt(input.text);
         diagnostics
-            .add(input.at.clone(), tr!("invalid clock offset \"{given}\"", "时钟偏移 \"{given}\" 无效", given))
-            .allowed(tr!("\"+30s\" or \"-30s\", at most 365d", "\"+30s\" 或 \"-30s\"，最多 365d"));
+            .add(input.at.clone(), tr!("invalid clock offset \"{given}\"", given))
+            .allowed(tr!("\"+30s\" or \"-30s\", at most 365d"));
     }
     offset
 }
@@ -50,8 +50,8 @@ pub(super) fn drift(input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option
     if ppm.is_none() {
         let given = excerpt(input.text);
         diagnostics
-            .add(input.at.clone(), tr!("invalid clock drift \"{given}\"", "时钟漂移 \"{given}\" 无效", given))
-            .allowed(tr!("\"200ppm\" or \"-0.5%\", at most 50%", "\"200ppm\" 或 \"-0.5%\"，最多 50%"));
+            .add(input.at.clone(), tr!("invalid clock drift \"{given}\"", given))
+            .allowed(tr!("\"200ppm\" or \"-0.5%\", at most 50%"));
     }
     ppm
 }

@@ -39,16 +39,8 @@ pub(super) fn check_reachable(
     let steps = Text::list(client.steps.iter().map(ToString::to_string));
     let steps = Text::from_fn(|language| excerpt(steps.in_language(language)));
     diagnostics
-        .add(
-            at.clone(),
-            tr!(
-                "{name} never reaches `{milestone}`",
-                "{name} 永远不会到达 `{milestone}`",
-                name,
-                milestone = milestone.to_string()
-            ),
-        )
-        .hint(tr!("its steps are: {steps}", "它的步骤是：{steps}", steps));
+        .add(at.clone(), tr!("{name} never reaches `{milestone}`", name, milestone = milestone.to_string()))
+        .hint(tr!("its steps are: {steps}", steps));
 }
 
 /// Reports faults that can never be injected. Each fault is paired with its byte range in the file.
@@ -68,15 +60,8 @@ pub(super) fn faults(
             && Time::START + fault.at.delay >= time_limit
         {
             diagnostics
-                .add(
-                    at.clone(),
-                    Text::new("the run ends before this fault is injected", "运行在注入该故障之前就已结束"),
-                )
-                .hint(tr!(
-                    "`time_limit` is {time_limit}",
-                    "`time_limit` 是 {time_limit}",
-                    time_limit = time_limit.to_string()
-                ));
+                .add(at.clone(), tr!("the run ends before this fault is injected"))
+                .hint(tr!("`time_limit` is {time_limit}", time_limit = time_limit.to_string()));
         }
         for (earlier, _) in &faults[..index] {
             // Simultaneous faults are injected in file order.
@@ -106,17 +91,16 @@ fn check_conflict(
     {
         return;
     }
-    let (en, zh) = match target {
+    let message = match target {
         Some(Machine::Client(client)) => {
             let name = clients.get(usize::from(client.0)).map_or("the client", |client| &*client.name);
-            (format!("{name} has already crashed at this time"), format!("此刻 {name} 已经崩溃"))
+            tr!("{name} has already crashed at this time", name)
         }
-        _ => ("the server is down at this time".to_owned(), "此刻服务器已经停机".to_owned()),
+        _ => tr!("the server is down at this time"),
     };
-    diagnostics.add(at.clone(), Text::new(en, zh)).hint(tr!(
-        "another fault crashes it first; change `at` or set `restart_after`",
-        "另一个故障已使其崩溃；请修改 `at` 或设置 `restart_after`"
-    ));
+    diagnostics
+        .add(at.clone(), message)
+        .hint(tr!("another fault crashes it first; change `at` or set `restart_after`"));
 }
 
 /// Returns whether `time` is in `crash + min_gap..crash + downtime`. Only times with the same trigger and occurrence
@@ -132,17 +116,8 @@ pub(super) fn resource_needs_redis(topology: Option<&Topology>, at: Range<usize>
         None | Some(Topology::Single | Topology::Replicated { .. }) => {}
         Some(_) => {
             diagnostics
-                .add(
-                    at,
-                    Text::new(
-                        "`stored_in = \"redis\"` requires a single or replicated Redis",
-                        "`stored_in = \"redis\"` 需要单机或主从 Redis",
-                    ),
-                )
-                .hint(tr!(
-                    "set `redis = \"single\"` in [servers], or remove `stored_in`",
-                    "在 [servers] 里写 `redis = \"single\"`，或者去掉 `stored_in`"
-                ));
+                .add(at, tr!("`stored_in = \"redis\"` requires a single or replicated Redis"))
+                .hint(tr!("set `redis = \"single\"` in [servers], or remove `stored_in`"));
         }
     }
 }
@@ -150,15 +125,6 @@ pub(super) fn resource_needs_redis(topology: Option<&Topology>, at: Range<usize>
 /// Reports a resource with `stored_in = "database"` in a scenario without a database.
 pub(super) fn resource_needs_database(at: Range<usize>, diagnostics: &mut Diagnostics) {
     diagnostics
-        .add(
-            at,
-            Text::new(
-                "`stored_in = \"database\"` requires a database server",
-                "`stored_in = \"database\"` 需要数据库服务器",
-            ),
-        )
-        .hint(tr!(
-            "set `service = \"database\"` in [servers], or remove `stored_in`",
-            "在 [servers] 里写 `service = \"database\"`，或者去掉 `stored_in`"
-        ));
+        .add(at, tr!("`stored_in = \"database\"` requires a database server"))
+        .hint(tr!("set `service = \"database\"` in [servers], or remove `stored_in`"));
 }

@@ -15,35 +15,25 @@ use crate::config::{
     Diagnostics, Fields, SpannedStr, Value, YEAR, excerpt, integer, span, span_value, string, table, unknown_key,
     unknown_name, wrong_type,
 };
-use crate::i18n::Text;
 use crate::locks::LockSpec;
 use crate::scenario::Expectation;
 use crate::time::{Span, Time};
-use crate::tr;
+use crate::{msg, tr};
 
 /// The wildcard client in `events`.
 const ANY_CLIENT: &str = "any";
 
 pub(super) const KEYS: &[Key] = &[
-    Key::optional("violated", ValueType::OneOrMore(&PROPERTY), || {
-        tr!("The exact set of violated properties.", "被违反的性质的完整集合。")
-    }),
-    Key::optional("unknown", ValueType::OneOrMore(&PROPERTY), || {
-        tr!("The properties whose verdict may be unknown.", "允许无法判定的性质。")
-    }),
+    Key::optional("violated", ValueType::OneOrMore(&PROPERTY), || tr!("The exact set of violated properties.")),
+    Key::optional("unknown", ValueType::OneOrMore(&PROPERTY), || tr!("The properties whose verdict may be unknown.")),
     Key::optional("events", ValueType::OneOrMore(&ValueType::Event), || {
-        tr!("Events that must occur, such as \"A.acquired\".", "必须发生的事件，如 \"A.acquired\"。")
+        tr!("Events that must occur, such as \"A.acquired\".")
     }),
-    Key::optional("metrics", ValueType::Metrics, || tr!("Exact metric values.", "指标的精确值。")),
+    Key::optional("metrics", ValueType::Metrics, || tr!("Exact metric values.")),
     Key::optional("ineffective_faults", ValueType::Array(&ValueType::Integer(1..=MAX_FAULTS as i64)), || {
-        tr!(
-            "The faults that have no effect with this lock, by position in the file.",
-            "对此锁不生效的故障，按文件中的序号填写。"
-        )
+        tr!("The faults that have no effect with this lock, by position in the file.")
     }),
-    Key::optional("skip_live", ValueType::Text, || {
-        tr!("Disables live runs for this lock. The value is the reason.", "对此锁禁用真实运行，值为原因。")
-    }),
+    Key::optional("skip_live", ValueType::Text, || tr!("Disables live runs for this lock. The value is the reason.")),
 ];
 
 const PROPERTY: ValueType = ValueType::Keyword(|| Property::ALL.map(Property::name).to_vec());
@@ -82,19 +72,18 @@ pub(super) fn expectations(
         let Some(inner) = table(inner, diagnostics) else { continue };
         if expectations.iter().any(|expectation| expectation.lock == spec.name) {
             let name = &spec.name;
-            diagnostics.add(input.at, tr!("duplicate expectation for `{name}`", "`{name}` 的预期重复", name)).hint(
-                tr!("a plain `[expect]` already applies to the lock in [lock]", "`[expect]` 指的就是 [lock] 里的锁"),
-            );
+            diagnostics
+                .add(input.at, tr!("duplicate expectation for `{name}`", name))
+                .hint(tr!("a plain `[expect]` already applies to the lock in [lock]"));
             continue;
         }
         expectations.extend(parser.expectation(&spec.name, inner, key.span(), false, diagnostics));
         named_locks.push(spec);
     }
     if outer.is_empty() {
-        diagnostics.add(value.span(), Text::new("`[expect]` is empty", "`[expect]` 为空")).hint(tr!(
-            "add `violated = [...]` or `events = [...]`, or remove the table",
-            "请添加 `violated = [...]` 或 `events = [...]`，或删除该表"
-        ));
+        diagnostics
+            .add(value.span(), tr!("`[expect]` is empty"))
+            .hint(tr!("add `violated = [...]` or `events = [...]`, or remove the table"));
     }
     (expectations, named_locks)
 }
@@ -132,15 +121,10 @@ impl Parser<'_> {
             diagnostics
                 .add(
                     fields.at.clone(),
-                    tr!(
-                        "the expectation for `{lock}` lists no violation and no event",
-                        "`{lock}` 的预期既没有列出违例，也没有列出事件",
-                        lock = excerpt(lock)
-                    ),
+                    tr!("the expectation for `{lock}` lists no violation and no event", lock = excerpt(lock)),
                 )
                 .hint(tr!(
                     "it would pass even if the lock were never acquired; add `events = [\"{example}\"]`",
-                    "即使锁从未被获取，该预期也会通过；请添加 `events = [\"{example}\"]`",
                     example
                 ));
         }
@@ -166,11 +150,8 @@ impl Parser<'_> {
         let Some((client, event_name)) = input.text.split_once('.') else {
             let example = self.names.example_event();
             diagnostics
-                .add(
-                    input.at.clone(),
-                    tr!("expected CLIENT.EVENT, found \"{given}\"", "应为“客户端.事件”，实际为 \"{given}\"", given),
-                )
-                .hint(tr!("for example: \"{example}\"", "例如写成 \"{example}\"", example));
+                .add(input.at.clone(), tr!("expected CLIENT.EVENT, found \"{given}\"", given))
+                .hint(tr!("for example: \"{example}\"", example));
             return None;
         };
         let split = client.len();
@@ -178,7 +159,7 @@ impl Parser<'_> {
         let event_name = SpannedStr { text: event_name, at: input.subrange(split + 1..input.text.len(), diagnostics) };
         let is_known_client = client.text == ANY_CLIENT || self.names.client(&client, diagnostics).is_some();
         if !event_names().any(|(name, _)| name == event_name.text) {
-            unknown_name(&event_name, ("event", "事件"), event_names().map(|(name, _)| name), diagnostics);
+            unknown_name(&event_name, msg!("event"), event_names().map(|(name, _)| name), diagnostics);
             return None;
         }
         is_known_client.then(|| Arc::from(input.text))
@@ -190,13 +171,12 @@ fn properties(fields: &Fields, key: &'static str, diagnostics: &mut Diagnostics)
     for input in fields.strings(key, diagnostics).unwrap_or_default() {
         match input.text.parse::<Property>() {
             Ok(property) if properties.contains(&property) => {
-                let text =
-                    tr!("duplicate property `{property}`", "性质 `{property}` 重复", property = property.to_string());
+                let text = tr!("duplicate property `{property}`", property = property.to_string());
                 diagnostics.add(input.at, text);
             }
             Ok(property) => properties.push(property),
             Err(_) => {
-                unknown_name(&input, ("property", "性质"), Property::ALL.map(Property::name), diagnostics);
+                unknown_name(&input, msg!("property"), Property::ALL.map(Property::name), diagnostics);
             }
         }
     }
@@ -208,11 +188,11 @@ fn properties(fields: &Fields, key: &'static str, diagnostics: &mut Diagnostics)
 fn ineffective_faults(fields: &Fields, fault_count: usize, diagnostics: &mut Diagnostics) -> Vec<u32> {
     let Some(value) = fields.value("ineffective_faults") else { return Vec::new() };
     let DeValue::Array(list) = value.get_ref() else {
-        wrong_type(value.span(), ("an array such as [1]", "数组（如 [1]）"), value.get_ref(), diagnostics);
+        wrong_type(value.span(), msg!("an array such as [1]"), value.get_ref(), diagnostics);
         return Vec::new();
     };
     if fault_count == 0 && !list.is_empty() {
-        diagnostics.add(value.span(), Text::new("the scenario has no faults", "这个场景没有故障"));
+        diagnostics.add(value.span(), tr!("the scenario has no faults"));
         return Vec::new();
     }
     list.iter()
@@ -252,8 +232,8 @@ fn amount(value: &Value, default: &Amount, diagnostics: &mut Diagnostics) -> Opt
         Amount::Intervals(_) => intervals(value, diagnostics).map(Amount::Intervals),
         Amount::Ratio(_) => {
             diagnostics
-                .add(value.span(), Text::new("ratios are not supported in expectations", "预期中不支持比率"))
-                .hint(tr!("use the underlying counts, such as `commands`", "请改用对应的计数，例如 `commands`"));
+                .add(value.span(), tr!("ratios are not supported in expectations"))
+                .hint(tr!("use the underlying counts, such as `commands`"));
             None
         }
     }
@@ -262,12 +242,7 @@ fn amount(value: &Value, default: &Amount, diagnostics: &mut Diagnostics) -> Opt
 /// Parses `[["10s", "12s"], ["30s", "never"]]`, or a single interval `["10s", "12s"]`.
 fn intervals(value: &Value, diagnostics: &mut Diagnostics) -> Option<Vec<Interval>> {
     let DeValue::Array(list) = value.get_ref() else {
-        wrong_type(
-            value.span(),
-            ("an array such as [[\"10s\", \"12s\"]]", "数组（如 [[\"10s\", \"12s\"]]）"),
-            value.get_ref(),
-            diagnostics,
-        );
+        wrong_type(value.span(), msg!("an array such as [[\"10s\", \"12s\"]]"), value.get_ref(), diagnostics);
         return None;
     };
     if list.iter().any(|end| matches!(end.get_ref(), DeValue::String(_))) {
@@ -278,19 +253,14 @@ fn intervals(value: &Value, diagnostics: &mut Diagnostics) -> Option<Vec<Interva
 
 fn interval(value: &Value, diagnostics: &mut Diagnostics) -> Option<Interval> {
     let DeValue::Array(pair) = value.get_ref() else {
-        wrong_type(
-            value.span(),
-            ("a pair such as [\"10s\", \"12s\"]", "一对时刻，例如 [\"10s\", \"12s\"]"),
-            value.get_ref(),
-            diagnostics,
-        );
+        wrong_type(value.span(), msg!("a pair such as [\"10s\", \"12s\"]"), value.get_ref(), diagnostics);
         return None;
     };
     let items: Vec<SpannedStr> = pair.iter().filter_map(|value| string(value, diagnostics)).collect();
     let [from, until] = &items[..] else {
         diagnostics
-            .add(value.span(), Text::new("an interval needs a start and an end", "区间必须有起点和终点"))
-            .allowed(tr!("[\"10s\", \"12s\"] or [\"30s\", \"never\"]", "[\"10s\", \"12s\"] 或 [\"30s\", \"never\"]"));
+            .add(value.span(), tr!("an interval needs a start and an end"))
+            .allowed(tr!("[\"10s\", \"12s\"] or [\"30s\", \"never\"]"));
         return None;
     };
     let from = span(from, Span::ZERO..=YEAR, diagnostics)?;

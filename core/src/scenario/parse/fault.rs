@@ -13,8 +13,8 @@ use crate::history::{MessageFault, WriteError};
 use crate::i18n::Text;
 use crate::scenario::{Fault, FaultKind, FaultTime, FaultType, MessageDirection, Topology, Trigger};
 use crate::time::Span;
-use crate::tr;
 use crate::wire::{ClientId, Command, NodeId, hash_slot, key_slots};
+use crate::{msg, tr};
 
 /// The syntax of one fault type: the keys that its table can have besides its own, and its parser.
 pub(super) struct FaultSyntax {
@@ -66,65 +66,49 @@ pub(super) const SYNTAXES: &[FaultSyntax] = &[
 ];
 
 pub(super) const AT: Key = Key::required("at", ValueType::String, || {
-    tr!(
-        "When to inject the fault: a time such as \"5s\", or an event such as \"A.acquired + 2s\".",
-        "注入时机：时间（如 \"5s\"），或事件（如 \"A.acquired + 2s\"）。"
-    )
+    tr!("When to inject the fault: a time such as \"5s\", or an event such as \"A.acquired + 2s\".")
 });
 
-const FOR: Key = Key::optional("for", ValueType::Duration, || {
-    tr!("How long the fault lasts. By default, it never ends.", "故障的持续时间。默认永不结束。")
-});
+const FOR: Key =
+    Key::optional("for", ValueType::Duration, || tr!("How long the fault lasts. By default, it never ends."));
 
 const SCOPE: Key = Key::optional("scope", ValueType::Keyword(|| PAUSE_SCOPES.to_vec()), || {
-    tr!(
-        "What is paused: the whole process, only its work, or only its renewal timer.",
-        "暂停的范围：整个进程、仅业务线程，或仅续期定时器。"
-    )
+    tr!("What is paused: the whole process, only its work, or only its renewal timer.")
 });
 
 const RESTART_AFTER: Key = Key::optional("restart_after", ValueType::Duration, || {
-    tr!("The delay before the restart. By default, the machine stays down.", "重启前的延迟。默认不重启。")
+    tr!("The delay before the restart. By default, the machine stays down.")
 });
 
 const DATA: Key = Key::optional("data", ValueType::Keyword(|| keywords(&DATA_OUTCOMES)), || {
-    tr!("Whether a server keeps its data across the restart.", "服务器重启后是否保留数据。")
+    tr!("Whether a server keeps its data across the restart.")
 });
 
-const AFTER: Key = Key::optional("after", ValueType::Duration, || {
-    tr!("The delay before the replica is promoted.", "提升副本前的延迟。")
-});
+const AFTER: Key = Key::optional("after", ValueType::Duration, || tr!("The delay before the replica is promoted."));
 
 const FROM: Key = Key::required("from", ValueType::OneOrMore(&ValueType::String), || {
-    tr!("The machines on the other side of the partition.", "网络分区另一侧的机器。")
+    tr!("The machines on the other side of the partition.")
 });
 
 const SILENT: Key = Key::optional("silent", ValueType::Boolean, || {
-    tr!("Whether packets are dropped without an error, so that requests hang.", "是否静默丢包，使请求挂起。")
+    tr!("Whether packets are dropped without an error, so that requests hang.")
 });
 
-const ON: Key = Key::optional("on", ValueType::String, || tr!("The affected server.", "受影响的服务器。"));
+const ON: Key = Key::optional("on", ValueType::String, || tr!("The affected server."));
 
 const ERROR: Key = Key::optional("error", ValueType::Keyword(|| WRITE_ERRORS.map(WriteError::code).to_vec()), || {
-    tr!("The error with which Redis rejects writes.", "Redis 拒绝写入时返回的错误。")
+    tr!("The error with which Redis rejects writes.")
 });
 
 const CLIENT: Key = Key::optional("client", ValueType::String, || {
-    tr!(
-        "The client whose message is affected, unless the trigger names it.",
-        "消息受影响的客户端；触发条件已指明时可省略。"
-    )
+    tr!("The client whose message is affected, unless the trigger names it.")
 });
 
-const BY: Key = Key::required("by", ValueType::Duration, || tr!("The added delay.", "增加的延迟。"));
+const BY: Key = Key::required("by", ValueType::Duration, || tr!("The added delay."));
 
-const STEP: Key = Key::optional("step", ValueType::String, || {
-    tr!("The size of a clock jump, such as \"+30s\".", "时钟跳变的幅度，如 \"+30s\"。")
-});
+const STEP: Key = Key::optional("step", ValueType::String, || tr!("The size of a clock jump, such as \"+30s\"."));
 
-const DRIFT: Key = Key::optional("drift", ValueType::String, || {
-    tr!("The rate of clock drift, such as \"200ppm\".", "时钟漂移的速率，如 \"200ppm\"。")
-});
+const DRIFT: Key = Key::optional("drift", ValueType::String, || tr!("The rate of clock drift, such as \"200ppm\"."));
 
 const DIRECTION: ValueType = ValueType::Keyword(|| keywords(&DIRECTIONS));
 
@@ -189,8 +173,8 @@ fn report_invalid_type(table: &DeTable, at: Range<usize>, kinds: &[&FaultSyntax]
         let key = table.keys().find(|key| key.get_ref() == second.fault.key()).map_or(at, toml::Spanned::span);
         let all: Vec<String> = kinds.iter().map(|syntax| format!("`{}`", syntax.fault.key())).collect();
         diagnostics
-            .add(key, tr!("conflicting fault types: {kinds}", "故障类型冲突：{kinds}", kinds = Text::list(all)))
-            .hint(tr!("use a separate [[fault]] for each", "每种各写一个 [[fault]]"));
+            .add(key, tr!("conflicting fault types: {kinds}", kinds = Text::list(all)))
+            .hint(tr!("use a separate [[fault]] for each"));
         return;
     }
     let unknown = table.keys().find(|key| {
@@ -202,7 +186,7 @@ fn report_invalid_type(table: &DeTable, at: Range<usize>, kinds: &[&FaultSyntax]
             unknown_key(key.span(), key.get_ref(), "[[fault]]", &fault_keys().collect::<Vec<_>>(), diagnostics)
         }
         None => {
-            diagnostics.add(at, Text::new("missing fault type", "缺少故障类型")).names("", fault_keys());
+            diagnostics.add(at, tr!("missing fault type")).names("", fault_keys());
         }
     }
 }
@@ -251,23 +235,20 @@ impl Parser<'_> {
     fn replica(&self, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<NodeId> {
         let node = self.names.node(input, diagnostics)?;
         if self.topology.is_some_and(|topology| topology.replication().is_automatic()) {
-            let message =
-                tr!("Sentinel and Cluster promote a replica themselves", "Sentinel 和 Cluster 会自行提升副本");
-            diagnostics.add(input.at.clone(), message).hint(tr!(
-                "use `crash` or `partition` on the master, or set `redis = \"replicated\"`",
-                "请对主节点使用 `crash` 或 `partition`，或者设置 `redis = \"replicated\"`"
-            ));
+            let message = tr!("Sentinel and Cluster promote a replica themselves");
+            diagnostics
+                .add(input.at.clone(), message)
+                .hint(tr!("use `crash` or `partition` on the master, or set `redis = \"replicated\"`"));
             return None;
         }
-        let (en, zh) = match self.topology {
+        let message = match self.topology {
             Some(Topology::Replicated { .. }) if node != NodeId(0) => return Some(node),
-            Some(Topology::Replicated { .. }) => ("this node is already the master", "该节点已经是主节点"),
-            _ => ("there is no replica to promote", "没有可以提升的副本"),
+            Some(Topology::Replicated { .. }) => msg!("this node is already the master"),
+            _ => msg!("there is no replica to promote"),
         };
-        diagnostics.add(input.at.clone(), Text::new(en, zh)).hint(tr!(
-            "set `redis = \"replicated\"` in [servers] and use `replica-1` here",
-            "在 [servers] 里写 `redis = \"replicated\"`，这里写 `replica-1`"
-        ));
+        diagnostics
+            .add(input.at.clone(), message.text())
+            .hint(tr!("set `redis = \"replicated\"` in [servers] and use `replica-1` here"));
         None
     }
 }
@@ -277,8 +258,8 @@ fn pause(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> 
     let scope = parser.fields.one_of("scope", &PAUSE_SCOPES.map(|part| (part, part)), diagnostics);
     if parser.names.find_node(input.text).is_some() {
         diagnostics
-            .add(input.at.clone(), Text::new("only clients can be paused", "只能暂停客户端"))
-            .hint(tr!("use `slow`, `crash` or `partition`", "请用 `slow`、`crash` 或 `partition`"));
+            .add(input.at.clone(), tr!("only clients can be paused"))
+            .hint(tr!("use `slow`, `crash` or `partition`"));
         return None;
     }
     let client = parser.names.client(input, diagnostics)?;
@@ -308,8 +289,7 @@ fn crash(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> 
     }
     let client = parser.names.client_or_server(input, diagnostics)?;
     if data_kept.is_some() {
-        diagnostics
-            .add(parser.fields.key_range("data"), Text::new("`data` applies only to servers", "`data` 仅适用于服务器"));
+        diagnostics.add(parser.fields.key_range("data"), tr!("`data` applies only to servers"));
     }
     Some(vec![FaultKind::Crash { client, restart }])
 }
@@ -356,7 +336,7 @@ fn message(
 ) -> Option<Vec<FaultKind>> {
     let direction = DIRECTIONS.iter().find(|(name, _)| *name == input.text).map(|(_, direction)| *direction);
     if direction.is_none() {
-        unknown_name(input, ("message direction", "消息方向"), keywords(&DIRECTIONS), diagnostics);
+        unknown_name(input, msg!("message direction"), keywords(&DIRECTIONS), diagnostics);
     }
     let client = parser.message_client(diagnostics)?;
     Some(vec![FaultKind::Message { client, direction: direction?, fault }])
@@ -384,11 +364,8 @@ fn clock_fault(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostic
         (Some(step), None) => {
             if duration.is_some() {
                 diagnostics
-                    .add(
-                        parser.fields.key_range("for"),
-                        tr!("`for` does not apply to a clock jump", "`for` 不适用于时钟跳变"),
-                    )
-                    .hint(tr!("add a second fault to move the clock back", "要跳回去，请再写一个故障"));
+                    .add(parser.fields.key_range("for"), tr!("`for` does not apply to a clock jump"))
+                    .hint(tr!("add a second fault to move the clock back"));
             }
             let by = clock::step(&step, diagnostics)?;
             Some(vec![FaultKind::ClockJump { machine: machine?, by }])
@@ -399,11 +376,8 @@ fn clock_fault(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostic
         }
         (Some(_), Some(_)) => {
             diagnostics
-                .add(
-                    parser.fields.key_range("drift"),
-                    Text::new("`step` and `drift` cannot be used together", "`step` 与 `drift` 不能同时写"),
-                )
-                .hint(tr!("use a separate [[fault]] for each", "每种各写一个 [[fault]]"));
+                .add(parser.fields.key_range("drift"), tr!("`step` and `drift` cannot be used together"))
+                .hint(tr!("use a separate [[fault]] for each"));
             None
         }
         (None, None) => {
@@ -432,9 +406,7 @@ fn flush_scripts(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnost
 
 fn command(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
     let Some(command) = Command::parse(input.text).filter(|_| input.text.len() <= 1_000) else {
-        diagnostics
-            .add(input.at.clone(), Text::new("invalid command", "命令无效"))
-            .hint(tr!("for example: `command = \"DEL lock\"`", "例如写成 `command = \"DEL lock\"`"));
+        diagnostics.add(input.at.clone(), tr!("invalid command")).hint(tr!("for example: `command = \"DEL lock\"`"));
         return None;
     };
     let node = parser.target_node(key_slots(command.args()).next(), diagnostics)?;

@@ -46,11 +46,9 @@ pub(super) fn mistyped_commands(root: &Fields, diagnostics: &mut Diagnostics) {
             && let Some(known) = nearest(name, command_names())
             && !known.eq_ignore_ascii_case(name)
         {
-            diagnostics.add(command.span(), tr!("unknown command {name}", "未知的命令 {name}", name)).hint(tr!(
-                "did you mean {known}?",
-                "是不是想写 {known}？",
-                known
-            ));
+            diagnostics
+                .add(command.span(), tr!("unknown command {name}", name))
+                .hint(tr!("did you mean {known}?", known));
         }
     }
 }
@@ -58,14 +56,6 @@ pub(super) fn mistyped_commands(root: &Fields, diagnostics: &mut Diagnostics) {
 fn report(key: &str, at: std::ops::Range<usize>, spec: &LockSpec, diagnostics: &mut Diagnostics) {
     let lock = &spec.name;
     diagnostics
-        .add(
-            at,
-            tr!(
-                "this `{key}` setting has no effect on the lock `{lock}`",
-                "此处的 `{key}` 设置对锁 `{lock}` 不起作用",
-                key,
-                lock
-            ),
-        )
-        .hint(tr!("remove it, or choose a lock that supports it", "请删除该设置，或改用支持它的锁"));
+        .add(at, tr!("this `{key}` setting has no effect on the lock `{lock}`", key, lock))
+        .hint(tr!("remove it, or choose a lock that supports it"));
 }

@@ -6,9 +6,8 @@ use std::sync::Arc;
 use super::key::key_names;
 use super::lock::ParsedLock;
 use crate::config::{Diagnostics, SpannedStr, excerpt, unknown_name};
-use crate::i18n::Text;
 use crate::locks::{self, LockSpec, ParamError, Params};
-use crate::tr;
+use crate::{msg, tr};
 
 /// Resolves `kind` to a built-in lock, or compiles the scenario's inline definition under that name.
 pub(super) fn resolve(
@@ -20,12 +19,10 @@ pub(super) fn resolve(
     let given = excerpt(kind.text);
     if locks::find(kind.text).is_ok() {
         diagnostics
-            .add(kind.at.clone(), tr!("\"{given}\" is the name of a built-in lock", "\"{given}\" 是内置的锁", given))
-            .hint(tr!("choose a different name for a custom lock", "请为自定义锁另起一个名称"));
+            .add(kind.at.clone(), tr!("\"{given}\" is the name of a built-in lock", given))
+            .hint(tr!("choose a different name for a custom lock"));
     } else if !super::is_valid_name(kind.text) {
-        diagnostics
-            .add(kind.at.clone(), tr!("invalid name \"{given}\"", "名称 \"{given}\" 无效", given))
-            .allowed(Text::new(super::NAME_RULE.0, super::NAME_RULE.1));
+        diagnostics.add(kind.at.clone(), tr!("invalid name \"{given}\"", given)).allowed(super::NAME_RULE.text());
     }
     match LockSpec::from_definition(kind.text, definition.text) {
         Ok(spec) => Some(spec),
@@ -45,13 +42,10 @@ pub(super) fn built_in(input: &SpannedStr, diagnostics: &mut Diagnostics) -> Opt
     let found = locks::find(input.text);
     if found.is_err() {
         let names = locks::all_specs().iter().map(|spec| &*spec.name);
-        let diagnostic = unknown_name(input, ("lock", "锁"), names, diagnostics);
-        diagnostic.hint.get_or_insert_with(|| {
-            tr!(
-                "to define a custom lock, put its commands in `definition` in [lock]",
-                "要使用自定义锁，请在 [lock] 的 `definition` 中写出它的命令"
-            )
-        });
+        let diagnostic = unknown_name(input, msg!("lock"), names, diagnostics);
+        diagnostic
+            .hint
+            .get_or_insert_with(|| tr!("to define a custom lock, put its commands in `definition` in [lock]"));
     }
     found.ok().cloned()
 }
@@ -109,23 +103,17 @@ fn params(lock: &ParsedLock) -> Params {
 
 fn report_param_error(at: Range<usize>, spec: &LockSpec, error: &ParamError, diagnostics: &mut Diagnostics) {
     let (name, message) = (&spec.name, error.message());
-    diagnostics.add(at, tr!("{message} (lock `{name}`)", "{message}（锁 `{name}`）", message, name)).hint =
-        error.hint();
+    diagnostics.add(at, tr!("{message} (lock `{name}`)", message, name)).hint = error.hint();
 }
 
 fn unknown_parameter(at: Range<usize>, name: &str, spec: &LockSpec, diagnostics: &mut Diagnostics) {
     let lock_specific = spec.parameters.iter().map(|parameter| parameter.name.as_str());
     let given = excerpt(name);
     let lock = &spec.name;
-    let diagnostic = diagnostics
-        .add(at, tr!("the lock `{lock}` has no parameter `{given}`", "锁 `{lock}` 没有参数 `{given}`", lock, given));
+    let diagnostic = diagnostics.add(at, tr!("the lock `{lock}` has no parameter `{given}`", lock, given));
     diagnostic.names(&given, key_names(super::lock::KEYS).into_iter().chain(lock_specific));
     if let Some(other) = locks::all_specs().iter().find(|spec| spec.parameter(name).is_ok()) {
-        diagnostic.hint(tr!(
-            "this parameter belongs to `{other}`; set `kind` to use that lock",
-            "锁 `{other}` 有这个参数：把 `kind` 改成它",
-            other = other.name
-        ));
+        diagnostic.hint(tr!("this parameter belongs to `{other}`; set `kind` to use that lock", other = other.name));
     }
 }
 

@@ -11,60 +11,47 @@ use super::kind;
 use crate::config::{
     Diagnostics, Fields, SpannedStr, Value as TomlValue, YEAR, excerpt, integer, span, string, wrong_type,
 };
-use crate::i18n::Text;
 use crate::locks::{LockSpec, TokenFormat, Value};
 use crate::scenario::{ConnectionSettings, LockSettings};
 use crate::time::Span;
-use crate::tr;
 use crate::wire::hash_tag;
+use crate::{msg, tr};
 
 /// The keys common to all locks.
 pub(super) const KEYS: &[Key] = &[
-    Key::required("kind", ValueType::String, || {
-        tr!("A built-in lock, or a name for your own lock.", "内置的锁，或自定义锁的名称。")
-    }),
-    Key::optional("definition", ValueType::String, || tr!("The definition of your own lock.", "自定义锁的定义。")),
+    Key::required("kind", ValueType::String, || tr!("A built-in lock, or a name for your own lock.")),
+    Key::optional("definition", ValueType::String, || tr!("The definition of your own lock.")),
     Key::optional("key", ValueType::String, || {
-        tr!(
-            "The lock key. With {{cell}} in it, each resource cell has its own lock.",
-            "锁的键。包含 {{cell}} 时，每个资源单元各有一把锁。"
-        )
+        tr!("The lock key. With {{cell}} in it, each resource cell has its own lock.")
     }),
     Key::optional("keys", ValueType::OneOrMore(&ValueType::String), || {
-        tr!("The keys of several locks. Steps select one by name.", "多把锁的键。步骤按名称选择。")
+        tr!("The keys of several locks. Steps select one by name.")
     }),
-    Key::optional("ttl", ValueType::Duration, || tr!("The lease duration.", "租约时长。")),
-    Key::optional("retry", ValueType::Duration, || tr!("The delay between attempts.", "重试间隔。")),
+    Key::optional("ttl", ValueType::Duration, || tr!("The lease duration.")),
+    Key::optional("retry", ValueType::Duration, || tr!("The delay between attempts.")),
     Key::optional("backoff", ValueType::Duration, || {
-        tr!(
-            "Enables exponential backoff, from the retry delay up to this value.",
-            "启用指数退避：从重试间隔起，以此值为上限。"
-        )
+        tr!("Enables exponential backoff, from the retry delay up to this value.")
     }),
-    Key::optional("jitter", ValueType::Duration, || {
-        tr!("The maximum random time added to the retry delay.", "加在重试间隔上的随机抖动的上限。")
-    }),
+    Key::optional("jitter", ValueType::Duration, || tr!("The maximum random time added to the retry delay.")),
     Key::optional("timeout", ValueType::Duration, || {
-        tr!("The deadline for one command, including reconnects and resends.", "一条命令的时限（含重连和重发）。")
+        tr!("The deadline for one command, including reconnects and resends.")
     }),
     Key::optional("wait", ValueType::DurationOrForever, || {
-        tr!("How long to wait for the lock. \"0s\" makes a single attempt.", "等待锁的时间。\"0s\" 表示只尝试一次。")
+        tr!("How long to wait for the lock. \"0s\" makes a single attempt.")
     }),
     Key::optional("token", ValueType::Keyword(|| keywords(&TOKEN_FORMATS)), || {
-        tr!("How the owner token is generated.", "持有者令牌的生成方式。")
+        tr!("How the owner token is generated.")
     }),
     Key::optional("read_timeout", ValueType::DurationOrForever, || {
-        tr!("How long the Redis client waits for each reply.", "Redis 客户端等待每条回复的时间。")
+        tr!("How long the Redis client waits for each reply.")
     }),
     Key::optional("reconnects", ValueType::Integer(RETRY_COUNTS), || {
-        tr!("How many times to retry after a refused connection.", "连接被拒绝后的重试次数。")
+        tr!("How many times to retry after a refused connection.")
     }),
     Key::optional("resends", ValueType::Integer(RETRY_COUNTS), || {
-        tr!("How many times to resend a command after a reset or a read timeout.", "连接重置或读超时后的重发次数。")
+        tr!("How many times to resend a command after a reset or a read timeout.")
     }),
-    Key::optional("reconnect_delay", ValueType::Duration, || {
-        tr!("A fixed delay before each reconnect or resend.", "每次重连或重发之前的固定间隔。")
-    }),
+    Key::optional("reconnect_delay", ValueType::Duration, || tr!("A fixed delay before each reconnect or resend.")),
 ];
 
 const RETRY_COUNTS: RangeInclusive<i64> = 0..=1_000;
@@ -178,23 +165,18 @@ pub(super) fn wait(fields: &Fields, diagnostics: &mut Diagnostics) -> Option<Spa
 fn keys(fields: &Fields, cells: &[Arc<str>], diagnostics: &mut Diagnostics) -> (Vec<Arc<str>>, KeyScheme) {
     if let Some(items) = fields.strings("keys", diagnostics) {
         if fields.value("key").is_some() {
-            diagnostics.add(
-                fields.key_range("keys"),
-                Text::new("`key` and `keys` cannot be used together", "`key` 与 `keys` 不能同时写"),
-            );
+            diagnostics.add(fields.key_range("keys"), tr!("`key` and `keys` cannot be used together"));
         }
         if items.is_empty() || items.len() > MAX_KEYS {
-            diagnostics.add(fields.key_range("keys"), tr!("invalid number of keys", "键的数量无效")).allowed(tr!(
-                "1 to {max}",
-                "1 到 {max} 个",
-                max = MAX_KEYS.to_string()
-            ));
+            diagnostics
+                .add(fields.key_range("keys"), tr!("invalid number of keys"))
+                .allowed(tr!("1 to {max}", max = MAX_KEYS.to_string()));
         }
         let mut keys: Vec<Arc<str>> = Vec::new();
         for input in items.iter().take(MAX_KEYS) {
             if validate_key(input, diagnostics) && keys.iter().any(|key| **key == *input.text) {
                 let given = excerpt(input.text);
-                diagnostics.add(input.at.clone(), tr!("duplicate key \"{given}\"", "键 \"{given}\" 重复", given));
+                diagnostics.add(input.at.clone(), tr!("duplicate key \"{given}\"", given));
             }
             keys.push(Arc::from(input.text));
         }
@@ -219,9 +201,8 @@ fn validate_key(input: &SpannedStr, diagnostics: &mut Diagnostics) -> bool {
         && !plain.contains(|letter: char| letter.is_whitespace() || letter.is_control() || "{}\"'".contains(letter));
     if !is_valid {
         let given = excerpt(input.text);
-        diagnostics.add(input.at.clone(), tr!("invalid key \"{given}\"", "键 \"{given}\" 无效", given)).allowed(tr!(
-            "1 to 64 characters without spaces or quotes, with braces only around a hash tag; `{{cell}}` expands to the client's cell",
-            "1 到 64 个字符，不含空格和引号，花括号只用于哈希标签；`{{cell}}` 代表客户端的单元"
+        diagnostics.add(input.at.clone(), tr!("invalid key \"{given}\"", given)).allowed(tr!(
+            "1 to 64 characters without spaces or quotes, with braces only around a hash tag; `{{cell}}` expands to the client's cell"
         ));
     }
     is_valid
@@ -237,7 +218,7 @@ fn extra_value(value: &TomlValue, diagnostics: &mut Diagnostics) -> Option<Value
             Err(_) => Value::Keyword(text.to_string()),
         }),
         other => {
-            wrong_type(value.span(), ("a boolean, an integer or a string", "布尔值、整数或字符串"), other, diagnostics);
+            wrong_type(value.span(), msg!("a boolean, an integer or a string"), other, diagnostics);
             None
         }
     }

@@ -37,63 +37,41 @@ use self::lock::ParsedLock;
 use self::names::Names;
 use super::{ClientSettings, Fault, FileErrors, ResourceSettings, ResourceStore, Scenario, Topology};
 use crate::config::{Diagnostics, Fields, YEAR, excerpt, report_syntax_errors, table, tables};
-use crate::i18n::Text;
+use crate::i18n::Message;
 use crate::locks::{self, LockSpec};
 use crate::time::{Span, Time};
-use crate::tr;
 use crate::wire::NodeId;
+use crate::{msg, tr};
 
 const MAX_FILE_BYTES: usize = 1 << 20;
 
 const MAX_FAULTS: usize = 100;
 
 const KEYS: &[Key] = &[
-    Key::required("title", ValueType::Text, || tr!("A short description.", "简短描述。")),
-    Key::optional("question", ValueType::Text, || {
-        tr!("A question to consider before reading the result.", "供读者在查看结果前思考的问题。")
-    }),
-    Key::optional("takeaway", ValueType::Text, || {
-        tr!("The main conclusion, shown after the result.", "主要结论，显示在结果之后。")
-    }),
-    Key::optional("source", ValueType::String, || {
-        tr!("The origin of the scenario, such as a URL.", "场景的出处，如 URL。")
-    }),
+    Key::required("title", ValueType::Text, || tr!("A short description.")),
+    Key::optional("question", ValueType::Text, || tr!("A question to consider before reading the result.")),
+    Key::optional("takeaway", ValueType::Text, || tr!("The main conclusion, shown after the result.")),
+    Key::optional("source", ValueType::String, || tr!("The origin of the scenario, such as a URL.")),
     Key::optional("seed", ValueType::Integer(SEEDS), || {
-        tr!("The random seed for jitter, latency ranges and message loss.", "抖动、延迟范围和丢包所用的随机种子。")
+        tr!("The random seed for jitter, latency ranges and message loss.")
     }),
-    Key::optional("time_limit", ValueType::Duration, || tr!("When the run ends.", "运行的结束时间。")),
+    Key::optional("time_limit", ValueType::Duration, || tr!("When the run ends.")),
     Key::optional("liveness_timeout", ValueType::Duration, || {
-        tr!(
-            "How soon after the last fault a client must acquire the lock.",
-            "最后一次故障后，多久之内必须有客户端获取到锁。"
-        )
+        tr!("How soon after the last fault a client must acquire the lock.")
     }),
-    Key::optional("skip_live", ValueType::Text, || {
-        tr!("Disables live runs. The value is the reason.", "禁用真实运行，值为原因。")
-    }),
+    Key::optional("skip_live", ValueType::Text, || tr!("Disables live runs. The value is the reason.")),
     Key::optional("servers", ValueType::Table(servers::KEYS), || {
-        tr!("The servers. By default, those that the lock requires.", "服务器。默认使用锁所需的服务器。")
+        tr!("The servers. By default, those that the lock requires.")
     }),
     Key::optional("clocks", ValueType::Map(&ValueType::String), || {
-        tr!(
-            "The initial clock offset and drift of each machine, such as \"-2s 50ppm\".",
-            "各机器初始的时钟偏移和漂移，如 \"-2s 50ppm\"。"
-        )
+        tr!("The initial clock offset and drift of each machine, such as \"-2s 50ppm\".")
     }),
-    Key::required("lock", ValueType::Lock, || tr!("The lock and its parameters.", "锁及其参数。")),
-    Key::optional("resource", ValueType::Table(resource::KEYS), || {
-        tr!("The data that the lock protects.", "锁所保护的数据。")
-    }),
-    Key::required("client", ValueType::Array(&ValueType::Table(client::KEYS)), || {
-        tr!("A client that uses the lock.", "使用锁的客户端。")
-    }),
-    Key::optional("network", ValueType::Table(network::KEYS), || {
-        tr!("The latency and reliability of the network.", "网络的延迟和可靠性。")
-    }),
-    Key::optional("fault", ValueType::Array(&ValueType::Fault), || tr!("A fault to inject.", "要注入的故障。")),
-    Key::optional("expect", ValueType::Expect, || {
-        tr!("The expected results, which make the scenario a test.", "预期结果，使场景成为测试。")
-    }),
+    Key::required("lock", ValueType::Lock, || tr!("The lock and its parameters.")),
+    Key::optional("resource", ValueType::Table(resource::KEYS), || tr!("The data that the lock protects.")),
+    Key::required("client", ValueType::Array(&ValueType::Table(client::KEYS)), || tr!("A client that uses the lock.")),
+    Key::optional("network", ValueType::Table(network::KEYS), || tr!("The latency and reliability of the network.")),
+    Key::optional("fault", ValueType::Array(&ValueType::Fault), || tr!("A fault to inject.")),
+    Key::optional("expect", ValueType::Expect, || tr!("The expected results, which make the scenario a test.")),
 ];
 
 const SEEDS: RangeInclusive<i64> = 0..=i64::MAX;
@@ -113,9 +91,8 @@ pub fn file_keys() -> impl Iterator<Item = &'static str> {
     tables.into_iter().flat_map(key_names)
 }
 
-/// Describes valid names, in English and Chinese.
-const NAME_RULE: (&str, &str) =
-    ("1 to 24 ASCII letters, digits, - and _, beginning with a letter", "1 到 24 个英文字母、数字、- 或 _，以字母开头");
+/// Describes valid names.
+const NAME_RULE: Message = msg!("1 to 24 ASCII letters, digits, - and _, beginning with a letter");
 
 pub(super) fn is_valid_name(text: &str) -> bool {
     text.len() <= 24
@@ -145,11 +122,9 @@ impl Scenario {
     pub fn parse_for(name: &str, text: &str, selected: &[&str]) -> Result<Scenario, FileErrors> {
         if text.len() > MAX_FILE_BYTES {
             let mut diagnostics = Diagnostics::new("");
-            diagnostics.add(0..0, Text::new("the file is too large", "文件太大")).allowed(tr!(
-                "at most {max} bytes",
-                "最多 {max} 字节",
-                max = MAX_FILE_BYTES.to_string()
-            ));
+            diagnostics
+                .add(0..0, tr!("the file is too large"))
+                .allowed(tr!("at most {max} bytes", max = MAX_FILE_BYTES.to_string()));
             return Err(diagnostics.into_errors(name));
         }
         let mut diagnostics = Diagnostics::new(text);
@@ -157,21 +132,14 @@ impl Scenario {
         if let (false, Some(section)) = (errors.is_empty(), text.find("acquire:").filter(|_| is_lock_definition(text)))
         {
             diagnostics
-                .add(
-                    section..section + "acquire:".len(),
-                    tr!("expected a scenario, found a lock definition", "这是锁定义文件，不是场景"),
-                )
-                .hint(tr!(
-                    "specify a scenario, and pass this file with --lock",
-                    "请指定一个场景，并用 --lock 传入此文件"
-                ));
+                .add(section..section + "acquire:".len(), tr!("expected a scenario, found a lock definition"))
+                .hint(tr!("specify a scenario, and pass this file with --lock"));
             return Err(diagnostics.into_errors(name));
         }
         if !errors.is_empty() && text.trim_start().starts_with('{') {
-            diagnostics.add(0..0, tr!("expected a scenario, found JSON", "这是 JSON，不是场景")).hint(tr!(
-                "scenarios are TOML files; to check a recorded history, use locklab check-history FILE",
-                "场景是 TOML 文件；要检查历史记录，请使用 locklab check-history FILE"
-            ));
+            diagnostics
+                .add(0..0, tr!("expected a scenario, found JSON"))
+                .hint(tr!("scenarios are TOML files; to check a recorded history, use locklab check-history FILE"));
             return Err(diagnostics.into_errors(name));
         }
         report_syntax_errors(&errors, &mut diagnostics);
@@ -196,8 +164,8 @@ pub fn decode<'b>(name: &str, bytes: &'b [u8]) -> Result<&'b str, FileErrors> {
         let valid_prefix = std::str::from_utf8(&bytes[..error.valid_up_to().min(MAX_FILE_BYTES)]).unwrap_or("");
         let mut diagnostics = Diagnostics::new(valid_prefix);
         diagnostics
-            .add(valid_prefix.len()..valid_prefix.len(), tr!("invalid UTF-8", "无效的 UTF-8"))
-            .hint(tr!("a scenario is a TOML file", "场景是一个 TOML 文件"));
+            .add(valid_prefix.len()..valid_prefix.len(), tr!("invalid UTF-8"))
+            .hint(tr!("a scenario is a TOML file"));
         diagnostics.into_errors(name)
     })
 }
@@ -305,19 +273,16 @@ fn clients(
             let taken = names.contains(&name) || nodes.iter().any(|(node, _)| *node == name);
             if taken {
                 let name = excerpt(&name);
-                diagnostics
-                    .add(at.clone(), tr!("the name \"{name}\" is already in use", "名称 \"{name}\" 已被使用", name));
+                diagnostics.add(at.clone(), tr!("the name \"{name}\" is already in use", name));
             }
             names.push(name);
         }
         settings.extend(client::clients(table, at, &Context { lock, resource }, diagnostics));
     }
     if names.len() > MAX_CLIENTS {
-        diagnostics.add(root.key_range("client"), Text::new("too many clients", "客户端太多")).allowed(tr!(
-            "at most {max}",
-            "最多 {max} 个",
-            max = MAX_CLIENTS.to_string()
-        ));
+        diagnostics
+            .add(root.key_range("client"), tr!("too many clients"))
+            .allowed(tr!("at most {max}", max = MAX_CLIENTS.to_string()));
     }
     // If a client failed to parse, ids no longer match positions in the list.
     if settings.len() != names.len() {
@@ -363,11 +328,9 @@ fn faults(
         );
     }
     if faults.len() > MAX_FAULTS {
-        diagnostics.add(root.key_range("fault"), Text::new("too many faults", "故障太多")).allowed(tr!(
-            "at most {max}",
-            "最多 {max} 个",
-            max = MAX_FAULTS.to_string()
-        ));
+        diagnostics
+            .add(root.key_range("fault"), tr!("too many faults"))
+            .allowed(tr!("at most {max}", max = MAX_FAULTS.to_string()));
     }
     if diagnostics.is_empty() {
         consistency::faults(&faults, clients, time_limit, diagnostics);

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use crate::config::{Diagnostics, SpannedStr, unknown_name};
 use crate::history::Machine;
+use crate::msg;
 use crate::wire::{ClientId, NodeId};
 
 /// The machine name of the resource.
@@ -45,7 +46,7 @@ impl Names {
     pub(super) fn client(&self, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<ClientId> {
         let found = self.find_client(input.text);
         if found.is_none() {
-            unknown_name(input, ("client", "客户端"), self.client_names(), diagnostics);
+            unknown_name(input, msg!("client"), self.client_names(), diagnostics);
         }
         found
     }
@@ -54,12 +55,7 @@ impl Names {
     pub(super) fn client_or_server(&self, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<ClientId> {
         let found = self.find_client(input.text);
         if found.is_none() {
-            unknown_name(
-                input,
-                ("client or server", "客户端或服务器"),
-                self.client_names().chain(self.node_names()),
-                diagnostics,
-            );
+            unknown_name(input, msg!("client or server"), self.client_names().chain(self.node_names()), diagnostics);
         }
         found
     }
@@ -67,7 +63,7 @@ impl Names {
     pub(super) fn node(&self, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<NodeId> {
         let found = self.find_node(input.text);
         if found.is_none() {
-            unknown_name(input, ("server", "服务器"), self.node_names(), diagnostics);
+            unknown_name(input, msg!("server"), self.node_names(), diagnostics);
         }
         found
     }
@@ -76,7 +72,7 @@ impl Names {
         let found = self.find_machine(input.text);
         if found.is_none() {
             let names = self.client_names().chain(self.node_names()).chain([RESOURCE]);
-            unknown_name(input, ("machine", "机器"), names, diagnostics);
+            unknown_name(input, msg!("machine"), names, diagnostics);
         }
         found
     }

@@ -5,41 +5,35 @@ use super::key::{Key, ValueType, key_names};
 use super::names::Names;
 use crate::config::{Diagnostics, Fields, SpannedStr, excerpt, span, tables};
 use crate::history::Machine;
-use crate::i18n::Text;
 use crate::scenario::{LinkSettings, NetworkSettings};
 use crate::time::Span;
-use crate::tr;
+use crate::{msg, tr};
 
 pub(super) const KEYS: &[Key] = &[
     LATENCY,
     LOSS,
     DUPLICATES,
     Key::optional("link", ValueType::Array(&ValueType::Table(LINK_KEYS)), || {
-        tr!("The settings of the link between two machines.", "两台机器之间的链路设置。")
+        tr!("The settings of the link between two machines.")
     }),
 ];
 
 pub(super) const LINK_KEYS: &[Key] = &[
-    Key::required("between", ValueType::Array(&ValueType::String), || tr!("The two machines.", "链路两端的机器。")),
+    Key::required("between", ValueType::Array(&ValueType::String), || tr!("The two machines.")),
     LATENCY,
     LOSS,
     DUPLICATES,
 ];
 
 const LATENCY: Key = Key::optional("latency", ValueType::String, || {
-    tr!(
-        "The one-way latency: a duration, or a range such as \"1ms..5ms\".",
-        "单向延迟：时长，或 \"1ms..5ms\" 这样的范围。"
-    )
+    tr!("The one-way latency: a duration, or a range such as \"1ms..5ms\".")
 });
 
-const LOSS: Key = Key::optional("loss", ValueType::String, || {
-    tr!("The ratio of messages that are lost, such as \"0.5%\".", "消息丢失的比例，如 \"0.5%\"。")
-});
+const LOSS: Key =
+    Key::optional("loss", ValueType::String, || tr!("The ratio of messages that are lost, such as \"0.5%\"."));
 
-const DUPLICATES: Key = Key::optional("duplicates", ValueType::String, || {
-    tr!("The ratio of messages that are delivered twice.", "消息重复投递的比例。")
-});
+const DUPLICATES: Key =
+    Key::optional("duplicates", ValueType::String, || tr!("The ratio of messages that are delivered twice."));
 
 /// The maximum one-way latency of a link.
 pub const MAX_LATENCY: Span = Span::from_secs(3_600);
@@ -59,7 +53,7 @@ pub(super) fn network(fields: Option<Fields>, names: &Names, diagnostics: &mut D
         };
         let Some((from, to)) = endpoints(&items, &fields, names, diagnostics) else { continue };
         if settings.links.iter().any(|(one, other, _)| [(*one, *other), (*other, *one)].contains(&(from, to))) {
-            diagnostics.add(fields.key_range("between"), tr!("duplicate link", "链路重复"));
+            diagnostics.add(fields.key_range("between"), tr!("duplicate link"));
         }
         settings.links.push((from, to, link));
     }
@@ -98,8 +92,8 @@ fn probability(input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<u32>
     if ppm.is_none() {
         let given = excerpt(input.text);
         diagnostics
-            .add(input.at.clone(), tr!("invalid probability \"{given}\"", "概率 \"{given}\" 无效", given))
-            .allowed(tr!("\"0.5%\" or \"200ppm\", at most 100%", "\"0.5%\" 或 \"200ppm\"，最多 100%"));
+            .add(input.at.clone(), tr!("invalid probability \"{given}\"", given))
+            .allowed(tr!("\"0.5%\" or \"200ppm\", at most 100%"));
     }
     ppm
 }
@@ -113,11 +107,8 @@ pub(super) fn endpoints(
 ) -> Option<(Machine, Machine)> {
     let [from, to] = items else {
         diagnostics
-            .add(
-                fields.key_range("between"),
-                tr!("`between` must name exactly two machines", "`between` 必须恰好包含两台机器"),
-            )
-            .hint(tr!("for example: `between = [\"A\", \"redis\"]`", "例如写成 `between = [\"A\", \"redis\"]`"));
+            .add(fields.key_range("between"), tr!("`between` must name exactly two machines"))
+            .hint(tr!("for example: `between = [\"A\", \"redis\"]`"));
         return None;
     };
     let (from_machine, to_machine) = (names.machine(from, diagnostics)?, names.machine(to, diagnostics)?);
@@ -126,17 +117,16 @@ pub(super) fn endpoints(
 
 /// Returns whether the two machines have a network link, and reports an error if not.
 pub(super) fn validate_link(from: Machine, to: Machine, input: &SpannedStr, diagnostics: &mut Diagnostics) -> bool {
-    let (en, zh) = match (from, to) {
-        _ if from == to => ("a machine has no network link to itself", "机器与自己通信不经过网络"),
-        (Machine::Client(_), Machine::Client(_)) => ("there is no network link between clients", "客户端之间不通信"),
+    let message = match (from, to) {
+        _ if from == to => msg!("a machine has no network link to itself"),
+        (Machine::Client(_), Machine::Client(_)) => msg!("there is no network link between clients"),
         (Machine::Node(_), Machine::Resource) | (Machine::Resource, Machine::Node(_)) => {
-            ("there is no network link between a server and the resource", "服务器与资源之间不通信")
+            msg!("there is no network link between a server and the resource")
         }
         _ => return true,
     };
-    diagnostics.add(input.at.clone(), Text::new(en, zh)).allowed(tr!(
-        "a client and a server, a client and the resource, two servers",
-        "客户端与服务器、客户端与资源、两台服务器"
-    ));
+    diagnostics
+        .add(input.at.clone(), message.text())
+        .allowed(tr!("a client and a server, a client and the resource, two servers"));
     false
 }

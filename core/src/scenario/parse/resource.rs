@@ -5,28 +5,23 @@ use std::sync::Arc;
 use super::key::{Key, ValueType, keywords};
 use crate::config::{Diagnostics, Fields, excerpt};
 use crate::history::{Guard, ResourceKind};
-use crate::i18n::Text;
 use crate::scenario::{ResourceSettings, ResourceStore};
 use crate::time::Span;
 use crate::tr;
 
 pub(super) const KEYS: &[Key] = &[
-    Key::optional("kind", ValueType::Keyword(|| keywords(&KINDS)), || tr!("The type of data.", "数据类型。")),
+    Key::optional("kind", ValueType::Keyword(|| keywords(&KINDS)), || tr!("The type of data.")),
     Key::optional("guard", ValueType::Keyword(|| keywords(&GUARDS)), || {
-        tr!("The check that the resource makes on each write.", "资源对每次写入所做的检查。")
+        tr!("The check that the resource makes on each write.")
     }),
-    Key::optional("initial", ValueType::Integer(-MAX_INITIAL..=MAX_INITIAL), || {
-        tr!("The initial stock or balance.", "初始库存或余额。")
-    }),
+    Key::optional("initial", ValueType::Integer(-MAX_INITIAL..=MAX_INITIAL), || tr!("The initial stock or balance.")),
     Key::optional("cells", ValueType::OneOrMore(&ValueType::String), || {
-        tr!("The names of the separate values, such as one per order.", "各个独立值的名称，如每个订单一个。")
+        tr!("The names of the separate values, such as one per order.")
     }),
     Key::optional("stored_in", ValueType::Keyword(|| keywords(&STORES)), || {
-        tr!("The server that stores the resource.", "存放资源的服务器。")
+        tr!("The server that stores the resource.")
     }),
-    Key::optional("resolution", ValueType::Duration, || {
-        tr!("The precision of the timestamp guard.", "timestamp 防护的精度。")
-    }),
+    Key::optional("resolution", ValueType::Duration, || tr!("The precision of the timestamp guard.")),
 ];
 
 pub(in crate::scenario) const KINDS: [(&str, ResourceKind); 4] = [
@@ -70,31 +65,16 @@ pub(super) fn resource(fields: Option<Fields>, diagnostics: &mut Diagnostics) ->
         validate_timestamp_guard(&settings, fields, diagnostics);
         if settings.stored_in == ResourceStore::Redis && settings.guard.is_some_and(|guard| guard != Guard::None) {
             diagnostics
-                .add(
-                    fields.key_range("guard"),
-                    Text::new("guards are not supported for a resource in Redis", "Redis 中的资源不支持防护机制"),
-                )
-                .hint(tr!(
-                    "remove `guard`; the `atomic` step checks and updates in one Lua script",
-                    "去掉 `guard`；用步骤 `atomic` 在一段 Lua 脚本里检查并修改"
-                ));
+                .add(fields.key_range("guard"), tr!("guards are not supported for a resource in Redis"))
+                .hint(tr!("remove `guard`; the `atomic` step checks and updates in one Lua script"));
         }
         if settings.stored_in == ResourceStore::Database
             && settings.guard == Some(Guard::UniqueKey)
             && settings.kind != ResourceKind::Job
         {
             diagnostics
-                .add(
-                    fields.key_range("guard"),
-                    Text::new(
-                        "in a database, the `unique-key` guard requires a job resource",
-                        "数据库里的唯一键只能保护 job",
-                    ),
-                )
-                .hint(tr!(
-                    "set `kind = \"job\"`, or use the `version` or `state-machine` guard",
-                    "写 `kind = \"job\"`，或者改用 `version`、`state-machine`"
-                ));
+                .add(fields.key_range("guard"), tr!("in a database, the `unique-key` guard requires a job resource"))
+                .hint(tr!("set `kind = \"job\"`, or use the `version` or `state-machine` guard"));
         }
     }
     settings
@@ -104,22 +84,13 @@ fn validate_timestamp_guard(settings: &ResourceSettings, fields: &Fields, diagno
     let uses_timestamps = settings.guard == Some(Guard::Timestamp);
     if uses_timestamps && settings.stored_in != ResourceStore::Database {
         diagnostics
-            .add(
-                fields.key_range("guard"),
-                Text::new(
-                    "the `timestamp` guard requires a resource in a database",
-                    "`timestamp` 防护要求资源位于数据库中",
-                ),
-            )
-            .hint(tr!("set `stored_in = \"database\"`", "写 `stored_in = \"database\"`"));
+            .add(fields.key_range("guard"), tr!("the `timestamp` guard requires a resource in a database"))
+            .hint(tr!("set `stored_in = \"database\"`"));
     }
     if !uses_timestamps && fields.value("resolution").is_some() {
         diagnostics
-            .add(
-                fields.key_range("resolution"),
-                Text::new("`resolution` requires the `timestamp` guard", "`resolution` 仅适用于 `timestamp` 防护"),
-            )
-            .hint(tr!("set `guard = \"timestamp\"`", "写 `guard = \"timestamp\"`"));
+            .add(fields.key_range("resolution"), tr!("`resolution` requires the `timestamp` guard"))
+            .hint(tr!("set `guard = \"timestamp\"`"));
     }
 }
 
@@ -137,8 +108,8 @@ fn initial(kind: ResourceKind, fields: &Fields, diagnostics: &mut Diagnostics) -
         ResourceKind::Register | ResourceKind::Job => {
             let name = kind_name(kind);
             diagnostics
-                .add(fields.key_range("initial"), tr!("a {name} has no initial value", "{name} 没有初始值", name))
-                .hint(tr!("`initial` applies only to a stock or a ledger", "`initial` 用于 stock 或 ledger"));
+                .add(fields.key_range("initial"), tr!("a {name} has no initial value", name))
+                .hint(tr!("`initial` applies only to a stock or a ledger"));
             return 0;
         }
     };
@@ -149,20 +120,16 @@ fn cells(fields: &Fields, diagnostics: &mut Diagnostics) -> Vec<Arc<str>> {
     let items = fields.strings("cells", diagnostics).unwrap_or_default();
     let mut cells: Vec<Arc<str>> = Vec::new();
     if items.len() > MAX_CELLS {
-        diagnostics.add(fields.key_range("cells"), Text::new("too many cells", "单元太多")).allowed(tr!(
-            "at most {max}",
-            "最多 {max} 个",
-            max = MAX_CELLS.to_string()
-        ));
+        diagnostics
+            .add(fields.key_range("cells"), tr!("too many cells"))
+            .allowed(tr!("at most {max}", max = MAX_CELLS.to_string()));
     }
     for input in items.iter().take(MAX_CELLS) {
         let given = excerpt(input.text);
         if !super::is_valid_name(input.text) {
-            diagnostics
-                .add(input.at.clone(), tr!("invalid name \"{given}\"", "名称 \"{given}\" 无效", given))
-                .allowed(Text::new(super::NAME_RULE.0, super::NAME_RULE.1));
+            diagnostics.add(input.at.clone(), tr!("invalid name \"{given}\"", given)).allowed(super::NAME_RULE.text());
         } else if cells.iter().any(|cell| **cell == *input.text) {
-            diagnostics.add(input.at.clone(), tr!("duplicate cell \"{given}\"", "单元 \"{given}\" 重复", given));
+            diagnostics.add(input.at.clone(), tr!("duplicate cell \"{given}\"", given));
         }
         cells.push(Arc::from(input.text));
     }

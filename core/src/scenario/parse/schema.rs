@@ -23,7 +23,7 @@ pub fn json_schema(language: Language) -> String {
     let generator = Generator { language };
     let mut schema = generator.table(KEYS);
     schema["$schema"] = DRAFT.into();
-    schema["title"] = tr!("Locklab scenario", "Locklab 场景").in_language(language).into();
+    schema["title"] = tr!("Locklab scenario").in_language(language).into();
     schema["definitions"] = json!({ "expectation": generator.table(expect::KEYS) });
     // The order must not depend on whether another crate enables the `preserve_order` feature of `serde_json`.
     schema.sort_all_objects();
@@ -109,7 +109,7 @@ impl Generator {
         ranges.dedup();
         let paragraph = |(parameter, locks): &(&Parameter, Vec<&str>)| {
             let (locks, summary) = (Text::list(locks), &parameter.summary);
-            tr!("{locks}: {summary}", "{locks}：{summary}", locks, summary).in_language(self.language).to_owned()
+            tr!("{locks}: {summary}", locks, summary).in_language(self.language).to_owned()
         };
         let paragraphs: Vec<String> = groups.iter().map(paragraph).collect();
         json!({ "anyOf": ranges, "description": paragraphs.join("\n\n") })

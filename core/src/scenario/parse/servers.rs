@@ -4,77 +4,48 @@ use std::ops::RangeInclusive;
 
 use super::key::{Key, ValueType, keywords};
 use crate::config::{Diagnostics, Fields, YEAR, excerpt, span, unknown_name};
-use crate::i18n::Text;
 use crate::scenario::{
     DatabaseSettings, FailoverMode, MAX_SHARDS, Memory, Persistence, Replication, ServerSettings, Topology,
 };
 use crate::servers::redis::Version;
 use crate::time::Span;
-use crate::tr;
+use crate::{msg, tr};
 
 pub(super) const KEYS: &[Key] = &[
-    Key::optional("redis", ValueType::Keyword(|| REDIS_TOPOLOGIES.to_vec()), || {
-        tr!("The Redis topology.", "Redis 的部署方式。")
-    }),
-    Key::optional("service", ValueType::Keyword(|| keywords(&SERVICES)), || {
-        tr!("A lock service other than Redis.", "Redis 以外的锁服务。")
-    }),
-    Key::optional("replicas", ValueType::Integer(REPLICA_COUNTS), || {
-        tr!("The number of replicas of each master.", "每个主节点的副本数。")
-    }),
+    Key::optional("redis", ValueType::Keyword(|| REDIS_TOPOLOGIES.to_vec()), || tr!("The Redis topology.")),
+    Key::optional("service", ValueType::Keyword(|| keywords(&SERVICES)), || tr!("A lock service other than Redis.")),
+    Key::optional("replicas", ValueType::Integer(REPLICA_COUNTS), || tr!("The number of replicas of each master.")),
     Key::optional("lag", ValueType::OneOrMore(&ValueType::Duration), || {
-        tr!("The replication lag of all replicas, or of each one.", "所有副本或每个副本的复制延迟。")
+        tr!("The replication lag of all replicas, or of each one.")
     }),
     Key::optional("read_from", ValueType::Keyword(|| keywords(&READ_SOURCES)), || {
-        tr!("Where clients send the lock's read-only commands.", "客户端把锁的只读命令发往何处。")
+        tr!("Where clients send the lock's read-only commands.")
     }),
     Key::optional("down_after", ValueType::Duration, || {
-        tr!(
-            "Sentinel's down-after-milliseconds or Cluster's cluster-node-timeout.",
-            "Sentinel 的 down-after-milliseconds 或 Cluster 的 cluster-node-timeout。"
-        )
+        tr!("Sentinel's down-after-milliseconds or Cluster's cluster-node-timeout.")
     }),
     Key::optional("min_replicas_to_write", ValueType::Integer(REPLICA_COUNTS), || {
-        tr!("The number of replicas that a master needs to accept writes.", "主节点接受写入所需的副本数。")
+        tr!("The number of replicas that a master needs to accept writes.")
     }),
     Key::optional("min_replicas_max_lag", ValueType::Duration, || {
-        tr!(
-            "The maximum lag of a replica that counts for min_replicas_to_write.",
-            "计入 min_replicas_to_write 的副本所允许的最大延迟。"
-        )
+        tr!("The maximum lag of a replica that counts for min_replicas_to_write.")
     }),
-    Key::optional("shards", ValueType::Integer(SHARD_COUNTS), || {
-        tr!("The number of masters in a cluster.", "集群的主节点数。")
-    }),
-    Key::optional("nodes", ValueType::Integer(NODE_COUNTS), || {
-        tr!("The number of independent masters.", "独立主节点数。")
-    }),
+    Key::optional("shards", ValueType::Integer(SHARD_COUNTS), || tr!("The number of masters in a cluster.")),
+    Key::optional("nodes", ValueType::Integer(NODE_COUNTS), || tr!("The number of independent masters.")),
     Key::optional("persistence", ValueType::Keyword(|| keywords(&PERSISTENCE_MODES)), || {
-        tr!("Whether Redis keeps its data across a restart.", "Redis 重启后是否保留数据。")
+        tr!("Whether Redis keeps its data across a restart.")
     }),
     Key::optional("memory", ValueType::Keyword(|| keywords(&MEMORY_STATES)), || {
-        tr!("With \"full\", Redis rejects writes that need memory.", "为 \"full\" 时，Redis 拒绝需要分配内存的写入。")
+        tr!("With \"full\", Redis rejects writes that need memory.")
     }),
-    Key::optional("version", ValueType::String, || {
-        tr!(
-            "The server version, such as \"redis 8.4\" or \"valkey 9\".",
-            "服务器版本，如 \"redis 8.4\" 或 \"valkey 9\"。"
-        )
-    }),
-    Key::optional("delayed_restart", ValueType::Duration, || {
-        tr!("How long a restarted node remains unavailable.", "节点重启后保持不可用的时间。")
-    }),
+    Key::optional("version", ValueType::String, || tr!("The server version, such as \"redis 8.4\" or \"valkey 9\".")),
+    Key::optional("delayed_restart", ValueType::Duration, || tr!("How long a restarted node remains unavailable.")),
     Key::optional("pooler", ValueType::Keyword(|| keywords(&POOLERS)), || {
-        tr!("The mode of a connection pooler in front of the database.", "数据库前的连接池的模式。")
+        tr!("The mode of a connection pooler in front of the database.")
     }),
-    Key::optional("pool_lifetime", ValueType::Duration, || {
-        tr!("The maximum age of a pooled session.", "池中会话的最长存活时间。")
-    }),
+    Key::optional("pool_lifetime", ValueType::Duration, || tr!("The maximum age of a pooled session.")),
     Key::optional("keep_alive", ValueType::Duration, || {
-        tr!(
-            "How long the database keeps the session of a partitioned client.",
-            "客户端被网络分区隔离后，数据库保留其会话的时间。"
-        )
+        tr!("How long the database keeps the session of a partitioned client.")
     }),
 ];
 
@@ -128,11 +99,8 @@ fn version(fields: &Fields, diagnostics: &mut Diagnostics) -> Option<Version> {
     if version.is_none() {
         let given = excerpt(input.text);
         diagnostics
-            .add(input.at, tr!("unsupported server version \"{given}\"", "不支持的服务器版本 \"{given}\"", given))
-            .allowed(tr!(
-                "\"redis 7.0\" or later, \"valkey 7.2\" or later",
-                "\"redis 7.0\" 及以上，\"valkey 7.2\" 及以上"
-            ));
+            .add(input.at, tr!("unsupported server version \"{given}\"", given))
+            .allowed(tr!("\"redis 7.0\" or later, \"valkey 7.2\" or later"));
     }
     version
 }
@@ -173,15 +141,12 @@ fn topology(fields: &Fields, diagnostics: &mut Diagnostics) -> Option<Topology> 
     if let Some(service) = fields.string("service", diagnostics) {
         if redis.is_some() {
             diagnostics
-                .add(
-                    fields.key_range("service"),
-                    Text::new("`redis` and `service` cannot be used together", "`redis` 与 `service` 不能同时写"),
-                )
-                .hint(tr!("keep the one that the lock uses", "只保留锁所在的那一个"));
+                .add(fields.key_range("service"), tr!("`redis` and `service` cannot be used together"))
+                .hint(tr!("keep the one that the lock uses"));
         }
         let found = SERVICES.iter().find(|(name, _)| *name == service.text);
         if found.is_none() {
-            unknown_name(&service, ("service", "服务"), SERVICES.iter().map(|(name, _)| *name), diagnostics);
+            unknown_name(&service, msg!("service"), SERVICES.iter().map(|(name, _)| *name), diagnostics);
         }
         return found.map(|(_, topology)| topology.clone());
     }
@@ -199,7 +164,7 @@ fn topology(fields: &Fields, diagnostics: &mut Diagnostics) -> Option<Topology> 
             Some(Topology::Independent { nodes: nodes as u8 })
         }
         _ => {
-            unknown_name(&redis, ("Redis topology", " Redis 部署方式"), REDIS_TOPOLOGIES, diagnostics);
+            unknown_name(&redis, msg!("Redis topology"), REDIS_TOPOLOGIES, diagnostics);
             None
         }
     }
@@ -212,7 +177,7 @@ fn replicated(failover: FailoverMode, fields: &Fields, diagnostics: &mut Diagnos
     if max_lag.is_some_and(|lag| !lag.0.is_multiple_of(Span::from_secs(1).0)) {
         diagnostics.add(
             fields.key_range("min_replicas_max_lag"),
-            tr!("`min_replicas_max_lag` must be a whole number of seconds", "`min_replicas_max_lag` 必须是整数秒"),
+            tr!("`min_replicas_max_lag` must be a whole number of seconds"),
         );
     }
     let shards = fields.integer("shards", SHARD_COUNTS, diagnostics).filter(|_| default.is_cluster());
@@ -254,17 +219,13 @@ fn lags(fields: &Fields, counts: RangeInclusive<usize>, diagnostics: &mut Diagno
             .add(
                 fields.key_range("lag"),
                 tr!(
-                    "found {given} lag values for {replicas} replicas",
-                    "{replicas} 个副本，却写了 {given} 个延迟",
-                    given = given.to_string(),
+                    "found {given} lag value for {replicas} replicas"
+                        | "found {given} lag values for {replicas} replicas",
+                    given = given as u64,
                     replicas = replicas.to_string()
                 ),
             )
-            .allowed(tr!(
-                "a single value, or one per replica (at most {max})",
-                "一个（对所有副本）或每个副本一个，副本最多 {max} 个",
-                max = max.to_string()
-            ));
+            .allowed(tr!("a single value, or one per replica (at most {max})", max = max.to_string()));
         return None;
     }
     Some(lags)
@@ -274,10 +235,7 @@ fn lags(fields: &Fields, counts: RangeInclusive<usize>, diagnostics: &mut Diagno
 fn reject_keys(fields: &Fields, keys: &[&str], required: &str, diagnostics: &mut Diagnostics) {
     for key in keys.iter().filter(|key| fields.value(key).is_some()) {
         diagnostics
-            .add(
-                fields.key_range(key),
-                tr!("`{key}` does not apply to this server configuration", "`{key}` 不适用于当前的服务器配置", key),
-            )
-            .hint(tr!("it requires `{required}`", "需要设置 `{required}`", required = excerpt(required)));
+            .add(fields.key_range(key), tr!("`{key}` does not apply to this server configuration", key))
+            .hint(tr!("it requires `{required}`", required = excerpt(required)));
     }
 }

@@ -35,15 +35,9 @@ pub(super) fn steps(
 ) -> Option<Steps> {
     match (fields.value("steps"), fields.value("work")) {
         (Some(_), Some(_)) => {
-            diagnostics
-                .add(
-                    fields.key_range("work"),
-                    Text::new("`work` and `steps` cannot be used together", "`work` 与 `steps` 不能同时写"),
-                )
-                .hint(tr!(
-                    "`work = \"3s\"` is short for `steps = [\"lock\", \"read\", \"3s\", \"write\", \"unlock\"]`",
-                    "`work = \"3s\"` 是 `steps = [\"lock\", \"read\", \"3s\", \"write\", \"unlock\"]` 的简写"
-                ));
+            diagnostics.add(fields.key_range("work"), tr!("`work` and `steps` cannot be used together")).hint(tr!(
+                "`work = \"3s\"` is short for `steps = [\"lock\", \"read\", \"3s\", \"write\", \"unlock\"]`"
+            ));
             None
         }
         (None, None) => {
@@ -59,14 +53,8 @@ fn shorthand(fields: &Fields, lock: Option<&ParsedLock>, mode: Mode, diagnostics
     let span = fields.span("work", Span::ZERO..=YEAR, diagnostics)?;
     if lock.is_some_and(|lock| lock.key_scheme == KeyScheme::Named) {
         diagnostics
-            .add(
-                fields.key_range("work"),
-                tr!("`work` cannot be used with named lock keys", "使用 `keys` 时不能使用 `work`"),
-            )
-            .hint(tr!(
-                "list the steps explicitly: `steps = [\"lock a\", ...]`",
-                "写出各步：`steps = [\"lock a\", ...]`"
-            ));
+            .add(fields.key_range("work"), tr!("`work` cannot be used with named lock keys"))
+            .hint(tr!("list the steps explicitly: `steps = [\"lock a\", ...]`"));
         return None;
     }
     Some(Steps { steps: Step::read_modify_write(span).to_vec(), slots: vec![(None, mode)] })
@@ -80,9 +68,8 @@ fn explicit_steps(
 ) -> Option<Steps> {
     let items = fields.strings("steps", diagnostics)?;
     if items.is_empty() || items.len() > MAX_STEPS {
-        diagnostics.add(fields.key_range("steps"), tr!("invalid number of steps", "步骤数量无效")).allowed(tr!(
-            "1 to {max}",
-            "1 到 {max} 步",
+        diagnostics.add(fields.key_range("steps"), tr!("invalid number of steps")).allowed(tr!(
+            "steps" => "1 to {max}",
             max = MAX_STEPS.to_string()
         ));
         return None;
@@ -99,9 +86,8 @@ fn explicit_steps(
         parser.slots.push((None, mode));
     }
     if parser.slots.len() > MAX_LOCKS {
-        diagnostics.add(fields.key_range("steps"), Text::new("too many different locks", "用到的锁太多")).allowed(tr!(
+        diagnostics.add(fields.key_range("steps"), tr!("too many different locks")).allowed(tr!(
             "at most {max}; a lock used in both shared and exclusive mode counts twice",
-            "最多 {max} 个，同一把锁的读写两种模式算两个",
             max = MAX_LOCKS.to_string()
         ));
         return None;
@@ -133,13 +119,9 @@ impl Parser<'_> {
         };
         if argument.is_some() {
             let given = excerpt(input.text);
-            diagnostics.add(input.at.clone(), tr!("invalid step \"{given}\"", "步骤 \"{given}\" 无效", given)).hint(
-                tr!(
-                    "\"{verb}\" takes no argument; set the client's `cell` to choose a cell",
-                    "只写 \"{verb}\"；操作哪个单元由客户端的 `cell` 决定",
-                    verb
-                ),
-            );
+            diagnostics
+                .add(input.at.clone(), tr!("invalid step \"{given}\"", given))
+                .hint(tr!("\"{verb}\" takes no argument; set the client's `cell` to choose a cell", verb));
             return None;
         }
         Some(step)
@@ -169,7 +151,7 @@ impl Parser<'_> {
                 }
                 _ => {
                     let given = excerpt(option);
-                    let message = tr!("invalid option \"{given}\"", "选项 \"{given}\" 无效", given);
+                    let message = tr!("invalid option \"{given}\"", given);
                     diagnostics.add(input.at.clone(), message).allowed(Text::list([
                         "lock ttl=5s cancel=1s",
                         "extend ttl=5s",
@@ -201,11 +183,8 @@ impl Parser<'_> {
             (None, Some(argument)) => {
                 let given = excerpt(argument);
                 diagnostics
-                    .add(input.at.clone(), tr!("unknown lock key \"{given}\"", "没有名为 \"{given}\" 的锁", given))
-                    .hint(tr!(
-                        "declare the keys in [lock]: `keys = [\"a\", \"b\"]`",
-                        "先在 [lock] 里命名：`keys = [\"a\", \"b\"]`"
-                    ));
+                    .add(input.at.clone(), tr!("unknown lock key \"{given}\"", given))
+                    .hint(tr!("declare the keys in [lock]: `keys = [\"a\", \"b\"]`"));
                 None
             }
             (Some(keys), argument) => {
@@ -214,10 +193,10 @@ impl Parser<'_> {
                     let given = excerpt(argument.unwrap_or(""));
                     let message = match argument {
                         Some(_) => {
-                            tr!("unknown lock key \"{given}\"", "没有名为 \"{given}\" 的锁", given)
+                            tr!("unknown lock key \"{given}\"", given)
                         }
                         None => {
-                            tr!("\"{step}\" needs a lock key", "\"{step}\" 缺少锁的键名", step = input.text)
+                            tr!("\"{step}\" needs a lock key", step = input.text)
                         }
                     };
                     diagnostics.add(input.at.clone(), message).names(&given, keys.iter().map(|key| &**key));
@@ -246,34 +225,22 @@ pub(super) fn check_order(earlier: &[Step], step: Step, at: &Range<usize>, diagn
             earlier.iter().filter(|step| matches!(step, Step::Unlock { slot: other, .. } if *other == slot)).count();
         locks > unlocks
     };
-    let (en, zh, hint_en, hint_zh) = match step {
-        Step::Extend { slot, .. } if !held(slot) => (
-            "\"extend\" without a matching \"lock\"",
-            "\"extend\" 没有对应的 \"lock\"",
-            "put \"lock\" before it",
-            "在它之前写 \"lock\"",
-        ),
-        Step::Unlock { slot, .. } if !held(slot) => (
-            "\"unlock\" without a matching \"lock\"",
-            "\"unlock\" 没有对应的 \"lock\"",
-            "put \"lock\" before it",
-            "在它之前写 \"lock\"",
-        ),
-        Step::Check { slot } if !held(slot) => (
-            "\"check\" without a matching \"lock\"",
-            "\"check\" 没有对应的 \"lock\"",
-            "put \"lock\" before it",
-            "在它之前写 \"lock\"",
-        ),
-        Step::Write if !earlier.contains(&Step::Read) => (
-            "\"write\" without a preceding \"read\"",
-            "\"write\" 之前没有 \"read\"",
-            "put \"read\" before it, or use \"atomic\"",
-            "在它之前写 \"read\"，或者用 \"atomic\"",
-        ),
+    let (message, hint) = match step {
+        Step::Extend { slot, .. } if !held(slot) => {
+            (tr!("\"extend\" without a matching \"lock\""), tr!("put \"lock\" before it"))
+        }
+        Step::Unlock { slot, .. } if !held(slot) => {
+            (tr!("\"unlock\" without a matching \"lock\""), tr!("put \"lock\" before it"))
+        }
+        Step::Check { slot } if !held(slot) => {
+            (tr!("\"check\" without a matching \"lock\""), tr!("put \"lock\" before it"))
+        }
+        Step::Write if !earlier.contains(&Step::Read) => {
+            (tr!("\"write\" without a preceding \"read\""), tr!("put \"read\" before it, or use \"atomic\""))
+        }
         _ => return,
     };
-    diagnostics.add(at.clone(), Text::new(en, zh)).hint(Text::new(hint_en, hint_zh));
+    diagnostics.add(at.clone(), message).hint(hint);
 }
 
 /// Splits a trailing `shared` or `exclusive` off a step's argument.
@@ -293,14 +260,10 @@ fn work_step(input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Step> 
         return span(input, Span::ZERO..=YEAR, diagnostics).map(Step::Work);
     }
     let given = excerpt(input.text);
-    let diagnostic = diagnostics.add(input.at.clone(), tr!("invalid step \"{given}\"", "步骤 \"{given}\" 无效", given));
+    let diagnostic = diagnostics.add(input.at.clone(), tr!("invalid step \"{given}\"", given));
     if let Some(closest) = nearest(&given, KEYWORDS) {
         diagnostic.suggest(closest);
     }
-    diagnostic.allowed(tr!(
-        "{keywords}, or a duration such as 3s",
-        "{keywords}，或时长（如 3s）",
-        keywords = Text::list(KEYWORDS)
-    ));
+    diagnostic.allowed(tr!("{keywords}, or a duration such as 3s", keywords = Text::list(KEYWORDS)));
     None
 }

@@ -4,11 +4,10 @@ use std::sync::Arc;
 
 use super::names::Names;
 use crate::config::{self, Diagnostics, SpannedStr, YEAR};
-use crate::i18n::Text;
 use crate::scenario::{FaultTime, Milestone, Trigger};
 use crate::time::Span;
-use crate::tr;
 use crate::wire::NodeId;
+use crate::{msg, tr};
 
 const MAX_OCCURRENCE: u32 = 100_000;
 
@@ -70,7 +69,7 @@ fn executed<'w>(
     diagnostics: &mut Diagnostics,
 ) -> Option<Trigger> {
     if event.text != "executed" {
-        config::unknown_name(event, ("server event", "服务器事件"), ["executed"], diagnostics);
+        config::unknown_name(event, msg!("server event"), ["executed"], diagnostics);
         return None;
     }
     let command = command(event, parts.next(), diagnostics)?;
@@ -79,8 +78,8 @@ fn executed<'w>(
             Some(client) => Some(names.client(&client, diagnostics)?),
             None => {
                 diagnostics
-                    .add(by.at, Text::new("missing client name after `by`", "`by` 之后缺少客户端名称"))
-                    .hint(tr!("for example: \"redis.executed SET by A\"", "写上客户端：\"redis.executed SET by A\""));
+                    .add(by.at, tr!("missing client name after `by`"))
+                    .hint(tr!("for example: \"redis.executed SET by A\""));
                 return None;
             }
         },
@@ -98,7 +97,7 @@ fn milestone(event: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Milest
     let milestone = Milestone::from_name(event.text);
     if milestone.is_none() {
         let names = Milestone::ALL.iter().map(|(name, _)| *name).chain(COMMAND_EVENTS);
-        config::unknown_name(event, ("milestone", "里程碑"), names, diagnostics);
+        config::unknown_name(event, msg!("milestone"), names, diagnostics);
     }
     milestone
 }
@@ -107,18 +106,15 @@ fn milestone(event: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Milest
 fn command(event: &SpannedStr, name: Option<SpannedStr>, diagnostics: &mut Diagnostics) -> Option<Arc<str>> {
     let Some(name) = name else {
         diagnostics
-            .add(
-                event.at.clone(),
-                tr!("missing command name after `{event}`", "`{event}` 之后缺少命令名", event = event.text),
-            )
-            .hint(tr!("for example: \"{event} SET\"", "写上命令名：\"{event} SET\"", event = event.text));
+            .add(event.at.clone(), tr!("missing command name after `{event}`", event = event.text))
+            .hint(tr!("for example: \"{event} SET\"", event = event.text));
         return None;
     };
     if name.text.is_empty() || !name.text.bytes().all(|byte| byte.is_ascii_uppercase() || byte == b'_') {
         let given = config::excerpt(name.text);
         diagnostics
-            .add(name.at, tr!("invalid command name \"{given}\"", "命令名 \"{given}\" 无效", given))
-            .allowed(tr!("an uppercase name, such as SET or EVAL", "大写的命令名，例如 SET、EVAL"));
+            .add(name.at, tr!("invalid command name \"{given}\"", given))
+            .allowed(tr!("an uppercase name, such as SET or EVAL"));
         return None;
     }
     Some(Arc::from(name.text))
@@ -129,8 +125,8 @@ fn occurrence(input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<u32> 
     if count.is_none() {
         let given = config::excerpt(input.text);
         diagnostics
-            .add(input.at.clone(), tr!("invalid occurrence \"#{given}\"", "次数 \"#{given}\" 无效", given))
-            .allowed(tr!("#1 to #{max}", "#1 到 #{max}", max = MAX_OCCURRENCE.to_string()));
+            .add(input.at.clone(), tr!("invalid occurrence \"#{given}\"", given))
+            .allowed(tr!("#1 to #{max}", max = MAX_OCCURRENCE.to_string()));
     }
     count
 }
@@ -138,18 +134,16 @@ fn occurrence(input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<u32> 
 fn expect_end(input: Option<SpannedStr>, diagnostics: &mut Diagnostics) -> Option<()> {
     let Some(input) = input else { return Some(()) };
     let given = config::excerpt(input.text);
-    diagnostics.add(input.at, tr!("unexpected \"{given}\"", "多余的 \"{given}\"", given)).allowed(tr!(
-        "\"A.sent SET #2 + 1s\", \"redis.executed SET by A\"",
-        "\"A.sent SET #2 + 1s\"、\"redis.executed SET by A\""
-    ));
+    diagnostics
+        .add(input.at, tr!("unexpected \"{given}\"", given))
+        .allowed(tr!("\"A.sent SET #2 + 1s\", \"redis.executed SET by A\""));
     None
 }
 
 fn report_invalid_trigger(input: &SpannedStr, diagnostics: &mut Diagnostics) {
     let given = config::excerpt(input.text);
-    diagnostics.add(input.at.clone(), tr!("invalid trigger \"{given}\"", "触发条件 \"{given}\" 无效", given)).allowed(tr!(
-        "a time such as \"5s\", or an event such as \"A.acquired + 2s\", \"A.sent SET\", \"redis.executed SET by A\"",
-        "时间（如 \"5s\"），或事件（如 \"A.acquired + 2s\"、\"A.sent SET\"、\"redis.executed SET by A\"）"
+    diagnostics.add(input.at.clone(), tr!("invalid trigger \"{given}\"", given)).allowed(tr!(
+        "a time such as \"5s\", or an event such as \"A.acquired + 2s\", \"A.sent SET\", \"redis.executed SET by A\""
     ));
 }
 

@@ -22,22 +22,22 @@ impl Level {
             .map(|class| class.name())
             .collect();
         if classes.is_empty() {
-            hints.push(tr!("No fault is needed.", "不需要注入故障。"));
+            hints.push(tr!("No fault is needed."));
         } else {
             let count = classes.len() as u64;
             hints.push(tr!(
-                "The minimal counterexample needs {count} fault(s): {classes}.",
-                "最小反例需要 {count} 个故障：{classes}。",
+                "The minimal counterexample needs {count} fault: {classes}."
+                    | "The minimal counterexample needs {count} faults: {classes}.",
                 count,
                 classes = Text::list(&classes)
             ));
         }
         let targets: Vec<&str> = counterexample.faults.iter().filter_map(|fault| target(fault, plan)).collect();
         if !targets.is_empty() {
-            hints.push(tr!("Target {targets}.", "把故障注入到 {targets}。", targets = Text::list(&targets)));
+            hints.push(tr!("Target {targets}.", targets = Text::list(&targets)));
         }
         let toml = format_faults(&counterexample.faults, &plan.header);
-        hints.push(tr!("For example: fault = {toml}", "例如：fault = {toml}", toml));
+        hints.push(tr!("For example: fault = {toml}", toml));
         hints
     }
 }

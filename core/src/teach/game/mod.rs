@@ -13,7 +13,7 @@ pub use levels::LEVELS;
 
 use crate::check::Property;
 use crate::explore::{Search, parse_budget};
-use crate::i18n::Text;
+use crate::i18n::{Message, Text};
 use crate::locks::{self, LockSpec};
 use crate::scenario::{ClientSettings, Expectation, FailoverMode, Replication, Scenario, Topology};
 use crate::sim::FaultBudget;
@@ -25,8 +25,8 @@ use crate::tr;
 pub struct Level {
     /// The identifier used in URLs.
     pub name: &'static str,
-    title: [&'static str; 2],
-    description: [&'static str; 2],
+    title: Message,
+    description: Message,
     lock: &'static str,
     servers: Servers,
     /// How long A works; B works for 2 s.
@@ -81,11 +81,8 @@ impl Level {
     pub fn scenario(&self) -> Scenario {
         let mut scenario = Scenario::new(self.name, self.lock());
         scenario.title = self.title();
-        scenario.question = tr!("Can you break it?", "你能打破它吗？");
-        scenario.takeaway = tr!(
-            "Evaluate a lock by injecting faults at the worst possible time.",
-            "评估一把锁，要在最不利的时刻注入故障。"
-        );
+        scenario.question = tr!("Can you break it?");
+        scenario.takeaway = tr!("Evaluate a lock by injecting faults at the worst possible time.");
         scenario.time_limit = Some(Time::START + Span::from_secs(60));
         scenario.servers.topology = Some(match self.servers {
             Servers::Single => Topology::Single,

@@ -4,6 +4,7 @@ use pulldown_cmark::{Event, HeadingLevel, Parser, Tag};
 
 use super::{Answer, Claim, ClaimError, Demo, Lesson};
 use crate::i18n::Language;
+use crate::msg;
 
 /// An error in a lesson file.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -40,10 +41,15 @@ pub enum LessonErrorKind {
 
 /// The headings of a lesson, in order.
 fn headings(language: Language) -> [&'static str; 6] {
-    match language {
-        Language::English => ["Question", "Predict", "Reveal", "Change one thing", "Key points", "For the teacher"],
-        Language::Chinese => ["问题", "预测", "揭晓", "改一处再看", "要点", "教学提示"],
-    }
+    [
+        msg!("lesson heading" => "Question"),
+        msg!("lesson heading" => "Predict"),
+        msg!("lesson heading" => "Reveal"),
+        msg!("lesson heading" => "Change one thing"),
+        msg!("lesson heading" => "Key points"),
+        msg!("lesson heading" => "For the teacher"),
+    ]
+    .map(|heading| heading.in_language(language))
 }
 
 impl Lesson {

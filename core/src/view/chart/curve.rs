@@ -74,11 +74,7 @@ impl Curve {
             " ".repeat((size as usize).saturating_sub(8)),
             high / 1_000
         );
-        let legend = tr!(
-            "{axis}: ● estimate  ─ 95% confidence interval  ◁ upper bound only",
-            "{axis}：● 估计值  ─ 95% 置信区间  ◁ 仅有上界",
-            axis = self.axis
-        );
+        let legend = tr!("{axis}: ● estimate  ─ 95% confidence interval  ◁ upper bound only", axis = self.axis);
         let _ = writeln!(out, "{}  {}", " ".repeat(label_width), legend.in_language(language));
         out
     }
@@ -134,7 +130,7 @@ mod tests {
         let point = |at, estimate, low, high, label: &str| CurvePoint { at, estimate, low, high, label: label.into() };
         Curve {
             title: "risk".into(),
-            axis: tr!("ttl", "租约时长"),
+            axis: tr!("ttl"),
             unit: Unit::Micros,
             points: vec![
                 point(1_000_000, Some(-2_000), Some(-2_100), -1_900, "1e-2"),

@@ -82,9 +82,9 @@ impl SegmentVerdict {
 
     fn title(self) -> Text {
         match self {
-            SegmentVerdict::Holds => tr!("holds", "成立"),
-            SegmentVerdict::Violated => tr!("violated", "违反"),
-            SegmentVerdict::Unknown => tr!("unknown", "无法判定"),
+            SegmentVerdict::Holds => tr!("holds"),
+            SegmentVerdict::Violated => tr!("violated"),
+            SegmentVerdict::Unknown => tr!("unknown"),
         }
     }
 }
@@ -133,7 +133,7 @@ impl StripChart {
             .into_iter()
             .map(|verdict| format!("{} {}", verdict.symbol(), verdict.title().in_language(language)))
             .collect();
-        let key = tr!("{axis}: {legend}", "{axis}：{legend}", axis = self.axis, legend = legend.join("  "));
+        let key = tr!("{axis}: {legend}", axis = self.axis, legend = legend.join("  "));
         let _ = writeln!(out, "{}  {}", " ".repeat(label_width), key.in_language(language));
         out
     }
@@ -261,7 +261,7 @@ mod tests {
         let segment = |from, to, verdict| StripSegment { from, to, verdict };
         StripChart {
             title: "a <lock>".into(),
-            axis: tr!("a pause", "暂停"),
+            axis: tr!("a pause"),
             unit: Unit::Micros,
             from: 0,
             to: 20_000_000,

@@ -56,7 +56,7 @@ impl Diagram<'_> {
         let keys = records.into_iter().map(|(key, record)| self.key_row(id, node, key, record)).collect();
         let mut rows = fixed_rows(keys, self.max_records);
         if node.records.is_empty() && !self.is_sentinel(id) {
-            rows[0] = Row::Note(Tone::Plain, vec![tr!("no keys", "没有键")]);
+            rows[0] = Row::Note(Tone::Plain, vec![tr!("no keys")]);
         }
         rows.push(self.node_status(id, node));
         let name = Text::same(names::node(self.header, id));
@@ -70,7 +70,7 @@ impl Diagram<'_> {
 
     fn node_status(&self, id: NodeId, node: &NodeSnapshot) -> Row {
         if self.snapshot.is_down(id) {
-            return Row::Note(Tone::Violation, vec![tr!("down", "宕机")]);
+            return Row::Note(Tone::Violation, vec![tr!("down")]);
         }
         if node.clock_offset != 0 {
             return clock_row(node.clock_offset);
@@ -83,12 +83,12 @@ impl Diagram<'_> {
             Tone::Plain,
             match self.master_of(id).map(|master| &self.snapshot.nodes[usize::from(master.0)]) {
                 Some(master) if contents(master) != contents(node) => {
-                    vec![tr!("replica, behind", "副本，尚未同步"), tr!("behind", "未同步")]
+                    vec![tr!("replica, behind"), tr!("replica" => "behind")]
                 }
-                Some(_) => vec![tr!("replica", "副本")],
-                None if self.snapshot.is_master(id) && has_replicas => vec![tr!("master", "主节点")],
+                Some(_) => vec![tr!("replica")],
+                None if self.snapshot.is_master(id) && has_replicas => vec![tr!("master")],
                 None if has_replicas && !self.is_sentinel(id) => {
-                    vec![tr!("former master", "原主节点"), tr!("replaced", "原主节点")]
+                    vec![tr!("former master"), tr!("replaced")]
                 }
                 None => Vec::new(),
             },
@@ -121,11 +121,11 @@ impl Diagram<'_> {
         };
         let (ttl, percent_left) = match remaining.zip(node.full_ttls.get(key)) {
             Some((left, full)) => (
-                tr!("{left}", "{left}", left = Short(rounded(left))),
+                tr!("{left}", left = Short(rounded(left))),
                 (u128::from(left.0) * 100 / u128::from(full.0.max(1))).min(100) as i64,
             ),
             None if is_counter => (Text::default(), 0),
-            None => (tr!("no TTL", "无 TTL"), 100),
+            None => (tr!("state" => "no TTL"), 100),
         };
         Row::Key {
             tone: owner.map_or(Tone::Plain, Tone::Client),
@@ -138,28 +138,28 @@ impl Diagram<'_> {
     fn client_card(&self, id: ClientId, client: &ClientSnapshot) -> Card {
         let (is_inside, is_paused) = (client.sections > 0, self.snapshot.paused_since(id).is_some());
         let status = match client.belief {
-            Belief::Crashed => vec![tr!("crashed", "已崩溃")],
+            Belief::Crashed => vec![tr!("state" => "crashed")],
             _ if is_paused && is_inside => {
-                vec![tr!("paused in critical section", "在临界区内暂停"), tr!("paused", "暂停")]
+                vec![tr!("paused in critical section"), tr!("paused")]
             }
-            _ if is_paused => vec![tr!("paused", "暂停")],
-            Belief::Idle => vec![tr!("idle", "空闲")],
-            Belief::Waiting => vec![tr!("waiting for the lock", "等待锁"), tr!("waiting", "等待锁")],
-            Belief::Holding => vec![tr!("in critical section", "在临界区内"), tr!("working", "临界区")],
-            Belief::Lost => vec![tr!("knows it lost the lock", "得知锁已丢失"), tr!("lock lost", "锁丢失")],
+            _ if is_paused => vec![tr!("paused")],
+            Belief::Idle => vec![tr!("idle")],
+            Belief::Waiting => vec![tr!("waiting for the lock"), tr!("waiting")],
+            Belief::Holding => vec![tr!("in critical section"), tr!("working")],
+            Belief::Lost => vec![tr!("knows it lost the lock"), tr!("lock lost")],
         };
         let has_lease = self.snapshot.leases.held_by(id).next().is_some();
         let lease = match (is_inside, has_lease) {
             (true, false) if self.header.guarantees.exclusion && self.header.untracked().is_none() => {
-                Row::Note(Tone::Violation, vec![tr!("no lease", "没有租约")])
+                Row::Note(Tone::Violation, vec![tr!("no lease")])
             }
             _ if client.clock_offset != 0 => clock_row(client.clock_offset),
-            (_, true) => Row::Note(Tone::Plain, vec![tr!("has the lease", "持有租约"), tr!("holder", "持有者")]),
+            (_, true) => Row::Note(Tone::Plain, vec![tr!("has the lease"), tr!("holder")]),
             (_, false) => Row::Blank,
         };
         let name = names::client(self.header, id);
         let name = match client.token.filter(|_| is_inside) {
-            Some(token) => tr!("{name} · token {token}", "{name} · 令牌 {token}", name, token = token.to_string()),
+            Some(token) => tr!("{name} · token {token}", name, token = token.to_string()),
             None => Text::same(name),
         };
         let condition = match (is_inside, is_paused || client.belief == Belief::Crashed) {
@@ -175,19 +175,15 @@ impl Diagram<'_> {
         let cells = &self.header.resource.cells;
         let rows = cells.iter().enumerate().map(|(index, name)| {
             let Some(cell) = self.snapshot.cells.get(&CellId(index as u8)) else {
-                return Row::Note(Tone::Plain, vec![tr!("{name}: not accessed yet", "{name}：尚未被访问", name)]);
+                return Row::Note(Tone::Plain, vec![tr!("{name}: not accessed yet", name)]);
             };
             let value = value(&cell.value);
-            let detail = highest_token(cell)
-                .unwrap_or_else(|| tr!("version {version}", "版本 {version}", version = cell.version));
-            Row::Note(
-                Tone::Plain,
-                vec![tr!("{name} = {value} · {detail}", "{name} = {value} · {detail}", name, value, detail), detail],
-            )
+            let detail = highest_token(cell).unwrap_or_else(|| tr!("version {version}", version = cell.version));
+            Row::Note(Tone::Plain, vec![tr!("{name} = {value} · {detail}", name, value, detail), detail])
         });
         Card {
             machine: Machine::Resource,
-            name: tr!("resource", "资源"),
+            name: tr!("resource"),
             condition: "running",
             rows: fixed_rows(rows.collect(), cells.len()),
         }
@@ -199,7 +195,7 @@ fn fixed_rows(mut rows: Vec<Row>, capacity: usize) -> Vec<Row> {
     let count = capacity.clamp(1, MAX_ENTRIES);
     if rows.len() > count {
         let more = (rows.len() - count + 1) as u64;
-        rows[count - 1] = Row::Note(Tone::Plain, vec![tr!("{more} more", "另有 {more} 个", more)]);
+        rows[count - 1] = Row::Note(Tone::Plain, vec![tr!("{more} more", more)]);
     }
     rows.resize(count, Row::Blank);
     rows
@@ -207,7 +203,7 @@ fn fixed_rows(mut rows: Vec<Row>, capacity: usize) -> Vec<Row> {
 
 fn clock_row(offset: i64) -> Row {
     let offset = clock_offset(offset);
-    Row::Note(Tone::Violation, vec![tr!("clock {offset}", "时钟 {offset}", offset), offset])
+    Row::Note(Tone::Violation, vec![tr!("clock {offset}", offset), offset])
 }
 
 /// Rounds a TTL down to a precision that is readable while it counts down.

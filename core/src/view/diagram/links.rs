@@ -33,18 +33,18 @@ impl Link {
     pub fn describe(&self, header: &Header) -> Option<Text> {
         let state = match &self.kind {
             LinkKind::Connection => return None,
-            LinkKind::Replication => tr!("replication", "复制"),
-            LinkKind::Partition => tr!("network partition", "网络分区"),
+            LinkKind::Replication => tr!("replication"),
+            LinkKind::Partition => tr!("network partition"),
             LinkKind::Message { label, progress: Progress::Arrived, .. } => label.clone(),
             LinkKind::Message { label, progress: Progress::InFlight(_), .. } => {
-                tr!("{label} (in flight)", "{label}（传输中）", label)
+                tr!("{label} (in flight)", label)
             }
             LinkKind::Message { label, progress: Progress::Lost, .. } => {
-                tr!("{label} (not delivered)", "{label}（未送达）", label)
+                tr!("{label} (not delivered)", label)
             }
         };
         let (from, to) = (names::machine(header, self.from), names::machine(header, self.to));
-        Some(tr!("{from} to {to}: {state}", "{from} 到 {to}：{state}", from, to, state))
+        Some(tr!("{from} to {to}: {state}", from, to, state))
     }
 }
 
@@ -108,7 +108,7 @@ impl Diagram<'_> {
             (None, ..) => (exchange.label.clone(), Progress::Lost),
             (Some(executed), ..) if executed.time != step.at.time => return None,
             (_, ExchangeTarget::Service(_), Some(reply)) if exchange.blocked_description.is_none() => {
-                (tr!("{label} → {reply}", "{label} → {reply}", label = exchange.label, reply), Progress::Arrived)
+                (tr!("{label} → {reply}", label = exchange.label, reply), Progress::Arrived)
             }
             _ => (exchange.label.clone(), Progress::Arrived),
         };

@@ -38,7 +38,7 @@ impl Diagram<'_> {
             .snapshot
             .lines(self.header)
             .into_iter()
-            .map(|line| tr!("{name}: {state}", "{name}：{state}", name = line.name, state = line.state()));
+            .map(|line| tr!("{name}: {state}", name = line.name, state = line.state()));
         let links = self.links().into_iter().filter_map(|link| link.describe(self.header));
         [self.heading()].into_iter().chain(machines).chain(links).collect()
     }
@@ -46,7 +46,7 @@ impl Diagram<'_> {
     /// States who holds the lock according to the lock service, or each client's share of a quorum.
     fn heading(&self) -> Text {
         if self.header.untracked().is_some() {
-            return tr!("The holder is unknown", "无法确定持有者");
+            return tr!("The holder is unknown");
         }
         let votes = self.votes();
         if !votes.is_empty() {
@@ -56,7 +56,6 @@ impl Diagram<'_> {
                 .map(|(client, count)| Text::same(format!("{} {count}/{total}", names::client(self.header, *client))));
             return tr!(
                 "Nodes held: {counts} (majority: {majority})",
-                "持有节点：{counts}（多数派：{majority}）",
                 counts = Text::join_clauses(counts),
                 majority = total / 2 + 1
             );
@@ -66,8 +65,8 @@ impl Diagram<'_> {
         holders.sort_unstable();
         holders.dedup();
         match holders.is_empty() {
-            true => tr!("No client has a lease", "没有客户端持有租约"),
-            false => tr!("Lease held by {holders}", "租约持有者：{holders}", holders),
+            true => tr!("No client has a lease"),
+            false => tr!("Lease held by {holders}", holders),
         }
     }
 

@@ -45,7 +45,7 @@ fn item(kind: ListKind, Item { label, body }: &Item, language: Language) -> Stri
     let marker = if kind == ListKind::Steps { "1. " } else { "- " };
     let mut text = body.markdown(language);
     if kind == ListKind::Fields {
-        let label = tr!("**{label}**: ", "**{label}**：", label = escape(&label.plain(language))).localize(language);
+        let label = tr!("**{label}**: ", label = escape(&label.plain(language))).localize(language);
         text = match body.blocks.first() {
             Some(Block::Paragraph(_)) => label + &text,
             _ => format!("{}\n{text}", label.trim_end()),

@@ -18,11 +18,7 @@ pub(super) fn write(page: &mut Markup, scene: &Scene, history: &History, languag
     let wide =
         Options { language, width: 1_160, style: StyleSheet::External, prefix: "wide-".into(), ..Options::default() };
     let narrow = Options { width: 380, prefix: "narrow-".into(), ..wide.clone() };
-    let caption = tr!(
-        "Recorded on {environment}.",
-        "运行环境：{environment}。",
-        environment = history.header.environment.description()
-    );
+    let caption = tr!("Recorded on {environment}.", environment = history.header.environment.description());
     page.text("p", &[("class", &"muted")], caption.in_language(language));
     for (class, options) in [("wide", &wide), ("narrow", &narrow)] {
         page.open("div", &[("class", &format!("drawing {class}"))]);
@@ -38,20 +34,17 @@ pub(super) fn write(page: &mut Markup, scene: &Scene, history: &History, languag
 /// Writes the playback controls, the step description and the machine states.
 fn controls(page: &mut Markup, scene: &Scene, history: &History, language: Language) {
     let label = |text: Text| text.in_language(language).to_owned();
-    page.open("section", &[("class", &"cursor-panel"), ("aria-label", &label(tr!("Step through", "逐步查看")))]);
+    page.open("section", &[("class", &"cursor-panel"), ("aria-label", &label(tr!("Step through")))]);
     page.open("div", &[("class", &"controls")]);
-    let buttons = [
-        ("back", "‹", tr!("Previous step", "上一步")),
-        ("play", "▶", tr!("Play or pause", "播放或暂停")),
-        ("next", "›", tr!("Next step", "下一步")),
-    ];
+    let buttons =
+        [("back", "‹", tr!("Previous step")), ("play", "▶", tr!("Play or pause")), ("next", "›", tr!("Next step"))];
     for (id, symbol, name) in buttons {
         let name = label(name);
         page.text("button", &[("id", &id), ("type", &"button"), ("aria-label", &name), ("title", &name)], symbol);
     }
     let step_count = view::steps(scene).len();
     let last_step = step_count.min(MAX_STEPS).saturating_sub(1);
-    let name = label(tr!("Step", "步骤"));
+    let name = label(tr!("Step"));
     page.raw(&format!(
         "<input id=\"step\" type=\"range\" min=\"0\" max=\"{last_step}\" value=\"0\" aria-label=\"{name}\">\n"
     ));
@@ -70,7 +63,7 @@ fn controls(page: &mut Markup, scene: &Scene, history: &History, language: Langu
     page.close();
     if step_count > MAX_STEPS {
         let max = MAX_STEPS.to_string();
-        let note = tr!("Playback is limited to the first {max} steps.", "可以逐步查看前 {max} 步。", max);
+        let note = tr!("Playback is limited to the first {max} steps.", max);
         page.text("p", &[("class", &"muted")], note.in_language(language));
     }
     page.close();

@@ -75,7 +75,7 @@ impl Writer {
     }
 
     fn list(&mut self, kind: ListKind, items: &[Item]) {
-        let colon = tr!(":", "：");
+        let colon = tr!(":");
         let label = |item: &Item| self.paint(&(item.label.clone() + &colon), Tone::Strong);
         let labels: Vec<String> = items.iter().map(label).collect();
         let label_width = labels.iter().map(|label| visible_width(label) + 1).fold(MIN_LABEL_WIDTH, usize::max);

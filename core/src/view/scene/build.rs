@@ -134,7 +134,7 @@ impl<'h> Builder<'h> {
             EventKind::Grant { lock, event } => self.on_grant_event(point, *lock, event),
             EventKind::Fault(fault) => self.on_fault(point, fault),
             EventKind::IneffectiveFault { fault, at, triggered } => {
-                let label = tr!("fault {fault}: no effect", "故障 {fault} 未生效", fault = *fault);
+                let label = tr!("fault {fault}: no effect", fault = *fault);
                 let description = IneffectiveFault::describe(*fault, at, *triggered);
                 self.add_mark(
                     LaneOwner::Faults,

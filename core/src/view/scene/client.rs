@@ -16,17 +16,14 @@ impl Builder<'_> {
         let owner = LaneOwner::Client(client);
         let tone = Tone::Client(client);
         match event {
-            ClientEvent::Started { run } => self.add_note(
-                owner,
-                point,
-                Prominence::Low,
-                tr!("{name} starts run {run}", "{name} 开始（第 {run} 次）", name, run),
-            ),
+            ClientEvent::Started { run } => {
+                self.add_note(owner, point, Prominence::Low, tr!("{name} starts run {run}", name, run))
+            }
             ClientEvent::Step { step } => {
                 self.close(BarKey::Work(client), point);
                 if let Step::Work(span) = *step {
                     let duration = Short(span);
-                    let description = tr!("{name} works for {duration}", "{name} 工作 {duration}", name, duration);
+                    let description = tr!("{name} works for {duration}", name, duration);
                     return self.open(
                         BarKey::Work(client),
                         owner,
@@ -34,16 +31,11 @@ impl Builder<'_> {
                         BarKind::Work,
                         tone,
                         point,
-                        tr!("work {duration}", "工作 {duration}", duration),
+                        tr!("work {duration}", duration),
                         description,
                     );
                 }
-                self.add_note(
-                    owner,
-                    point,
-                    Prominence::Low,
-                    tr!("{name}: {step}", "{name}：{step}", name, step = step.to_string()),
-                )
+                self.add_note(owner, point, Prominence::Low, tr!("{name}: {step}", name, step = step.to_string()))
             }
             ClientEvent::Entered { lock, hold, .. } => self.on_enter(point, client, *lock, *hold),
             ClientEvent::Left { lock, hold, reason } => {
@@ -69,9 +61,9 @@ impl Builder<'_> {
             ClientEvent::Finished { done } => {
                 self.close(BarKey::Work(client), point);
                 if *done {
-                    return self.add_note(owner, point, Prominence::Low, tr!("{name} finishes", "{name} 完成", name));
+                    return self.add_note(owner, point, Prominence::Low, tr!("{name} finishes", name));
                 }
-                let (label, description) = (tr!("gives up", "放弃"), tr!("{name} gives up", "{name} 放弃工作", name));
+                let (label, description) = (tr!("gives up"), tr!("{name} gives up", name));
                 self.add_mark(owner, point, MarkKind::Failed(None), tone, Prominence::Normal, label, description)
             }
         }
@@ -84,15 +76,10 @@ impl Builder<'_> {
         let row = self.row(client, lock);
         let key = BarKey::Section(client, lock, hold);
         if !self.open.contains_key(&key) {
-            let description = tr!(
-                "{name} is in the critical section (entry {hold})",
-                "{name} 处于临界区（第 {hold} 次进入）",
-                name,
-                hold = hold.to_string()
-            );
+            let description = tr!("{name} is in the critical section (entry {hold})", name, hold = hold.to_string());
             self.open(key, owner, row, BarKind::Section, tone, point, Text::same(&name), description);
         }
-        let label = Text::new("enters", "进入");
+        let label = tr!("enters");
         match self.acquired.remove(&(client, lock)) {
             Some(index) => {
                 let mark = &mut self.scene.marks[index as usize];
@@ -100,7 +87,7 @@ impl Builder<'_> {
                 Element::Mark(index)
             }
             None => {
-                let description = tr!("{name} enters the critical section", "{name} 进入临界区", name);
+                let description = tr!("{name} enters the critical section", name);
                 self.add_mark(owner, point, MarkKind::Entered, tone, Prominence::High, label, description)
             }
         }
@@ -141,19 +128,15 @@ impl Builder<'_> {
             }
             LockEvent::AcquireFailed { .. } => {
                 self.close(waiting, point);
-                (failed(Phase::Acquire), Prominence::High, tr!("acquire fails", "获取失败"))
+                (failed(Phase::Acquire), Prominence::High, tr!("acquire fails"))
             }
             LockEvent::OwnershipChecked { is_owner: false } => {
-                (failed(Phase::Check), Prominence::High, tr!("check fails", "检查失败"))
+                (failed(Phase::Check), Prominence::High, tr!("check fails"))
             }
-            LockEvent::Renewed { .. } => (MarkKind::Renewed, Prominence::Low, tr!("renewed", "续期")),
-            LockEvent::RenewFailed { .. } => {
-                (failed(Phase::Renew), Prominence::Normal, tr!("renewal fails", "续期失败"))
-            }
-            LockEvent::Lost => (MarkKind::Lost, Prominence::High, tr!("lock lost", "锁丢失")),
-            LockEvent::ReleaseFailed { .. } => {
-                (failed(Phase::Release), Prominence::Normal, tr!("release fails", "释放失败"))
-            }
+            LockEvent::Renewed { .. } => (MarkKind::Renewed, Prominence::Low, tr!("renewed")),
+            LockEvent::RenewFailed { .. } => (failed(Phase::Renew), Prominence::Normal, tr!("renewal fails")),
+            LockEvent::Lost => (MarkKind::Lost, Prominence::High, tr!("lock lost")),
+            LockEvent::ReleaseFailed { .. } => (failed(Phase::Release), Prominence::Normal, tr!("release fails")),
         };
         self.add_mark(owner, point, kind, tone, prominence, label, description)
     }
@@ -161,20 +144,19 @@ impl Builder<'_> {
     fn describe_lock_event(&self, client: ClientId, lock: LockId, event: &LockEvent) -> Text {
         let name = names::client(self.header, client);
         let validity = |span: &Option<Span>| match *span {
-            Some(span) => tr!(" (lease valid for {span})", "（租约有效期 {span}）", span = Short(span)),
+            Some(span) => tr!(" (lease valid for {span})", span = Short(span)),
             None => Text::default(),
         };
         match event {
-            LockEvent::Acquiring => tr!("{name} waits for the lock", "{name} 等待锁", name),
-            LockEvent::ValidityChecked => tr!("{name} checks its clock", "{name} 检查本地时钟", name),
+            LockEvent::Acquiring => tr!("{name} waits for the lock", name),
+            LockEvent::ValidityChecked => tr!("{name} checks its clock", name),
             LockEvent::Acquired { token, valid_for } => {
-                let key = self.lock_key(lock).map_or_else(Text::default, |key| tr!(" of {key}", "（{key}）", key));
+                let key = self.lock_key(lock).map_or_else(Text::default, |key| tr!(" of {key}", key));
                 let token = self
                     .display_token(token.as_ref())
-                    .map_or_else(Text::default, |token| tr!(" with token {token}", "，令牌为 {token}", token));
+                    .map_or_else(Text::default, |token| tr!(" with token {token}", token));
                 tr!(
                     "{name} enters the critical section{key}{token}{validity}",
-                    "{name} 进入临界区{key}{token}{validity}",
                     name,
                     key,
                     token,
@@ -182,48 +164,40 @@ impl Builder<'_> {
                 )
             }
             LockEvent::Reentered { count } => {
-                tr!("{name} re-enters the lock (depth {count})", "{name} 重入（深度 {count}）", name, count)
+                tr!("{name} re-enters the lock (depth {count})", name, count)
             }
             LockEvent::AcquireFailed { reason } => {
                 let reason = names::lock_failure(reason);
-                tr!("{name} fails to acquire the lock: {reason}", "{name} 获取锁失败：{reason}", name, reason)
+                tr!("{name} fails to acquire the lock: {reason}", name, reason)
             }
             LockEvent::OwnershipChecked { is_owner: true } => {
-                tr!("{name}'s ownership check passes", "{name} 的持有者检查通过", name)
+                tr!("{name}'s ownership check passes", name)
             }
             LockEvent::OwnershipChecked { is_owner: false } => {
-                tr!("{name}'s ownership check fails", "{name} 的持有者检查失败", name)
+                tr!("{name}'s ownership check fails", name)
             }
-            LockEvent::Renewed { valid_for } => tr!(
-                "{name} renews the lock{validity}",
-                "{name} 续期成功{validity}",
-                name,
-                validity = validity(valid_for)
-            ),
+            LockEvent::Renewed { valid_for } => {
+                tr!("{name} renews the lock{validity}", name, validity = validity(valid_for))
+            }
             LockEvent::RenewFailed { reason } => {
                 let reason = names::lock_failure(reason);
-                tr!("{name}'s renewal fails: {reason}", "{name} 续期失败：{reason}", name, reason)
+                tr!("{name}'s renewal fails: {reason}", name, reason)
             }
-            LockEvent::Lost => tr!("{name} learns that it lost the lock", "{name} 得知锁已丢失", name),
-            LockEvent::Releasing => tr!("{name} starts to release", "{name} 开始释放锁", name),
+            LockEvent::Lost => tr!("{name} learns that it lost the lock", name),
+            LockEvent::Releasing => tr!("{name} starts to release", name),
             LockEvent::ReleasedNested { count } => {
-                tr!("{name} releases a nested lock (depth {count})", "{name} 退出一层重入（深度 {count}）", name, count)
+                tr!("{name} releases a nested lock (depth {count})", name, count)
             }
-            LockEvent::Released => tr!("{name} releases the lock", "{name} 已释放锁", name),
+            LockEvent::Released => tr!("{name} releases the lock", name),
             LockEvent::ReleaseFailed {
                 reason: reason @ (LockFailure::TimedOut | LockFailure::Disconnected | LockFailure::Cancelled),
             } => {
                 let reason = names::lock_failure(reason);
-                tr!(
-                    "{name}'s release has an unknown result: {reason}",
-                    "{name} 不知道释放是否成功：{reason}",
-                    name,
-                    reason
-                )
+                tr!("{name}'s release has an unknown result: {reason}", name, reason)
             }
             LockEvent::ReleaseFailed { reason } => {
                 let reason = names::lock_failure(reason);
-                tr!("{name}'s release fails: {reason}", "{name} 的释放失败：{reason}", name, reason)
+                tr!("{name}'s release fails: {reason}", name, reason)
             }
         }
     }

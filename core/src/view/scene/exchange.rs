@@ -54,8 +54,7 @@ impl Builder<'_> {
             EventKind::Executed { client: None, node, command, .. } => {
                 let (node_name, command) =
                     (names::node(self.header, *node), names::command(self.header, command, None));
-                let description =
-                    tr!("{node_name} executes {command}", "{node_name} 执行 {command}", node_name, command);
+                let description = tr!("{node_name} executes {command}", node_name, command);
                 self.exchanges.last_by_node.remove(node);
                 self.add_note(LaneOwner::Node(*node), point, Prominence::Low, description)
             }
@@ -74,7 +73,6 @@ impl Builder<'_> {
                 if is_duplicate {
                     let description = tr!(
                         "{request_text} is delivered again: {reply_text}",
-                        "{request_text} 被重复送达：{reply_text}",
                         request_text = exchange.request,
                         reply_text = reply_text.unwrap_or_default()
                     );
@@ -85,13 +83,8 @@ impl Builder<'_> {
                 exchange.reply = reply_text;
                 self.describe(index);
                 let exchange = &mut self.scene.exchanges[index as usize];
-                exchange.blocked_description = blocks.then(|| {
-                    tr!(
-                        "{request_text} (blocks)",
-                        "{request_text}（阻塞）",
-                        request_text = exchange.description.clone()
-                    )
-                });
+                exchange.blocked_description =
+                    blocks.then(|| tr!("{request_text} (blocks)", request_text = exchange.description.clone()));
                 Element::Exchange(index)
             }
             EventKind::Received { client, request, node, reply, .. } => {
@@ -100,7 +93,6 @@ impl Builder<'_> {
                         (names::client(self.header, *client), names::node(self.header, *node));
                     let description = tr!(
                         "{client_name} receives a reply from {node_name}: {reply}",
-                        "{client_name} 收到 {node_name} 的回复：{reply}",
                         client_name,
                         node_name,
                         reply = reply.to_string()
@@ -121,20 +113,14 @@ impl Builder<'_> {
             EventKind::Pushed { client, node, message } => {
                 let (client_name, node_name, message) =
                     (names::client(self.header, *client), names::node(self.header, *node), names::reply(message));
-                let description = tr!(
-                    "{node_name} notifies {client_name}: {message}",
-                    "{node_name} 通知 {client_name}：{message}",
-                    node_name,
-                    client_name,
-                    message
-                );
+                let description = tr!("{node_name} notifies {client_name}: {message}", node_name, client_name, message);
                 self.add_mark(
                     LaneOwner::Client(*client),
                     point,
                     MarkKind::Note,
                     Tone::Plain,
                     Prominence::Normal,
-                    Text::new("notified", "通知"),
+                    tr!("notified"),
                     description,
                 )
             }
@@ -181,18 +167,12 @@ impl Builder<'_> {
         let token = self.display_token(effect.token.as_ref());
         let exchange = &mut self.scene.exchanges[index as usize];
         if exchange.executed.is_some() {
-            let description =
-                tr!("the request is delivered again: {reply_text}", "请求被重复送达：{reply_text}", reply_text);
+            let description = tr!("the request is delivered again: {reply_text}", reply_text);
             return self.add_duplicate(LaneOwner::Resource, point, description);
         }
         (exchange.executed, exchange.outcome) = (Some(point), Some(effect.outcome.clone()));
         if let (Some(token), false) = (token, effect.operation == Operation::Call) {
-            exchange.request = tr!(
-                "{request_text} with token {token}",
-                "{request_text}（令牌 {token}）",
-                request_text = exchange.request,
-                token
-            );
+            exchange.request = tr!("{request_text} with token {token}", request_text = exchange.request, token);
         }
         if let ExchangeTarget::Write(outcome) = &mut exchange.target {
             *outcome = Some(accepted);
@@ -219,7 +199,7 @@ impl Builder<'_> {
         }
         let Some(index) = self.exchanges.by_request.get(&(client, request)).copied() else {
             let name = names::client(self.header, client);
-            let description = tr!("{name} receives the resource's reply", "{name} 收到资源的回复", name);
+            let description = tr!("{name} receives the resource's reply", name);
             return self.add_note(LaneOwner::Client(client), point, Prominence::Low, description);
         };
         self.scene.exchanges[index as usize].received.get_or_insert(point);
@@ -233,7 +213,7 @@ impl Builder<'_> {
                 LaneOwner::Client(client),
                 point,
                 Prominence::Normal,
-                tr!("{name}: {reason}", "{name}：{reason}", name, reason),
+                tr!("{name}: {reason}", name, reason),
             );
         };
         // A lost message is followed by a timeout. Keep the first reason and the last time.
@@ -274,8 +254,7 @@ impl Builder<'_> {
         let exchange = &mut self.scene.exchanges[index as usize];
         exchange.server = resource;
         exchange.target = target(operation);
-        exchange.request =
-            tr!("{label} via {request_text}", "{label}（{request_text}）", label, request_text = exchange.request);
+        exchange.request = tr!("{label} via {request_text}", label, request_text = exchange.request);
         exchange.label = label;
         self.describe(index);
     }
@@ -321,20 +300,17 @@ impl Builder<'_> {
         let server = &self.scene.lanes[usize::from(exchange.server.0)].name;
         let needs_server_name = matches!(exchange.target, ExchangeTarget::Service(_)) && self.header.nodes.len() > 1;
         let route = match needs_server_name {
-            true => tr!("{client} to {server}", "{client} → {server}", client, server),
+            true => tr!("{client} to {server}", client, server),
             false => client.clone(),
         };
-        let reply_text = exchange
-            .reply
-            .as_ref()
-            .map_or_else(Text::default, |reply_text| tr!(" → {reply_text}", " → {reply_text}", reply_text));
+        let reply_text =
+            exchange.reply.as_ref().map_or_else(Text::default, |reply_text| tr!(" → {reply_text}", reply_text));
         let failure = exchange.failure.map_or_else(Text::default, |(_, reason)| {
             let reason = messages::loss(reason);
-            tr!("; {reason}", "；{reason}", reason)
+            tr!("; {reason}", reason)
         });
         let description = tr!(
             "{route}: {request_text}{reply_text}{failure}",
-            "{route}：{request_text}{reply_text}{failure}",
             route,
             request_text = exchange.request,
             reply_text,

@@ -36,8 +36,8 @@ pub(super) fn group(scene: &mut Scene, history: &History) {
         let ok = exchanges.filter(|exchange| exchange.changed_key && !exchange.is_lost()).count() as u64;
         let (total, asked) = (header.nodes.len() as u64, members.len() as u64);
         let label = match writes.contains(&kind(first)) {
-            true => tr!("{label} {ok}/{total} OK", "{label} {ok}/{total} 成功", label, ok, total),
-            false => tr!("{label} ×{asked}", "{label} ×{asked}", label, asked),
+            true => tr!("{label} {ok}/{total} OK", label, ok, total),
+            false => tr!("{label} ×{asked}", label, asked),
         };
         scene.fans.push(Fan { sent: *sent, label });
         for index in members {

@@ -54,12 +54,12 @@ impl Builder<'_> {
         self.close(BarKey::Clock(machine), point);
         let name = names::machine(self.header, machine);
         if error == 0 {
-            let description = tr!("{name}'s clock is accurate", "{name} 的时钟准确", name);
+            let description = tr!("{name}'s clock is accurate", name);
             return self.add_note(lane_owner(machine), point, Prominence::Low, description);
         }
         let offset = names::clock_offset(error);
-        let description = tr!("{name}'s clock is off by {offset}", "{name} 的时钟偏差 {offset}", name, offset);
-        let label = tr!("clock {offset}", "时钟 {offset}", offset);
+        let description = tr!("{name}'s clock is off by {offset}", name, offset);
+        let label = tr!("clock {offset}", offset);
         self.open(
             BarKey::Clock(machine),
             lane_owner(machine),
@@ -79,8 +79,8 @@ fn bar(fault: ActiveFault, event: &FaultEvent, label: &Text) -> (LaneOwner, BarK
         (ActiveFault::Paused(client), FaultEvent::Paused { duration, .. }) => {
             (LaneOwner::Client(client), BarKind::Paused, pause_label(*duration))
         }
-        (ActiveFault::Crashed(client), _) => (LaneOwner::Client(client), BarKind::Crashed, tr!("crashed", "崩溃")),
-        (ActiveFault::Down(node), _) => (LaneOwner::Node(node), BarKind::Down, tr!("down", "宕机")),
+        (ActiveFault::Crashed(client), _) => (LaneOwner::Client(client), BarKind::Crashed, tr!("crashed")),
+        (ActiveFault::Down(node), _) => (LaneOwner::Node(node), BarKind::Down, tr!("down")),
         (ActiveFault::Partition(..), _) => (LaneOwner::Faults, BarKind::Partition, label.clone()),
         // The machine keeps running under any other fault.
         _ => (LaneOwner::Faults, BarKind::Slow, label.clone()),

@@ -175,26 +175,22 @@ fn summarize(scene: &Scene, folded: &[Item], block: usize) -> Option<Fold> {
         1 => with_result(first, &first.request),
         2..=4 => {
             let all = requests[..requests_per_block].iter().map(|request| with_result(request, &request.label));
-            all.reduce(|left, right| tr!("{left}, {right}", "{left}、{right}", left, right))?
+            all.reduce(|left, right| tr!("{left}, {right}", left, right))?
         }
-        _ => tr!("{count} requests each", "每次 {count} 个请求", count = requests_per_block.to_string()),
+        _ => tr!("{count} request each" | "{count} requests each", count = requests_per_block as u64),
     };
     let effect = requests
         .iter()
         .rev()
         .find_map(|request| request.effects.last())
-        .map_or_else(Text::default, |effect| tr!("; finally, {effect}", "；最后，{effect}", effect));
+        .map_or_else(Text::default, |effect| tr!("; finally, {effect}", effect));
     let (verb, label) = match first.target {
         ExchangeTarget::Service(Phase::Renew) if first.is_lost() => {
-            (tr!("renews", "续期"), tr!("{count} failed renewals", "续期失败 {count} 次", count))
+            (tr!("renews"), tr!("{count} failed renewal" | "{count} failed renewals", count))
         }
-        ExchangeTarget::Service(Phase::Renew) => {
-            (tr!("renews", "续期"), tr!("{count} renewals", "续期 {count} 次", count))
-        }
-        ExchangeTarget::Service(Phase::Check) => {
-            (tr!("checks", "检查"), tr!("{count} checks", "检查 {count} 次", count))
-        }
-        _ => (tr!("tries", "尝试"), tr!("{count} retries", "重试 {count} 次", count)),
+        ExchangeTarget::Service(Phase::Renew) => (tr!("renews"), tr!("{count} renewal" | "{count} renewals", count)),
+        ExchangeTarget::Service(Phase::Check) => (tr!("checks"), tr!("{count} check" | "{count} checks", count)),
+        _ => (tr!("tries"), tr!("{count} retry" | "{count} retries", count)),
     };
     Some(Fold {
         client: first.client,
@@ -204,11 +200,11 @@ fn summarize(scene: &Scene, folded: &[Item], block: usize) -> Option<Fold> {
         count,
         label,
         description: tr!(
-            "{name} {verb} {count} more times{every}, until {at}: {block_text}{effect}",
-            "{name} 又{verb} {count} 次{every}，直到 {at}：{block_text}{effect}",
+            "{name} {verb} {count} more time{every}, until {at}: {block_text}{effect}"
+                | "{name} {verb} {count} more times{every}, until {at}: {block_text}{effect}",
+            count,
             name,
             verb,
-            count,
             every,
             at = until.time,
             block_text,
@@ -222,14 +218,9 @@ fn with_result(request: &Exchange, request_text: &Text) -> Text {
     match (request.target, &request.reply, request.failure) {
         (ExchangeTarget::Read, ..) => request.label.clone(),
         (ExchangeTarget::Write(_), Some(reply), _) => reply.clone(),
-        (_, Some(reply), _) => tr!("{request_text} → {reply}", "{request_text} → {reply}", request_text, reply),
+        (_, Some(reply), _) => tr!("{request_text} → {reply}", request_text, reply),
         (_, None, Some((_, reason))) => {
-            tr!(
-                "{request_text} ({reason})",
-                "{request_text}（{reason}）",
-                request_text,
-                reason = messages::loss(reason)
-            )
+            tr!("{request_text} ({reason})", request_text, reason = messages::loss(reason))
         }
         (_, None, None) => request_text.clone(),
     }
@@ -254,11 +245,11 @@ fn summarize_marks(scene: &Scene, folded: &[Item], block: usize) -> Option<Fold>
         from: first.at,
         until: last.at,
         count,
-        label: tr!("{count} times", "{count} 次", count = count.to_string()),
+        label: tr!("once" | "{count} times", count = count as u64),
         description: tr!(
-            "{count} more times{every}, until {until}: {description}",
-            "又 {count} 次{every}，直到 {until}：{description}",
-            count = count.to_string(),
+            "{count} more time{every}, until {until}: {description}"
+                | "{count} more times{every}, until {until}: {description}",
+            count = count as u64,
             every,
             until = last.at.time,
             description = first.description
@@ -271,7 +262,7 @@ fn every(starts: impl Iterator<Item = Time>) -> Text {
     let starts: Vec<Time> = starts.collect();
     let mut gaps = starts.windows(2).map(|pair| pair[1].since(pair[0]));
     let gap = gaps.next().filter(|gap| gaps.all(|other| other == *gap));
-    gap.map_or_else(Text::default, |span| tr!(", every {span}", "，每 {span}一次", span = Short(span)))
+    gap.map_or_else(Text::default, |span| tr!(", every {span}", span = Short(span)))
 }
 
 /// Returns what becomes of each element: its fold, or the `kept` element with its new index.

@@ -16,13 +16,13 @@ impl Builder<'_> {
         let name = holder.map_or_else(String::new, |holder| names::client(self.header, holder));
         let tone = holder.map_or(Tone::Plain, Tone::Client);
         let lease = match self.lock_key(lock) {
-            Some(key) => tr!("{name}'s lease on {key}", "{name} 的租约（{key}）", name, key),
-            None => tr!("{name}'s lease", "{name} 的租约", name),
+            Some(key) => tr!("{name}'s lease on {key}", name, key),
+            None => tr!("{name}'s lease", name),
         };
         match *event {
             GrantEvent::Granted { expires_at, .. } => {
                 let expiry = messages::lease_expiry(expires_at);
-                let description = tr!("{lease} {expiry}", "{lease}{expiry}", lease, expiry);
+                let description = tr!("{lease} {expiry}", lease, expiry);
                 match self.attach_effect(point, holder, description.clone()) {
                     Some(exchange) => self.scene.exchanges[exchange as usize].changed_holder = true,
                     None => {
@@ -34,7 +34,7 @@ impl Builder<'_> {
             }
             GrantEvent::ExpiryChanged { expires_at, by, .. } => {
                 let expiry = messages::lease_expiry(expires_at);
-                let description = tr!("{lease} now {expiry}", "{lease}改为{expiry}", lease, expiry);
+                let description = tr!("{lease} now {expiry}", lease, expiry);
                 if let Some(exchange) = self.attach_effect(point, by, description.clone()) {
                     return Element::Exchange(exchange);
                 }
@@ -54,12 +54,12 @@ impl Builder<'_> {
                     return Element::Exchange(exchange);
                 }
                 let (kind, prominence, label) = match (reason, remover) {
-                    (GrantEnd::Expired, _) => (MarkKind::Expired, Prominence::High, tr!("expired", "到期")),
-                    (GrantEnd::Lost, _) => (MarkKind::Lost, Prominence::High, tr!("lost", "丢失")),
+                    (GrantEnd::Expired, _) => (MarkKind::Expired, Prominence::High, tr!("expired")),
+                    (GrantEnd::Lost, _) => (MarkKind::Lost, Prominence::High, tr!("lost")),
                     (_, Remover::Holder | Remover::Server) => (MarkKind::Removed, Prominence::Normal, Text::default()),
-                    (_, Remover::Successor(_)) => (MarkKind::Removed, Prominence::High, tr!("taken over", "被抢占")),
+                    (_, Remover::Successor(_)) => (MarkKind::Removed, Prominence::High, tr!("taken over")),
                     (_, Remover::Client(_) | Remover::Operator) => {
-                        (MarkKind::Removed, Prominence::High, tr!("deleted", "被删除"))
+                        (MarkKind::Removed, Prominence::High, tr!("deleted"))
                     }
                 };
                 self.add_mark(owner, point, kind, tone, prominence, label, description)

@@ -91,7 +91,7 @@ impl Renderer<'_> {
         rows.push(bounds.bar_top(bar.row) + (bounds.bar_height - LABEL_HEIGHT) / 2);
         self.label_within(priority, class, self.localize(&bar.label), range, &rows);
         if bar.kind == BarKind::Lease && !bar.open && !self.dense {
-            let held = tr!("held {span}", "持有 {span}", span = Short(bar.until.time.since(bar.from.time)));
+            let held = tr!("held {span}", span = Short(bar.until.time.since(bar.from.time)));
             self.label_within(Priority::Low, class, self.localize(&held), range, &rows);
         }
     }

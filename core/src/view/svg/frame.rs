@@ -69,9 +69,9 @@ impl Renderer<'_> {
         let violations: Vec<&str> =
             self.scene.highlights.iter().map(|highlight| self.localize(&highlight.description)).collect();
         let end = self.scene.end;
-        let count = self.scene.times.len().to_string();
+        let count = self.scene.times.len() as u64;
         let overview =
-            tr!("A timeline of {end} with {count} events.", "一条 {end} 的时间线，共 {count} 个事件。", end, count);
+            tr!("A timeline of {end} with {count} event." | "A timeline of {end} with {count} events.", count, end);
         format!("{} {}", self.localize(&overview), violations.join(". "))
     }
 

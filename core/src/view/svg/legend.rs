@@ -88,23 +88,23 @@ fn is_used(symbol: Symbol, scene: &Scene) -> bool {
 
 fn legend_label(symbol: Symbol) -> Text {
     match symbol {
-        Symbol::Bar(BarKind::Section) => tr!("critical section", "临界区"),
-        Symbol::Bar(BarKind::Lease) => tr!("lease (server's view)", "租约（服务端视角）"),
-        Symbol::Bar(BarKind::Record) => tr!("copy of the lock key", "锁记录的副本"),
-        Symbol::Bar(BarKind::Waiting) => tr!("waiting", "等待锁"),
-        Symbol::Bar(BarKind::Paused) => tr!("paused", "暂停"),
-        Symbol::Bar(BarKind::Down) => tr!("down", "宕机"),
-        Symbol::Bar(BarKind::Crashed) => tr!("crashed", "崩溃"),
-        Symbol::Bar(BarKind::ClockOffset) => tr!("clock offset", "时钟偏差"),
+        Symbol::Bar(BarKind::Section) => tr!("critical section"),
+        Symbol::Bar(BarKind::Lease) => tr!("lease (server's view)"),
+        Symbol::Bar(BarKind::Record) => tr!("copy of the lock key"),
+        Symbol::Bar(BarKind::Waiting) => tr!("waiting"),
+        Symbol::Bar(BarKind::Paused) => tr!("paused"),
+        Symbol::Bar(BarKind::Down) => tr!("down"),
+        Symbol::Bar(BarKind::Crashed) => tr!("crashed"),
+        Symbol::Bar(BarKind::ClockOffset) => tr!("clock offset"),
         // These bars have their own labels.
         Symbol::Bar(BarKind::Work | BarKind::Slow | BarKind::Partition) => Text::default(),
-        Symbol::Read => tr!("read", "读取"),
-        Symbol::Write => tr!("write", "写入"),
-        Symbol::Rejection => tr!("rejected", "拒绝"),
-        Symbol::Lost => tr!("lost message", "消息丢失"),
-        Symbol::Violation => tr!("violation", "违例"),
-        Symbol::Stretched => tr!("time is not to scale", "时间轴不按比例"),
-        Symbol::Difference => tr!("differs from the other run (1% time tolerance)", "与另一次运行不同（时间容差 1%）"),
+        Symbol::Read => tr!("read"),
+        Symbol::Write => tr!("write"),
+        Symbol::Rejection => tr!("legend" => "rejected"),
+        Symbol::Lost => tr!("lost message"),
+        Symbol::Violation => tr!("violation"),
+        Symbol::Stretched => tr!("time is not to scale"),
+        Symbol::Difference => tr!("differs from the other run (1% time tolerance)"),
     }
 }
 

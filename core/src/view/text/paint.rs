@@ -5,7 +5,7 @@ use unicode_width::UnicodeWidthStr;
 use super::columns::{Column, Columns, columns};
 use super::rows::{Arrow, ArrowKind, Row, rows};
 use super::{Fragment, Line, Style, Timeline};
-use crate::i18n::{Language, Localize, Text};
+use crate::i18n::{Language, Localize};
 use crate::time::{Span, Time};
 use crate::tr;
 use crate::view::wrap::{truncate, truncate_name, wrap};
@@ -22,7 +22,7 @@ const HEAD_ROWS: usize = 1_500;
 
 pub(super) fn paint(scene: &Scene, language: Language, width: usize) -> Timeline {
     let rows = rows(scene);
-    let heading = Text::new("time", "时间");
+    let heading = tr!("time");
     let heading = heading.in_language(language);
     let time =
         rows.iter().map(|row| row.at.time.localize(language).width()).chain([heading.width(), 8]).max().unwrap_or(8);
@@ -122,7 +122,7 @@ impl Painter<'_> {
     }
 
     fn omission_row(&self, rows: usize, width: usize) -> Line {
-        let description = tr!("… {rows} rows omitted", "……此处略去 {rows} 行", rows = rows.to_string());
+        let description = tr!("… {rows} row omitted" | "… {rows} rows omitted", rows = rows as u64);
         let mut canvas = Canvas::default();
         canvas.put(0, &truncate(description.in_language(self.language), width), Style::Faint);
         canvas.line()
@@ -265,19 +265,16 @@ impl Painter<'_> {
             return Vec::new();
         }
         let symbols = [
-            (
-                used.in_section,
-                Text::new("█ critical section (client), lease (server)", "█ 临界区（客户端）、租约（服务器）"),
-            ),
-            (used.waiting, Text::new("┊ waiting", "┊ 等待")),
-            (used.paused_in_section, Text::new("▒ paused in critical section", "▒ 在临界区内暂停")),
-            (used.paused, Text::new("░ paused", "░ 暂停")),
-            (used.down, Text::new("╳ down", "╳ 宕机")),
-            (used.read, Text::new("o read", "o 读取")),
-            (used.written, Text::new("● write", "● 写入")),
-            (used.failed, Text::new("x rejected or lost", "x 被拒绝或丢失")),
-            (used.fault, Text::new("* fault", "* 故障")),
-            (used.violation, Text::new("! violation", "! 违例")),
+            (used.in_section, tr!("█ critical section (client), lease (server)")),
+            (used.waiting, tr!("┊ waiting")),
+            (used.paused_in_section, tr!("▒ paused in critical section")),
+            (used.paused, tr!("░ paused")),
+            (used.down, tr!("╳ down")),
+            (used.read, tr!("o read")),
+            (used.written, tr!("● write")),
+            (used.failed, tr!("x rejected or lost")),
+            (used.fault, tr!("* fault")),
+            (used.violation, tr!("! violation")),
         ];
         let descriptions =
             symbols.iter().filter(|(used, _)| *used).map(|(_, description)| description.in_language(self.language));

@@ -146,39 +146,23 @@ fn exchange_rows(scene: &Scene, element: Element, exchange: &Exchange, rows: &mu
         exchange.failure.filter(|(point, _)| point.time.since(executed.time) > SLOW_LATENCY)
     {
         let reason = loss(reason);
-        let description =
-            tr!("{name}: {reason} ({label})", "{name}：{reason}（{label}）", name, reason, label = exchange.label);
+        let description = tr!("{name}: {reason} ({label})", name, reason, label = exchange.label);
         rows.push(plain(failed_at, description, style));
     } else if let Some(received) = exchange.received.filter(|point| point.time.since(executed.time) > SLOW_LATENCY) {
         let reply = exchange.reply.clone().unwrap_or_default();
-        let description = tr!(
-            "{name} receives the reply to {label}: {reply}",
-            "{name} 收到 {label} 的回复：{reply}",
-            name,
-            label = exchange.label,
-            reply
-        );
+        let description = tr!("{name} receives the reply to {label}: {reply}", name, label = exchange.label, reply);
         rows.push(row(received, ArrowKind::Reply, description));
     }
 }
 
 fn describe_send(exchange: &Exchange, name: &Text, scene: &Scene) -> Text {
     let server = &scene.lanes[usize::from(exchange.server.0)].name;
-    tr!(
-        "{name} sends {request} to {server}",
-        "{name} 向 {server} 发出 {request}",
-        name,
-        request = exchange.request,
-        server
-    )
+    tr!("{name} sends {request} to {server}", name, request = exchange.request, server)
 }
 
 /// Appends the exchange's immediate effects to `description`.
 fn with_effects(description: &Text, exchange: &Exchange) -> Text {
-    exchange
-        .effects
-        .iter()
-        .fold(description.clone(), |text, effect| tr!("{text}; {effect}", "{text}；{effect}", text, effect))
+    exchange.effects.iter().fold(description.clone(), |text, effect| tr!("{text}; {effect}", text, effect))
 }
 
 fn arrival(exchange: &Exchange) -> ArrowKind {

@@ -68,7 +68,8 @@ fn every_metric_has_description_and_value() {
     for metric in METRICS {
         let amount = metrics.by_name(metric.name).expect("the name comes from METRICS");
         assert!(!amount.localize(Language::English).is_empty());
-        assert!(metric.en.ends_with('.') && metric.zh.ends_with('。'), "{}", metric.name);
+        let definition = metric.description();
+        assert!(definition.english().ends_with('.') && definition.chinese().ends_with('。'), "{}", metric.name);
     }
     let error = metrics.by_name("overlapp").expect_err("a typo");
     assert_eq!(error.to_string(), "unknown metric \"overlapp\"; did you mean \"overlap\"?");

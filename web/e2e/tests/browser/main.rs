@@ -14,3 +14,5 @@ mod search;
 mod startup;
 mod timeline;
 mod workbench;
+
+locklab_core::translations!();

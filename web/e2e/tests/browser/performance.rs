@@ -141,11 +141,8 @@ impl Measurement {
 }
 
 fn table(measurements: &[Measurement], steps: &str, language: Language) -> String {
-    let head = tr!(
-        "|  | median | p95 | CPU time |\n| --- | --- | --- | --- |\n",
-        "|  | 中位数 | p95 | CPU 时间 |\n| --- | --- | --- | --- |\n"
-    );
-    let note = tr!("\nThe long run has {steps} steps.\n", "\n其中的长运行共有 {steps} 步。\n", steps);
+    let head = tr!("|  | median | p95 | CPU time |\n| --- | --- | --- | --- |\n");
+    let note = tr!("\nThe long run has {steps} steps.\n", steps);
     let rows = measurements.iter().map(|measurement| measurement.row(language)).collect::<String>();
     format!("{}{rows}{}", head.in_language(language), note.in_language(language))
 }
@@ -228,32 +225,20 @@ fn measure() -> anyhow::Result<()> {
             print!("{}", measurement.row(Language::English));
             measurements.push(measurement);
         };
-        record(tr!("first timeline after a cold load", "冷启动后第一次画出时间线"), cold_loads(page).await?);
-        record(tr!("edit to redrawn timeline", "修改到重新画出时间线"), timings(page, EDITS).await?);
-        record(
-            tr!("counterexample search: five-node Redlock, one clock jump", "搜索反例：五节点 Redlock，一次时钟跳变"),
-            searches(page).await?,
-        );
+        record(tr!("first timeline after a cold load"), cold_loads(page).await?);
+        record(tr!("edit to redrawn timeline"), timings(page, EDITS).await?);
+        record(tr!("counterexample search: five-node Redlock, one clock jump"), searches(page).await?);
         page.open("").await?;
         page.execute(PASTE, vec![LONG_RUN.into()]).await?;
         page.query(By::Css(".intro h2")).with_text("A busy lock").first().await?;
         let count = page.text_of(".count").await?;
         let steps = count.rsplit(' ').next().unwrap_or_default().to_owned();
-        record(
-            tr!("frame time: scrubbing the long run, zoomed out", "长运行，显示全部，拖动光标时的一帧"),
-            timings(page, &frames(SCRUB)).await?,
-        );
+        record(tr!("frame time: scrubbing the long run, zoomed out"), timings(page, &frames(SCRUB)).await?);
         for _ in 0..4 {
             page.click(".control.zoom-in").await?;
         }
-        record(
-            tr!("frame time: scrubbing the long run at 16× zoom", "长运行，放大十六倍，拖动光标时的一帧"),
-            timings(page, &frames(SCRUB)).await?,
-        );
-        record(
-            tr!("frame time: panning the long run at 16× zoom", "长运行，放大十六倍，平移时的一帧"),
-            timings(page, &frames(PAN)).await?,
-        );
+        record(tr!("frame time: scrubbing the long run at 16× zoom"), timings(page, &frames(SCRUB)).await?);
+        record(tr!("frame time: panning the long run at 16× zoom"), timings(page, &frames(PAN)).await?);
         for (path, language) in [("performance.md", Language::English), ("zh/performance.md", Language::Chinese)] {
             write(path, &table(&measurements, &steps, language))?;
         }

@@ -18,8 +18,11 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
     let (language, matrix) = (state.language, &state.matrix);
     let messages = messages(language);
     let (done, total) = matrix.progress();
-    let progress =
-        tr!("{done} of {total} cells computed", "已计算 {done}/{total} 格", done = done as u64, total = total as u64);
+    let progress = tr!(
+        "{done} of {total} cell computed" | "{done} of {total} cells computed",
+        total = total as u64,
+        done = done as u64
+    );
     let filter = {
         let dispatch = dispatch.clone();
         Callback::from(move |event: InputEvent| {

@@ -68,12 +68,9 @@ fn cell(properties: &RowProperties, column: usize, failure_mode: FailureMode, en
     let result = &entry.result;
     let name = mechanism.name();
     let summary = match result.threshold {
-        Some(threshold) => tr!(
-            "{summary}; {threshold}",
-            "{summary}；{threshold}",
-            summary = result.summary(),
-            threshold = threshold.describe(failure_mode)
-        ),
+        Some(threshold) => {
+            tr!("{summary}; {threshold}", summary = result.summary(), threshold = threshold.describe(failure_mode))
+        }
         None => result.summary(),
     };
     let (title, column_title) = (mechanism.title(), failure_mode.title());
@@ -94,7 +91,7 @@ fn cell(properties: &RowProperties, column: usize, failure_mode: FailureMode, en
                     }
                     if let Some(threshold) = result.threshold {
                         <small class="cell-threshold">
-                            { tr!("ok ≤ {span}", "≤ {span}安全", span = threshold.safe).in_language(*language) }
+                            { tr!("ok ≤ {span}", span = threshold.safe).in_language(*language) }
                         </small>
                     }
                 </span>

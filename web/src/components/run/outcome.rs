@@ -90,11 +90,11 @@ fn differences(properties: &OutcomeProperties, primary: &str) -> Html {
     let OutcomeProperties { language, diff: RunDiff { times, newly_violated, fixed, .. }, dispatch, .. } = properties;
     let prevented = (!fixed.is_empty()).then(|| {
         let names = violation_list(fixed.iter().copied(), *language);
-        tr!("prevented, unlike {primary}: {names}", "与 {primary} 相比，避免了：{names}", primary, names)
+        tr!("prevented, unlike {primary}: {names}", primary, names)
     });
     let introduced = (!newly_violated.is_empty()).then(|| {
         let names = violation_list(newly_violated.iter().copied(), *language);
-        tr!("not seen with {primary}: {names}", "与 {primary} 相比，新增违例：{names}", primary, names)
+        tr!("not seen with {primary}: {names}", primary, names)
     });
     let jump_button = |at: &Time| {
         let at = *at;
@@ -106,8 +106,8 @@ fn differences(properties: &OutcomeProperties, primary: &str) -> Html {
         }
     };
     let label = match times.is_empty() {
-        true => tr!("same timeline as {primary}", "时间线与 {primary} 相同", primary),
-        false => tr!("differs from {primary} at", "与 {primary} 不同之处：", primary),
+        true => tr!("same timeline as {primary}", primary),
+        false => tr!("differs from {primary} at", primary),
     };
     let more = times.len().saturating_sub(MAX_JUMP_BUTTONS);
     html! {
@@ -126,7 +126,7 @@ fn differences(properties: &OutcomeProperties, primary: &str) -> Html {
                 { for times.iter().take(MAX_JUMP_BUTTONS).map(jump_button) }
                 if more > 0 {
                     <span class="muted">
-                        { tr!("and {more} more", "等，另有 {more} 处", more = more as u64)
+                        { tr!("and {more} more", more = more as u64)
                             .in_language(*language).to_owned() }
                     </span>
                 }

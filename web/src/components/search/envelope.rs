@@ -55,12 +55,7 @@ pub fn EnvelopeResults(properties: &EnvelopeResultsProperties) -> Html {
 fn intervals(report: &EnvelopeReport, language: Language) -> Html {
     let items = report.by_property().map(|(second_axis, result)| {
         let name = with_second_axis(result.property.title(), second_axis);
-        let line = tr!(
-            "{name}: {ranges}",
-            "{name}：{ranges}",
-            name,
-            ranges = report.axis.describe_intervals(&result.intervals)
-        );
+        let line = tr!("{name}: {ranges}", name, ranges = report.axis.describe_intervals(&result.intervals));
         html! { <li>{ line.in_language(language) }</li> }
     });
     html! { <ul class="envelope-text">{ for items }</ul> }

@@ -11,12 +11,11 @@ pub fn card(language: Language, progress: &Progress) -> Html {
     let messages = messages(language);
     let stats = tr!(
         "{states} states, {rate} per second, {queued} queued",
-        "{states} 个状态，每秒 {rate} 个，待搜索 {queued} 个",
         states = progress.work,
         rate = progress.work * 1_000 / progress.elapsed_millis.max(1),
         queued = progress.frontier
     );
-    let coverage = tr!("Fully covered: {runs}.", "已完整覆盖：{runs}。", runs = progress.reached.coverage());
+    let coverage = tr!("Fully covered: {runs}.", runs = progress.reached.coverage());
     let (used, limit) = (progress.bytes >> 20, MAX_MEMORY >> 20);
     html! {
         <section class="card search-progress">

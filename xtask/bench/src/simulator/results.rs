@@ -53,16 +53,8 @@ impl Results {
     pub fn rows(&self) -> [(Text, f64, f64); 3] {
         [
             (Text::same("turmoil"), self.turmoil.commands_per_second, 1.0),
-            (
-                tr!("Locklab, with history", "Locklab，保留历史记录"),
-                self.with_history.commands_per_second,
-                self.ratio_with_history,
-            ),
-            (
-                tr!("Locklab, without history", "Locklab，不保留历史记录"),
-                self.without_history.commands_per_second,
-                self.ratio_without_history,
-            ),
+            (tr!("Locklab, with history"), self.with_history.commands_per_second, self.ratio_with_history),
+            (tr!("Locklab, without history"), self.without_history.commands_per_second, self.ratio_without_history),
         ]
     }
 

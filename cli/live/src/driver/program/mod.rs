@@ -112,7 +112,7 @@ impl Program for Adapter {
 /// Rejects a late run, from which nothing may be concluded about the program.
 fn on_time(run: LiveRun) -> Result<LiveRun, LiveError> {
     let Some(lateness) = run.lateness else { return Ok(run) };
-    let hint = tr!("use a longer TTL, or retry when the machine is idle", "请使用更长的 TTL，或在机器空闲时重试");
+    let hint = tr!("use a longer TTL, or retry when the machine is idle");
     Err(LiveError::new(LiveErrorKind::Late, lateness.message()).with_hint(hint))
 }
 

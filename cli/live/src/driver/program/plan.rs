@@ -24,11 +24,7 @@ pub fn plan(scenario: &Scenario, calibration: &Calibration) -> Result<Plan, Live
     let lock = LockSpec::program(node_count(scenario), calibration.issues_fencing_tokens);
     let mut plan = Plan::new(scenario, &lock)?;
     if let Some(feature) = unsupported(scenario, &plan) {
-        return Err(LiveError::not_applicable(tr!(
-            "--exec does not support {feature}",
-            "--exec 不支持{feature}",
-            feature
-        )));
+        return Err(LiveError::not_applicable(tr!("--exec does not support {feature}", feature)));
     }
     calibration.apply(&mut plan);
     plan.time_limit = plan.time_limit.or_else(|| Some(time_limit(&plan)));
@@ -48,24 +44,18 @@ fn unsupported(scenario: &Scenario, plan: &Plan) -> Option<Text> {
         other => matches!(other, FaultKind::StarveRenewal { .. }),
     };
     let features = [
-        (plan.params.len() > 1, tr!("several locks", "多把锁")),
-        (plan.has_threads(), tr!("several clients in one process", "同一进程中的多个客户端")),
-        (plan.replication.is_automatic(), tr!("Sentinel or Cluster", "哨兵或集群")),
-        (
-            scenario.resource.stored_in != ResourceStore::Separate,
-            tr!("a resource on the lock's server", "位于锁服务器上的资源"),
-        ),
+        (plan.params.len() > 1, tr!("several locks")),
+        (plan.has_threads(), tr!("several clients in one process")),
+        (plan.replication.is_automatic(), tr!("Sentinel or Cluster")),
+        (scenario.resource.stored_in != ResourceStore::Separate, tr!("a resource on the lock's server")),
         (
             scenario.clients.iter().any(|client| has_other_calls(&client.steps)),
-            tr!("lock calls other than alternating `lock` and `unlock`", "除交替的 `lock` 和 `unlock` 之外的锁调用"),
+            tr!("lock calls other than alternating `lock` and `unlock`"),
         ),
         (
             plan.faults.iter().any(|fault| affects_client_timers(&fault.kind))
                 || plan.clients.iter().any(|client| client.clock.drift_ppm() != 0),
-            tr!(
-                "faults in a client's timers or clock, other than a fixed offset",
-                "客户端定时器或时钟的故障（固定偏移除外）"
-            ),
+            tr!("faults in a client's timers or clock, other than a fixed offset"),
         ),
     ];
     features.into_iter().find_map(|(is_used, feature)| is_used.then_some(feature))

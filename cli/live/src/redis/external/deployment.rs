@@ -175,7 +175,7 @@ fn check_proxy_path(endpoint: &RedisEndpoint) -> Result<(), LiveError> {
         Reply::Status(status) if status == "PONG" => Ok(()),
         Reply::Error(reply) => Err(messages::refused(endpoint, &reply)),
         other => {
-            let problem = tr!("unexpected reply to PING", "PING 的回复不符合预期");
+            let problem = tr!("unexpected reply to PING");
             Err(LiveError::connection(endpoint)(malformed(problem, other.to_string().as_bytes())))
         }
     }

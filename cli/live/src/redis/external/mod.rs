@@ -93,7 +93,6 @@ impl ExternalRedis {
         if plan.nodes.len() > self.seeds.len() {
             return Err(LiveError::not_applicable(tr!(
                 "this run needs {count} Redis servers, but --redis provides {given}; repeat --redis for each",
-                "这次运行需要 {count} 台 Redis，而 --redis 只指定了 {given} 台；请为每台服务器各指定一次 --redis",
                 count = plan.nodes.len().to_string(),
                 given = self.seeds.len().to_string()
             )));
@@ -121,8 +120,7 @@ impl ExternalRedis {
         deployments.truncate(plan.nodes.len());
         if needs_cluster && !deployments.iter().all(Deployment::is_cluster) {
             return Err(LiveError::not_applicable(tr!(
-                "this scenario needs a cluster, but --redis is not a cluster node",
-                "该场景需要集群，而 --redis 不是集群节点"
+                "this scenario needs a cluster, but --redis is not a cluster node"
             )));
         }
         let seeds = deployments.iter().map(|deployment| deployment.seed.clone()).collect();
@@ -171,8 +169,7 @@ fn distinguishes_nodes(plan: &Plan) -> bool {
 fn controls_replication() -> LiveError {
     LiveError::not_applicable(tr!(
         "this run depends on individual masters or replicas, which Locklab cannot control on an external deployment; \
-         use --live without --redis",
-        "这次运行依赖特定的主节点或副本，而 Locklab 无法在外部部署中控制它们；请改用 --live 并去掉 --redis"
+         use --live without --redis"
     ))
 }
 
@@ -183,8 +180,7 @@ fn check_faults(plan: &Plan) -> Result<(), LiveError> {
         || plan.faults.iter().any(|fault| fault.kind.changes_server())
     {
         return Err(LiveError::not_applicable(tr!(
-            "this scenario injects server faults, which are not allowed on an external server",
-            "该场景会向服务器注入故障，外部服务器不允许此操作"
+            "this scenario injects server faults, which are not allowed on an external server"
         )));
     }
     Ok(())
@@ -201,8 +197,7 @@ fn expected_keys(mut namespace: Namespace, simulated: &History) -> Result<BTreeS
             EventKind::Sent { command, .. } => drop(namespace.translate(command)?),
             EventKind::Received { reply, .. } if redis::was_killed(reply) => {
                 return Err(LiveError::not_applicable(tr!(
-                    "a script in this run does not terminate and would block your server",
-                    "本次运行中有脚本无法终止，会阻塞你的服务器"
+                    "a script in this run does not terminate and would block your server"
                 )));
             }
             _ => {}

@@ -149,7 +149,6 @@ fn not_allowed(command: &str) -> LiveError {
     LiveError::not_applicable(tr!(
         "{command} is not allowed on an external server, because Locklab cannot confine it to this run's keys; \
          use --live without --redis",
-        "不允许在外部服务器上执行 {command}，因为 Locklab 无法将它限制在本次运行的键之内；请改用 --live 并去掉 --redis",
         command = command.to_uppercase()
     ))
 }

@@ -29,28 +29,14 @@ impl Mismatch {
     /// Returns a sentence that says why the holders are unknown.
     pub fn message(self) -> Text {
         let detail = match self {
-            Mismatch::HolderWithoutLease => tr!(
-                "a client acquired the lock, but no key, field or member could be attributed to it",
-                "有客户端获取到了锁，但找不到属于它的键、字段或成员"
-            ),
-            Mismatch::LeaseWithoutHolder => tr!(
-                "the data of the holders could not be told from the lock's other data",
-                "无法将持有者的数据与锁的其他数据区分开"
-            ),
-            Mismatch::UnseenExpiry => tr!(
-                "a client acquired the lock although the previous lease had no visible end",
-                "上一个租约看不出已经结束，却有客户端获取到了锁"
-            ),
-            Mismatch::UnseenLease => tr!(
-                "a client was refused although every visible lease had ended",
-                "所有可见的租约都已结束，却仍有客户端被拒绝"
-            ),
+            Mismatch::HolderWithoutLease => {
+                tr!("a client acquired the lock, but no key, field or member could be attributed to it")
+            }
+            Mismatch::LeaseWithoutHolder => tr!("the data of the holders could not be told from the lock's other data"),
+            Mismatch::UnseenExpiry => tr!("a client acquired the lock although the previous lease had no visible end"),
+            Mismatch::UnseenLease => tr!("a client was refused although every visible lease had ended"),
         };
-        tr!(
-            "Locklab cannot tell who holds this lock: in a trial run, {detail}.",
-            "Locklab 无法确定这把锁的持有者：试运行中，{detail}。",
-            detail
-        )
+        tr!("Locklab cannot tell who holds this lock: in a trial run, {detail}.", detail)
     }
 }
 

@@ -48,7 +48,7 @@ struct Settings {
 impl Diagnosis {
     pub(super) fn new(mut deployment: Deployment) -> Result<Diagnosis, LiveError> {
         let masters: Vec<Settings> = deployment.masters.iter_mut().map(Settings::read).collect::<Result<_, _>>()?;
-        let mut facts = vec![(tr!("Topology", "拓扑"), vec![describe_topology(&deployment)])];
+        let mut facts = vec![(tr!("Topology"), vec![describe_topology(&deployment)])];
         facts.extend(merge_facts(&deployment, &masters));
         let (risks, unchecked) = risk::assess(&deployment.topology, &masters);
         let forbidden = [
@@ -95,35 +95,31 @@ impl Settings {
 
     fn facts(&self) -> Vec<(Text, Text)> {
         let limit = match self.max_memory {
-            Some(0) => tr!("no limit", "无限制"),
+            Some(0) => tr!("no limit"),
             bytes => shown(bytes.map(|bytes| format!("{:.1} MB", bytes as f64 / f64::from(1 << 20)))),
         };
         let aof = match self.append_only {
-            Some(true) => tr!(
-                "on (appendfsync {fsync})",
-                "开启（appendfsync {fsync}）",
-                fsync = shown(self.append_fsync.as_ref())
-            ),
-            Some(false) => tr!("off", "关闭"),
+            Some(true) => tr!("on (appendfsync {fsync})", fsync = shown(self.append_fsync.as_ref())),
+            Some(false) => tr!("off"),
             None => not_visible(),
         };
         let rdb = match self.save.as_deref() {
-            Some("") => tr!("off", "关闭"),
-            Some(save) => tr!("on (save {save})", "开启（save {save}）", save),
+            Some("") => tr!("off"),
+            Some(save) => tr!("on (save {save})", save),
             None => not_visible(),
         };
         let release = match self.compare_and_delete.as_deref() {
-            Some("eval") => tr!("needs a Lua script", "需要 Lua 脚本"),
+            Some("eval") => tr!("needs a Lua script"),
             command => shown(command.map(|name| printable(name).to_uppercase())),
         };
         vec![
-            (tr!("Version", "版本"), shown(self.version.as_ref())),
-            (tr!("Compare-and-delete", "比较并删除"), release),
-            (tr!("Replicas", "副本数"), shown(self.replicas)),
+            (tr!("Version"), shown(self.version.as_ref())),
+            (tr!("Compare-and-delete"), release),
+            (tr!("Replicas"), shown(self.replicas)),
             (Text::same("min-replicas-to-write"), shown(self.min_replicas)),
-            (tr!("Eviction policy", "淘汰策略"), shown(self.eviction_policy.as_ref())),
+            (tr!("Eviction policy"), shown(self.eviction_policy.as_ref())),
             (Text::same("maxmemory"), limit),
-            (tr!("Persistence", "持久化"), tr!("AOF {aof}, RDB {rdb}", "AOF {aof}，RDB {rdb}", aof, rdb)),
+            (tr!("Persistence"), tr!("AOF {aof}, RDB {rdb}", aof, rdb)),
         ]
     }
 }
@@ -136,7 +132,7 @@ fn merge_facts(deployment: &Deployment, masters: &[Settings]) -> Vec<(Text, Vec<
         }
         let values = deployment.endpoints().into_iter().zip(&all).map(|(master, facts)| {
             let (address, value) = (master.server.address.to_string(), facts[row].1.clone());
-            tr!("{address}: {value}", "{address}：{value}", address, value)
+            tr!("{address}: {value}", address, value)
         });
         (label.clone(), values.collect())
     };
@@ -147,20 +143,19 @@ fn describe_topology(deployment: &Deployment) -> Text {
     let masters = Text::list(deployment.endpoints().iter().map(|master| master.server.address.to_string()));
     let first = &deployment.masters[0];
     match (&deployment.topology, first.replica_of(), first.info.number("connected_slaves")) {
-        (Topology::Cluster(_), ..) => tr!("Cluster with the masters {masters}", "Cluster，主节点为 {masters}", masters),
+        (Topology::Cluster(_), ..) => tr!("Cluster with the masters {masters}", masters),
         (Topology::Sentinel(state), ..) => tr!(
             "Sentinel; the master \"{name}\" is {masters}; quorum {quorum} of {count}, \
              failure detection after {delay} ms",
-            "Sentinel；主节点 \"{name}\" 为 {masters}；法定人数 {quorum}/{count}，{delay} 毫秒后判定故障",
             name = shown(state.text("name").map(printable)),
             masters,
             quorum = shown(state.number("quorum")),
             count = shown(state.number("num-other-sentinels").map(|others| others.saturating_add(1))),
             delay = shown(state.number("down-after-milliseconds"))
         ),
-        (Topology::Standalone, Some(master), _) => tr!("replica of {master}", "{master} 的副本", master),
-        (Topology::Standalone, None, Some(0)) => tr!("standalone", "单机"),
-        (Topology::Standalone, None, Some(_)) => tr!("master with replicas", "带副本的主节点"),
+        (Topology::Standalone, Some(master), _) => tr!("replica of {master}", master),
+        (Topology::Standalone, None, Some(0)) => tr!("standalone"),
+        (Topology::Standalone, None, Some(_)) => tr!("master with replicas"),
         (Topology::Standalone, None, None) => not_visible(),
     }
 }
@@ -170,5 +165,5 @@ fn shown(value: Option<impl ToString>) -> Text {
 }
 
 fn not_visible() -> Text {
-    tr!("not visible", "无法查看")
+    tr!("not visible")
 }

@@ -99,56 +99,39 @@ impl Kind {
     fn description(self) -> Text {
         match self {
             Kind::Replica => tr!(
-                "This server is a replica: it cannot grant a lock, and reads can show a former holder. Use the master.",
-                "该服务器是副本：无法授予锁，读取时还可能看到之前的持有者。请使用主节点。"
+                "This server is a replica: it cannot grant a lock, and reads can show a former holder. Use the master."
             ),
-            Kind::Eviction => tr!(
-                "With any policy but noeviction, Redis can evict a held lock once it reaches maxmemory. \
-                 Set maxmemory-policy noeviction, or keep locks apart from caches.",
-                "只要策略不是 noeviction，Redis 达到 maxmemory 后就可能淘汰仍被持有的锁。\
-                 请设置 maxmemory-policy noeviction，或将锁与缓存分开部署。"
-            ),
-            Kind::Failover => tr!(
-                "Replication is asynchronous, so a failover can lose a held lock. WAIT narrows the window; \
-                 a version check in the resource protects the data.",
-                "复制是异步的，故障转移可能丢失仍被持有的锁。WAIT 可以缩小窗口；在资源端检查版本号才能保护数据。"
-            ),
-            Kind::SplitBrain => tr!(
-                "Without min-replicas-to-write, a partitioned master goes on granting locks while a replica \
-                 replaces it (split brain). Set it and min-replicas-max-lag to limit the window.",
-                "未启用 min-replicas-to-write 时，被隔离的主节点在被副本取代期间仍会授予锁（脑裂）。\
-                 请设置它和 min-replicas-max-lag 以限制窗口。"
-            ),
-            Kind::Restart => tr!(
-                "Without an AOF and appendfsync always, a crash or power loss can forget a held lock, even with \
-                 Redlock. Enable both, or delay each restart by the longest TTL.",
-                "未同时启用 AOF 和 appendfsync always 时，崩溃或断电可能丢失仍被持有的锁，Redlock 也不例外。\
-                 请同时启用两者，或将每次重启推迟一个最长的 TTL。"
-            ),
-            Kind::CrossSlot => tr!(
-                "A script whose keys are in different hash slots fails with CROSSSLOT. \
-                 Give a lock's keys one hash tag.",
-                "脚本的键位于不同哈希槽时会报 CROSSSLOT。请让同一把锁的键使用相同的哈希标签。"
-            ),
-            Kind::NoReplica => tr!(
-                "While a master without a replica is down, it cannot grant or renew locks. \
-                 Decide what clients do then.",
-                "没有副本的主节点宕机期间无法授予锁，也无法续期。请明确客户端此时的行为。"
-            ),
+            Kind::Eviction => {
+                tr!("With any policy but noeviction, Redis can evict a held lock once it reaches maxmemory. \
+                 Set maxmemory-policy noeviction, or keep locks apart from caches.")
+            }
+            Kind::Failover => {
+                tr!("Replication is asynchronous, so a failover can lose a held lock. WAIT narrows the window; \
+                 a version check in the resource protects the data.")
+            }
+            Kind::SplitBrain => {
+                tr!("Without min-replicas-to-write, a partitioned master goes on granting locks while a replica \
+                 replaces it (split brain). Set it and min-replicas-max-lag to limit the window.")
+            }
+            Kind::Restart => {
+                tr!("Without an AOF and appendfsync always, a crash or power loss can forget a held lock, even with \
+                 Redlock. Enable both, or delay each restart by the longest TTL.")
+            }
+            Kind::CrossSlot => tr!("A script whose keys are in different hash slots fails with CROSSSLOT. \
+                 Give a lock's keys one hash tag."),
+            Kind::NoReplica => tr!("While a master without a replica is down, it cannot grant or renew locks. \
+                 Decide what clients do then."),
             Kind::NoSpareReplica => tr!(
                 "With no more replicas than min-replicas-to-write, one missing replica makes lock commands fail with \
-                 NOREPLICAS. Add a replica.",
-                "副本数不多于 min-replicas-to-write 时，只要缺少一个副本，锁命令就会报 NOREPLICAS。请增加副本。"
+                 NOREPLICAS. Add a replica."
             ),
             Kind::MemoryFull => tr!(
-                "With noeviction, acquiring a lock fails with OOM once Redis reaches maxmemory. Monitor memory use.",
-                "使用 noeviction 时，Redis 达到 maxmemory 后获取锁会报 OOM。请监控内存用量。"
+                "With noeviction, acquiring a lock fails with OOM once Redis reaches maxmemory. Monitor memory use."
             ),
-            Kind::Pause => tr!(
-                "On any deployment, a client that pauses for longer than the TTL loses its lock without noticing. \
-                 Use fencing tokens.",
-                "在任何部署中，暂停时间超过 TTL 的客户端都会在不知情时失去锁。请使用防护令牌。"
-            ),
+            Kind::Pause => {
+                tr!("On any deployment, a client that pauses for longer than the TTL loses its lock without noticing. \
+                 Use fencing tokens.")
+            }
         }
     }
 }
