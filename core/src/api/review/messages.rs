@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::command::MAX_COMMANDS;
 use super::{Fencing, Finding, FindingClass, Repeats, ReviewReport, ReviewVerdict, Settings, Thresholds, TrialStatus};
 use crate::api::Error;
+use crate::explain::CauseClass;
 use crate::history::Environment;
 use crate::i18n::Text;
 use crate::time::Span;
@@ -45,7 +46,7 @@ impl ReviewReport {
     /// Returns the one-screen summary as headings with their items.
     pub fn summary(&self) -> Vec<(Text, Vec<Text>)> {
         let groups = self.findings.chunk_by(|left, right| left.group() == right.group());
-        let lists = groups.map(|group| (group[0].group(), group.iter().map(Finding::label).collect()));
+        let lists = groups.map(|group| (group[0].group_heading(), group.iter().map(Finding::label).collect()));
         let conclusion = self.thresholds.iter().map(Thresholds::pause).chain([self.fencing.description()]);
         let mut sections = vec![(tr!("Why the review is incomplete"), self.incomplete.clone())];
         sections.extend(lists);
@@ -117,14 +118,12 @@ impl ReviewReport {
 }
 
 impl Finding {
-    /// Returns the heading under which the finding is listed. Findings with the same heading are adjacent.
-    pub fn group(&self) -> Text {
-        match self.class {
-            FindingClass::Defect => tr!("Defects of this lock"),
-            FindingClass::Inherent if self.is_avoidable() => {
-                tr!("Limits that your settings can avoid")
-            }
-            FindingClass::Inherent => tr!("Limits inherent in any lease"),
+    /// Returns the heading of the finding's [group](Finding::group).
+    pub fn group_heading(&self) -> Text {
+        match self.group() {
+            CauseClass::Defect => tr!("Defects of this lock"),
+            CauseClass::Usage => tr!("Limits that your settings can avoid"),
+            CauseClass::Inherent => tr!("Limits inherent in any lease"),
         }
     }
 

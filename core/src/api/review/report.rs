@@ -187,6 +187,15 @@ impl Finding {
             && CauseKind::ALL.iter().any(|kind| kind.id() == self.id && kind.class() == CauseClass::Usage)
     }
 
+    /// Returns the group in which the finding is listed. The findings of a group are adjacent in a report.
+    pub fn group(&self) -> CauseClass {
+        match self.class {
+            FindingClass::Defect => CauseClass::Defect,
+            FindingClass::Inherent if self.is_avoidable() => CauseClass::Usage,
+            FindingClass::Inherent => CauseClass::Inherent,
+        }
+    }
+
     /// Returns whether the finding fails the review.
     pub fn is_new_defect(&self) -> bool {
         self.class == FindingClass::Defect && !self.accepted

@@ -25,7 +25,7 @@ pub fn report(report: &Rc<ReviewReport>, language: Language, dispatch: &Callback
         };
     let numbered: Vec<(usize, &Finding)> = report.findings.iter().enumerate().collect();
     let groups = numbered.chunk_by(|left, right| left.1.group() == right.1.group()).map(|group| {
-        let heading = group[0].1.group();
+        let heading = group[0].1.group_heading();
         let items: Vec<Html> = group.iter().map(|(index, item)| finding(item, *index, language, dispatch)).collect();
         html! { <section class="card"><h3>{ heading.in_language(language) }</h3>{ for items }</section> }
     });
