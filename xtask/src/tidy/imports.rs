@@ -1,8 +1,8 @@
 //! Enforces the module layering described in ARCHITECTURE.md.
 //!
 //! A top-level module of the core or the live driver may import only its direct and transitive dependencies in
-//! [`CORE`] or [`LIVE`]. CLI commands must not import each other, only one part of the CLI may use the live driver, and the
-//! web worker must not import the page state.
+//! [`CORE`] or [`LIVE`]. CLI commands must not import each other, only one part of the CLI may use the live driver, and
+//! the web worker must not import the page state.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -22,9 +22,9 @@ pub const MASTER_NAME: &str = "locklab";
 /// enter the replication stream. They also send them to each other directly.
 pub const SERVER_ARGS: &str = "--user sentinel on >sentinel ~* &* +@all -publish";
 
-/// How much longer than `down_after` each Sentinel waits. All three share a clock, so with equal timeouts each could vote
-/// for itself, which would postpone the failover by twice the failover timeout. Instead, the first two form the quorum
-/// and stand for election, and the vote of the third always gives one of them a majority.
+/// How much longer than `down_after` each Sentinel waits. All three share a clock, so with equal timeouts each could
+/// vote for itself, which would postpone the failover by twice the failover timeout. Instead, the first two form the
+/// quorum and stand for election, and the vote of the third always gives one of them a majority.
 const EXTRA_PATIENCE: [Span; 3] = [Span::ZERO, Span::ZERO, Span::from_secs(2)];
 
 /// Sentinel processes, running or crashed. Killed on drop.
