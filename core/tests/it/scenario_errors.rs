@@ -64,7 +64,7 @@ const CASES: &[(&str, &str)] = &[
     ("ttl = \"10s\"", "tll = \"10s\""),
     ("ttl = \"10s\"", "renew_every = \"3s\""),
     ("kind = \"token-lua\"\nttl = \"10s\"", "kind = \"set-nx-ex\"\nttl = \"1500ms\""),
-    ("kind = \"token-lua\"", "kind = \"wait\"\nwait_replicas = \"two\""),
+    ("kind = \"token-lua\"", "kind = \"wait-replicas\"\nwait_replicas = \"two\""),
     ("ttl = \"10s\"", "token = \"uniqe\""),
     ("ttl = \"10s\"", "key = \"my lock\""),
     ("ttl = \"10s\"", "key = \"a\"\nkeys = [\"a\", \"b\", \"a\"]"),
