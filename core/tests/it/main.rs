@@ -25,6 +25,7 @@ mod scenario_errors;
 mod scenario_file;
 mod scenario_fuzz;
 mod scenario_library;
+mod scenario_schema;
 mod scenario_values;
 mod support;
 mod topology;
