@@ -164,8 +164,8 @@ metrics! {
     idle_time: Span, "Time with a waiting client and an empty critical section, even if the lock was held.", "有客户端等待而临界区为空的总时间；锁可能仍被占用。";
     grants: u64, "Acquires that reported success.", "获取锁返回成功的次数。";
     attempts: u64, "Acquire attempts sent, or write attempts if there is no lock.", "尝试获取锁的次数；没有锁时为尝试写入的次数。";
-    successful_clients: u64, "Clients that completed their last run.", "完成了最后一次工作的客户端数。";
-    failed_clients: u64, "Clients that gave up or crashed in their last run.", "在最后一次工作中放弃或崩溃的客户端数。";
+    successful_clients: u64, "Clients that completed the last repetition of their steps.", "完成了最后一次工作的客户端数。";
+    failed_clients: u64, "Clients that gave up or crashed in their last repetition.", "在最后一次工作中放弃或崩溃的客户端数。";
     runs: u64, "Job executions that took effect.", "任务生效的次数。";
     missed_runs: u64, "Scheduled job runs that started but never took effect.", "已开始但始终未生效的任务调度次数。";
     oversold: u64, "Items sold beyond the initial stock.", "超卖的数量。";
