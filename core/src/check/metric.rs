@@ -156,8 +156,8 @@ metrics! {
     idle_time: Span, msg!("Time with a waiting client and an empty critical section, even if the lock was held.");
     grants: u64, msg!("Acquires that reported success.");
     attempts: u64, msg!("Acquire attempts sent, or write attempts if there is no lock.");
-    successful_clients: u64, msg!("Clients that completed their last run.");
-    failed_clients: u64, msg!("Clients that gave up or crashed in their last run.");
+    successful_clients: u64, msg!("Clients that completed the last repetition of their steps.");
+    failed_clients: u64, msg!("Clients that gave up or crashed in their last repetition.");
     runs: u64, msg!("Job executions that took effect.");
     missed_runs: u64, msg!("Scheduled job runs that started but never took effect.");
     oversold: u64, msg!("Items sold beyond the initial stock.");
