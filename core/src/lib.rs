@@ -58,7 +58,7 @@
 //! | To | Use |
 //! | --- | --- |
 //! | Test your own lock | [`scenario::parse_custom_lock`], as in `examples/find_a_race.rs`; [`api::review`] |
-//! | Read or write a scenario file | [`Scenario::parse`](scenario::Scenario::parse), [`Scenario::to_toml`](scenario::Scenario::to_toml) |
+//! | Read or write a scenario file | [`scenario::Scenario::parse`], [`scenario::Scenario::to_toml`] |
 //! | Check events that you recorded | [`History::from_jsonl`](history::History::from_jsonl), [`check::check`] |
 //! | Use threads, a time limit or cancellation | [`api::Job`] |
 //! | Show a message in Chinese | [`Text::in_language`] |

@@ -75,7 +75,8 @@ pub fn shrink(request: &ShrinkRequest, checkpoint: Checkpoint<'_>) -> Result<Shr
     if let Some(run) = LoadedScenario::from(scenario.clone()).run(&lock, ChoiceSpec::Defaults)?.checked() {
         scenario.expectations.push(expectation(&lock, run.report.violated().collect(), &run.history));
     }
-    // The report shows the run of the file that the user gets. Meeting its generated expectation is not worth reporting.
+    // The report shows the run of the file that the user gets. Meeting its generated expectation is not worth
+    // reporting.
     let file = ScenarioSource::from(&scenario);
     let result = run(&RunSpec { choices: Some(choices), ..RunSpec::new(file.clone()) })?.without_expectation();
     Ok(ShrinkReport { property, scenario: file.text, result, attempts: shrinker.attempts(), is_minimal })

@@ -1,8 +1,8 @@
 //! Localization in English and Chinese.
 //!
 //! Code contains only English, marked with [`tr!`](crate::tr) or [`msg!`](crate::msg). The translations are in each
-//! crate's gettext catalog, `locales/zh.po`. `cargo xtask messages` updates the catalogs, and `cargo xtask tidy` rejects
-//! a missing, unused or mismatched translation.
+//! crate's gettext catalog, `locales/zh.po`. `cargo xtask messages` updates the catalogs, and `cargo xtask tidy`
+//! rejects a missing, unused or mismatched translation.
 
 mod catalog;
 mod language;

@@ -128,8 +128,8 @@ impl Plan {
     ///
     /// # Errors
     ///
-    /// Returns [`NotApplicable`] if the scenario is invalid, the lock rejects the parameters, its servers cannot store the
-    /// resource, or a fault refers to a server or command that the lock does not use.
+    /// Returns [`NotApplicable`] if the scenario is invalid, the lock rejects the parameters, its servers cannot store
+    /// the resource, or a fault refers to a server or command that the lock does not use.
     pub fn new(scenario: &Scenario, spec: &LockSpec) -> Result<Plan, NotApplicable> {
         Plan::without_holder_rules(scenario, spec)?.with_holder_rules(scenario)
     }

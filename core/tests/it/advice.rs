@@ -59,6 +59,7 @@ fn financial_update_gets_optimistic_locking() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn redlock_is_combined_with_a_guard() {
     let advice = advice(Task::MultiResource, Impact::DataCorruption, Check::ConditionalWrite, &[Server::Redlock]);
     assert_eq!(advice.choice.name(), "redlock+version");
@@ -104,6 +105,7 @@ fn multi_resource_update_gets_a_lock() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn scheduled_job_prefers_a_kubernetes_lease() {
     let lock = advice(Task::Job, Impact::WastedWork, Check::None, &[Server::Redis]);
     assert!(!lock.needs_no_lock());
@@ -112,6 +114,7 @@ fn scheduled_job_prefers_a_kubernetes_lease() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn strong_consistency_rules_out_redis() {
     let servers = [Server::Redis, Server::Redlock, Server::ZooKeeper, Server::Etcd];
     let advice = advice(Task::MultiResource, Impact::FinancialLoss, Check::FencingToken, &servers);

@@ -21,6 +21,7 @@ mod matrix;
 mod redis_behaviour;
 mod redis_properties;
 mod redis_recorded;
+mod scenario_edit;
 mod scenario_errors;
 mod scenario_file;
 mod scenario_fuzz;

@@ -9,6 +9,7 @@ use locklab_web::{Action, LoadedRun, MAX_STEPS, RunSource, State};
 use crate::{render, with_run};
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn every_scenario_runs_with_its_featured_locks() {
     for scenario in library::all() {
         let state = State::new(Language::English).apply(Action::SelectScenario(scenario.name));
@@ -31,6 +32,7 @@ fn every_lock_can_be_selected() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn digests_match_the_simulator() {
     for scenario in library::all() {
         let parsed = Scenario::parse(scenario.name, scenario.text).expect("built-in scenario");

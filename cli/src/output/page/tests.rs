@@ -94,5 +94,5 @@ fn a_binary_without_the_page_suggests_the_build_command() {
     else {
         panic!("expected a server error with a hint")
     };
-    assert!(hint.in_language(Language::English).contains("cargo xtask serve"));
+    assert!(hint.in_language(Language::English).contains("cargo xtask install"));
 }

@@ -30,6 +30,7 @@ fn ids(report: &ReviewReport, class: FindingClass) -> Vec<&str> {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn first_finding_of_a_classic_lock_is_its_textbook_defect() {
     let defects =
         [("v1", "no-expiry"), ("v2", "separate-expiry"), ("v3", "no-owner-check"), ("get-then-del", "check-then-act")];
@@ -40,6 +41,7 @@ fn first_finding_of_a_classic_lock_is_its_textbook_defect() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn sound_locks_have_only_inherent_limits() {
     for (lock, fencing) in [("v4", Fencing::Needed), ("v5", Fencing::Needed), ("fenced", Fencing::Provided)] {
         let (code, report) = review_copy(lock);
@@ -50,6 +52,7 @@ fn sound_locks_have_only_inherent_limits() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn one_mistake_gives_one_defect() {
     let v4 = &locks::find("v4").unwrap().source;
     let renewing = |line| format!("renew every {{ttl}}/3:\n    {line}\n{v4}");

@@ -127,8 +127,8 @@ impl ScenarioSource {
         library::find(&self.name).is_some_and(|scenario| scenario.text == self.text)
     }
 
-    /// Writes the definition of a custom lock into the user's file, so that `--set` and replay codes apply to both. Does
-    /// nothing for a built-in lock. For a scenario that is a value, use [`Scenario::set_lock`].
+    /// Writes the definition of a custom lock into the user's file, so that `--set` and replay codes apply to both.
+    /// Does nothing for a built-in lock. For a scenario that is a value, use [`Scenario::set_lock`].
     ///
     /// # Errors
     /// Fails if the scenario is not valid TOML.

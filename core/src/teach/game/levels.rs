@@ -107,7 +107,9 @@ pub const LEVELS: &[Level] = &[
         description: msg!("The same three nodes. You may restart one without its data and make one clock jump."),
         lock: "redlock",
         servers: Servers::Independent(3),
-        work: Span::from_secs(3),
+        // If A's work ended just as B retries, the cheapest solution would need a reordering, which players cannot
+        // make.
+        work: Span::from_secs(4),
         budget: "crash-data-loss=1,clock-step=1",
         goal: Property::NoStaleWrite,
     },

@@ -130,7 +130,7 @@ mod tests {
         let point = |at, estimate, low, high, label: &str| CurvePoint { at, estimate, low, high, label: label.into() };
         Curve {
             title: "risk".into(),
-            axis: tr!("ttl"),
+            axis: Text::new("ttl", "租约时长"),
             unit: Unit::Micros,
             points: vec![
                 point(1_000_000, Some(-2_000), Some(-2_100), -1_900, "1e-2"),

@@ -261,7 +261,7 @@ mod tests {
         let segment = |from, to, verdict| StripSegment { from, to, verdict };
         StripChart {
             title: "a <lock>".into(),
-            axis: tr!("a pause"),
+            axis: Text::new("a pause", "暂停"),
             unit: Unit::Micros,
             from: 0,
             to: 20_000_000,

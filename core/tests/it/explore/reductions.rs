@@ -100,6 +100,7 @@ fn compare(text: &str, lock: &str, faults: &str) -> [usize; 3] {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn reductions_change_no_answer_on_one_node() {
     const FAULTS: [&str; 10] = [
         "none",
@@ -170,8 +171,9 @@ fn reductions_change_no_answer_with_three_clients() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn reductions_change_no_answer_on_three_nodes() {
-    let sequential = "sends = \"sequential\"";
+    let sequential = "dispatch = \"sequential\"";
     let (mut full_states, mut reduced_states, mut violated) = (0, 0, 0);
     let skewed_clock = "[clocks]\nnode-2 = \"+1s\"";
     for (sends, clocks) in [("", ""), (sequential, ""), ("", skewed_clock)] {

@@ -166,6 +166,7 @@ fn assert_sound(servers: &str, locks: &[&str], budgets: &[&str], max_states: usi
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn merged_states_are_equivalent_for_every_built_in_lock() {
     let locks: Vec<&str> = locks::all_specs().iter().map(|lock| &*lock.name).collect();
     assert_sound("", &locks, &["pause=1", "drop-reply=1", "crash-data-loss=1"], MAX_STATES_EVERY_LOCK);
@@ -183,6 +184,7 @@ fn merged_states_are_equivalent_after_two_faults() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn merged_states_are_equivalent_with_several_servers() {
     let replicated = "[servers]\nredis = \"replicated\"\nreplicas = 1\nlag = \"5ms\"";
     assert_sound(replicated, &["token-lua", "wait-replicas"], &["failover=1", "pause=1"], MAX_STATES);

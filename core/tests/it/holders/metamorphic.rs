@@ -34,6 +34,7 @@ fn storage_does_not_change_a_run() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn storage_does_not_change_a_search() {
     let properties = [Property::NoForeignRelease, Property::NoOverrun, Property::NoDeadlock];
     for (lock, faults, expected) in [
