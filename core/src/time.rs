@@ -235,7 +235,7 @@ impl LocalClock {
     }
 
     /// Returns the wall clock minus global time, in microseconds.
-    pub fn error(&self, now: Time) -> i64 {
+    pub fn offset_at(&self, now: Time) -> i64 {
         self.read(now).wall - now.0 as i64
     }
 

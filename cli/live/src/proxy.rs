@@ -142,7 +142,7 @@ impl Proxy {
         Ok(Some(id))
     }
 
-    /// Reads a command that has fully arrived. Closes the client side at its end, or on malformed input.
+    /// Reads a command that has fully arrived. Closes the client side at end of file, or on malformed input.
     pub fn try_read_command(&mut self, id: ConnectionId) -> Option<Command> {
         let downstream = &mut self.connections.get_mut(&id)?.downstream;
         let command = downstream.as_mut()?.receive_command(Duration::ZERO);

@@ -8,7 +8,7 @@ use crate::msg;
 pub struct GuardInfo {
     /// The canonical name.
     pub name: &'static str,
-    /// Other accepted names.
+    /// Other names that `locklab explain` accepts. Scenarios accept only the canonical one.
     pub aliases: &'static [&'static str],
     /// The guard, or `None` for a client step.
     pub guard: Option<Guard>,
@@ -70,8 +70,8 @@ pub const ALL: [GuardInfo; 7] = [
         explanation: explanation!("state-machine"),
     },
     GuardInfo {
-        name: "fencing-token",
-        aliases: &["fencing", "fencing-guard"],
+        name: "fencing",
+        aliases: &["fencing-token", "fencing-guard"],
         guard: Some(Guard::Fencing),
         summary: msg!("Stores the highest fencing token seen and rejects requests with a lower one."),
         explanation: explanation!("fencing-token"),
@@ -80,14 +80,18 @@ pub const ALL: [GuardInfo; 7] = [
         name: "atomic",
         aliases: &["conditional-update", "conditional-write", "script"],
         guard: None,
-        summary: msg!("Checks and updates the data atomically, with a conditional UPDATE or a single script."),
+        summary: msg!(
+            "A client step that needs no guard: it checks and updates the data in one conditional UPDATE or script."
+        ),
         explanation: explanation!("atomic"),
     },
     GuardInfo {
         name: "call",
         aliases: &["third-party"],
         guard: None,
-        summary: msg!("Calls an external service that cannot reject stale or duplicate requests."),
+        summary: msg!(
+            "A client step that has no guard: it calls an external service, which cannot reject stale or duplicate requests."
+        ),
         explanation: explanation!("call"),
     },
 ];

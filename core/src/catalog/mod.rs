@@ -88,10 +88,7 @@ impl Topic {
                 .iter()
                 .map(|lock| Entry { aliases: lock.aliases, ..Entry::new(&lock.name, lock.summary.clone()) })
                 .collect(),
-            Topic::Guards => guards::ALL
-                .iter()
-                .map(|guard| Entry { aliases: guard.aliases, ..Entry::new(guard.name, guard.summary()) })
-                .collect(),
+            Topic::Guards => guards::ALL.iter().map(|guard| Entry::new(guard.name, guard.summary())).collect(),
             Topic::Scenarios => library::all().iter().map(scenario_entry).collect(),
             Topic::Faults => FaultType::ALL.iter().map(|fault| Entry::new(fault.key(), fault.description())).collect(),
             Topic::FailureModes => {

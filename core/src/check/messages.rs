@@ -194,7 +194,7 @@ impl Property {
             Property::NoFalseSuccess => {
                 tr!("An acquire or renewal reports success only if the client has a valid lease.")
             }
-            Property::Continuity => tr!("A lease never lapses and silently resumes between acquire and release."),
+            Property::Continuity => tr!("A lease that lapses is not silently re-created before the release."),
             Property::NoDeadlock => {
                 tr!("An abandoned lock is eventually freed, and no client waits for itself or in a cycle.")
             }

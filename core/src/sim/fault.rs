@@ -229,7 +229,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             Machine::Resource => return Ok(()),
         };
         change(clock, now);
-        let offset = clock.error(now);
+        let offset = clock.offset_at(now);
         self.emit(|| EventKind::Clock { machine, offset });
         match machine {
             Machine::Client(client) => {

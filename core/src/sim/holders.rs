@@ -102,7 +102,7 @@ impl Plan {
     }
 
     fn client_clock(&self) -> ExpiryClock {
-        let errors = self.clients.iter().map(|client| client.clock.error(Time::START));
+        let errors = self.clients.iter().map(|client| client.clock.offset_at(Time::START));
         ExpiryClock::Clients { offset: 0.clamp(errors.clone().min().unwrap_or(0), errors.max().unwrap_or(0)) }
     }
 

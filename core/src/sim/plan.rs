@@ -266,7 +266,7 @@ impl Plan {
         let nodes = self.nodes.iter().enumerate().map(|(id, node)| (Machine::Node(NodeId(id as u8)), node.clock));
         clients
             .chain(nodes)
-            .map(|(machine, clock)| (machine, clock.error(Time::START)))
+            .map(|(machine, clock)| (machine, clock.offset_at(Time::START)))
             .filter(|(_, error)| *error != 0)
             .collect()
     }

@@ -234,7 +234,7 @@ impl<S: Sink> World<Model, S> {
     }
 
     fn hash_clock<H: Hasher>(&self, clock: &LocalClock, hasher: &mut H) {
-        let error = clock.error(self.now);
+        let error = clock.offset_at(self.now);
         let is_observable = self.adversary.as_ref().is_none_or(|adversary| adversary.wall_clocks_observable);
         // An unobservable clock only measures durations, so only its offset within a millisecond matters.
         let error = if is_observable || clock.drift_ppm() != 0 { error } else { error.rem_euclid(1_000) };

@@ -131,7 +131,7 @@ impl AdapterGroup {
             ("REDIS_URLS", urls.join(",").into()),
             ("LOCK_TTL_MS", params.ttl.as_millis().to_string().into()),
         ];
-        let skew = client.clock.error(Time::START);
+        let skew = client.clock.offset_at(Time::START);
         if skew != 0 {
             let clock = adjustable_clock(&supervisor.create_temp_dir()?)?;
             clock.set_offset(skew);

@@ -69,9 +69,9 @@ impl RedisBackend {
         self.deployment.as_mut().map_or(Ok(T::default()), |deployment| action(deployment, &mut self.nodes))
     }
 
-    fn set_observing(&mut self, node: NodeId, is_observing: bool) -> Result<(), LiveError> {
+    fn allow_reads_while_down(&mut self, node: NodeId, is_allowed: bool) -> Result<(), LiveError> {
         self.with_deployment(|deployment, nodes| {
-            deployment.set_observing(&mut nodes[usize::from(node.0)], is_observing)
+            deployment.allow_reads_while_down(&mut nodes[usize::from(node.0)], is_allowed)
         })
     }
 
@@ -209,7 +209,7 @@ impl RedisBackend {
                 }
             }
         }
-        deliveries.iter_mut().try_for_each(|delivery| self.node(node).restore(&mut delivery.message))?;
+        deliveries.iter_mut().try_for_each(|delivery| self.node(node).prepare_reply(&mut delivery.message))?;
         Ok(deliveries)
     }
 }
@@ -247,19 +247,19 @@ impl Backend for RedisBackend {
             let offset = self.node(node).offset()?;
             self.replicas_of(node).for_each(|replica| replica.close_gate_at(offset));
         }
-        self.set_observing(node, false)?;
+        self.allow_reads_while_down(node, false)?;
         let response = match client {
             None => Response::Reply(self.node(node).run(command)?),
             Some(client) => {
                 let connection = self.forward(node, client, command)?;
                 let mut response = self.read_response(node, client, command, connection)?;
                 if let Response::Reply(reply) = &mut response {
-                    self.node(node).restore(reply)?;
+                    self.node(node).prepare_reply(reply)?;
                 }
                 response
             }
         };
-        self.set_observing(node, true)?;
+        self.allow_reads_while_down(node, true)?;
         let mut offset = 0;
         if has_replicas {
             offset = self.node(node).offset()?;
@@ -284,7 +284,7 @@ impl Backend for RedisBackend {
         let reply = self.await_acknowledgements(at.node, acknowledged.unwrap_or(0), client, connection)?;
         self.sync_clock(at);
         let mut reply = reply.map_or_else(|| self.reply(at.node, client, connection), Ok)?;
-        self.node(at.node).restore(&mut reply)?;
+        self.node(at.node).prepare_reply(&mut reply)?;
         Ok(reply)
     }
 
@@ -360,7 +360,7 @@ impl Backend for RedisBackend {
     }
 
     fn set_server_link(&mut self, from: NodeId, to: NodeId, is_up: bool) -> Result<(), LiveError> {
-        self.with_deployment(Deployment::expect_reaction)?;
+        self.with_deployment(Deployment::start_pacing_clock)?;
         self.deployment.iter().for_each(|deployment| deployment.set_link(from, to, is_up));
         Ok(())
     }
@@ -370,7 +370,7 @@ impl Backend for RedisBackend {
     }
 
     fn stop_server(&mut self, at: NodeContext<'_>) -> Result<Vec<RecordChange>, LiveError> {
-        self.with_deployment(Deployment::expect_reaction)?;
+        self.with_deployment(Deployment::start_pacing_clock)?;
         match self.sentinels(at.node) {
             Some(sentinels) => sentinels.crash(),
             None => self.node(at.node).crash(),
@@ -392,7 +392,7 @@ impl Backend for RedisBackend {
             self.node(at.node).process_id().into_iter().collect()
         };
         self.context.supervisor.register_processes(process_ids)?;
-        self.with_deployment(Deployment::expect_reaction)
+        self.with_deployment(Deployment::start_pacing_clock)
     }
 
     fn evict(&mut self, at: NodeContext<'_>, key: &str) -> Result<Vec<RecordChange>, LiveError> {

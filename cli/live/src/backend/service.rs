@@ -33,7 +33,7 @@ impl ServiceBackend {
     }
 
     fn sync_clock(&mut self, at: NodeContext<'_>) {
-        self.service.set_clock_offset(at.clock.error(at.now));
+        self.service.set_clock_offset(at.clock.offset_at(at.now));
     }
 
     /// Returns the current records, attributing new ones to `client`.

@@ -87,8 +87,10 @@ impl Stream {
 
     /// Reads from the socket once. Returns `false` on timeout.
     fn read(&mut self, deadline: Instant) -> io::Result<bool> {
+        // A socket rejects a timeout of zero.
+        const MIN_TIMEOUT: Duration = Duration::from_micros(100);
         let remaining = deadline.saturating_duration_since(Instant::now());
-        self.stream.set_read_timeout(Some(remaining.max(Duration::from_micros(100))))?;
+        self.stream.set_read_timeout(Some(remaining.max(MIN_TIMEOUT)))?;
         let mut chunk = [0; 4096];
         match self.stream.read(&mut chunk) {
             Ok(0) => self.at_eof = true,

@@ -26,6 +26,13 @@ const MAX_SCRAM_ITERATIONS: u64 = 100_000;
 /// Extra time for a response that is still arriving at its deadline.
 const GRACE_PERIOD: Duration = Duration::from_secs(5);
 const MAX_RESPONSE_BYTES: usize = 16 << 20;
+
+/// The transaction status of a session that is outside a transaction (PostgreSQL documentation, "Message Formats").
+const IDLE: u8 = b'I';
+
+/// The tags of the SQLSTATE code and of the message in an error response.
+const SQLSTATE_FIELD: u8 = b'C';
+const MESSAGE_FIELD: u8 = b'M';
 const MAX_LOGIN_MESSAGE_BYTES: usize = 32 << 10;
 /// The tags that are valid during login: authentication, parameter status, key data, notice, error and ready.
 const LOGIN_TAGS: &[u8] = b"RSKNEZ";
@@ -195,7 +202,7 @@ impl Connection {
         loop {
             while let Some(message) = parse_message(&mut self.buffer, MAX_RESPONSE_BYTES)? {
                 if let Message::ReadyForQuery(body) = message {
-                    self.is_in_transaction = body.status() != b'I';
+                    self.is_in_transaction = body.status() != IDLE;
                     return Ok(Some(std::mem::take(&mut self.response)));
                 }
                 self.response.push(message).map_err(|_| invalid_message(&[]))?;
@@ -302,7 +309,7 @@ fn format_error(body: &ErrorResponseBody) -> io::Result<String> {
         let field = body.fields().find(|field| Ok(field.type_() == tag)).map_err(|_| invalid_message(&[]))?;
         Ok(field.map(|field| String::from_utf8_lossy(field.value_bytes()).into_owned()).unwrap_or_default())
     };
-    Ok(format!("{} {}", field(b'C')?, field(b'M')?))
+    Ok(format!("{} {}", field(SQLSTATE_FIELD)?, field(MESSAGE_FIELD)?))
 }
 
 fn invalid_message(received: &[u8]) -> io::Error {

@@ -102,6 +102,7 @@ fn tls_settings(url: &Url, mut options: TlsOptions) -> Result<Option<(TlsOptions
     }
     let uses_system_roots = options.cacert.take_if(|path| path == "system").is_some();
     // As in libpq ("SSL Support"), the system's roots imply `verify-full`, and a CA file makes `require` verify.
+    // Unlike libpq, `allow` and `prefer` never try TLS.
     let verification = match mode.as_deref() {
         None | Some("require" | "verify-ca") if uses_system_roots => Verification::Full,
         None | Some("disable" | "allow" | "prefer") => return Ok(None),

@@ -94,9 +94,9 @@ impl Node {
         self.keyspace.as_ref().map_or_else(|| vec![self.endpoint.clone()], |keyspace| keyspace.deployment.endpoints())
     }
 
-    /// Prepares a forwarded command's reply for the client. See [`Keyspace::restore`].
-    pub fn restore(&mut self, reply: &mut Reply) -> Result<(), LiveError> {
-        self.keyspace.as_mut().map_or(Ok(()), |keyspace| keyspace.restore(reply))
+    /// Prepares a forwarded command's reply for the client. See [`Keyspace::prepare_reply`].
+    pub fn prepare_reply(&mut self, reply: &mut Reply) -> Result<(), LiveError> {
+        self.keyspace.as_mut().map_or(Ok(()), |keyspace| keyspace.prepare_reply(reply))
     }
 
     fn new(endpoint: RedisEndpoint, observer: Observer) -> Node {
@@ -134,7 +134,7 @@ impl Node {
         let Some(clock) = self.process.as_ref().and_then(RedisServer::clock) else { return };
         match clock_source {
             ClockSource::Virtual { epoch } => clock.freeze(epoch + at.local().wall),
-            ClockSource::Wall { .. } => clock.set_offset(at.clock.error(at.now)),
+            ClockSource::Wall { .. } => clock.set_offset(at.clock.offset_at(at.now)),
         }
     }
 

@@ -60,6 +60,7 @@ impl ServerGroup {
         }
         if plan.redis_settings.memory == Memory::Full {
             for node in &mut nodes {
+                // With a limit of one byte, every write that allocates fails.
                 node.command(&["CONFIG", "SET", "maxmemory", "1"])?;
             }
         }
@@ -90,7 +91,7 @@ fn start_nodes(
     let servers = (0..).map(NodeId).zip(&plan.nodes).filter(|(id, _)| Some(*id) != plan.sentinels());
     let servers = servers.map(|(id, server)| {
         let name = format!("node-{}", id.0);
-        let offset = server.clock.error(Time::START);
+        let offset = server.clock.offset_at(Time::START);
         let clock = shim.map(|shim| create_clock(shim, &name, clock_source, offset)).transpose();
         let clock = clock.map_err(LiveError::temp_file(dir))?;
         if let Some(clock) = clock.as_ref().filter(|_| plan.replication.is_cluster()) {

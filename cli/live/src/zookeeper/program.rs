@@ -60,6 +60,7 @@ impl ZooKeeperProgram {
         command.args([
             "-Dzookeeper.admin.enableServer=false",
             "-Dzookeeper.forceSync=no",
+            // The transaction log grows in steps of 64 KiB instead of 64 MiB.
             "-Dzookeeper.preAllocSize=64",
         ]);
         command

@@ -37,6 +37,10 @@ pub fn explain(args: &ExplainArgs, language: Language) -> Result<Exit, CliError>
 fn describe_name(doc: &mut Document, name: &str, language: Language) -> Result<(), CliError> {
     if let Ok(lock) = locks::find(name) {
         describe::lock(doc, lock, language);
+        // An alias of a lock can also be the name of a guard, as `fencing` is.
+        if let Some(guard) = catalog::guard(name) {
+            describe::guard(doc, guard, language);
+        }
     } else if let Some(guard) = catalog::guard(&name.to_lowercase()) {
         describe::guard(doc, guard, language);
     } else if let Some((lock, guard)) = find_lock_and_guard(name) {

@@ -123,7 +123,9 @@ impl Job for EnvelopeJob {
     }
 
     fn execute(&self, task: PointTask, checkpoint: Checkpoint<'_>) -> Self::Output {
-        if let stopped @ Some(_) = checkpoint(Step::new(u64::from(task.attempt == 0))) {
+        // A point counts as work only on its first attempt.
+        let work = u64::from(task.attempt == 0);
+        if let stopped @ Some(_) = checkpoint(Step::new(work)) {
             return Ok(PointOutput {
                 task,
                 answers: vec![Answer::Unknown; self.sweep.properties.len()],

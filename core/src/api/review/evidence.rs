@@ -89,7 +89,7 @@ impl Candidate<'_> {
     }
 }
 
-/// Groups the occurrences by class and cause. They are in plan order, but a defect on its own comes first.
+/// Groups the occurrences by class and cause. The runs with the fewest defects come first, then plan order applies.
 pub(super) fn candidates(entries: &[Entry]) -> Vec<Vec<Candidate<'_>>> {
     let mut groups: BTreeMap<_, Vec<Candidate<'_>>> = BTreeMap::new();
     for (index, entry) in entries.iter().enumerate().filter(|(_, entry)| entry.is_selected) {
@@ -111,7 +111,7 @@ pub(super) fn candidates(entries: &[Entry]) -> Vec<Vec<Candidate<'_>>> {
 }
 
 /// Returns the indices of the trials to run again, so that each cause is either confirmed or dismissed.
-pub(super) fn repeats(entries: &[Entry]) -> Vec<usize> {
+pub(super) fn trials_to_rerun(entries: &[Entry]) -> Vec<usize> {
     let next = |group: Vec<Candidate<'_>>| {
         let is_open = |candidate: &&Candidate<'_>| candidate.entry.runs.len() < RUNS;
         let candidate = group.iter().take(MAX_CANDIDATES).find(is_open)?;

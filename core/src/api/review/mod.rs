@@ -151,7 +151,7 @@ impl Job for ReviewJob {
         let mut batch: Vec<usize> =
             (0..self.entries.len()).filter(|index| self.entries[*index].runs.is_empty()).collect();
         if batch.is_empty() && !self.runner.is_simulated() {
-            batch = evidence::repeats(&self.entries);
+            batch = evidence::trials_to_rerun(&self.entries);
         }
         self.scheduled += batch.len() as u64;
         batch

@@ -73,7 +73,8 @@ impl RunSpec {
     }
 }
 
-/// Runs a scenario that was built as a value. The spec holds it as a file, so that replay codes can embed it.
+/// Creates a spec for a scenario that was built as a value. The spec holds it as a file, so that replay codes can embed
+/// it.
 impl From<&Scenario> for RunSpec {
     fn from(scenario: &Scenario) -> RunSpec {
         RunSpec::new(scenario.into())
@@ -127,8 +128,8 @@ impl ScenarioSource {
         library::find(&self.name).is_some_and(|scenario| scenario.text == self.text)
     }
 
-    /// Writes the definition of a custom lock into the user's file, so that `--set` and replay codes apply to both.
-    /// Does nothing for a built-in lock. For a scenario that is a value, use [`Scenario::set_lock`].
+    /// Returns the source with the definition of a custom lock embedded, so that `--set` and replay codes apply to
+    /// both. Does nothing for a built-in lock. For a scenario that is a value, use [`Scenario::set_lock`].
     ///
     /// # Errors
     /// Fails if the scenario is not valid TOML.

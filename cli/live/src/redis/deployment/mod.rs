@@ -121,7 +121,7 @@ impl Deployment {
         let master = self.masters[usize::from(id.0)];
         if self.replication.is_cluster() {
             node.command(&["READONLY"])?;
-            self.set_observing(node, true)?;
+            self.allow_reads_while_down(node, true)?;
         } else {
             self.mesh.route(Ipv4Addr::LOCALHOST.into(), self.port(id), node.local_process()?.address());
             if let Some(master) = master {
@@ -165,16 +165,16 @@ impl Deployment {
     }
 
     /// Sets whether a node serves reads while its cluster is down, which only the observer may rely on.
-    pub fn set_observing(&self, node: &mut Node, is_observing: bool) -> Result<(), LiveError> {
+    pub fn allow_reads_while_down(&self, node: &mut Node, is_allowed: bool) -> Result<(), LiveError> {
         if self.replication.is_cluster() {
-            let value = if is_observing { "yes" } else { "no" };
+            let value = if is_allowed { "yes" } else { "no" };
             node.connection()?.query(&["CONFIG", "SET", "cluster-allow-reads-when-down", value])?;
         }
         Ok(())
     }
 
     /// Starts pacing the clock. Call this before a server or a link fails, and when it recovers.
-    pub fn expect_reaction(&mut self, nodes: &mut [Node]) -> Result<(), LiveError> {
+    pub fn start_pacing_clock(&mut self, nodes: &mut [Node]) -> Result<(), LiveError> {
         let down_after = self.replication.down_after;
         self.settled_at = self.now + down_after + down_after + SETTLING;
         self.sync_clocks(nodes);

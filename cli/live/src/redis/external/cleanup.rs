@@ -6,7 +6,7 @@ use std::time::Duration;
 use locklab_core::wire::{Command, Reply};
 use serde::{Deserialize, Serialize};
 
-use super::deployment::{Deployment, Seed};
+use super::deployment::{ExternalDeployment, Seed};
 use crate::deadline::Deadline;
 use crate::error::LiveError;
 use crate::redis::connection::items;
@@ -43,7 +43,7 @@ impl RunKeys {
             // After a failover or resharding, the keys are on other servers.
             for seed in &self.seeds {
                 scope.spawn(move || {
-                    let current = Deployment::discover(seed)?.endpoints();
+                    let current = ExternalDeployment::discover(seed)?.endpoints();
                     current
                         .iter()
                         .filter(|master| !self.masters.contains(master))

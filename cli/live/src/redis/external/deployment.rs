@@ -32,7 +32,7 @@ pub struct Seed {
 
 /// The servers that hold one keyspace.
 #[derive(Debug)]
-pub struct Deployment {
+pub struct ExternalDeployment {
     pub seed: Seed,
     pub topology: Topology,
     /// Never empty. For a standalone URL, this is the server itself, even if it is a replica.
@@ -55,9 +55,9 @@ pub struct Master {
     pub info: Info,
 }
 
-impl Deployment {
+impl ExternalDeployment {
     /// Connects to every master. Fails if one is unreachable, the master's name is unknown or the cluster is down.
-    pub fn discover(seed: &Seed) -> Result<Deployment, LiveError> {
+    pub fn discover(seed: &Seed) -> Result<ExternalDeployment, LiveError> {
         let mut first = log_in(seed)?;
         let (topology, masters) = match first.mode() {
             Some("sentinel") => discover_sentinel(seed, &mut first.connection)?,
@@ -70,7 +70,7 @@ impl Deployment {
                 _ => (Topology::Standalone, vec![first]),
             },
         };
-        Ok(Deployment { seed: seed.clone(), topology, masters })
+        Ok(ExternalDeployment { seed: seed.clone(), topology, masters })
     }
 
     /// Returns the index of a slot's master. An unassigned slot goes to the first, which replies with an error.
@@ -105,7 +105,7 @@ impl Deployment {
     }
 
     /// Returns whether the two have a server process in common.
-    pub fn overlaps(&self, other: &Deployment) -> bool {
+    pub fn overlaps(&self, other: &ExternalDeployment) -> bool {
         self.masters.iter().any(|ours| other.masters.iter().any(|theirs| ours.is_same_process(theirs)))
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use locklab_core::wire::{Bytes, ClientId, Command, Reply, hash_slot, key_slots};
 
-use super::deployment::Deployment;
+use super::deployment::ExternalDeployment;
 use super::namespace::Namespace;
 use crate::clock::source::unix_micros;
 use crate::error::LiveError;
@@ -20,7 +20,7 @@ const CLOCK_SAMPLES: u32 = 5;
 /// The part of a deployment that belongs to one run.
 #[derive(Debug)]
 pub struct Keyspace {
-    pub deployment: Deployment,
+    pub deployment: ExternalDeployment,
     namespace: Namespace,
     /// Each master's clock minus this machine's, in microseconds.
     clock_offsets: Vec<i64>,
@@ -51,7 +51,7 @@ enum Transaction {
 
 impl Keyspace {
     /// Checks that a run can write, observe and clean up. Writes nothing.
-    pub fn open(mut deployment: Deployment, namespace: Namespace) -> Result<Keyspace, LiveError> {
+    pub fn open(mut deployment: ExternalDeployment, namespace: Namespace) -> Result<Keyspace, LiveError> {
         let probe = namespace.qualify(b"probe").to_string_lossy();
         let mut clock_offsets = Vec::new();
         for master in &mut deployment.masters {
@@ -107,7 +107,7 @@ impl Keyspace {
 
     /// Prepares a reply for its client. Fails on an error that the deployment caused, which must not become a verdict
     /// about the lock.
-    pub fn restore(&mut self, reply: &mut Reply) -> Result<(), LiveError> {
+    pub fn prepare_reply(&mut self, reply: &mut Reply) -> Result<(), LiveError> {
         match deployment_error(reply) {
             Some(error) => Err(messages::refused(&self.deployment.seed.endpoint, error)),
             None => self.namespace.restore(reply),
@@ -140,7 +140,7 @@ impl Keyspace {
 
     fn call(&mut self, master: usize, command: &Command) -> Result<Reply, LiveError> {
         let mut reply = self.deployment.masters[master].connection.run(command)?;
-        self.restore(&mut reply)?;
+        self.prepare_reply(&mut reply)?;
         Ok(reply)
     }
 }

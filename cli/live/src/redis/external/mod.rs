@@ -18,7 +18,7 @@ use locklab_core::sim::Plan;
 use locklab_core::tr;
 
 use self::cleanup::RunKeys;
-use self::deployment::{Deployment, Seed};
+use self::deployment::{ExternalDeployment, Seed};
 use self::diagnosis::Diagnosis;
 use self::keyspace::Keyspace;
 use self::namespace::{Namespace, unique_prefix};
@@ -118,21 +118,22 @@ impl ExternalRedis {
         namespace.keys = expected_keys(namespace.clone(), simulated)?;
         let mut deployments = self.discover()?;
         deployments.truncate(plan.nodes.len());
-        if needs_cluster && !deployments.iter().all(Deployment::is_cluster) {
+        if needs_cluster && !deployments.iter().all(ExternalDeployment::is_cluster) {
             return Err(LiveError::not_applicable(tr!(
                 "this scenario needs a cluster, but --redis is not a cluster node"
             )));
         }
         let seeds = deployments.iter().map(|deployment| deployment.seed.clone()).collect();
-        let keys = RunKeys { prefix, seeds, masters: deployments.iter().flat_map(Deployment::endpoints).collect() };
+        let keys =
+            RunKeys { prefix, seeds, masters: deployments.iter().flat_map(ExternalDeployment::endpoints).collect() };
         let keyspaces = deployments.into_iter().map(|deployment| Keyspace::open(deployment, namespace.clone()));
         Ok((keyspaces.collect::<Result<_, _>>()?, keys))
     }
 
-    fn discover(&self) -> Result<Vec<Deployment>, LiveError> {
-        let mut deployments: Vec<Deployment> = Vec::new();
+    fn discover(&self) -> Result<Vec<ExternalDeployment>, LiveError> {
+        let mut deployments: Vec<ExternalDeployment> = Vec::new();
         for seed in &self.seeds {
-            let deployment = Deployment::discover(seed)?;
+            let deployment = ExternalDeployment::discover(seed)?;
             if let Some(earlier) = deployments.iter().find(|earlier| earlier.overlaps(&deployment)) {
                 return Err(messages::duplicate_server(&earlier.seed.endpoint.to_string(), &seed.endpoint));
             }

@@ -7,7 +7,7 @@ use locklab_core::tr;
 use locklab_core::wire::Reply;
 
 pub use self::risk::Risk;
-use super::deployment::{Deployment, Master, Topology, printable};
+use super::deployment::{ExternalDeployment, Master, Topology, printable};
 use crate::error::LiveError;
 use crate::redis::connection::{Info, items};
 
@@ -46,7 +46,7 @@ struct Settings {
 }
 
 impl Diagnosis {
-    pub(super) fn new(mut deployment: Deployment) -> Result<Diagnosis, LiveError> {
+    pub(super) fn new(mut deployment: ExternalDeployment) -> Result<Diagnosis, LiveError> {
         let masters: Vec<Settings> = deployment.masters.iter_mut().map(Settings::read).collect::<Result<_, _>>()?;
         let mut facts = vec![(tr!("Topology"), vec![describe_topology(&deployment)])];
         facts.extend(merge_facts(&deployment, &masters));
@@ -124,7 +124,7 @@ impl Settings {
     }
 }
 
-fn merge_facts(deployment: &Deployment, masters: &[Settings]) -> Vec<(Text, Vec<Text>)> {
+fn merge_facts(deployment: &ExternalDeployment, masters: &[Settings]) -> Vec<(Text, Vec<Text>)> {
     let all: Vec<Vec<(Text, Text)>> = masters.iter().map(Settings::facts).collect();
     let merge = |(row, (label, first)): (usize, &(Text, Text))| {
         if all.iter().all(|facts| facts[row].1 == *first) {
@@ -139,7 +139,7 @@ fn merge_facts(deployment: &Deployment, masters: &[Settings]) -> Vec<(Text, Vec<
     all[0].iter().enumerate().map(merge).collect()
 }
 
-fn describe_topology(deployment: &Deployment) -> Text {
+fn describe_topology(deployment: &ExternalDeployment) -> Text {
     let masters = Text::list(deployment.endpoints().iter().map(|master| master.server.address.to_string()));
     let first = &deployment.masters[0];
     match (&deployment.topology, first.replica_of(), first.info.number("connected_slaves")) {
