@@ -113,7 +113,7 @@ pub fn find_mechanisms(name: &str) -> Result<Vec<Mechanism<'static>>, UnknownMec
     let (lock, protection) =
         name.split_once('+').map_or((name, None), |(lock, protection)| (lock, Some(protection.trim())));
     let lock = locks::find(lock.trim())
-        .map_err(|unknown| UnknownMechanism { message: unknown.message(), hint: unknown.hint() })?;
+        .map_err(|unknown| UnknownMechanism { message: unknown.message(), hint: Some(unknown.hint()) })?;
     let Some(suffix) = protection else { return Ok(lock_variants(lock).collect()) };
     let Some((_, protection)) = Protection::ALL.into_iter().find(|(known, _)| *known == suffix) else {
         return Err(messages::unknown_protection(suffix));

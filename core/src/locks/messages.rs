@@ -12,9 +12,9 @@ impl UnknownLock {
         tr!("unknown lock \"{name}\"", name = &self.name)
     }
 
-    /// Suggests a similar lock name, if there is one.
-    pub fn hint(&self) -> Option<Text> {
-        self.nearest.map(did_you_mean)
+    /// Suggests a similar lock name, or else the list of all locks.
+    pub fn hint(&self) -> Text {
+        self.nearest.map_or_else(|| tr!("see locklab list locks"), did_you_mean)
     }
 }
 

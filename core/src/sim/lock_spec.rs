@@ -43,7 +43,7 @@ pub fn resolve_lock(scenario: &Scenario, name: &str) -> Result<LockSpec, Invalid
         }
         _ => locks::find(name)
             .cloned()
-            .map_err(|unknown| InvalidLock { message: unknown.message(), hint: unknown.hint() }),
+            .map_err(|unknown| InvalidLock { message: unknown.message(), hint: Some(unknown.hint()) }),
     }
 }
 

@@ -69,6 +69,7 @@ pub struct LiveRun {
 }
 
 /// Servers that are ready for a run.
+#[expect(clippy::large_enum_variant, reason = "there is only one value per attempt")]
 enum RunningServers {
     Redis { group: ServerGroup, name: String },
     Service(Box<dyn LiveService>),

@@ -6,7 +6,7 @@ pub use args::CompareArgs;
 mod scenario;
 
 use locklab_core::api::compare::{CompareJob, CompareRequest, LockSelector};
-use locklab_core::api::{self, Job, Shard};
+use locklab_core::api::{Job, Shard};
 use locklab_core::compare::{FailureMode, Timing};
 use locklab_core::i18n::Language;
 use locklab_core::tr;
@@ -28,7 +28,7 @@ pub fn compare(args: &CompareArgs, language: Language) -> Result<Exit, CliError>
     }
     let executor = Executor::new(None, Interrupt::install(), language);
     let request = request(args)?;
-    let mut job = CompareJob::new(&request).map_err(with_list_hint)?.with_shard(args.shard.unwrap_or(Shard::WHOLE));
+    let mut job = CompareJob::new(&request)?.with_shard(args.shard.unwrap_or(Shard::WHOLE));
     executor.run(&mut job, &tr!("cells"));
     match args.shard {
         Some(shard) => ShardFile::new(JobKind::Compare, shard, request, job.shard_result()?).write(output),
@@ -60,11 +60,4 @@ fn parse_failure_mode(name: &str) -> Result<FailureMode, CliError> {
     name.trim()
         .parse::<FailureMode>()
         .map_err(|error| CliError::input(tr!("unknown failure mode \"{name}\"", name)).hint(error.hint()))
-}
-
-fn with_list_hint(error: api::Error) -> api::Error {
-    match error {
-        api::Error::Invalid { hint: None, .. } => error.hint(tr!("see locklab list locks")),
-        _ => error,
-    }
 }

@@ -135,3 +135,23 @@ fn explains_why_an_incompatible_lock_cannot_be_shrunk() {
         assert!(output.stderr.contains("a service that this lock does not use"), "{}", output.stderr);
     }
 }
+
+#[test]
+fn the_result_is_valid_for_a_long_group_name_and_a_lock_named_like_a_key() {
+    let scenario = r#"
+title = "t"
+client = [{ name = "A", work = "5s" }, { name = "inventory-reconcile-job", count = 2, starts = "1s", work = "1s" }]
+[lock]
+kind = "events"
+ttl = "4s"
+definition = """
+acquire:
+    SET {key} {token} NX PX {ttl_ms} -> OK: next, nil: retry
+release:
+    DEL {key}
+"""
+"#;
+    let output = locklab_with(&["shrink", "-", "--property", "mutual-exclusion"], &[], scenario.as_bytes());
+    assert_eq!((output.code, output.stderr.as_str()), (Some(0), ""));
+    assert!(output.stdout.contains("inventory-reconcile-job-"), "{}", output.stdout);
+}

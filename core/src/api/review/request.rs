@@ -80,7 +80,7 @@ impl ReviewRequest {
         Ok(match &self.subject {
             Subject::BuiltIn(name) => match locks::find(name) {
                 Ok(lock) => Some(lock.clone()),
-                Err(unknown) => return Err(Error::Invalid { message: unknown.message(), hint: unknown.hint() }),
+                Err(unknown) => return Err(Error::Invalid { message: unknown.message(), hint: Some(unknown.hint()) }),
             },
             Subject::Definition { name, text } => {
                 let file = name.rsplit('/').next().unwrap_or(name);

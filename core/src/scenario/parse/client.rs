@@ -102,7 +102,7 @@ pub(super) fn clients(
 ) -> Vec<ClientSettings> {
     let fields = Fields::new(table, at.clone(), "[[client]]", &key_names(KEYS), diagnostics);
     match fields.string("name", diagnostics) {
-        Some(name) if !super::is_valid_name(name.text) || name.text == super::names::RESOURCE => {
+        Some(name) if !is_valid_client_name(name.text, fields.value("count").is_some()) => {
             let given = excerpt(name.text);
             diagnostics.add(name.at, tr!("invalid client name \"{given}\"", given)).allowed(super::NAME_RULE.text());
         }
@@ -113,6 +113,13 @@ pub(super) fn clients(
     fields.integer("count", COUNTS, diagnostics);
     let Some(client) = client(&fields, context, diagnostics) else { return Vec::new() };
     names(table, &at).into_iter().map(|name| ClientSettings { name, ..client.clone() }).collect()
+}
+
+/// Also accepts every name that `count` generates, so that one member of a group can be written on its own.
+fn is_valid_client_name(name: &str, has_count: bool) -> bool {
+    let is_number = |number: &str| COUNTS.into_iter().any(|count| count.to_string() == number);
+    let group = name.rsplit_once('-').filter(|(_, number)| !has_count && is_number(number));
+    name != super::names::RESOURCE && super::is_valid_name(group.map_or(name, |(stem, _)| stem))
 }
 
 fn client(fields: &Fields, context: &Context, diagnostics: &mut Diagnostics) -> Option<ClientSettings> {

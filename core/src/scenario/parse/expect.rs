@@ -88,6 +88,11 @@ pub(super) fn expectations(
     (expectations, named_locks)
 }
 
+/// Returns whether `name` is a key of an `[expect]` table.
+pub(in crate::scenario) fn is_key(name: &str) -> bool {
+    has_key(KEYS, name)
+}
+
 struct Parser<'a> {
     names: &'a Names,
     fault_count: usize,

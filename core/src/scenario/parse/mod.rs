@@ -7,7 +7,7 @@ mod amount;
 pub(super) mod client;
 mod clock;
 mod consistency;
-mod expect;
+pub(super) mod expect;
 mod fault;
 mod ignored;
 mod key;

@@ -3,6 +3,7 @@
 use super::table::Table;
 use crate::check::{Amount, Interval, Property};
 use crate::scenario::Expectation;
+use crate::scenario::parse::expect::is_key;
 use crate::time::Time;
 
 /// Returns the table's header and the table.
@@ -15,7 +16,9 @@ pub(super) fn expectation(expectation: &Expectation) -> (String, Table) {
     table.add_entry("metrics", metrics(&expectation.metrics), expectation.metrics.is_empty());
     table.add_or("ineffective_faults", &expectation.ineffective_faults, &Vec::new());
     table.add_some("skip_live", expectation.skip_live.as_ref());
-    let header = if expectation.is_plain { "expect".to_owned() } else { format!("expect.{}", expectation.lock) };
+    // For a custom lock named `events`, `[expect.events]` would be read as that key.
+    let is_plain = expectation.is_plain || is_key(&expectation.lock);
+    let header = if is_plain { "expect".to_owned() } else { format!("expect.{}", expectation.lock) };
     (header, table)
 }
 

@@ -91,8 +91,14 @@ fn inline(text: &Inline, language: Language) -> String {
 /// Escapes everything outside code spans.
 fn escape(text: &str) -> String {
     let prose = |text: &str| {
-        let special = ["\\", "*", "<", "`"].into_iter();
-        special.fold(text.to_owned(), |text, char| text.replace(char, &format!("\\{char}"))).replace("](", "]\\(")
+        let special = ["\\", "*", "<", "`", "~", "&"].into_iter();
+        let text = special.fold(text.to_owned(), |text, char| text.replace(char, &format!("\\{char}")));
+        // An underscore inside a word, as in `renew_every`, cannot open emphasis.
+        let escape_underscore = |part: &str| match part.strip_suffix('_') {
+            Some(before) if !before.ends_with(char::is_alphanumeric) => format!("{before}\\_"),
+            _ => part.to_owned(),
+        };
+        text.split_inclusive('_').map(escape_underscore).collect::<String>().replace("](", "]\\(")
     };
     map_code_spans(&text.replace(['\n', '\r'], " "), prose, |code| format!("`{code}`"))
 }

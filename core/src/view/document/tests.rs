@@ -96,3 +96,9 @@ fn control_and_bidi_characters_are_escaped() {
     let doc = Document::build(|doc| doc.line("a\u{1b}[31mb\r\u{202e}c\n\td 锁 é"));
     assert_eq!(doc.terminal(English, 80), "a\\u{1b}[31mb\\u{d}\\u{202e}c\n\td 锁 é\n");
 }
+
+#[test]
+fn markdown_escapes_emphasis_and_entities_but_not_identifiers() {
+    let doc = Document::build(|doc| doc.paragraph("_a_ ~~b~~ &amp; renew_every"));
+    assert_eq!(doc.markdown(English), "\\_a_ \\~\\~b\\~\\~ \\&amp; renew_every\n");
+}
