@@ -107,7 +107,7 @@ pub fn browser(shell: &Shell, args: &[&str]) -> anyhow::Result<()> {
     setup::ensure_installed(shell, setup::BROWSER)?;
     web::build(shell)?;
     // Also selecting a test target enables the dev-dependencies' features, so the libraries are not rebuilt.
-    cmd!(shell, "cargo build --workspace --bin locklab --test browser").run()?;
+    cmd!(shell, "cargo build --workspace --profile test --bin locklab --test browser").run()?;
     // Two browsers would starve each other on a small machine.
     Ok(cmd!(shell, "cargo test --workspace --test browser -- --test-threads 1 {args...}").run()?)
 }

@@ -1,5 +1,6 @@
 //! Tests of `--shard`, `locklab merge` and the interruption of long jobs.
 
+#[cfg(unix)]
 use std::path::{Path, PathBuf};
 
 use super::{GC_PAUSE, locklab, workspace};
@@ -44,6 +45,7 @@ impl TestJob {
     }
 
     /// A run with enough clients and faults to make shrinking slow.
+    #[cfg(unix)]
     fn slow_shrink() -> TestJob {
         let mut text = std::fs::read_to_string(workspace().join(GC_PAUSE)).expect("readable scenario");
         for number in 0..25 {
