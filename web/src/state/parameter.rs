@@ -3,9 +3,10 @@
 use std::fmt;
 
 use locklab_core::api::Error;
+use locklab_core::history::Step;
 use locklab_core::i18n::{Language, Localize, Text};
 use locklab_core::replay::Override;
-use locklab_core::scenario::{Scenario, Topology, set, settings};
+use locklab_core::scenario::{Scenario, Topology, format_steps, set, settings};
 use locklab_core::time::Span;
 use locklab_core::tr;
 
@@ -22,8 +23,16 @@ pub struct Parameter {
     pub value: ParameterValue,
     /// The slider's values in ascending order, including the current value.
     pub stops: Vec<ParameterValue>,
-    /// The text before and after the value, if it is part of a list of steps.
-    context: (String, String),
+    /// The step that has this duration, if the value is part of a list of steps.
+    step: Option<WorkStep>,
+}
+
+/// A step of work in a client's list of steps, which an override can only replace as a whole.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct WorkStep {
+    scenario: Scenario,
+    client: usize,
+    index: usize,
 }
 
 /// A parameter value. `Display` uses scenario syntax.
@@ -61,8 +70,13 @@ impl LoadedRun {
     pub fn parameters(&self) -> Vec<Parameter> {
         let Scenario { lock, network, servers, .. } = &self.scenario;
         let settings = settings(&self.text);
-        let mut parameters: Vec<Parameter> =
-            settings.iter().filter_map(|(key, value)| stated(key, value, &settings)).collect();
+        let mut parameters: Vec<Parameter> = settings
+            .iter()
+            .filter_map(|(key, value)| match key.strip_suffix(".steps") {
+                Some(client) => self.longest_work(client),
+                None => stated(key, value, &settings),
+            })
+            .collect();
         parameters.sort_by_key(|parameter| parameter.key.ends_with(".starts"));
         if self.accepts("ttl", lock.ttl) {
             // Some locks only accept leases in whole seconds.
@@ -82,6 +96,22 @@ impl LoadedRun {
             }
         }
         parameters
+    }
+
+    /// Returns the parameter for the longest step of work of the client, or group of clients, with this name.
+    fn longest_work(&self, name: &str) -> Option<Parameter> {
+        let clients = &self.scenario.clients;
+        let position = |name: &str| clients.iter().position(|client| &*client.name == name);
+        let client = position(name).or_else(|| position(&format!("{name}-1")))?;
+        let durations = clients[client].steps.iter().enumerate().filter_map(|(index, step)| match step {
+            Step::Work(work) => Some((index, *work)),
+            _ => None,
+        });
+        // Of several equally long steps, this takes the first.
+        let (index, work) = durations.rev().max_by_key(|(_, work)| *work)?;
+        let step = WorkStep { scenario: self.scenario.clone(), client, index };
+        let parameter = duration_parameter(&format!("{name}.steps"), tr!("{name} work", name), work, 1);
+        Some(Parameter { step: Some(step), ..parameter })
     }
 
     /// Removes the stops outside the range that other settings allow, such as too few nodes for the faults.
@@ -127,8 +157,13 @@ impl Parameter {
 
     /// Returns the override for a typed value.
     pub fn override_with(&self, value: &str) -> Override {
-        let (before, after) = &self.context;
-        Override { key: self.key.clone(), value: format!("{before}{}{after}", value.trim()) }
+        let (key, value) = (self.key.clone(), value.trim().to_owned());
+        let (Some(WorkStep { scenario, client, index }), Ok(work)) = (&self.step, value.parse()) else {
+            return Override { key, value };
+        };
+        let mut client = scenario.clients[*client].clone();
+        client.steps[*index] = Step::Work(work);
+        Override { key, value: format_steps(&client, scenario) }
     }
 }
 
@@ -174,14 +209,6 @@ fn stated(key: &str, value: &str, settings: &[(String, String)]) -> Option<Param
         let micros = i64::try_from(size.parse::<Span>().ok()?.0).ok()?;
         return Some(offset_parameter(key, name, if value.starts_with('-') { -micros } else { micros }));
     }
-    if field == "steps" {
-        let (work, step) = value.split('"').filter_map(|step| Some((step.parse::<Span>().ok()?, step))).max()?;
-        let (before, after) = value.split_once(&format!("\"{step}\""))?;
-        return Some(Parameter {
-            context: (format!("{before}\""), format!("\"{after}")),
-            ..duration_parameter(key, name, work, 1)
-        });
-    }
     let may_be_zero = matches!(field, "work" | "starts" | "latency" | "lag");
     Some(duration_parameter(key, name, value.parse().ok()?, u64::from(!may_be_zero)))
 }
@@ -209,7 +236,7 @@ fn name(table: &str, field: &str, settings: &[(String, String)]) -> Text {
         ("network", "latency") => tr!("Latency"),
         ("lock", "retry") => tr!("Retry"),
         ("lock" | "servers" | "network" | "resource", _) => Text::same(field),
-        (_, "work" | "steps") => tr!("{name} work", name),
+        (_, "work") => tr!("{name} work", name),
         (_, "starts") => tr!("{name} starts", name),
         _ => Text::same(format!("{name} {field}")),
     }
@@ -240,5 +267,5 @@ fn parameter(key: &str, name: Text, value: ParameterValue, presets: impl Iterato
     let mut stops: Vec<ParameterValue> = presets.chain([value]).collect();
     stops.sort_unstable();
     stops.dedup();
-    Parameter { key: key.to_owned(), name, value, stops, context: Default::default() }
+    Parameter { key: key.to_owned(), name, value, stops, step: None }
 }

@@ -191,6 +191,16 @@ fn an_invalid_draft_is_never_lost() {
 }
 
 #[test]
+fn a_work_slider_changes_only_the_longest_step() {
+    let steps = Override { key: "A.steps".into(), value: "['lock', '1s', 'read', '2s', 'write', 'unlock']".into() };
+    let state = with_run("expiry/gc-pause", "token-lua").apply(Action::Override(steps));
+    let work = state.loaded.parameters().into_iter().find(|parameter| parameter.key == "A.steps").expect("a slider");
+    assert_eq!(work.value, ParameterValue::Span(Span::from_secs(2)));
+    assert_eq!(work.override_with("5s").value, r#"["lock", "1s", "read", "5s", "write", "unlock"]"#);
+    assert!(state.apply(Action::Override(work.override_with("soon"))).error.is_some());
+}
+
+#[test]
 fn a_missing_unit_gets_a_hint() {
     let state = with_run("expiry/gc-pause", "token-lua");
     let rejected = state.apply(Action::Override(state.loaded.parameters()[0].override_with("7.2")));

@@ -1,7 +1,7 @@
 //! Writes `[[client]]` tables.
 
 use super::lock::{KeySyntax, time_limit};
-use super::table::{Table, keyword};
+use super::table::{Table, ToToml, keyword};
 use crate::history::Step;
 use crate::scenario::parse::client::{ACQUIRE_REACTIONS, MODES};
 use crate::scenario::{ClientSettings, Scenario};
@@ -47,6 +47,18 @@ fn add_settings(table: &mut Table, client: &ClientSettings, scenario: &Scenario,
 
 /// Adds `steps`, and the shorthand `work` in their place if it applies.
 fn add_steps(table: &mut Table, client: &ClientSettings, scenario: &Scenario, keys: &KeySyntax) {
+    let has_one_lock = client.locks.len() == 1 && !matches!(keys, KeySyntax::List);
+    let shorthand = Step::usual_work(&client.steps).filter(|_| has_one_lock);
+    table.add_some("work", shorthand);
+    table.add_entry("steps", steps(client, scenario, keys), shorthand.is_some());
+}
+
+/// Formats the steps of one of the scenario's clients as a value for `--set NAME.steps`.
+pub fn format_steps(client: &ClientSettings, scenario: &Scenario) -> String {
+    steps(client, scenario, &KeySyntax::new(scenario)).to_toml().to_string()
+}
+
+fn steps(client: &ClientSettings, scenario: &Scenario, keys: &KeySyntax) -> Vec<String> {
     let names_keys = matches!(keys, KeySyntax::List);
     let format = |step: &Step| {
         let slot = step.slot().and_then(|slot| client.locks.get(usize::from(slot)));
@@ -54,7 +66,5 @@ fn add_steps(table: &mut Table, client: &ClientSettings, scenario: &Scenario, ke
         let mode = slot.filter(|(_, mode)| *mode != client.mode()).map(|(_, mode)| keyword(&MODES, mode));
         step.format(key.map(ToString::to_string).into_iter().chain(mode.map(str::to_owned)))
     };
-    let shorthand = Step::usual_work(&client.steps).filter(|_| client.locks.len() == 1 && !names_keys);
-    table.add_some("work", shorthand);
-    table.add_entry("steps", client.steps.iter().map(format).collect::<Vec<_>>(), shorthand.is_some());
+    client.steps.iter().map(format).collect()
 }

@@ -8,6 +8,7 @@ mod names;
 mod servers;
 mod table;
 
+pub use client::format_steps;
 pub(super) use fault::fault_entries;
 pub use fault::{format_fault, format_fault_time, format_faults};
 
