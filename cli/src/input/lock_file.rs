@@ -59,7 +59,7 @@ pub fn embed(source: ScenarioSource, locks: &[String]) -> Result<(ScenarioSource
     let lock = read(file)?;
     let label = format!("{} ({file})", source.label);
     let names = locks.iter().map(|name| if name == file { lock.name.to_string() } else { name.clone() }).collect();
-    Ok((ScenarioSource { label, ..source.with_lock(&lock)? }, names))
+    Ok((source.with_lock(&lock)?.with_label(label), names))
 }
 
 /// Like [`embed`], but supports several lock files by returning a copy of the scenario for each.

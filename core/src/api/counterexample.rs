@@ -8,8 +8,8 @@ use crate::choices::Choice;
 use crate::explain::RootCause;
 use crate::explore::{Cost, Counterexample};
 use crate::locks::LockSpec;
-use crate::replay::{ChoiceSpec, Override, ReplayCode};
-use crate::scenario::{Scenario, format_faults};
+use crate::replay::{ChoiceSpec, ReplayCode};
+use crate::scenario::format_faults;
 use crate::sim::Plan;
 
 /// A counterexample that has been replayed and checked as an ordinary run.
@@ -58,34 +58,27 @@ impl CounterexampleReport {
     }
 }
 
-/// A counterexample expressed as scenario overrides.
+/// A counterexample as the spec of its run.
 ///
 /// Shard files store this form, so the scenario parser validates their faults when they are merged.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct StoredCounterexample {
     cost: Cost,
-    pub overrides: Vec<Override>,
-    pub choices: ChoiceSpec,
+    pub spec: RunSpec,
 }
 
 impl StoredCounterexample {
-    pub fn new(counterexample: &Counterexample, plan: &Plan, scenario: &Scenario) -> StoredCounterexample {
-        let settings = counterexample.apply_to(scenario.clone(), plan).overrides_from(scenario, &plan.lock);
-        StoredCounterexample {
-            cost: counterexample.cost,
-            overrides: settings.into_iter().map(|(key, value)| Override { key, value }).collect(),
-            choices: recorded_choices(counterexample.choices.clone()),
-        }
+    pub fn new(counterexample: &Counterexample, plan: &Plan, searched: &LoadedScenario) -> StoredCounterexample {
+        let changed = searched.with_changes(counterexample.apply_to(searched.scenario.clone(), plan), &plan.lock);
+        let mut spec = changed.spec(&plan.lock, recorded_choices(counterexample.choices.clone()));
+        // Shards from different machines must agree, so the local path is dropped.
+        spec.scenario.label.clone_from(&spec.scenario.name);
+        StoredCounterexample { cost: counterexample.cost, spec }
     }
 
-    pub fn report(
-        &self,
-        property: Property,
-        loaded: &LoadedScenario,
-        lock: &LockSpec,
-    ) -> Result<CounterexampleReport, Error> {
-        let loaded = loaded.with_overrides(self.overrides.clone(), lock)?;
-        CounterexampleReport::new(property, self.cost, &loaded, lock, self.choices.clone())
+    pub fn report(&self, property: Property) -> Result<CounterexampleReport, Error> {
+        let (loaded, lock) = self.spec.load()?;
+        CounterexampleReport::new(property, self.cost, &loaded, &lock, self.spec.resolve_choices(&loaded))
     }
 }
 

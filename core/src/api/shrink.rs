@@ -79,7 +79,7 @@ pub fn shrink(request: &ShrinkRequest, checkpoint: Checkpoint<'_>) -> Result<Shr
     // reporting.
     let file = ScenarioSource::from(&scenario);
     let result = run(&RunSpec { choices: Some(choices), ..RunSpec::new(file.clone()) })?.without_expectation();
-    Ok(ShrinkReport { property, scenario: file.text, result, attempts: shrinker.attempts(), is_minimal })
+    Ok(ShrinkReport { property, scenario: file.text().into_owned(), result, attempts: shrinker.attempts(), is_minimal })
 }
 
 /// Returns the first property that a run violates.

@@ -8,7 +8,7 @@ use super::counterexample::StoredCounterexample;
 use super::explore::ExploreRequest;
 use super::job::take_runs;
 use super::shrink::ShrinkRequest;
-use super::{Checkpoint, Error, Job, LoadedScenario, RunSpec, Step, StopReason};
+use super::{Checkpoint, Error, Job, LoadedScenario, Step, StopReason};
 use crate::check::Property;
 use crate::explore::{Swarm, SwarmRun};
 use crate::i18n::Text;
@@ -16,7 +16,6 @@ use crate::i18n::Text;
 /// A random search. Its unit of work is a run.
 #[derive(Debug)]
 pub struct SwarmJob {
-    spec: RunSpec,
     loaded: LoadedScenario,
     swarm: Swarm,
     remaining: Range<u64>,
@@ -65,7 +64,7 @@ impl SwarmJob {
             counterexamples: Vec::new(),
             stopped: None,
         };
-        Ok(SwarmJob { spec: request.spec.clone(), loaded, swarm, remaining: 0..runs, unviolated, report, error: None })
+        Ok(SwarmJob { loaded, swarm, remaining: 0..runs, unviolated, report, error: None })
     }
 
     fn is_decided(&self) -> bool {
@@ -87,9 +86,7 @@ impl SwarmJob {
                 continue;
             };
             let property = Some(self.unviolated.remove(index));
-            let witness = StoredCounterexample::new(&counterexample, self.swarm.plan(), &self.loaded.scenario);
-            let mut spec = RunSpec { choices: Some(witness.choices), ..self.spec.clone() };
-            spec.overrides.extend(witness.overrides);
+            let spec = StoredCounterexample::new(&counterexample, self.swarm.plan(), &self.loaded).spec;
             self.report.counterexamples.push((run, ShrinkRequest { spec, property }));
         }
     }

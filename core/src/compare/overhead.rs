@@ -13,7 +13,8 @@ use crate::wire::ClientId;
 /// The round-trip time in the comparison's workloads.
 pub const ROUND_TRIP: Span = Span::from_millis(2);
 
-/// A time after A's start by which A has finished, so that B does not contend.
+/// A start time of B by which A has finished, so that they do not contend. A is `FAULTY_CLIENT` and B is
+/// `HEALTHY_CLIENT`, although neither has a fault here.
 const UNCONTENDED_STAGGER: Span = Span::from_secs(9);
 
 /// Start times of B that cover one retry delay, because the wait of a polling client depends on its phase.
@@ -37,6 +38,7 @@ impl Overhead {
     /// Measures a mechanism with and without contention, at the default timing. Returns `None` if the lock cannot run
     /// the workload.
     pub fn measure(mechanism: &Mechanism) -> Option<Overhead> {
+        // `Setup` requires a failure mode, but only its fault-free baseline runs here.
         let cell = Cell { mechanism: *mechanism, failure_mode: FailureMode::Pause };
         let setup = Setup::new(cell, Timing::default()).ok()?;
         let work = setup.timing.short_work();

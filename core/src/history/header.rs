@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{CellId, Environment};
+use super::{CellId, Environment, Machine};
 use crate::i18n::Text;
 use crate::time::Span;
 use crate::wire::NodeId;
@@ -41,6 +41,15 @@ pub struct Header {
 }
 
 impl Header {
+    /// Returns the name by which a scenario refers to a machine of this run.
+    pub fn machine_name(&self, machine: Machine) -> &str {
+        match machine {
+            Machine::Client(client) => &self.clients[usize::from(client.0)].name,
+            Machine::Node(node) => &self.nodes[usize::from(node.0)].name,
+            Machine::Resource => "resource",
+        }
+    }
+
     /// Returns the reason that the holders of some lock are unknown, if they are.
     pub fn untracked(&self) -> Option<&Text> {
         self.locks.iter().find_map(|lock| lock.untracked.as_ref())

@@ -28,7 +28,7 @@ pub use fault_type::FaultType;
 pub use milestone::Milestone;
 pub use parse::{MAX_LATENCY, decode, fault_keys, file_keys, json_schema};
 pub use replication::{FailoverMode, MAX_SHARDS, Replication};
-pub use set::{SetError, set, settings};
+pub use set::{SetError, set};
 pub use settings::{
     ClientSettings, ConnectionSettings, DatabaseSettings, LinkSettings, LockSettings, Memory, NetworkSettings,
     Persistence, ResourceSettings, ResourceStore, ServerSettings, Topology,

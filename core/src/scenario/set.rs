@@ -67,28 +67,6 @@ pub fn set(text: &str, setting: &str) -> Result<String, SetError> {
     Ok(document.to_string())
 }
 
-/// Lists the keys and values that a scenario's tables state, in the syntax of [`set`]: faults first, clients last.
-///
-/// The list is empty if `text` is not valid TOML.
-pub fn settings(text: &str) -> Vec<(String, String)> {
-    let Ok(document) = text.parse::<DocumentMut>() else { return Vec::new() };
-    let faults = (1..).map(|number| format!("fault.{number}")).zip(elements(&document, "fault"));
-    let tables = TABLES
-        .into_iter()
-        .filter(|name| *name != "expect")
-        .filter_map(|name| Some((name.to_owned(), document.get(name)?)));
-    let clients = client_names(&document).into_iter().zip(elements(&document, "client"));
-    let mut settings = Vec::new();
-    for (prefix, table) in faults.chain(tables).chain(clients) {
-        for (key, item) in table.as_table_like().into_iter().flat_map(|table| table.iter()) {
-            let Some(value) = item.as_value() else { continue };
-            let value = value.as_str().map_or_else(|| value.clone().decorated("", "").to_string(), str::to_owned);
-            settings.push((format!("{prefix}.{key}"), value));
-        }
-    }
-    settings
-}
-
 /// Removes the `ineffective_faults` lists, whose numbers refer to the replaced faults.
 fn clear_ineffective_faults(document: &mut DocumentMut) {
     let Some(expect) = document.get_mut("expect").and_then(Item::as_table_like_mut) else { return };

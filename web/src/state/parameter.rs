@@ -3,11 +3,12 @@
 use std::fmt;
 
 use locklab_core::api::Error;
-use locklab_core::history::Step;
+use locklab_core::history::{Header, Step};
 use locklab_core::i18n::{Language, Localize, Text};
+use locklab_core::locks::Value;
 use locklab_core::replay::Override;
-use locklab_core::scenario::{Scenario, Topology, format_steps, set, settings};
-use locklab_core::time::Span;
+use locklab_core::scenario::{FaultKind, Scenario, Topology, fault_table_number, format_steps, set};
+use locklab_core::time::{Span, Time};
 use locklab_core::tr;
 
 use super::{LoadedRun, RunSource, messages};
@@ -63,46 +64,141 @@ const DRIFT_STOPS: [i64; 9] = [20, 50, 200, 1_000, 5_000, 10_000, 50_000, 100_00
 /// Slider stops for the node count.
 const NODE_STOPS: [u8; 6] = [1, 2, 3, 4, 5, 7];
 
-const LATENCY_KEY: &str = "network.latency";
+/// The smallest slider stops in milliseconds: for a duration that may be zero, one that may not, and a lease, which
+/// some locks only accept in whole seconds.
+const FROM_ZERO: u64 = 0;
+const POSITIVE: u64 = 1;
+const WHOLE_SECONDS: u64 = 1_000;
 
 impl LoadedRun {
     /// Returns the adjustable parameters, most important first: the lease, the faults, the settings and the clients.
     pub fn parameters(&self) -> Vec<Parameter> {
         let Scenario { lock, network, servers, .. } = &self.scenario;
-        let settings = settings(&self.text);
-        let mut parameters: Vec<Parameter> = settings
-            .iter()
-            .filter_map(|(key, value)| match key.strip_suffix(".steps") {
-                Some(client) => self.longest_work(client),
-                None => stated(key, value, &settings),
-            })
-            .collect();
-        parameters.sort_by_key(|parameter| parameter.key.ends_with(".starts"));
-        if self.accepts("ttl", lock.ttl) {
-            // Some locks only accept leases in whole seconds.
-            parameters.insert(0, duration_parameter("ttl", tr!("Lease"), lock.ttl, 1_000));
-        }
+        let mut parameters = vec![duration_parameter("ttl", tr!("Lease"), lock.ttl, WHOLE_SECONDS)];
+        let header = self.run.as_ref().ok().map(|run| &run.history.header);
+        parameters.extend(header.into_iter().flat_map(|header| self.fault_parameters(header)));
+        parameters.extend(self.setting_parameters());
+        parameters.extend(header.into_iter().flat_map(|header| self.clock_parameters(header)));
+        parameters.extend(self.client_parameters());
         if let Some(Topology::Independent { nodes }) = &servers.topology {
             let stops = NODE_STOPS.into_iter().map(ParameterValue::Count);
-            parameters.push(parameter("servers.nodes", tr!("Nodes"), ParameterValue::Count(*nodes), stops));
+            let count = parameter("servers.nodes", tr!("Nodes"), ParameterValue::Count(*nodes), stops);
+            parameters.push(self.with_valid_stops(count));
         }
-        if parameters.iter().all(|parameter| parameter.key != LATENCY_KEY) {
-            parameters.extend(stated(LATENCY_KEY, &network.default.latency.to_string(), &settings));
+        if network.default.latency == network.default.latency_max {
+            parameters.push(duration_parameter("network.latency", tr!("Latency"), network.default.latency, FROM_ZERO));
         }
-        for parameter in &mut parameters {
-            let key = &parameter.key;
-            if key.starts_with("lock.") || key.starts_with("servers.") || key.ends_with("after") {
-                self.keep_valid_stops(parameter);
-            }
-        }
+        // A lock without a lease rejects `ttl`, for example.
+        parameters.retain(|parameter| self.accepts(&parameter.key, parameter.override_at(parameter.position()).value));
         parameters
     }
 
-    /// Returns the parameter for the longest step of work of the client, or group of clients, with this name.
-    fn longest_work(&self, name: &str) -> Option<Parameter> {
+    fn fault_parameters(&self, header: &Header) -> Vec<Parameter> {
+        let mut parameters = Vec::new();
+        for (fault, number) in self.scenario.faults.iter().zip(1..) {
+            let Some(table) = fault_table_number(&self.text, number) else { continue };
+            let key = |field: &str| format!("fault.{table}.{field}");
+            let name = fault.kind.machines().first().map_or("", |machine| header.machine_name(*machine));
+            parameters.extend(match fault.kind {
+                FaultKind::ClockJump { by, .. } => Some(offset_parameter(&key("step"), tr!("{name} clock", name), by)),
+                FaultKind::ClockDrift { ppm, .. } => {
+                    Some(drift_parameter(&key("drift"), tr!("{name} clock", name), ppm))
+                }
+                FaultKind::Slow { by, .. } => {
+                    Some(duration_parameter(&key("by"), tr!("{name} delay", name), by, POSITIVE))
+                }
+                _ => None,
+            });
+            let (field, label) = match fault.kind {
+                FaultKind::Pause { .. } | FaultKind::StarveRenewal { .. } => ("for", tr!("{name} pause", name)),
+                FaultKind::Crash { .. } | FaultKind::Down { .. } => ("restart_after", tr!("{name} downtime", name)),
+                FaultKind::Partition { .. } | FaultKind::SilentPartition { .. } => {
+                    ("for", tr!("{name} partition", name))
+                }
+                FaultKind::Message { .. } => ("by", tr!("Delay")),
+                FaultKind::Failover { .. } => ("after", tr!("Failover time")),
+                _ => ("for", tr!("Fault duration")),
+            };
+            let duration =
+                fault.kind.duration().map(|duration| duration_parameter(&key(field), label, duration, POSITIVE));
+            parameters.extend(duration.map(|duration| self.with_valid_stops(duration)));
+        }
+        // A partition from several machines is one table but several faults.
+        parameters.dedup_by(|later, earlier| later.key == earlier.key);
+        parameters
+    }
+
+    /// Returns the durations of the lock and the servers that are set. Uncommon ones are called by their key.
+    fn setting_parameters(&self) -> Vec<Parameter> {
+        let Scenario { lock, servers, .. } = &self.scenario;
+        let mut parameters = Vec::new();
+        if lock.spec().is_some_and(|spec| spec.defaults.retry != lock.retry) {
+            parameters.push(duration_parameter("lock.retry", tr!("Retry"), lock.retry, POSITIVE));
+        }
+        let own = lock.extra.iter().filter_map(|(field, value)| match value {
+            Value::Span(span) => Some(("lock", field.as_str(), *span)),
+            _ => None,
+        });
+        let timeout = lock.timeout.filter(|_| lock.connection.has_explicit_timeout);
+        let common = [
+            ("lock", "backoff", lock.backoff),
+            ("lock", "timeout", timeout.unwrap_or_default()),
+            ("lock", "read_timeout", lock.connection.read_timeout.flatten().unwrap_or_default()),
+            ("servers", "delayed_restart", servers.delayed_restart),
+            ("servers", "keep_alive", servers.database.keep_alive),
+        ];
+        for (table, field, value) in own.chain(common).filter(|(.., value)| *value > Span::ZERO) {
+            parameters.push(duration_parameter(&format!("{table}.{field}"), Text::same(field), value, POSITIVE));
+        }
+        if let Some(Topology::Replicated { lags, replication }) = &servers.topology {
+            let lag = lags.first().filter(|first| lags.iter().all(|lag| lag == *first));
+            parameters.extend(lag.map(|lag| duration_parameter("servers.lag", tr!("Replica lag"), *lag, FROM_ZERO)));
+            let detection =
+                duration_parameter("servers.down_after", tr!("Detection time"), replication.down_after, POSITIVE);
+            parameters.extend(replication.is_automatic().then_some(detection));
+        }
+        parameters.into_iter().map(|parameter| self.with_valid_stops(parameter)).collect()
+    }
+
+    /// Returns the clocks that have either an offset or a drift.
+    fn clock_parameters(&self, header: &Header) -> Vec<Parameter> {
+        let clocks = self.scenario.servers.clocks.iter().filter_map(|(machine, offset, ppm)| {
+            let name = header.machine_name(*machine);
+            let (key, label) = (format!("clocks.{name}"), tr!("{name} clock", name));
+            match (*offset, *ppm) {
+                (0, ppm) => Some(drift_parameter(&key, label, ppm)),
+                (offset, 0) => Some(offset_parameter(&key, label, offset)),
+                _ => None,
+            }
+        });
+        clocks.collect()
+    }
+
+    /// Returns the work and the period of each group of clients, and then their start times.
+    fn client_parameters(&self) -> Vec<Parameter> {
+        let (mut parameters, mut starts) = (Vec::new(), Vec::new());
+        for (name, members) in self.scenario.client_groups() {
+            let client = &self.scenario.clients[members.start];
+            let key = |field: &str| format!("{name}.{field}");
+            parameters.extend(match Step::usual_work(&client.steps).filter(|work| self.accepts(&key("work"), work)) {
+                Some(work) => Some(duration_parameter(&key("work"), tr!("{name} work", name), work, FROM_ZERO)),
+                None => self.longest_work(name, members.start),
+            });
+            for (field, value) in [("every", client.every), ("wait", client.wait.unwrap_or_default())] {
+                let label = Text::same(format!("{name} {field}"));
+                parameters
+                    .extend((value > Span::ZERO).then(|| duration_parameter(&key(field), label, value, POSITIVE)));
+            }
+            let start = client.starts.since(Time::START);
+            let label = tr!("{name} starts", name);
+            starts.extend((start > Span::ZERO).then(|| duration_parameter(&key("starts"), label, start, FROM_ZERO)));
+        }
+        [parameters, starts].concat()
+    }
+
+    /// Returns the parameter for the longest step of work of a group of clients, whose first has the index `client`.
+    fn longest_work(&self, name: &str, client: usize) -> Option<Parameter> {
         let clients = &self.scenario.clients;
-        let position = |name: &str| clients.iter().position(|client| &*client.name == name);
-        let client = position(name).or_else(|| position(&format!("{name}-1")))?;
         let durations = clients[client].steps.iter().enumerate().filter_map(|(index, step)| match step {
             Step::Work(work) => Some((index, *work)),
             _ => None,
@@ -110,18 +206,18 @@ impl LoadedRun {
         // Of several equally long steps, this takes the first.
         let (index, work) = durations.rev().max_by_key(|(_, work)| *work)?;
         let step = WorkStep { scenario: self.scenario.clone(), client, index };
-        let parameter = duration_parameter(&format!("{name}.steps"), tr!("{name} work", name), work, 1);
+        let parameter = duration_parameter(&format!("{name}.steps"), tr!("{name} work", name), work, POSITIVE);
         Some(Parameter { step: Some(step), ..parameter })
     }
 
     /// Removes the stops outside the range that other settings allow, such as too few nodes for the faults.
-    fn keep_valid_stops(&self, parameter: &mut Parameter) {
+    fn with_valid_stops(&self, parameter: Parameter) -> Parameter {
         let is_valid = |stop: &ParameterValue| self.accepts(&parameter.key, stop);
         let (below, rest) = parameter.stops.split_at(parameter.position());
         // Each test parses the scenario, and usually both ends are valid.
         let first = if below.first().is_none_or(is_valid) { 0 } else { below.partition_point(|stop| !is_valid(stop)) };
         let kept = if rest.last().is_none_or(is_valid) { rest.len() } else { rest.partition_point(is_valid).max(1) };
-        parameter.stops = [&below[first..], &rest[..kept]].concat();
+        Parameter { stops: [&below[first..], &rest[..kept]].concat(), ..parameter }
     }
 
     /// Returns the run's source with an override added.
@@ -191,54 +287,6 @@ impl Localize for ParameterValue {
                 format!("{sign}{}", Span(micros.unsigned_abs()).localize(language))
             }
         }
-    }
-}
-
-/// Returns the parameter for one of the scenario's `settings`, if its value is a duration or a clock error.
-fn stated(key: &str, value: &str, settings: &[(String, String)]) -> Option<Parameter> {
-    let (table, field) = key.rsplit_once('.')?;
-    // The lease always has a slider, and faults are moved on the timeline.
-    if key == "lock.ttl" || matches!(field, "at" | "name") {
-        return None;
-    }
-    let name = name(table, field, settings);
-    if let Some(ppm) = value.strip_suffix("ppm") {
-        return Some(drift_parameter(key, name, ppm.parse().ok()?));
-    }
-    if let Some(size) = value.strip_prefix(['+', '-']) {
-        let micros = i64::try_from(size.parse::<Span>().ok()?.0).ok()?;
-        return Some(offset_parameter(key, name, if value.starts_with('-') { -micros } else { micros }));
-    }
-    let may_be_zero = matches!(field, "work" | "starts" | "latency" | "lag");
-    Some(duration_parameter(key, name, value.parse().ok()?, u64::from(!may_be_zero)))
-}
-
-/// Names a setting. Uncommon ones are called by their key, as in the editor.
-fn name(table: &str, field: &str, settings: &[(String, String)]) -> Text {
-    let fault = settings.iter().find_map(|(key, target)| {
-        let kind = key.strip_prefix(table)?.strip_prefix('.')?;
-        matches!(kind, "pause" | "crash" | "partition" | "clock" | "slow" | "delay" | "failover")
-            .then_some((kind, target.as_str()))
-    });
-    let (kind, name) = fault.filter(|_| table.starts_with("fault.")).unwrap_or((table, table));
-    match (kind, field) {
-        ("pause", _) => tr!("{name} pause", name),
-        ("crash", _) => tr!("{name} downtime", name),
-        ("partition", _) => tr!("{name} partition", name),
-        ("clock", "step" | "drift") => tr!("{name} clock", name),
-        ("clocks", name) => tr!("{name} clock", name),
-        ("slow", "by") => tr!("{name} delay", name),
-        ("delay", _) => tr!("Delay"),
-        ("failover", _) => tr!("Failover time"),
-        (_, "for") => tr!("Fault duration"),
-        ("servers", "down_after") => tr!("Detection time"),
-        ("servers", "lag") => tr!("Replica lag"),
-        ("network", "latency") => tr!("Latency"),
-        ("lock", "retry") => tr!("Retry"),
-        ("lock" | "servers" | "network" | "resource", _) => Text::same(field),
-        (_, "work") => tr!("{name} work", name),
-        (_, "starts") => tr!("{name} starts", name),
-        _ => Text::same(format!("{name} {field}")),
     }
 }
 

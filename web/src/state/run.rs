@@ -34,7 +34,7 @@ pub struct LoadedRun {
     pub changes: Option<Text>,
     /// A one-sentence description of the lock.
     pub summary: Text,
-    run: Result<Rc<Run>, Text>,
+    pub(super) run: Result<Rc<Run>, Text>,
 }
 
 /// A checked run and its timeline.
@@ -82,7 +82,7 @@ impl LoadedRun {
             // Resolve aliases and the default lock, so that equal runs have equal sources.
             source: source.with_lock(&result.lock),
             lock: result.lock,
-            text: loaded.text().to_owned(),
+            text: loaded.text().into_owned(),
             changes: (source.reset() != *source).then(|| messages::changes(spec, &loaded.scenario)),
             scenario: loaded.scenario,
             summary: lock.summary,

@@ -24,6 +24,7 @@ const LOG_LINES: usize = 12;
 /// An adapter process. It and all its descendants are killed on drop.
 #[derive(Debug)]
 pub struct AdapterProcess {
+    /// The helper process that starts the adapter and adopts its orphans. See [`tree`].
     reaper: Child,
     group: Option<Pid>,
     stdin: ChildStdin,
@@ -79,6 +80,7 @@ impl AdapterProcess {
                 continue;
             }
             match protocol::parse(&line) {
+                // An answer clears `is_busy`. If no request was pending, it is only logged.
                 Ok(Some(Message::Answer(_))) if !std::mem::take(&mut self.is_busy) => self.append_to_log(&line),
                 Ok(Some(message)) => {
                     if let Message::Answer(Answer::Error(error)) = &message {
@@ -91,7 +93,7 @@ impl AdapterProcess {
             }
         }
         self.read_stderr();
-        if self.stdout.is_exhausted() || self.stderr.is_exhausted() {
+        if self.stdout.has_reached_limit() || self.stderr.has_reached_limit() {
             return Err(self.error(messages::too_much_output(MAX_OUTPUT_MEGABYTES)));
         }
         if self.stdout.is_closed {
@@ -131,7 +133,7 @@ impl AdapterProcess {
         [&self.stdout, &self.stderr].map(|lines| lines.reader.get_ref().get_ref().as_fd())
     }
 
-    /// Returns the innermost process, which is the adapter itself if shells and launchers started it.
+    /// Returns the pid of the reaper's innermost descendant: the adapter itself, not a shell or launcher around it.
     pub fn innermost(&self) -> Option<u32> {
         table::descendants(self.reaper.id()).pop()
     }
@@ -153,7 +155,7 @@ impl Drop for AdapterProcess {
                 Some(group) => _ = kill_process_group(group, Signal::KILL),
                 None => tree::kill_tree(self.reaper.id()),
             }
-            // After a flood, the reaper needs room in the pipe for its last line.
+            // If the adapter has filled the pipe, the reaper blocks on printing the exit status, so drain it.
             let _ = self.stdout.reader.get_mut().get_mut().read(&mut [0; 16 * 1024]);
             thread::sleep(Duration::from_millis(5));
         }
@@ -183,7 +185,7 @@ impl Lines {
         String::from_utf8_lossy(&std::mem::take(&mut self.line)).trim_end().to_owned()
     }
 
-    fn is_exhausted(&self) -> bool {
+    fn has_reached_limit(&self) -> bool {
         self.reader.get_ref().limit() == 0
     }
 }

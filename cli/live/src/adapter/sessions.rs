@@ -63,6 +63,7 @@ impl Sessions {
         };
         for address in 0..routes.len() {
             while let Some(id) = proxy.try_accept(address).map_err(LiveError::listen)? {
+                // For a refused route, the node is a placeholder: the loop below closes the connection.
                 let node = target(address).unwrap_or(NodeId(0));
                 self.open.insert(id, Session { node, queue: VecDeque::new(), in_flight: None });
             }
@@ -72,7 +73,7 @@ impl Sessions {
             while session.queue.len() < MAX_PIPELINE
                 && let Some(command) = proxy.try_read_command(id)
             {
-                // Only database 0 is observed.
+                // Locklab observes only database 0, so redirect every `SELECT` to it.
                 let command =
                     Arc::new(if command.name() == "SELECT" { Command::new(["SELECT", "0"]) } else { command });
                 session.queue.push_back((command.clone(), phase_of(&command, id.address)));
@@ -87,8 +88,8 @@ impl Sessions {
         Ok(())
     }
 
-    /// Forwards housekeeping commands to reachable servers, or all commands while `is_setup`. Returns the indexes of
-    /// the addresses that other commands used.
+    /// Forwards housekeeping commands to reachable servers, or all commands if `is_setup` (before the run starts).
+    /// Returns the index of the proxy address of each forwarded command that was not housekeeping.
     pub fn relay(
         &mut self,
         proxy: &mut Proxy,
@@ -141,6 +142,7 @@ impl Sessions {
 
     /// Returns whether a request is a Redis command, as opposed to one for the resource.
     pub fn has_sent(&self, request: RequestId) -> bool {
+        // Redis commands are numbered from 0; requests to the resource have higher ids.
         request.0 < self.request_count
     }
 

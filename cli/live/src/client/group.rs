@@ -26,12 +26,13 @@ impl WorkerGroup {
     ) -> Result<WorkerGroup, LiveError> {
         let mut group = WorkerGroup { blueprint, running: BTreeMap::new() };
         for (client, proxy) in (0..).map(ClientId).zip(proxies) {
-            group.start(client, 1, 0, proxy, supervisor)?;
+            let (incarnation, holds) = (1, 0);
+            group.start(client, incarnation, holds, proxy, supervisor)?;
         }
         Ok(group)
     }
 
-    /// Starts a client's process unless it is running.
+    /// Starts a client's process unless it is running. `holds` is the number of acquisitions before a restart.
     pub fn start(
         &mut self,
         client: ClientId,

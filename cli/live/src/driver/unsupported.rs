@@ -14,13 +14,13 @@ use crate::error::LiveError;
 use crate::redis::server::{Persistence, RedisProgram, RedisServer};
 
 /// The beginnings of the errors for an unknown command, option or database, in lower case.
-const UNKNOWN: [&str; 5] =
+const UNSUPPORTED_ERROR_PREFIXES: [&str; 5] =
     ["err db index", "err unknown ", "err syntax error", "err unsupported option", "err wrong number of arg"];
 
 /// Fails if a local Redis lacks a command of the lock.
 ///
 /// A script can catch the real error, so this simulates the run to find a command that the model of that version does
-/// not know. A scratch server in `dir` then decides.
+/// not know. It then tries that command on a temporary server in `dir`, to confirm that it is rejected.
 pub fn check_local(plan: &Plan, choices: &Choices, redis: &RedisProgram, dir: &Path) -> Result<(), LiveError> {
     let Some(suspect) = first_unsupported(plan, choices, redis.model().unwrap_or_default()) else { return Ok(()) };
     let args = ["--databases", "1"].map(String::from).into();
@@ -57,7 +57,7 @@ fn first_unsupported(plan: &Plan, choices: &Choices, version: Version) -> Option
 
 fn rejection(command: &Command, reply: &Reply) -> Option<Unsupported> {
     let Reply::Error(error) = reply else { return None };
-    let is_unknown = UNKNOWN.iter().any(|prefix| error.to_ascii_lowercase().starts_with(prefix));
+    let is_unknown = UNSUPPORTED_ERROR_PREFIXES.iter().any(|prefix| error.to_ascii_lowercase().starts_with(prefix));
     is_unknown.then(|| Unsupported::new(command.args(), error))
 }
 

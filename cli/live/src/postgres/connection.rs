@@ -295,6 +295,7 @@ fn parse_message(buffer: &mut BytesMut, max_bytes: usize) -> io::Result<Option<M
     }
 }
 
+/// Passes the server's challenge to `scram`, after checking its iteration count (the `i=` attribute).
 fn accept_challenge(server: &PostgresEndpoint, scram: &mut ScramSha256, challenge: &[u8]) -> Result<(), LiveError> {
     match String::from_utf8_lossy(challenge).split(',').find_map(|field| field.strip_prefix("i=")?.parse().ok()) {
         None | Some(0) => Err(invalid_scram(server, challenge)),
@@ -331,6 +332,7 @@ mod tests {
     use crate::testing::TestPostgres;
 
     fn feed(response: &mut Response, tag: u8, body: &[u8]) -> io::Result<()> {
+        // The length field includes its own four bytes.
         let frame = [&[tag], &(body.len() as u32 + 4).to_be_bytes()[..], body].concat();
         response.push(parse_message(&mut BytesMut::from(&frame[..]), MAX_RESPONSE_BYTES)?.unwrap())
     }
@@ -338,7 +340,9 @@ mod tests {
     #[test]
     fn truncated_rows_are_rejected() {
         let mut response = Response::default();
+        // A RowDescription (`T`): one column named `n`, no source table, type OID 23 (`int4`), other fields zero.
         let columns = [&b"\0\x01"[..], b"n\0", &[0; 6], &23_u32.to_be_bytes(), &[0; 8]].concat();
+        // A DataRow (`D`): one column, whose value is the two bytes `42`.
         let row = b"\0\x01\0\0\0\x0242";
         feed(&mut response, b'T', &columns).unwrap();
         feed(&mut response, b'D', row).unwrap();
@@ -390,6 +394,7 @@ mod tests {
         ) {
             let mut response = Response::default();
             for (tag, body) in messages {
+                // Favor the tags that `push` handles: RowDescription, DataRow, CommandComplete and ErrorResponse.
                 let tags = [b'T', b'D', b'C', b'E', tag];
                 let _ = feed(&mut response, tags[usize::from(tag) % tags.len()], &body);
             }

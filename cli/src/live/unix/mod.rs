@@ -123,8 +123,9 @@ fn run_lock(
         Clock::Virtual => Timing::Deterministic,
         Clock::Wall { .. } => Timing::WallClock,
     };
+    let source = loaded.text();
     let request =
-        LiveRequest { source: loaded.text(), scenario: &loaded.scenario, lock, reorders_events: plan.reorders_events };
+        LiveRequest { source: &source, scenario: &loaded.scenario, lock, reorders_events: plan.reorders_events };
     let run = locklab_live::run(request, options, choices.choices(), on_wall_clock);
     let name = format!("{} ({})", loaded.scenario.name, lock.name);
     Ok(match history_or_reason(run, &name, options.language)? {

@@ -3,7 +3,7 @@
 #[cfg(unix)]
 use std::path::{Path, PathBuf};
 
-use super::{GC_PAUSE, locklab, workspace};
+use super::{GC_PAUSE, locklab};
 
 /// Frequent long pauses, so that 1,000 runs include violations.
 const MODEL: &str = "title = \"a test\"\nsource = \"synthetic\"\n[pause]\nper_minute = 0.5\n\
@@ -47,7 +47,7 @@ impl TestJob {
     /// A run with enough clients and faults to make shrinking slow.
     #[cfg(unix)]
     fn slow_shrink() -> TestJob {
-        let mut text = std::fs::read_to_string(workspace().join(GC_PAUSE)).expect("readable scenario");
+        let mut text = std::fs::read_to_string(super::workspace().join(GC_PAUSE)).expect("readable scenario");
         for number in 0..25 {
             let client = format!("\n[[client]]\nname = \"C{number}\"\nstarts = \"{number}s\"\nwork = \"3s\"\n");
             let fault = format!("[[fault]]\npause = \"C{number}\"\nat = \"{}s\"\nfor = \"12s\"\n", number + 20);
@@ -169,7 +169,7 @@ fn killed_shard_is_reported_and_can_be_rerun() {
             let path = format!("{}:{}", bin_dir.display(), std::env::var("PATH").unwrap_or_default());
             let mut slurm = std::process::Command::new("sh");
             slurm.arg("docs/deploy/slurm.sh").arg(&dir).args(&job.arguments);
-            slurm.current_dir(workspace()).env("PATH", path).env("SHARDS", "3");
+            slurm.current_dir(super::workspace()).env("PATH", path).env("SHARDS", "3");
             slurm.env("SLURM_ARRAY_TASK_ID", index.to_string());
             slurm
         };

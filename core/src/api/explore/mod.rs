@@ -14,8 +14,9 @@ use serde::{Deserialize, Serialize};
 
 use super::counterexample::StoredCounterexample;
 use super::messages::inconsistent_shards;
-use super::{Checkpoint, Error, Job, LoadedScenario, Shard, Step, StopReason};
-use crate::explore::{Bound, Lane, Search, Summary};
+use super::{Checkpoint, Error, Job, LoadedScenario, RunSpec, Shard, Step, StopReason};
+use crate::check::Property;
+use crate::explore::{Answer, Bound, Lane, Search, Summary};
 use crate::locks::LockSpec;
 
 /// Runs a search to completion on the current thread. For threads or limits, drive an [`ExploreJob`].
@@ -115,10 +116,20 @@ impl ExploreJob {
         ExploreReport::new(self, summary, first.common.is_some(), shards.iter().find_map(|shard| shard.stopped))
     }
 
+    /// Returns the spec of the counterexample for `property`, if this job has found one.
+    pub fn counterexample(&self, property: Property) -> Option<RunSpec> {
+        self.search.answers().find_map(|(checked, answer)| match answer {
+            Answer::Violated(found) if checked == property => {
+                Some(StoredCounterexample::new(&found, self.search.plan(), &self.loaded).spec)
+            }
+            _ => None,
+        })
+    }
+
     fn summary(&self) -> Summary<StoredCounterexample> {
         self.search
             .summary()
-            .map(|counterexample| StoredCounterexample::new(&counterexample, self.search.plan(), &self.loaded.scenario))
+            .map(|counterexample| StoredCounterexample::new(&counterexample, self.search.plan(), &self.loaded))
     }
 }
 

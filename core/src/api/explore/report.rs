@@ -87,7 +87,7 @@ impl ExploreReport {
                 Answer::NotApplicable => (SearchVerdict::NotApplicable, None),
                 Answer::Unknown => (SearchVerdict::Unknown, None),
             };
-            let counterexample = witness.map(|witness| witness.report(property, &job.loaded, &job.lock)).transpose()?;
+            let counterexample = witness.map(|witness| witness.report(property)).transpose()?;
             properties.push(PropertyResult { property, verdict, counterexample });
         }
         properties.sort_by_key(|result| {

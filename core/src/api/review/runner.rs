@@ -6,9 +6,7 @@ use super::evidence::{TrialRun, Witness};
 use super::messages;
 use super::trial::{Trial, TrialKind};
 use crate::api::explore::{ExploreJob, ExploreRequest};
-use crate::api::{
-    self, CheckedRun, Checkpoint, Error, Job, Outcome, RunResult, RunSpec, ScenarioSource, Step, StopReason, run_job,
-};
+use crate::api::{self, CheckedRun, Checkpoint, Error, Job, Outcome, RunResult, RunSpec, Step, StopReason, run_job};
 use crate::history::{EndReason, EventKind, History};
 use crate::i18n::Text;
 use crate::locks::{self, Capability, Identity, LockClient, LockSpec, ServerRequirement};
@@ -113,11 +111,11 @@ impl Runner {
         if run.history.events.last().is_some_and(|event| event.kind == EventKind::End(EndReason::EventLimit)) {
             return Err(TrialError::Inconclusive(messages::event_limit()));
         }
-        let witness = Witness { log, ..Witness::new(trial, run, loaded.text(), self.is_redis()) };
+        let witness = Witness { log, ..Witness::new(trial, run, &loaded.text(), self.is_redis()) };
         Ok(TrialRun { witnesses: vec![witness], note: None })
     }
 
-    /// Returns the trial as a scenario file with the user's overrides, which is how a finding reports and replays it.
+    /// Returns the trial as a spec, with the user's overrides.
     fn spec(&self, trial: &Trial, overrides: &[Override]) -> RunSpec {
         let lock = match self {
             Runner::Simulator(lock) => lock.as_ref(),
@@ -127,7 +125,7 @@ impl Runner {
                 locks::find(name).expect("a built-in lock")
             }
         };
-        RunSpec { overrides: overrides.to_vec(), ..RunSpec::new(ScenarioSource::from(&trial.scenario(lock))) }
+        RunSpec { overrides: overrides.to_vec(), ..RunSpec::from(&trial.scenario(lock)) }
     }
 
     fn search(
@@ -150,11 +148,10 @@ impl Runner {
             return Err(TrialError::Inconclusive(messages::stopped()));
         }
         let mut witnesses = Vec::new();
-        for (_, counterexample) in report.counterexamples() {
-            let run = checked(counterexample.replay(&request.spec.scenario)?)?;
-            let overrides = counterexample.replay_code.overrides.clone();
-            let (loaded, _) = RunSpec { overrides, ..request.spec.clone() }.load()?;
-            witnesses.push(Witness::new(trial, run, loaded.text(), self.is_redis()));
+        for spec in report.counterexamples().filter_map(|(property, _)| job.counterexample(property)) {
+            let run = checked(api::run(&spec)?)?;
+            let (loaded, _) = spec.load()?;
+            witnesses.push(Witness::new(trial, run, &loaded.text(), self.is_redis()));
         }
         Ok(TrialRun { witnesses, note: Some(messages::search_extent(report.states, report.stopped.is_none())) })
     }

@@ -133,6 +133,7 @@ impl RiskJob {
                 None => stages.push(tally.clone()),
             }
         }
+        // The number of complete stages in each shard: the last stage of a stopped shard is partial.
         let finished = shards.iter().map(|shard| shard.stages.len().saturating_sub(shard.stopped.is_some().into()));
         stages.truncate(finished.min().ok_or_else(inconsistent_shards)?.max(MAIN_STAGES));
         let (main, other_ttls) = stages.split_at(MAIN_STAGES.min(stages.len()));
@@ -153,6 +154,7 @@ impl RiskJob {
         self.shard.subrange(&match stage {
             0 => 0..end(0),
             1..MAIN_STAGES => end(stage - 1)..end(stage),
+            // An alternative TTL gets a quarter of the main sample's runs, and no fewer than there are strata.
             _ => 0..(self.runs / 4).max(self.sampler(stage).strata().len() as u64),
         })
     }
@@ -160,6 +162,7 @@ impl RiskJob {
 
 impl Job for RiskJob {
     type Task = Range<u64>;
+    /// The outer error means that the task was stopped before it ran; the inner one, that sampling failed.
     type Output = Result<Result<Tally, Error>, StopReason>;
     type Report = RiskReport;
 

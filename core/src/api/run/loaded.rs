@@ -1,6 +1,8 @@
 //! Loads a scenario, applies overrides and selects the locks to run.
 
-use super::{CheckedRun, ExpectationResult, Outcome, PreparedRun, RunResult, ScenarioSource, Timing};
+use std::borrow::Cow;
+
+use super::{CheckedRun, ExpectationResult, Outcome, PreparedRun, RunResult, RunSpec, ScenarioSource, Timing};
 use crate::api::Error;
 use crate::history::History;
 use crate::i18n::Text;
@@ -18,7 +20,8 @@ pub struct LoadedScenario {
     pub source: ScenarioSource,
     /// The overrides, in the order in which they were applied.
     pub overrides: Vec<Override>,
-    text: String,
+    /// The source's text with the overrides applied, if there are any.
+    edited: Option<String>,
 }
 
 impl LoadedScenario {
@@ -33,46 +36,44 @@ impl LoadedScenario {
         overrides: Vec<Override>,
         lock_names: &[impl AsRef<str>],
     ) -> Result<LoadedScenario, Error> {
-        let (scenario, text) = if overrides.is_empty() {
-            (source.parse()?, source.text.clone())
+        let (scenario, edited) = if overrides.is_empty() {
+            (source.parse()?, None)
         } else {
             let lock_names: Vec<&str> = lock_names.iter().map(AsRef::as_ref).collect();
             // A mistake in the file itself is reported without the overrides.
-            parse_with_overrides(source, &overrides, &lock_names)
-                .map_err(|error| source.parse().err().map_or(error, Error::File))?
+            let (scenario, text) = parse_with_overrides(source, &overrides, &lock_names)
+                .map_err(|error| source.parse().err().map_or(error, Error::File))?;
+            (scenario, Some(text))
         };
-        Ok(LoadedScenario { scenario, source: source.clone(), overrides, text })
-    }
-
-    /// Reloads the scenario for `lock` with additional overrides.
-    ///
-    /// # Errors
-    /// Fails if an override is invalid.
-    pub fn with_overrides(
-        &self,
-        extra: impl IntoIterator<Item = Override>,
-        lock: &LockSpec,
-    ) -> Result<LoadedScenario, Error> {
-        LoadedScenario::new(&self.source, self.overrides.iter().cloned().chain(extra).collect(), &[&lock.name])
+        Ok(LoadedScenario { scenario, source: source.clone(), overrides, edited })
     }
 
     /// Returns `changed`, a modified copy of this scenario, ready to run with `lock`. Expectations no longer apply.
     ///
-    /// Its replay codes hold the differences as overrides if they can, which is much shorter than the whole scenario.
+    /// Its replay codes hold the differences as overrides if those decode to the same value, which is much shorter than
+    /// the whole scenario.
     pub fn with_changes(&self, changed: Scenario, lock: &LockSpec) -> LoadedScenario {
         let without_expectations = |scenario| Scenario { expectations: Vec::new(), ..scenario };
         let changed = without_expectations(changed);
         let overrides =
             changed.overrides_from(&self.scenario, lock).into_iter().map(|(key, value)| Override { key, value });
-        let derived = self.with_overrides(overrides, lock).ok();
+        let overrides = self.overrides.iter().cloned().chain(overrides).collect();
+        let derived = self.source.is_file().then(|| LoadedScenario::new(&self.source, overrides, &[&lock.name]).ok());
         derived
+            .flatten()
             .filter(|derived| without_expectations(derived.scenario.clone()) == changed)
             .unwrap_or_else(|| changed.into())
     }
 
     /// Returns the TOML text with the overrides applied.
-    pub fn text(&self) -> &str {
-        &self.text
+    pub fn text(&self) -> Cow<'_, str> {
+        self.edited.as_deref().map_or_else(|| self.source.text(), Cow::Borrowed)
+    }
+
+    /// Returns the spec of a run of this scenario.
+    pub fn spec(&self, lock: &LockSpec, choices: ChoiceSpec) -> RunSpec {
+        let (scenario, overrides) = (self.source.clone(), self.overrides.clone());
+        RunSpec { scenario, lock: Some(lock.name.to_string()), overrides, choices: Some(choices) }
     }
 
     /// Resolves the requested locks and removes duplicates.
@@ -191,7 +192,7 @@ impl LoadedScenario {
 impl From<Scenario> for LoadedScenario {
     fn from(scenario: Scenario) -> LoadedScenario {
         let source = ScenarioSource::from(&scenario);
-        LoadedScenario { scenario, text: source.text.clone(), source, overrides: Vec::new() }
+        LoadedScenario { scenario, edited: None, source, overrides: Vec::new() }
     }
 }
 
@@ -202,7 +203,7 @@ fn parse_with_overrides(
     lock_names: &[&str],
 ) -> Result<(Scenario, String), Error> {
     let settings: Vec<String> = overrides.iter().map(|Override { key, value }| format!("{key}={value}")).collect();
-    let text = settings.iter().try_fold(source.text.clone(), |text, setting| scenario::set(&text, setting))?;
+    let text = settings.iter().try_fold(source.text().into_owned(), |text, setting| scenario::set(&text, setting))?;
     let label = format!("{} (--set {})", source.label, settings.join(" --set "));
     let scenario =
         Scenario::parse_for(&source.name, &text, lock_names).map_err(|errors| FileErrors { name: label, ..errors })?;

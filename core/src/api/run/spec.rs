@@ -1,5 +1,8 @@
 //! The inputs of a run.
 
+use std::borrow::Cow;
+use std::sync::Arc;
+
 use serde::{Deserialize, Serialize};
 
 use super::{LoadedScenario, messages};
@@ -46,7 +49,7 @@ impl RunSpec {
             ScenarioRef::Embedded { name, text } => (ScenarioSource::new(name, text), None),
             ScenarioRef::File { path, checksum } => (read_file(path)?, Some(*checksum)),
         };
-        let changed = checksum.is_some_and(|checksum| checksum != Checksum::new(&scenario.text));
+        let changed = checksum.is_some_and(|checksum| checksum != Checksum::new(&*scenario.text()));
         let warning = changed.then(|| ReplayWarning::ScenarioChanged(code.scenario.name().to_owned()));
         let spec = RunSpec {
             scenario,
@@ -73,29 +76,68 @@ impl RunSpec {
     }
 }
 
-/// Creates a spec for a scenario that was built as a value. The spec holds it as a file, so that replay codes can embed
-/// it.
+/// Creates a spec that runs a scenario value as it is.
 impl From<&Scenario> for RunSpec {
     fn from(scenario: &Scenario) -> RunSpec {
         RunSpec::new(scenario.into())
     }
 }
 
-/// The unparsed TOML source of a scenario.
+/// A scenario before overrides: the text of a file, or a value.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ScenarioSource {
     /// The topic and file stem, such as `expiry/gc-pause`.
     pub name: String,
     /// The name to show in diagnostics, usually the path that the user typed.
     pub label: String,
-    /// The TOML text.
-    pub text: String,
+    content: Content,
+}
+
+/// A value is written as TOML only to leave the process: in a replay code, a shard file or a message to a Web Worker.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "String", into = "String")]
+enum Content {
+    Toml(String),
+    Value(Arc<Scenario>),
+}
+
+impl From<String> for Content {
+    fn from(text: String) -> Content {
+        Content::Toml(text)
+    }
+}
+
+impl From<Content> for String {
+    fn from(content: Content) -> String {
+        match content {
+            Content::Toml(text) => text,
+            Content::Value(scenario) => scenario.to_toml(),
+        }
+    }
 }
 
 impl ScenarioSource {
     /// Creates a source whose label is its name.
     pub fn new(name: &str, text: &str) -> ScenarioSource {
-        ScenarioSource { name: name.to_owned(), label: name.to_owned(), text: text.to_owned() }
+        ScenarioSource { name: name.to_owned(), label: name.to_owned(), content: Content::Toml(text.to_owned()) }
+    }
+
+    /// Replaces the name that diagnostics show.
+    pub fn with_label(self, label: String) -> ScenarioSource {
+        ScenarioSource { label, ..self }
+    }
+
+    /// Returns whether the scenario was given as text.
+    pub(super) fn is_file(&self) -> bool {
+        matches!(self.content, Content::Toml(_))
+    }
+
+    /// Returns the scenario as TOML.
+    pub fn text(&self) -> Cow<'_, str> {
+        match &self.content {
+            Content::Toml(text) => Cow::Borrowed(text),
+            Content::Value(scenario) => Cow::Owned(scenario.to_toml()),
+        }
     }
 
     /// Creates a source from the contents of a file.
@@ -106,12 +148,17 @@ impl ScenarioSource {
         Ok(ScenarioSource { label: label.to_owned(), ..ScenarioSource::new(name, scenario::decode(label, bytes)?) })
     }
 
-    /// Parses the scenario.
+    /// Returns the scenario, parsing it if it is text.
     ///
     /// # Errors
     /// Returns the errors in the text, under the source's label.
     pub fn parse(&self) -> Result<Scenario, FileErrors> {
-        Scenario::parse(&self.name, &self.text).map_err(|errors| FileErrors { name: self.label.clone(), ..errors })
+        match &self.content {
+            Content::Toml(text) => {
+                Scenario::parse(&self.name, text).map_err(|errors| FileErrors { name: self.label.clone(), ..errors })
+            }
+            Content::Value(scenario) => Ok(Scenario::clone(scenario)),
+        }
     }
 
     /// Looks up a built-in scenario.
@@ -125,7 +172,7 @@ impl ScenarioSource {
 
     /// Returns whether both the name and the text match a built-in scenario.
     pub fn is_built_in(&self) -> bool {
-        library::find(&self.name).is_some_and(|scenario| scenario.text == self.text)
+        library::find(&self.name).is_some_and(|scenario| scenario.text == self.text())
     }
 
     /// Returns the source with the definition of a custom lock embedded, so that `--set` and replay codes apply to
@@ -138,23 +185,26 @@ impl ScenarioSource {
             return Ok(self);
         }
         let text =
-            scenario::with_custom_lock(&self.text, lock).map_err(|error| Error::new(Text::same(error.message())))?;
-        Ok(ScenarioSource { text, ..self })
+            scenario::with_custom_lock(&self.text(), lock).map_err(|error| Error::new(Text::same(error.message())))?;
+        Ok(ScenarioSource { content: Content::Toml(text), ..self })
     }
 
     /// Returns the reference that identifies this scenario in a replay code.
     pub fn reference(&self) -> ScenarioRef {
         if self.is_built_in() {
-            ScenarioRef::built_in(&self.name, &self.text)
+            ScenarioRef::built_in(&self.name, &self.text())
         } else {
-            ScenarioRef::custom(&self.name, &self.text)
+            ScenarioRef::custom(&self.name, &self.text())
         }
     }
 }
 
 impl From<&Scenario> for ScenarioSource {
     fn from(scenario: &Scenario) -> ScenarioSource {
-        ScenarioSource::new(&scenario.name, &scenario.to_toml())
+        ScenarioSource {
+            content: Content::Value(Arc::new(scenario.clone())),
+            ..ScenarioSource::new(&scenario.name, "")
+        }
     }
 }
 

@@ -71,7 +71,8 @@ impl Calibration {
             Err(reason) => plan.header.locks[0].untracked = Some(reason.clone()),
         }
         if let HolderRule::Entries(rule) = &mut plan.holder_rules[0] {
-            // If the program stores the start of its lease, the lease ends one TTL of this run later.
+            // A nonzero offset means that the program stores the start of its lease, not the end. The offset is then
+            // the TTL, so replace the calibration's TTL with this run's.
             let stores_start = rule.layouts.iter_mut().filter(|layout| layout.expiry_offset != 0);
             stores_start.for_each(|layout| layout.expiry_offset = plan.params[0].ttl.0.cast_signed());
         }

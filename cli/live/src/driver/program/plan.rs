@@ -32,7 +32,7 @@ pub fn plan(scenario: &Scenario, calibration: &Calibration) -> Result<Plan, Live
 }
 
 fn unsupported(scenario: &Scenario, plan: &Plan) -> Option<Text> {
-    let has_other_calls = |steps: &[Step]| {
+    let has_unsupported_calls = |steps: &[Step]| {
         let calls =
             steps.iter().filter(|step| matches!(step, Step::Lock { .. } | Step::Unlock { .. } | Step::Extend { .. }));
         calls.zip([Step::lock(0), Step::unlock(0)].iter().cycle()).any(|(call, expected)| call != expected)
@@ -44,12 +44,13 @@ fn unsupported(scenario: &Scenario, plan: &Plan) -> Option<Text> {
         other => matches!(other, FaultKind::StarveRenewal { .. }),
     };
     let features = [
+        // `params` has one entry per lock.
         (plan.params.len() > 1, tr!("several locks")),
         (plan.has_threads(), tr!("several clients in one process")),
         (plan.replication.is_automatic(), tr!("Sentinel or Cluster")),
         (scenario.resource.stored_in != ResourceStore::Separate, tr!("a resource on the lock's server")),
         (
-            scenario.clients.iter().any(|client| has_other_calls(&client.steps)),
+            scenario.clients.iter().any(|client| has_unsupported_calls(&client.steps)),
             tr!("lock calls other than alternating `lock` and `unlock`"),
         ),
         (
@@ -61,8 +62,8 @@ fn unsupported(scenario: &Scenario, plan: &Plan) -> Option<Text> {
     features.into_iter().find_map(|(is_used, feature)| is_used.then_some(feature))
 }
 
-/// Returns a time by which all clients could have worked one after another, all faults have ended and a waiter has run
-/// out of patience. A program can wait forever, and only this limit ends such a run.
+/// Returns a time by which all clients could have worked one after another, all faults have ended and the idle limit
+/// has passed. A program can wait forever, and only this limit ends such a run.
 fn time_limit(plan: &Plan) -> Time {
     let work = plan.clients.iter().map(|client| {
         let steps = client.worker.steps.iter().map(|step| if let Step::Work(span) = step { span.0 } else { 0 });

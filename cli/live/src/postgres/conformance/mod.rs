@@ -23,6 +23,8 @@ const REPLY_TIMEOUT: Duration = Duration::from_secs(10);
 /// modelled (see `docs/model.md`).
 const RANDOM_CASES: u64 = 64;
 const STATEMENTS: usize = 40;
+/// The number of clients in a random case. If all are blocked, only a timer can make progress.
+const RANDOM_CASE_CLIENTS: usize = 3;
 
 #[test]
 #[ignore = "needs PostgreSQL; run by cargo xtask test --all"]
@@ -53,6 +55,7 @@ struct Harness<'a> {
     blocked: BTreeMap<ClientId, String>,
     /// Whether the server's next step is nondeterministic, which ends the comparison.
     is_racy: bool,
+    /// The model's time in microseconds.
     now: i64,
     transcript: Vec<String>,
 }
@@ -89,6 +92,7 @@ impl<'a> Harness<'a> {
         LocalTime { wall: self.now, monotonic: self.now }
     }
 
+    /// Runs a script whose lines are `A: statement`, `A!` (client A disconnects) or `...` (wait for all timers).
     fn run(&mut self, case: &str) -> Result<(), String> {
         for line in case.lines().map(str::trim).filter(|line| !line.is_empty()) {
             let client = ClientId(u16::from(line.as_bytes()[0].wrapping_sub(b'A')));
@@ -111,7 +115,7 @@ impl<'a> Harness<'a> {
         self.transcript.push(line.to_owned());
         // Advance the clock so that deadlock checks run in arrival order.
         self.now += 1;
-        let statement = &line[3..];
+        let statement = &line["A: ".len()..];
         let execution = self.model.execute(self.clock(), Some(client), &Command::sql(statement));
         let server = self.server;
         let connection = self.connections.entry(client).or_insert_with(|| server.connect("postgres"));
@@ -126,7 +130,7 @@ impl<'a> Harness<'a> {
             }
         }
         self.deliver(execution.deliveries)?;
-        if self.blocked.len() == 3 { self.fire_timers() } else { Ok(()) }
+        if self.blocked.len() == RANDOM_CASE_CLIENTS { self.fire_timers() } else { Ok(()) }
     }
 
     /// Advances time until all timers have fired.
