@@ -23,32 +23,36 @@ pub struct CompareRequest {
 
 impl CompareRequest {
     /// The mechanisms of the summary, as `(name, label, technique)`.
-    pub const SUMMARY_LOCKS: [(&str, &str, &str); 7] = [
+    pub const SUMMARY_LOCKS: [(&str, &str, &str); 8] = [
         ("setnx-del", "v1", "SETNX"),
         ("setnx-expire", "v2", "+EXPIRE"),
         ("set-nx-ex", "v3", "SET NX EX"),
         ("token-lua", "v4", "token+Lua"),
         ("watchdog", "v5", "watchdog"),
         ("redlock", "Redlock", ""),
-        ("fenced+fencing", "fencing", ""),
+        ("fenced+fencing", "Redis", "fencing"),
+        ("etcd+fencing", "etcd", "fencing"),
     ];
 
-    /// Selects the classic Redis locks and the main failure modes.
+    /// Selects the classic Redis locks, fencing on Redis and on a consensus store, and the main failure modes.
     pub fn summary() -> CompareRequest {
         CompareRequest {
             locks: Self::SUMMARY_LOCKS.map(|(name, ..)| LockSelector::BuiltIn(name.to_owned())).to_vec(),
             faults: vec![
                 FailureMode::CrashHolding,
                 FailureMode::CrashMidCall,
+                FailureMode::Reset,
+                FailureMode::Partition,
                 FailureMode::DelayRelease,
                 FailureMode::LongWork,
+                FailureMode::LongWorkAnd(&FailureMode::CrashHolding),
+                FailureMode::LongWorkAnd(&FailureMode::Partition),
+                FailureMode::HungTask,
                 FailureMode::Pause,
                 FailureMode::DelayRequest,
-                FailureMode::Partition,
+                FailureMode::ClockServer,
                 FailureMode::Failover,
                 FailureMode::CrashDataLoss,
-                FailureMode::ClockServer,
-                FailureMode::ClockMajority,
                 FailureMode::CrashServer,
             ],
             timing: Timing::default(),
@@ -121,6 +125,14 @@ impl CompareReport {
     pub fn cells(&self) -> impl Iterator<Item = (&CompareRow, &CompareCell)> {
         self.rows.iter().flat_map(|row| row.cells.iter().map(move |cell| (row, cell)))
     }
+
+    /// Explains the cells in which a version of the Redis lock does worse than the one before it.
+    pub fn trade_offs(&self) -> Vec<Text> {
+        compare::trade_offs(&self.faults, |mechanism, fault| {
+            let (_, cell) = self.cells().find(|(row, cell)| row.mechanism == mechanism && cell.fault == fault)?;
+            Some(&cell.result.verdict)
+        })
+    }
 }
 
 /// The results for one mechanism.
@@ -132,12 +144,21 @@ pub struct CompareRow {
     pub lock: String,
     /// The protection at the resource.
     pub resource: Protection,
+    /// The service that keeps the fencing counter, if the resource checks fencing tokens.
+    pub fencing_counter: Option<String>,
     /// A description of the mechanism.
     pub title: Text,
     /// The overhead without faults, or `None` if the lock cannot run the workload.
     pub cost: Option<Overhead>,
     /// The cells, in the order of [`CompareReport::faults`].
     pub cells: Vec<CompareCell>,
+}
+
+impl CompareRow {
+    /// Returns the number of failure modes that the mechanism does not tolerate.
+    pub fn failures(&self) -> usize {
+        self.cells.iter().filter(|cell| cell.result.verdict.is_failure()).count()
+    }
 }
 
 /// The result for one mechanism and one failure mode.
@@ -279,6 +300,7 @@ impl CompareJob {
             mechanism: mechanism.name(),
             lock: mechanism.lock.name.to_string(),
             resource: mechanism.protection,
+            fencing_counter: mechanism.fencing_counter().map(str::to_owned),
             title: mechanism.title(),
             cost: Overhead::measure(mechanism),
             cells: self.failure_modes.iter().copied().map(CompareCell::skipped).collect(),

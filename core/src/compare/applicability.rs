@@ -8,7 +8,7 @@ use crate::locks::ServerRequirement;
 impl Baseline<'_> {
     /// Fails if the mechanism lacks the part that the failure mode breaks.
     pub fn check_applicable(&self) -> Result<(), Inapplicable> {
-        let (failure_mode, lock) = (self.setup.cell.failure_mode, &self.plan.lock);
+        let (failure_mode, lock) = (self.setup.cell.failure_mode.base(), &self.plan.lock);
         let uses_servers = self.history.events.iter().any(|event| matches!(event.kind, EventKind::Sent { .. }));
         if involves_server(failure_mode) && !uses_servers {
             return Err(Inapplicable::NoServer);
@@ -16,7 +16,6 @@ impl Baseline<'_> {
         let is_quorum = matches!(lock.requires, ServerRequirement::IndependentRedis { .. });
         let is_redis = is_quorum || lock.requires == ServerRequirement::Redis;
         let is_single_server = matches!(lock.requires, ServerRequirement::Redis | ServerRequirement::Database);
-        let is_cluster = !is_quorum && !is_single_server;
         match failure_mode {
             FailureMode::Reentry | FailureMode::PauseAfterCheck | FailureMode::DelayRelease
                 if !lock.guarantees.exclusion =>
@@ -24,9 +23,9 @@ impl Baseline<'_> {
                 Err(Inapplicable::NoLock)
             }
             FailureMode::Failover if is_quorum => Err(Inapplicable::NoReplicas),
+            FailureMode::Failover if self.setup.uses_consensus() => Ok(()),
             FailureMode::Failover | FailureMode::CrashDataLoss if !is_redis => Err(Inapplicable::Durable),
             FailureMode::Evict | FailureMode::CommandDelete if !is_redis => Err(Inapplicable::NoRedisKeys),
-            FailureMode::CrashServer if is_cluster => Err(Inapplicable::Cluster),
             FailureMode::CrashMajority if is_single_server => Err(Inapplicable::SingleServer),
             _ => Ok(()),
         }

@@ -6,9 +6,10 @@ use super::Witness;
 use super::outcome::RunOutcome;
 use super::setup::{Rejection, Setup, Variant};
 use crate::choices::Choices;
-use crate::history::{ClientEvent, EventKind, History};
+use crate::history::{ClientEvent, EventKind, History, LeaseIndex};
 use crate::scenario::{Fault, Scenario, format_faults};
 use crate::sim::{self, Plan};
+use crate::time::Span;
 
 /// A variant of a workload prepared for one lock, with its fault-free history.
 #[derive(Clone, Debug)]
@@ -27,6 +28,13 @@ impl Baseline<'_> {
     pub fn has_acquisition(&self) -> bool {
         let entered = |kind: &EventKind| matches!(kind, EventKind::Client { event: ClientEvent::Entered { .. }, .. });
         self.history.events.iter().any(|event| entered(&event.kind))
+    }
+
+    /// Returns the longest lease that the service granted or extended, if any had a TTL.
+    pub fn longest_lease(&self) -> Option<Span> {
+        let leases = LeaseIndex::new(&self.history);
+        let terms = leases.iter().flat_map(|lease| &lease.terms);
+        terms.filter_map(|term| Some(term.expires_at?.since(term.since))).max()
     }
 
     /// Classifies the fault-free run.

@@ -2,11 +2,10 @@
 
 use super::baseline::Baseline;
 use super::outcome::{RunOutcome, Severity};
-use super::setup::{Rejection, Setup, Variant};
-use super::{CellResult, CellVerdict, FailureMode, Inapplicable, Mechanism, Timing, Witness, messages};
-use crate::i18n::Text;
+use super::setup::{Rejection, Setup};
+use super::{CellResult, CellVerdict, FailureMode, Inapplicable, Mechanism, Timing, Untested, Witness, messages};
+use crate::scenario::Fault;
 use crate::sim::NotApplicable;
-use crate::time::Span;
 
 /// A cell of the comparison matrix.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -18,7 +17,7 @@ pub struct Cell<'a> {
 }
 
 impl<'a> Cell<'a> {
-    /// Injects the fault into each variant of the workload until one corrupts data, and then finds the threshold.
+    /// Injects the fault into each variant of the workload, and finds the threshold if it corrupts data.
     ///
     /// # Errors
     /// Fails if a run uses a command that is not modelled.
@@ -42,131 +41,125 @@ impl<'a> Cell<'a> {
         Ok(result)
     }
 
-    /// Returns the result, and the variant that corrupted data, if one did.
+    /// Returns the result, and the first variant in which the fault corrupted data, if it did in any.
     fn run_variants(&self, timing: Timing) -> Result<(CellResult, Option<Baseline<'a>>), Rejection> {
         let setup = Setup::new(*self, timing)?;
-        let mut tally = Tally::default();
-        for baseline in setup.baselines()? {
-            match tally.add_variant(&baseline) {
-                // A fault can apply to the first variant only, as when A never gets to release in another.
-                Err(Rejection::Inapplicable(_)) if !tally.variants.is_empty() => {}
-                result => result?,
-            }
-            if tally.corrupted > 0 {
-                return Ok((tally.finish(&setup), Some(baseline)));
-            }
-        }
-        let result = tally.finish(&setup);
-        let fits = timing.work().is_some_and(|work| work < setup.ttl);
-        if self.failure_mode == FailureMode::LongWork && fits && result.verdict == CellVerdict::Safe {
+        let is_short = self.failure_mode.has_long_work() && setup.work() < timing.ttl();
+        if is_short && self.failure_mode != FailureMode::LongWork {
             return Err(Rejection::Inapplicable(Inapplicable::ShortWork));
         }
-        Ok((result, None))
+        let baselines = setup.variants().into_iter().map(|variant| setup.baseline(variant));
+        let baselines = baselines.collect::<Result<Vec<Baseline>, Rejection>>()?;
+        // The other variants may lack injection points, as when A never gets to release.
+        baselines[0].injections().map_err(Rejection::Inapplicable)?;
+        // A workload that fails or cannot be checked by itself says nothing about the fault.
+        let skips_fault = self.failure_mode.case().is_some()
+            && baselines.iter().any(|baseline| baseline.outcome().severity >= Severity::Unknown);
+        let (mut tally, mut corrupting) = (Tally::default(), None);
+        for baseline in &baselines {
+            for faults in if skips_fault { vec![Vec::new()] } else { baseline.injections().unwrap_or_default() } {
+                tally.add(baseline.run(&faults)?, &faults, baseline);
+            }
+            if tally.result.corrupted > 0 && !skips_fault {
+                corrupting.get_or_insert_with(|| baseline.clone());
+            }
+        }
+        let result = CellResult { without_fault: skips_fault && tally.result.corrupted > 0, ..tally.finish()? };
+        if result.verdict == CellVerdict::Safe {
+            if is_short {
+                return Err(Rejection::Inapplicable(Inapplicable::ShortWork));
+            }
+            if let Some(lease) = baselines[0].longest_lease().filter(|lease| *lease >= setup.past_expiry()) {
+                return Err(Rejection::Untested(Untested::LongerLease(lease)));
+            }
+        }
+        Ok((CellResult { coverage: messages::coverage(&setup, skips_fault), ..result }, corrupting))
     }
 }
 
 fn rejected(rejection: Rejection) -> Result<CellResult, NotApplicable> {
-    match rejection {
-        Rejection::Inapplicable(reason) => Ok(CellResult::not_applicable(reason)),
-        Rejection::Unsupported(error) => Err(error),
-    }
+    let verdict = match rejection {
+        Rejection::Inapplicable(reason) => CellVerdict::NotApplicable { reason },
+        Rejection::Untested(reason) => CellVerdict::NotTested { reason },
+        Rejection::Unsupported(error) => return Err(error),
+    };
+    Ok(CellResult { verdict, ..CellResult::default() })
 }
 
 /// Accumulates the runs of a cell.
 #[derive(Debug, Default)]
 struct Tally {
-    runs: u32,
-    corrupted: u32,
-    unavailable: u32,
-    overlapped: u32,
-    completed: u32,
-    longest_wait: Span,
-    undecided: Option<Text>,
-    variants: Vec<Variant>,
-    worst: Option<(Rank, Witness)>,
+    result: CellResult,
+    worst: Rank,
 }
 
 /// Orders candidate witnesses by severity, then by whether critical sections overlapped.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 struct Rank {
     severity: Severity,
     overlapped: bool,
 }
 
-impl Rank {
-    const HARMLESS: Rank = Rank { severity: Severity::Safe, overlapped: false };
-}
-
 impl Tally {
-    fn add_variant(&mut self, baseline: &Baseline) -> Result<(), Rejection> {
-        for faults in baseline.injections().map_err(Rejection::Inapplicable)? {
-            let outcome = baseline.run(&faults)?;
-            // A run in which no fault took effect is no evidence of fault tolerance.
-            if faults.is_empty() || outcome.ineffective_faults < faults.len() {
-                self.add(outcome, || baseline.witness(&faults));
-            }
+    fn add(&mut self, run: RunOutcome, faults: &[Fault], baseline: &Baseline) {
+        // A run is evidence of fault tolerance only if a fault took effect and clients competed.
+        let is_effective = faults.is_empty() || run.ineffective_faults < faults.len();
+        if !is_effective || (run.severity == Severity::Safe && !run.contended) {
+            return;
         }
-        self.variants.push(baseline.variant);
-        Ok(())
-    }
-
-    fn add(&mut self, run: RunOutcome, witness: impl FnOnce() -> Witness) {
-        self.runs += 1;
-        self.corrupted += u32::from(run.severity == Severity::Corrupted);
-        self.unavailable += u32::from(run.severity == Severity::Unavailable);
-        self.overlapped += u32::from(run.overlapped);
-        self.completed += u32::from(run.completed);
-        self.longest_wait = self.longest_wait.max(run.longest_wait);
-        self.undecided = self.undecided.take().or(run.undecided);
+        let result = &mut self.result;
+        result.runs += 1;
+        result.corrupted += u32::from(run.severity == Severity::Corrupted);
+        result.stuck += u32::from(run.severity == Severity::Stuck);
+        result.unavailable += u32::from(run.severity == Severity::Unavailable);
+        result.overlapped += u32::from(run.overlapped);
+        result.completed += u32::from(run.completed);
+        result.longest_wait = result.longest_wait.max(run.longest_wait);
+        result.undecided = result.undecided.take().or(run.undecided);
         let rank = Rank { severity: run.severity, overlapped: run.overlapped };
-        let worst = self.worst.as_ref().map_or(Rank::HARMLESS, |(worst, _)| *worst);
         // Keep the first run that corrupts data, with or without overlap.
-        let is_worse = worst.severity != Severity::Corrupted && rank > worst;
-        if is_worse {
-            self.worst = Some((rank, Witness { violated: run.violated, ..witness() }));
+        if self.worst.severity != Severity::Corrupted && rank > self.worst {
+            self.worst = rank;
+            result.witness = Some(Witness { violated: run.violated, ..baseline.witness(faults) });
         }
     }
 
-    fn finish(self, setup: &Setup) -> CellResult {
-        if self.runs == 0 {
-            return CellResult::not_applicable(Inapplicable::NoEffect);
-        }
-        let verdict = if self.corrupted > 0 {
-            CellVerdict::Corrupted
-        } else if self.undecided.is_some() {
-            CellVerdict::Unknown
-        } else if self.unavailable > 0 {
-            CellVerdict::Unavailable
-        } else {
-            CellVerdict::Safe
+    fn finish(self) -> Result<CellResult, Rejection> {
+        let verdict = match self.worst.severity {
+            _ if self.result.runs == 0 => return Err(Rejection::Untested(Untested::NotReached)),
+            Severity::Safe => CellVerdict::Safe,
+            Severity::Unavailable => CellVerdict::Unavailable,
+            Severity::Stuck => CellVerdict::Stuck,
+            Severity::Unknown => CellVerdict::Unknown,
+            Severity::Corrupted => CellVerdict::Corrupted,
         };
-        CellResult {
-            verdict,
-            runs: self.runs,
-            corrupted: self.corrupted,
-            unavailable: self.unavailable,
-            overlapped: self.overlapped,
-            completed: self.completed,
-            longest_wait: self.longest_wait,
-            undecided: self.undecided.filter(|_| self.corrupted == 0),
-            coverage: messages::coverage(setup, &self.variants),
-            threshold: None,
-            witness: self.worst.map(|(_, witness)| witness),
-        }
+        let undecided = self.result.undecided.filter(|_| verdict == CellVerdict::Unknown);
+        Ok(CellResult { verdict, undecided, ..self.result })
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::compare::find_mechanisms;
+    use crate::compare::outcome::FAULTY_CLIENT;
+    use crate::compare::setup::Variant;
+    use crate::planner::faults;
+    use crate::time::Span;
 
     #[test]
-    fn a_cell_without_effective_runs_is_not_safe() {
-        let cell = Cell { mechanism: crate::compare::mechanisms()[0], failure_mode: FailureMode::Pause };
-        let setup = Setup::new(cell, Timing::default()).expect("a built-in lock");
-        assert_eq!(
-            Tally::default().finish(&setup).verdict,
-            CellVerdict::NotApplicable { reason: Inapplicable::NoEffect }
-        );
+    fn a_harmless_run_counts_only_with_contention_and_an_effective_fault() {
+        let mechanism = find_mechanisms("v4").expect("a built-in lock")[0];
+        let setup = Setup::new(Cell { mechanism, failure_mode: FailureMode::Pause }, Timing::default()).unwrap();
+        for (stagger, is_effective, is_tested) in [(1, true, true), (9, true, false), (1, false, false)] {
+            let baseline =
+                setup.baseline(Variant { stagger: Span::from_secs(stagger), ..setup.variants()[0] }).unwrap();
+            let mut fault = baseline.injections().unwrap()[0][0].clone();
+            fault.kind = faults::pause(FAULTY_CLIENT, Span::from_millis(1));
+            fault.at.occurrence += if is_effective { 0 } else { 9 };
+            let (mut tally, faults) = (Tally::default(), [fault]);
+            tally.add(baseline.run(&faults).unwrap(), &faults, &baseline);
+            assert_eq!(tally.finish().is_ok(), is_tested, "B starts after {stagger} s, effective: {is_effective}");
+        }
     }
 }

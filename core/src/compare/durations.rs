@@ -1,30 +1,37 @@
 //! The durations of a comparison's faults.
 
 use super::setup::Setup;
+use super::timing::SHORT_WORK;
 use crate::planner::Fraction;
 use crate::time::Span;
 
 /// The time, in TTLs, by which a fault outlasts the lease if it is to end during the next holder's work.
 const PAST_EXPIRY: Fraction = Fraction::new(1, 6);
 
-/// A time, in leases, that outlasts both the lease and the next holder's work.
+/// A time, in TTLs, that outlasts both the lease and the next holder's work.
 const LONG_TIME: Fraction = Fraction::new(5, 3);
 
-/// A clock jump, in leases, that expires even a fresh lease.
+/// A delay, in TTLs, that no client should have to wait out.
+const LASTING_DELAY: Fraction = Fraction::times(4);
+
+/// A clock jump, in TTLs, that expires even a fresh lease.
 const CLOCK_JUMP: Fraction = Fraction::new(4, 3);
 
-/// The duration of a restart or a failover, as a part of the short work time. The worst case is a server that is back
-/// while A is still working.
+/// The duration of a restart or a failover, as a part of the work that fits in the lease. The worst case is a server
+/// that is back while A is still working.
 const DOWNTIME: Fraction = Fraction::new(1, 15);
 
 /// The time, in TTLs, after which a crashed client restarts. Its lease is then still valid.
 const CLIENT_RESTART: Fraction = Fraction::new(1, 3);
 
+/// The time, in TTLs, in which a consensus store elects a new leader: etcd's default of 1 s at the default TTL.
+const ELECTION: Fraction = Fraction::new(1, 3);
+
 impl Setup<'_> {
     /// Returns the durations of pauses, delays and partitions. The first two end during the next holder's work, if
     /// they begin at the end and at the start of A's work. The last ends after it.
     pub fn fault_durations(&self) -> [Span; 3] {
-        [self.past_expiry() - self.timing.short_work(), self.past_expiry(), self.long_time()]
+        [self.past_expiry() - self.work_within_lease(), self.past_expiry(), self.long_time()]
     }
 
     /// Returns the durations of temporary outages: one that only breaks connections, and one that outlasts the lease.
@@ -33,22 +40,35 @@ impl Setup<'_> {
     }
 
     pub fn long_time(&self) -> Span {
-        LONG_TIME.of(self.ttl)
+        LONG_TIME.of(self.timing.ttl())
+    }
+
+    pub fn lasting_delay(&self) -> Span {
+        LASTING_DELAY.of(self.timing.ttl())
+    }
+
+    pub fn election(&self) -> Span {
+        ELECTION.of(self.timing.ttl())
     }
 
     pub fn clock_jump(&self) -> Span {
-        CLOCK_JUMP.of(self.ttl)
+        CLOCK_JUMP.of(self.timing.ttl())
     }
 
     pub fn downtime(&self) -> Span {
-        DOWNTIME.of(self.timing.short_work())
+        DOWNTIME.of(self.work_within_lease())
     }
 
     pub fn client_restart(&self) -> Span {
         CLIENT_RESTART.of(self.timing.ttl())
     }
 
-    fn past_expiry(&self) -> Span {
-        self.ttl + PAST_EXPIRY.of(self.timing.ttl())
+    /// Returns how much of its lease A has used up when it writes. A lease that outlasts the TTL has been renewed.
+    fn work_within_lease(&self) -> Span {
+        if self.work() < self.timing.ttl() { self.work() } else { SHORT_WORK.of(self.timing.ttl()) }
+    }
+
+    pub fn past_expiry(&self) -> Span {
+        self.timing.ttl() + PAST_EXPIRY.of(self.timing.ttl())
     }
 }

@@ -11,7 +11,7 @@ use crate::sim::FaultClass;
 
 /// A case of a [`FaultType`], or a workload without a fault, that a mechanism may have to tolerate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
+#[serde(into = "String", try_from = "String")]
 pub enum FailureMode {
     /// The client crashes in the critical section.
     CrashHolding,
@@ -23,6 +23,8 @@ pub enum FailureMode {
     Pause,
     /// The client is paused between an ownership check and its write.
     PauseAfterCheck,
+    /// The holder's task hangs forever, while its process and timers keep running.
+    HungTask,
     /// A request arrives late.
     DelayRequest,
     /// A release arrives after another client has acquired the lock.
@@ -57,16 +59,19 @@ pub enum FailureMode {
     Reentry,
     /// A request arrives twice.
     Duplicate,
+    /// Another failure mode strikes during work that takes longer than the lease.
+    LongWorkAnd(&'static FailureMode),
 }
 
 impl FailureMode {
-    /// All failure modes, in display order.
-    pub const ALL: [FailureMode; 22] = [
+    /// All failure modes, in display order. Long work is combined with the faults that can stop a lease's renewal.
+    pub const ALL: [FailureMode; 30] = [
         FailureMode::CrashHolding,
         FailureMode::CrashMidCall,
         FailureMode::LongWork,
         FailureMode::Pause,
         FailureMode::PauseAfterCheck,
+        FailureMode::HungTask,
         FailureMode::DelayRequest,
         FailureMode::DelayRelease,
         FailureMode::DropReply,
@@ -84,21 +89,41 @@ impl FailureMode {
         FailureMode::CommandDelete,
         FailureMode::Reentry,
         FailureMode::Duplicate,
+        FailureMode::LongWorkAnd(&FailureMode::CrashHolding),
+        FailureMode::LongWorkAnd(&FailureMode::DropReply),
+        FailureMode::LongWorkAnd(&FailureMode::Partition),
+        FailureMode::LongWorkAnd(&FailureMode::PartitionSilent),
+        FailureMode::LongWorkAnd(&FailureMode::Reset),
+        FailureMode::LongWorkAnd(&FailureMode::CrashServer),
+        FailureMode::LongWorkAnd(&FailureMode::CrashMajority),
     ];
 
     /// Returns the name used on the command line and in JSON, such as `crash-holding`.
     pub fn name(self) -> String {
-        match self.case() {
-            Some((fault, qualifier)) => fault.qualified(qualifier),
-            None if self == FailureMode::LongWork => "long-work".to_owned(),
-            None => "reentry".to_owned(),
+        match (self, self.case()) {
+            (FailureMode::LongWorkAnd(fault), _) => format!("{}+{fault}", FailureMode::LongWork),
+            (FailureMode::HungTask, _) => "hung-task".to_owned(),
+            (_, Some((fault, qualifier))) => fault.qualified(qualifier),
+            (FailureMode::LongWork, None) => "long-work".to_owned(),
+            (_, None) => "reentry".to_owned(),
         }
+    }
+
+    /// Returns whether the work takes longer than the lease.
+    pub fn has_long_work(self) -> bool {
+        matches!(self, FailureMode::LongWork | FailureMode::LongWorkAnd(_))
+    }
+
+    /// Returns the failure mode that is combined with long work, or `self` if this is not a combination.
+    pub fn base(self) -> FailureMode {
+        if let FailureMode::LongWorkAnd(fault) = self { *fault } else { self }
     }
 
     /// Returns the fault type and the qualifier of this case, or `None` if no fault is injected.
     pub fn case(self) -> Option<(FaultType, &'static str)> {
         Some(match self {
             FailureMode::LongWork | FailureMode::Reentry => return None,
+            FailureMode::LongWorkAnd(fault) => return fault.case(),
             FailureMode::CrashHolding => (FaultType::Crash, "holding"),
             FailureMode::CrashMidCall => (FaultType::Crash, "mid-call"),
             FailureMode::CrashServer => FaultClass::CrashServer.case(),
@@ -106,6 +131,7 @@ impl FailureMode {
             FailureMode::CrashDataLoss => FaultClass::CrashDataLoss.case(),
             FailureMode::Pause => FaultClass::Pause.case(),
             FailureMode::PauseAfterCheck => (FaultType::Pause, "after-check"),
+            FailureMode::HungTask => (FaultType::Pause, "task"),
             FailureMode::DelayRequest => (FaultType::Delay, "request"),
             FailureMode::DelayRelease => (FaultType::Delay, "release"),
             FailureMode::DropReply => FaultClass::DropReply.case(),
@@ -126,6 +152,20 @@ impl FailureMode {
 impl fmt::Display for FailureMode {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.name())
+    }
+}
+
+impl From<FailureMode> for String {
+    fn from(failure_mode: FailureMode) -> String {
+        failure_mode.name()
+    }
+}
+
+impl TryFrom<String> for FailureMode {
+    type Error = UnknownName;
+
+    fn try_from(name: String) -> Result<FailureMode, UnknownName> {
+        name.parse()
     }
 }
 

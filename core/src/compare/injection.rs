@@ -6,11 +6,12 @@ use std::sync::Arc;
 
 use super::baseline::Baseline;
 use super::outcome::{FAULTY_CLIENT, HEALTHY_CLIENT};
+use super::workload::FIRST_START;
 use super::{FailureMode, Inapplicable};
 use crate::history::{EventKind, Machine};
 use crate::planner::{Activity, ClientPhase, InjectionPoint, faults, injection_points};
 use crate::scenario::{Fault, FaultKind, MessageDirection};
-use crate::time::Span;
+use crate::time::{Span, Time};
 use crate::wire::{Command, NodeId};
 
 /// The faults of one run, which are injected together.
@@ -19,25 +20,28 @@ type FaultSet = Vec<FaultKind>;
 impl Baseline<'_> {
     /// Returns the faults of each run, with the default fault durations.
     pub fn injections(&self) -> Result<Vec<Vec<Fault>>, Inapplicable> {
-        self.expand(&self.setup.fault_durations(), self.setup.clock_jump())
+        let durations: Vec<_> = self.setup.fault_durations().map(Some).into_iter().chain([None]).collect();
+        self.expand(&durations, self.setup.clock_jump())
     }
 
     /// Returns the runs for a single fault duration or clock jump. Empty if the failure mode does not apply.
     pub fn injections_of_size(&self, size: Span) -> Vec<Vec<Fault>> {
-        self.expand(&[size], size).unwrap_or_default()
+        self.expand(&[Some(size)], size).unwrap_or_default()
     }
 
     /// Combines each injection point of the failure mode with each of its fault sets.
-    fn expand(&self, durations: &[Span], clock_jump: Span) -> Result<Vec<Vec<Fault>>, Inapplicable> {
-        let failure_mode = self.setup.cell.failure_mode;
+    ///
+    /// A duration of `None` stands for a fault that lasts longer than a healthy client should have to wait.
+    fn expand(&self, durations: &[Option<Span>], clock_jump: Span) -> Result<Vec<Vec<Fault>>, Inapplicable> {
+        let failure_mode = self.setup.cell.failure_mode.base();
         self.check_applicable()?;
         if failure_mode.case().is_none() {
             return Ok(vec![Vec::new()]);
         }
-        let fault_sets = self.fault_sets(durations, clock_jump);
+        let fault_sets = self.fault_sets(failure_mode, durations, clock_jump);
         let mut runs = Vec::new();
-        for point in injection_points(&self.history, FAULTY_CLIENT).iter().filter(|point| selects(failure_mode, point))
-        {
+        let points = injection_points(&self.history, FAULTY_CLIENT);
+        for point in points.iter().filter(|point| selects(failure_mode, point) && !self.is_repetition(point)) {
             let admitted = fault_sets.iter().filter(|set| set.iter().all(|kind| point.admits(kind)));
             let place = |kind: &FaultKind| Fault { kind: kind.clone(), at: point.at.clone() };
             runs.extend(admitted.map(|set| set.iter().map(place).collect()));
@@ -52,32 +56,46 @@ impl Baseline<'_> {
         Ok(runs)
     }
 
+    /// Returns whether `point` is more than a TTL away from both ends of the work, where the renewals only repeat.
+    fn is_repetition(&self, point: &InjectionPoint) -> bool {
+        let (worked, ttl) = (point.time.since(Time::START + FIRST_START), self.setup.timing.ttl());
+        point.phase == ClientPhase::Holding && ttl < worked && worked + ttl < self.variant.work
+    }
+
     /// Returns the fault sets to try at each injection point.
-    fn fault_sets(&self, durations: &[Span], clock_jump: Span) -> Vec<FaultSet> {
+    fn fault_sets(&self, failure_mode: FailureMode, durations: &[Option<Span>], clock_jump: Span) -> Vec<FaultSet> {
         let nodes = self.plan.params.first().map_or(&[][..], |params| &params.nodes);
         let majority = &nodes[..(nodes.len() / 2 + 1).min(nodes.len())];
         let forward = clock_jump.0.cast_signed();
         let durations = durations.iter().copied();
-        match self.setup.cell.failure_mode {
-            FailureMode::LongWork | FailureMode::Reentry => Vec::new(),
+        let pause = |worker_only, duration| FaultKind::Pause { client: FAULTY_CLIENT, worker_only, duration };
+        match failure_mode {
+            FailureMode::LongWork | FailureMode::Reentry | FailureMode::LongWorkAnd(_) => Vec::new(),
             FailureMode::CrashHolding | FailureMode::CrashMidCall => separately(
                 [None, Some(self.setup.client_restart())].map(|restart| faults::crash(FAULTY_CLIENT, restart)),
             ),
             FailureMode::Pause | FailureMode::PauseAfterCheck => {
-                separately(durations.map(|duration| faults::pause(FAULTY_CLIENT, duration)))
+                separately(durations.map(|duration| pause(false, duration)))
             }
+            FailureMode::HungTask => separately([pause(true, None)]),
             FailureMode::DelayRequest | FailureMode::DelayRelease => {
-                separately(durations.map(|by| faults::delay(FAULTY_CLIENT, MessageDirection::Request, by)))
+                let delays = durations.map(|by| by.unwrap_or(self.setup.lasting_delay()));
+                separately(delays.map(|by| faults::delay(FAULTY_CLIENT, MessageDirection::Request, by)))
             }
             FailureMode::DropReply => separately([faults::drop(FAULTY_CLIENT, MessageDirection::Reply)]),
             FailureMode::Duplicate => separately([faults::duplicate(FAULTY_CLIENT)]),
-            FailureMode::Partition => (durations.map(Some).chain([None]))
+            FailureMode::Partition => durations
                 .map(|duration| on_all(nodes, |node| faults::partition(FAULTY_CLIENT, node, duration)))
                 .collect(),
-            FailureMode::PartitionSilent => (durations.map(Some).chain([None]))
+            FailureMode::PartitionSilent => durations
                 .map(|duration| on_all(nodes, |node| faults::partition_silent(FAULTY_CLIENT, node, duration)))
                 .collect(),
             FailureMode::Reset => separately([FaultKind::Reset { client: FAULTY_CLIENT, node: None }]),
+            // At worst, the server that a cluster loses is its leader.
+            FailureMode::Failover | FailureMode::CrashServer if self.setup.uses_consensus() => {
+                let restart = Some(self.setup.election());
+                vec![on_all(nodes, |node| FaultKind::Down { node, restart, data_kept: Some(true) })]
+            }
             FailureMode::Failover => self.failovers(),
             FailureMode::CrashDataLoss => self.restarts(nodes),
             FailureMode::CrashServer => nodes.iter().flat_map(|node| self.outages(slice::from_ref(node))).collect(),
@@ -126,7 +144,7 @@ impl Baseline<'_> {
 /// Returns whether `point` is at the moment that the failure mode is about.
 fn selects(failure_mode: FailureMode, point: &InjectionPoint) -> bool {
     match failure_mode {
-        FailureMode::CrashHolding => point.phase == ClientPhase::Holding,
+        FailureMode::CrashHolding | FailureMode::HungTask => point.phase == ClientPhase::Holding,
         FailureMode::CrashMidCall => point.phase != ClientPhase::Holding,
         FailureMode::PauseAfterCheck => point.phase == ClientPhase::Checked,
         FailureMode::DelayRelease => {

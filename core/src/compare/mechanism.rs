@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Workload, messages};
 use crate::i18n::{Language, Text};
-use crate::locks::{self, LockCategory, LockSpec};
+use crate::locks::{self, LockCategory, LockSpec, ServerRequirement};
 
 /// A lock combined with a protection at the resource, such as `fenced+fencing`.
 #[derive(Clone, Copy, Debug)]
@@ -74,6 +74,17 @@ impl Mechanism<'_> {
             Protection::Nothing if !self.has_variants() => self.lock.name.to_string(),
             protection => format!("{}+{}", self.lock.name, protection.name()),
         }
+    }
+
+    /// Returns the service that keeps the fencing counter, if the resource checks fencing tokens.
+    pub fn fencing_counter(&self) -> Option<&'static str> {
+        (self.protection == Protection::Fencing).then_some(match self.lock.requires {
+            ServerRequirement::Redis | ServerRequirement::IndependentRedis { .. } => "Redis",
+            ServerRequirement::ZooKeeper => "ZooKeeper",
+            ServerRequirement::Etcd => "etcd",
+            ServerRequirement::Kubernetes => "Kubernetes",
+            ServerRequirement::Database => "SQL",
+        })
     }
 
     pub(super) fn has_variants(&self) -> bool {

@@ -1,10 +1,13 @@
 //! Localized messages for the comparison.
 
+use std::collections::BTreeSet;
+
 use super::baseline::Baseline;
-use super::setup::{Setup, Variant};
+use super::setup::Setup;
 use super::timing::REQUEST_TIMEOUT;
 use super::{
     CellResult, CellVerdict, FailureMode, Inapplicable, Mechanism, Protection, Threshold, Timing, UnknownMechanism,
+    Untested,
 };
 use crate::check::Property;
 use crate::history::{EndReason, Header};
@@ -13,11 +16,18 @@ use crate::tr;
 
 /// Describes the workloads that the verdicts cover. Show this with every comparison.
 pub fn workload_note(timing: Timing) -> Text {
+    let (short, long) = (timing.work_under(FailureMode::Pause), timing.work_under(FailureMode::LongWork));
     let work = match timing.work() {
-        Some(work) => tr!("work of up to {work}", work),
-        None => tr!("short and long work"),
+        Some(work) => tr!("{work} of work", work),
+        None => tr!("{short} of work (long work: {long})", short, long),
     };
-    tr!("Tested: a {ttl} TTL, {work}, staggered and simultaneous starts, one fault per run.", ttl = timing.ttl(), work)
+    tr!("Tested: a {ttl} TTL and {work} for every lock, one fault per run.", ttl = timing.ttl(), work)
+}
+
+/// Explains why it matters where the fencing counter is kept. Show this with every comparison that has one.
+pub fn counter_note() -> Text {
+    tr!("Fencing is as durable as its counter. Redis can lose it together with the lock. A consensus store such as \
+         etcd commits it to a majority, so a failover or a lost server is only a leader election.")
 }
 
 impl FailureMode {
@@ -29,6 +39,7 @@ impl FailureMode {
             FailureMode::LongWork => tr!("work outlasts the lease"),
             FailureMode::Pause => tr!("client pauses (GC)"),
             FailureMode::PauseAfterCheck => tr!("pause between check and write"),
+            FailureMode::HungTask => tr!("holder's task hangs forever"),
             FailureMode::DelayRequest => tr!("write or lock command delayed"),
             FailureMode::DelayRelease => tr!("release is delayed"),
             FailureMode::DropReply => tr!("reply is lost"),
@@ -46,6 +57,7 @@ impl FailureMode {
             FailureMode::CommandDelete => tr!("operator deletes the key"),
             FailureMode::Reentry => tr!("holder locks again (reentry)"),
             FailureMode::Duplicate => tr!("request is delivered twice"),
+            FailureMode::LongWorkAnd(fault) => tr!("long work, {fault}", fault = fault.title()),
         }
     }
 
@@ -67,6 +79,7 @@ impl FailureMode {
             FailureMode::PauseAfterCheck => {
                 tr!("A client confirms that it still holds the lock, and is paused before it writes.")
             }
+            FailureMode::HungTask => tr!("The holder's task never finishes, but its process and timers keep running."),
             FailureMode::DelayRequest => {
                 tr!("A write, a read or a lock command is delayed until its sender no longer holds the lock.")
             }
@@ -110,6 +123,9 @@ impl FailureMode {
             FailureMode::Duplicate => {
                 tr!("A request arrives twice, as with a double click or a redelivery from a queue.")
             }
+            FailureMode::LongWorkAnd(fault) => {
+                tr!("Like {fault}, during work that takes longer than the lease.", fault = fault.name())
+            }
         }
     }
 }
@@ -148,9 +164,20 @@ impl CellVerdict {
         match self {
             CellVerdict::Safe => tr!("ok"),
             CellVerdict::Corrupted => tr!("unsafe"),
-            CellVerdict::Unavailable => tr!("blocked"),
+            CellVerdict::Stuck => tr!("stuck"),
+            CellVerdict::Unavailable => tr!("outage"),
+            CellVerdict::NotTested { .. } => tr!("not tested"),
             CellVerdict::NotApplicable { .. } => tr!("n/a"),
             CellVerdict::Unknown => tr!("unknown"),
+        }
+    }
+
+    /// Returns the reason that the cell is not applicable or not tested.
+    pub fn reason(&self) -> Option<Text> {
+        match self {
+            CellVerdict::NotApplicable { reason } => Some(reason.message()),
+            CellVerdict::NotTested { reason } => Some(reason.message()),
+            _ => None,
         }
     }
 }
@@ -168,9 +195,6 @@ impl Inapplicable {
                 tr!("the service persists writes before it replies, and is modelled as never losing data")
             }
             Inapplicable::NoRedisKeys => tr!("no keys are stored in Redis"),
-            Inapplicable::Cluster => {
-                tr!("the cluster tolerates the loss of one server, and is modelled as a single service")
-            }
             Inapplicable::SingleServer => {
                 tr!("there is only one server (see crash-server)")
             }
@@ -178,9 +202,17 @@ impl Inapplicable {
             Inapplicable::NoInjectionPoint => {
                 tr!("the run has no event at which to inject this fault")
             }
-            Inapplicable::NoEffect => tr!("the fault took effect in none of the runs"),
             Inapplicable::ShortWork => tr!("the work fits in the lease"),
-            Inapplicable::Incompatible(reason) => reason.clone(),
+        }
+    }
+}
+
+impl Untested {
+    fn message(&self) -> Text {
+        match self {
+            Untested::NotReached => tr!("in no run did the fault take effect while clients competed"),
+            Untested::LongerLease(lease) => tr!("the lease lasts {lease}, which is longer than the TTL", lease),
+            Untested::Incompatible(reason) => reason.clone(),
         }
     }
 }
@@ -192,12 +224,17 @@ impl CellResult {
         match &self.verdict {
             CellVerdict::Safe if runs == 1 => tr!("ok in 1 run"),
             CellVerdict::Safe => tr!("ok in all {runs} runs", runs),
+            CellVerdict::Corrupted if self.without_fault => tr!("data corrupted even without the fault"),
             CellVerdict::Corrupted => {
                 tr!("data corrupted in {share}", share = self.share(self.corrupted))
             }
-            CellVerdict::Unavailable => {
-                tr!("blocked in {share}, but the data is safe", share = self.share(self.unavailable))
+            CellVerdict::Stuck => {
+                tr!("stuck until someone deletes the key in {share}; the data is safe", share = self.share(self.stuck))
             }
+            CellVerdict::Unavailable => {
+                tr!("unavailable during the fault in {share}; the data is safe", share = self.share(self.unavailable))
+            }
+            CellVerdict::NotTested { reason } => tr!("not tested: {cause}", cause = reason.message()),
             CellVerdict::NotApplicable { reason } => {
                 tr!("not applicable: {cause}", cause = reason.message())
             }
@@ -279,40 +316,41 @@ pub(super) fn undecided(property: Property, header: &Header, end: Option<EndReas
     }
 }
 
-/// Describes the workloads and the faults that were tried.
-pub(super) fn coverage(setup: &Setup, variants: &[Variant]) -> Text {
-    let workloads = variants.chunk_by(|left, right| left.work == right.work).map(|variants| {
-        let mut staggers: Vec<_> = variants.iter().map(|variant| variant.stagger).collect();
-        staggers.sort();
-        staggers.dedup();
-        match setup.cell.failure_mode {
-            FailureMode::Duplicate => tr!("A works alone for {work}", work = variants[0].work),
-            _ => tr!("A works for {work} (B starts {staggers} after A)", work = variants[0].work, staggers),
-        }
-    });
-    let (workloads, faults) = (Text::join_clauses(workloads), faults(setup));
+/// Describes the workload and the faults that were tried.
+pub(super) fn coverage(setup: &Setup, skips_fault: bool) -> Text {
+    let (variants, work, ttl) = (setup.variants(), setup.work(), setup.timing.ttl());
+    let staggers = Vec::from_iter(BTreeSet::from_iter(variants.iter().map(|variant| variant.stagger)));
+    let workload = match setup.cell.failure_mode {
+        FailureMode::Duplicate => tr!("A works alone for {work}", work),
+        _ => tr!("A works for {work} (B starts {staggers} after A)", work, staggers),
+    };
+    let faults = if skips_fault { tr!("no fault") } else { faults(setup) };
     let longer = variants.iter().filter_map(|variant| variant.timeout);
-    let timeouts: Vec<_> = [REQUEST_TIMEOUT.of(setup.timing.ttl())].into_iter().chain(longer).collect();
-    tr!("{faults}; TTL {ttl}; request timeout {timeouts}; {workloads}", faults, ttl = setup.ttl, timeouts, workloads)
+    let timeouts: Vec<_> = [REQUEST_TIMEOUT.of(ttl)].into_iter().chain(longer).collect();
+    tr!("{faults}; TTL {ttl}; request timeout {timeouts}; {workload}", faults, ttl, timeouts, workload)
 }
 
 fn faults(setup: &Setup) -> Text {
     let spans = setup.fault_durations().to_vec();
-    let variants = match setup.cell.failure_mode {
-        FailureMode::LongWork => return tr!("no fault"),
+    let variants = match setup.cell.failure_mode.base() {
+        FailureMode::LongWork | FailureMode::LongWorkAnd(_) => return tr!("no fault"),
         FailureMode::Reentry => return tr!("a nested acquisition by the holder"),
         FailureMode::CrashHolding | FailureMode::CrashMidCall => {
             tr!("with and without a restart")
         }
-        FailureMode::Pause | FailureMode::PauseAfterCheck | FailureMode::DelayRequest | FailureMode::DelayRelease => {
-            tr!("durations of {spans}", spans)
+        FailureMode::HungTask => tr!("a task that never resumes"),
+        FailureMode::DelayRequest | FailureMode::DelayRelease => {
+            tr!("durations of {spans}", spans = [spans, vec![setup.lasting_delay()]].concat())
         }
-        FailureMode::Partition | FailureMode::PartitionSilent => {
+        FailureMode::Pause | FailureMode::PauseAfterCheck | FailureMode::Partition | FailureMode::PartitionSilent => {
             tr!("for {spans}, and permanently", spans)
         }
         FailureMode::Reset => tr!("one reset of all connections"),
         FailureMode::DropReply => tr!("one lost reply"),
         FailureMode::Duplicate => tr!("one duplicated request"),
+        FailureMode::Failover | FailureMode::CrashServer if setup.uses_consensus() => {
+            tr!("a leader election of {time} that keeps the data", time = setup.election())
+        }
         FailureMode::Failover => tr!("failover to a fast and to a slow replica within {time}", time = setup.downtime()),
         FailureMode::CrashDataLoss => {
             tr!("each server, and all together, for {time}", time = setup.downtime())
@@ -328,7 +366,11 @@ fn faults(setup: &Setup) -> Text {
         }
         FailureMode::Evict | FailureMode::CommandDelete => tr!("each key"),
     };
-    tr!("{variants}, injected at each applicable event of client A", variants)
+    let faults = tr!("{variants}, injected at each applicable event of client A", variants);
+    if setup.work() > setup.timing.ttl() + setup.timing.ttl() {
+        return tr!("{faults} within one TTL of the start or the end of its work", faults);
+    }
+    faults
 }
 
 pub(super) fn never_acquired() -> Text {

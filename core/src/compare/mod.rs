@@ -1,11 +1,12 @@
 //! Compares locking mechanisms under a fixed set of failure modes.
 //!
-//! A [`Cell`] pairs one mechanism with one failure mode. [`Cell::evaluate`] runs a small workload without faults, then
-//! reruns it with the fault injected at each event of client A. The [`CellVerdict`] says whether any run corrupted data
-//! or blocked the other client, and a [`Witness`] reproduces the worst run.
+//! A [`Cell`] pairs one mechanism with one failure mode. The failure mode and the [`Timing`] fix the workload, so all
+//! locks face the same one. [`Cell::evaluate`] runs it without faults, then reruns it with the fault injected at each
+//! event of client A. The [`CellVerdict`] says whether any run corrupted data or blocked the other client, and a
+//! [`Witness`] reproduces the worst run.
 //!
 //! ```text
-//! workload -> variants (work time, contention) -> fault-free baseline -> injection points -> runs -> verdict
+//! workload -> B's start times -> fault-free baselines -> injection points -> runs -> verdict
 //! ```
 //!
 //! Cells are independent and deterministic. [`crate::api::compare::CompareJob`] evaluates a matrix of them.
@@ -32,14 +33,16 @@ mod setup;
 mod tests;
 mod threshold;
 mod timing;
+mod trade_off;
 mod workload;
 
 pub use cell::Cell;
 pub use failure_mode::FailureMode;
 pub use mechanism::{Mechanism, Protection, UnknownMechanism, find_mechanisms, lock_variants, mechanisms};
-pub use messages::workload_note;
+pub use messages::{counter_note, workload_note};
 pub use overhead::{Overhead, ROUND_TRIP};
-pub use result::{CellResult, CellVerdict, Inapplicable, Witness};
+pub use result::{CellResult, CellVerdict, Inapplicable, Untested, Witness};
 pub use threshold::Threshold;
 pub use timing::Timing;
+pub use trade_off::trade_offs;
 use workload::Workload;

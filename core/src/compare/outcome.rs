@@ -3,7 +3,9 @@
 use super::setup::Setup;
 use super::{FailureMode, Workload, messages};
 use crate::check::{Checker, Property, Verdict, Violation};
-use crate::history::{ClientEvent, Effect, Event, EventKind, Guard, Header, History, LockEvent, Operation, Outcome};
+use crate::history::{
+    ActiveFaults, ClientEvent, Effect, Event, EventKind, Guard, Header, History, LockEvent, Operation, Outcome,
+};
 use crate::i18n::Text;
 use crate::time::{Span, Time};
 use crate::wire::ClientId;
@@ -21,9 +23,16 @@ struct Classifier {
     workload: Workload,
     data_properties: &'static [Property],
     checker: Checker,
+    faults: ActiveFaults,
     updated: Updated,
+    /// The start of the healthy client's current wait for the lock.
     waiting_since: Option<Time>,
     longest_wait: Span,
+    liveness_timeout: Span,
+    /// Whether the faulty client has finished its steps.
+    is_faulty_done: bool,
+    /// Whether the healthy client started before that.
+    contended: bool,
     ineffective_faults: usize,
 }
 
@@ -38,6 +47,8 @@ struct Updated {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct RunOutcome {
     pub severity: Severity,
+    /// Whether two requests competed for the lock or the resource.
+    pub contended: bool,
     /// Whether mutual exclusion was violated.
     pub overlapped: bool,
     /// Whether the healthy client's work was completed.
@@ -51,12 +62,15 @@ pub(super) struct RunOutcome {
 }
 
 /// The severity of a run, from best to worst.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Severity {
     /// The data is safe and the healthy client finished.
+    #[default]
     Safe,
-    /// The data is safe, but the healthy client was blocked.
+    /// The data is safe, but the healthy client was blocked during the fault.
     Unavailable,
+    /// The data is safe, but the lock stayed blocked after the fault.
+    Stuck,
     /// The data may or may not be safe.
     Unknown,
     /// The data was corrupted.
@@ -79,9 +93,13 @@ impl Classifier {
             workload,
             data_properties,
             checker: Checker::new(header, properties),
+            faults: ActiveFaults::new(header),
             updated: Updated::default(),
             waiting_since: None,
             longest_wait: Span::ZERO,
+            liveness_timeout: header.liveness_timeout,
+            is_faulty_done: false,
+            contended: false,
             ineffective_faults: 0,
         }
     }
@@ -94,14 +112,17 @@ impl Classifier {
             // These tasks need to be done only once, by either client.
             Workload::Once | Workload::Stock => self.updated.by_faulty || self.updated.by_healthy,
         };
-        // In this failure mode, B never starts.
-        let completed = completed || (failure_mode == FailureMode::Duplicate && self.updated.by_faulty);
+        // In this failure mode, B never starts, and A's request competes with its own copy.
+        let is_duplicate = failure_mode == FailureMode::Duplicate;
+        let completed = completed || (is_duplicate && self.updated.by_faulty);
         let unknown = self.data_properties.iter().find(|property| self.checker.verdict(**property) == Verdict::Unknown);
         let undecided = unknown.map(|property| messages::undecided(*property, header, self.checker.end_reason()));
         let severity = if violates_any(self.data_properties) {
             Severity::Corrupted
         } else if undecided.is_some() {
             Severity::Unknown
+        } else if self.is_stuck() {
+            Severity::Stuck
         } else if violates_any(&LIVENESS_PROPERTIES) || !completed {
             Severity::Unavailable
         } else {
@@ -109,6 +130,7 @@ impl Classifier {
         };
         RunOutcome {
             severity,
+            contended: is_duplicate || self.contended,
             overlapped: violated.contains(&Property::MutualExclusion),
             completed,
             longest_wait: self.longest_wait,
@@ -118,34 +140,49 @@ impl Classifier {
         }
     }
 
+    /// Returns whether the run ended with the lock still blocked, although no fault was left to block it.
+    fn is_stuck(&self) -> bool {
+        let deadlocks = self.checker.violations(Property::NoDeadlock);
+        let is_blocked = self.waiting_since.is_some() || deadlocks.iter().any(|deadlock| deadlock.until == Time::NEVER);
+        is_blocked && self.faults.obstacles().next().is_none()
+    }
+
     /// Returns whether a violation of `property` counts against the mechanism.
     fn is_relevant(&self, property: Property) -> bool {
         let any_violation = |predicate: fn(&Violation) -> bool| self.checker.violations(property).iter().any(predicate);
         match property {
             // A job that never ran is an availability problem. Only a duplicate effect corrupts data.
             Property::ExactlyOnce => any_violation(|violation| !violation.clients.is_empty()),
-            // The faulty client is not expected to make progress.
+            // The faulty client is not expected to make progress, so a stall counts only if the healthy one sat it out.
             Property::Progress | Property::Available => {
-                any_violation(|violation| violation.clients.contains(&HEALTHY_CLIENT))
+                self.longest_wait >= self.liveness_timeout
+                    && any_violation(|violation| violation.clients.contains(&HEALTHY_CLIENT))
             }
             _ => true,
         }
     }
 
     fn observe(&mut self, event: &Event) {
+        if let Some(since) = self.waiting_since {
+            self.longest_wait = self.longest_wait.max(event.at.since(since));
+        }
         match &event.kind {
             EventKind::Effect(effect) => self.on_effect(effect),
+            EventKind::Client { client: FAULTY_CLIENT, event: ClientEvent::Finished { .. } } => {
+                self.is_faulty_done = true
+            }
             EventKind::Client { client: HEALTHY_CLIENT, event: client_event } => match client_event {
+                ClientEvent::Started { .. } => self.contended |= !self.is_faulty_done,
                 ClientEvent::Lock { event: LockEvent::Acquiring, .. } => {
                     self.waiting_since.get_or_insert(event.at);
                 }
-                ClientEvent::Entered { .. } | ClientEvent::Finished { .. } => self.end_wait(event.at),
+                ClientEvent::Entered { .. } | ClientEvent::Finished { .. } => self.waiting_since = None,
                 _ => {}
             },
             EventKind::IneffectiveFault { .. } => self.ineffective_faults += 1,
-            EventKind::End(_) => self.end_wait(event.at),
             _ => {}
         }
+        self.faults.step(event);
         self.checker.step(event);
     }
 
@@ -153,12 +190,6 @@ impl Classifier {
         let is_update = effect.operation != Operation::Read && matches!(effect.outcome, Outcome::Accepted(_));
         self.updated.by_faulty |= is_update && effect.client == FAULTY_CLIENT;
         self.updated.by_healthy |= is_update && effect.client == HEALTHY_CLIENT;
-    }
-
-    fn end_wait(&mut self, until: Time) {
-        if let Some(since) = self.waiting_since.take() {
-            self.longest_wait = self.longest_wait.max(until.since(since));
-        }
     }
 }
 

@@ -41,7 +41,7 @@ impl Overhead {
         // `Setup` requires a failure mode, but only its fault-free baseline runs here.
         let cell = Cell { mechanism: *mechanism, failure_mode: FailureMode::Pause };
         let setup = Setup::new(cell, Timing::default()).ok()?;
-        let work = setup.timing.short_work();
+        let work = setup.work();
         let staggered = |stagger| setup.baseline(Variant { work, stagger, timeout: None }).ok();
         let uncontended = staggered(UNCONTENDED_STAGGER)?;
         let staggers = CONTENDED_STAGGERS_MILLIS.map(Span::from_millis);

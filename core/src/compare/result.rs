@@ -15,12 +15,19 @@ pub enum CellVerdict {
     Safe,
     /// A run corrupted the data: a stale write, a lost update, overselling or a duplicate effect.
     Corrupted,
-    /// The data was always safe, but in some run the healthy client could not finish its work in time.
+    /// The data was always safe, but in some run the lock stayed blocked after the fault had ended.
+    Stuck,
+    /// The data was always safe, but in some run the healthy client was blocked for as long as the fault lasted.
     Unavailable,
     /// The failure mode does not apply to the mechanism.
     NotApplicable {
         /// The reason.
         reason: Inapplicable,
+    },
+    /// No run put the mechanism to the test.
+    NotTested {
+        /// The reason.
+        reason: Untested,
     },
     /// A run was [undecided](CellResult::undecided), or the comparison was stopped before this cell.
     #[default]
@@ -33,10 +40,23 @@ impl CellVerdict {
         match self {
             CellVerdict::Safe => "safe",
             CellVerdict::Corrupted => "corrupted",
+            CellVerdict::Stuck => "stuck",
             CellVerdict::Unavailable => "unavailable",
             CellVerdict::NotApplicable { .. } => "not-applicable",
+            CellVerdict::NotTested { .. } => "not-tested",
             CellVerdict::Unknown => "unknown",
         }
+    }
+
+    /// Returns whether the mechanism was shown not to tolerate the failure mode.
+    pub fn is_failure(&self) -> bool {
+        self.rank() > CellVerdict::Safe.rank()
+    }
+
+    /// Ranks the verdicts that judge a mechanism, from best to worst.
+    pub(super) fn rank(&self) -> Option<usize> {
+        let order = [CellVerdict::Safe, CellVerdict::Unavailable, CellVerdict::Stuck, CellVerdict::Corrupted];
+        order.iter().position(|verdict| verdict == self)
     }
 }
 
@@ -54,18 +74,24 @@ pub enum Inapplicable {
     Durable,
     /// The mechanism stores no keys in Redis.
     NoRedisKeys,
-    /// The service is a fault-tolerant cluster that is modelled as one server.
-    Cluster,
     /// There is only one server, so there is no majority to lose.
     SingleServer,
     /// The lock has no ownership check.
     NoOwnershipCheck,
     /// The baseline run has no event at which to inject the fault.
     NoInjectionPoint,
-    /// The fault was injected, but took effect in none of the runs.
-    NoEffect,
     /// The work is known to fit in the lease.
     ShortWork,
+}
+
+/// The reason that a failure mode applies to a mechanism, but was not tested.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Untested {
+    /// In no run did the fault take effect while clients competed.
+    NotReached,
+    /// The lock takes a lease of this duration, which the faults were not sized to outlast.
+    LongerLease(Span),
     /// The lock cannot run the workload at all.
     Incompatible(Text),
 }
@@ -76,11 +102,13 @@ pub struct CellResult {
     /// The verdict.
     #[serde(flatten)]
     pub verdict: CellVerdict,
-    /// The total number of runs.
+    /// The number of runs. Harmless ones count only if the fault took effect and clients competed.
     pub runs: u32,
     /// The number of runs that corrupted data.
     pub corrupted: u32,
-    /// The number of runs in which the data was safe but the healthy client was blocked.
+    /// The number of runs in which the data was safe but the lock stayed blocked after the fault.
+    pub stuck: u32,
+    /// The number of runs in which the data was safe but the healthy client was blocked during the fault.
     pub unavailable: u32,
     /// The number of runs that violated mutual exclusion.
     pub overlapped: u32,
@@ -89,6 +117,8 @@ pub struct CellResult {
     /// The healthy client's longest wait for the lock. An unsuccessful wait lasts until the end of the run.
     #[serde(rename = "longest_wait_micros")]
     pub longest_wait: Span,
+    /// Whether the workload alone corrupts data, in which case the fault was not injected.
+    pub without_fault: bool,
     /// The reason that the verdict is unknown although the cell was evaluated.
     pub undecided: Option<Text>,
     /// A description of the workloads and fault durations that were tried.
@@ -113,10 +143,4 @@ pub struct Witness {
     pub faults: Option<String>,
     /// The properties that the run violates.
     pub violated: Vec<Property>,
-}
-
-impl CellResult {
-    pub(super) fn not_applicable(reason: Inapplicable) -> CellResult {
-        CellResult { verdict: CellVerdict::NotApplicable { reason }, ..CellResult::default() }
-    }
 }

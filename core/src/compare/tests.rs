@@ -14,7 +14,8 @@ fn expected_phrases(failure_mode: FailureMode) -> &'static [&'static str] {
     match failure_mode {
         FailureMode::CrashHolding | FailureMode::CrashMidCall => &["A crashed"],
         FailureMode::LongWork => &["work took longer than its lease"],
-        FailureMode::Pause | FailureMode::PauseAfterCheck => &["A was paused"],
+        FailureMode::LongWorkAnd(fault) => expected_phrases(*fault),
+        FailureMode::Pause | FailureMode::PauseAfterCheck | FailureMode::HungTask => &["A was paused"],
         FailureMode::DelayRequest | FailureMode::DelayRelease => &["was delayed"],
         FailureMode::DropReply => &["was lost"],
         FailureMode::Partition => &["a network partition separated"],
@@ -37,7 +38,7 @@ const MAX_RUNS: usize = 8;
 /// Returns the first run of a cell that corrupts data.
 fn witness(mechanism: &Mechanism, failure_mode: FailureMode) -> Option<Witness> {
     let setup = Setup::new(Cell { mechanism: *mechanism, failure_mode }, Timing::default()).ok()?;
-    let baseline = setup.baseline(setup.simplest_variant()).ok()?;
+    let baseline = setup.baseline(setup.variants()[0]).ok()?;
     baseline.injections().ok()?.into_iter().take(MAX_RUNS).find_map(|faults| {
         let run = baseline.run(&faults).expect("supported commands");
         (run.severity == Severity::Corrupted).then(|| Witness { violated: run.violated, ..baseline.witness(&faults) })

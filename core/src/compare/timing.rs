@@ -4,12 +4,13 @@ use std::ops::RangeInclusive;
 
 use serde::{Deserialize, Serialize};
 
+use super::FailureMode;
 use crate::i18n::Text;
 use crate::planner::Fraction;
 use crate::time::Span;
 use crate::tr;
 
-/// The TTL and the work time of a comparison. The default is a 3 s TTL and work of unknown duration.
+/// The TTL and the work time of a comparison. By default, the TTL is 3 s and each failure mode has its own work.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Timing {
     ttl: Span,
@@ -18,6 +19,9 @@ pub struct Timing {
 
 /// Work, in TTLs, that fits in the lease and includes a renewal.
 pub(super) const SHORT_WORK: Fraction = Fraction::new(1, 2);
+
+/// Work, in TTLs, that needs many renewals.
+pub(super) const LONG_WORK: Fraction = Fraction::times(4);
 
 /// The request timeout of the workloads, in TTLs.
 pub(super) const REQUEST_TIMEOUT: Fraction = Fraction::new(1, 6);
@@ -32,7 +36,7 @@ impl Timing {
     /// The TTL of the built-in workloads.
     pub const DEFAULT_TTL: Span = Span::from_secs(3);
 
-    /// Creates a timing. `work` is the longest that the critical section can take, if that is known.
+    /// Creates a timing. `work` is the duration of client A's critical section in every run, if it is known.
     ///
     /// # Errors
     /// Fails unless the TTL is a whole number of milliseconds from 100 ms to 1 hour.
@@ -49,15 +53,19 @@ impl Timing {
         self.ttl
     }
 
-    /// Returns the longest work time, if it is known.
+    /// Returns the work time, if it is known.
     pub fn work(self) -> Option<Span> {
         self.work
     }
 
-    /// Returns [`SHORT_WORK`], or the longest work time if that is shorter.
-    pub(super) fn short_work(self) -> Span {
-        let half = SHORT_WORK.of(self.ttl);
-        self.work.map_or(half, |work| work.clamp(Span::from_millis(1), half))
+    /// Returns client A's work time under a failure mode, which is the same for all locks.
+    pub fn work_under(self, failure_mode: FailureMode) -> Span {
+        self.work.unwrap_or(if failure_mode.has_long_work() { LONG_WORK } else { SHORT_WORK }.of(self.ttl))
+    }
+
+    /// Shortens the work to at most `limit` TTLs.
+    pub(super) fn with_work_limit(self, limit: Fraction) -> Timing {
+        Timing { work: self.work.map(|work| work.min(limit.of(self.ttl))), ..self }
     }
 }
 

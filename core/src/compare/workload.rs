@@ -21,7 +21,7 @@ const HEALTHY_WORK: Fraction = Fraction::new(1, 6);
 /// The time, in TTLs, from the start of A to that of C, which queues behind B.
 const THIRD_START: Fraction = Fraction::new(1, 15);
 
-/// The time, in leases, within which a waiting client must make progress once the faults have ended.
+/// The time, in TTLs, within which a waiting client must make progress once the faults have ended.
 const LIVENESS_TIMEOUT: Fraction = Fraction::times(2);
 /// The same with a third client in the queue.
 const QUEUE_LIVENESS_TIMEOUT: Fraction = Fraction::times(3);
@@ -84,7 +84,7 @@ impl Setup<'_> {
     pub(super) fn scenario(&self, Variant { work, stagger, timeout }: Variant) -> Scenario {
         let mechanism = self.cell.mechanism;
         let mut scenario = self.workload().scenario(mechanism.lock);
-        if self.ttl != Timing::DEFAULT_TTL {
+        if self.timing.ttl() != Timing::DEFAULT_TTL {
             self.scale_times(&mut scenario);
         }
         protect(&mut scenario, mechanism.protection);
@@ -94,7 +94,7 @@ impl Setup<'_> {
         if let Some(timeout) = timeout {
             scenario.lock.timeout = Some(timeout);
             // The fault lasts until the request times out.
-            scenario.liveness_timeout = Some(LIVENESS_TIMEOUT.of(self.ttl) + timeout);
+            scenario.liveness_timeout = Some(LIVENESS_TIMEOUT.of(self.timing.ttl()) + timeout);
         }
         if self.is_replicated {
             let replication = Replication::new(FailoverMode::Manual);
@@ -119,14 +119,14 @@ impl Setup<'_> {
     /// Sets the times of the workload's file, which suit the default TTL, in proportion to this one.
     fn scale_times(&self, scenario: &mut Scenario) {
         let (workload, ttl) = (self.workload(), self.timing.ttl());
-        scenario.lock.ttl = self.ttl;
+        scenario.lock.ttl = ttl;
         scenario.lock.retry = RETRY_DELAY.of(ttl);
         scenario.lock.timeout = Some(REQUEST_TIMEOUT.of(ttl));
         let (work, liveness_timeout) = match workload {
             Workload::Queue => (SHORT_WORK, QUEUE_LIVENESS_TIMEOUT),
             Workload::Update | Workload::Once | Workload::Stock => (HEALTHY_WORK, LIVENESS_TIMEOUT),
         };
-        scenario.liveness_timeout = Some(liveness_timeout.of(self.ttl));
+        scenario.liveness_timeout = Some(liveness_timeout.of(ttl));
         for waiter in &mut scenario.clients[usize::from(HEALTHY_CLIENT.0)..] {
             waiter.steps = workload.steps(work.of(ttl), false);
         }

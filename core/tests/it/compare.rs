@@ -1,18 +1,22 @@
 //! Verdicts, witnesses and overhead in the comparison matrix.
 
-use locklab_core::api::compare::{CompareJob, CompareReport, CompareRequest, LockSelector};
+use locklab_core::api::compare::{CompareCell, CompareJob, CompareReport, CompareRequest, LockSelector};
 use locklab_core::api::{Job, StopReason, run_job};
 use locklab_core::check;
 use locklab_core::compare::{
-    Cell, CellResult, CellVerdict, FailureMode, Inapplicable, Mechanism, Overhead, Timing, Witness, find_mechanisms,
-    mechanisms,
+    Cell, CellResult, CellVerdict, FailureMode, Inapplicable, Mechanism, Overhead, Timing, Untested, Witness,
+    find_mechanisms, mechanisms,
 };
-use locklab_core::history::History;
+use locklab_core::history::{History, Step};
 use locklab_core::i18n::{Language, Localize};
 use locklab_core::locks::{self, LockCategory};
-use locklab_core::scenario::{library, set};
+use locklab_core::scenario::{Scenario, library, set};
+use locklab_core::time::Span;
 
 use crate::support;
+
+/// The versions v1 to v5 of the Redis lock.
+const VERSIONS: [&str; 5] = ["v1", "v2", "v3", "v4", "v5"];
 
 fn mechanism(name: &str) -> Mechanism<'static> {
     let rows = find_mechanisms(name).expect("a mechanism");
@@ -23,14 +27,30 @@ fn cell(name: &str, failure_mode: FailureMode) -> CellResult {
     Cell { mechanism: mechanism(name), failure_mode }.evaluate(Timing::default()).expect("supported commands")
 }
 
-/// Replays a witness from the scenario source, as `locklab run --set` does.
+/// Decides a cell at the given TTL and work time. An empty string selects the default.
+fn timed_cell(name: &str, failure_mode: FailureMode, ttl: &str, work: &str) -> CellResult {
+    let timing = Timing::new(ttl.parse().ok(), work.parse().ok()).expect("valid TTL");
+    Cell { mechanism: mechanism(name), failure_mode }.decide(timing).expect("supported commands")
+}
+
+fn report(request: &CompareRequest) -> CompareReport {
+    let mut job = CompareJob::new(request).expect("valid request");
+    run_job(&mut job, &mut |_| None);
+    job.report().expect("supported commands")
+}
+
 fn replay(witness: &Witness) -> History {
+    support::run(&witness_scenario(witness), &witness.lock).history
+}
+
+/// Builds the scenario of a witness from its source, as `locklab run --set` does.
+fn witness_scenario(witness: &Witness) -> Scenario {
     let text = library::find(&witness.scenario).expect("a built-in scenario").text.to_owned();
     let text = witness
         .overrides
         .iter()
         .fold(text, |text, (key, value)| set(&text, &format!("{key}={value}")).expect("valid override"));
-    support::run(&support::scenario(&witness.scenario, &text), &witness.lock).history
+    support::scenario(&witness.scenario, &text)
 }
 
 #[test]
@@ -41,8 +61,11 @@ fn cells_have_the_expected_verdicts() {
         ("none+unique-key", FailureMode::Duplicate, CellVerdict::Safe),
         ("none+atomic", FailureMode::LongWork, CellVerdict::Safe),
         ("none+script", FailureMode::Failover, CellVerdict::Corrupted),
-        ("setnx-del", FailureMode::CrashHolding, CellVerdict::Unavailable),
-        ("setnx-expire", FailureMode::CrashMidCall, CellVerdict::Unavailable),
+        ("setnx-del", FailureMode::CrashHolding, CellVerdict::Stuck),
+        ("setnx-del", FailureMode::CrashServer, CellVerdict::Stuck),
+        ("setnx-del", FailureMode::Pause, CellVerdict::Unavailable),
+        ("setnx-del", FailureMode::DelayRelease, CellVerdict::Unavailable),
+        ("setnx-expire", FailureMode::CrashMidCall, CellVerdict::Stuck),
         ("token-lua", FailureMode::CrashHolding, CellVerdict::Safe),
         ("token-lua", FailureMode::LongWork, CellVerdict::Corrupted),
         ("token-lua", FailureMode::Reentry, CellVerdict::Unavailable),
@@ -54,16 +77,20 @@ fn cells_have_the_expected_verdicts() {
         ("fenced+fencing", FailureMode::PauseAfterCheck, CellVerdict::Safe),
         ("fenced+fencing", FailureMode::Failover, CellVerdict::Corrupted),
         ("fenced+none", FailureMode::Pause, CellVerdict::Corrupted),
-        ("watchdog", FailureMode::Partition, CellVerdict::Corrupted),
+        // B arrives long after A has begun to wait in vain, and is served at once.
+        ("fenced+fencing", FailureMode::LongWorkAnd(&FailureMode::Partition), CellVerdict::Safe),
+        ("etcd+fencing", FailureMode::Failover, CellVerdict::Safe),
+        ("watchdog", FailureMode::Partition, CellVerdict::Safe),
+        ("watchdog", FailureMode::LongWorkAnd(&FailureMode::Partition), CellVerdict::Corrupted),
         ("token-lua", FailureMode::Partition, CellVerdict::Safe),
-        ("watchdog", FailureMode::DropReply, CellVerdict::Corrupted),
+        ("watchdog", FailureMode::LongWorkAnd(&FailureMode::DropReply), CellVerdict::Corrupted),
         ("advisory-lock", FailureMode::CrashServer, CellVerdict::Corrupted),
         ("setnx-timestamp", FailureMode::CrashHolding, CellVerdict::Safe),
         ("redlock", FailureMode::ClockServer, CellVerdict::Corrupted),
         ("redlock", FailureMode::CrashServer, CellVerdict::Safe),
         ("redlock", FailureMode::CrashMajority, CellVerdict::Unavailable),
         // The outage stops the renewals, and the work outlasts it.
-        ("redisson-multi", FailureMode::CrashServer, CellVerdict::Corrupted),
+        ("redisson-multi", FailureMode::LongWorkAnd(&FailureMode::CrashServer), CellVerdict::Corrupted),
         ("advisory-lock", FailureMode::CrashMidCall, CellVerdict::Safe),
         ("for-update+none", FailureMode::Partition, CellVerdict::Corrupted),
         ("for-update+transaction", FailureMode::Partition, CellVerdict::Safe),
@@ -75,6 +102,69 @@ fn cells_have_the_expected_verdicts() {
         let result = cell(name, failure_mode);
         assert_eq!(result.verdict, expected, "{name} against {failure_mode}: {result:?}");
         assert!(result.runs > 0 && !result.coverage.english().is_empty() && !result.coverage.chinese().is_empty());
+    }
+}
+
+#[test]
+fn each_version_is_no_worse_than_its_predecessor_except_in_explained_cells() {
+    let exceptions = [
+        "long-work, pause, pause-after-check, delay-release, clock-server, clock-majority, long-work+crash-holding, \
+         long-work+drop-reply, long-work+partition, long-work+partition-silent, long-work+reset, \
+         long-work+crash-server",
+        "",
+        "",
+        "hung-task, reentry",
+    ];
+    let locks = VERSIONS.map(|name| LockSelector::BuiltIn(name.to_owned())).to_vec();
+    let report = report(&CompareRequest { locks, ..CompareRequest::default() });
+    let notes = report.trade_offs();
+    let order = ["not-applicable", "safe", "unavailable", "stuck", "corrupted"];
+    let rank = |cell: &CompareCell| order.iter().position(|name| *name == cell.result.verdict.name()).expect("decided");
+    for ((rows, names), expected) in report.rows.windows(2).zip(VERSIONS.windows(2)).zip(exceptions) {
+        let worse = rows[0].cells.iter().zip(&rows[1].cells).filter(|(old, new)| rank(new) > rank(old));
+        let worse: Vec<String> = worse.map(|(_, cell)| cell.fault.name()).collect();
+        assert_eq!(worse.join(", "), expected, "the cells in which {} is worse than {}", names[1], names[0]);
+        let note = notes.iter().map(|note| note.english()).find(|note| note.contains(&format!("of {}:", names[1])));
+        let explained = note.and_then(|note| note.strip_suffix('.')?.split_once(&format!("than {} in: ", names[0])));
+        assert_eq!(explained.map_or("", |(_, cells)| cells), expected, "{note:?}");
+    }
+}
+
+#[test]
+fn counting_the_failures_of_the_summary_gives_the_right_order() {
+    let report = report(&CompareRequest::summary());
+    let failures: Vec<usize> = report.rows.iter().map(|row| row.failures()).collect();
+    assert!(failures.is_sorted_by(|earlier, later| earlier > later), "{failures:?}");
+}
+
+#[test]
+fn every_lock_runs_the_requested_work_and_ttl() {
+    for name in VERSIONS {
+        for failure_mode in [FailureMode::CrashHolding, FailureMode::Partition, FailureMode::LongWork] {
+            let result = timed_cell(name, failure_mode, "2s", "9s");
+            let coverage = result.coverage.english();
+            assert!(coverage.contains("TTL 2 s") && coverage.contains("A works for 9 s"), "{coverage}");
+            let Some(witness) = result.witness else { continue };
+            let scenario = witness_scenario(&witness);
+            assert_eq!(scenario.lock.ttl, Span::from_secs(2));
+            assert!(scenario.clients[0].steps.contains(&Step::Work(Span::from_secs(9))), "{name}, {failure_mode}");
+        }
+    }
+    let result = timed_cell("v4", FailureMode::Partition, "", "5s");
+    assert_eq!(result.summary().english(), "data corrupted even without the fault");
+}
+
+#[test]
+fn a_cell_that_tested_nothing_is_not_ok() {
+    let reason = |name, ttl| match timed_cell(name, FailureMode::ClockServer, ttl, "").verdict {
+        CellVerdict::NotTested { reason } => reason,
+        other => panic!("{name} with a TTL of {ttl}: {other:?}"),
+    };
+    assert_eq!(reason("etcd", "1s"), Untested::LongerLease(Span::from_secs(2)));
+    assert!(matches!(reason("v3", "1500ms"), Untested::Incompatible(_)), "EX takes whole seconds");
+    for failure_mode in [FailureMode::LongWork, FailureMode::LongWorkAnd(&FailureMode::Partition)] {
+        let verdict = timed_cell("v4", failure_mode, "", "1s").verdict;
+        assert_eq!(verdict, CellVerdict::NotApplicable { reason: Inapplicable::ShortWork });
     }
 }
 
@@ -115,7 +205,7 @@ fn inapplicable_cells_give_a_reason() {
     assert_eq!(reason("none", FailureMode::Reentry), Inapplicable::NoLock);
     assert_eq!(reason("redlock", FailureMode::Failover), Inapplicable::NoReplicas);
     assert_eq!(reason("token-lua", FailureMode::CrashMajority), Inapplicable::SingleServer);
-    assert_eq!(reason("etcd", FailureMode::CrashServer), Inapplicable::Cluster);
+    assert_eq!(reason("etcd", FailureMode::CrashDataLoss), Inapplicable::Durable);
 }
 
 #[test]
@@ -192,19 +282,14 @@ fn a_stopped_job_keeps_its_results_and_round_trips_through_json() {
 fn serialized_names_match_command_line_names() {
     for mode in FailureMode::ALL {
         assert_eq!(serde_json::json!(mode), mode.name());
+        assert_eq!(mode.name().parse(), Ok(mode));
     }
 }
 
 #[test]
 fn verdicts_do_not_depend_on_the_scale_of_the_ttl() {
     for failure_mode in FailureMode::ALL {
-        let verdict = |ttl: &str| {
-            let timing = Timing::new(ttl.parse().ok(), None).expect("valid TTL");
-            Cell { mechanism: mechanism("constant-token"), failure_mode }
-                .decide(timing)
-                .expect("supported commands")
-                .verdict
-        };
+        let verdict = |ttl| timed_cell("constant-token", failure_mode, ttl, "").verdict;
         assert_eq!([verdict("100ms"), verdict("1h")], [verdict("3s"), verdict("3s")], "{failure_mode}");
     }
 }

@@ -26,9 +26,11 @@ impl Matrix {
         rows.iter().any(|&failure_mode| {
             let decide = || Cell { mechanism, failure_mode }.decide(Timing::default()).expect("supported commands");
             let cell = self.0.entry((mechanism.name(), failure_mode)).or_insert_with(decide);
-            cell.verdict == CellVerdict::Corrupted
+            let shows_violation = cell.verdict == CellVerdict::Corrupted
                 || (property == Property::MutualExclusion && cell.overlapped > 0)
-                || (property == Property::NoDeadlock && cell.verdict == CellVerdict::Unavailable)
+                || (property == Property::NoDeadlock && cell.verdict.is_failure());
+            // Long work that fails by itself makes no claim about the fault.
+            shows_violation && !(failure_mode.has_long_work() && cell.without_fault)
         })
     }
 }
@@ -65,7 +67,8 @@ fn rows(faults: &[Fault], history: &History) -> Vec<FailureMode> {
     let fails_over =
         history.events.iter().any(|event| matches!(event.kind, EventKind::Fault(FaultEvent::Promoted { .. })));
     let injected = faults.iter().flat_map(|fault| failure_modes(&fault.kind)).copied();
-    fails_over.then_some(FailureMode::Failover).into_iter().chain(injected).collect()
+    let modes: Vec<_> = fails_over.then_some(FailureMode::Failover).into_iter().chain(injected).collect();
+    FailureMode::ALL.into_iter().filter(|row| modes.contains(&row.base())).collect()
 }
 
 fn has_rows(faults: &[Fault]) -> bool {

@@ -5,24 +5,25 @@ use std::rc::Rc;
 
 use locklab_core::api::Error;
 use locklab_core::api::compare::CompareCell;
-use locklab_core::compare::{FailureMode, Mechanism, find_mechanisms, mechanisms};
-use locklab_core::i18n::Language;
+use locklab_core::compare::{FailureMode, Mechanism, find_mechanisms, mechanisms, trade_offs};
+use locklab_core::i18n::{Language, Text};
 
 use super::{State, View};
 use crate::worker::{CellKey, Job, Message};
 
 /// The rows of the small table: the locks of the main story.
-const MAIN_MECHANISMS: [&str; 7] = ["v1", "v2", "v3", "v4", "v5", "redlock", "fenced+fencing"];
+const MAIN_MECHANISMS: [&str; 8] = ["v1", "v2", "v3", "v4", "v5", "redlock", "fenced+fencing", "etcd+fencing"];
 
-/// The columns of the small table, in the order in which the main story meets them.
+/// The columns of the small table, in the order in which the main story meets them. Each of v2 to v5 fails fewer
+/// of them than the version before it, as in the summary of `locklab compare`.
 const MAIN_FAILURE_MODES: [FailureMode; 7] = [
     FailureMode::CrashHolding,
     FailureMode::CrashMidCall,
+    FailureMode::Reset,
     FailureMode::DelayRelease,
     FailureMode::LongWork,
     FailureMode::Pause,
     FailureMode::Failover,
-    FailureMode::ClockMajority,
 ];
 
 /// The evaluated cells, the row filter and the expanded cell.
@@ -79,6 +80,15 @@ impl MatrixState {
     /// Returns a cell if it has been evaluated.
     pub fn entry(&self, key: &CellKey) -> Option<&Rc<CompareCell>> {
         self.entries.get(key)
+    }
+
+    /// Explains the visible cells in which a version of the Redis lock does worse than the one before it.
+    pub fn trade_offs(&self) -> Vec<Text> {
+        let visible: Vec<String> = self.rows().iter().map(Mechanism::name).collect();
+        trade_offs(self.columns(), |name, failure_mode| {
+            let name = visible.iter().find(|row| *row == name)?;
+            Some(&self.entry(&(name.clone(), failure_mode))?.result.verdict)
+        })
     }
 
     /// Returns the number of evaluated cells and the total.

@@ -78,7 +78,27 @@ fn the_matrix_is_localized() {
 fn the_comparison_opens_on_the_small_table() {
     let state = with_one_cell().apply(Action::Navigate("matrix".into()));
     let names: Vec<String> = state.matrix.rows().iter().map(|row| row.name()).collect();
-    assert_eq!(names, ["setnx-del", "setnx-expire", "set-nx-ex", "token-lua", "watchdog", "redlock", "fenced+fencing"]);
-    assert_eq!(state.matrix.progress(), (1, 49));
-    assert!(render(state).contains("✕ unsafe"));
+    assert_eq!(
+        names,
+        [
+            "setnx-del",
+            "setnx-expire",
+            "set-nx-ex",
+            "token-lua",
+            "watchdog",
+            "redlock",
+            "fenced+fencing",
+            "etcd+fencing"
+        ]
+    );
+    assert_eq!(state.matrix.progress(), (1, 56));
+    let messages = run_job(&state.matrix.job());
+    let state = messages.into_iter().fold(state, |state, message| update(&state, MatrixAction::Worker(message)));
+    let failures =
+        |row| state.matrix.entries(row).iter().flatten().filter(|cell| cell.result.verdict.is_failure()).count();
+    assert_eq!(state.matrix.rows().iter().map(failures).collect::<Vec<_>>(), [6, 5, 4, 3, 2, 3, 1, 0]);
+    let html = render(state);
+    for expected in ["✕ unsafe", "■ stuck", "○ outage", "counter kept in etcd", "Trade-off of v2"] {
+        assert!(html.contains(expected), "{expected}");
+    }
 }

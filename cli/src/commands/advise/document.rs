@@ -1,7 +1,7 @@
 //! A recommendation as a document, with its evidence, alternatives and remaining risks.
 
 use locklab_core::compare::advice::{Advice, Check, Evidence, Impact, Situation};
-use locklab_core::compare::{CellVerdict, Protection, workload_note};
+use locklab_core::compare::{CellVerdict, FailureMode, Protection, workload_note};
 use locklab_core::i18n::Text;
 use locklab_core::tr;
 use locklab_core::view::document::{Document, Tone};
@@ -22,10 +22,14 @@ pub fn build(situation: &Situation, advice: &Advice) -> Document {
     doc.section(tr!("Equally good alternatives"), |doc| doc.bullets(alternatives));
     doc.section(tr!("Remaining risks and mitigations"), |doc| remaining_risks(doc, advice, situation.check));
     doc.gap();
-    doc.paragraph(workload_note(situation.timing));
+    doc.paragraph(workload_note(situation.timing_under(FailureMode::Pause)));
+    let [with_faults, without] = [FailureMode::Pause, FailureMode::LongWork].map(|mode| situation.timing_under(mode));
+    if let Some(work) = without.work().filter(|_| with_faults != situation.timing) {
+        doc.paragraph(tr!("Your work was shortened for these runs. Without faults, {work} of it was tested.", work));
+    }
     if let Some(example) = advice.remaining_risks.first().or(advice.reasons.first()) {
         let (choice, fault, ttl) = (advice.choice, example.cell.failure_mode, situation.timing.ttl());
-        let work = situation.timing.work().map_or(String::new(), |work| format!(" --work {work}"));
+        let work = situation.timing_under(fault).work().map_or(String::new(), |work| format!(" --work {work}"));
         let command = format!("locklab compare --lock {choice} --faults {fault} --ttl {ttl}{work}");
         doc.line(Tone::Hint.text(tr!("To see the runs: {command}", command)));
     }

@@ -40,6 +40,7 @@ fn evidence_json(evidence: &Evidence) -> Value {
         "verdict": evidence.result.verdict.name(),
         "runs": evidence.result.runs,
         "corrupted": evidence.result.corrupted,
+        "stuck": evidence.result.stuck,
         "unavailable": evidence.result.unavailable,
         "overlapped": evidence.result.overlapped,
         "passes": evidence.passes(),

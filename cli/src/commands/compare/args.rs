@@ -32,7 +32,7 @@ pub struct CompareArgs {
     /// The lock's TTL, from 100ms to 1h [default: 3s].
     #[arg(long, allow_hyphen_values = true, value_name = "TIME", conflicts_with = "file")]
     pub ttl: Option<Span>,
-    /// Maximum duration of the critical section [default: both shorter and longer than the TTL].
+    /// Duration of the work in every row [default: half the TTL, and four TTLs in the long-work rows].
     #[arg(long, allow_hyphen_values = true, value_name = "TIME", conflicts_with = "file")]
     pub work: Option<Span>,
     /// Run only shard I of N; combine the results with `locklab merge`.

@@ -1,7 +1,6 @@
 //! Renders a comparison as CSV, with one record per cell.
 
 use locklab_core::api::compare::CompareReport;
-use locklab_core::compare::CellVerdict;
 use locklab_core::i18n::{Language, Localize};
 use serde::Serialize;
 
@@ -16,6 +15,7 @@ struct Record<'a> {
     verdict: &'a str,
     runs: u32,
     corrupted: u32,
+    stuck: u32,
     unavailable: u32,
     overlapped: u32,
     completed: u32,
@@ -34,15 +34,13 @@ pub(super) fn render(report: &CompareReport, language: Language) -> String {
         verdict: cell.result.verdict.name(),
         runs: cell.result.runs,
         corrupted: cell.result.corrupted,
+        stuck: cell.result.stuck,
         unavailable: cell.result.unavailable,
         overlapped: cell.result.overlapped,
         completed: cell.result.completed,
         longest_wait_ms: cell.result.longest_wait.as_millis(),
         safe_up_to_ms: cell.result.threshold.map(|threshold| threshold.safe.as_millis()),
-        reason: match &cell.result.verdict {
-            CellVerdict::NotApplicable { reason } => Some(reason.message().localize(language)),
-            CellVerdict::Safe | CellVerdict::Corrupted | CellVerdict::Unavailable | CellVerdict::Unknown => None,
-        },
+        reason: cell.result.verdict.reason().map(|reason| reason.localize(language)),
         replay_code: cell.replay_code.as_deref(),
     }))
 }

@@ -3,7 +3,7 @@
 use locklab_core::api;
 use locklab_core::api::compare::{CompareCell, CompareReport, CompareRequest, CompareRow};
 use locklab_core::check::Amount;
-use locklab_core::compare::{CellVerdict, Timing, workload_note};
+use locklab_core::compare::{CellVerdict, Timing, counter_note, workload_note};
 use locklab_core::i18n::Language;
 use locklab_core::tr;
 use locklab_core::view::document::{Document, Inline, Table, Tone};
@@ -35,6 +35,7 @@ impl<'a> Comparison<'a> {
         let mut doc = self.warning();
         doc.table(self.table(option));
         doc.paragraph(messages::verdict_note());
+        doc.bullets(self.report.trade_offs().into_iter().chain(self.has_counter().then(counter_note)));
         doc.paragraph(workload_note(self.timing));
         if !self.is_summary {
             doc.paragraph(messages::overhead_note());
@@ -76,6 +77,10 @@ impl<'a> Comparison<'a> {
         Ok(doc)
     }
 
+    fn has_counter(&self) -> bool {
+        self.report.rows.iter().any(|row| row.fencing_counter.is_some())
+    }
+
     /// Starts a document, with a warning if the comparison was stopped early.
     fn warning(&self) -> Document {
         let mut doc = Document::default();
@@ -102,6 +107,14 @@ impl<'a> Comparison<'a> {
                 tone(cell).text(cell.result.verdict.title()).link(anchor(row, cell), cell.result.summary())
             });
             table.row_with_id(&mode.name(), mode.title(), cells);
+        }
+        if self.report.faults.len() > 1 {
+            table
+                .row(tr!("faults not tolerated"), rows.iter().map(|row| Tone::Strong.text(row.failures().to_string())));
+        }
+        if self.has_counter() {
+            let counter = |row: &CompareRow| row.fencing_counter.clone().unwrap_or("-".to_owned());
+            table.row(tr!("fencing counter kept in"), rows.iter().map(counter));
         }
         if !self.is_summary {
             for (index, label) in messages::overhead_labels().into_iter().enumerate() {
@@ -139,9 +152,10 @@ fn details(doc: &mut Document, row: &CompareRow, cell: &CompareCell, verbose: bo
 fn tone(cell: &CompareCell) -> Tone {
     match cell.result.verdict {
         CellVerdict::Safe => Tone::Success,
-        CellVerdict::Corrupted => Tone::Error,
-        CellVerdict::Unavailable => Tone::Warning,
-        CellVerdict::NotApplicable { .. } | CellVerdict::Unknown => Tone::Muted,
+        // All failures stand out alike, because a reader counts them.
+        CellVerdict::Corrupted | CellVerdict::Stuck | CellVerdict::Unavailable => Tone::Error,
+        CellVerdict::NotTested { .. } | CellVerdict::Unknown => Tone::Warning,
+        CellVerdict::NotApplicable { .. } => Tone::Muted,
     }
 }
 

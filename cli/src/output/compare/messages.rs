@@ -13,7 +13,8 @@ pub fn overhead_labels() -> [Text; 3] {
 }
 
 pub fn verdict_note() -> Text {
-    tr!("A lock is unsafe if any run corrupted data, and blocked if a healthy client could not finish.")
+    tr!("unsafe: data was corrupted. stuck: the lock stayed blocked after the fault, until someone deletes the key. \
+         outage: the lock was unavailable only during the fault.")
 }
 
 pub fn overhead_note() -> Text {

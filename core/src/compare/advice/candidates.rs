@@ -26,6 +26,8 @@ pub(super) fn requirements(situation: &Situation) -> Vec<Requirement> {
             FailureMode::DropReply,
         ]);
     }
+    let with_long_work = situation.failure_modes().filter(|mode| *mode != mode.base());
+    failure_modes.extend(with_long_work.filter(|mode| failure_modes.contains(&mode.base())).collect::<Vec<_>>());
     if situation.task == Task::Once {
         failure_modes.push(FailureMode::Duplicate);
     }

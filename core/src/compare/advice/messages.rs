@@ -12,6 +12,7 @@ impl Remedy {
                 tr!("this lock is not reentrant: pass the held lock down instead of acquiring it again")
             }
             Remedy::SetTtl => tr!("set a TTL in the command that acquires the lock"),
+            Remedy::LimitHoldTime => tr!("limit how long a holder can keep the lock, and alert when it is exceeded"),
             Remedy::PlanForOutage => {
                 tr!("decide whether to stop or to continue without the lock when the lock service is unavailable")
             }

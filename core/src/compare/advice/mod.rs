@@ -13,7 +13,9 @@ use candidates::Requirement;
 pub use question::{Check, Impact, Server, Situation, Task};
 pub use remedy::Remedy;
 
-use super::{Cell, CellResult, CellVerdict, FailureMode, Inapplicable, Mechanism, Timing};
+use super::timing::LONG_WORK;
+use super::{Cell, CellResult, CellVerdict, FailureMode, Mechanism, Timing};
+use crate::planner::Fraction;
 
 /// A recommendation.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -43,6 +45,21 @@ pub struct Evidence {
 
 const MAX_ALTERNATIVES: usize = 2;
 
+/// The longest work, in TTLs, that is run without faults.
+const MAX_WORK: Fraction = Fraction::times(100);
+
+impl Situation {
+    /// Returns the timing at which a failure mode is tested. Very long work is shortened to keep the advice quick.
+    pub fn timing_under(&self, failure_mode: FailureMode) -> Timing {
+        self.timing.with_work_limit(if failure_mode == FailureMode::LongWork { MAX_WORK } else { LONG_WORK })
+    }
+
+    /// Returns the failure modes to consider. A known work time applies to all, so none needs a long-work version.
+    fn failure_modes(&self) -> impl Iterator<Item = FailureMode> {
+        FailureMode::ALL.into_iter().filter(|mode| self.timing.work().is_none() || *mode == mode.base())
+    }
+}
+
 impl Advice {
     /// Returns whether the recommended mechanism is lock-free.
     pub fn needs_no_lock(&self) -> bool {
@@ -56,10 +73,15 @@ impl Advice {
 }
 
 impl Evidence {
-    fn new(mechanism: Mechanism<'static>, failure_mode: FailureMode, is_strict: bool, timing: Timing) -> Evidence {
+    fn new(
+        mechanism: Mechanism<'static>,
+        failure_mode: FailureMode,
+        is_strict: bool,
+        situation: &Situation,
+    ) -> Evidence {
         let cell = Cell { mechanism, failure_mode };
         let result = cell
-            .decide(timing)
+            .decide(situation.timing_under(failure_mode))
             .unwrap_or_else(|error| CellResult { undecided: Some(error.reason), ..CellResult::default() });
         Evidence { cell, result, is_strict }
     }
@@ -71,12 +93,7 @@ impl Evidence {
 
     /// Returns whether the mechanism meets this requirement.
     pub fn passes(&self) -> bool {
-        let is_safe = match &self.result.verdict {
-            CellVerdict::Safe => true,
-            // A lock that cannot run the workload, for example with this TTL, has not passed it.
-            CellVerdict::NotApplicable { reason } => !matches!(reason, Inapplicable::Incompatible(_)),
-            CellVerdict::Corrupted | CellVerdict::Unavailable | CellVerdict::Unknown => false,
-        };
+        let is_safe = matches!(self.result.verdict, CellVerdict::Safe | CellVerdict::NotApplicable { .. });
         is_safe && !(self.is_strict && self.result.overlapped > 0)
     }
 }
@@ -87,7 +104,7 @@ pub fn advise(situation: &Situation) -> Advice {
     let mut rejected: Vec<Evidence> = Vec::new();
     let mut accepted: Vec<(Mechanism<'static>, Vec<Evidence>)> = Vec::new();
     for mechanism in candidates::candidates(situation) {
-        match evaluate(mechanism, &requirements, situation.timing) {
+        match evaluate(mechanism, &requirements, situation) {
             Ok(reasons) => accepted.push((mechanism, reasons)),
             Err(evidence) if accepted.is_empty() => rejected.push(*evidence),
             Err(_) => {}
@@ -97,7 +114,7 @@ pub fn advise(situation: &Situation) -> Advice {
         }
     }
     if accepted.is_empty() {
-        let all = evaluate_all(&rejected, &requirements, situation.timing);
+        let all = evaluate_all(&rejected, &requirements, situation);
         let best_score = all.iter().map(|(_, reasons)| failure_score(reasons)).min();
         let (best, worse): (Vec<_>, Vec<_>) =
             all.into_iter().partition(|(_, reasons)| Some(failure_score(reasons)) == best_score);
@@ -119,10 +136,10 @@ pub fn advise(situation: &Situation) -> Advice {
 fn evaluate(
     mechanism: Mechanism<'static>,
     requirements: &[Requirement],
-    timing: Timing,
+    situation: &Situation,
 ) -> Result<Vec<Evidence>, Box<Evidence>> {
     let evidence = |requirement: &Requirement| {
-        let evidence = Evidence::new(mechanism, requirement.failure_mode, requirement.is_strict, timing);
+        let evidence = Evidence::new(mechanism, requirement.failure_mode, requirement.is_strict, situation);
         if evidence.passes() { Ok(evidence) } else { Err(Box::new(evidence)) }
     };
     requirements.iter().map(evidence).collect()
@@ -132,13 +149,13 @@ fn evaluate(
 fn evaluate_all(
     rejected: &[Evidence],
     requirements: &[Requirement],
-    timing: Timing,
+    situation: &Situation,
 ) -> Vec<(Mechanism<'static>, Vec<Evidence>)> {
     let evaluate_one = |evidence: &Evidence| {
         let mechanism = evidence.cell.mechanism;
         let reasons = requirements
             .iter()
-            .map(|requirement| Evidence::new(mechanism, requirement.failure_mode, requirement.is_strict, timing));
+            .map(|requirement| Evidence::new(mechanism, requirement.failure_mode, requirement.is_strict, situation));
         (mechanism, reasons.collect())
     };
     rejected.iter().map(evaluate_one).collect()
@@ -168,11 +185,12 @@ fn remaining_risks(
     reasons: &[Evidence],
 ) -> Vec<Evidence> {
     let required = reasons.iter().filter(|evidence| !evidence.passes()).cloned();
-    let others = FailureMode::ALL
-        .into_iter()
+    let others = situation
+        .failure_modes()
         .filter(|failure_mode| !requirements.iter().any(|requirement| requirement.failure_mode == *failure_mode));
     let others = others
-        .map(|failure_mode| Evidence::new(choice, failure_mode, false, situation.timing))
-        .filter(|evidence| !evidence.passes());
+        .map(|failure_mode| Evidence::new(choice, failure_mode, false, situation))
+        // A workload that fails by itself is already among the required risks, as `long-work`.
+        .filter(|evidence| !evidence.passes() && !evidence.result.without_fault);
     required.chain(others).collect()
 }

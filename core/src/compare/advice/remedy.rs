@@ -10,6 +10,8 @@ pub enum Remedy {
     AvoidReentry,
     /// Set the TTL atomically with the acquisition.
     SetTtl,
+    /// Bound the time for which a holder can keep the lock.
+    LimitHoldTime,
     /// Choose between failing open and failing closed.
     PlanForOutage,
     /// Deduplicate requests in a separate table.
@@ -35,10 +37,16 @@ pub enum Remedy {
 impl Evidence {
     /// Returns the mitigation for this failure, given the checks that the resource supports.
     pub fn remedy(&self, check: Check) -> Remedy {
-        if self.result.verdict == CellVerdict::Unavailable {
-            return match self.cell.failure_mode {
+        if matches!(self.result.verdict, CellVerdict::Stuck | CellVerdict::Unavailable) {
+            return match self.cell.failure_mode.base() {
                 FailureMode::Reentry => Remedy::AvoidReentry,
                 FailureMode::CrashHolding | FailureMode::CrashMidCall => Remedy::SetTtl,
+                FailureMode::Pause
+                | FailureMode::PauseAfterCheck
+                | FailureMode::HungTask
+                | FailureMode::DelayRequest
+                | FailureMode::DelayRelease => Remedy::LimitHoldTime,
+                _ if self.result.verdict == CellVerdict::Stuck => Remedy::SetTtl,
                 _ => Remedy::PlanForOutage,
             };
         }

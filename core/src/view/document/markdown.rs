@@ -10,7 +10,7 @@ use crate::{tr, view};
 const TIMELINE_WIDTH: usize = 110;
 
 /// The width, in characters, above which a table is split.
-const TABLE_WIDTH: usize = 140;
+const TABLE_WIDTH: usize = 180;
 
 impl Document {
     /// Renders the document as Markdown.

@@ -3,7 +3,7 @@
 mod detail;
 mod row;
 
-use locklab_core::compare::{FailureMode, Timing, workload_note};
+use locklab_core::compare::{FailureMode, Timing, counter_note, workload_note};
 use locklab_core::i18n::Language;
 use locklab_core::tr;
 use yew::{Callback, Html, InputEvent, KeyboardEvent, html};
@@ -31,6 +31,8 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
         })
     };
     let rows = matrix.rows();
+    let counter = rows.iter().any(|row| row.fencing_counter().is_some()).then(counter_note);
+    let notes = matrix.trade_offs().into_iter().chain(counter).chain([workload_note(Timing::default())]);
     html! {
         <main key="matrix" class="matrix">
             <section class="intro">
@@ -80,7 +82,7 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
                             </tbody>
                         </table>
                     </div>
-                    <p class="muted small">{ workload_note(Timing::default()).in_language(language) }</p>
+                    { for notes.map(|note| html! { <p class="muted small">{ note.in_language(language) }</p> }) }
                     <p class="muted small keys">{ messages.matrix_keys }</p>
                 }
             </section>
@@ -108,6 +110,7 @@ fn legend(language: Language) -> Html {
     let symbols = [
         ("✓", messages.legend_safe),
         ("✕", messages.legend_corrupted),
+        ("■", messages.legend_stuck),
         ("○", messages.legend_unavailable),
         ("–", messages.legend_not_applicable),
         ("*", messages.legend_overlap),

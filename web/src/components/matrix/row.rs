@@ -38,7 +38,13 @@ pub fn Row(properties: &RowProperties) -> Html {
     html! {
         <>
         <tr>
-            <th scope="row">{ lock_version(&mechanism.lock.name) }{ mechanism.title().in_language(*language) }</th>
+            <th scope="row">
+                { lock_version(&mechanism.lock.name) }
+                { mechanism.title().in_language(*language) }
+                if let Some(service) = mechanism.fencing_counter() {
+                    <small>{ tr!("counter kept in {service}", service).in_language(*language) }</small>
+                }
+            </th>
             { for columns.iter().zip(entries).enumerate().map(|(column, (failure_mode, entry))| match entry {
                 Some(entry) => cell(properties, column, *failure_mode, entry),
                 None => html! {
@@ -86,7 +92,7 @@ fn cell(properties: &RowProperties, column: usize, failure_mode: FailureMode, en
                 onclick={dispatch.reform(move |_| Action::Matrix(MatrixAction::ToggleDetails(Some(key.clone()))))}>
                 <span aria-hidden="true">
                     <span class="cell-word">{ word(result, *language) }</span>
-                    if !matches!(result.verdict, CellVerdict::NotApplicable { .. }) {
+                    if result.runs > 0 {
                         <small>{ run_counts(result) }</small>
                     }
                     if let Some(threshold) = result.threshold {
@@ -106,8 +112,9 @@ fn word(result: &CellResult, language: Language) -> String {
     let symbol = match result.verdict {
         CellVerdict::Safe => "✓",
         CellVerdict::Corrupted => "✕",
+        CellVerdict::Stuck => "■",
         CellVerdict::Unavailable => "○",
-        CellVerdict::Unknown => "?",
+        CellVerdict::NotTested { .. } | CellVerdict::Unknown => "?",
         CellVerdict::NotApplicable { .. } => "–",
     };
     format!("{symbol} {}{}", result.verdict.title().in_language(language), if result.overlapped > 0 { "*" } else { "" })
@@ -117,6 +124,7 @@ fn word(result: &CellResult, language: Language) -> String {
 fn run_counts(result: &CellResult) -> String {
     match result.verdict {
         CellVerdict::Corrupted => format!("{}/{}", result.corrupted, result.runs),
+        CellVerdict::Stuck => format!("{}/{}", result.stuck, result.runs),
         CellVerdict::Unavailable => format!("{}/{}", result.unavailable, result.runs),
         _ => result.runs.to_string(),
     }

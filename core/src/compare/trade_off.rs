@@ -1,0 +1,37 @@
+//! Explains the cells in which a version of the Redis lock does worse than the one before it.
+
+use super::{CellVerdict, FailureMode};
+use crate::i18n::Text;
+use crate::tr;
+
+/// Returns a note for each version that gives something up in a table of `failure_modes`.
+///
+/// `verdict` looks up a cell by the name of its mechanism, and returns `None` if the table has no such cell.
+pub fn trade_offs<'a>(
+    failure_modes: &[FailureMode],
+    verdict: impl Fn(&str, FailureMode) -> Option<&'a CellVerdict>,
+) -> Vec<Text> {
+    let cells = |lock, predecessor| {
+        let is_worse = |mode: &&FailureMode| {
+            let rank = |name| verdict(name, **mode)?.rank();
+            rank(lock).zip(rank(predecessor)).is_some_and(|(new, old)| new > old)
+        };
+        let names: Vec<String> = failure_modes.iter().filter(is_worse).map(|mode| mode.name()).collect();
+        (!names.is_empty()).then(|| Text::list(names))
+    };
+    let expiry = cells("setnx-expire", "setnx-del").map(|cells| {
+        tr!(
+            "Trade-off of v2: a TTL frees the lock of a dead holder, but also expires under a live one. It is worse \
+             than v1 in: {cells}.",
+            cells
+        )
+    });
+    let renewal = cells("watchdog", "token-lua").map(|cells| {
+        tr!(
+            "Trade-off of v5: a watchdog keeps the lock through long work, but also for a holder that will never \
+             finish. It is worse than v4 in: {cells}.",
+            cells
+        )
+    });
+    expiry.into_iter().chain(renewal).collect()
+}
