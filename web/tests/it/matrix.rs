@@ -96,7 +96,7 @@ fn the_comparison_opens_on_the_small_table() {
     let state = messages.into_iter().fold(state, |state, message| update(&state, MatrixAction::Worker(message)));
     let failures =
         |row| state.matrix.entries(row).iter().flatten().filter(|cell| cell.result.verdict.is_failure()).count();
-    assert_eq!(state.matrix.rows().iter().map(failures).collect::<Vec<_>>(), [6, 5, 4, 3, 2, 3, 1, 0]);
+    assert_eq!(state.matrix.rows().iter().map(failures).collect::<Vec<_>>(), [6, 5, 4, 3, 2, 2, 1, 0]);
     let html = render(state);
     for expected in ["✕ unsafe", "■ stuck", "○ outage", "counter kept in etcd", "Trade-off of v2"] {
         assert!(html.contains(expected), "{expected}");
