@@ -17,6 +17,8 @@ use smallvec::SmallVec;
 pub enum ChoiceKind {
     /// The order of simultaneous events.
     Order,
+    /// The order of the remaining events of an instant in which the run has already left the default order.
+    Reorder,
     /// A message delay, in microseconds above the link's minimum.
     Delay,
     /// Whether a message is lost (1) or not (0).
@@ -29,8 +31,17 @@ pub enum ChoiceKind {
     NodeOrder,
     /// The fault that a search injects at this point, if any.
     Fault,
-    /// The duration of a fault that a search injected, as an index into the candidate durations.
+    /// The end of a fault or the arrival of a client in a search, as an index into the candidate times.
     Duration,
+    /// Whether a search keeps the scenario's start times (0) or chooses them (1).
+    Arrival,
+}
+
+impl ChoiceKind {
+    /// Returns whether the alternatives are the values of a range or a probability, rather than separate cases.
+    fn is_range(self) -> bool {
+        matches!(self, ChoiceKind::Delay | ChoiceKind::Jitter | ChoiceKind::Loss | ChoiceKind::Duplicate)
+    }
 }
 
 /// A non-default choice, recorded for replay.
@@ -67,6 +78,13 @@ pub struct ChoicePoint {
     pub kind: ChoiceKind,
     /// The number of alternatives.
     pub count: u32,
+}
+
+impl ChoicePoint {
+    /// Returns the non-default alternatives that a search tries. Of a range, that is only the opposite extreme.
+    pub fn alternatives(self) -> std::ops::Range<u32> {
+        if self.kind.is_range() { self.count - 1..self.count } else { 1..self.count }
+    }
 }
 
 /// Resolves the choice points of a run and records the non-default choices.
@@ -139,13 +157,13 @@ impl Choices {
 
     /// Returns an index in `0..count`. A `count` below 2 is not a choice point and yields 0.
     ///
-    /// Fault choices are not recorded, because a counterexample is replayed with its faults written into the scenario.
+    /// Faults and arrivals are not recorded, because a counterexample is replayed with them written into the scenario.
     pub fn choose(&mut self, kind: ChoiceKind, count: u32) -> u32 {
         if count < 2 {
             return 0;
         }
         let at = self.position;
-        let is_recorded = !matches!(kind, ChoiceKind::Fault | ChoiceKind::Duration);
+        let is_recorded = !matches!(kind, ChoiceKind::Fault | ChoiceKind::Duration | ChoiceKind::Arrival);
         self.position += u32::from(is_recorded);
         let index = match &mut self.source {
             Source::Default => 0,
@@ -154,7 +172,8 @@ impl Choices {
                 let rate = match kind {
                     ChoiceKind::Fault => Some(rates.fault),
                     ChoiceKind::Duration => Some(rates.duration),
-                    ChoiceKind::Order | ChoiceKind::NodeOrder => Some(rates.order),
+                    ChoiceKind::Order | ChoiceKind::Reorder | ChoiceKind::NodeOrder => Some(rates.order),
+                    ChoiceKind::Arrival => None,
                     ChoiceKind::Delay | ChoiceKind::Jitter | ChoiceKind::Loss | ChoiceKind::Duplicate => None,
                 };
                 match rate {

@@ -181,6 +181,7 @@ messages! {
     fault_budget: msg!("Fault budget (maximum per run)"),
     property: msg!("Property"),
     all_properties: msg!("all properties"),
+    free_arrivals: msg!("Clients arrive at any time"),
     start_search: msg!("Search"),
     stop_search: msg!("Cancel"),
     searching: msg!("Searching…"),
@@ -292,6 +293,12 @@ pub fn fault_class(class: FaultClass, language: Language) -> &'static str {
         FaultClass::Partition => msg!("network partitions"),
         FaultClass::PartitionSilent => msg!("silent partitions"),
         FaultClass::Reset => msg!("connection resets"),
+        FaultClass::PauseWork => msg!("pauses of the work only"),
+        FaultClass::PauseRenewal => msg!("stalled watchdogs"),
+        FaultClass::CrashRestart => msg!("client restarts"),
+        FaultClass::Evict => msg!("evicted keys"),
+        FaultClass::FlushScripts => msg!("script cache flushes"),
+        FaultClass::RefuseWrites => msg!("refused writes"),
     };
     message.in_language(language)
 }
@@ -327,6 +334,8 @@ pub fn fault_name(class: FaultClass, language: Language) -> &'static str {
         FaultClass::Partition => msg!("Partition from Redis for 20 s"),
         FaultClass::PartitionSilent => msg!("Drop all packets to Redis for 20 s"),
         FaultClass::Reset => msg!("Reset the connections of"),
+        // No level offers the other classes.
+        _ => return fault_class(class, language),
     };
     message.in_language(language)
 }

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use locklab_core::api::{self, RunSpec};
-use locklab_core::explore::parse_budget;
+use locklab_core::explore::{Arrivals, parse_budget};
 use locklab_core::sim::FaultBudget;
 
 use crate::error::CliError;
@@ -18,6 +18,11 @@ pub fn run_spec(path: &Path, lock: Option<&String>, overrides: &[String]) -> Res
 /// Parses `--faults`.
 pub fn fault_budget(text: Option<&str>) -> Result<Option<FaultBudget>, api::Error> {
     Ok(text.map(parse_budget).transpose()?)
+}
+
+/// Interprets `--scripted-starts`.
+pub fn arrivals(scripted_starts: bool) -> Arrivals {
+    if scripted_starts { Arrivals::Scripted } else { Arrivals::Free }
 }
 
 /// Removes the local path from a spec, so that shards from different machines have equal requests.

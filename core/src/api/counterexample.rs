@@ -11,13 +11,17 @@ use crate::locks::LockSpec;
 use crate::replay::{ChoiceSpec, ReplayCode};
 use crate::scenario::format_faults;
 use crate::sim::Plan;
+use crate::time::{Span, Time};
 
 /// A counterexample that has been replayed and checked as an ordinary run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CounterexampleReport {
     /// The faults as a TOML array, suitable for `--set fault=...`.
     pub faults: String,
-    /// The number of faults and non-default choices, and the time at which the violation begins.
+    /// The name and start time of each client, or nothing if the run has the scenario's start times.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub starts: Vec<(String, Span)>,
+    /// The number of faults and scheduling changes, and the time at which the violation begins.
     pub cost: Cost,
     /// Whether the violation corrupts data in this run.
     pub corrupts_data: bool,
@@ -28,17 +32,20 @@ pub struct CounterexampleReport {
 }
 
 impl CounterexampleReport {
-    /// Runs a scenario that has the faults of a counterexample.
+    /// Runs a scenario that has the faults of a counterexample. `moves_starts` is set if it has other start times.
     pub(super) fn new(
         property: Property,
         cost: Cost,
+        moves_starts: bool,
         loaded: &LoadedScenario,
         lock: &LockSpec,
         choices: ChoiceSpec,
     ) -> Result<CounterexampleReport, Error> {
+        let moved = loaded.scenario.clients.iter().filter(|_| moves_starts);
         match loaded.run(lock, choices)?.outcome {
             Outcome::Checked(run) => Ok(CounterexampleReport {
                 faults: format_faults(&loaded.scenario.faults, &run.history.header),
+                starts: moved.map(|client| (client.name.to_string(), client.starts.since(Time::START))).collect(),
                 cost,
                 corrupts_data: run.report.corrupting_properties(&run.history).contains(&property),
                 root_causes: run.explanation.causes,
@@ -64,6 +71,7 @@ impl CounterexampleReport {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct StoredCounterexample {
     cost: Cost,
+    moves_starts: bool,
     pub spec: RunSpec,
 }
 
@@ -73,12 +81,19 @@ impl StoredCounterexample {
         let mut spec = changed.spec(&plan.lock, recorded_choices(counterexample.choices.clone()));
         // Shards from different machines must agree, so the local path is dropped.
         spec.scenario.label.clone_from(&spec.scenario.name);
-        StoredCounterexample { cost: counterexample.cost, spec }
+        StoredCounterexample { cost: counterexample.cost, moves_starts: !counterexample.starts.is_empty(), spec }
     }
 
     pub fn report(&self, property: Property) -> Result<CounterexampleReport, Error> {
         let (loaded, lock) = self.spec.load()?;
-        CounterexampleReport::new(property, self.cost, &loaded, &lock, self.spec.resolve_choices(&loaded))
+        CounterexampleReport::new(
+            property,
+            self.cost,
+            self.moves_starts,
+            &loaded,
+            &lock,
+            self.spec.resolve_choices(&loaded),
+        )
     }
 }
 

@@ -51,9 +51,9 @@ impl SwarmJob {
     /// # Errors
     /// Fails if the spec is invalid, or if the lock or the faults are incompatible with the scenario.
     pub fn new(request: &ExploreRequest, runs: u64, seed: u64) -> Result<SwarmJob, Error> {
-        let (loaded, lock) = request.spec.load()?;
+        let (loaded, lock) = request.load()?;
         let (budget, unviolated) = request.resolve(&loaded)?;
-        let swarm = Swarm::new(&loaded.scenario, &lock, budget, seed)?;
+        let swarm = Swarm::new(&loaded.scenario, &lock, budget, request.arrivals, seed)?;
         swarm.plan().check_decidable(&unviolated)?;
         let report = SwarmReport {
             scenario: loaded.scenario.name.to_string(),

@@ -102,7 +102,13 @@ fn classify_faults(scenario: &Scenario) -> impl Iterator<Item = (&Fault, Option<
 pub fn fault_class(fault: &Fault, keeps_data: bool) -> Option<FaultClass> {
     Some(match &fault.kind {
         FaultKind::Pause { worker_only: false, .. } => FaultClass::Pause,
+        FaultKind::Pause { worker_only: true, .. } => FaultClass::PauseWork,
+        FaultKind::StarveRenewal { .. } => FaultClass::PauseRenewal,
         FaultKind::Crash { restart: None, .. } => FaultClass::Crash,
+        FaultKind::Crash { restart: Some(_), .. } => FaultClass::CrashRestart,
+        FaultKind::Evict { .. } => FaultClass::Evict,
+        FaultKind::FlushScripts { .. } => FaultClass::FlushScripts,
+        FaultKind::RefuseWrites { .. } => FaultClass::RefuseWrites,
         FaultKind::ClockJump { .. } => FaultClass::ClockStep,
         FaultKind::Failover { .. } => FaultClass::Failover,
         FaultKind::Down { data_kept, .. } => match data_kept.unwrap_or(keeps_data) {

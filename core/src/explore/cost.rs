@@ -4,7 +4,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::time::Time;
 
-/// The complexity of a run, ordered by number of faults, then number of non-default choices, then time.
+/// The complexity of a run, ordered by number of faults, then number of scheduling changes, then time.
+///
+/// A scheduling change is a non-default choice, the reordering of one instant, or the move to free arrival.
 ///
 /// The three are packed into one integer to keep the visited set small. A cost with zero time identifies a *layer*.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

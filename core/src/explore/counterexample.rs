@@ -20,6 +20,8 @@ pub struct Counterexample {
     pub cost: Cost,
     /// The faults, in injection order.
     pub faults: Vec<Fault>,
+    /// The start time of each client's process. Empty if the run has the scenario's start times.
+    pub starts: Vec<Time>,
     /// The non-default choices, numbered as in an ordinary run with these faults.
     pub choices: Vec<Choice>,
     /// The time at which to stop the run, or `None` if it terminates.
@@ -44,7 +46,8 @@ const FOREVER: Span = Span::from_secs(365 * 24 * 3_600);
 impl Counterexample {
     /// Returns whether both describe the same run and their violations start at the same time.
     pub fn is_same_run(&self, other: &Counterexample) -> bool {
-        (self.cost, &self.faults, &self.choices) == (other.cost, &other.faults, &other.choices)
+        (self.cost, &self.faults, &self.starts, &self.choices)
+            == (other.cost, &other.faults, &other.starts, &other.choices)
     }
 
     /// Extracts the counterexample from a world that violates `property`. `layer` gives its fault and choice counts.
@@ -55,6 +58,10 @@ impl Counterexample {
         world: &World<Model, CheckerSink>,
     ) -> Result<Counterexample, Unconfirmed> {
         let (injected, choices) = (world.injected_faults(), world.choices().recorded());
+        let detected_at = world.now();
+        let rounded_up = Time((detected_at.0 / 1_000_000 + 2) * 1_000_000);
+        let starts = world.chosen_starts(rounded_up + Span::from_secs(1));
+        let plan = &plan.clone().with_starts(starts.iter().copied());
         // The plan has faults only if the search uses scripted faults.
         let mut faults = plan.faults.clone();
         for fault in injected {
@@ -73,20 +80,28 @@ impl Counterexample {
             faults.push(Fault { kind: with_duration(fault), at });
         }
         // Prefer a run that terminates, then one that stops at a whole second, then one that stops at the violation.
-        let detected_at = world.now();
-        let rounded_up = Time((detected_at.0 / 1_000_000 + 2) * 1_000_000);
         let time_limits = [None, Some(rounded_up), Some(detected_at)];
         let confirm = |time_limit| Ok((time_limit, violation_start(plan, &faults, choices, time_limit, property)?));
         let confirmed =
             time_limits.into_iter().map(confirm).find(|confirmed| *confirmed != Err(Unconfirmed::NotReproduced));
         let (time_limit, start) = confirmed.unwrap_or(Err(Unconfirmed::NotReproduced))?;
-        Ok(Counterexample { property, cost: layer.with_time(start), faults, choices: choices.to_vec(), time_limit })
+        Ok(Counterexample {
+            property,
+            cost: layer.with_time(start),
+            faults,
+            starts,
+            choices: choices.to_vec(),
+            time_limit,
+        })
     }
 
-    /// Returns the searched `scenario` with the faults of this run.
+    /// Returns the searched `scenario` with the faults and start times of this run.
     ///
     /// It gets a new time limit if the run must be stopped or the scenario's own limit might hide the violation.
-    pub fn apply_to(&self, scenario: Scenario, plan: &Plan) -> Scenario {
+    pub fn apply_to(&self, mut scenario: Scenario, plan: &Plan) -> Scenario {
+        for ((client, planned), process_start) in scenario.clients.iter_mut().zip(&plan.clients).zip(&self.starts) {
+            client.starts = *process_start + planned.worker.start_delay;
+        }
         let after_last_event = || self.replay(plan).events.last().map(|event| event.at + Span::from_secs(1));
         let time_limit = self.time_limit.or_else(|| scenario.time_limit.and_then(|_| after_last_event()));
         Scenario { faults: self.faults.clone(), time_limit, ..scenario }
@@ -94,7 +109,7 @@ impl Counterexample {
 
     /// Replays the run in the simulator.
     pub fn replay(&self, plan: &Plan) -> History {
-        replay(plan, &self.faults, &self.choices, self.time_limit)
+        replay(&plan.clone().with_starts(self.starts.iter().copied()), &self.faults, &self.choices, self.time_limit)
     }
 }
 
@@ -151,6 +166,9 @@ fn with_duration(injected: &InjectedFault) -> FaultKind {
     let duration = injected.ends.map(|ends| ends.since(injected.at));
     match injected.kind.clone() {
         FaultKind::Pause { client, worker_only, .. } => FaultKind::Pause { client, worker_only, duration },
+        FaultKind::StarveRenewal { client, .. } => FaultKind::StarveRenewal { client, duration },
+        FaultKind::Crash { client, .. } => FaultKind::Crash { client, restart: duration },
+        FaultKind::RefuseWrites { node, error, .. } => FaultKind::RefuseWrites { node, error, duration },
         FaultKind::Partition { from, to, .. } => FaultKind::Partition { from, to, duration },
         FaultKind::SilentPartition { from, to, .. } => FaultKind::SilentPartition { from, to, duration },
         FaultKind::Failover { to, .. } => FaultKind::Failover { to, after: duration.unwrap_or(FOREVER) },

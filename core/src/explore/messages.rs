@@ -2,6 +2,7 @@
 
 use super::{Bound, BudgetError, Cost};
 use crate::i18n::{Text, suggest_or_list};
+use crate::scenario::FaultType;
 use crate::sim::{FaultClass, POLLING_ROUNDS, TimingProfile};
 use crate::tr;
 
@@ -10,8 +11,14 @@ impl Bound {
     pub fn description(&self) -> Text {
         match self {
             Bound::Clients(names) => {
-                tr!("Clients: only {names}, with the steps and start times in the scenario", names = Text::list(names))
+                tr!("Clients: only {names}, with the steps in the scenario", names = Text::list(names))
             }
+            Bound::ScriptedStarts => tr!("Start times: only those in the scenario"),
+            Bound::FreeArrivals => tr!(
+                "Start times: those in the scenario, and any order of arrival: together with or 1 µs after any event, \
+                 around each lease expiry, or so that a timer meets an expiry or another client's timer"
+            ),
+            Bound::ThreadStarts => tr!("Threads: those of one process start at the same distances as in the scenario"),
             Bound::EventOrder => tr!("Event order: every order of simultaneous events on different machines"),
             Bound::SendOrder => tr!(
                 "Message order: one client's simultaneous requests reach the nodes in the order in which it sent them"
@@ -41,8 +48,11 @@ impl Bound {
                 rounds = POLLING_ROUNDS.to_string()
             ),
             Bound::PermanentFaults => tr!("Long faults: a fault can also end 1 ms after all other activity, or never"),
-            Bound::ProcessPauses => tr!("Pauses: the whole client process is paused, including any watchdog"),
-            Bound::PermanentCrashes => tr!("Crashes: a crashed client never restarts"),
+            Bound::UnavailableFaults => tr!(
+                "Faults that only a scenario can inject: {types}, clock drift, duplicated replies, and partitions of \
+                 other links",
+                types = Text::list(unavailable_faults().map(FaultType::name))
+            ),
             Bound::ClientPartitions => {
                 tr!("Partitions: only between a client and a server")
             }
@@ -119,6 +129,11 @@ impl Cost {
     pub fn fault_summary(self) -> Text {
         tr!("{faults} fault" | "{faults} faults", faults = self.faults())
     }
+}
+
+/// Returns the fault types of which a search injects no case.
+fn unavailable_faults() -> impl Iterator<Item = FaultType> {
+    FaultType::ALL.into_iter().filter(|fault| FaultClass::ALL.iter().all(|class| class.case().0 != *fault))
 }
 
 pub(super) fn unknown_class(name: &str) -> BudgetError {

@@ -6,21 +6,21 @@
 
 use std::sync::Arc;
 
+use super::search::AdversarySetup;
 use super::sink::{CheckerSink, IdleDetector};
-use super::{Cost, Counterexample};
+use super::{Arrivals, Cost, Counterexample, SearchOptions};
 use crate::check::{Checker, Property};
 use crate::choices::Choices;
 use crate::history::{EndReason, Event, EventKind};
 use crate::locks::LockSpec;
 use crate::scenario::Scenario;
-use crate::sim::{FaultBudget, FaultDurations, Model, NotApplicable, Plan, Progress, TimingProfile, World};
+use crate::sim::{FaultBudget, Model, NotApplicable, Plan, Progress, World};
 
 /// A random search.
 #[derive(Clone, Debug)]
 pub struct Swarm {
     plan: Plan,
-    budget: FaultBudget,
-    profile: TimingProfile,
+    adversary: AdversarySetup,
     seed: u64,
 }
 
@@ -42,12 +42,17 @@ impl Swarm {
     /// # Errors
     ///
     /// Fails if the lock or the faults are incompatible with the scenario.
-    pub fn new(scenario: &Scenario, lock: &LockSpec, budget: FaultBudget, seed: u64) -> Result<Swarm, NotApplicable> {
+    pub fn new(
+        scenario: &Scenario,
+        lock: &LockSpec,
+        budget: FaultBudget,
+        arrivals: Arrivals,
+        seed: u64,
+    ) -> Result<Swarm, NotApplicable> {
         let scenario = Scenario { faults: Vec::new(), time_limit: None, ..scenario.clone() };
         let plan = Plan { reorders_events: true, ..Plan::new(&scenario, lock)? };
-        let profile = TimingProfile::measure(&Arc::new(plan.clone()))?;
-        plan.check_budget(budget)?;
-        Ok(Swarm { plan, budget, profile, seed })
+        let adversary = AdversarySetup::new(&Arc::new(plan.clone()), SearchOptions::with_budget(budget, arrivals))?;
+        Ok(Swarm { plan, adversary, seed })
     }
 
     /// Returns the plan on which a [`Counterexample`] can be replayed.
@@ -65,7 +70,7 @@ impl Swarm {
         let checker = Checker::new(&plan.header, properties.iter().copied());
         let choices = Choices::swarm(self.seed, number);
         let Ok(mut world) = World::new(plan.clone(), Model::new(plan.clone()), CheckerSink::new(checker), choices);
-        world.set_adversary(self.budget, FaultDurations::default(), self.profile.clone());
+        self.adversary.attach(&mut world);
         let mut counterexamples = Vec::new();
         let mut idle = IdleDetector::new(&world, plan.header.liveness_timeout);
         for _ in 0..Self::MAX_STEPS {
@@ -130,7 +135,7 @@ events = ["A.acquired"]
         let scenario = Scenario::parse("rare", RARE).expect("valid input");
         let lock = locks::find("token-lua").expect("built-in lock");
         let budget = parse_budget("pause=1,crash=1").expect("valid budget");
-        Swarm::new(&scenario, lock, budget, seed).expect("compatible lock")
+        Swarm::new(&scenario, lock, budget, Arrivals::Scripted, seed).expect("compatible lock")
     }
 
     /// Returns the first run that violates mutual exclusion.
@@ -152,7 +157,7 @@ events = ["A.acquired"]
         let scenario = Scenario::parse("rare", RARE).expect("valid input");
         let lock = locks::find("setnx-del").expect("built-in lock");
         let budget = parse_budget("crash=1").expect("valid budget");
-        let swarm = Swarm::new(&scenario, lock, budget, 1).expect("compatible lock");
+        let swarm = Swarm::new(&scenario, lock, budget, Arrivals::Free, 1).expect("compatible lock");
         let found = (0..1_000)
             .find_map(|run| swarm.run(run, &[Property::NoDeadlock]).unwrap().counterexamples.into_iter().next());
         assert_eq!(found.expect("a crash should cause a deadlock").faults.len(), 1);

@@ -60,6 +60,18 @@ impl Scenario {
         ClientId(self.clients.len() as u16 - 1)
     }
 
+    /// Adds copies of the last client until there are `count` clients. Each gets the first name that is still free.
+    pub fn with_client_count(mut self, count: usize) -> Scenario {
+        let letters = ('A'..='Z').map(String::from);
+        let mut names = letters.chain((1..).map(|number| format!("client{number}")));
+        while let Some(last) = self.clients.last().filter(|_| self.clients.len() < count) {
+            let is_free = |name: &String| self.clients.iter().all(|client| *client.name != **name);
+            let name = names.find(is_free).expect("the names never run out").into();
+            self.clients.push(ClientSettings { name, ..last.clone() });
+        }
+        self
+    }
+
     /// Returns the scenario without a client, its clock and its links, or `None` if a fault refers to it.
     ///
     /// The ids of later clients decrease by one.

@@ -88,6 +88,10 @@ pub trait Backend {
     fn hidden_expiries(&self, _at: NodeContext<'_>) -> Vec<Time> {
         Vec::new()
     }
+    /// Returns a hash of everything that a server's later replies depend on, if the backend can tell.
+    fn server_digest(&self, _at: NodeContext<'_>) -> Option<u64> {
+        None
+    }
     /// Removes everything that has expired according to the server's clock.
     fn expire(&mut self, at: NodeContext<'_>) -> Result<Executed, Self::Error>;
     /// Returns all records of a server. Called after a change that may affect every key, such as a clock step.

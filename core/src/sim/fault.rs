@@ -165,7 +165,10 @@ impl<B: Backend, S: Sink> World<B, S> {
 
     /// Schedules the end of a fault that overrides an earlier one, whose own end must no longer apply.
     fn replace_recovery(&mut self, duration: Option<Span>, recovery: Recovery) {
-        self.queue.retain(|pending| !matches!(pending, Pending::Recovery(earlier) if *earlier == recovery));
+        // An adversary's faults do not overlap, and it may have scheduled the end of this one already.
+        if self.adversary.is_none() {
+            self.queue.retain(|pending| !matches!(pending, Pending::Recovery(earlier) if *earlier == recovery));
+        }
         self.schedule_recovery(duration, recovery);
     }
 

@@ -11,6 +11,7 @@ mod capabilities;
 mod client;
 mod failover;
 mod fault;
+mod fingerprint;
 mod holders;
 mod ineffective;
 mod lock_spec;
@@ -36,10 +37,11 @@ mod unsupported;
 mod world;
 
 pub use adversary::{
-    FaultBudget, FaultClass, FaultDurations, InjectedFault, POLLING_ROUNDS, ProfileTruncation, TimingProfile,
+    FaultBudget, FaultClass, FaultDurations, Footprint, InjectedFault, POLLING_ROUNDS, ProfileTruncation, TimingProfile,
 };
 pub use backend::{Backend, Call, Delivery, Executed, NodeContext, RecordChange, Response};
 pub use failover::FailoverStep;
+pub(crate) use fingerprint::Fingerprint;
 pub use lock_spec::{InvalidLock, resolve_lock};
 pub use model::Model;
 pub use plan::{ClientPlan, NotApplicable, Plan};

@@ -9,7 +9,7 @@ use educe::Educe;
 use super::backend::{Call, Delivery, Executed, RecordChange, Response};
 use super::plan::Plan;
 use super::service::{Action, Service};
-use super::{Backend, NodeContext};
+use super::{Backend, Fingerprint, NodeContext};
 use crate::history::{KeyChange, Outcome};
 use crate::locks::Client;
 use crate::resource::{Resource, ResourceRequest};
@@ -242,6 +242,12 @@ impl Backend for Model {
 
     fn hidden_expiries(&self, at: NodeContext<'_>) -> Vec<Time> {
         self.server(at.node).hidden_expiries(at)
+    }
+
+    fn server_digest(&self, at: NodeContext<'_>) -> Option<u64> {
+        let mut hasher = Fingerprint::new();
+        self.hash_server(at, &mut hasher);
+        Some(hasher.finish())
     }
 
     fn expire(&mut self, at: NodeContext<'_>) -> Result<Executed, Infallible> {

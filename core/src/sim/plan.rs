@@ -5,7 +5,6 @@ use std::sync::Arc;
 
 use super::process::Threads;
 use super::shards::assign_shard;
-use super::{FaultBudget, FaultClass};
 use crate::history::{
     CellId, ClientInfo, Environment, Guard, Header, LockInfo, Machine, NodeInfo, NodeRole, ResourceInfo, Step, VERSION,
 };
@@ -91,6 +90,8 @@ pub struct ClientPlan {
     pub starts: Time,
     /// The clients in that process, including this one.
     pub threads: Threads,
+    /// The last client before this one that differs from it only in name and start time.
+    pub previous_twin: Option<ClientId>,
     /// The initial clock.
     pub clock: LocalClock,
     /// The resource cell that the client accesses.
@@ -204,23 +205,6 @@ impl Plan {
         };
         plan.check_replication()?;
         Ok(plan)
-    }
-
-    /// Checks that the topology supports every fault class in the budget.
-    ///
-    /// # Errors
-    ///
-    /// Returns [`NotApplicable`] if the budget includes a failover but there is no replica.
-    pub fn check_budget(&self, budget: FaultBudget) -> Result<(), NotApplicable> {
-        if budget.count(FaultClass::Failover) == 0 || self.is_replicated {
-            return Ok(());
-        }
-        Err(NotApplicable {
-            reason: tr!(
-                "failover requires a replica, but lock {lock} has none in this scenario",
-                lock = self.lock.name
-            ),
-        })
     }
 
     /// Returns the initial worker for an incarnation of a client. See [`Backend::spawn`](super::Backend::spawn).
@@ -503,7 +487,20 @@ fn client_plan(
     let clock = clock(scenario, Machine::Client(ClientId(id as u16)));
     let plan = Arc::new(plan);
     let initial_worker = Arc::new(worker(spec, params, plan.clone(), 1, 0));
-    ClientPlan { starts, threads, clock, cell: client.cell, worker: plan, initial_worker }
+    let previous_twin = previous_twin(scenario, id);
+    ClientPlan { starts, threads, previous_twin, clock, cell: client.cell, worker: plan, initial_worker }
+}
+
+fn previous_twin(scenario: &Scenario, id: usize) -> Option<ClientId> {
+    let anonymous = |id: usize| {
+        let machine = Machine::Client(ClientId(id as u16));
+        let is_named = scenario.servers.clocks.iter().any(|(owner, ..)| *owner == machine)
+            || scenario.network.links.iter().any(|(from, to, _)| [*from, *to].contains(&machine));
+        let client = ClientSettings { name: Arc::default(), starts: Time::START, ..scenario.clients[id].clone() };
+        (!is_named && client.process.is_none()).then_some(client)
+    };
+    let own = anonymous(id)?;
+    (0..id).rfind(|other| anonymous(*other).as_ref() == Some(&own)).map(|other| ClientId(other as u16))
 }
 
 fn worker(spec: &LockSpec, params: &[Params], plan: Arc<worker::Plan>, incarnation: u32, holds: u32) -> Worker<Client> {

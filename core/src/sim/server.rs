@@ -155,6 +155,7 @@ impl<B: Backend, S: Sink> World<B, S> {
 
     fn deliver(&mut self, node: NodeId, deliveries: Vec<Delivery>) {
         for Delivery { client, message, is_reply } in deliveries {
+            self.mark_step_global();
             if is_reply {
                 let blocked = &mut self.node(node).blocked;
                 if let Some(position) = blocked.iter().position(|blocked| blocked.client == client) {

@@ -9,7 +9,9 @@
 
 use std::hash::{Hash, Hasher};
 
-use super::adversary::{ActiveFault, Adversary, DelayedMessage, EndWindow, FaultBudget, FaultClass, FaultEnd};
+use super::adversary::{
+    ActiveFault, Adversary, ArrivalState, DelayedMessage, EndWindow, FaultBudget, FaultClass, FaultEnd,
+};
 use super::sink::Sink;
 use super::state::{Blocked, ClientItem, ClientState, Message, NodeState, Pending};
 use super::trigger::ArmedFault;
@@ -52,8 +54,11 @@ impl<S: Sink> World<Model, S> {
             triggered: _,     // Empty between steps.
             command_count: _, // Only reported.
             event_count: _,   // Only reported.
+            reordered_at,
             adversary,
         } = self;
+        // Further changes to the order of this instant cost nothing.
+        (*reordered_at == Some(*now) && self.is_mid_instant()).hash(hasher);
         // Servers truncate time to milliseconds, so the offset within a millisecond affects when a new lease expires.
         ((now.0 % 1_000) as u16).hash(hasher);
         for (index, client) in clients.iter().enumerate() {
@@ -108,19 +113,22 @@ impl<S: Sink> World<Model, S> {
             active,
             polls,
             last_dispatch,
+            // The start times that were chosen are part of the path.
+            arrivals: ArrivalState { offer, absent, started },
             // Hashed by `hash_budget`.
             budget: _,
             last_event_at: _,
             // Constant during a search.
             durations: _,
-            profile: _,
-            affects_delivery: _,
             wall_clocks_observable: _,
             // The path to this state. Faults that have not started yet are hashed with the queue.
             injected: _,
-            step_is_visible: _,
+            footprint: _,
+            last_race: _,
             last_machine: _,
             local_client: _,
+            // Depends only on whether the arrivals are free.
+            profile: _,
         } = adversary;
         // The index and the earliest start only serve to describe the fault in a counterexample.
         for ActiveFault { index: _, end, window } in active {
@@ -134,7 +142,8 @@ impl<S: Sink> World<Model, S> {
             }
         }
         (*last_dispatch == Some(self.now)).hash(hasher);
-        if !active.is_empty() {
+        (offer.is_some(), absent, started.is_empty()).hash(hasher);
+        if adversary.has_open_times() {
             polls.hash(hasher);
         }
     }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use educe::Educe;
 use smallvec::SmallVec;
 
-use super::adversary::{Adversary, partial_order};
+use super::adversary::Adversary;
 use super::plan::Plan;
 use super::queue::{Queue, Rank};
 use super::replication::Shard;
@@ -47,6 +47,8 @@ pub struct World<B, S> {
     pub(super) command_count: u64,
     /// The number of events emitted so far.
     pub(super) event_count: u32,
+    /// The last instant whose events were dispatched in another order than the default.
+    pub(super) reordered_at: Option<Time>,
     /// `None` if the faults come from the plan.
     pub(super) adversary: Option<Adversary>,
 }
@@ -91,6 +93,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             triggered: Vec::new(),
             command_count: 0,
             event_count: 0,
+            reordered_at: None,
             adversary: None,
             plan,
         };
@@ -113,12 +116,9 @@ impl<B: Backend, S: Sink> World<B, S> {
                 self.queue.push(Time::START + fault.at.delay, Rank::FAULT, Pending::Inject(index));
             }
         }
-        for (index, client) in plan.clients.iter().enumerate() {
-            let client_id = ClientId(index as u16);
-            if client.threads[0] == client_id {
-                let start = Pending::Recovery(Recovery::Restart(client_id));
-                self.queue.push(client.starts, Rank::client(client_id), start);
-            }
+        for process in plan.processes() {
+            let start = Pending::Recovery(Recovery::Restart(process));
+            self.queue.push(plan.clients[usize::from(process.0)].starts, Rank::client(process), start);
         }
         Ok(())
     }
@@ -219,10 +219,14 @@ impl<B: Backend, S: Sink> World<B, S> {
     pub(super) fn pop(&mut self) -> Pending {
         let popped = if self.plan.reorders_events {
             let count = self.queue.simultaneous_ranks();
+            let kind = if self.reordered_at == Some(self.now) { ChoiceKind::Reorder } else { ChoiceKind::Order };
             let index = match self.next_is_local_fault() {
                 true => self.choices.skip(count),
-                false => self.choices.choose(ChoiceKind::Order, count),
+                false => self.choices.choose(kind, count),
             };
+            if index > 0 {
+                self.reordered_at = Some(self.now);
+            }
             self.queue.pop_rank(index)
         } else {
             self.queue.pop()
@@ -263,8 +267,8 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
         let event = Event { at: self.now, kind: make_event() };
         if let Some(adversary) = &mut self.adversary {
-            adversary.step_is_visible |= partial_order::is_visible(&event.kind);
-            if !adversary.active.is_empty() && is_significant(&event.kind) {
+            adversary.footprint.add_event(&event.kind);
+            if adversary.has_open_times() && is_significant(&event.kind) {
                 adversary.polls.clear();
             }
         }

@@ -117,7 +117,7 @@ impl State {
     /// Returns the job that should be running for an analysis, if any. It uses the settings of the search form.
     pub fn analysis_job(&self, kind: AnalysisKind) -> Option<Job> {
         let analysis = Some(self.analysis()).filter(|analysis| analysis.is_running(kind))?;
-        let ExploreRequest { spec, faults, properties, .. } = self.search_request().ok()?;
+        let ExploreRequest { spec, faults, arrivals, properties, .. } = self.search_request().ok()?;
         Some(match kind {
             AnalysisKind::Envelope => {
                 let mut budget = faults.unwrap_or_default();
@@ -128,6 +128,7 @@ impl State {
                 Job::Envelope(EnvelopeRequest {
                     second_axis: analysis.second_axis.map(SecondAxis::new),
                     faults: EnvelopeFaults::Budget(budget),
+                    arrivals,
                     properties,
                     ..EnvelopeRequest::new(spec, analysis.axis)
                 })

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use locklab_core::api::Error;
 use locklab_core::api::explore::{ExploreReport, ExploreRequest};
 use locklab_core::check::Property;
-use locklab_core::explore::scenario_budget;
+use locklab_core::explore::{Arrivals, scenario_budget};
 use locklab_core::scenario::Scenario;
 use locklab_core::sim::{FaultBudget, FaultClass};
 
@@ -19,6 +19,8 @@ pub struct SearchState {
     pub replay_code: String,
     /// The fault budget.
     pub faults: FaultBudget,
+    /// When the clients start.
+    pub arrivals: Arrivals,
     /// The property to check, or `None` for all properties.
     pub property: Option<Property>,
     /// The progress or result.
@@ -30,6 +32,8 @@ pub struct SearchState {
 pub enum SearchAction {
     /// Sets the maximum number of faults of one class.
     SetBudget(FaultClass, u8),
+    /// Selects when the clients start.
+    SetArrivals(Arrivals),
     /// Selects one property, or all of them.
     SetProperty(Option<Property>),
     /// Starts the search.
@@ -49,6 +53,7 @@ impl State {
             _ => SearchState {
                 replay_code,
                 faults: default_budget(&self.loaded.scenario),
+                arrivals: Arrivals::Free,
                 property: None,
                 status: JobStatus::Idle,
             },
@@ -62,9 +67,10 @@ impl State {
     pub fn search_request(&self) -> Result<ExploreRequest, Error> {
         self.loaded.run().map_err(|reason| Error::new(reason.clone()))?;
         let spec = self.loaded.source.spec().ok_or_else(messages::nothing_to_search)?;
-        let SearchState { faults, property, .. } = self.search();
+        let SearchState { faults, arrivals, property, .. } = self.search();
         Ok(ExploreRequest {
             faults: Some(faults),
+            arrivals,
             properties: property.into_iter().collect(),
             ..ExploreRequest::new(spec.clone())
         })
@@ -82,6 +88,10 @@ impl State {
                 search.faults = search.faults.with(class, count);
                 search.status = JobStatus::Idle;
                 // Risk takes its faults from the model, so its result is still valid.
+                self = self.apply_analysis_action(AnalysisAction::Cancel(AnalysisKind::Envelope));
+            }
+            SearchAction::SetArrivals(arrivals) => {
+                (search.arrivals, search.status) = (arrivals, JobStatus::Idle);
                 self = self.apply_analysis_action(AnalysisAction::Cancel(AnalysisKind::Envelope));
             }
             SearchAction::SetProperty(property) => {

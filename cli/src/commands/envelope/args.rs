@@ -47,6 +47,9 @@ pub struct EnvelopeArgs {
     /// Keep the scenario's fault timings and search only event orders.
     #[arg(long)]
     pub scripted_faults: bool,
+    /// Keep the scenario's start times instead of letting clients arrive at any time.
+    #[arg(long)]
+    pub scripted_starts: bool,
     /// Total time limit.
     #[arg(long, allow_hyphen_values = true, value_name = "TIME", default_value = "120s")]
     pub timeout: Span,

@@ -12,7 +12,7 @@ use locklab_core::tr;
 use crate::error::{CliError, Exit};
 use crate::jobs::Executor;
 use crate::jobs::interrupt::Interrupt;
-use crate::jobs::request::{fault_budget, run_spec};
+use crate::jobs::request::{arrivals, fault_budget, run_spec};
 use crate::output::{Output, analysis, format};
 
 /// Runs the sweep and writes its report.
@@ -41,6 +41,7 @@ fn request(args: &EnvelopeArgs, spec: RunSpec) -> Result<EnvelopeRequest, api::E
             None if args.scripted_faults => EnvelopeFaults::Scripted,
             None => EnvelopeFaults::Default,
         },
+        arrivals: arrivals(args.scripted_starts),
         properties: api::parse_properties(&args.properties)?,
     })
 }

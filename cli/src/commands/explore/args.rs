@@ -23,6 +23,12 @@ pub struct ExploreArgs {
     /// Fault budget per run, such as pause=1,crash=1 [default: the scenario's fault counts].
     #[arg(long, value_name = "KIND=N,...")]
     pub faults: Option<String>,
+    /// Keep the scenario's start times instead of letting clients arrive at any time.
+    #[arg(long)]
+    pub scripted_starts: bool,
+    /// Add copies of the last client until there are N clients.
+    #[arg(long, allow_hyphen_values = true, value_name = "N")]
+    pub clients: Option<usize>,
     /// A property to check (repeatable) [default: all].
     #[arg(long = "property", value_name = "NAME")]
     pub properties: Vec<String>,

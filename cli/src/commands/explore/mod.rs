@@ -18,7 +18,7 @@ use crate::error::{CliError, Exit};
 use crate::input::{self, lock_file};
 use crate::jobs::Executor;
 use crate::jobs::interrupt::Interrupt;
-use crate::jobs::request::{fault_budget, strip_path};
+use crate::jobs::request::{arrivals, fault_budget, strip_path};
 use crate::jobs::shard_file::{JobKind, ShardFile};
 use crate::output::analysis::explore::SearchReporter;
 use crate::output::note::note;
@@ -56,6 +56,8 @@ fn requests(args: &ExploreArgs, language: Language) -> Result<Vec<ExploreRequest
     let template = ExploreRequest {
         spec: RunSpec { overrides: api::parse_overrides(&args.overrides)?, ..RunSpec::new(scenario) },
         faults: fault_budget(args.faults.as_deref())?,
+        arrivals: arrivals(args.scripted_starts),
+        clients: args.clients,
         properties: api::parse_properties(&args.properties)?,
         split_after: args.split_after,
     };

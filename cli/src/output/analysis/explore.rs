@@ -90,7 +90,7 @@ fn counterexamples(doc: &mut Document, report: &ExploreReport) {
         doc.paragraph(tr!("{names}: {summary}", names, summary));
         reproduction(doc, counterexample);
     }
-    if report.counterexamples().any(|(_, counterexample)| counterexample.cost.choices() > 0) {
+    if report.counterexamples().any(|(_, counterexample)| counterexample.scheduling_changes() > 0) {
         doc.paragraph(tr!(
             "A scheduling change is a non-default event order, latency or jitter. Only the replay code records it."
         ));

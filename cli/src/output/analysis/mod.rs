@@ -8,9 +8,10 @@ pub mod shrink;
 use locklab_core::api::CounterexampleReport;
 use locklab_core::view::document::Document;
 
-/// Adds the faults of a counterexample and the command that replays it.
+/// Adds the start times and faults of a counterexample and the command that replays it.
 fn reproduction(doc: &mut Document, counterexample: &CounterexampleReport) {
-    doc.code(&format!("fault = {}\nlocklab replay {}", counterexample.faults, counterexample.replay_code));
+    let starts: String = counterexample.starts.iter().map(|(name, at)| format!("{name}.starts = \"{at}\"\n")).collect();
+    doc.code(&format!("{starts}fault = {}\nlocklab replay {}", counterexample.faults, counterexample.replay_code));
 }
 
 /// Groups values by key, in order of first appearance.

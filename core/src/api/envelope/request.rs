@@ -6,7 +6,7 @@ use super::{AxisValue, messages};
 use crate::api::{Error, LoadedScenario, RunSpec, properties};
 use crate::check::Property;
 use crate::explore::envelope::{Axis, configure_point};
-use crate::explore::{Bound, FaultModel, Search, scenario_budget, scenario_durations};
+use crate::explore::{Arrivals, Bound, FaultModel, Search, SearchOptions, scenario_budget, scenario_durations};
 use crate::locks::LockSpec;
 use crate::scenario::Scenario;
 use crate::sim::{FaultBudget, Plan};
@@ -30,6 +30,9 @@ pub struct EnvelopeRequest {
     pub second_axis: Option<SecondAxis>,
     /// The faults to inject at each point.
     pub faults: EnvelopeFaults,
+    /// When the clients start. Scripted faults keep the scenario's start times.
+    #[serde(default)]
+    pub arrivals: Arrivals,
     /// The properties to check, or [`Property::DEFAULT`] if empty.
     pub properties: Vec<Property>,
 }
@@ -68,6 +71,7 @@ impl EnvelopeRequest {
             step: None,
             second_axis: None,
             faults,
+            arrivals: Arrivals::Free,
             properties: Vec::new(),
         }
     }
@@ -92,6 +96,7 @@ pub(super) struct Sweep {
     pub properties: Vec<Property>,
     plan: Plan,
     faults: FaultModel,
+    arrivals: Arrivals,
 }
 
 impl Sweep {
@@ -110,7 +115,7 @@ impl Sweep {
         let plan = Plan::new(&loaded.scenario, &lock)?;
         let properties = properties::select(&request.properties, &Property::DEFAULT);
         plan.check_decidable(&properties)?;
-        Ok(Sweep { loaded, lock, axis: request.axis, properties, plan, faults })
+        Ok(Sweep { loaded, lock, axis: request.axis, properties, plan, faults, arrivals: request.arrivals })
     }
 
     /// Returns the initial grid as `(from, to, step)`.
@@ -169,7 +174,8 @@ impl Sweep {
     pub fn search(&self, values: &[AxisValue]) -> Result<(Scenario, Search), Error> {
         let values: Vec<_> = values.iter().map(|fixed| (fixed.axis, fixed.value)).collect();
         let (faults, scenario) = configure_point(&values, self.faults, self.loaded.scenario.clone(), &self.plan)?;
-        let search = Search::with_fault_model(&scenario, &self.lock, faults, &self.properties)?;
+        let search =
+            Search::with_options(&scenario, &self.lock, SearchOptions::new(faults, self.arrivals), &self.properties)?;
         Ok((scenario, search))
     }
 }

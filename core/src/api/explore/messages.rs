@@ -79,18 +79,33 @@ impl SearchVerdict {
 }
 
 impl CounterexampleReport {
+    /// Returns the number of scheduling changes apart from the start times. Only the replay code records them.
+    pub fn scheduling_changes(&self) -> u32 {
+        self.cost.choices().saturating_sub((!self.starts.is_empty()).into())
+    }
+
     /// Describes the number of faults and scheduling changes, and the time of the violation.
     pub fn summary(&self) -> Text {
-        let scheduling = match self.cost.choices() {
+        let scheduling = match self.scheduling_changes() {
             0 => None,
             count => Some(tr!("{count} scheduling change" | "{count} scheduling changes", count)),
         };
         let start = tr!("violation at {at}", at = self.cost.time());
-        Text::join_clauses([self.cost.fault_summary()].into_iter().chain(scheduling).chain([start]))
+        let moved = (!self.starts.is_empty()).then(|| tr!("other start times"));
+        Text::join_clauses([self.cost.fault_summary()].into_iter().chain(moved).chain(scheduling).chain([start]))
     }
 }
 
 pub(super) fn ignored_override(key: &str) -> Error {
     Error::new(tr!("{key} has no effect: the search chooses the time and duration of each fault", key))
         .hint(tr!("to find the longest safe pause, use locklab envelope --vary pause"))
+}
+
+pub(super) fn invalid_client_count(count: usize, present: usize) -> Error {
+    let (count, present, max) = (count as u64, present as u64, crate::scenario::MAX_CLIENTS as u64);
+    Error::new(tr!("invalid number of clients {count}", count)).hint(tr!(
+        "give the total, from the scenario's {present} up to {max}",
+        present,
+        max
+    ))
 }

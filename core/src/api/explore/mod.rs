@@ -16,7 +16,7 @@ use super::counterexample::StoredCounterexample;
 use super::messages::inconsistent_shards;
 use super::{Checkpoint, Error, Job, LoadedScenario, RunSpec, Shard, Step, StopReason};
 use crate::check::Property;
-use crate::explore::{Answer, Bound, Lane, Search, Summary};
+use crate::explore::{Answer, Bound, Lane, Search, SearchOptions, Summary};
 use crate::locks::LockSpec;
 
 /// Runs a search to completion on the current thread. For threads or limits, drive an [`ExploreJob`].
@@ -69,10 +69,15 @@ impl ExploreJob {
     /// # Errors
     /// Fails if the spec is invalid, or if the lock or the faults are incompatible with the scenario.
     pub fn new(request: &ExploreRequest) -> Result<ExploreJob, Error> {
-        let (loaded, lock) = request.spec.load()?;
+        let (loaded, lock) = request.load()?;
         let (budget, properties) = request.resolve(&loaded)?;
         Ok(ExploreJob {
-            search: Search::new(&loaded.scenario, &lock, budget, &properties)?,
+            search: Search::with_options(
+                &loaded.scenario,
+                &lock,
+                SearchOptions::with_budget(budget, request.arrivals),
+                &properties,
+            )?,
             loaded,
             lock,
             split_after: request.split_after,

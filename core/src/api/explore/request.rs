@@ -5,7 +5,9 @@ use serde::{Deserialize, Serialize};
 use super::messages;
 use crate::api::{Error, LoadedScenario, RunSpec, properties};
 use crate::check::Property;
-use crate::explore::{Search, scenario_budget};
+use crate::explore::{Arrivals, Search, scenario_budget};
+use crate::locks::LockSpec;
+use crate::scenario::MAX_CLIENTS;
 use crate::sim::{FaultBudget, NotApplicable};
 
 /// A request to model-check one scenario with one lock.
@@ -15,6 +17,12 @@ pub struct ExploreRequest {
     pub spec: RunSpec,
     /// The fault budget. Defaults to the kinds and counts of the scenario's faults.
     pub faults: Option<FaultBudget>,
+    /// When the clients start.
+    #[serde(default)]
+    pub arrivals: Arrivals,
+    /// The total number of clients, if copies of the last one are to be added.
+    #[serde(default)]
+    pub clients: Option<usize>,
     /// The properties to check, or all of them if empty.
     pub properties: Vec<Property>,
     /// The number of states after which the frontier is divided among shards. Has no effect without shards.
@@ -27,7 +35,14 @@ impl ExploreRequest {
 
     /// Creates a request with the default options.
     pub fn new(spec: RunSpec) -> ExploreRequest {
-        ExploreRequest { spec, faults: None, properties: Vec::new(), split_after: Self::DEFAULT_SPLIT_AFTER }
+        ExploreRequest {
+            spec,
+            faults: None,
+            arrivals: Arrivals::Free,
+            clients: None,
+            properties: Vec::new(),
+            split_after: Self::DEFAULT_SPLIT_AFTER,
+        }
     }
 
     /// Returns one request per lock, or the reason why that lock cannot be searched.
@@ -57,6 +72,19 @@ impl ExploreRequest {
         match self.spec.overrides.iter().find(|setting| setting.key.starts_with("fault.")) {
             Some(setting) => Err(messages::ignored_override(&setting.key)),
             None => Ok(()),
+        }
+    }
+
+    /// Loads the scenario and adds the requested clients.
+    pub(in crate::api) fn load(&self) -> Result<(LoadedScenario, LockSpec), Error> {
+        let (loaded, lock) = self.spec.load()?;
+        let present = loaded.scenario.clients.len();
+        match self.clients.filter(|count| *count != present) {
+            None => Ok((loaded, lock)),
+            Some(count) if (present..=MAX_CLIENTS).contains(&count) => {
+                Ok((loaded.with_changes(loaded.scenario.clone().with_client_count(count), &lock), lock))
+            }
+            Some(count) => Err(messages::invalid_client_count(count, present)),
         }
     }
 

@@ -7,6 +7,7 @@ use super::messages;
 use super::trial::{Trial, TrialKind};
 use crate::api::explore::{ExploreJob, ExploreRequest};
 use crate::api::{self, CheckedRun, Checkpoint, Error, Job, Outcome, RunResult, RunSpec, Step, StopReason, run_job};
+use crate::explore::Arrivals;
 use crate::history::{EndReason, EventKind, History};
 use crate::i18n::Text;
 use crate::locks::{self, Capability, Identity, LockClient, LockSpec, ServerRequirement};
@@ -136,7 +137,7 @@ impl Runner {
         checkpoint: Checkpoint<'_>,
     ) -> Result<TrialRun, TrialError> {
         let faults = Some(FaultBudget::default().with(class, 1));
-        let request = ExploreRequest { faults, ..ExploreRequest::new(spec) };
+        let request = ExploreRequest { faults, arrivals: Arrivals::Scripted, ..ExploreRequest::new(spec) };
         let mut job = ExploreJob::new(&request).map_err(|error| TrialError::NotTried(messages::first_error(error)))?;
         let mut states = 0;
         run_job(&mut job, &mut |step| {

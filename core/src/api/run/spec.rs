@@ -193,8 +193,11 @@ impl ScenarioSource {
     pub fn reference(&self) -> ScenarioRef {
         if self.is_built_in() {
             ScenarioRef::built_in(&self.name, &self.text())
-        } else {
+        } else if self.is_file() {
             ScenarioRef::custom(&self.name, &self.text())
+        } else {
+            // A value has no file to refer to, however large it is.
+            ScenarioRef::Embedded { name: self.name.clone(), text: self.text().into_owned() }
         }
     }
 }

@@ -36,7 +36,7 @@ pub use statistics::{Estimate, StratumCount, log10_thousandths, wilson};
 pub use strata::{FaultSource, Stratum, StratumKind};
 
 use super::sink::CheckerSink;
-use super::{Answer, FaultModel, Search};
+use super::{Answer, Arrivals, FaultModel, Search, SearchOptions};
 use crate::check::{Checker, Property};
 use crate::choices::{Choice, Choices};
 use crate::history::{ClientEvent, EndReason, Event, EventKind, GrantEvent};
@@ -370,7 +370,9 @@ fn excluded(scenario: &Scenario, lock: &locks::LockSpec, kind: &StratumKind, pro
         ),
         StratumKind::One(_) | StratumKind::Several(_) => return vec![false; properties.len()],
     };
-    let Ok(mut search) = Search::with_fault_model(scenario, lock, fault_model, properties) else {
+    // The samples have the scenario's start times.
+    let options = SearchOptions::new(fault_model, Arrivals::Scripted);
+    let Ok(mut search) = Search::with_options(scenario, lock, options, properties) else {
         return vec![false; properties.len()];
     };
     let _ = search.advance(MAX_STATES);

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::FaultModel;
+use super::{FaultModel, SearchOptions};
 use crate::check::Property;
 use crate::choices::Choices;
 use crate::explore::envelope::Axis;
@@ -20,8 +20,14 @@ const RENEWAL_SCAN_STEPS: u64 = 2_000;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "bound", content = "value", rename_all = "kebab-case")]
 pub enum Bound {
-    /// Only these clients run, with the steps and start times of the scenario.
+    /// Only these clients run, with the steps of the scenario.
     Clients(Vec<String>),
+    /// The clients start at the scenario's times.
+    ScriptedStarts,
+    /// The clients also start at a finite set of candidate times.
+    FreeArrivals,
+    /// The threads of a process keep the distances between their start times.
+    ThreadStarts,
     /// Simultaneous events on different machines occur in every order.
     EventOrder,
     /// The simultaneous messages of one client reach several servers in the order in which they were sent.
@@ -38,10 +44,8 @@ pub enum Bound {
     FaultEnds,
     /// Faults can also outlast all other activity.
     PermanentFaults,
-    /// A pause suspends the whole process.
-    ProcessPauses,
-    /// Crashed clients do not restart.
-    PermanentCrashes,
+    /// Scenarios can have some faults that a search cannot inject.
+    UnavailableFaults,
     /// Partitions separate a client from a server.
     ClientPartitions,
     /// Partitions separate a client from a server, or a master from another server or the Sentinels.
@@ -91,14 +95,22 @@ impl Bound {
 }
 
 /// Lists the bounds of a search, with the warnings last.
-pub(super) fn bounds(plan: &Plan, faults: FaultModel, truncation: ProfileTruncation) -> Vec<Bound> {
-    let mut bounds = vec![Bound::Clients(plan.names.iter().map(ToString::to_string).collect()), Bound::EventOrder];
+pub(super) fn bounds(
+    plan: &Plan,
+    options: SearchOptions,
+    truncations: impl Iterator<Item = ProfileTruncation>,
+) -> Vec<Bound> {
+    let mut bounds = vec![Bound::Clients(plan.names.iter().map(ToString::to_string).collect())];
+    bounds.push(if options.has_free_arrivals() { Bound::FreeArrivals } else { Bound::ScriptedStarts });
+    bounds.extend((options.has_free_arrivals() && plan.has_threads()).then_some(Bound::ThreadStarts));
+    bounds.push(Bound::EventOrder);
     bounds.extend(plan.params.iter().any(|params| params.nodes.len() > 1).then_some(Bound::SendOrder));
-    match faults {
+    match options.faults {
         FaultModel::Scripted => bounds.push(Bound::ScriptedFaults),
         FaultModel::Searched(budget, _) if budget.is_empty() => bounds.push(Bound::NoFaults),
         FaultModel::Searched(budget, durations) => bounds.extend(fault_bounds(plan, budget, durations)),
     }
+    bounds.extend((options.faults != FaultModel::Scripted).then_some(Bound::UnavailableFaults));
     let mut links = std::iter::once(&plan.network.default).chain(plan.network.links.iter().map(|(_, _, link)| link));
     if links.any(|link| link.latency_max > link.latency) {
         bounds.push(Bound::LatencyExtremes);
@@ -108,22 +120,34 @@ pub(super) fn bounds(plan: &Plan, faults: FaultModel, truncation: ProfileTruncat
     }
     bounds.extend(short_waits(plan));
     bounds.extend(is_renewal_unused(plan).then_some(Bound::NoRenewal));
-    if bounds.contains(&Bound::FaultStarts) {
-        bounds.extend(truncation.steps.then_some(Bound::ProfileStepsTruncated));
-        bounds.extend((truncation.waits || truncation.margins).then_some(Bound::ProfileTimingsTruncated));
+    if bounds.contains(&Bound::FaultStarts) || options.has_free_arrivals() {
+        let truncations: Vec<ProfileTruncation> = truncations.collect();
+        bounds.extend(truncations.iter().any(|hit| hit.steps).then_some(Bound::ProfileStepsTruncated));
+        bounds.extend(truncations.iter().any(|hit| hit.waits || hit.margins).then_some(Bound::ProfileTimingsTruncated));
     }
     bounds
 }
 
 fn fault_bounds(plan: &Plan, budget: FaultBudget, durations: FaultDurations) -> Vec<Bound> {
     use FaultClass::{
-        ClockStep, Crash, CrashDataLoss, CrashServer, Delay, Failover, Partition, PartitionSilent, Pause,
+        ClockStep, CrashDataLoss, CrashRestart, CrashServer, Delay, Failover, Partition, PartitionSilent, Pause,
+        PauseRenewal, PauseWork, RefuseWrites,
     };
     let allows = |class| budget.count(class) > 0;
     let varies = |class| allows(class) && durations.bounds(class).is_none();
     let is_automatic = plan.is_replicated && plan.replication.is_automatic();
-    let end_varies = [Pause, CrashServer, CrashDataLoss, Partition, PartitionSilent].into_iter().any(varies)
-        || (varies(Failover) && !is_automatic);
+    let lasting = [
+        Pause,
+        PauseWork,
+        PauseRenewal,
+        CrashRestart,
+        CrashServer,
+        CrashDataLoss,
+        Partition,
+        PartitionSilent,
+        RefuseWrites,
+    ];
+    let end_varies = lasting.into_iter().any(varies) || (varies(Failover) && !is_automatic);
     let partitions =
         if is_automatic && allows(Partition) { Bound::ClientAndMasterPartitions } else { Bound::ClientPartitions };
     let general = [
@@ -131,8 +155,6 @@ fn fault_bounds(plan: &Plan, budget: FaultBudget, durations: FaultDurations) -> 
         Some(Bound::FaultStarts),
         (end_varies || varies(Delay)).then_some(Bound::FaultEnds),
         end_varies.then_some(Bound::PermanentFaults),
-        allows(Pause).then_some(Bound::ProcessPauses),
-        allows(Crash).then_some(Bound::PermanentCrashes),
         (allows(Partition) || allows(PartitionSilent)).then_some(partitions),
         is_automatic.then_some(Bound::AutomaticFailover(plan.replication.down_after)),
         varies(ClockStep).then_some(Bound::ClockSteps(plan.max_delay_and_clock_step())),

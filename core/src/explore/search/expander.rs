@@ -3,11 +3,12 @@
 use super::answer::PropertyState;
 use super::frontier::{BranchKind, BranchPoints, PathSuffix};
 use super::lane::Lane;
+use super::races::RaceFreeSteps;
 use super::replayer::{CheckedWorld, Position, RunId, RunTree};
 use super::state::StateHash;
 use super::{FaultModel, Reductions, Search};
 use crate::check::Property;
-use crate::choices::{ChoiceKind, ChoicePoint};
+use crate::choices::ChoicePoint;
 use crate::explore::{Cost, Counterexample};
 use crate::history::{EndReason, Event, EventKind};
 use crate::sim::{Progress as StepStatus, idle_limit};
@@ -27,6 +28,9 @@ const YIELD_INTERVAL: u32 = 4_096;
 
 /// A run that is known to be endless is abandoned at this step. Nearly all such runs revisit a state earlier.
 pub(super) const MAX_ENDLESS_STEPS: u32 = 4_096;
+
+/// The most steps to look ahead for the end of an instant. A client can repeat a command forever without waiting.
+const MAX_INSTANT_STEPS: u32 = 512;
 
 impl Expander<'_> {
     /// Follows the run that makes only default choices.
@@ -71,17 +75,8 @@ impl Expander<'_> {
         if self.exceeds_best_cost(&base) {
             return;
         }
-        match branches.kind {
-            BranchKind::Continue => return self.resume(base, position),
-            BranchKind::SameClient => {
-                return self.take_branch(
-                    base,
-                    position,
-                    BranchKind::SameClient,
-                    self.runs.same_client_choice(position.run),
-                );
-            }
-            BranchKind::FaultEnd | BranchKind::Choice | BranchKind::Fault => {}
+        if branches.kind == BranchKind::Continue {
+            return self.resume(base, position);
         }
         let mut ahead = self.lane.replayer.copy(&base);
         let options = self.list_branches(&mut ahead, position, branches.kind);
@@ -108,7 +103,7 @@ impl Expander<'_> {
         self.lane.replayer.step(world, &explicit);
         let points = world.choices().choice_points().iter().zip(0..).skip(explicit.len());
         let points = points.filter(|(point, _)| BranchKind::for_choice(point) == kind);
-        points.flat_map(|(point, index)| alternatives(*point).map(move |alternative| (index, alternative))).collect()
+        points.flat_map(|(point, index)| point.alternatives().map(move |alternative| (index, alternative))).collect()
     }
 
     /// Takes one alternative and follows the resulting run.
@@ -128,30 +123,19 @@ impl Expander<'_> {
         let progress = self.lane.replayer.step(&mut world, &choices);
         let mut suffix = PathSuffix::new(start);
         suffix.push(self.open_choice_points(&world, choices.len()));
-        if matches!(kind, BranchKind::Choice | BranchKind::SameClient)
-            && self.search.reductions == Reductions::On
-            && world.last_step_was_local()
-        {
-            self.defer_local_step(world, &suffix);
+        if kind.is_order() && self.search.options.reductions == Reductions::On && world.last_step_was_local() {
+            // Moving a local step earlier matters only if its client goes on, so the run continues only with that
+            // client. The order is the first choice of its next step.
+            if world.local_client_has_next_event() {
+                self.lane.frontier.add(&suffix);
+                self.take_branch(world, suffix.end(), kind, (0, alternative));
+            }
         } else {
             self.follow(&mut world, progress, suffix, false);
             self.lane.replayer.recycle(world);
         }
         if self.lane.frontier.len() == frontier_len {
             self.runs.pop();
-        }
-    }
-
-    /// Handles a step that was moved earlier but is local to one client.
-    ///
-    /// The reordering matters only if the client goes on to a visible step, so the run continues only with that client.
-    fn defer_local_step(&mut self, world: CheckedWorld, suffix: &PathSuffix) {
-        if world.local_client_has_next_event() {
-            self.lane.frontier.add(suffix);
-            self.lane.frontier.defer(suffix.end(), BranchKind::SameClient);
-            if self.lane.replayer.has_room() {
-                self.lane.replayer.save(suffix.end(), world);
-            }
         }
     }
 
@@ -176,7 +160,15 @@ impl Expander<'_> {
         let mut has_snapshot = false;
         let mut late_snapshot = None;
         let mut is_endless = None;
+        let mut race_free = RaceFreeSteps::default();
         loop {
+            if self.search.options.reductions == Reductions::On {
+                race_free.push(world.last_footprint());
+                if !world.is_mid_instant() {
+                    suffix.remove_order_branches_in_last(race_free.len());
+                    race_free.clear();
+                }
+            }
             if self.lane.replayer.unsupported.is_some() {
                 return;
             }
@@ -189,15 +181,16 @@ impl Expander<'_> {
             // at the next instant. Clock jumps are the exception, because they create enough similar runs to justify
             // the check.
             let was_forced = self.open_choice_points(world, 0).next().is_none() && !world.follows_clock_step();
-            if self.search.reductions == Reductions::Off || !was_forced || fingerprinted_at != Some(world.now()) {
+            if self.search.options.reductions == Reductions::Off || !was_forced || fingerprinted_at != Some(world.now())
+            {
                 fingerprinted_at = world.has_dispatched_now().then_some(world.now());
                 let state = StateHash::new(world, false);
                 if self.is_dominated(state, world) {
-                    return self.lane.frontier.add(&suffix);
+                    return self.add_branches(suffix, world, &race_free);
                 }
                 let fingerprint = state.fingerprint(world);
                 if !self.visit(fingerprint, cost) {
-                    self.lane.frontier.add(&suffix);
+                    self.add_branches(suffix, world, &race_free);
                     if last_step_was_default {
                         self.check_if_endless(world, fingerprint);
                     }
@@ -206,7 +199,7 @@ impl Expander<'_> {
             }
             self.check_state(world, false);
             if self.exceeds_best_cost(world) {
-                return self.lane.frontier.add(&suffix);
+                return self.add_branches(suffix, world, &race_free);
             }
             let position = suffix.end();
             // A cycle can be very long, so look ahead as soon as the run appears idle.
@@ -221,25 +214,25 @@ impl Expander<'_> {
             }
             if is_endless == Some(true) && position.step >= MAX_ENDLESS_STEPS {
                 self.lane.truncated_a_run = true;
-                return self.lane.frontier.add(&suffix);
+                return self.add_branches(suffix, world, &race_free);
             }
             let should_yield = position.step.is_power_of_two() || position.step.is_multiple_of(YIELD_INTERVAL);
             if position.step >= FIRST_YIELD_STEP && should_yield {
                 // Yield, because the run might neither end nor revisit a state.
-                self.lane.frontier.add(&suffix);
+                self.add_branches(suffix, world, &race_free);
                 self.lane.replayer.save(position, world.clone());
-                return self.lane.frontier.defer(position, BranchKind::Continue);
+                return self.lane.frontier.defer(position);
             }
             if suffix.is_full() {
                 // Take a snapshot to avoid replaying a long sequence of steps without branches.
                 late_snapshot =
                     (has_snapshot && !suffix.has_cheap_branch()).then(|| (position, self.lane.replayer.copy(world)));
-                self.lane.frontier.add(&suffix);
+                self.add_branches(suffix, world, &race_free);
                 suffix = PathSuffix::new(position);
             }
             // A snapshot is worth its memory only at the first branch point that will be explored soon.
             let wants_snapshot = !has_snapshot
-                && (world.has_active_fault() || (world.has_order_choice() && self.lane.replayer.has_room()));
+                && (world.has_open_times() || (world.has_order_choice() && self.lane.replayer.has_room()));
             let before = wants_snapshot.then(|| self.lane.replayer.copy(world));
             progress = self.lane.replayer.step(world, &[]);
             let has_branch = suffix.push(self.open_choice_points(world, 0));
@@ -256,6 +249,30 @@ impl Expander<'_> {
             }
             last_step_was_default = true;
         }
+    }
+
+    /// Adds the branches of a run's latest steps to the frontier. `race_free` are the last of them.
+    ///
+    /// Their order branches are needed only if a later step of this instant conflicts with them, so it looks ahead.
+    fn add_branches(&mut self, mut suffix: PathSuffix, world: &CheckedWorld, race_free: &RaceFreeSteps) {
+        if suffix.has_order_branch_in_last(race_free.len()) {
+            let (mut ahead, mut race_free, mut steps_ahead) = (self.lane.replayer.copy(world), race_free.clone(), 0);
+            let mut undecided = race_free.len();
+            while ahead.is_mid_instant()
+                && suffix.has_order_branch_in_last(undecided)
+                && steps_ahead < MAX_INSTANT_STEPS
+            {
+                self.lane.replayer.step(&mut ahead, &[]);
+                race_free.push(ahead.last_footprint());
+                steps_ahead += 1;
+                undecided = race_free.len().saturating_sub(steps_ahead);
+            }
+            if !ahead.is_mid_instant() {
+                suffix.remove_order_branches_in_last(undecided);
+            }
+            self.lane.replayer.recycle(ahead);
+        }
+        self.lane.frontier.add(&suffix);
     }
 
     /// Checks the end-of-run properties at a revisited state, if the run repeats forever from there.
@@ -316,28 +333,17 @@ impl Expander<'_> {
         world: &'a CheckedWorld,
         explicit: usize,
     ) -> impl Iterator<Item = &'a ChoicePoint> + use<'a> {
-        let is_order_irrelevant = self.search.reductions == Reductions::On && world.last_step_was_local();
+        let is_order_irrelevant = self.search.options.reductions == Reductions::On && world.last_step_was_local();
         let points = world.choices().choice_points().iter().skip(explicit);
-        points.filter(move |point| !(is_order_irrelevant && point.kind == ChoiceKind::Order))
+        points.filter(move |point| !(is_order_irrelevant && BranchKind::for_choice(point).is_order()))
     }
 
     fn is_dominated(&self, state: StateHash, world: &CheckedWorld) -> bool {
-        match self.search.fault_model {
-            FaultModel::Searched(budget, _) if self.search.reductions == Reductions::On => {
+        match self.search.options.faults {
+            FaultModel::Searched(budget, _) if self.search.options.reductions == Reductions::On => {
                 state.is_dominated(world, budget, &self.search.visited)
             }
             FaultModel::Searched(..) | FaultModel::Scripted => false,
-        }
-    }
-}
-
-/// Returns the non-default alternatives that the search tries at a choice point.
-fn alternatives(point: ChoicePoint) -> std::ops::Range<u32> {
-    match point.kind {
-        ChoiceKind::Order | ChoiceKind::NodeOrder | ChoiceKind::Fault | ChoiceKind::Duration => 1..point.count,
-        // For ranges and probabilities, only the opposite extreme is tried.
-        ChoiceKind::Delay | ChoiceKind::Jitter | ChoiceKind::Loss | ChoiceKind::Duplicate => {
-            point.count - 1..point.count
         }
     }
 }

@@ -15,15 +15,30 @@ use crate::explore::Cost;
 pub(super) enum BranchKind {
     /// Continues a deferred run. Free.
     Continue,
-    /// Ends a fault at a different time. Free.
-    FaultEnd,
-    /// Makes a non-default choice. Costs one choice.
+    /// Ends a fault, or starts a client, at a different time. Free.
+    Time,
+    /// Changes the order of an instant that is already reordered. Free.
+    Reorder,
+    /// Changes the order of an instant. Costs one scheduling change.
+    Order,
+    /// Makes another non-default choice. Costs one scheduling change.
     Choice,
-    /// After a step that affected only one client, runs that client's next event before the other simultaneous events.
-    /// Costs one choice.
-    SameClient,
+    /// Drops the scenario's start times. Costs one scheduling change.
+    Arrival,
     /// Injects a fault. Costs one fault.
     Fault,
+}
+
+/// The runs with the same numbers of faults and scheduling changes, and the same kind of start times.
+///
+/// Layers are ordered by cost, except that free arrival waits until the scenario's start times have been tried with one
+/// more fault. With many clients, it would otherwise use up all the time before the first fault is injected.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Layer {
+    /// The number of faults, plus one with free arrival.
+    turn: u32,
+    has_free_arrivals: bool,
+    cost: Cost,
 }
 
 /// The number of steps that fit in a bit mask.
@@ -42,33 +57,40 @@ pub(super) struct BranchPoints {
 pub(super) struct PathSuffix {
     from: Position,
     steps: u32,
-    free: u32,
-    choices: u32,
-    faults: u32,
+    /// Indexed like [`BranchKind::ALL`].
+    masks: [u32; BranchKind::ALL.len()],
 }
 
 /// The unexplored branches, grouped into layers by number of faults and choices.
 #[derive(Clone, Debug)]
 pub(super) struct Frontier {
     /// The current layer.
-    layer: Cost,
+    layer: Layer,
     /// A stack of the branches in the current layer.
     current: Vec<BranchPoints>,
     /// The stack height after the last pop. New branches are inserted here, so that they are popped in order of
     /// discovery.
     insert_at: usize,
     /// The deferred branches of each layer, in order of discovery.
-    deferred: BTreeMap<Cost, Vec<BranchPoints>>,
+    deferred: BTreeMap<Layer, Vec<BranchPoints>>,
     len: usize,
 }
 
 impl BranchKind {
+    /// Every kind, in declaration order.
+    const ALL: [BranchKind; 7] = {
+        use BranchKind::{Arrival, Choice, Continue, Fault, Order, Reorder, Time};
+        [Continue, Time, Reorder, Order, Choice, Arrival, Fault]
+    };
+
     pub fn for_choice(point: &ChoicePoint) -> BranchKind {
         match point.kind {
-            ChoiceKind::Duration => BranchKind::FaultEnd,
+            ChoiceKind::Duration => BranchKind::Time,
             ChoiceKind::Fault => BranchKind::Fault,
-            ChoiceKind::Order
-            | ChoiceKind::NodeOrder
+            ChoiceKind::Order => BranchKind::Order,
+            ChoiceKind::Reorder => BranchKind::Reorder,
+            ChoiceKind::Arrival => BranchKind::Arrival,
+            ChoiceKind::NodeOrder
             | ChoiceKind::Delay
             | ChoiceKind::Jitter
             | ChoiceKind::Loss
@@ -76,14 +98,21 @@ impl BranchKind {
         }
     }
 
+    /// Returns whether the branch changes the order of simultaneous events.
+    pub fn is_order(self) -> bool {
+        matches!(self, BranchKind::Order | BranchKind::Reorder)
+    }
+
     /// Returns the layer reached by taking this branch from `layer`.
-    pub fn target_layer(self, layer: Cost) -> Cost {
+    fn target_layer(self, layer: Layer) -> Layer {
         let (faults, choices) = match self {
-            BranchKind::Continue | BranchKind::FaultEnd => (0, 0),
-            BranchKind::Choice | BranchKind::SameClient => (0, 1),
+            BranchKind::Continue | BranchKind::Time | BranchKind::Reorder => (0, 0),
+            BranchKind::Order | BranchKind::Choice | BranchKind::Arrival => (0, 1),
             BranchKind::Fault => (1, 0),
         };
-        Cost::new(layer.faults() + faults, layer.choices() + choices, layer.time())
+        let cost = Cost::new(layer.cost.faults() + faults, layer.cost.choices() + choices, layer.cost.time());
+        let has_free_arrivals = layer.has_free_arrivals || self == BranchKind::Arrival;
+        Layer { turn: cost.faults() + u32::from(has_free_arrivals), has_free_arrivals, cost }
     }
 }
 
@@ -102,7 +131,7 @@ impl BranchPoints {
 
 impl PathSuffix {
     pub fn new(from: Position) -> PathSuffix {
-        PathSuffix { from, steps: 0, free: 0, choices: 0, faults: 0 }
+        PathSuffix { from, steps: 0, masks: Default::default() }
     }
 
     /// Returns the position of the next step.
@@ -112,21 +141,34 @@ impl PathSuffix {
 
     /// Appends a step with its choice points. Returns whether it has a branch in this layer or the next.
     pub fn push<'a>(&mut self, points: impl Iterator<Item = &'a ChoicePoint>) -> bool {
-        for point in points {
-            match BranchKind::for_choice(point) {
-                BranchKind::Continue | BranchKind::SameClient => {}
-                BranchKind::FaultEnd => self.free |= 1 << self.steps,
-                BranchKind::Choice => self.choices |= 1 << self.steps,
-                BranchKind::Fault => self.faults |= 1 << self.steps,
-            }
-        }
+        points.for_each(|point| self.masks[BranchKind::for_choice(point) as usize] |= 1 << self.steps);
         self.steps += 1;
-        (self.free | self.choices) >> (self.steps - 1) != 0
+        self.cheap_branches() >> (self.steps - 1) != 0
     }
 
     /// Returns whether any step has a branch in this layer or the next.
     pub fn has_cheap_branch(&self) -> bool {
-        self.free | self.choices != 0
+        self.cheap_branches() != 0
+    }
+
+    fn cheap_branches(&self) -> u32 {
+        self.masks[..BranchKind::Fault as usize].iter().fold(0, |all, mask| all | mask)
+    }
+
+    /// Returns whether any of the last `steps` steps has an order branch.
+    pub fn has_order_branch_in_last(&self, steps: u32) -> bool {
+        (self.masks[BranchKind::Order as usize] | self.masks[BranchKind::Reorder as usize]) & self.last(steps) != 0
+    }
+
+    /// Removes the order branches of the last `steps` steps.
+    pub fn remove_order_branches_in_last(&mut self, steps: u32) {
+        let kept = !self.last(steps);
+        [BranchKind::Order, BranchKind::Reorder].into_iter().for_each(|kind| self.masks[kind as usize] &= kept);
+    }
+
+    /// Returns a mask that covers the last `steps` steps.
+    fn last(&self, steps: u32) -> u32 {
+        u32::MAX.unbounded_shl(self.steps.saturating_sub(steps))
     }
 
     pub fn is_full(&self) -> bool {
@@ -135,32 +177,41 @@ impl PathSuffix {
 
     fn branch_points(&self) -> impl Iterator<Item = BranchPoints> + use<> {
         let from = self.from;
-        let masks =
-            [(BranchKind::FaultEnd, self.free), (BranchKind::Choice, self.choices), (BranchKind::Fault, self.faults)];
-        masks.into_iter().filter(|(_, mask)| *mask != 0).map(move |(kind, mask)| BranchPoints { from, mask, kind })
+        let masks = BranchKind::ALL.into_iter().zip(self.masks);
+        masks.filter(|(_, mask)| *mask != 0).map(move |(kind, mask)| BranchPoints { from, mask, kind })
     }
 }
 
 impl Frontier {
     pub fn new() -> Frontier {
-        Frontier { layer: Cost::ZERO, current: Vec::new(), insert_at: 0, deferred: BTreeMap::new(), len: 0 }
+        Frontier { layer: Layer::default(), current: Vec::new(), insert_at: 0, deferred: BTreeMap::new(), len: 0 }
     }
 
+    /// Returns the cost of the current layer.
     pub fn layer(&self) -> Cost {
-        self.layer
+        self.layer.cost
     }
 
-    /// Returns the cheapest layer with unexplored branches, if any.
+    /// Returns the first layer with unexplored branches, if any.
+    pub fn next_layer(&self) -> Option<Layer> {
+        self.layers().next()
+    }
+
+    /// Returns the lowest cost of an unexplored branch, if there is one.
     pub fn min_cost(&self) -> Option<Cost> {
-        if self.current.is_empty() { self.deferred.keys().next().copied() } else { Some(self.layer) }
+        self.layers().map(|layer| layer.cost).min()
+    }
+
+    fn layers(&self) -> impl Iterator<Item = Layer> {
+        (!self.current.is_empty()).then_some(self.layer).into_iter().chain(self.deferred.keys().copied())
     }
 
     pub fn len(&self) -> usize {
         self.len
     }
 
-    /// Moves to `layer`, which must not be more expensive than [`Frontier::min_cost`].
-    pub fn enter(&mut self, layer: Cost) {
+    /// Moves to `layer`, which must not come after [`Frontier::next_layer`].
+    pub fn enter(&mut self, layer: Layer) {
         self.layer = layer;
         if self.current.is_empty() {
             self.current = self.deferred.remove(&layer).unwrap_or_default();
@@ -200,17 +251,17 @@ impl Frontier {
     pub fn add(&mut self, suffix: &PathSuffix) {
         for branches in suffix.branch_points() {
             self.len += 1;
-            match branches.kind {
-                BranchKind::Continue | BranchKind::FaultEnd => self.current.insert(self.insert_at, branches),
-                BranchKind::Choice | BranchKind::SameClient | BranchKind::Fault => self.add_deferred(branches),
+            match branches.kind.target_layer(self.layer) == self.layer {
+                true => self.current.insert(self.insert_at, branches),
+                false => self.add_deferred(branches),
             }
         }
     }
 
-    /// Defers the rest of a run to the end of the layer that `kind` leads to.
-    pub fn defer(&mut self, from: Position, kind: BranchKind) {
+    /// Defers the rest of a run to the end of the layer.
+    pub fn defer(&mut self, from: Position) {
         self.len += 1;
-        self.add_deferred(BranchPoints { from, mask: 1, kind });
+        self.add_deferred(BranchPoints { from, mask: 1, kind: BranchKind::Continue });
     }
 
     fn add_deferred(&mut self, branches: BranchPoints) {

@@ -15,7 +15,7 @@ use super::expander::Expander;
 use super::frontier::Frontier;
 use super::replayer::{Branch, CheckedWorld, Replayer, RunTree};
 use super::visited::Visited;
-use super::{Search, initial_world};
+use super::{Search, initial_world, search_plan};
 use crate::sim::Plan;
 
 /// The number of lanes, and so the number of threads that one search can use.
@@ -116,10 +116,11 @@ impl Search {
         }
     }
 
-    /// Moves all lanes to the cheapest unexplored layer, balances them and hands them out.
+    /// Moves all lanes to the next unexplored layer, balances them and hands them out.
     pub(super) fn take_lanes(&mut self) -> Vec<Lane> {
-        let Some(layer) = self.min_cost() else { return Vec::new() };
-        self.reached = layer;
+        let next_layers = self.lanes.iter().filter_map(|lane| lane.frontier.next_layer());
+        let Some((layer, min_cost)) = next_layers.min().zip(self.min_cost()) else { return Vec::new() };
+        self.reached = min_cost;
         let mut lanes = std::mem::take(&mut self.lanes);
         lanes.iter_mut().for_each(|lane| lane.frontier.enter(layer));
         steal_work(&mut lanes);
@@ -156,9 +157,8 @@ impl Search {
     fn add_lanes(&mut self) {
         let properties: Vec<_> = self.properties.iter().map(|tracked| tracked.property).collect();
         for index in 1..LANES {
-            let (plan, world, _) =
-                initial_world(&self.scenario, &self.lock, self.fault_model, &properties, self.reductions)
-                    .expect("the first lane was created from the same inputs");
+            let plan = search_plan(&self.scenario, &self.lock).expect("the first lane has the same plan");
+            let world = initial_world(&plan, &self.adversary, &properties);
             self.lanes.push(Lane::new(index, plan, world));
         }
         self.lanes.iter_mut().for_each(|lane| lane.replayer.max_snapshots = SNAPSHOTS_PER_LANE);

@@ -1,11 +1,12 @@
 //! A bounded, explicit-state model checker.
 //!
 //! A state is a [`World`] with an adversary that injects faults and a checker that evaluates properties. Each step has
-//! choice points: the order of simultaneous events, whether to inject a fault, and whether to end one. The search
+//! choice points: the order of simultaneous events, whether to inject a fault or to end one, and whether a client
+//! arrives. The search
 //! follows a run with default choices and records the alternatives in a `frontier`. Fingerprints use relative times, so
 //! an endless retry loop has finitely many states.
 //!
-//! Alternatives are explored in layers of increasing [`Cost`]: fewest faults first, then fewest non-default choices.
+//! Alternatives are explored in layers of increasing [`Cost`]: fewest faults first, then fewest scheduling changes.
 //! The earliest violation in the first layer that has any is a minimal counterexample.
 //!
 //! # Parallelism
@@ -22,10 +23,10 @@
 mod answer;
 mod bounds;
 mod expander;
-mod fingerprint;
 mod frontier;
 mod lane;
 mod options;
+mod races;
 mod replayer;
 mod state;
 mod summary;
@@ -35,7 +36,8 @@ mod visited;
 pub use answer::Answer;
 pub use bounds::Bound;
 pub use lane::Lane;
-pub use options::{FaultModel, Reductions};
+pub(super) use options::AdversarySetup;
+pub use options::{Arrivals, FaultModel, Reductions, SearchOptions};
 pub use summary::Summary;
 
 use std::sync::Arc;
@@ -47,7 +49,7 @@ use crate::explore::sink::CheckerSink;
 use crate::i18n::Text;
 use crate::locks::LockSpec;
 use crate::scenario::Scenario;
-use crate::sim::{FaultBudget, FaultDurations, Model, NotApplicable, Plan, ProfileTruncation, TimingProfile, World};
+use crate::sim::{FaultBudget, Model, NotApplicable, Plan, World};
 use answer::PropertyState;
 use lane::LANES;
 use replayer::{Branch, CheckedWorld};
@@ -59,14 +61,14 @@ pub struct Search {
     scenario: Scenario,
     lock: LockSpec,
     plan: Arc<Plan>,
-    fault_model: FaultModel,
-    reductions: Reductions,
-    truncation: ProfileTruncation,
+    options: SearchOptions,
+    adversary: AdversarySetup,
     /// The runs that each lane has added.
     runs: [Vec<Branch>; LANES],
     /// The lanes that are not handed out.
     lanes: Vec<Lane>,
     lane_count: usize,
+    /// The cheapest layer that was unexplored at the start of the last round.
     reached: Cost,
     visited: Visited,
     properties: Vec<PropertyState>,
@@ -82,7 +84,7 @@ pub enum Progress {
 }
 
 impl Search {
-    /// Creates a search with a fault budget. The scenario's faults and `time_limit` are ignored.
+    /// Creates a search with a fault budget and the scenario's start times. Its faults and `time_limit` are ignored.
     ///
     /// # Errors
     ///
@@ -93,49 +95,34 @@ impl Search {
         budget: FaultBudget,
         properties: &[Property],
     ) -> Result<Search, NotApplicable> {
-        Search::with_fault_model(scenario, lock, FaultModel::Searched(budget, FaultDurations::default()), properties)
+        Search::with_options(scenario, lock, SearchOptions::with_budget(budget, Arrivals::Scripted), properties)
     }
 
-    /// Creates a search with any fault model. The scenario's `time_limit` is ignored.
+    /// Creates a search with any options. The scenario's `time_limit` is ignored.
     ///
     /// # Errors
     ///
     /// Fails if the lock or the faults are incompatible with the scenario.
-    pub fn with_fault_model(
+    pub fn with_options(
         scenario: &Scenario,
         lock: &LockSpec,
-        fault_model: FaultModel,
+        options: SearchOptions,
         properties: &[Property],
-    ) -> Result<Search, NotApplicable> {
-        Search::with_reductions(scenario, lock, fault_model, properties, Reductions::On)
-    }
-
-    /// Creates a search with or without reductions, which do not affect the answers.
-    ///
-    /// # Errors
-    ///
-    /// Fails if the lock or the faults are incompatible with the scenario.
-    pub fn with_reductions(
-        scenario: &Scenario,
-        lock: &LockSpec,
-        fault_model: FaultModel,
-        properties: &[Property],
-        reductions: Reductions,
     ) -> Result<Search, NotApplicable> {
         let mut scenario = Scenario { time_limit: None, ..scenario.clone() };
-        if let FaultModel::Searched(..) = fault_model {
+        if let FaultModel::Searched(..) = options.faults {
             scenario.faults.clear();
         }
-        let (plan, world, truncation) = initial_world(&scenario, lock, fault_model, properties, reductions)?;
-        let mut lane = Lane::new(0, plan.clone(), world);
+        let plan = search_plan(&scenario, lock)?;
+        let adversary = AdversarySetup::new(&plan, options)?;
+        let mut lane = Lane::new(0, plan.clone(), initial_world(&plan, &adversary, properties));
         let properties = properties.iter().map(|property| PropertyState::new(*property, &plan.header)).collect();
         let mut search = Search {
             scenario,
             lock: lock.clone(),
             plan,
-            fault_model,
-            reductions,
-            truncation,
+            options,
+            adversary,
             runs: Default::default(),
             lanes: Vec::new(),
             lane_count: 1,
@@ -231,7 +218,7 @@ impl Search {
 
     /// Returns the fault model.
     pub fn fault_model(&self) -> FaultModel {
-        self.fault_model
+        self.options.faults
     }
 
     /// Returns the plan on which a [`Counterexample`] can be replayed.
@@ -241,7 +228,7 @@ impl Search {
 
     /// Returns the bounds known in advance. [`Answer::Holds`] covers only runs within them and [`Summary::caps`].
     pub fn bounds(&self) -> Vec<Bound> {
-        bounds::bounds(&self.plan, self.fault_model, self.truncation)
+        bounds::bounds(&self.plan, self.options, self.adversary.truncations())
     }
 
     fn caps(&self) -> Vec<Bound> {
@@ -276,23 +263,13 @@ impl Search {
     }
 }
 
-/// Builds a plan and its initial state.
-fn initial_world(
-    scenario: &Scenario,
-    lock: &LockSpec,
-    fault_model: FaultModel,
-    properties: &[Property],
-    reductions: Reductions,
-) -> Result<(Arc<Plan>, CheckedWorld, ProfileTruncation), NotApplicable> {
-    let plan = Arc::new(Plan { reorders_events: true, ..Plan::new(scenario, lock)? });
+fn search_plan(scenario: &Scenario, lock: &LockSpec) -> Result<Arc<Plan>, NotApplicable> {
+    Ok(Arc::new(Plan { reorders_events: true, ..Plan::new(scenario, lock)? }))
+}
+
+fn initial_world(plan: &Arc<Plan>, adversary: &AdversarySetup, properties: &[Property]) -> CheckedWorld {
     let sink = CheckerSink::new(Checker::new(&plan.header, properties.iter().copied()));
     let Ok(mut world) = World::new(plan.clone(), Model::new(plan.clone()), sink, Choices::enumerated());
-    let profile = TimingProfile::measure(&plan)?;
-    let truncation = profile.truncation();
-    if let FaultModel::Searched(budget, durations) = fault_model {
-        plan.check_budget(budget)?;
-        let profile = if reductions == Reductions::On { profile } else { profile.without_polling_reduction() };
-        world.set_adversary(budget, durations, profile);
-    }
-    Ok((plan, Box::new(world), truncation))
+    adversary.attach(&mut world);
+    Box::new(world)
 }

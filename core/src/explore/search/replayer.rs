@@ -107,11 +107,6 @@ impl RunTree<'_> {
         choices
     }
 
-    /// Returns the choice point and alternative that schedule the same client first as when `run` branched.
-    pub fn same_client_choice(&self, run: RunId) -> (u32, u32) {
-        (0, self.branch(run).map_or(0, |branch| branch.alternative))
-    }
-
     fn branch(&self, run: RunId) -> Option<Branch> {
         let number = (run.0 as usize).checked_sub(1)?;
         let (shared, index) = (&self.shared[number % LANES], number / LANES);

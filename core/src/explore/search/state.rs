@@ -6,10 +6,9 @@
 
 use std::hash::{Hash, Hasher};
 
-use super::fingerprint::Fingerprint;
 use super::replayer::CheckedWorld;
 use super::visited::Visited;
-use crate::sim::FaultBudget;
+use crate::sim::{FaultBudget, Fingerprint};
 
 /// The hash of a world and its checker, excluding the remaining fault budget.
 #[derive(Clone, Copy, Debug)]

@@ -31,7 +31,8 @@ use std::sync::Arc;
 
 use toml::de::DeTable;
 
-use self::client::{Context, MAX_CLIENTS};
+use self::client::Context;
+pub use self::client::MAX_CLIENTS;
 use self::key::{Key, ValueType, key_names};
 use self::lock::ParsedLock;
 use self::names::Names;

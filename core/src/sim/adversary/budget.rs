@@ -2,7 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::locks::{Capability, LockClient};
 use crate::scenario::FaultType;
+use crate::sim::{NotApplicable, Plan};
+use crate::tr;
 
 /// A case of a [`FaultType`] that a search can inject.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -34,11 +37,23 @@ pub enum FaultClass {
     PartitionSilent,
     /// A client's connection to one server is reset.
     Reset,
+    /// A client's work is paused, while its watchdog keeps running.
+    PauseWork,
+    /// A client's watchdog is stalled, while its work goes on.
+    PauseRenewal,
+    /// A client crashes and restarts.
+    CrashRestart,
+    /// Redis evicts a key.
+    Evict,
+    /// Redis forgets its cached scripts.
+    FlushScripts,
+    /// Redis rejects writes for a while.
+    RefuseWrites,
 }
 
 impl FaultClass {
     /// Every class, in declaration order.
-    pub const ALL: [FaultClass; 13] = [
+    pub const ALL: [FaultClass; 19] = [
         FaultClass::Pause,
         FaultClass::Crash,
         FaultClass::ClockStep,
@@ -52,6 +67,12 @@ impl FaultClass {
         FaultClass::Partition,
         FaultClass::PartitionSilent,
         FaultClass::Reset,
+        FaultClass::PauseWork,
+        FaultClass::PauseRenewal,
+        FaultClass::CrashRestart,
+        FaultClass::Evict,
+        FaultClass::FlushScripts,
+        FaultClass::RefuseWrites,
     ];
 
     /// Returns the name used on the command line, such as `clock-step`.
@@ -76,6 +97,12 @@ impl FaultClass {
             FaultClass::Partition => (FaultType::Partition, ""),
             FaultClass::PartitionSilent => (FaultType::Partition, "silent"),
             FaultClass::Reset => (FaultType::Reset, ""),
+            FaultClass::PauseWork => (FaultType::Pause, "work"),
+            FaultClass::PauseRenewal => (FaultType::Pause, "renewal"),
+            FaultClass::CrashRestart => (FaultType::Crash, "restart"),
+            FaultClass::Evict => (FaultType::Evict, ""),
+            FaultClass::FlushScripts => (FaultType::FlushScripts, ""),
+            FaultClass::RefuseWrites => (FaultType::RefuseWrites, ""),
         }
     }
 
@@ -123,6 +150,32 @@ impl FaultBudget {
     /// Returns whether the budget allows no faults.
     pub fn is_empty(&self) -> bool {
         self.0.iter().all(|count| *count == 0)
+    }
+}
+
+impl Plan {
+    /// Checks that the lock and its servers support every fault class in the budget.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`NotApplicable`] if a class needs a replica, a watchdog or Redis, and there is none.
+    pub fn check_budget(&self, budget: FaultBudget) -> Result<(), NotApplicable> {
+        let lock = &self.lock.name;
+        let mut clients = self.clients.iter().flat_map(|client| client.initial_worker.locks());
+        let has_watchdog = clients.any(|client| client.supports(Capability::Watchdog));
+        let problem = budget.iter().find_map(|(class, _)| match class {
+            FaultClass::Failover if !self.is_replicated => {
+                Some(tr!("failover requires a replica, but lock {lock} has none in this scenario", lock))
+            }
+            FaultClass::PauseRenewal if !has_watchdog => {
+                Some(tr!("pause-renewal requires a watchdog, but lock {lock} has none", lock))
+            }
+            _ if class.case().0.requires_redis() && !self.topology.is_redis() => {
+                Some(tr!("`{key}` requires Redis", key = class.name()))
+            }
+            _ => None,
+        });
+        problem.map_or(Ok(()), |reason| Err(NotApplicable { reason }))
     }
 }
 

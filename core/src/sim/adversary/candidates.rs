@@ -3,12 +3,12 @@
 use smallvec::SmallVec;
 
 use super::budget::FaultClass;
-use super::{InjectionPoint, Offer};
-use crate::history::{Machine, MessageFault};
+use super::{FaultEnd, InjectionPoint, Offer};
+use crate::history::{Machine, MessageFault, WriteError};
 use crate::scenario::{FaultKind, MessageDirection};
 use crate::sim::Backend;
 use crate::sim::sink::Sink;
-use crate::sim::state::{ClientItem, Pending, Recovery};
+use crate::sim::state::{ClientItem, Paused, Pending, Recovery};
 use crate::sim::world::World;
 use crate::time::{Span, Time};
 use crate::wire::{ClientId, NodeId};
@@ -121,15 +121,29 @@ impl<B: Backend, S: Sink> World<B, S> {
         self.adversary.as_ref().is_some_and(|adversary| adversary.budget.count(class) > 0)
     }
 
+    /// Returns whether a fault that ends with `recovery` is in effect.
+    fn awaits(&self, recovery: Recovery) -> bool {
+        let mut active = self.adversary.iter().flat_map(|adversary| &adversary.active);
+        active.any(|fault| matches!(fault.end, FaultEnd::Recovery(end) if end == recovery))
+            || self.queue.iter().any(|(_, _, item)| matches!(item, Pending::Recovery(end) if *end == recovery))
+    }
+
     fn offer_client_faults(&self, client: ClientId, offer: &mut Offer<'_>) {
         if !self.is_running(client) {
             return;
         }
-        if self.allows(FaultClass::Pause) {
-            offer(FaultClass::Pause, FaultKind::Pause { client, worker_only: false, duration: None });
+        let is_working =
+            || self.threads(client).iter().all(|thread| self.clients[usize::from(thread.0)].paused == Paused::No);
+        for (class, worker_only) in [(FaultClass::Pause, false), (FaultClass::PauseWork, true)] {
+            if self.allows(class) && is_working() {
+                offer(class, FaultKind::Pause { client, worker_only, duration: None });
+            }
         }
-        if self.allows(FaultClass::Crash) {
-            offer(FaultClass::Crash, FaultKind::Crash { client, restart: None });
+        if self.allows(FaultClass::PauseRenewal) && !self.awaits(Recovery::EndStarvation(self.threads(client)[0])) {
+            offer(FaultClass::PauseRenewal, FaultKind::StarveRenewal { client, duration: None });
+        }
+        for class in [FaultClass::Crash, FaultClass::CrashRestart].into_iter().filter(|class| self.allows(*class)) {
+            offer(class, FaultKind::Crash { client, restart: None });
         }
         self.offer_link_faults(client, offer);
         self.offer_clock_steps(Machine::Client(client), offer);
@@ -172,7 +186,8 @@ impl<B: Backend, S: Sink> World<B, S> {
 
     /// Returns all servers, or none if the budget has no server faults left.
     fn faultable_nodes(&self) -> impl Iterator<Item = NodeId> + use<B, S> {
-        let classes = [FaultClass::ClockStep, FaultClass::Failover, FaultClass::CrashServer, FaultClass::CrashDataLoss];
+        use FaultClass::{ClockStep, CrashDataLoss, CrashServer, Evict, Failover, FlushScripts, RefuseWrites};
+        let classes = [ClockStep, Failover, CrashServer, CrashDataLoss, Evict, FlushScripts, RefuseWrites];
         let may_partition = self.plan.replication.is_automatic() && self.allows(FaultClass::Partition);
         let count =
             if may_partition || classes.into_iter().any(|class| self.allows(class)) { self.nodes.len() } else { 0 };
@@ -195,6 +210,25 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
         if self.plan.is_replicated && node == self.shard(node).master {
             self.offer_master_failures(node, offer);
+        }
+        if self.master_of(node).is_none() && self.plan.sentinels() != Some(node) {
+            self.offer_redis_faults(node, offer);
+        }
+    }
+
+    fn offer_redis_faults(&self, node: NodeId, offer: &mut Offer<'_>) {
+        if self.allows(FaultClass::Evict) {
+            for key in self.nodes[usize::from(node.0)].records.keys() {
+                offer(FaultClass::Evict, FaultKind::Evict { node, key: key.clone() });
+            }
+        }
+        if self.allows(FaultClass::FlushScripts) {
+            offer(FaultClass::FlushScripts, FaultKind::FlushScripts { node });
+        }
+        if self.allows(FaultClass::RefuseWrites) && !self.awaits(Recovery::AcceptWrites(node)) {
+            for error in [WriteError::NoReplicas, WriteError::OutOfMemory] {
+                offer(FaultClass::RefuseWrites, FaultKind::RefuseWrites { node, error, duration: None });
+            }
         }
     }
 

@@ -6,9 +6,9 @@
 //!
 //! # Faults
 //!
-//! The [`FaultBudget`] limits the number of faults of each [`FaultClass`] in one run. A pause stops the whole process,
-//! a crashed client never restarts, and a partition separates one client from one server or, with Sentinel and
-//! Cluster, a master from one other machine. Message delays and clock steps are limited by
+//! The [`FaultBudget`] limits the number of faults of each [`FaultClass`] in one run. A partition separates one client
+//! from one server or, with Sentinel and Cluster, a master from one other machine.
+//! Message delays and clock steps are limited by
 //! [`Plan::max_delay_and_clock_step`](super::Plan::max_delay_and_clock_step).
 //!
 //! # Start times
@@ -29,26 +29,29 @@
 //! - 1 ms after the last event, if nothing else is scheduled.
 //!
 //! Other end times are not explored. A delayed message always arrives; other faults may last forever unless
-//! [`FaultDurations`] bounds them.
+//! [`FaultDurations`] bounds them. The [`arrivals`] of clients are chosen from the same times.
 //!
 //! # Reductions
 //!
-//! [`partial_order`] skips equivalent orders of simultaneous events, and [`polling`] skips end times inside retry
-//! loops.
+//! [`partial_order`] and [`footprint`] identify equivalent orders of simultaneous events, and [`polling`] skips end
+//! times inside retry loops.
 
+mod arrivals;
 mod budget;
 mod candidates;
 mod delay;
 mod durations;
-pub(super) mod partial_order;
+mod footprint;
+mod partial_order;
 mod polling;
 mod timing_profile;
 
+pub(super) use arrivals::ArrivalState;
 pub use budget::{FaultBudget, FaultClass};
 pub(super) use delay::DelayedMessage;
 pub(super) use durations::EndWindow;
 pub use durations::FaultDurations;
-use partial_order::DELIVERY_FAULTS;
+pub use footprint::Footprint;
 pub use polling::POLLING_ROUNDS;
 use polling::PollCounts;
 pub use timing_profile::{ProfileTruncation, TimingProfile};
@@ -91,8 +94,7 @@ pub(super) struct Adversary {
     pub budget: FaultBudget,
     pub durations: FaultDurations,
     pub profile: TimingProfile,
-    /// Whether the initial budget has any of [`DELIVERY_FAULTS`], or clients share a process. No step is local then.
-    pub affects_delivery: bool,
+    pub arrivals: ArrivalState,
     pub injected: Arc<Vec<InjectedFault>>,
     /// The faults whose end time has not been chosen yet.
     pub active: SmallVec<[ActiveFault; 1]>,
@@ -102,14 +104,23 @@ pub(super) struct Adversary {
     pub polls: PollCounts,
     /// The time of the last event taken from the queue.
     pub last_dispatch: Option<Time>,
+    /// That time, if several clients had events then.
+    pub last_race: Option<Time>,
     /// Caches [`Plan::wall_clocks_observable`](super::Plan::wall_clocks_observable).
     pub wall_clocks_observable: bool,
-    /// Whether the current step has emitted a [visible](partial_order::is_visible) event.
-    pub step_is_visible: bool,
+    /// The effects of the current or last search step.
+    pub footprint: Footprint,
     /// The machine that handled the last search step.
     pub last_machine: Option<Machine>,
     /// The client that handled the last search step, if that step was local.
     pub local_client: Option<ClientId>,
+}
+
+impl Adversary {
+    /// Returns whether the end of a fault or the arrival of a client has yet to be chosen.
+    pub fn has_open_times(&self) -> bool {
+        !self.active.is_empty() || !self.arrivals.absent.is_empty()
+    }
 }
 
 /// An injected fault whose end time has not been chosen yet.
@@ -177,7 +188,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             budget,
             durations,
             profile,
-            affects_delivery: DELIVERY_FAULTS.iter().any(|class| budget.count(*class) > 0) || self.plan.has_threads(),
+            arrivals: ArrivalState::default(),
             injected: Arc::default(),
             active: SmallVec::new(),
             last_event_at: match durations.bounds(FaultClass::Pause) {
@@ -186,8 +197,9 @@ impl<B: Backend, S: Sink> World<B, S> {
             },
             polls: PollCounts::default(),
             last_dispatch: None,
+            last_race: None,
             wall_clocks_observable: self.plan.wall_clocks_observable(),
-            step_is_visible: false,
+            footprint: Footprint::default(),
             last_machine: None,
             local_client: None,
         });
@@ -235,9 +247,14 @@ impl<B: Backend, S: Sink> World<B, S> {
             .unwrap_or(self.now)
     }
 
-    /// Returns whether any injected fault is still waiting for its end time to be chosen.
-    pub fn has_active_fault(&self) -> bool {
-        self.adversary.as_ref().is_some_and(|adversary| !adversary.active.is_empty())
+    /// Returns whether the end of a fault or the arrival of a client has yet to be chosen.
+    pub fn has_open_times(&self) -> bool {
+        self.adversary.as_ref().is_some_and(Adversary::has_open_times)
+    }
+
+    /// Returns whether more events are due at the current time.
+    pub fn is_mid_instant(&self) -> bool {
+        self.queue.next_time() == Some(self.now)
     }
 
     /// Returns whether several machines have an event at the next instant, which makes their order a choice point.
@@ -247,6 +264,7 @@ impl<B: Backend, S: Sink> World<B, S> {
 
     /// Implements [`World::search_step`].
     pub(super) fn step_with_adversary(&mut self) -> Result<Progress, B::Error> {
+        self.choose_arrival_mode();
         let expiry = self.next_expiry;
         let queued = self.queue.next_time();
         let expiry_first = queued.is_none_or(|queued| expiry <= queued);
@@ -259,13 +277,19 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
         let queued = self.queue.next_time();
         match queued {
-            None if expiry == Time::NEVER => return Ok(Progress::Finished(EndReason::Idle)),
+            None if expiry == Time::NEVER => {
+                self.end_step(None);
+                return Ok(Progress::Finished(EndReason::Idle));
+            }
             Some(queued) if queued < expiry => {
                 self.advance_to(queued)?;
+                let is_race = self.has_order_choice()
+                    || self.adversary.as_ref().is_some_and(|adversary| adversary.last_race == Some(queued));
                 let item = self.pop();
                 self.count_polls(&item);
                 if let Some(adversary) = &mut self.adversary {
                     adversary.last_dispatch = Some(queued);
+                    adversary.last_race = is_race.then_some(queued);
                     adversary.last_machine = target_machine(&item);
                     if let Some(Machine::Client(client)) = adversary.last_machine
                         && let Some(last_event_at) = adversary.last_event_at.get_mut(usize::from(client.0))
@@ -273,14 +297,14 @@ impl<B: Backend, S: Sink> World<B, S> {
                         *last_event_at = queued;
                     }
                 }
-                let candidate = self.local_candidate(&item);
+                let start = self.begin_step(&item, is_race);
                 self.dispatch(item)?;
                 self.inject_triggered()?;
-                self.classify_step(candidate);
+                self.end_step(start);
             }
             _ => {
                 self.advance_to(expiry)?;
-                self.classify_step(None);
+                self.end_step(None);
             }
         }
         Ok(Progress::Running)
@@ -333,6 +357,9 @@ impl<B: Backend, S: Sink> World<B, S> {
     fn record_fault(&mut self, class: FaultClass, mut fault: InjectedFault) {
         let recovery = match &fault.kind {
             FaultKind::Pause { client, .. } => Some(Recovery::Resume(*client)),
+            FaultKind::Crash { client, .. } if class == FaultClass::CrashRestart => Some(Recovery::Restart(*client)),
+            FaultKind::StarveRenewal { client, .. } => Some(Recovery::EndStarvation(self.threads(*client)[0])),
+            FaultKind::RefuseWrites { node, .. } => Some(Recovery::AcceptWrites(*node)),
             FaultKind::Down { node, data_kept, .. } => {
                 data_kept.map(|data_kept| Recovery::Up { node: *node, data_kept })
             }
@@ -371,7 +398,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
     }
 
-    /// Chooses the timed faults that start, and the active faults that end, between now and `next` (inclusive).
+    /// Chooses the timed faults that start, the active faults that end and the clients that arrive, up to `next`.
     fn choose_faults_before(&mut self, next: Time, expiry_first: bool) {
         let latest = if expiry_first { next - Span(1) } else { next };
         if latest > self.now || (!expiry_first && latest == self.now) {
@@ -387,7 +414,7 @@ impl<B: Backend, S: Sink> World<B, S> {
                 self.queue.push(at, Rank::FAULT, Pending::Inject(index));
             }
         }
-        if self.adversary.as_ref().is_none_or(|adversary| adversary.active.is_empty()) {
+        if !self.has_open_times() {
             return;
         }
         let earliest = self.now + Span(1);
@@ -404,14 +431,31 @@ impl<B: Backend, S: Sink> World<B, S> {
             }
         }
         self.add_profile_end_times(latest, &mut end_times);
-        self.choose_end_times(&end_times, latest);
+        self.choose_open_times(&end_times, latest);
     }
 
-    /// Chooses whether active faults end after the last scheduled event.
+    /// Chooses whether active faults end, and which clients arrive, after the last scheduled event.
     fn choose_final_end_times(&mut self) {
         let mut end_times: EndTimes = smallvec![self.now + Span(1), self.now + AFTER_LAST_EVENT];
         self.add_profile_end_times(Time::NEVER, &mut end_times);
-        self.choose_end_times(&end_times, Time::NEVER);
+        if self.adversary.as_ref().is_some_and(|adversary| adversary.last_dispatch.is_none()) {
+            end_times = smallvec![self.now];
+        }
+        self.choose_open_times(&end_times, Time::NEVER);
+        // A run does not end while a client is absent.
+        if self.queue.next_time().is_none() {
+            self.choose_arrivals(&end_times[end_times.len().min(2) - 1..][..1], true);
+        }
+    }
+
+    /// Chooses the arrivals and the ends of faults up to `latest`, among `times`.
+    ///
+    /// With an arrival, a fault can only end at the same time. Any other end follows from choosing them one by one.
+    fn choose_open_times(&mut self, times: &[Time], latest: Time) {
+        match self.choose_arrivals(times, false) {
+            Some(arrival) => self.choose_end_times(&[arrival], latest.min(arrival)),
+            None => self.choose_end_times(times, latest),
+        }
     }
 
     /// Chooses, for each active fault, whether it ends by `latest` and when. A fault with a bounded duration is

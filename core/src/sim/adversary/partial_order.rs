@@ -12,34 +12,40 @@
 //! with it, and handling one of the client's own events first is equivalent to a later fault, which is explored
 //! separately. The exceptions are pauses with a bounded duration, and crashes that affect other clients.
 
-use super::budget::FaultClass;
+use super::Footprint;
+use super::budget::{FaultBudget, FaultClass};
 use crate::choices::ChoiceKind;
-use crate::history::{ClientEvent, EventKind};
 use crate::scenario::{FaultKind, Topology};
-use crate::sim::Backend;
 use crate::sim::queue::Rank;
 use crate::sim::sink::Sink;
 use crate::sim::state::{NodeState, Pending, Recovery};
 use crate::sim::world::World;
-use crate::wire::ClientId;
+use crate::sim::{Backend, NodeContext};
+use crate::wire::{ClientId, NodeId};
 
-/// A step that may turn out to be local once it has run.
+/// What is needed from before a step to classify it afterwards.
 #[derive(Clone, Copy, Debug)]
-pub(in crate::sim) struct LocalCandidate {
-    client: ClientId,
+pub(super) struct StepStart {
     /// The number of choice points before the step.
     choice_count: usize,
+    budget: FaultBudget,
+    /// The digest of the server that executes a command, if the instant is shared with another client.
+    digest: Option<u64>,
+    /// Whether a fault may yet change what happens to a message that is sent at this instant.
+    affects_delivery: bool,
 }
 
-/// The fault classes that affect message delivery. With any of them, the order of sends matters and no step is local.
-pub(in crate::sim) const DELIVERY_FAULTS: [FaultClass; 7] = [
-    FaultClass::CrashServer,
-    FaultClass::CrashDataLoss,
-    FaultClass::Failover,
-    FaultClass::Partition,
-    FaultClass::PartitionSilent,
-    FaultClass::Reset,
-    FaultClass::Delay,
+/// The fault classes that leave the order of sends irrelevant.
+const NON_DELIVERY_FAULTS: [FaultClass; 9] = [
+    FaultClass::Pause,
+    FaultClass::Crash,
+    FaultClass::ClockStep,
+    FaultClass::DropRequest,
+    FaultClass::DropReply,
+    FaultClass::Duplicate,
+    FaultClass::Evict,
+    FaultClass::FlushScripts,
+    FaultClass::RefuseWrites,
 ];
 
 impl<B: Backend, S: Sink> World<B, S> {
@@ -53,6 +59,16 @@ impl<B: Backend, S: Sink> World<B, S> {
         self.local_client().is_some_and(|client| self.queue.contains(self.now, Rank::client(client)))
     }
 
+    /// Returns the effects of the last search step.
+    pub fn last_footprint(&self) -> Footprint {
+        self.adversary.as_ref().map_or(Footprint::default(), |adversary| adversary.footprint)
+    }
+
+    /// Records that the current step affects another client directly.
+    pub(in crate::sim) fn mark_step_global(&mut self) {
+        self.adversary.iter_mut().for_each(|adversary| adversary.footprint = Footprint::default());
+    }
+
     fn local_client(&self) -> Option<ClientId> {
         self.adversary.as_ref().and_then(|adversary| adversary.local_client)
     }
@@ -63,11 +79,11 @@ impl<B: Backend, S: Sink> World<B, S> {
         let is_unbounded = adversary.durations.bounds(FaultClass::Pause).is_none();
         match self.queue.peek() {
             Some(Pending::Inject(index)) => match &adversary.injected[*index].kind {
-                FaultKind::Pause { .. } => is_unbounded,
+                FaultKind::Pause { worker_only: false, .. } => is_unbounded,
                 FaultKind::Crash { client, .. } => !self.disconnect_affects_others(*client),
                 _ => false,
             },
-            Some(Pending::Recovery(Recovery::Resume(_))) => is_unbounded,
+            Some(Pending::Recovery(Recovery::Resume(client))) => is_unbounded && !self.is_running(*client),
             _ => false,
         }
     }
@@ -78,40 +94,47 @@ impl<B: Backend, S: Sink> World<B, S> {
         self.plan.topology == Topology::Database || self.nodes.iter().any(waits)
     }
 
-    /// Starts tracking the step that dispatches `item`, or returns `None` if it cannot be local.
-    pub(in crate::sim) fn local_candidate(&mut self, item: &Pending) -> Option<LocalCandidate> {
-        let Pending::Client { client, .. } = item else { return None };
+    /// Starts tracking the step that dispatches `item`, or returns `None` if it may conflict with any other.
+    ///
+    /// `is_race` is set if several sequences have or had events at this instant.
+    pub(super) fn begin_step(&mut self, item: &Pending, is_race: bool) -> Option<StepStart> {
         let adversary = self.adversary.as_mut()?;
-        if adversary.affects_delivery || !self.plan.faults.is_empty() || self.plan.topology == Topology::Database {
+        // A disabled sink suppresses events. Threads share their state, and a closed connection ends a transaction.
+        if !S::ENABLED || self.plan.has_threads() || self.plan.topology == Topology::Database {
             return None;
         }
-        // A disabled sink suppresses events, so assume that the step is visible.
-        adversary.step_is_visible = !S::ENABLED;
-        Some(LocalCandidate { client: *client, choice_count: self.choices.choice_points().len() })
+        adversary.footprint = Footprint::new(item);
+        let (budget, node) = (adversary.budget, adversary.footprint.node);
+        let is_fault =
+            |item: &Pending| matches!(item, Pending::Inject(_) | Pending::Recovery(_) | Pending::Replicate { .. });
+        let is_start = |item: &Pending| matches!(item, Pending::Recovery(Recovery::Restart(_)));
+        let affects_delivery = is_race
+            && (budget.iter().any(|(class, _)| !NON_DELIVERY_FAULTS.contains(&class))
+                || self.is_mid_instant() && self.queue.at_next_time().any(|item| is_fault(item) && !is_start(item)));
+        let digest = node.filter(|_| is_race).and_then(|node| self.server_digest(node));
+        Some(StepStart { choice_count: self.choices.choice_points().len(), budget, digest, affects_delivery })
     }
 
-    /// Records whether the finished step was local: it emitted no visible event and made only fault choices.
-    pub(in crate::sim) fn classify_step(&mut self, candidate: Option<LocalCandidate>) {
-        let Some(adversary) = &mut self.adversary else { return };
-        let is_local = |candidate: &LocalCandidate| {
-            let mut choices = self.choices.choice_points().iter().skip(candidate.choice_count);
-            !adversary.step_is_visible && choices.all(|choice| choice.kind == ChoiceKind::Fault)
-        };
-        adversary.local_client = candidate.filter(is_local).map(|candidate| candidate.client);
+    /// Completes the footprint of the finished step, and records whether it was local.
+    pub(super) fn end_step(&mut self, start: Option<StepStart>) {
+        let mut footprint = start.map_or(Footprint::default(), |_| self.last_footprint());
+        let mut local_client = None;
+        if let Some(StepStart { choice_count, budget, digest, affects_delivery }) = start {
+            let points = self.choices.choice_points().get(choice_count..).unwrap_or_default();
+            let is_local = footprint.node.is_none() && !footprint.is_visible && !affects_delivery;
+            local_client =
+                footprint.client.filter(|_| is_local && points.iter().all(|point| point.kind == ChoiceKind::Fault));
+            // Subscriptions, watched keys and cached scripts change without an event.
+            let may_have_changed = |node| digest.is_none() || self.server_digest(node) != digest;
+            footprint.writes = footprint.writes || footprint.node.is_some_and(may_have_changed);
+            footprint.add_choices(points, budget);
+        }
+        if let Some(adversary) = &mut self.adversary {
+            (adversary.footprint, adversary.local_client) = (footprint, local_client);
+        }
     }
-}
 
-/// Returns whether an event's order relative to simultaneous events can affect a property checker.
-pub(in crate::sim) fn is_visible(kind: &EventKind) -> bool {
-    let is_internal = |event: &ClientEvent| {
-        matches!(
-            event,
-            ClientEvent::Step { .. } | ClientEvent::ResourceRequest { .. } | ClientEvent::ResourceReply { .. }
-        )
-    };
-    match kind {
-        EventKind::Sent { .. } | EventKind::Received { .. } | EventKind::Pushed { .. } => false,
-        EventKind::Client { event, .. } => !is_internal(event),
-        _ => true,
+    fn server_digest(&self, node: NodeId) -> Option<u64> {
+        self.backend.server_digest(NodeContext { node, now: self.now, clock: &self.nodes[usize::from(node.0)].clock })
     }
 }

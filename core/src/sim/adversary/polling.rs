@@ -15,7 +15,8 @@ use crate::sim::state::{ClientItem, Pending};
 use crate::sim::world::World;
 use crate::wire::ClientId;
 
-/// The number of timer wake-ups of each client since the last significant event. Counted only during a fault.
+/// The number of timer wake-ups of each client since the last significant event. Counted only while the end of
+/// a fault or an arrival is open.
 #[derive(Clone, Debug, Default, Hash)]
 pub(in crate::sim) struct PollCounts(SmallVec<[u8; 4]>);
 
@@ -55,7 +56,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             self.adversary.as_mut().filter(|adversary| S::ENABLED && !adversary.profile.polling_reduction_disabled);
         let Some(adversary) = adversary else { return };
         match item {
-            _ if !is_running || adversary.active.is_empty() => adversary.polls.clear(),
+            _ if !is_running || !adversary.has_open_times() => adversary.polls.clear(),
             ClientItem::Timer { .. } => adversary.polls.add(*client),
             _ => {}
         }
@@ -69,7 +70,8 @@ impl<B: Backend, S: Sink> World<B, S> {
     /// Returns whether all active clients are polling and the next events belong to their retry loops.
     pub(in crate::sim) fn all_clients_polling(&self) -> bool {
         let mut clients = (0..).map(ClientId).zip(&self.clients);
-        clients.all(|(client, state)| self.is_polling(client) || state.is_inactive())
+        clients.all(|(client, state)| self.is_polling(client) || state.is_inactive() || self.is_absent(client))
+            && self.busy_until().all(|end_of_work| Some(end_of_work) != self.queue.next_time())
             && self.queue.at_next_time().all(|item| match item {
                 Pending::Client { client, .. } | Pending::Request { client, .. } => self.is_polling(*client),
                 _ => false,

@@ -97,9 +97,9 @@ impl TimingProfile {
         self.truncation
     }
 
-    /// Disables the polling reduction, so that faults may also end at every iteration of a retry loop.
-    pub fn without_polling_reduction(self) -> TimingProfile {
-        TimingProfile { polling_reduction_disabled: true, ..self }
+    /// Sets whether the polling reduction applies. Without it, faults may also end in every round of a retry loop.
+    pub fn with_polling_reduction(self, is_enabled: bool) -> TimingProfile {
+        TimingProfile { polling_reduction_disabled: !is_enabled, ..self }
     }
 }
 
@@ -153,10 +153,12 @@ impl<B: Backend, S: Sink> World<B, S> {
         })
     }
 
-    /// Returns whether an active fault may be delaying `client`. Only a pause of another client is ruled out.
+    /// Returns whether `client` is absent, or an active fault may be delaying it. Only another's pause is ruled out.
     fn may_be_delayed(&self, client: ClientId) -> bool {
         let mut faults = self.adversary.iter().flat_map(|adversary| &adversary.active);
-        faults.any(|fault| !matches!(fault.end, FaultEnd::Recovery(Recovery::Resume(paused)) if paused != client))
+        self.is_absent(client)
+            || faults
+                .any(|fault| !matches!(fault.end, FaultEnd::Recovery(Recovery::Resume(paused)) if paused != client))
     }
 
     /// Adds the profile-derived candidate end times between now and `until`.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use locklab_core::check::{Checker, Property};
 use locklab_core::choices::Choices;
-use locklab_core::explore::{Answer, FaultModel, Progress, Search, parse_budget};
+use locklab_core::explore::{Answer, Arrivals, FaultModel, Progress, Search, SearchOptions, parse_budget};
 use locklab_core::history::{EndReason, EventKind, Machine, MessageFault};
 use locklab_core::locks::{self, LockSpec};
 use locklab_core::scenario::{Fault, FaultKind, FaultTime, MessageDirection, Scenario, Trigger};
@@ -87,7 +87,9 @@ fn naive(scenario: &Scenario, lock: &LockSpec, faults: &[FaultKind]) -> Vec<Opti
 fn exhaustive(scenario: &Scenario, lock: &LockSpec, faults: &str, durations: FaultDurations) -> Vec<Option<Time>> {
     let budget = parse_budget(faults).expect("valid budget");
     let fault_model = FaultModel::Searched(budget, durations);
-    let mut search = Search::with_fault_model(scenario, lock, fault_model, &PROPERTIES).expect("compatible lock");
+    let mut search =
+        Search::with_options(scenario, lock, SearchOptions::new(fault_model, Arrivals::Scripted), &PROPERTIES)
+            .expect("compatible lock");
     while search.advance(10_000) == Progress::Running {}
     let answers = search.answers().map(|(_, answer)| match answer {
         Answer::Violated(counterexample) => Some(counterexample.cost.time()),

@@ -1,11 +1,10 @@
 //! Checks that state-space reductions preserve verdicts and counterexample costs.
 
 use locklab_core::check::Property;
-use locklab_core::explore::{Answer, Cost, FaultModel, Progress, Reductions, Search, parse_budget};
+use locklab_core::explore::{Answer, Arrivals, Cost, Progress, Reductions, Search, SearchOptions, parse_budget};
 use locklab_core::i18n::Language;
 use locklab_core::locks;
 use locklab_core::scenario::Scenario;
-use locklab_core::sim::FaultDurations;
 
 /// A scenario template with two clients and one Redis node. Placeholders start with `@`.
 const SINGLE_NODE: &str = r#"
@@ -63,9 +62,11 @@ fn run_search(text: &str, lock: &str, faults: &str, reductions: Reductions) -> (
     let scenario = Scenario::parse("small", text).map_err(|errors| errors.render(Language::English));
     let scenario = scenario.expect("valid input");
     let lock = locks::find(lock).expect("built-in lock");
-    let fault_model = FaultModel::Searched(parse_budget(faults).expect("valid budget"), FaultDurations::default());
-    let mut search =
-        Search::with_reductions(&scenario, lock, fault_model, &Property::ALL, reductions).expect("compatible lock");
+    let options = SearchOptions {
+        reductions,
+        ..SearchOptions::with_budget(parse_budget(faults).expect("valid budget"), Arrivals::Scripted)
+    };
+    let mut search = Search::with_options(&scenario, lock, options, &Property::ALL).expect("compatible lock");
     while search.advance(1_000) == Progress::Running {
         assert!(search.states() < MAX_STATES, "too large for a test: {faults} in {text}");
     }

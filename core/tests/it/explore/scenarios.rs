@@ -5,7 +5,7 @@ use locklab_core::check::{self, Property};
 use locklab_core::choices::Choices;
 use locklab_core::explore::{Answer, Progress, Search, scenario_budget};
 use locklab_core::locks::LockSpec;
-use locklab_core::scenario::{FaultKind, Scenario, library};
+use locklab_core::scenario::{Scenario, library};
 use locklab_core::sim;
 
 const MAX_STATES: usize = 4_000;
@@ -40,13 +40,6 @@ fn search_misses_no_violation_of_a_built_in_scenario() {
 /// Returns the `violated` properties for which the search finds no counterexample, or the reason that it has no answer.
 fn missed(scenario: &Scenario, lock: &LockSpec, violated: &[Property]) -> Result<Vec<Property>, &'static str> {
     let budget = scenario_budget(scenario).map_err(|_| "a search cannot inject one of its faults")?;
-    for fault in &scenario.faults {
-        match fault.kind {
-            FaultKind::Crash { restart: Some(_), .. } => return Err("a search does not restart clients"),
-            FaultKind::Pause { worker_only: true, .. } => return Err("a search pauses only whole processes"),
-            _ => {}
-        }
-    }
     let mut search = Search::new(scenario, lock, budget, violated).expect("the search starts");
     if search.advance(MAX_STATES) == Progress::Running {
         return Err("too many states for this test");

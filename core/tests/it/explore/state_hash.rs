@@ -8,7 +8,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 
 use locklab_core::check::{Checker, Property};
-use locklab_core::choices::{ChoiceKind, Choices};
+use locklab_core::choices::Choices;
 use locklab_core::explore::parse_budget;
 use locklab_core::history::{EndReason, Event, EventKind};
 use locklab_core::i18n::Language;
@@ -94,11 +94,7 @@ impl State {
             world.choices_mut().prepare(&prefix);
             let progress = world.search_step().expect("supported commands");
             for (position, choice) in world.choices().choice_points().iter().enumerate().skip(prefix.len()) {
-                let first = match choice.kind {
-                    ChoiceKind::Order | ChoiceKind::NodeOrder | ChoiceKind::Fault | ChoiceKind::Duration => 1,
-                    _ => choice.count - 1,
-                };
-                for index in first..choice.count {
+                for index in choice.alternatives() {
                     let mut branch: Vec<u32> = prefix.clone();
                     branch.resize(position, 0);
                     branch.push(index);
@@ -121,6 +117,9 @@ fn compare_merged_states(plan: &Arc<Plan>, faults: &str, max_states: usize) -> u
     let Ok(mut world) = World::new(plan.clone(), Model::new(plan.clone()), sink, Choices::enumerated());
     let budget = parse_budget(faults).expect("valid fault budget");
     world.set_adversary(budget, FaultDurations::default(), TimingProfile::measure(plan).expect("supported commands"));
+    world.allow_free_arrivals(
+        TimingProfile::measure(&Arc::new(plan.with_simultaneous_starts())).expect("supported commands"),
+    );
     let mut frontier = VecDeque::from([State::new(world, false)]);
     let mut visited = BTreeMap::new();
     let mut compared = 0;

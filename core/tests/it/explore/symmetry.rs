@@ -1,7 +1,7 @@
 //! Checks that the search distinguishes identical machines and does not depend on their names.
 
 use locklab_core::check::Property;
-use locklab_core::explore::{Answer, Cost, FaultModel, Progress, Search, parse_budget};
+use locklab_core::explore::{Answer, Arrivals, Cost, FaultModel, Progress, Search, SearchOptions, parse_budget};
 use locklab_core::i18n::Language;
 use locklab_core::locks;
 use locklab_core::scenario::Scenario;
@@ -51,7 +51,9 @@ impl Case<'_> {
             FaultModel::Searched(parse_budget(faults).expect("valid budget"), FaultDurations::default())
         });
         let lock = locks::find(self.lock).expect("built-in lock");
-        let mut search = Search::with_fault_model(&scenario, lock, fault_model, properties).expect("compatible lock");
+        let mut search =
+            Search::with_options(&scenario, lock, SearchOptions::new(fault_model, Arrivals::Scripted), properties)
+                .expect("compatible lock");
         while search.advance(10_000) == Progress::Running {}
         let costs = search.answers().map(|(property, answer)| match answer {
             Answer::Violated(counterexample) => Some(counterexample.cost),

@@ -1,6 +1,7 @@
 //! The search form: fault budget, property and the start or cancel button.
 
 use locklab_core::check::Property;
+use locklab_core::explore::Arrivals;
 use locklab_core::i18n::Language;
 use locklab_core::sim::FaultClass;
 use yew::{Callback, Event, Html, Properties, component, html};
@@ -35,6 +36,8 @@ pub fn Form(properties: &FormProperties) -> Html {
         true => ("stop", messages.stop_search, SearchAction::Cancel),
         false => ("primary start", messages.start_search, SearchAction::Start),
     };
+    let is_free = search.arrivals == Arrivals::Free;
+    let toggle = SearchAction::SetArrivals(if is_free { Arrivals::Scripted } else { Arrivals::Free });
     html! {
         <section class="card search-form">
             <fieldset class="fault-budget">
@@ -53,6 +56,11 @@ pub fn Form(properties: &FormProperties) -> Html {
                             </option>
                         }) }
                     </select>
+                </label>
+                <label>
+                    <input type="checkbox" class="free-arrivals" checked={is_free}
+                        onchange={dispatch.reform(move |_| Action::Search(toggle.clone()))} />
+                    { messages.free_arrivals }
                 </label>
                 <button type="button" {class} onclick={dispatch.reform(move |_| Action::Search(action.clone()))}>
                     { label }

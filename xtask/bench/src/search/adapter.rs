@@ -6,7 +6,7 @@ use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
 use locklab_core::check::{Checker, Property};
-use locklab_core::choices::{ChoiceKind, ChoicePoint, Choices};
+use locklab_core::choices::Choices;
 use locklab_core::history::{EndReason, Event, EventKind};
 use locklab_core::sim::{self, Plan, Progress, Sink, World};
 use stateright::{Checker as _, Model};
@@ -69,7 +69,7 @@ impl Model for Adapter {
         world.set_adversary(
             self.case.fault_budget,
             sim::FaultDurations::default(),
-            sim::TimingProfile::measure(&self.plan).expect("supported commands").without_polling_reduction(),
+            sim::TimingProfile::measure(&self.plan).expect("supported commands").with_polling_reduction(false),
         );
         vec![State { world, is_terminal: false }.sync_checker()]
     }
@@ -84,7 +84,7 @@ impl Model for Adapter {
             world.choices_mut().prepare(&prefix);
             let progress = world.search_step().expect("supported commands");
             for (position, point) in world.choices().choice_points().iter().enumerate().skip(prefix.len()) {
-                for index in alternatives(*point) {
+                for index in point.alternatives() {
                     let mut branch: Vec<u32> = prefix.clone();
                     branch.resize(position, 0);
                     branch.push(index);
@@ -138,15 +138,5 @@ impl PartialEq for State {
             hasher.finish()
         };
         fingerprint(self) == fingerprint(other)
-    }
-}
-
-/// Returns the non-default options that Locklab's search tries at a choice point.
-fn alternatives(point: ChoicePoint) -> Vec<u32> {
-    match point.kind {
-        ChoiceKind::Order | ChoiceKind::NodeOrder | ChoiceKind::Fault | ChoiceKind::Duration => {
-            (1..point.count).collect()
-        }
-        ChoiceKind::Delay | ChoiceKind::Jitter | ChoiceKind::Loss | ChoiceKind::Duplicate => vec![point.count - 1],
     }
 }

@@ -9,10 +9,10 @@ mod handwritten;
 
 use anyhow::{Context, anyhow, ensure};
 use locklab_core::check::Property;
-use locklab_core::explore::{Answer, FaultModel, Progress, Reductions, Search, parse_budget};
+use locklab_core::explore::{Answer, Arrivals, Progress, Reductions, Search, SearchOptions, parse_budget};
 use locklab_core::locks::{self, LockSpec};
 use locklab_core::scenario::{Scenario, library};
-use locklab_core::sim::{FaultBudget, FaultDurations, Plan};
+use locklab_core::sim::{FaultBudget, Plan};
 use rayon::prelude::{IndexedParallelIterator, IntoParallelRefMutIterator, ParallelIterator};
 use serde::Serialize;
 
@@ -75,8 +75,11 @@ impl Case {
 
     /// Starts the search without reductions, for comparison with stateright.
     fn unreduced_search(&self) -> anyhow::Result<Search> {
-        let fault_model = FaultModel::Searched(self.fault_budget, FaultDurations::default());
-        Search::with_reductions(&self.scenario, &self.lock, fault_model, &[self.property], Reductions::Off)
+        let options = SearchOptions {
+            reductions: Reductions::Off,
+            ..SearchOptions::with_budget(self.fault_budget, Arrivals::Scripted)
+        };
+        Search::with_options(&self.scenario, &self.lock, options, &[self.property])
             .map_err(|error| anyhow!(error.reason.english().to_owned()))
     }
 
