@@ -283,7 +283,7 @@ pub struct ClientSettings {
     pub process: Option<Arc<str>>,
     /// Whether the owner token is stored in a lock object that the threads of the process share.
     pub shares_token: bool,
-    /// The start time.
+    /// The start time: on the client's wall clock if `every` is set, and otherwise global.
     pub starts: Time,
     /// The number of iterations of `steps`.
     pub runs: u32,

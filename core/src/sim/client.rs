@@ -10,7 +10,7 @@ use super::world::World;
 use crate::history::{ClientEvent, EventKind, LossReason, Machine, Operation, Phase};
 use crate::resource::{ResourceRequest, operation_of_statement};
 use crate::scenario::Topology;
-use crate::time::Time;
+use crate::time::{Span, Time};
 use crate::wire::{ClientId, Command, Reply, RequestId};
 use crate::worker::{Input, Output};
 
@@ -197,9 +197,11 @@ impl<B: Backend, S: Sink> World<B, S> {
         })
     }
 
-    /// Reschedules a client's timer after its clock has changed.
+    /// Reschedules a client's timer after its clock has changed. A periodic client wakes to read its wall clock.
     pub(super) fn reset_timer(&mut self, client: ClientId) {
-        let until = self.client(client).wake_at.take();
+        let is_periodic = self.plan.clients[usize::from(client.0)].worker.every > Span::ZERO;
+        let now = self.local_time(client).monotonic;
+        let until = self.client(client).wake_at.take().map(|until| if is_periodic { now } else { until });
         self.set_timer(client, until);
     }
 

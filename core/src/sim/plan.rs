@@ -18,7 +18,7 @@ use crate::scenario::{
     Topology, Trigger,
 };
 use crate::servers::{database, redis};
-use crate::time::{LocalClock, Span, Time};
+use crate::time::{LocalClock, Span, Time, add_span};
 use crate::tr;
 use crate::wire::{ClientId, Command, NodeId};
 use crate::worker::{self, Worker};
@@ -86,7 +86,7 @@ pub struct Plan {
 /// The configuration of one client.
 #[derive(Clone, Debug)]
 pub struct ClientPlan {
-    /// The start time of the client's process.
+    /// The global start time of the client's process.
     pub starts: Time,
     /// The clients in that process, including this one.
     pub threads: Threads,
@@ -100,6 +100,14 @@ pub struct ClientPlan {
     pub worker: Arc<worker::Plan>,
     /// The initial state of the first incarnation, shared copy-on-write by all worlds.
     pub initial_worker: Arc<Worker<Client>>,
+}
+
+impl ClientPlan {
+    /// Returns whether the client runs on a schedule by a clock that starts out wrong. For every other client,
+    /// [`ClientSettings::starts`] is a global time.
+    pub fn has_skewed_schedule(&self) -> bool {
+        self.worker.every > Span::ZERO && self.clock != LocalClock::default()
+    }
 }
 
 /// The configuration of one server.
@@ -218,12 +226,13 @@ impl Plan {
 
     /// Returns whether absolute wall-clock values may be sent, stored or compared between machines.
     ///
-    /// Otherwise only elapsed time matters. That is the case for unreplicated Redis, unless a lock or an operator reads
-    /// the clock.
+    /// Otherwise only elapsed time matters. That is the case for unreplicated Redis, unless a lock, a schedule or an
+    /// operator reads the clock.
     pub fn wall_clocks_observable(&self) -> bool {
         let is_unreplicated_redis = matches!(self.topology, Topology::Single | Topology::Independent { .. });
-        let reads_wall_clock =
-            |client_plan: &ClientPlan| client_plan.initial_worker.locks().any(Client::depends_on_wall_clock);
+        let reads_wall_clock = |client: &ClientPlan| {
+            client.worker.every > Span::ZERO || client.initial_worker.locks().any(Client::depends_on_wall_clock)
+        };
         !is_unreplicated_redis
             || self.faults.iter().any(|fault| matches!(fault.kind, FaultKind::Operator { .. }))
             || self.clients.iter().any(reads_wall_clock)
@@ -453,12 +462,20 @@ fn client_plan(
     let first_lock_params = client.locks.first().and_then(|(lock, _)| params.get(usize::from(lock.0)));
     let cell_name = scenario.resource.cells[usize::from(client.cell.0)].clone();
     let threads = threads(scenario, ClientId(id as u16));
-    let starts = threads.iter().map(|id| scenario.clients[usize::from(id.0)].starts).fold(client.starts, Time::min);
+    let clock = clock(scenario, Machine::Client(ClientId(id as u16)));
+    let global_start = |client: &ClientSettings| match client.every {
+        Span::ZERO => client.starts,
+        _ => clock.time_at_wall(Time::START, client.starts.0 as i64),
+    };
+    let starts =
+        threads.iter().map(|id| global_start(&scenario.clients[usize::from(id.0)])).fold(Time::NEVER, Time::min);
+    let start_delay = global_start(client).since(starts);
     let plan = worker::Plan {
         name: client.name.clone(),
         steps: client.steps.clone(),
         runs: client.runs,
         every: client.every,
+        schedule_shift: client.starts.0 as i64 - add_span(clock.read(starts).monotonic, start_delay),
         locks: client.locks.clone(),
         wait: client.wait,
         retry: scenario.lock.retry,
@@ -466,7 +483,7 @@ fn client_plan(
         connection: scenario.lock.connection_policy(spec),
         ttl: scenario.lock.ttl,
         process: client.process.clone(),
-        start_delay: client.starts.since(starts),
+        start_delay,
         shares_token: client.shares_token,
         cell: (client.cell, cell_name),
         kind: scenario.resource.kind,
@@ -484,7 +501,6 @@ fn client_plan(
         write_attempts: client.write_attempts,
         on_resource_timeout: client.on_resource_timeout,
     };
-    let clock = clock(scenario, Machine::Client(ClientId(id as u16)));
     let plan = Arc::new(plan);
     let initial_worker = Arc::new(worker(spec, params, plan.clone(), 1, 0));
     let previous_twin = previous_twin(scenario, id);

@@ -8,7 +8,7 @@ use super::slot::{Cancellation, RESOURCE_SLOT, Slot, request_id, split_request};
 use super::{Input, Output, Plan, Reaction};
 use crate::history::{ClientEvent, LeaveReason, LockEvent, LossReason, Step};
 use crate::locks::{self, LockClient};
-use crate::time::{LocalTime, Span, add_span};
+use crate::time::{LocalTime, Span, add_span, span_between};
 use crate::wire::{Reply, RequestId};
 
 /// The worker's progress within the current step.
@@ -53,8 +53,8 @@ pub struct Worker<L> {
     pub(super) step_index: usize,
     /// The number of the current run, starting at 1.
     pub(super) run: u32,
-    /// When the current run started or, if periodic, was due, in microseconds on the client's monotonic clock.
-    pub(super) run_started: i64,
+    /// When the next periodic run is due, in microseconds on the client's wall clock.
+    pub(super) next_run_due: i64,
     /// The number of critical sections entered so far, across restarts.
     pub(super) holds: u32,
     /// The number of rejected writes in this run.
@@ -92,7 +92,7 @@ impl<L: LockClient> Worker<L> {
             suspended: false,
             step_index: 0,
             run: 0,
-            run_started: 0,
+            next_run_due: 0,
             holds,
             rejected: 0,
             last_read: None,
@@ -110,11 +110,12 @@ impl<L: LockClient> Worker<L> {
     /// Handles one input at the client's local time.
     pub fn handle(&mut self, now: LocalTime, input: Input) {
         match input {
-            Input::Start if self.plan.start_delay > Span::ZERO => {
+            Input::Start => {
                 let at = add_span(now.monotonic, self.plan.start_delay);
+                self.next_run_due = at.saturating_add(self.plan.schedule_shift);
                 self.state = State::Sleeping { at, then: AfterSleep::NextRun };
+                self.on_timer(now);
             }
-            Input::Start => self.start_run(now),
             Input::Reply { request, reply } => match split_request(request) {
                 (RESOURCE_SLOT, _) => self.on_colocated_reply(request, &reply),
                 (slot, request) => self.slots[slot].on_reply(now, request, reply),
@@ -174,6 +175,7 @@ impl<L: LockClient> Worker<L> {
             }
             let ready = matches!(self.state, State::Ready | State::Announced);
             if !ready || self.suspended {
+                self.follow_wall_clock(now);
                 return Output::Wait { until: self.next_timer() };
             }
             self.advance(now);
@@ -357,16 +359,22 @@ impl<L: LockClient> Worker<L> {
         self.outputs.push_back(Output::Event(ClientEvent::Finished { done: !self.aborting }));
         self.state = State::Idle;
         if self.run < self.plan.runs {
-            let due = self.run_started.saturating_add(self.plan.every.0 as i64);
-            self.state = State::Sleeping { at: due.max(now.monotonic), then: AfterSleep::NextRun };
+            self.state = State::Sleeping { at: now.monotonic, then: AfterSleep::NextRun };
         }
     }
 
-    fn start_run(&mut self, now: LocalTime) {
+    /// Moves the timer of the next periodic run to its time on the wall clock, which may have jumped.
+    fn follow_wall_clock(&mut self, now: LocalTime) {
+        if let State::Sleeping { at, then: AfterSleep::NextRun } = &mut self.state
+            && self.plan.every > Span::ZERO
+        {
+            *at = add_span(now.monotonic, span_between(now.wall, self.next_run_due));
+        }
+    }
+
+    fn start_run(&mut self) {
         // Periodic runs follow a fixed-rate schedule, even after a late start.
-        let due = self.run_started.saturating_add(self.plan.every.0 as i64);
-        let is_periodic = self.run > 0 && self.plan.every > Span::ZERO;
-        self.run_started = if is_periodic { due } else { now.monotonic };
+        self.next_run_due = add_span(self.next_run_due, self.plan.every);
         self.run += 1;
         self.step_index = 0;
         self.aborting = false;
@@ -414,11 +422,12 @@ impl<L: LockClient> Worker<L> {
         if self.suspended {
             return;
         }
+        self.follow_wall_clock(now);
         match self.state {
             State::Sleeping { at, then } if at <= now.monotonic => match then {
                 AfterSleep::NextStep => self.next_step(),
                 AfterSleep::SameStep => self.state = State::Ready,
-                AfterSleep::NextRun => self.start_run(now),
+                AfterSleep::NextRun => self.start_run(),
             },
             State::AwaitingLock { slot, cancel_at: Some(at) } if at <= now.monotonic => {
                 self.slots[slot].cancel(now, Cancellation::InFlight)

@@ -17,8 +17,11 @@ pub struct Plan {
     pub steps: Vec<Step>,
     /// The number of times to run the steps.
     pub runs: u32,
-    /// The interval between run starts. Zero runs them back to back.
+    /// The interval between run starts, on the client's wall clock. Zero runs them back to back.
     pub every: Span,
+    /// When the first periodic run is due on the wall clock, minus when it would start on the monotonic clock, in
+    /// microseconds. Zero if the client's clock starts out correct.
+    pub schedule_shift: i64,
     /// The lock id and mode of each slot.
     pub locks: Vec<(LockId, Mode)>,
     /// The acquire timeout, or `None` to wait forever.

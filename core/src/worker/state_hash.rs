@@ -31,7 +31,7 @@ impl Worker<Client> {
             suspended,
             step_index,
             run,
-            run_started,
+            next_run_due,
             holds,
             rejected,
             last_read,
@@ -72,7 +72,7 @@ impl Worker<Client> {
         }
         (aborting, suspended, step_index, run, choosing).hash(hasher);
         if plan.every > Span::ZERO {
-            (run_started - now.monotonic).hash(hasher);
+            (next_run_due - now.wall).hash(hasher);
         }
         if plan.write_attempts.is_some() {
             rejected.hash(hasher);

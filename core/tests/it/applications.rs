@@ -210,3 +210,26 @@ fn formatted_faults_parse_again() {
     let formatted = format_faults(&parse(faults), &run("kind = 'watchdog'", ALONE, "").header);
     assert_eq!(parse(formatted.trim_matches(['[', ']'])), parse(faults));
 }
+
+#[test]
+fn a_schedule_follows_the_clock_of_its_client() {
+    let step = |by, at| format!("fault = [{{ clock = 'A', step = '{by}', at = '{at}' }}]");
+    for (starts, clock, expected) in [
+        ("0s", "clocks.A = '-2s'".to_owned(), [2, 62, 122]),
+        ("0s", "clocks.A = '+1s'".to_owned(), [0, 59, 119]),
+        ("10s", "clocks.A = '+1s'".to_owned(), [9, 69, 129]),
+        ("10s", "clocks.A = '-50%'".to_owned(), [20, 140, 260]),
+        ("0s", step("+20s", "30s"), [0, 40, 100]),
+        ("0s", step("+40s", "30s"), [0, 30, 80]),
+        ("0s", step("-20s", "A.finished"), [0, 80, 140]),
+        ("10s", step("-20s", "5s"), [30, 90, 150]),
+    ] {
+        let client = format!("{{ name = 'A', work = '1s', runs = 3, every = '1m', starts = '{starts}' }}");
+        let text = format!("title = 'Cron'\nlock.kind = 'v4'\nclient = [{client}]\n{clock}");
+        let events = support::run(&support::scenario("cron", &text), "v4").history.events;
+        let runs = events
+            .iter()
+            .filter(|event| matches!(event.kind, EventKind::Client { event: ClientEvent::Started { .. }, .. }));
+        assert_eq!(runs.map(|event| event.at.0 / 1_000_000).collect::<Vec<_>>(), expected, "{starts}, {clock}");
+    }
+}
