@@ -28,8 +28,9 @@ fn main() -> ExitCode {
         Err(code) => return code,
     };
     let language = input::language::resolve(cli.lang);
-    match cli.command.execute(language) {
+    let code = match cli.command.execute(language) {
         Ok(exit) => exit.into(),
         Err(error) => error.print(language),
-    }
+    };
+    live::cleanup_error().map_or(code, |error| error.print(language))
 }

@@ -22,13 +22,13 @@ pub enum RunMode {
 
 impl RunMode {
     /// Selects the backend. Fails on an invalid URL or on conflicting clock options.
-    pub fn new(args: &LiveArgs, language: Language) -> Result<RunMode, CliError> {
-        if args.is_live() { LiveRunner::new(args, language).map(RunMode::Live) } else { Ok(RunMode::Simulated) }
+    pub fn new(args: &LiveArgs) -> Result<RunMode, CliError> {
+        if args.is_live() { LiveRunner::new(args).map(RunMode::Live) } else { Ok(RunMode::Simulated) }
     }
 
     /// Selects the user's program. `nodes` replaces the servers of each scenario.
-    pub fn program(command: &str, nodes: Option<u8>, args: &LiveArgs, language: Language) -> Result<RunMode, CliError> {
-        LiveRunner::for_program(command, nodes, args, language).map(RunMode::Live)
+    pub fn program(command: &str, nodes: Option<u8>, args: &LiveArgs) -> Result<RunMode, CliError> {
+        LiveRunner::for_program(command, nodes, args).map(RunMode::Live)
     }
 
     /// Executes and checks one run. Returns [`CliError::Server`] if a server cannot be reached or started.
@@ -47,14 +47,6 @@ impl RunMode {
         })
     }
 
-    /// Fails if live mode skipped every run, so that the command does not succeed without testing anything.
-    pub fn require_executed_run(&self, executed: usize) -> Result<(), CliError> {
-        if executed == 0 && !matches!(self, RunMode::Simulated) {
-            return Err(nothing_tested());
-        }
-        Ok(())
-    }
-
     /// Returns the flags that select this backend in `locklab replay`, each preceded by a space.
     pub fn replay_flags(&self) -> String {
         match self {
@@ -62,10 +54,4 @@ impl RunMode {
             RunMode::Live(runner) => runner.replay_flags(),
         }
     }
-}
-
-/// Returns the error for a command in which every run was skipped.
-pub fn nothing_tested() -> CliError {
-    CliError::input(tr!("no run was applicable, so nothing was tested"))
-        .hint(tr!("the report gives the reason for each run"))
 }

@@ -62,6 +62,7 @@ pub use probe::{Capabilities, probe};
 use process::tree;
 pub use redis::external::diagnosis::{Diagnosis, Risk};
 pub use redis::external::{ExternalRedis, RedisOptions};
+pub use supervisor::{Leftover, take_leftovers};
 
 locklab_core::translations!();
 
@@ -70,7 +71,7 @@ locklab_core::translations!();
 /// Call this before parsing the command line. `arguments` excludes the program name.
 pub fn run_helper_process(mut arguments: impl Iterator<Item = String>) -> Option<ExitCode> {
     match arguments.next()?.as_str() {
-        supervisor::SUBCOMMAND => supervisor::supervise(io::stdin()),
+        supervisor::SUBCOMMAND => supervisor::supervise(io::stdin(), io::stdout()),
         client::SUBCOMMAND => client::run(io::stdin().lock(), io::stdout().lock()),
         tree::SUBCOMMAND => {
             return Some(tree::reap(&arguments.next()?).map_or(ExitCode::FAILURE, |()| ExitCode::SUCCESS));

@@ -2,23 +2,57 @@
 //!
 //! The driver registers each process, directory, key prefix and schema through a pipe. When the pipe closes, the
 //! supervisor removes them and exits. It has its own process group, so Ctrl-C does not reach it.
+//!
+//! It tells the driver what it could not remove from an external server or, if the driver is gone, prints that itself.
 
 use std::fs;
 use std::io::{self, BufRead, Write};
 use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
 use std::process::{Child, ChildStdin, Stdio};
+use std::sync::{Mutex, PoisonError};
 
+use locklab_core::i18n::Text;
+use locklab_core::tr;
 use serde::{Deserialize, Serialize};
 
 use crate::error::LiveError;
 use crate::postgres::schema::Schema;
 use crate::process::table::{self, ProcessIdentity};
 use crate::process::{helper_command, tree};
+use crate::redis::endpoint::RedisEndpoint;
 use crate::redis::external::cleanup::RunKeys;
 
 /// The hidden subcommand that starts the supervisor.
 pub const SUBCOMMAND: &str = "live-supervisor";
+
+/// The leftovers of all runs of this process.
+static LEFTOVERS: Mutex<Vec<Leftover>> = Mutex::new(Vec::new());
+
+/// Keys or a schema that may remain on an external server.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Leftover {
+    server: String,
+    /// A shell command that removes them.
+    command: String,
+}
+
+impl Leftover {
+    /// Says where the cleanup failed.
+    pub fn message(&self) -> Text {
+        tr!("cleanup of {server} failed", server = self.server)
+    }
+
+    /// Gives the command that finishes the cleanup.
+    pub fn hint(&self) -> Text {
+        tr!("to finish it, run: {command}", command = self.command)
+    }
+}
+
+/// Returns what the finished runs have left on external servers since the last call.
+pub fn take_leftovers() -> Vec<Leftover> {
+    std::mem::take(&mut LEFTOVERS.lock().unwrap_or_else(PoisonError::into_inner))
+}
 
 /// A resource that must not outlive the run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -35,17 +69,25 @@ pub enum CleanupItem {
 }
 
 impl CleanupItem {
-    fn remove(&self) {
+    fn remove(&self) -> Vec<Leftover> {
         match self {
             // The run may have removed it already.
             CleanupItem::Directory(dir) => drop(fs::remove_dir_all(dir)),
-            // If the server is unreachable, the user can run the printed cleanup command.
-            CleanupItem::Keys(keys) => keys.remove(),
-            CleanupItem::Schema(schema) => drop(schema.remove()),
+            CleanupItem::Keys(keys) => {
+                let leftover =
+                    |master: RedisEndpoint| Leftover { server: master.to_string(), command: keys.command(&master) };
+                return keys.remove().into_iter().map(leftover).collect();
+            }
+            CleanupItem::Schema(schema) => {
+                let leftover =
+                    |_| Leftover { server: schema.endpoint().to_string(), command: schema.cleanup_command() };
+                return schema.remove().err().map(leftover).into_iter().collect();
+            }
             CleanupItem::Process(process) if process.is_running() => table::kill(process.id),
             CleanupItem::Tree(reaper) if reaper.is_running() => tree::kill_tree(reaper.id),
             CleanupItem::Process(_) | CleanupItem::Tree(_) => {}
         }
+        Vec::new()
     }
 }
 
@@ -59,7 +101,7 @@ pub struct Supervisor {
 impl Supervisor {
     pub fn start() -> Result<Supervisor, LiveError> {
         let mut command = helper_command(SUBCOMMAND)?;
-        command.process_group(0).stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
+        command.process_group(0).stdin(Stdio::piped()).stdout(Stdio::piped());
         let mut process = command.spawn().map_err(LiveError::spawn(SUBCOMMAND))?;
         let pipe = process.stdin.take();
         Ok(Supervisor { process, pipe })
@@ -96,16 +138,23 @@ impl Supervisor {
 impl Drop for Supervisor {
     fn drop(&mut self) {
         drop(self.pipe.take());
-        // Cleanup is best effort, so the exit status is ignored.
+        let report =
+            self.process.stdout.take().and_then(|report| serde_json::from_reader::<_, Vec<Leftover>>(report).ok());
+        LEFTOVERS.lock().unwrap_or_else(PoisonError::into_inner).extend(report.unwrap_or_default());
         let _ = self.process.wait();
     }
 }
 
-/// Reads items until the pipe closes, then removes them in reverse order.
-pub fn supervise(pipe: impl io::Read) {
+/// Reads items until the pipe closes, then removes them in reverse order and writes the leftovers to `report`.
+pub fn supervise(pipe: impl io::Read, mut report: impl Write) {
     let lines = io::BufReader::new(pipe).lines().map_while(Result::ok);
     let items: Vec<CleanupItem> = lines.filter_map(|line| serde_json::from_str(&line).ok()).collect();
-    items.iter().rev().for_each(CleanupItem::remove);
+    let leftovers: Vec<Leftover> = items.iter().rev().flat_map(CleanupItem::remove).collect();
+    if serde_json::to_writer(&mut report, &leftovers).is_err() || report.flush().is_err() {
+        for leftover in leftovers {
+            let _ = writeln!(io::stderr(), "{}; {}", leftover.message().english(), leftover.hint().english());
+        }
+    }
 }
 
 #[cfg(test)]
@@ -125,7 +174,7 @@ mod tests {
         let items = [CleanupItem::Directory(dir.clone()), running, wrong_start];
         let lines: Vec<String> = items.iter().map(|item| serde_json::to_string(item).unwrap()).collect();
 
-        supervise(lines.join("\n").as_bytes());
+        supervise(lines.join("\n").as_bytes(), io::sink());
 
         assert!(!dir.exists());
         assert!(!sleeper.wait().unwrap().success(), "the process was killed");

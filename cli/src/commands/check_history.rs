@@ -20,7 +20,7 @@ pub struct CheckHistoryArgs {
     output: OutputArgs,
 }
 
-/// Checks the history and reports it. A violation fails the command.
+/// Checks the history and reports it. The command succeeds only if it tests a property and violates none.
 pub fn check_history(args: &CheckHistoryArgs, language: Language) -> Result<Exit, CliError> {
     let result = RunResult::from_history(history::read(&args.file)?);
     report::write_one(&result, &args.output, String::new(), language)

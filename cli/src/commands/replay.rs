@@ -25,12 +25,10 @@ pub struct ReplayArgs {
 pub fn replay(args: &ReplayArgs, language: Language) -> Result<Exit, CliError> {
     let (spec, code) = input::replay::load(&args.code, language)?;
     let (loaded, lock) = spec.load()?;
-    let mode = RunMode::new(&args.live, language)?;
+    let mode = RunMode::new(&args.live)?;
     let result = mode.run(&loaded, &lock, spec.resolve_choices(&loaded), language)?;
     if let Some(warning) = result.verify_replay(&code) {
         note(&warning.message(), language);
     }
-    let exit = report::write_one(&result, &args.output, mode.replay_flags(), language)?;
-    mode.require_executed_run(usize::from(result.checked().is_some()))?;
-    Ok(exit)
+    report::write_one(&result, &args.output, mode.replay_flags(), language)
 }

@@ -5,9 +5,9 @@
 #[cfg(unix)]
 mod unix;
 #[cfg(unix)]
-pub use unix::{LiveRunner, doctor, review_program, run_helper_process};
+pub use unix::{LiveRunner, cleanup_error, doctor, review_program, run_helper_process};
 
 #[cfg(not(unix))]
 mod unsupported;
 #[cfg(not(unix))]
-pub use unsupported::{LiveRunner, doctor, review_program, run_helper_process};
+pub use unsupported::{LiveRunner, cleanup_error, doctor, review_program, run_helper_process};

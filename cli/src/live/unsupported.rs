@@ -21,16 +21,11 @@ use crate::input::options::LiveArgs;
 pub enum LiveRunner {}
 
 impl LiveRunner {
-    pub fn new(_args: &LiveArgs, _language: Language) -> Result<LiveRunner, CliError> {
+    pub fn new(_args: &LiveArgs) -> Result<LiveRunner, CliError> {
         Err(unsupported())
     }
 
-    pub fn for_program(
-        _command: &str,
-        _nodes: Option<u8>,
-        _args: &LiveArgs,
-        _language: Language,
-    ) -> Result<LiveRunner, CliError> {
+    pub fn for_program(_command: &str, _nodes: Option<u8>, _args: &LiveArgs) -> Result<LiveRunner, CliError> {
         Err(unsupported())
     }
 
@@ -55,6 +50,10 @@ pub fn review_program(_command: &str, _server_binary: Option<PathBuf>) -> Result
 
 pub fn doctor(_args: &ExternalArgs, _language: Language) -> Result<Exit, CliError> {
     Err(unsupported())
+}
+
+pub fn cleanup_error() -> Option<CliError> {
+    None
 }
 
 pub fn run_helper_process(_arguments: impl Iterator<Item = String>) -> Option<ExitCode> {

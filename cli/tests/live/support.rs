@@ -14,13 +14,6 @@ pub struct Output {
     pub stderr: String,
 }
 
-impl Output {
-    /// Returns the lines of standard error, except for the notes about late runs, which a busy machine causes.
-    pub fn problems(&self) -> Vec<&str> {
-        self.stderr.lines().filter(|line| !line.contains("this run was late")).collect()
-    }
-}
-
 /// Runs `locklab` and captures its output.
 pub fn locklab(args: &[&str]) -> Output {
     locklab_with(args, &[], b"")

@@ -44,7 +44,7 @@ fn inapplicable_runs_are_skipped_and_counted() {
         (["--clock", "virtual"], ["etcd/contended", "expiry/gc-pause"]),
     ] {
         let output = locklab(&[&["run", "--live"][..], &clock, &files].concat());
-        assert_eq!((output.code, output.problems()), (Some(0), vec![]), "{}", output.stdout);
+        assert_eq!((output.code, output.stderr.as_str()), (Some(0), ""), "{}", output.stdout);
         let lines: Vec<&str> = output.stdout.lines().collect();
         let lines_for = |file: &str| lines.iter().filter(|line| line.contains(file)).copied().collect::<Vec<_>>();
         assert!(lines_for(files[0]).iter().any(|line| line.contains("Not applicable: ")), "{}", output.stdout);
@@ -67,7 +67,7 @@ fn replay_code_works_live_with_either_clock() {
     for (flags, clock) in [("", "virtual clock"), (" --time-scale 5", "wall clock")] {
         let command = format!("replay {code} --live{flags}");
         let output = locklab(&command.split(' ').chain(["-v"]).collect::<Vec<_>>());
-        assert_eq!((output.code, output.problems()), (Some(0), vec![]), "{}", output.stdout);
+        assert_eq!((output.code, output.stderr.as_str()), (Some(0), ""), "{}", output.stdout);
         assert!(output.stdout.contains(clock), "{}", output.stdout);
         // The printed replay command must keep the live flags.
         assert!(output.stdout.contains(&format!("\n  locklab {command}\n")), "{}", output.stdout);

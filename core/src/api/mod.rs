@@ -24,6 +24,9 @@ pub mod swarm;
 mod counterexample;
 pub use counterexample::CounterexampleReport;
 
+mod coverage;
+pub use coverage::CoverageReport;
+
 mod error;
 pub use error::Error;
 

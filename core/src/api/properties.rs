@@ -13,6 +13,11 @@ pub fn parse_properties(names: &[String]) -> Result<Vec<Property>, Error> {
     names.iter().map(parse).collect()
 }
 
+/// Returns whether a job tested enough to pass: every property in `requested`, and at least one.
+pub(super) fn are_tested(requested: &[Property], tested: &[Property]) -> bool {
+    !tested.is_empty() && requested.iter().all(|property| tested.contains(property))
+}
+
 /// Returns `requested` without duplicates, or `default` if it is empty.
 pub(super) fn select(requested: &[Property], default: &[Property]) -> Vec<Property> {
     let mut selected = Vec::new();

@@ -4,9 +4,10 @@ use std::hash::Hasher;
 
 use educe::Educe;
 
+use super::coverage_tracker::CoverageTracker;
 use super::monitor::{Monitor, PropertyMonitor, Status};
-use super::state::{ClientState, RunState};
-use super::{Property, Verdict, Violation};
+use super::state::RunState;
+use super::{Coverage, Property, Situation, Verdict, Violation};
 use crate::history::{EndReason, Event, EventKind, Header};
 use crate::time::Time;
 
@@ -18,13 +19,21 @@ use crate::time::Time;
 pub struct Checker {
     state: RunState,
     monitors: Vec<(Property, Monitor)>,
+    /// Whether each of [`Property::ALL`] applies to the run.
+    applies: [bool; Property::ALL.len()],
+    tracker: CoverageTracker,
 }
 
 impl Checker {
     /// Creates a checker for `properties`.
     pub fn new(header: &Header, properties: impl IntoIterator<Item = Property>) -> Checker {
         let monitors = properties.into_iter().map(|property| (property, Monitor::new(property, header)));
-        Checker { state: RunState::new(header), monitors: monitors.collect() }
+        Checker {
+            state: RunState::new(header),
+            monitors: monitors.collect(),
+            applies: Property::ALL.map(|property| property.applies_to(header)),
+            tracker: CoverageTracker::new(header),
+        }
     }
 
     /// Processes the next event. A timestamp in the past is treated as the current time.
@@ -33,6 +42,7 @@ impl Checker {
         for (_, monitor) in &mut self.monitors {
             monitor.step(&self.state, event);
         }
+        self.tracker.step(&self.state, &event.kind);
         self.state.step(event);
     }
 
@@ -42,6 +52,7 @@ impl Checker {
             for (_, monitor) in &mut self.monitors {
                 monitor.elapse(&self.state, to);
             }
+            self.tracker.elapse(&self.state);
             self.state.now = to;
         }
     }
@@ -50,11 +61,14 @@ impl Checker {
     /// has not violated it.
     pub fn verdict(&self, property: Property) -> Verdict {
         let Some(monitor) = self.monitor(property) else { return Verdict::Unknown };
-        match (self.monitor_status(property, monitor), self.state.end_reason) {
-            (Status::Violated, _) => Verdict::Violated { evidence: monitor.violations() },
-            (Status::NotExercised, Some(EndReason::Idle | EndReason::TimeLimit)) => Verdict::NotApplicable,
-            (Status::Holds, Some(EndReason::Idle | EndReason::TimeLimit)) => Verdict::Holds,
-            (Status::NotExercised | Status::Holds | Status::Undecided, _) => Verdict::Unknown,
+        let has_ended = matches!(self.state.end_reason, Some(EndReason::Idle | EndReason::TimeLimit));
+        match self.monitor_status(property, monitor) {
+            Status::Violated => Verdict::Violated { evidence: monitor.violations() },
+            Status::Undecided => Verdict::Unknown,
+            _ if !has_ended => Verdict::Unknown,
+            Status::NotApplicable => Verdict::NotApplicable,
+            Status::Holds if self.coverage().has_tested(property) => Verdict::Holds,
+            Status::Holds | Status::NotExercised => Verdict::NotTested,
         }
     }
 
@@ -75,11 +89,9 @@ impl Checker {
         violated.map(|(property, _)| *property)
     }
 
-    /// Returns `(exercised, violated)` for `property`, based on the events so far.
-    pub fn status(&self, property: Property) -> (bool, bool) {
-        let status =
-            self.monitor(property).map_or(Status::NotExercised, |monitor| self.monitor_status(property, monitor));
-        (status != Status::NotExercised, status == Status::Violated)
+    /// Returns whether the events so far violate `property`.
+    pub fn is_violated(&self, property: Property) -> bool {
+        self.monitor(property).is_some_and(|monitor| self.monitor_status(property, monitor) == Status::Violated)
     }
 
     /// Returns the start time of the first violation of `property`, including one that would be detected if the run
@@ -100,9 +112,27 @@ impl Checker {
         (self.monitor_status(property, &monitor) == Status::Violated).then(|| first(&monitor)).flatten()
     }
 
-    /// Returns whether any client has entered a critical section.
-    pub fn was_ever_acquired(&self) -> bool {
-        self.state.clients.iter().any(ClientState::has_entered)
+    /// Returns what the run has reached so far.
+    pub fn coverage(&self) -> Coverage {
+        let mut coverage = Coverage::default();
+        self.add_coverage_to(&mut coverage);
+        coverage
+    }
+
+    /// Adds what the run has reached so far to the coverage of other runs.
+    pub fn add_coverage_to(&self, total: &mut Coverage) {
+        total.add(&self.tracker.coverage);
+        // A lock that nobody can acquire violates nothing, but has passed no test.
+        if self.state.exclusion && !self.tracker.coverage.has_reached(Situation::Acquisition) {
+            return;
+        }
+        for (property, monitor) in &self.monitors {
+            if !total.has_exercised(*property)
+                && !matches!(self.monitor_status(*property, monitor), Status::NotApplicable | Status::NotExercised)
+            {
+                total.exercise(*property);
+            }
+        }
     }
 
     /// Stops checking `property`, so that its monitor no longer distinguishes search states.
@@ -115,7 +145,8 @@ impl Checker {
         self.monitor(property).map_or(Vec::new(), Monitor::violations)
     }
 
-    /// Hashes all state that can affect a future verdict. Times are relative to now, and evidence is excluded.
+    /// Hashes all state that can affect a future verdict. Times are relative to now. Evidence and coverage are
+    /// excluded.
     pub fn hash_state<H: Hasher>(&self, hasher: &mut H) {
         self.state.hash_state(self.state.now, hasher);
         for (_, monitor) in &self.monitors {
@@ -140,9 +171,8 @@ impl Checker {
         self.monitors.iter().find(|(entry, _)| *entry == property).map(|(_, monitor)| monitor)
     }
 
-    /// Without a lock, the monitors of lock properties only supply metrics.
+    /// The monitors of properties that do not apply only supply metrics.
     fn monitor_status(&self, property: Property, monitor: &Monitor) -> Status {
-        let applies = self.state.exclusion || !property.requires_exclusion() || matches!(monitor, Monitor::Untracked);
-        if applies { monitor.status() } else { Status::NotExercised }
+        if self.applies[property as usize] { monitor.status() } else { Status::NotApplicable }
     }
 }

@@ -1,6 +1,6 @@
 //! User-visible text for properties, verdicts and reports.
 
-use super::{IneffectiveFault, Property, Report, RunVerdict, Verdict};
+use super::{IneffectiveFault, Property, Report, RunVerdict, Situation, Verdict};
 use crate::history::{Guard, History};
 use crate::i18n::{Language, Text};
 use crate::tr;
@@ -9,21 +9,24 @@ impl Report {
     /// Returns the one-line conclusion that every output format starts with.
     pub fn headline(&self) -> Text {
         let title = self.run_verdict.title();
+        let is_exclusion_untested = *self.verdict(Property::MutualExclusion) == Verdict::NotTested;
         match self.run_verdict {
             RunVerdict::DataCorrupted | RunVerdict::DataSafe | RunVerdict::LockViolated => title,
             RunVerdict::Unknown if self.untracked.is_some() => {
                 tr!("{title} (cannot tell who holds the lock)", title)
             }
             RunVerdict::Unknown => tr!("{title} (the run ended too early)", title),
-            RunVerdict::NotTested => {
+            RunVerdict::NotTested if is_exclusion_untested && !self.coverage.has_reached(Situation::Acquisition) => {
                 tr!("{title} (no client acquired the lock)", title)
             }
+            RunVerdict::NotTested => tr!("{title} (nothing in the run could have violated a property)", title),
             RunVerdict::NoViolations => {
                 let faults = Text::list(self.ineffective_faults.iter().map(|fault| fault.fault.to_string()));
                 match self.ineffective_faults.len() {
                     0 if self.still_waiting => {
                         tr!("{title} (a client is still waiting)", title)
                     }
+                    0 if is_exclusion_untested => tr!("{title} (clients never contended)", title),
                     0 => title,
                     1 => {
                         tr!("{title} (fault {faults} had no effect)", title, faults)
@@ -126,7 +129,22 @@ impl Verdict {
             Verdict::Holds => tr!("holds"),
             Verdict::Violated { .. } => tr!("violated"),
             Verdict::Unknown => tr!("unknown"),
+            Verdict::NotTested => tr!("not tested"),
             Verdict::NotApplicable => tr!("not applicable"),
+        }
+    }
+}
+
+impl Situation {
+    /// Returns the display name.
+    pub fn title(self) -> Text {
+        match self {
+            Situation::Acquisition => tr!("acquisition"),
+            Situation::Contention => tr!("contention"),
+            Situation::Takeover => tr!("lease takeover"),
+            Situation::Renewal => tr!("lease renewal"),
+            Situation::BareQuorum => tr!("bare quorum"),
+            Situation::DataAtRisk => tr!("data at risk"),
         }
     }
 }

@@ -9,8 +9,12 @@
 //! - a *grant*: the period in which the lock service records a client as the holder;
 //! - a *critical section*: the period in which the client acts as the holder;
 //! - an *effect*: a request that reached the protected resource.
+//!
+//! A property holds only if the run's [`Coverage`] includes its precondition. Otherwise it is not tested.
 
 mod checker;
+mod coverage;
+mod coverage_tracker;
 mod event_query;
 mod evidence;
 mod ineffective_fault;
@@ -29,6 +33,7 @@ mod verdict;
 mod wait_bound;
 
 pub use checker::Checker;
+pub use coverage::{Coverage, Situation};
 pub use event_query::{event_names, happened};
 pub use ineffective_fault::IneffectiveFault;
 pub use metric::{Amount, Interval, METRICS, MetricInfo, Metrics, Ratio};

@@ -14,6 +14,8 @@ use crate::time::Time;
 /// A monitor's result so far.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Status {
+    /// The lock or the resource makes no such promise.
+    NotApplicable,
     /// Nothing has happened that could violate the property.
     NotExercised,
     /// The property was exercised and not violated.
@@ -125,7 +127,7 @@ impl Monitor {
     pub fn new(property: Property, header: &Header) -> Monitor {
         match property {
             _ if property.is_untracked(header) => Monitor::Untracked,
-            Property::MutualExclusion => Monitor::MutualExclusion(mutual_exclusion::Monitor::new(header)),
+            Property::MutualExclusion => Monitor::MutualExclusion(mutual_exclusion::Monitor::default()),
             Property::NoOverrun => Monitor::NoOverrun(overrun::Monitor::default()),
             Property::NoStaleWrite => Monitor::NoStaleWrite(stale_write::Monitor::default()),
             Property::NoLostUpdate => Monitor::NoLostUpdate(lost_update::Monitor::default()),

@@ -5,8 +5,8 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
-use super::UnknownName;
-use crate::history::{Guard, Header};
+use super::{Situation, UnknownName};
+use crate::history::{Guard, Header, ResourceKind};
 use crate::i18n::Language;
 
 /// A condition that the lock or the protected resource must satisfy. Serializes as its id.
@@ -93,22 +93,32 @@ impl Property {
             | Property::NoOversell
             | Property::ExactlyOnce
             | Property::Fairness => false,
-            Property::FencingMonotonic => header.guarantees.fencing || header.resource.guard == Guard::Fencing,
+            Property::FencingMonotonic => self.applies_to(header),
             _ => true,
         };
         needs_grants && header.untracked().is_some()
     }
 
-    /// Returns whether the property is about the lock, so that it applies only to a lock that guarantees exclusion.
-    pub(super) fn requires_exclusion(self) -> bool {
-        !matches!(
-            self,
-            Property::NoLostUpdate
-                | Property::FencingMonotonic
-                | Property::NoOversell
-                | Property::ExactlyOnce
-                | Property::Fairness
-        )
+    /// Returns whether the property is one that this lock or this resource must satisfy.
+    pub fn applies_to(self, header: &Header) -> bool {
+        match self {
+            Property::NoLostUpdate => true,
+            Property::FencingMonotonic => header.guarantees.fencing || header.resource.guard == Guard::Fencing,
+            Property::NoOversell => header.resource.kind == ResourceKind::Stock,
+            Property::ExactlyOnce => header.resource.kind == ResourceKind::Job,
+            Property::Fairness => header.guarantees.max_overtakes.is_some(),
+            _ => header.guarantees.exclusion,
+        }
+    }
+
+    /// Returns the situations of which one must occur to test the property. Its monitor must also be exercised.
+    pub(super) fn precondition(self) -> &'static [Situation] {
+        match self {
+            Property::MutualExclusion => &[Situation::Contention],
+            // A delayed write or release can reach the next holder, although the two never met.
+            _ if self.requires_contention() => &[Situation::Contention, Situation::Takeover, Situation::DataAtRisk],
+            _ => &[],
+        }
     }
 
     /// Returns whether a violation requires at least two competing clients.

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::metrics_collector::MetricsCollector;
 use super::run_verdict::corrupts_data;
-use super::{Checker, IneffectiveFault, Metrics, Property, RunVerdict, Verdict, Violation};
+use super::{Checker, Coverage, IneffectiveFault, Metrics, Property, RunVerdict, Verdict, Violation};
 use crate::history::{Event, History};
 use crate::i18n::Text;
 use crate::time::{Span, Time};
@@ -16,6 +16,8 @@ pub struct Report {
     pub run_verdict: RunVerdict,
     /// The verdict for each property, in the order of [`Property::ALL`].
     pub verdicts: Vec<(Property, Verdict)>,
+    /// What the run reached.
+    pub coverage: Coverage,
     /// The run's metrics.
     pub metrics: Metrics,
     /// All violations, ordered by start time.
@@ -47,6 +49,11 @@ impl Report {
         Property::DATA.into_iter().filter(is_corrupting).collect()
     }
 
+    /// Returns the properties that have the given verdict.
+    pub fn properties_with(&self, verdict: &Verdict) -> Vec<Property> {
+        self.verdicts.iter().filter(|(_, other)| other == verdict).map(|(property, _)| *property).collect()
+    }
+
     /// Returns the violated properties, in the order of [`Property::ALL`].
     pub fn violated(&self) -> impl Iterator<Item = Property> + '_ {
         self.verdicts.iter().filter(|(_, verdict)| verdict.is_violated()).map(|(property, _)| *property)
@@ -69,10 +76,12 @@ pub fn check(history: &History) -> Report {
     violations.sort_by_key(|violation| (violation.from, violation.event, violation.property));
     let metrics = collector.finish(&checker);
     let ineffective_faults = IneffectiveFault::find_all(history);
-    let run_verdict = RunVerdict::new(history, &verdicts, &metrics);
+    let coverage = checker.coverage();
+    let run_verdict = RunVerdict::new(history, &verdicts, &coverage);
     Report {
         run_verdict,
         verdicts,
+        coverage,
         metrics,
         violations,
         ineffective_faults,

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Metrics, Property, Verdict, Violation};
+use super::{Coverage, Property, Situation, Verdict, Violation};
 use crate::history::{EventKind, Guard, History, Operation};
 
 /// The overall verdict of a run. It describes this run only; use a search to cover other timings.
@@ -12,32 +12,33 @@ pub enum RunVerdict {
     /// The resource is in a wrong state: a harmful stale write, a lost update, overselling, or a duplicate or missed
     /// job.
     DataCorrupted,
-    /// A property was violated, but the data properties were exercised and show no corruption.
+    /// A property was violated, but the data was at risk and is not corrupted.
     DataSafe,
-    /// A property was violated, and the run is no evidence about the data: it was cut short, or it exercised no data
-    /// property.
+    /// A property was violated, and the run is no evidence about the data: it was cut short, or the data was never
+    /// at risk.
     LockViolated,
     /// No violation was found, but the run ended before every property could be decided.
     Unknown,
-    /// No violation was found, but no client ever acquired the lock.
+    /// No violation was found, but no property was tested, for example because no client acquired the lock.
     NotTested,
-    /// Every applicable property holds.
+    /// Some properties were tested, and they all hold.
     NoViolations,
 }
 
 impl RunVerdict {
-    pub(super) fn new(history: &History, verdicts: &[(Property, Verdict)], metrics: &Metrics) -> RunVerdict {
+    pub(super) fn new(history: &History, verdicts: &[(Property, Verdict)], coverage: &Coverage) -> RunVerdict {
         let all = || verdicts.iter().map(|(_, verdict)| verdict);
         let data = || verdicts.iter().filter(|(property, _)| property.is_data_property()).map(|(_, verdict)| verdict);
         if all().flat_map(Verdict::violations).any(|violation| corrupts_data(history, violation)) {
             RunVerdict::DataCorrupted
         } else if all().any(Verdict::is_violated) {
             let is_decided = data().all(|verdict| *verdict != Verdict::Unknown);
-            let is_exercised = data().any(|verdict| *verdict != Verdict::NotApplicable);
-            if is_decided && is_exercised { RunVerdict::DataSafe } else { RunVerdict::LockViolated }
+            let is_tested = data().any(|verdict| *verdict == Verdict::Holds || verdict.is_violated());
+            let was_at_risk = coverage.has_reached(Situation::DataAtRisk);
+            if is_decided && is_tested && was_at_risk { RunVerdict::DataSafe } else { RunVerdict::LockViolated }
         } else if all().any(|verdict| *verdict == Verdict::Unknown) {
             RunVerdict::Unknown
-        } else if history.header.guarantees.exclusion && metrics.grants == 0 {
+        } else if all().all(|verdict| *verdict != Verdict::Holds) {
             RunVerdict::NotTested
         } else {
             RunVerdict::NoViolations

@@ -324,11 +324,6 @@ impl ClientState {
         self.past_holds.last().and_then(|(_, lock, grant)| Some((*lock, (*grant)?)))
     }
 
-    /// Returns whether the client has ever entered a critical section.
-    pub fn has_entered(&self) -> bool {
-        !self.sections.is_empty() || !self.past_holds.is_empty()
-    }
-
     fn exit(&mut self) {
         (self.waiting, self.exited) = (None, true);
         self.leave(|_| true);

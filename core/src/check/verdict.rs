@@ -11,7 +11,7 @@ use crate::wire::{ClientId, LockId};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Verdict {
-    /// The run exercised the property and did not violate it.
+    /// The run reached the property's precondition and did not violate it.
     Holds,
     /// The run violated the property.
     Violated {
@@ -20,17 +20,20 @@ pub enum Verdict {
     },
     /// The history ends too early to decide, or the property depends on holders that are unknown.
     Unknown,
-    /// The run has no lock, or nothing in it could have violated the property.
+    /// The run never reached the property's precondition, so nothing in it could have violated the property.
+    NotTested,
+    /// The lock or the resource makes no such promise.
     NotApplicable,
 }
 
 impl Verdict {
-    /// Returns the stable id used in TOML and JSON: `holds`, `violated`, `unknown` or `not-applicable`.
+    /// Returns the stable id used in TOML and JSON: `holds`, `violated`, `unknown`, `not-tested` or `not-applicable`.
     pub fn name(&self) -> &'static str {
         match self {
             Verdict::Holds => "holds",
             Verdict::Violated { .. } => "violated",
             Verdict::Unknown => "unknown",
+            Verdict::NotTested => "not-tested",
             Verdict::NotApplicable => "not-applicable",
         }
     }
@@ -39,7 +42,7 @@ impl Verdict {
     pub fn violations(&self) -> &[Violation] {
         match self {
             Verdict::Violated { evidence } => evidence,
-            Verdict::Holds | Verdict::Unknown | Verdict::NotApplicable => &[],
+            Verdict::Holds | Verdict::Unknown | Verdict::NotTested | Verdict::NotApplicable => &[],
         }
     }
 

@@ -152,7 +152,7 @@ fn violation_start(
     let end = end.map_err(|_| Unconfirmed::NotReproduced)?;
     let violation = match checker.verdict(property) {
         Verdict::Violated { evidence } => evidence.into_iter().next(),
-        Verdict::Holds | Verdict::Unknown | Verdict::NotApplicable => None,
+        Verdict::Holds | Verdict::Unknown | Verdict::NotTested | Verdict::NotApplicable => None,
     };
     match violation {
         Some(violation) if time_limit.is_some() || end == EndReason::Idle => Ok(violation.from),

@@ -81,15 +81,6 @@ impl Bound {
             Bound::Varied(axis) => {
                 tr!("Varied parameter: {title}, fixed at the value of each point", title = axis.title())
             }
-            Bound::ShortWait { client, wait, ttl } => tr!(
-                "Warning: {client} waits at most {wait} for the lock, so it may give up before a {ttl} lease expires",
-                client,
-                wait,
-                ttl
-            ),
-            Bound::NoRenewal => tr!(
-                "Warning: no lease is renewed in the fault-free run; increase a client's work time to test renewals"
-            ),
             Bound::ProfileStepsTruncated => tr!(
                 "Warning: client timers were measured only in the first {steps} steps of the fault-free run, so some \
                  fault end times may be missing",

@@ -4,6 +4,7 @@
 //! of these types, and name each case by [adding a qualifier](FaultType::qualified) for its target or moment:
 //! `drop-reply`, `crash-holding`, `clock-majority`.
 
+use crate::history::{FaultEvent, MessageFault};
 use crate::i18n::Text;
 use crate::tr;
 
@@ -91,6 +92,34 @@ impl FaultType {
     /// Returns the name of a particular case, such as `drop-reply`. An empty qualifier gives the plain name.
     pub fn qualified(self, qualifier: &str) -> String {
         if qualifier.is_empty() { self.name() } else { format!("{}-{qualifier}", self.name()) }
+    }
+
+    /// Returns the type of the fault that an event records, or `None` for a recovery or a reaction to a fault.
+    pub fn of_event(event: &FaultEvent) -> Option<FaultType> {
+        Some(match event {
+            FaultEvent::Paused { .. } | FaultEvent::RenewalStarved { .. } => FaultType::Pause,
+            FaultEvent::Crashed { .. } | FaultEvent::Down { .. } => FaultType::Crash,
+            FaultEvent::Promoted { .. } => FaultType::Failover,
+            FaultEvent::Partitioned { .. } => FaultType::Partition,
+            FaultEvent::Reset { .. } => FaultType::Reset,
+            FaultEvent::WritesRefused { .. } => FaultType::RefuseWrites,
+            FaultEvent::Request { fault, .. } | FaultEvent::Reply { fault, .. } => match fault {
+                MessageFault::Lost => FaultType::Drop,
+                MessageFault::Delayed(_) => FaultType::Delay,
+                MessageFault::Duplicated => FaultType::Duplicate,
+            },
+            FaultEvent::ClockJumped { .. } | FaultEvent::ClockDrifted { .. } => FaultType::Clock,
+            FaultEvent::Slowed { .. } => FaultType::Slow,
+            FaultEvent::Evicted { .. } => FaultType::Evict,
+            FaultEvent::ScriptsFlushed { .. } => FaultType::FlushScripts,
+            FaultEvent::Operator { .. } => FaultType::Command,
+            FaultEvent::Resumed { .. }
+            | FaultEvent::Restarted { .. }
+            | FaultEvent::Up { .. }
+            | FaultEvent::FailureDetected { .. }
+            | FaultEvent::Demoted { .. }
+            | FaultEvent::Healed { .. } => return None,
+        })
     }
 
     /// Looks up a type by its key or its name.

@@ -1,7 +1,7 @@
 //! Checks a run against its scenario's `[expect]` table.
 
 use super::Expectation;
-use crate::check::{Amount, Interval, Property, Report, Verdict, happened};
+use crate::check::{Amount, Interval, Property, Report, RunVerdict, Verdict, happened};
 use crate::history::{EndReason, EventKind, History};
 use crate::i18n::Text;
 use crate::time::Time;
@@ -37,9 +37,18 @@ impl Expectation {
             (!matches(expected, &found, history))
                 .then(|| tr!("expected {name} = {expected}, found {found}", name = &**name, expected, found,))
         });
-        ExpectationDiff {
-            differences: verdicts.chain(events).chain(metrics).chain(self.fault_mismatches(report)).collect(),
-        }
+        // A lock that is never acquired violates nothing, so it would meet most expectations.
+        let is_unused = report.run_verdict == RunVerdict::NotTested && history.header.guarantees.exclusion;
+        let empty = (is_unused && !self.metrics.iter().any(Expectation::is_no_grants)).then(|| {
+            tr!("no client acquired the lock; if this is intended, add grants = 0 to the metrics in [expect]")
+        });
+        let differences = verdicts.chain(events).chain(metrics).chain(self.fault_mismatches(report)).chain(empty);
+        ExpectationDiff { differences: differences.collect() }
+    }
+
+    /// Returns whether an expected metric says that the lock is never acquired.
+    pub(crate) fn is_no_grants((name, amount): &(&str, Amount)) -> bool {
+        *name == "grants" && amount.is_zero()
     }
 
     /// Checks that exactly the declared faults were ineffective, so that a test cannot pass without its faults.
@@ -71,13 +80,9 @@ impl Expectation {
             Verdict::Unknown if !expected && self.unknown.contains(&property) => None,
             Verdict::Violated { .. } if expected => None,
             Verdict::Violated { .. } => Some(tr!("expected {name} to hold, but it was violated", name)),
-            Verdict::Holds | Verdict::NotApplicable if !expected => None,
-            Verdict::Holds | Verdict::NotApplicable | Verdict::Unknown if expected => {
-                Some(tr!("expected {name} to be violated, but the verdict is: {found}", name, found,))
-            }
-            Verdict::Holds | Verdict::NotApplicable | Verdict::Unknown => {
-                Some(tr!("expected {name} to hold, but the verdict is unknown", name))
-            }
+            _ if expected => Some(tr!("expected {name} to be violated, but the verdict is: {found}", name, found)),
+            Verdict::Holds | Verdict::NotTested | Verdict::NotApplicable => None,
+            Verdict::Unknown => Some(tr!("expected {name} to hold, but the verdict is unknown", name)),
         }
     }
 }

@@ -2,6 +2,7 @@
 
 mod active_state;
 mod causes;
+mod coverage;
 mod explanations;
 mod metrics;
 mod mutations;

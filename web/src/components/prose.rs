@@ -1,6 +1,8 @@
 //! Renders lesson Markdown as virtual DOM nodes. Raw HTML is displayed as text, and links as their labels.
 
+use locklab_core::api::CoverageReport;
 use locklab_core::i18n::{Language, Text};
+use locklab_core::tr;
 use pulldown_cmark::{Event, OffsetIter, Parser, Tag};
 use yew::{Html, html};
 
@@ -38,6 +40,12 @@ pub fn definitions(items: Vec<(Text, Text)>, language: Language, render: impl Fn
             }) }
         </dl>
     }
+}
+
+/// Renders what the runs behind a verdict did and did not reach.
+pub fn coverage(report: &CoverageReport, language: Language) -> Html {
+    let lines = report.labelled().into_iter().map(|(label, text)| tr!("{label}: {text}", label, text));
+    html! { for line in lines { <p class="muted small coverage">{ line.in_language(language).to_owned() }</p> } }
 }
 
 /// Replaces the space between a number and its time unit with a non-breaking space.

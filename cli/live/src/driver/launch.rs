@@ -1,16 +1,13 @@
 //! Starts the supervisor, the servers and the clients of a run, and executes it.
 
-use std::fmt::Display;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
 use locklab_core::choices::Choices;
 use locklab_core::history::{Environment, History};
-use locklab_core::i18n::Language;
 use locklab_core::scenario::FailoverMode;
 use locklab_core::sim::{Plan, Run, run_with};
-use locklab_core::tr;
 
 use super::gate::StartGate;
 use super::lateness::{Lateness, repeat_while_late};
@@ -140,12 +137,12 @@ impl Launch<'_> {
     fn start_servers(&self, clock: &ClockSource, supervisor: &mut Supervisor) -> Result<RunningServers, LiveError> {
         let service: Box<dyn LiveService> = match self.servers {
             Servers::Redis { binary } => return self.start_redis(*binary, clock, supervisor),
-            Servers::ExternalRedis { server, original, language } => {
-                return self.connect_redis(&server.endpoint, original, *language, supervisor);
+            Servers::ExternalRedis { server, original } => {
+                return self.connect_redis(&server.endpoint, original, supervisor);
             }
             Servers::Postgres => Box::new(self.start_postgres(&supervisor.create_temp_dir()?)?),
-            Servers::ExternalPostgres { server, prefix, language } => {
-                Box::new(self.connect_postgres(&server.endpoint, prefix, *language, supervisor)?)
+            Servers::ExternalPostgres { server, prefix } => {
+                Box::new(self.connect_postgres(&server.endpoint, prefix, supervisor)?)
             }
             Servers::Etcd => Box::new(Etcd::start(&supervisor.create_temp_dir()?)?),
             Servers::ZooKeeper => Box::new(ZooKeeper::start(&supervisor.create_temp_dir()?)?),
@@ -174,14 +171,12 @@ impl Launch<'_> {
         &self,
         servers: &ExternalRedis,
         original: &Arc<Plan>,
-        language: Language,
         supervisor: &mut Supervisor,
     ) -> Result<RunningServers, LiveError> {
         let needs_cluster = original.replication.failover == FailoverMode::Cluster;
         let (keyspaces, keys) = servers.open(&self.plan, &simulate(original, self.choices).history, needs_cluster)?;
         let versions = Vec::from_iter(versions(&keyspaces));
         versions.iter().try_for_each(|version| unsupported::check_external(original, self.choices, version))?;
-        keys.commands().for_each(|(master, command)| print_cleanup_command(master, &command, language));
         supervisor.register(&CleanupItem::Keys(keys))?;
         Ok(RunningServers::Redis { group: ServerGroup::external(keyspaces)?, name: versions.join(", ") })
     }
@@ -196,19 +191,12 @@ impl Launch<'_> {
         &self,
         endpoint: &PostgresEndpoint,
         prefix: &str,
-        language: Language,
         supervisor: &mut Supervisor,
     ) -> Result<Postgres, LiveError> {
         allow_list::check_statements(&self.plan, &simulate(&self.plan, self.choices).history, prefix)?;
         let schema = Schema::new(endpoint, prefix);
         schema.preflight()?;
-        print_cleanup_command(endpoint, &schema.cleanup_command(), language);
         supervisor.register(&CleanupItem::Schema(schema.clone()))?;
         Postgres::external(schema, prefix, self.plan.database_settings, self.plan.clients.len())
     }
-}
-
-fn print_cleanup_command(server: impl Display, command: &str, language: Language) {
-    let message = tr!("if automatic cleanup of {server} fails, run: {command}", server = server.to_string(), command);
-    eprintln!("{}", message.in_language(language));
 }

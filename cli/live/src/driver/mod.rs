@@ -22,7 +22,6 @@ use std::time::Duration;
 
 use locklab_core::choices::Choices;
 use locklab_core::history::EndReason;
-use locklab_core::i18n::Language;
 use locklab_core::locks::dsl::RenewalInterval;
 use locklab_core::locks::{Implementation, LockSpec};
 use locklab_core::scenario::Scenario;
@@ -68,8 +67,6 @@ pub struct LiveOptions {
     pub external: ExternalServers,
     /// The `redis-server` or `valkey-server` to start. `None` searches `PATH`.
     pub server_binary: Option<PathBuf>,
-    /// The language of the cleanup instructions on standard error.
-    pub language: Language,
 }
 
 impl LiveOptions {
@@ -103,8 +100,8 @@ impl LiveOptions {
 
 /// Runs a scenario against real servers. All processes, files and keys are cleaned up, even if this process is killed.
 ///
-/// Before a wall-clock run, calls `on_wall_clock` with its expected duration. Before it runs on an external server,
-/// prints a manual cleanup command to standard error.
+/// Before a wall-clock run, calls `on_wall_clock` with its expected duration. Whatever could not be removed from an
+/// external server is recorded for [`take_leftovers`](crate::take_leftovers).
 ///
 /// # Errors
 /// Fails if the scenario cannot run with these options, or if a server cannot be started or reached.

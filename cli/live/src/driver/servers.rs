@@ -4,7 +4,6 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use locklab_core::i18n::Language;
 use locklab_core::scenario::Topology;
 use locklab_core::sim::Plan;
 use locklab_core::tr;
@@ -32,14 +31,11 @@ pub enum Servers<'a> {
         server: &'a External<ExternalRedis>,
         /// The plan with the masters and replicas that the deployment replaces.
         original: Arc<Plan>,
-        /// The language of the cleanup instructions.
-        language: Language,
     },
     ExternalPostgres {
         server: &'a External<PostgresEndpoint>,
         /// The prefix of the run's lock names.
         prefix: String,
-        language: Language,
     },
 }
 
@@ -57,16 +53,15 @@ impl<'a> Servers<'a> {
                 return Err(LiveError::not_applicable(tr!("Kubernetes is simulated only")));
             }
         };
-        let language = options.language;
         match (local, &options.external) {
             (local, ExternalServers { redis: None, postgres: None }) => Ok(local),
             (Servers::Redis { .. }, ExternalServers { redis: Some(server), .. }) => {
                 server.endpoint.check_plan(plan)?;
-                Ok(Servers::ExternalRedis { server, original: Arc::new(plan.clone()), language })
+                Ok(Servers::ExternalRedis { server, original: Arc::new(plan.clone()) })
             }
             (Servers::Postgres, ExternalServers { postgres: Some(server), .. }) => {
                 allow_list::check_plan(plan)?;
-                Ok(Servers::ExternalPostgres { server, prefix: unique_prefix(), language })
+                Ok(Servers::ExternalPostgres { server, prefix: unique_prefix() })
             }
             (_, external) => Err(wrong_kind_of_server(external)),
         }

@@ -23,8 +23,7 @@ pub fn compare(args: &CompareArgs, language: Language) -> Result<Exit, CliError>
     let format = format::resolve_sharded(args.format, args.output.as_deref(), args.shard)?;
     let output = Output::create(args.output.as_deref())?;
     if let Some(file) = &args.file {
-        output.finish(&scenario::compare(file, args, format, language)?)?;
-        return Ok(Exit::Success);
+        return scenario::compare(file, args, format, output, language);
     }
     let executor = Executor::new(None, Interrupt::install(), language);
     let request = request(args)?;

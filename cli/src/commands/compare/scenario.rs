@@ -12,16 +12,23 @@ use locklab_core::view::document::{Document, Inline, Table, Tone};
 use serde_json::{Value, json};
 
 use super::CompareArgs;
-use crate::error::CliError;
+use crate::error::{CliError, Exit};
 use crate::input::{self, lock_file};
 use crate::output::compare::CompareFormat;
-use crate::output::{data, terminal};
+use crate::output::report::Counts;
+use crate::output::{Output, data, terminal};
 
 /// The metrics that are always shown. Safety metrics are shown only if they are nonzero for some lock.
 const OVERHEAD_METRICS: [&str; 5] = ["messages_per_acquisition", "commands", "wait_time", "longest_wait", "idle_time"];
 
-/// Runs the scenario once per lock and renders the results.
-pub fn compare(file: &Path, args: &CompareArgs, format: CompareFormat, language: Language) -> Result<String, CliError> {
+/// Runs the scenario once per lock and writes the results. The exit status is that of `locklab run`.
+pub fn compare(
+    file: &Path,
+    args: &CompareArgs,
+    format: CompareFormat,
+    output: Output,
+    language: Language,
+) -> Result<Exit, CliError> {
     if !args.faults.is_empty() {
         return Err(CliError::input(tr!("--faults cannot be used with a scenario"))
             .hint(tr!("a scenario defines its own faults")));
@@ -40,7 +47,7 @@ pub fn compare(file: &Path, args: &CompareArgs, format: CompareFormat, language:
     let assignments = overrides.iter().map(|Override { key, value }| format!("{key}={value}"));
     let name = Text::list([first.scenario.clone()].into_iter().chain(assignments));
     let heading = tr!("lock name" => "{title} ({name})", title = first.title, name);
-    Ok(match format {
+    output.finish(&match format {
         CompareFormat::Text => terminal::render(&document(heading, &runs), language),
         CompareFormat::Md => document(heading, &runs).markdown(language),
         CompareFormat::Html => document(heading, &runs).html(language),
@@ -50,7 +57,10 @@ pub fn compare(file: &Path, args: &CompareArgs, format: CompareFormat, language:
             let locks: Vec<Value> = runs.iter().map(run_json).collect();
             data::versioned_json(&json!({ "scenario": first.scenario, "overrides": overrides, "locks": locks }))
         }
-    })
+    })?;
+    let mut counts = Counts::default();
+    runs.iter().for_each(|run| counts.add(run));
+    counts.exit()
 }
 
 fn document(title: Text, runs: &[RunResult]) -> Document {

@@ -16,15 +16,15 @@ use crate::input::{self, lock_file};
 use crate::output::Output;
 use crate::output::page::PageServer;
 use crate::output::report::{Batch, Reporter};
-use crate::runner::{RunMode, nothing_tested};
+use crate::runner::RunMode;
 
 /// Runs each scenario with each selected lock. All inputs are validated before the first run.
 pub fn run(args: &RunArgs, language: Language) -> Result<Exit, CliError> {
     let output = Output::new(&args.output)?;
     let server = args.open.then(|| PageServer::bind(PageServer::FREE_LOCAL_PORT)).transpose()?;
     let mode = match &args.exec {
-        Some(command) => RunMode::program(command, args.nodes, &args.live, language)?,
-        None => RunMode::new(&args.live, language)?,
+        Some(command) => RunMode::program(command, args.nodes, &args.live)?,
+        None => RunMode::new(&args.live)?,
     };
     let (cases, batch) = load_cases(args)?;
     let mut reporter = Reporter::new(output, &args.output, batch, mode.replay_flags(), language)?;
@@ -53,14 +53,6 @@ pub fn run(args: &RunArgs, language: Language) -> Result<Exit, CliError> {
         return Err(error);
     }
     let exit = reporter.finish()?;
-    mode.require_executed_run(executed)?;
-    // Without `[expect]`, success means that no violation was found, which requires at least one run.
-    // Asking for readers from locks that have no shared mode is an input error in any case.
-    let mut scenarios = cases.iter().map(|case| &case.loaded.scenario);
-    if executed == 0 && scenarios.any(|scenario| scenario.expectations.is_empty() || scenario.first_reader().is_some())
-    {
-        return Err(nothing_tested());
-    }
     server.map_or(Ok(exit), |server| server.open(last_code.as_ref(), language))
 }
 

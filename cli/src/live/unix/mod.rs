@@ -11,7 +11,7 @@ use std::sync::Arc;
 use locklab_core::api::review::Program;
 use locklab_core::api::{LoadedScenario, PreparedRun, RunResult, Timing};
 use locklab_core::history::History;
-use locklab_core::i18n::{Language, Text};
+use locklab_core::i18n::Text;
 use locklab_core::locks::LockSpec;
 use locklab_core::replay::ChoiceSpec;
 use locklab_core::scenario::Topology;
@@ -23,7 +23,6 @@ use locklab_live::{Adapter, Clock, LiveError, LiveErrorKind, LiveOptions, LiveRe
 use self::external::external_servers;
 use crate::error::CliError;
 use crate::input::options::{ClockKind, LiveArgs};
-use crate::output::note::note;
 
 /// Executes runs on real servers.
 #[derive(Debug)]
@@ -31,12 +30,12 @@ pub enum LiveRunner {
     /// Each client is a process that runs one of Locklab's locks.
     Lock(Box<LiveOptions>),
     /// The user's program takes the place of the lock.
-    Program { adapter: Box<Adapter>, nodes: Option<u8>, scale: u32, language: Language },
+    Program { adapter: Box<Adapter>, nodes: Option<u8>, scale: u32 },
 }
 
 impl LiveRunner {
     /// Selects the servers and the clock. Fails on an invalid URL or on conflicting clock options.
-    pub fn new(args: &LiveArgs, language: Language) -> Result<LiveRunner, CliError> {
+    pub fn new(args: &LiveArgs) -> Result<LiveRunner, CliError> {
         let external = external_servers(&args.external, args.postgres.as_deref())?;
         let needs_wall_clock = external.any() || args.time_scale.is_some();
         let clock = match (args.clock, needs_wall_clock) {
@@ -49,21 +48,16 @@ impl LiveRunner {
             }
         };
         let server_binary = args.server_binary.clone();
-        Ok(LiveRunner::Lock(Box::new(LiveOptions { clock, external, server_binary, language })))
+        Ok(LiveRunner::Lock(Box::new(LiveOptions { clock, external, server_binary })))
     }
 
     /// Selects the user's program. `nodes` replaces the servers of each scenario.
-    pub fn for_program(
-        command: &str,
-        nodes: Option<u8>,
-        args: &LiveArgs,
-        language: Language,
-    ) -> Result<LiveRunner, CliError> {
+    pub fn for_program(command: &str, nodes: Option<u8>, args: &LiveArgs) -> Result<LiveRunner, CliError> {
         if args.clock == Some(ClockKind::Virtual) {
             return Err(CliError::input(tr!("--exec requires the wall clock")).hint(tr!("remove --clock virtual")));
         }
         let adapter = Box::new(Adapter::new(command, args.server_binary.clone()));
-        Ok(LiveRunner::Program { adapter, nodes, scale: args.time_scale.unwrap_or(1), language })
+        Ok(LiveRunner::Program { adapter, nodes, scale: args.time_scale.unwrap_or(1) })
     }
 
     /// Executes and checks one run. Calls `on_wall_clock` with its duration if it is known to take real time.
@@ -76,13 +70,13 @@ impl LiveRunner {
     ) -> Result<RunResult, CliError> {
         match self {
             LiveRunner::Lock(options) => run_lock(options, loaded, lock, choices, on_wall_clock),
-            LiveRunner::Program { adapter, nodes, scale, language } => {
+            LiveRunner::Program { adapter, nodes, scale } => {
                 let mut scenario = loaded.scenario.clone();
                 if let Some(nodes) = *nodes {
                     scenario.servers.topology = Some(Topology::Independent { nodes });
                 }
                 let run = adapter.run_scenario(&scenario, *scale, &choices.choices());
-                Ok(loaded.program_result(history_or_reason(run, &scenario.name, *language)?))
+                into_result(run, |history| loaded.program_result(history))
             }
         }
     }
@@ -99,6 +93,14 @@ impl LiveRunner {
 /// Prepares the user's program for a review.
 pub fn review_program(command: &str, server_binary: Option<PathBuf>) -> Result<Arc<dyn Program>, CliError> {
     Ok(Arc::new(Adapter::new(command, server_binary)))
+}
+
+/// Returns an error, with the commands that finish the cleanup, if the runs left anything on an external server.
+pub fn cleanup_error() -> Option<CliError> {
+    let errors = locklab_live::take_leftovers()
+        .into_iter()
+        .map(|leftover| CliError::Server { message: leftover.message(), hint: Some(leftover.hint()) });
+    Some(errors.collect::<Vec<_>>()).filter(|errors| !errors.is_empty()).map(CliError::Multiple)
 }
 
 impl From<LiveError> for CliError {
@@ -127,25 +129,20 @@ fn run_lock(
     let request =
         LiveRequest { source: &source, scenario: &loaded.scenario, lock, reorders_events: plan.reorders_events };
     let run = locklab_live::run(request, options, choices.choices(), on_wall_clock);
-    let name = format!("{} ({})", loaded.scenario.name, lock.name);
-    Ok(match history_or_reason(run, &name, options.language)? {
+    into_result(run, |history| match history {
         Ok(history) => prepared.finish(history, timing),
         Err(reason) => prepared.skip(reason),
     })
 }
 
-/// Returns the history of a run, or the reason why it is not applicable. Prints a note if the run was late.
-fn history_or_reason(
+/// Passes the history of a run, or the reason why it is not applicable, to `check`, and notes if the run was late.
+fn into_result(
     run: Result<LiveRun, LiveError>,
-    name: &str,
-    language: Language,
-) -> Result<Result<History, Text>, CliError> {
-    let LiveRun { history, lateness, .. } = match run {
-        Err(error) if error.kind == LiveErrorKind::NotApplicable => return Ok(Err(error.message)),
-        run => run?,
-    };
-    if let Some(lateness) = lateness {
-        note(&tr!("{name}: {message}", name, message = lateness.message()), language);
+    check: impl FnOnce(Result<History, Text>) -> RunResult,
+) -> Result<RunResult, CliError> {
+    match run {
+        Ok(run) => Ok(check(Ok(run.history)).with_lateness(run.lateness.map(|lateness| lateness.message()))),
+        Err(error) if error.kind == LiveErrorKind::NotApplicable => Ok(check(Err(error.message))),
+        Err(error) => Err(error.into()),
     }
-    Ok(Ok(history))
 }

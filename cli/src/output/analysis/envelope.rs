@@ -15,7 +15,7 @@ use crate::output::{Output, data, terminal};
 
 const SVG_WIDTH: u64 = 1_000;
 
-/// Writes the report. The command succeeds if every interval has a known verdict.
+/// Writes the report. The command succeeds if the sweep is conclusive, wherever its thresholds lie.
 pub fn write(
     report: &EnvelopeReport,
     format: ChartFormat,
@@ -31,7 +31,7 @@ pub fn write(
         }
         ChartFormat::Svg => report.chart(language).svg(language, SVG_WIDTH, StyleSheet::Embedded),
     })?;
-    Ok(Exit::success_if(report.is_complete()))
+    Ok(Exit::success_if(report.conclusive))
 }
 
 fn document(report: &EnvelopeReport, language: Language) -> Document {
@@ -39,6 +39,7 @@ fn document(report: &EnvelopeReport, language: Language) -> Document {
     doc.section(tr!("Verdicts by {axis}", axis = report.axis.title()), |doc| intervals(doc, report));
     doc.gap();
     doc.line(subject(&report.title, &report.scenario, &report.lock));
+    report.coverage.write(&mut doc);
     doc.gap();
     doc.figure(&report.chart(language).text(language, terminal::width()));
     for note in report.notes() {
@@ -56,7 +57,7 @@ fn document(report: &EnvelopeReport, language: Language) -> Document {
     });
     let bounds = report.bounds.iter().map(|bound| bound.description());
     doc.section(tr!("Search bounds at each point"), |doc| doc.bullets(bounds));
-    doc.paragraph(Tone::Muted.text(report.coverage()));
+    doc.paragraph(Tone::Muted.text(report.extent()));
     if let Some(reason) = report.stopped {
         doc.paragraph(
             Tone::Warning.text(tr!(
@@ -70,10 +71,10 @@ fn document(report: &EnvelopeReport, language: Language) -> Document {
 
 fn intervals(doc: &mut Document, report: &EnvelopeReport) {
     for (second_axis, result) in report.by_property() {
-        let tone = if result.intervals.iter().all(|interval| interval.outcome == Outcome::Holds) {
-            Tone::Success
-        } else {
-            Tone::Error
+        let tone = match result.intervals.iter().map(|interval| interval.outcome).max() {
+            Some(Outcome::Holds) => Tone::Success,
+            Some(Outcome::NotTested) => Tone::Warning,
+            _ => Tone::Error,
         };
         let verdicts = tr!(
             "{row}: {verdicts}",

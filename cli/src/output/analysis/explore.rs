@@ -56,7 +56,7 @@ fn document(report: &ExploreReport, source: &ScenarioSource) -> Result<Document,
     let mut doc = Document::default();
     doc.title(Tone::from(report.run_verdict).text(report.headline()));
     doc.line(subject(&report.title, &report.scenario, &report.lock));
-    doc.paragraph(report.coverage());
+    doc.paragraph(report.extent());
     if report.bounds.contains(&Bound::NoFaults) {
         doc.paragraph(
             Tone::Warning.text(tr!("No faults were injected. To add some, use for example --faults pause=1,crash=1.")),
@@ -67,7 +67,8 @@ fn document(report: &ExploreReport, source: &ScenarioSource) -> Result<Document,
         unknown: report.properties_with(SearchVerdict::Unknown),
         untracked: report.untracked.as_ref(),
         holding: report.properties_with(SearchVerdict::Holds),
-        untested: report.properties_with(SearchVerdict::NotApplicable),
+        untested: report.properties_with(SearchVerdict::NotTested),
+        coverage: &report.coverage,
     };
     verdicts.write(&mut doc, false);
     if let Some((property, counterexample)) = report.counterexamples().next() {

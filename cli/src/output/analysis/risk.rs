@@ -18,7 +18,7 @@ const SVG_WIDTH: u64 = 900;
 /// The width to which numbers of runs are right-aligned.
 const RUNS_WIDTH: usize = "1,000,000".len();
 
-/// Writes the report. The command succeeds if sampling was not stopped early.
+/// Writes the report. The command succeeds if the estimate is conclusive, however high it is.
 pub fn write(report: &RiskReport, format: ChartFormat, output: Output, language: Language) -> Result<Exit, CliError> {
     output.finish(&match format {
         ChartFormat::Text => terminal::render(&document(report, language), language),
@@ -27,7 +27,7 @@ pub fn write(report: &RiskReport, format: ChartFormat, output: Output, language:
             report.chart(&report.properties[0], language).svg(language, SVG_WIDTH, StyleSheet::Embedded)
         }
     })?;
-    Ok(Exit::success_if(report.stopped.is_none()))
+    Ok(Exit::success_if(report.conclusive))
 }
 
 fn document(report: &RiskReport, language: Language) -> Document {
@@ -43,6 +43,7 @@ fn document(report: &RiskReport, language: Language) -> Document {
     if !report.source.is_empty() {
         doc.paragraph(Tone::Muted.text(tr!("Data source: {source}", source = report.source)));
     }
+    report.coverage.write(&mut doc);
     if let Some(advice) = precision_advice(report) {
         doc.gap();
         doc.paragraph(advice);
@@ -74,7 +75,10 @@ fn estimates(doc: &mut Document, risk: &PropertyRisk) {
     let mut table = Table::listing();
     table.row(tr!("per acquisition"), [risk.acquisition.description()]);
     table.row(tr!("per year"), [yearly]);
-    doc.section(tone.text(tr!("Risk of {name} [{id}]", name, id)), |doc| doc.table(table));
+    doc.section(tone.text(tr!("Risk of {name} [{id}]", name, id)), |doc| match risk.untested() {
+        Some(reason) => doc.paragraph(Tone::Warning.text(reason)),
+        None => doc.table(table),
+    });
 }
 
 fn precision_advice(report: &RiskReport) -> Option<Text> {
@@ -87,7 +91,7 @@ fn precision_advice(report: &RiskReport) -> Option<Text> {
             suggested = suggested.to_string()
         ));
     }
-    let unobserved = report.properties.iter().filter(|risk| risk.acquisition.probability.is_none());
+    let unobserved = report.properties.iter().filter(|risk| risk.tested && risk.acquisition.probability.is_none());
     let names: Vec<Text> = unobserved.map(|risk| risk.property.violation()).collect();
     (!names.is_empty()).then(|| {
         tr!(

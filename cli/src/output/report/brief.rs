@@ -38,11 +38,7 @@ pub fn safety_metrics(doc: &mut Document, result: &RunResult) {
 pub fn summary(batch: &Batch, counts: &Counts, verbose: bool) -> Inline {
     let not_run = batch.runs - counts.total();
     let always = [(counts.passed, tr!("passed")), (counts.failed, tr!("failed"))];
-    let if_nonzero = [
-        (counts.without_expectation, tr!("without an expectation")),
-        (counts.not_applicable, tr!("not applicable")),
-        (not_run, tr!("not run")),
-    ];
+    let if_nonzero = [(counts.not_applicable, tr!("not applicable")), (not_run, tr!("not run"))];
     let parts = always.into_iter().chain(if_nonzero.into_iter().filter(|(count, _)| *count > 0));
     let totals = Text::join_clauses(parts.map(|(count, label)| tr!("{n} {label}", n = count as u64, label)));
     let scenarios = tr!("{n} scenario" | "{n} scenarios", n = batch.scenarios as u64);
@@ -56,8 +52,8 @@ pub fn summary(batch: &Batch, counts: &Counts, verbose: bool) -> Inline {
 pub fn test_case(result: &RunResult, replay_flags: &str) -> Case {
     let status = match result.passed() {
         Some(false) => Status::Failed,
-        None if result.checked().is_none() => Status::Skipped,
-        Some(true) | None => Status::Passed,
+        Some(true) => Status::Passed,
+        None => Status::Skipped,
     };
     let join = |texts: &[Text], separator| {
         Text::from_fn(|language| {

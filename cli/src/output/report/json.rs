@@ -1,6 +1,6 @@
 //! The JSON report, specified in `docs/json.md`. Times are in microseconds.
 
-use locklab_core::api::{CheckedRun, Outcome, RunResult};
+use locklab_core::api::{CheckedRun, CoverageReport, Outcome, RunResult};
 use locklab_core::check::{Amount, IneffectiveFault, METRICS, RunVerdict, Violation};
 use locklab_core::explain::RootCause;
 use locklab_core::history::{Header, VERSION as HISTORY_VERSION};
@@ -29,6 +29,7 @@ pub struct Run {
     lock: String,
     verdict: Option<RunVerdict>,
     properties: Vec<PropertyVerdict>,
+    coverage: Option<CoverageReport>,
     metrics: Map<String, Value>,
     passed: Option<bool>,
     expected: Option<bool>,
@@ -39,6 +40,8 @@ pub struct Run {
     not_applicable: Option<Text>,
     #[serde(skip_serializing_if = "Option::is_none")]
     untracked: Option<Text>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    late: Option<Text>,
     environment: Option<String>,
     digest: Option<String>,
     replay_code: Option<String>,
@@ -59,7 +62,9 @@ impl Run {
             Outcome::Checked(run) => Run {
                 verdict: Some(run.report.run_verdict),
                 properties: verdicts(run),
+                coverage: Some(run.coverage()),
                 metrics: metrics(run),
+                late: run.lateness.clone(),
                 untracked: run.report.untracked.clone(),
                 differences: run.expectation.differences().to_vec(),
                 ineffective_faults: run.report.ineffective_faults.iter().map(ineffective_fault).collect(),

@@ -4,7 +4,7 @@ mod brief;
 mod json;
 
 use locklab_core::api::{CheckedRun, Outcome, RunResult};
-use locklab_core::i18n::Language;
+use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
 use locklab_core::view::document::Document;
 use locklab_core::view::{mermaid, svg};
@@ -39,17 +39,34 @@ pub struct Batch {
     pub lock_width: usize,
 }
 
+/// The results of a batch so far.
 #[derive(Default)]
-struct Counts {
+pub struct Counts {
     passed: usize,
     failed: usize,
-    without_expectation: usize,
     not_applicable: usize,
 }
 
 impl Counts {
+    /// Counts a run.
+    pub fn add(&mut self, result: &RunResult) {
+        match result.passed() {
+            Some(true) => self.passed += 1,
+            Some(false) => self.failed += 1,
+            None => self.not_applicable += 1,
+        }
+    }
+
+    /// Returns success if some run passed and none failed, and an error if all were skipped.
+    pub fn exit(&self) -> Result<Exit, CliError> {
+        if self.passed + self.failed == 0 {
+            return Err(CliError::input(nothing_tested()).hint(tr!("the report gives the reason for each run")));
+        }
+        Ok(Exit::success_if(self.failed == 0))
+    }
+
     fn total(&self) -> usize {
-        self.passed + self.failed + self.without_expectation + self.not_applicable
+        self.passed + self.failed + self.not_applicable
     }
 }
 
@@ -75,12 +92,7 @@ impl Reporter {
 
     /// Adds a run to the report.
     pub fn add(&mut self, result: &RunResult) -> Result<(), CliError> {
-        match result.passed() {
-            Some(true) => self.counts.passed += 1,
-            Some(false) => self.counts.failed += 1,
-            None if result.checked().is_some() => self.counts.without_expectation += 1,
-            None => self.counts.not_applicable += 1,
-        }
+        self.counts.add(result);
         let language = self.language;
         match self.format {
             Format::Text => self.output.write(&self.render_text(result))?,
@@ -103,7 +115,14 @@ impl Reporter {
     }
 
     /// Completes the report and returns the exit status.
-    pub fn finish(self) -> Result<Exit, CliError> {
+    pub fn finish(mut self) -> Result<Exit, CliError> {
+        let exit = self.counts.exit();
+        // CI systems show a suite without a failed case as green.
+        let not_run = (self.counts.total() < self.batch.runs).then(|| tr!("some runs could not be executed"));
+        if let Some(message) = not_run.or_else(|| exit.is_err().then(nothing_tested)) {
+            let (class, name, status) = ("locklab".into(), "complete".into(), junit::Status::Failed);
+            self.test_cases.push(junit::Case { class, name, status, message, ..junit::Case::default() });
+        }
         self.output.finish(&match self.format {
             Format::Text if self.batch.runs > 1 => {
                 let summary = Document::build(|doc| doc.line(brief::summary(&self.batch, &self.counts, self.verbose)));
@@ -113,7 +132,7 @@ impl Reporter {
             Format::Junit => junit::render(self.test_cases, self.language),
             Format::Text | Format::Svg | Format::Html | Format::Mermaid | Format::History => String::new(),
         })?;
-        Ok(Exit::success_if(self.counts.failed == 0))
+        exit
     }
 
     /// Renders failed runs, and the first run of a single scenario, in full. Other runs get one line without `-v`.
@@ -149,6 +168,10 @@ pub fn write_one(
     let mut reporter = Reporter::new(Output::new(args)?, args, batch, replay_flags, language)?;
     reporter.add(result)?;
     reporter.finish()
+}
+
+fn nothing_tested() -> Text {
+    tr!("no run was applicable, so nothing was tested")
 }
 
 /// Returns the error for several runs in a format that supports only one.

@@ -5,6 +5,7 @@ mod catalog;
 mod compare;
 mod custom_lock;
 mod envelope;
+mod exit_codes;
 mod explore;
 #[cfg(unix)]
 mod interrupt;

@@ -250,15 +250,6 @@ fn without_expectations_any_violation_fails_the_run() {
 }
 
 #[test]
-fn without_expectations_a_skipped_run_is_an_error() {
-    let text = fs::read_to_string(workspace().join(GC_PAUSE)).unwrap();
-    let (scenario, _) = text.split_once("\n[expect").unwrap();
-    let result = locklab_with(&["run", "-", "--set", "fault.1.at=A.sent SETT"], &[], scenario.as_bytes());
-    assert_eq!(result.code, Some(2), "{}", result.stdout);
-    assert!(result.stderr.contains("nothing was tested"), "{}", result.stderr);
-}
-
-#[test]
 fn headline_names_the_violations() {
     let report = locklab(&["run", "crash/holder-crash"]).stdout;
     assert!(report.starts_with("Lock property violated: deadlock, stalled waiter"), "{report}");

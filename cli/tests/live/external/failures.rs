@@ -91,7 +91,7 @@ fn server_that_hangs_ends_the_run_with_a_working_cleanup_command() {
     let process = Pid::from_raw(info.get("process_id").unwrap()).unwrap();
     let run = start_long_run(&["--redis", &url(server.port())], &[server.port()]);
     kill_process(process, Signal::STOP).unwrap();
-    let cleanup = await_failure(run, "cannot reach the server");
+    let cleanup = await_failure(run, "cannot reach the server").expect("the cleanup failed");
     kill_process(process, Signal::CONT).unwrap();
     assert!(!keys(&[server.port()]).is_empty());
     assert!(Command::new("sh").args(["-c", &cleanup]).output().unwrap().status.success(), "{cleanup}");
@@ -116,13 +116,13 @@ fn sentinel_failover_ends_the_run_and_leaves_no_key() {
     wait_until("the keys are removed", || keys(&ports).is_empty());
 }
 
-/// Checks that the run fails in time, and returns the cleanup command that it printed.
-pub fn await_failure(run: Child, message: &str) -> String {
+/// Checks that the run fails in time, and returns the cleanup command on its last line, if any.
+pub fn await_failure(run: Child, message: &str) -> Option<String> {
     let start = Instant::now();
     let output = run.wait_with_output().unwrap();
     let errors = String::from_utf8(output.stderr).unwrap();
     assert!(start.elapsed() < ERROR_LIMIT, "{:?}: {errors}", start.elapsed());
     assert_eq!((output.status.code(), output.stdout.len()), (Some(3), 0), "{errors}");
     assert!(errors.contains(message) && errors.contains("hint: "), "{errors}");
-    errors.lines().find_map(|line| line.split_once("fails, run: ")).unwrap().1.into()
+    Some(errors.lines().last()?.split_once("to finish it, run: ")?.1.into())
 }

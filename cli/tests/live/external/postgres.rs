@@ -83,8 +83,7 @@ fn run_drops_its_schema_and_preserves_other_data() {
         let output = locklab(&["run", scenario, "--lock", lock, "--postgres", &url, "--time-scale", scale, "-v"]);
         assert_eq!(output.code, Some(0), "{scenario} {lock}: {}{}", output.stdout, output.stderr);
         assert!(output.stdout.contains("Ran on PostgreSQL "), "{}", output.stdout);
-        let cleanup_command = format!("psql {} -c 'DROP SCHEMA IF EXISTS locklab_", orders.url("app", "orders"));
-        assert!(output.stderr.contains(&cleanup_command), "{}", output.stderr);
+        assert!(!output.stderr.contains("DROP SCHEMA"), "{}", output.stderr);
         assert_eq!(orders.leftovers(), 0, "{scenario} {lock}");
     }
     assert_eq!(orders.query("SELECT name FROM public.locks"), [[Reply::bulk("lock")]]);
@@ -153,7 +152,7 @@ fn server_that_hangs_ends_the_run() {
     // Resume the server even if an assertion fails.
     let cleanup = thread::spawn(move || await_failure(run, "cannot reach the server")).join();
     signal_all(Signal::CONT);
-    assert!(cleanup.unwrap().contains("DROP SCHEMA"));
+    assert!(cleanup.unwrap().unwrap().contains("DROP SCHEMA"));
 }
 
 #[test]

@@ -24,6 +24,7 @@ impl EnvelopeReport {
                 from: interval.from,
                 to: interval.to,
                 verdict: match interval.outcome {
+                    Outcome::NotTested => SegmentVerdict::NotTested,
                     Outcome::Holds => SegmentVerdict::Holds,
                     Outcome::Violated => SegmentVerdict::Violated,
                     Outcome::Unknown => SegmentVerdict::Unknown,
@@ -71,7 +72,7 @@ impl EnvelopeReport {
     }
 
     /// Describes the number of points and the assumption made between them.
-    pub fn coverage(&self) -> Text {
+    pub fn extent(&self) -> Text {
         tr!(
             "Checked {points} point. Between adjacent points with the same verdict, that verdict is assumed."
                 | "Checked {points} points. Between adjacent points with the same verdict, that verdict is assumed.",

@@ -11,10 +11,14 @@ pub use report::{AxisValue, EnvelopeReport, EnvelopeRow, PropertyIntervals, Thre
 pub use request::{EnvelopeFaults, EnvelopeRequest, SecondAxis};
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use super::{Checkpoint, Error, Job, Step, StopReason};
+use crate::check::IneffectiveFault;
+use crate::choices::Choices;
 use crate::explore::envelope::{Envelope, Outcome, candidate_thresholds};
-use crate::explore::{Answer, Bound, Progress, Search, scenario_durations};
+use crate::explore::{Answer, Bound, Progress, Search, SearchCoverage, scenario_durations};
+use crate::sim::{Plan, simulate};
 use request::Sweep;
 
 /// The [`Job::time_divisor`] of each attempt at a point.
@@ -28,6 +32,7 @@ pub struct EnvelopeJob {
     sweep: Sweep,
     range: (u64, u64),
     bounds: Vec<Bound>,
+    coverage: SearchCoverage,
     rows: Vec<Row>,
     retries: Vec<PointTask>,
     stopped: Option<StopReason>,
@@ -57,6 +62,7 @@ pub struct PointOutput {
     task: PointTask,
     answers: Vec<Answer>,
     caps: Vec<Bound>,
+    coverage: SearchCoverage,
     stopped: Option<StopReason>,
 }
 
@@ -80,10 +86,34 @@ impl EnvelopeJob {
             rows.push(Row { second_axis, envelope, answers: BTreeMap::new() });
         }
         let bounds = sweep.bounds(from)?;
-        Ok(EnvelopeJob { sweep, range: (from, to), bounds, rows, retries: Vec::new(), stopped: None, error: None })
+        Ok(EnvelopeJob {
+            sweep,
+            range: (from, to),
+            bounds,
+            coverage: SearchCoverage::default(),
+            rows,
+            retries: Vec::new(),
+            stopped: None,
+            error: None,
+        })
     }
 
-    fn record_point(&mut self, PointOutput { task, mut answers, caps, stopped }: PointOutput) {
+    /// Returns whether a scripted fault has no effect at a point, although the scenario does not expect that.
+    fn misses_a_fault(&self, plan: &Plan) -> Result<bool, Error> {
+        /// A run that only retries never ends, and then reports no ineffective faults.
+        const MAX_STEPS: u64 = 20_000;
+        if plan.faults.is_empty() {
+            return Ok(false);
+        }
+        let history = simulate(Arc::new(plan.clone()), Choices::defaults(), MAX_STEPS)?.history;
+        let expectation =
+            self.sweep.loaded.scenario.expectations.iter().find(|expected| expected.lock == plan.lock.name);
+        let is_expected = |fault| expectation.is_some_and(|expected| expected.ineffective_faults.contains(&fault));
+        Ok(IneffectiveFault::find_all(&history).iter().any(|ineffective| !is_expected(ineffective.fault)))
+    }
+
+    fn record_point(&mut self, PointOutput { task, mut answers, caps, coverage, stopped }: PointOutput) {
+        self.coverage = coverage.union(&self.coverage);
         self.bounds = Bound::union(std::mem::take(&mut self.bounds), caps);
         let row = &mut self.rows[task.row];
         // A retry can be stopped sooner than the previous attempt.
@@ -130,6 +160,7 @@ impl Job for EnvelopeJob {
                 task,
                 answers: vec![Answer::Unknown; self.sweep.properties.len()],
                 caps: Vec::new(),
+                coverage: SearchCoverage::default(),
                 stopped,
             });
         }
@@ -139,12 +170,12 @@ impl Job for EnvelopeJob {
         if let Some(message) = summary.unsupported {
             return Err(Error::new(message));
         }
-        Ok(PointOutput {
-            task,
-            answers: search.answers().map(|(_, answer)| answer).collect(),
-            caps: summary.caps,
-            stopped,
-        })
+        let misses_a_fault = self.misses_a_fault(search.plan())?;
+        let answers = summary.answers.into_iter().map(|(_, answer)| match answer {
+            Answer::Holds if misses_a_fault => Answer::NotTested,
+            answer => answer,
+        });
+        Ok(PointOutput { task, answers: answers.collect(), caps: summary.caps, coverage: summary.coverage, stopped })
     }
 
     fn record(&mut self, output: Self::Output) {

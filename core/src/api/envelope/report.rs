@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{EnvelopeJob, Row, Sweep};
 use crate::api::counterexample::recorded_choices;
-use crate::api::{CounterexampleReport, Error, StopReason};
+use crate::api::{CounterexampleReport, CoverageReport, Error, StopReason, properties};
 use crate::check::Property;
 use crate::explore::envelope::{Axis, Interval, Outcome};
 use crate::explore::{Answer, Bound};
@@ -34,6 +34,10 @@ pub struct EnvelopeReport {
     pub rows: Vec<EnvelopeRow>,
     /// The first violation of each property, in the row that matches the scenario or else in the first row.
     pub thresholds: Vec<Threshold>,
+    /// Whether every point was decided, every kind of fault fired, and the properties were tested at some point.
+    pub conclusive: bool,
+    /// What the runs at all points reached.
+    pub coverage: CoverageReport,
     /// The bounds of the search at each point.
     pub bounds: Vec<Bound>,
     /// The reason why some point was stopped early, if any was.
@@ -95,6 +99,16 @@ impl EnvelopeReport {
         let matches_scenario = |fixed: AxisValue| fixed.axis.scenario_value(scenario) == Some(fixed.value);
         let main_row =
             job.rows.iter().find(|row| row.second_axis.is_some_and(matches_scenario)).unwrap_or(&job.rows[0]);
+        let rows: Vec<EnvelopeRow> = rows.collect();
+        let with_outcome = |outcomes: &[Outcome]| -> Vec<Property> {
+            let results = rows.iter().flat_map(|row| &row.properties);
+            let found = results.filter(|result| result.intervals.iter().any(|part| outcomes.contains(&part.outcome)));
+            found.map(|result| result.property).collect()
+        };
+        let coverage = CoverageReport::of_search(&job.coverage, &sweep.plan, &job.bounds);
+        let conclusive = with_outcome(&[Outcome::Unknown]).is_empty()
+            && properties::are_tested(&sweep.requested, &with_outcome(&[Outcome::Holds, Outcome::Violated]))
+            && coverage.faults_not_fired.is_empty();
         Ok(EnvelopeReport {
             scenario: scenario.name.to_string(),
             title: scenario.title.clone(),
@@ -104,7 +118,9 @@ impl EnvelopeReport {
             from: job.range.0,
             to: job.range.1,
             points: job.rows.iter().map(|row| row.envelope.completed_points() as u64).sum(),
-            rows: rows.collect(),
+            rows,
+            conclusive,
+            coverage,
             thresholds: thresholds(sweep, main_row)?,
             bounds: job.bounds.clone(),
             stopped: job.stopped,
@@ -116,13 +132,6 @@ impl EnvelopeReport {
         let count = self.rows.first().map_or(0, |row| row.properties.len());
         (0..count).flat_map(|index| self.rows.iter().map(move |row| (row.second_axis, &row.properties[index])))
     }
-
-    /// Returns whether every interval has a known verdict.
-    pub fn is_complete(&self) -> bool {
-        self.by_property()
-            .flat_map(|(_, result)| &result.intervals)
-            .all(|interval| interval.outcome != Outcome::Unknown)
-    }
 }
 
 fn thresholds(sweep: &Sweep, row: &Row) -> Result<Vec<Threshold>, Error> {
@@ -133,7 +142,8 @@ fn thresholds(sweep: &Sweep, row: &Row) -> Result<Vec<Threshold>, Error> {
             let (scenario, search) = sweep.search_at(row.second_axis, value)?;
             let loaded = sweep.loaded.with_changes(found.apply_to(scenario, search.plan()), &sweep.lock);
             let choices = recorded_choices(found.choices.clone());
-            let counterexample = CounterexampleReport::new(property, found.cost, &loaded, &sweep.lock, choices)?;
+            let moves_starts = !found.starts.is_empty();
+let counterexample = CounterexampleReport::new(property, found.cost, moves_starts, &loaded, &sweep.lock, choices)?;
             thresholds.push(Threshold { property, value, second_axis: row.second_axis, counterexample });
             break;
         }

@@ -94,7 +94,9 @@ pub(super) struct Sweep {
     pub lock: LockSpec,
     pub axis: Axis,
     pub properties: Vec<Property>,
-    plan: Plan,
+    /// The properties that the user named.
+    pub requested: Vec<Property>,
+    pub plan: Plan,
     faults: FaultModel,
     arrivals: Arrivals,
 }
@@ -115,7 +117,8 @@ impl Sweep {
         let plan = Plan::new(&loaded.scenario, &lock)?;
         let properties = properties::select(&request.properties, &Property::DEFAULT);
         plan.check_decidable(&properties)?;
-        Ok(Sweep { loaded, lock, axis: request.axis, properties, plan, faults, arrivals: request.arrivals })
+let (axis, arrivals, requested) = (request.axis, request.arrivals, request.properties.clone());
+Ok(Sweep { loaded, lock, axis, properties, requested, plan, faults, arrivals })
     }
 
     /// Returns the initial grid as `(from, to, step)`.

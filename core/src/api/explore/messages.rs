@@ -2,7 +2,7 @@
 
 use super::{ExploreReport, SearchVerdict};
 use crate::api::{CounterexampleReport, Error};
-use crate::check::RunVerdict;
+use crate::check::{Property, RunVerdict, Situation};
 use crate::i18n::Text;
 use crate::tr;
 
@@ -10,7 +10,11 @@ impl ExploreReport {
     /// Returns the one-line conclusion, such as "Data corrupted: stale write, lost update".
     pub fn headline(&self) -> Text {
         let title = self.run_verdict.title();
+        let untested = self.properties_with(SearchVerdict::NotTested);
         let detail = match (self.verdict, self.stopped) {
+            (SearchVerdict::Holds, _) if untested.contains(&Property::MutualExclusion) => {
+                return tr!("{title} within the search bounds (clients never contended)", title);
+            }
             (SearchVerdict::Holds, _) => return tr!("{title} within the search bounds", title),
             (SearchVerdict::Violated, _) => {
                 let is_corrupted = self.run_verdict == RunVerdict::DataCorrupted;
@@ -27,18 +31,23 @@ impl ExploreReport {
             (SearchVerdict::Unknown, None) => {
                 tr!("a possible violation could not be reproduced")
             }
-            (SearchVerdict::NotApplicable, _) if self.lock_acquired => {
-                tr!("no run exercised the requested properties")
-            }
-            (SearchVerdict::NotApplicable, _) => {
+            _ if self.coverage.not_reached.contains(&Situation::Acquisition) => {
                 tr!("no client ever acquired the lock; run the scenario to see the server's replies")
+            }
+            _ if !self.coverage.faults_not_fired.is_empty() => {
+                tr!("no run could inject {faults}", faults = Text::list(&self.coverage.faults_not_fired))
+            }
+            _ => {
+                let missed = self.properties.iter().filter(|result| result.verdict < SearchVerdict::Holds);
+                let names = Text::join_clauses(missed.map(|result| result.property.label()));
+                tr!("no run could have violated {names}", names)
             }
         };
         tr!("{title}: {detail}", title, detail)
     }
 
     /// Describes how far the search got, such as "Explored 903 states (complete)".
-    pub fn coverage(&self) -> Text {
+    pub fn extent(&self) -> Text {
         let states = match self.states_include_repeats {
             true => tr!(
                 "{count} state, including repeats across shards" | "{count} states, including repeats across shards",
@@ -70,7 +79,8 @@ impl SearchVerdict {
     /// Returns the display name.
     pub fn title(self) -> Text {
         match self {
-            SearchVerdict::NotApplicable => tr!("not tested"),
+            SearchVerdict::NotApplicable => tr!("not applicable"),
+            SearchVerdict::NotTested => tr!("not tested"),
             SearchVerdict::Holds => tr!("holds"),
             SearchVerdict::Unknown => tr!("unknown"),
             SearchVerdict::Violated => tr!("violated"),

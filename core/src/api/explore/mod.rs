@@ -34,6 +34,8 @@ pub fn explore(request: &ExploreRequest) -> Result<ExploreReport, Error> {
 pub struct ExploreJob {
     loaded: LoadedScenario,
     lock: LockSpec,
+    /// The properties that the user named.
+    requested: Vec<Property>,
     split_after: u64,
     shard: Shard,
     search: Search,
@@ -80,6 +82,7 @@ impl ExploreJob {
             )?,
             loaded,
             lock,
+            requested: request.properties.clone(),
             split_after: request.split_after,
             shard: Shard::WHOLE,
             common: None,

@@ -4,8 +4,8 @@ use serde::{Deserialize, Serialize};
 
 use super::ExploreJob;
 use crate::api::counterexample::StoredCounterexample;
-use crate::api::{CounterexampleReport, Error, StopReason};
-use crate::check::{Property, RunVerdict};
+use crate::api::{CounterexampleReport, CoverageReport, Error, StopReason, properties::are_tested};
+use crate::check::{Property, RunVerdict, Situation};
 use crate::explore::{Answer, Bound, Cost, Summary};
 use crate::history::Guard;
 use crate::i18n::Text;
@@ -19,12 +19,13 @@ pub struct ExploreReport {
     pub title: Text,
     /// The lock's canonical name.
     pub lock: String,
-    /// The verdict over all requested properties.
+    /// The verdict over all properties. It holds only if each named property was tested and each kind of fault fired.
     pub verdict: SearchVerdict,
-    /// The verdict refined by the effect on the data. "Data safe" covers all runs within the bounds.
+    /// The verdict refined by the effect on the data. "Data safe" covers all runs within the bounds, in some of
+    /// which the data was at risk.
     pub run_verdict: RunVerdict,
-    /// Whether a client acquired the lock in any run, or no client needs it.
-    pub lock_acquired: bool,
+    /// What the explored runs reached.
+    pub coverage: CoverageReport,
     /// The number of states visited. They are distinct unless `states_include_repeats` is set.
     pub states: u64,
     /// Whether `states` is a sum over shards, in which a state counts once for each shard that reached it.
@@ -61,8 +62,10 @@ pub struct PropertyResult {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum SearchVerdict {
-    /// No run exercised the property.
+    /// The lock or the resource makes no such promise.
     NotApplicable,
+    /// No run reached the property's precondition.
+    NotTested,
     /// No run within the bounds violates the property.
     Holds,
     /// The search stopped early or could not confirm a violation.
@@ -79,12 +82,15 @@ impl ExploreReport {
         states_include_repeats: bool,
         stopped: Option<StopReason>,
     ) -> Result<Self, Error> {
+        let plan = job.search.plan();
+        let header = &plan.header;
         let mut properties = Vec::new();
         for (property, answer) in summary.answers {
             let (verdict, witness) = match answer {
                 Answer::Violated(witness) => (SearchVerdict::Violated, Some(witness)),
                 Answer::Holds => (SearchVerdict::Holds, None),
-                Answer::NotApplicable => (SearchVerdict::NotApplicable, None),
+                Answer::NotTested if property.applies_to(header) => (SearchVerdict::NotTested, None),
+                Answer::NotTested => (SearchVerdict::NotApplicable, None),
                 Answer::Unknown => (SearchVerdict::Unknown, None),
             };
             let counterexample = witness.map(|witness| witness.report(property)).transpose()?;
@@ -94,8 +100,15 @@ impl ExploreReport {
             let rank = result.counterexample.as_ref().map(|example| (!example.corrupts_data, example.cost));
             (rank.is_none(), rank)
         });
-        let verdict = properties.iter().map(|result| result.verdict).max().unwrap_or(SearchVerdict::NotApplicable);
-        let header = &job.search.plan().header;
+        let bounds = Bound::union(job.bounds(), summary.caps);
+        let coverage = CoverageReport::of_search(&summary.coverage, plan, &bounds);
+        let holding = properties.iter().filter(|result| result.verdict == SearchVerdict::Holds);
+        let holding: Vec<Property> = holding.map(|result| result.property).collect();
+        let verdict = match properties.iter().map(|result| result.verdict).max() {
+            Some(verdict) if verdict > SearchVerdict::Holds => verdict,
+            _ if are_tested(&job.requested, &holding) && coverage.faults_not_fired.is_empty() => SearchVerdict::Holds,
+            _ => SearchVerdict::NotTested,
+        };
         let needs_holders = properties.iter().any(|result| result.property.is_untracked(header));
         Ok(ExploreReport {
             scenario: job.loaded.scenario.name.to_string(),
@@ -103,19 +116,19 @@ impl ExploreReport {
             lock: job.lock.name.to_string(),
             verdict,
             run_verdict: match verdict {
-                SearchVerdict::NotApplicable => RunVerdict::NotTested,
+                SearchVerdict::NotApplicable | SearchVerdict::NotTested => RunVerdict::NotTested,
                 SearchVerdict::Holds => RunVerdict::NoViolations,
                 SearchVerdict::Unknown => RunVerdict::Unknown,
-                SearchVerdict::Violated => effect_on_data(&properties, header.resource.guard),
+                SearchVerdict::Violated => effect_on_data(&properties, header.resource.guard, &coverage),
             },
             untracked: header.untracked().filter(|_| needs_holders).cloned(),
-            lock_acquired: summary.lock_acquired,
+            coverage,
             states: summary.states,
             states_include_repeats,
             frontier: summary.frontier_len,
             reached: summary.reached,
             stopped,
-            bounds: Bound::union(job.bounds(), summary.caps),
+            bounds,
             properties,
         })
     }
@@ -134,7 +147,7 @@ impl ExploreReport {
 /// Classifies a search that found a violation.
 ///
 /// A harmless counterexample says nothing about other runs, so "data safe" requires a verdict on every data property.
-fn effect_on_data(results: &[PropertyResult], guard: Guard) -> RunVerdict {
+fn effect_on_data(results: &[PropertyResult], guard: Guard, coverage: &CoverageReport) -> RunVerdict {
     if results.iter().flat_map(|result| &result.counterexample).any(|counterexample| counterexample.corrupts_data) {
         return RunVerdict::DataCorrupted;
     }
@@ -145,5 +158,9 @@ fn effect_on_data(results: &[PropertyResult], guard: Guard) -> RunVerdict {
         None => SearchVerdict::Unknown,
     };
     let is_safe = Property::DATA.into_iter().map(data_verdict).max() == Some(SearchVerdict::Holds);
-    if is_safe { RunVerdict::DataSafe } else { RunVerdict::LockViolated }
+    if is_safe && coverage.reached.contains(&Situation::DataAtRisk) {
+        RunVerdict::DataSafe
+    } else {
+        RunVerdict::LockViolated
+    }
 }

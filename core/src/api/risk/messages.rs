@@ -7,16 +7,24 @@ use crate::i18n::{Language, Text};
 use crate::tr;
 use crate::view::chart::{Curve, CurvePoint, Unit};
 
+impl PropertyRisk {
+    /// Explains why the property has no estimates, if it has none.
+    pub fn untested(&self) -> Option<Text> {
+        (!self.tested).then(|| tr!("Not tested: no sampled run could have violated this property."))
+    }
+}
+
 impl RiskReport {
     /// Builds a log-scale chart of one property's risk against the TTL.
     pub fn chart(&self, risk: &PropertyRisk, language: Language) -> Curve {
-        let points = risk.ttl.iter().map(|&TtlPoint { micros, acquisition: estimate }| CurvePoint {
-            at: micros,
-            estimate: estimate.probability.filter(|_| !estimate.is_imprecise()).map(log10_thousandths),
-            low: (estimate.low > 0.0).then(|| log10_thousandths(estimate.low)),
-            high: log10_thousandths(estimate.upper_bound()),
-            label: estimate.short_label(),
-        });
+        let points =
+            risk.ttl.iter().filter(|_| risk.tested).map(|&TtlPoint { micros, acquisition: estimate }| CurvePoint {
+                at: micros,
+                estimate: estimate.probability.filter(|_| !estimate.is_imprecise()).map(log10_thousandths),
+                low: (estimate.low > 0.0).then(|| log10_thousandths(estimate.low)),
+                high: log10_thousandths(estimate.upper_bound()),
+                label: estimate.short_label(),
+            });
         let title = tr!(
             "{title} ({lock}): probability of {violation} per acquisition",
             title = self.title,

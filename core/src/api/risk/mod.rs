@@ -57,6 +57,8 @@ pub struct RiskJob {
     loaded: LoadedScenario,
     lock: LockSpec,
     model: RiskModel,
+    /// The properties that the user named.
+    requested: Vec<Property>,
     runs: u64,
     seed: u64,
     main: Sampler,
@@ -100,7 +102,19 @@ impl RiskJob {
         let ttl = loaded.scenario.lock.ttl.0;
         let other_ttls = [ttl / 4, ttl / 2, ttl * 2, ttl * 4].into_iter().map(Span).filter_map(with_ttl).collect();
         let result = RiskShard::default();
-        Ok(RiskJob { loaded, lock, model, runs, seed, main, other_ttls, shard: Shard::WHOLE, remaining: 0..0, result })
+        Ok(RiskJob {
+            loaded,
+            lock,
+            model,
+            requested: request.properties.clone(),
+            runs,
+            seed,
+            main,
+            other_ttls,
+            shard: Shard::WHOLE,
+            remaining: 0..0,
+            result,
+        })
     }
 
     /// Restricts a new job to one shard.

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::RiskJob;
-use crate::api::{Error, StopReason};
+use crate::api::{CoverageReport, Error, StopReason, properties::are_tested};
 use crate::check::Property;
 use crate::explore::risk::{Estimate, Tally};
 use crate::i18n::Text;
@@ -39,6 +39,10 @@ pub struct RiskReport {
     pub run_duration: Span,
     /// Whether the model's failovers were ignored because the scenario has no replicas.
     pub failovers_ignored: bool,
+    /// Whether sampling finished and tested the properties.
+    pub conclusive: bool,
+    /// What the main sample reached. Its faults are listed in `strata`.
+    pub coverage: CoverageReport,
     /// The estimates, in the order of the request.
     pub properties: Vec<PropertyRisk>,
     /// The main sample, broken down by the faults in a run.
@@ -53,6 +57,8 @@ pub struct RiskReport {
 pub struct PropertyRisk {
     /// The checked property.
     pub property: Property,
+    /// Whether any sampled run reached the property's precondition. If none did, the estimates mean nothing.
+    pub tested: bool,
     /// The probability of a violation per acquisition.
     pub acquisition: Estimate,
     /// The expected number of violations per year.
@@ -115,11 +121,17 @@ impl RiskReport {
         let mut total = sampler.empty_tally();
         main.iter().for_each(|stage| total.add(stage));
         let indices = || 0..sampler.properties().len();
+        let is_tested = |index: usize| {
+            total.first_violation[index].is_some() || total.coverage.has_tested(sampler.properties()[index])
+        };
+        let tested: Vec<Property> =
+            indices().filter(|index| is_tested(*index)).map(|index| sampler.properties()[index]).collect();
         let properties = indices().map(|index| {
             let property = sampler.properties()[index];
             let acquisition = sampler.per_acquisition(&total, index);
             Ok(PropertyRisk {
                 property,
+                tested: is_tested(index),
                 acquisition,
                 year: sampler.per_year(&total, index),
                 acquisitions_per_year: sampler.exposed_acquisitions(property) as u64,
@@ -150,6 +162,8 @@ impl RiskReport {
             acquisitions_per_run: sampler.acquisitions(),
             run_duration: sampler.window(),
             failovers_ignored: job.model.failovers.is_some() && !sampler.plan().is_replicated,
+            conclusive: stopped.is_none() && are_tested(&job.requested, &tested),
+            coverage: CoverageReport::new(&total.coverage, &sampler.plan().header),
             properties: properties.collect::<Result<_, Error>>()?,
             strata: strata.collect(),
             stopped,

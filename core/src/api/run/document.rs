@@ -1,6 +1,7 @@
 //! A run as a document: the conclusion and its cause, then the evidence, then the key point.
 
 use super::{CheckedRun, Outcome, RunResult, Timing};
+use crate::api::CoverageReport;
 use crate::check::{Property, RunVerdict, Verdict};
 use crate::explain::Explanation;
 use crate::history::Environment;
@@ -12,10 +13,11 @@ use crate::view::document::{Document, Inline, Table, Tone};
 impl RunResult {
     /// Returns the conclusion in a few words, and its tone.
     pub fn headline(&self) -> (Text, Tone) {
-        match self.checked() {
-            Some(run) => (run.report.headline(), run.report.run_verdict.into()),
-            None => (tr!("Not applicable"), Tone::Muted),
-        }
+        let Some(run) = self.checked() else { return (tr!("Not applicable"), Tone::Muted) };
+        let (text, verdict) = (run.report.headline(), run.report.run_verdict);
+        let text = if run.lateness.is_some() { tr!("{text} (the run was late)", text) } else { text };
+        let is_empty_pass = verdict == RunVerdict::NoViolations && self.passed() == Some(false);
+        (text, if is_empty_pass { Tone::Warning } else { verdict.into() })
     }
 
     /// Builds the report. `verbose` adds the definitions of violated properties and of metrics, and `replay_flags` is
@@ -73,8 +75,10 @@ pub struct Verdicts<'a> {
     pub untracked: Option<&'a Text>,
     /// The properties that hold.
     pub holding: Vec<Property>,
-    /// The properties that no run exercised.
+    /// The properties that apply, but whose precondition no run reached.
     pub untested: Vec<Property>,
+    /// What the runs reached.
+    pub coverage: &'a CoverageReport,
 }
 
 impl Verdicts<'_> {
@@ -95,6 +99,7 @@ impl Verdicts<'_> {
         });
         doc.field(Tone::Success.text(tr!("Holds")), property_list(&self.holding));
         doc.field(Tone::Muted.text(tr!("Not tested")), property_list(&self.untested));
+        self.coverage.write(doc);
     }
 }
 
@@ -148,19 +153,18 @@ fn setup(doc: &mut Document, run: &CheckedRun) {
 
 /// Lists the verdicts of the applicable properties, ineffective faults, and differences from the expectation.
 fn findings(doc: &mut Document, run: &CheckedRun, verbose: bool) {
-    let with_verdict =
-        |verdict| Property::ALL.into_iter().filter(|property| *run.report.verdict(*property) == verdict).collect();
     let verdicts = Verdicts {
         violated: run.report.violated().collect(),
-        unknown: with_verdict(Verdict::Unknown),
+        unknown: run.report.properties_with(&Verdict::Unknown),
         untracked: run.report.untracked.as_ref(),
-        holding: with_verdict(Verdict::Holds),
-        untested: Vec::new(),
+        holding: run.report.properties_with(&Verdict::Holds),
+        untested: run.report.properties_with(&Verdict::NotTested),
+        coverage: &run.coverage(),
     };
     verdicts.write(doc, verbose);
-    // Without this warning, a reader could conclude that the lock tolerated the fault.
-    for fault in &run.report.ineffective_faults {
-        doc.field(Tone::Warning.text(tr!("Warning")), &fault.reason);
+    // Without these warnings, a reader could conclude that the lock tolerated the faults.
+    for warning in run.report.ineffective_faults.iter().map(|fault| &fault.reason).chain(&run.lateness) {
+        doc.field(Tone::Warning.text(tr!("Warning")), warning);
     }
     for difference in run.expectation.differences() {
         doc.field(Tone::Error.text(tr!("Mismatch")), difference);

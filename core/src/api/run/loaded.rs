@@ -131,27 +131,12 @@ impl LoadedScenario {
             Ok(history) => {
                 let plain = self.scenario.expectations.iter().find(|expectation| expectation.is_plain);
                 let mut run = CheckedRun { timing: Timing::WallClock, ..CheckedRun::new(history) };
-                run.expectation = self.compare_with(plain.filter(|_| self.overrides.is_empty()), &run);
+                run.expectation = compare_with(plain.filter(|_| self.overrides.is_empty()), &run);
                 Outcome::Checked(Box::new(run))
             }
             Err(reason) => Outcome::NotApplicable { reason, expected_to_run: false },
         };
         self.result(&LockSpec::program(1, false), outcome)
-    }
-
-    pub(super) fn compare_with(&self, expectation: Option<&Expectation>, run: &CheckedRun) -> ExpectationResult {
-        if self.scenario.expectations.is_empty() {
-            return ExpectationResult::Absent;
-        }
-        let Some(mut expectation) = expectation.cloned() else {
-            return ExpectationResult::Skipped;
-        };
-        if run.timing == Timing::WallClock {
-            // Expected metrics are exact values, which real timing cannot reproduce.
-            expectation.metrics.clear();
-        }
-        let differences = expectation.compare(&run.report, &run.history).differences;
-        if differences.is_empty() { ExpectationResult::Met } else { ExpectationResult::Unmet(differences) }
     }
 
     /// Returns the result for a lock that is incompatible with this scenario.
@@ -194,6 +179,16 @@ impl From<Scenario> for LoadedScenario {
         let source = ScenarioSource::from(&scenario);
         LoadedScenario { scenario, edited: None, source, overrides: Vec::new() }
     }
+}
+
+pub(super) fn compare_with(expectation: Option<&Expectation>, run: &CheckedRun) -> ExpectationResult {
+    let Some(mut expectation) = expectation.cloned() else { return ExpectationResult::Absent };
+    if run.timing == Timing::WallClock {
+        // Other expected metrics are exact values, which real timing cannot reproduce.
+        expectation.metrics.retain(Expectation::is_no_grants);
+    }
+    let differences = expectation.compare(&run.report, &run.history).differences;
+    if differences.is_empty() { ExpectationResult::Met } else { ExpectationResult::Unmet(differences) }
 }
 
 /// Applies the user's overrides to the file and parses it. Returns the scenario and the edited text.

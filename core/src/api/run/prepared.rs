@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::loaded::compare_with;
 use super::{CheckedRun, LoadedScenario, Outcome, RunResult, Timing, counterfactual};
 use crate::history::History;
 use crate::i18n::Text;
@@ -47,7 +48,7 @@ impl<'a> PreparedRun<'a> {
     pub fn finish(&self, history: History, timing: Timing) -> RunResult {
         let mut run = CheckedRun { timing, ..CheckedRun::new(history) };
         counterfactual::add_conditions(&mut run, &self.loaded.scenario, &self.plan, &self.choices);
-        run.expectation = self.loaded.compare_with(self.loaded.expectation(self.lock), &run);
+        run.expectation = compare_with(self.loaded.expectation(self.lock), &run);
         run.replay_code = Some(ReplayCode {
             scenario: self.loaded.source.reference(),
             lock: self.lock.name.to_string(),

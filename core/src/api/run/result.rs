@@ -3,7 +3,8 @@
 use serde::{Deserialize, Serialize};
 
 use super::ReplayWarning;
-use crate::check::{self, Report};
+use crate::api::CoverageReport;
+use crate::check::{self, Report, RunVerdict};
 use crate::explain::{Explanation, explain};
 use crate::history::History;
 use crate::i18n::Text;
@@ -33,17 +34,22 @@ impl RunResult {
             title: history.header.title.clone(),
             takeaway: Text::default(),
             lock: history.header.lock.clone(),
-            outcome: Outcome::Checked(Box::new(CheckedRun {
-                expectation: ExpectationResult::Absent,
-                ..CheckedRun::new(history)
-            })),
+            outcome: Outcome::Checked(Box::new(CheckedRun::new(history))),
         }
     }
 
     /// Discards the comparison with the scenario's expectation.
     pub fn without_expectation(mut self) -> RunResult {
         if let Outcome::Checked(run) = &mut self.outcome {
-            run.expectation = ExpectationResult::Skipped;
+            run.expectation = ExpectationResult::Absent;
+        }
+        self
+    }
+
+    /// Records why the run's timing cannot be trusted, if it cannot.
+    pub fn with_lateness(mut self, lateness: Option<Text>) -> RunResult {
+        if let Outcome::Checked(run) = &mut self.outcome {
+            run.lateness = lateness;
         }
         self
     }
@@ -60,7 +66,7 @@ impl RunResult {
     pub fn as_expected(&self) -> Option<bool> {
         match &self.outcome {
             Outcome::Checked(run) => match run.expectation {
-                ExpectationResult::Absent | ExpectationResult::Skipped => None,
+                ExpectationResult::Absent => None,
                 ExpectationResult::Met => Some(true),
                 ExpectationResult::Unmet(_) => Some(false),
             },
@@ -68,17 +74,14 @@ impl RunResult {
         }
     }
 
-    /// Returns whether the run passes as a test, or `None` if it neither passes nor fails.
+    /// Returns whether the run passes as a test, or `None` if it was skipped. Exit codes and JUnit both follow this.
     ///
-    /// A run passes if it meets its expectation or, in a scenario without `[expect]`, if it has no violation and its
-    /// holders are known.
+    /// A run passes if it meets its expectation or, without one, if it tested a property, violated none, and every
+    /// fault fired. A live run that was late never passes.
     pub fn passed(&self) -> Option<bool> {
-        match self.checked() {
-            Some(run) if run.expectation == ExpectationResult::Absent => {
-                Some(!run.report.run_verdict.is_violation() && run.report.untracked.is_none())
-            }
-            _ => self.as_expected(),
-        }
+        let Some(run) = self.checked() else { return self.as_expected() };
+        let is_clean = run.report.run_verdict == RunVerdict::NoViolations && run.report.ineffective_faults.is_empty();
+        Some(run.lateness.is_none() && self.as_expected().unwrap_or(is_clean))
     }
 
     /// Returns the replay code, unless the run was imported or not executed.
@@ -121,6 +124,8 @@ pub struct CheckedRun {
     pub replay_code: Option<ReplayCode>,
     /// Whether a replay reproduces the timestamps.
     pub timing: Timing,
+    /// Describes the lag of a live run that fell behind schedule in every attempt.
+    pub lateness: Option<Text>,
 }
 
 impl CheckedRun {
@@ -131,10 +136,16 @@ impl CheckedRun {
             explanation: explain(&history, &report),
             history,
             report,
-            expectation: ExpectationResult::Skipped,
+            expectation: ExpectationResult::Absent,
             replay_code: None,
             timing: Timing::Deterministic,
+            lateness: None,
         }
+    }
+
+    /// Returns what the run reached.
+    pub fn coverage(&self) -> CoverageReport {
+        CoverageReport::of_run(&self.report.coverage, &self.history)
     }
 
     /// Lays out the timeline, with the violations highlighted.
@@ -151,10 +162,8 @@ impl CheckedRun {
 /// The result of comparing a run with the scenario's `[expect]` table.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ExpectationResult {
-    /// The scenario has no `[expect]` table, or the history was imported.
+    /// No expectation applies: none covers this lock, there are overrides, or the history was imported.
     Absent,
-    /// No expectation applies: the table does not cover this lock, or there are overrides.
-    Skipped,
     /// The run matches the expectation.
     Met,
     /// The run differs from the expectation in the listed ways.
@@ -166,7 +175,7 @@ impl ExpectationResult {
     pub fn differences(&self) -> &[Text] {
         match self {
             ExpectationResult::Unmet(differences) => differences,
-            ExpectationResult::Absent | ExpectationResult::Skipped | ExpectationResult::Met => &[],
+            ExpectationResult::Absent | ExpectationResult::Met => &[],
         }
     }
 }

@@ -25,7 +25,7 @@ fn spec_and_result_round_trip_through_json() {
 fn replay_code_reproduces_overrides_and_seed() {
     let overrides = parse_overrides(&["ttl = 5s".into()]).unwrap();
     let result = run(&RunSpec { overrides, choices: Some(ChoiceSpec::Seed(7)), ..spec("expiry/gc-pause") }).unwrap();
-    assert_eq!(result.passed(), None, "overrides disable the expectation");
+    assert_eq!(result.as_expected(), None, "overrides disable the expectation");
     assert_eq!(replay(result.replay_code().unwrap()), (result, None));
 }
 

@@ -6,7 +6,7 @@ use crate::check::evidence::Evidence;
 use crate::check::monitor::{PropertyMonitor, Status, status};
 use crate::check::state::RunState;
 use crate::check::{Property, Violation};
-use crate::history::{ClientEvent, Event, EventKind, GrantId, Guard, Header, LockEvent, Token};
+use crate::history::{ClientEvent, Event, EventKind, GrantId, Header, LockEvent, Token};
 use crate::wire::{ClientId, LockId};
 
 /// Violated if a grant's token is not greater than the token of an earlier grant of the same lock.
@@ -34,7 +34,7 @@ struct IssuedToken {
 
 impl Monitor {
     pub fn new(header: &Header) -> Monitor {
-        let applies = header.guarantees.fencing || header.resource.guard == Guard::Fencing;
+        let applies = Property::FencingMonotonic.applies_to(header);
         Monitor { applies, issued: Vec::new(), exercised: false, violated: false, evidence: Evidence::default() }
     }
 }

@@ -22,6 +22,7 @@ impl Axis {
     pub fn describe_intervals(self, intervals: &[Interval]) -> Text {
         Text::join_clauses(intervals.iter().map(|interval| {
             let verdict = match interval.outcome {
+                Outcome::NotTested => tr!("not tested"),
                 Outcome::Holds => tr!("holds"),
                 Outcome::Violated => tr!("violated"),
                 Outcome::Unknown => tr!("unknown"),

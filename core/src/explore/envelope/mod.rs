@@ -27,7 +27,10 @@ use super::{Answer, Search};
 /// The verdict for one property at one point.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Outcome {
-    /// No run violates the property, or no run exercises it.
+    /// No run reaches the property's precondition.
+    #[serde(rename = "not-tested")]
+    NotTested,
+    /// Some run tests the property, and none violates it.
     #[serde(rename = "holds")]
     Holds,
     /// A counterexample exists.
@@ -42,7 +45,8 @@ impl From<&Answer> for Outcome {
     fn from(answer: &Answer) -> Outcome {
         match answer {
             Answer::Violated(_) => Outcome::Violated,
-            Answer::Holds | Answer::NotApplicable => Outcome::Holds,
+            Answer::Holds => Outcome::Holds,
+            Answer::NotTested => Outcome::NotTested,
             Answer::Unknown => Outcome::Unknown,
         }
     }
@@ -130,7 +134,7 @@ impl Envelope {
                     last.to = *value;
                     continue;
                 }
-                Some(Interval { to, outcome: Outcome::Holds | Outcome::Violated, .. })
+                Some(Interval { to, outcome: Outcome::NotTested | Outcome::Holds | Outcome::Violated, .. })
                     if outcome != Outcome::Unknown && value - *to > self.resolution =>
                 {
                     let gap = Interval {

@@ -37,7 +37,7 @@ pub use strata::{FaultSource, Stratum, StratumKind};
 
 use super::sink::CheckerSink;
 use super::{Answer, Arrivals, FaultModel, Search, SearchOptions};
-use crate::check::{Checker, Property};
+use crate::check::{Checker, Coverage, Property};
 use crate::choices::{Choice, Choices};
 use crate::history::{ClientEvent, EndReason, Event, EventKind, GrantEvent};
 use crate::i18n::Text;
@@ -98,6 +98,8 @@ pub struct Tally {
     pub first_violation: Vec<Option<u64>>,
     /// The number of runs that hit the step limit.
     pub unfinished: u64,
+    /// What the runs reached.
+    pub coverage: Coverage,
 }
 
 /// The inputs that reproduce a sampled run.
@@ -210,6 +212,7 @@ impl Sampler {
             violations: vec![vec![0; self.properties.len()]; strata],
             first_violation: vec![None; self.properties.len()],
             unfinished: 0,
+            coverage: Coverage::default(),
         }
     }
 
@@ -236,8 +239,9 @@ impl Sampler {
             tally.runs[stratum] += 1;
             tally.unfinished += u64::from(end == EndReason::EventLimit);
             let checker = &world.sink().checker;
+            checker.add_coverage_to(&mut tally.coverage);
             for (property_index, property) in self.properties.iter().enumerate() {
-                if checker.violated().any(|violated| violated == *property) {
+                if checker.is_violated(*property) {
                     tally.violations[stratum][property_index] += 1;
                     tally.first_violation[property_index].get_or_insert(index);
                 }
@@ -350,6 +354,7 @@ impl Tally {
             *first = [*first, *other].into_iter().flatten().min();
         }
         self.unfinished = self.unfinished.saturating_add(other.unfinished);
+        self.coverage.add(&other.coverage);
     }
 }
 
@@ -376,7 +381,7 @@ fn excluded(scenario: &Scenario, lock: &locks::LockSpec, kind: &StratumKind, pro
         return vec![false; properties.len()];
     };
     let _ = search.advance(MAX_STATES);
-    search.answers().map(|(_, answer)| matches!(answer, Answer::Holds | Answer::NotApplicable)).collect()
+    search.answers().map(|(_, answer)| matches!(answer, Answer::Holds | Answer::NotTested)).collect()
 }
 
 /// Returns the number of grants in the fault-free run and its duration.

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::replayer::CheckedWorld;
-use crate::check::Property;
+use crate::check::{Coverage, Property};
 use crate::explore::counterexample::Unconfirmed;
 use crate::explore::{Cost, Counterexample};
 use crate::history::{EndReason, Header};
@@ -12,8 +12,6 @@ use crate::history::{EndReason, Header};
 #[derive(Clone, Debug)]
 pub(super) struct PropertyState {
     pub property: Property,
-    /// Whether any run has exercised the property.
-    pub tested: bool,
     /// The cheapest counterexample so far.
     pub counterexample: Option<Box<Counterexample>>,
     /// Whether the search has stopped looking for a cheaper counterexample.
@@ -31,8 +29,8 @@ pub enum Answer<C = Counterexample> {
     Violated(Box<C>),
     /// The property holds in every state within the bounds.
     Holds,
-    /// No run exercised the property.
-    NotApplicable,
+    /// No run reached the property's precondition, or the property does not apply.
+    NotTested,
     /// The search is unfinished, could not confirm a violation, or cannot tell who holds the lock.
     Unknown,
 }
@@ -44,16 +42,16 @@ impl PropertyState {
     pub fn new(property: Property, header: &Header) -> PropertyState {
         // A property that depends on unknown holders is abandoned from the start.
         let unconfirmed = if property.is_untracked(header) { MAX_UNCONFIRMED } else { 0 };
-        PropertyState { property, tested: false, counterexample: None, is_final: false, unconfirmed }
+        PropertyState { property, counterexample: None, is_final: false, unconfirmed }
     }
 
     /// Returns the current answer. `is_complete` means that the frontier is empty.
-    pub fn answer(&self, is_complete: bool) -> Answer {
+    pub fn answer(&self, is_complete: bool, coverage: &Coverage) -> Answer {
         let counterexample = self.counterexample.as_ref().filter(|_| self.is_final);
-        match (counterexample, is_complete && self.unconfirmed == 0, self.tested) {
+        match (counterexample, is_complete && self.unconfirmed == 0, coverage.has_tested(self.property)) {
             (Some(counterexample), ..) => Answer::Violated(counterexample.clone()),
             (None, true, true) => Answer::Holds,
-            (None, true, false) => Answer::NotApplicable,
+            (None, true, false) => Answer::NotTested,
             (None, false, _) => Answer::Unknown,
         }
     }
@@ -72,7 +70,6 @@ impl PropertyState {
 
     /// Adds what a lane found in one round. Of two equally cheap counterexamples, the one merged first wins.
     pub fn merge(&mut self, found: PropertyState) {
-        self.tested |= found.tested;
         match found.counterexample {
             Some(counterexample) => self.record(Ok(*counterexample)),
             None if self.counterexample.is_none() => self.unconfirmed = self.unconfirmed.max(found.unconfirmed),

@@ -1,20 +1,12 @@
 //! The bounds of a search, which define the runs that its verdict covers.
 
-use std::sync::Arc;
-
 use serde::{Deserialize, Serialize};
 
 use super::{FaultModel, SearchOptions};
 use crate::check::Property;
-use crate::choices::Choices;
 use crate::explore::envelope::Axis;
-use crate::history::{Event, EventKind, Phase};
-use crate::locks::RENEW_EVERY;
-use crate::sim::{FaultBudget, FaultClass, FaultDurations, Plan, ProfileTruncation, simulate};
+use crate::sim::{FaultBudget, FaultClass, FaultDurations, Plan, ProfileTruncation};
 use crate::time::Span;
-
-/// The number of steps of the fault-free run that are scanned for a renewal.
-const RENEWAL_SCAN_STEPS: u64 = 2_000;
 
 /// One limit on the runs that a search explores. See [`Bound::description`] for the precise meaning.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -64,17 +56,6 @@ pub enum Bound {
     JitterExtremes,
     /// A sweep fixes this parameter at each point.
     Varied(Axis),
-    /// A client may give up before another client's lease can expire.
-    ShortWait {
-        /// The client's name.
-        client: String,
-        /// Its acquire timeout.
-        wait: Span,
-        /// The shortest TTL in the scenario.
-        ttl: Span,
-    },
-    /// The lock supports renewal, but the fault-free run never renews.
-    NoRenewal,
     /// The timing profile covers only the start of the fault-free run.
     ProfileStepsTruncated,
     /// The timing profile omits some timer durations or lease margins.
@@ -101,8 +82,9 @@ pub(super) fn bounds(
     truncations: impl Iterator<Item = ProfileTruncation>,
 ) -> Vec<Bound> {
     let mut bounds = vec![Bound::Clients(plan.names.iter().map(ToString::to_string).collect())];
-    bounds.push(if options.has_free_arrivals() { Bound::FreeArrivals } else { Bound::ScriptedStarts });
-    bounds.extend((options.has_free_arrivals() && plan.has_threads()).then_some(Bound::ThreadStarts));
+    let is_free = options.has_free_arrivals(plan);
+    bounds.push(if is_free { Bound::FreeArrivals } else { Bound::ScriptedStarts });
+    bounds.extend((is_free && plan.has_threads()).then_some(Bound::ThreadStarts));
     bounds.push(Bound::EventOrder);
     bounds.extend(plan.params.iter().any(|params| params.nodes.len() > 1).then_some(Bound::SendOrder));
     match options.faults {
@@ -118,12 +100,10 @@ pub(super) fn bounds(
     if plan.params.iter().any(|params| params.jitter > Span::ZERO) {
         bounds.push(Bound::JitterExtremes);
     }
-    bounds.extend(short_waits(plan));
-    bounds.extend(is_renewal_unused(plan).then_some(Bound::NoRenewal));
-    if bounds.contains(&Bound::FaultStarts) || options.has_free_arrivals() {
-        let truncations: Vec<ProfileTruncation> = truncations.collect();
-        bounds.extend(truncations.iter().any(|hit| hit.steps).then_some(Bound::ProfileStepsTruncated));
-        bounds.extend(truncations.iter().any(|hit| hit.waits || hit.margins).then_some(Bound::ProfileTimingsTruncated));
+if bounds.contains(&Bound::FaultStarts) || is_free {
+let truncations: Vec<ProfileTruncation> = truncations.collect();
+bounds.extend(truncations.iter().any(|hit| hit.steps).then_some(Bound::ProfileStepsTruncated));
+bounds.extend(truncations.iter().any(|hit| hit.waits || hit.margins).then_some(Bound::ProfileTimingsTruncated));
     }
     bounds
 }
@@ -164,24 +144,6 @@ fn fault_bounds(plan: &Plan, budget: FaultBudget, durations: FaultDurations) -> 
     general.into_iter().flatten().chain(fixed.map(|(class, duration)| Bound::FixedDuration(class, duration))).collect()
 }
 
-fn short_waits(plan: &Plan) -> impl Iterator<Item = Bound> {
-    let ttl = plan.params.iter().map(|params| params.ttl).min().unwrap_or_default();
-    plan.names.iter().zip(&plan.clients).filter_map(move |(name, client)| {
-        let wait = client.worker.wait.filter(|wait| *wait < ttl)?;
-        Some(Bound::ShortWait { client: name.to_string(), wait, ttl })
-    })
-}
-
-fn is_renewal_unused(plan: &Plan) -> bool {
-    let has = |name: &str| plan.lock.parameters.iter().any(|parameter| parameter.name == name);
-    // Redisson starts its watchdog only if the caller passes no lease time.
-    let renews = has(RENEW_EVERY) || has("lease") && plan.params.iter().all(|params| params.span("lease").is_none());
-    let is_renewal = |event: &Event| matches!(event.kind, EventKind::Sent { phase: Phase::Renew, .. });
-    renews
-        && !simulate(Arc::new(plan.clone()), Choices::defaults(), RENEWAL_SCAN_STEPS)
-            .is_ok_and(|run| run.history.events.iter().any(is_renewal))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -196,26 +158,6 @@ mod tests {
     fn search_bounds(scenario: &Scenario, lock: &str) -> Vec<Bound> {
         let budget = FaultBudget::default().with(FaultClass::Pause, 1);
         Search::new(scenario, crate::locks::find(lock).unwrap(), budget, &[]).unwrap().bounds()
-    }
-
-    #[test]
-    fn warns_about_acquire_timeouts_below_the_ttl() {
-        for (wait, warnings) in [(Some(3), 2), (Some(10), 0), (None, 0)] {
-            let mut scenario = gc_pause("ttl=10s");
-            scenario.clients.iter_mut().for_each(|client| client.wait = wait.map(Span::from_secs));
-            let bounds = search_bounds(&scenario, "token-lua");
-            assert_eq!(bounds.iter().filter(|bound| matches!(bound, Bound::ShortWait { .. })).count(), warnings);
-        }
-    }
-
-    #[test]
-    fn warns_if_the_fault_free_run_never_renews() {
-        let warns = |lock, setting| search_bounds(&gc_pause(setting), lock).contains(&Bound::NoRenewal);
-        assert!(warns("watchdog", "A.work=3s"));
-        assert!(!warns("watchdog", "A.work=4s"));
-        assert!(!warns("token-lua", "A.work=3s"));
-        assert!(warns("redisson", "A.work=3s"));
-        assert!(!warns("redisson", "A.work=12s"));
     }
 
     #[test]

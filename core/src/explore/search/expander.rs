@@ -172,6 +172,7 @@ impl Expander<'_> {
             if self.lane.replayer.unsupported.is_some() {
                 return;
             }
+            self.record_coverage(world);
             let cost = self.cost(world);
             if let StepStatus::Finished(_) = progress {
                 self.lane.frontier.add(&suffix);
@@ -291,6 +292,7 @@ impl Expander<'_> {
     fn check_end(&mut self, world: &mut CheckedWorld, reason: EndReason) {
         let at = world.now();
         world.sink_mut().checker.step(&Event { at, kind: EventKind::End(reason) });
+        self.record_coverage(world);
         let state = StateHash::new(world, true);
         let cost =
             self.lane.properties.iter().map(|tracked| self.property_cost(tracked, world)).min().unwrap_or_default();
@@ -299,24 +301,31 @@ impl Expander<'_> {
         }
     }
 
-    /// Records the properties that this state exercises or violates.
+    /// Records what a run has reached. The state hash omits coverage, so a run that is about to be pruned counts too.
+    fn record_coverage(&mut self, world: &CheckedWorld) {
+        let coverage = &mut self.lane.coverage;
+        world.sink().checker.add_coverage_to(&mut coverage.runs);
+        if let (FaultModel::Searched(budget, _), Some(left)) = (self.search.fault_model, world.remaining_budget())
+            && left != budget
+        {
+            let used = budget.iter().filter(|(class, count)| left.count(*class) < *count);
+            coverage.faults.extend(used.map(|(class, _)| class));
+        }
+    }
+
+    /// Records the properties that this state violates.
     fn check_state(&mut self, world: &mut CheckedWorld, is_finished: bool) {
         self.lane.expanded += 1;
-        // A lock is not exercised until a client acquires it. A scenario without locking tests only the resource.
-        let is_acquired = world.sink().checker.was_ever_acquired() || !self.lane.plan.uses_lock();
-        self.lane.lock_acquired |= is_acquired;
         for index in 0..self.lane.properties.len() {
             let tracked = &self.lane.properties[index];
-            let (is_tested, is_violated) = world.sink().checker.status(tracked.property);
+            let is_violated = world.sink().checker.is_violated(tracked.property);
             // A later write can restore a lost update, so that property is decided at the end.
             let is_final = is_finished || tracked.property != Property::NoLostUpdate;
             let is_cheaper = || !tracked.has_counterexample_within(self.property_cost(tracked, world));
             let found = (is_violated && is_final && !tracked.is_abandoned() && is_cheaper())
                 .then(|| Counterexample::new(&self.lane.plan, tracked.property, self.lane.frontier.layer(), world));
-            let tracked = &mut self.lane.properties[index];
-            tracked.tested |= is_tested && is_acquired;
             if let Some(counterexample) = found {
-                tracked.record(counterexample);
+                self.lane.properties[index].record(counterexample);
             }
         }
         // Stop tracking properties for which the rest of this run cannot give a cheaper counterexample.

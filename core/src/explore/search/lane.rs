@@ -15,7 +15,7 @@ use super::expander::Expander;
 use super::frontier::Frontier;
 use super::replayer::{Branch, CheckedWorld, Replayer, RunTree};
 use super::visited::Visited;
-use super::{Search, initial_world, search_plan};
+use super::{Search, SearchCoverage, initial_world, search_plan};
 use crate::sim::Plan;
 
 /// The number of lanes, and so the number of threads that one search can use.
@@ -45,8 +45,8 @@ pub struct Lane {
     pub(super) endless_cache: BTreeMap<u64, bool>,
     /// The number of states expanded in all rounds.
     pub(super) expanded: u64,
-    /// Whether a client acquired the lock in any run.
-    pub(super) lock_acquired: bool,
+    /// What the lane's runs reached in all rounds.
+    pub(super) coverage: SearchCoverage,
     /// Whether an endless run was abandoned before it revisited a state.
     pub(super) truncated_a_run: bool,
     /// The states visited in this round.
@@ -66,7 +66,7 @@ impl Lane {
             replayer: Replayer::new(initial),
             endless_cache: BTreeMap::new(),
             expanded: 0,
-            lock_acquired: false,
+            coverage: SearchCoverage::default(),
             truncated_a_run: false,
             visited: Visited::new(),
             runs: Vec::new(),

@@ -38,7 +38,7 @@ pub use bounds::Bound;
 pub use lane::Lane;
 pub(super) use options::AdversarySetup;
 pub use options::{Arrivals, FaultModel, Reductions, SearchOptions};
-pub use summary::Summary;
+pub use summary::{SearchCoverage, Summary};
 
 use std::sync::Arc;
 
@@ -190,7 +190,7 @@ impl Search {
             reached: self.reached(),
             unsupported: self.unsupported().cloned(),
             caps: self.caps(),
-            lock_acquired: self.lanes.iter().any(|lane| lane.lock_acquired),
+            coverage: self.coverage(),
         }
     }
 
@@ -213,7 +213,8 @@ impl Search {
     /// Returns the current answers, in the order in which the properties were given.
     pub fn answers(&self) -> impl Iterator<Item = (Property, Answer)> + '_ {
         let is_complete = self.frontier_len() == 0 && self.unsupported().is_none();
-        self.properties.iter().map(move |tracked| (tracked.property, tracked.answer(is_complete)))
+        let coverage = self.coverage().runs;
+        self.properties.iter().map(move |tracked| (tracked.property, tracked.answer(is_complete, &coverage)))
     }
 
     /// Returns the fault model.
@@ -229,6 +230,10 @@ impl Search {
     /// Returns the bounds known in advance. [`Answer::Holds`] covers only runs within them and [`Summary::caps`].
     pub fn bounds(&self) -> Vec<Bound> {
         bounds::bounds(&self.plan, self.options, self.adversary.truncations())
+    }
+
+    fn coverage(&self) -> SearchCoverage {
+        self.lanes.iter().fold(SearchCoverage::default(), |total, lane| total.union(&lane.coverage))
     }
 
     fn caps(&self) -> Vec<Bound> {

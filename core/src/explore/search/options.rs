@@ -5,7 +5,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use crate::explore::sink::CheckerSink;
-use crate::sim::{FaultBudget, FaultDurations, Model, NotApplicable, Plan, ProfileTruncation, TimingProfile, World};
+use crate::sim::{ClientPlan, FaultBudget, FaultDurations, Model, NotApplicable, Plan, ProfileTruncation, TimingProfile, World};
 
 /// What a search chooses, and how.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,9 +62,10 @@ impl SearchOptions {
         SearchOptions::new(FaultModel::Searched(budget, FaultDurations::default()), arrivals)
     }
 
-    /// Returns whether the search chooses the start times.
-    pub fn has_free_arrivals(&self) -> bool {
-        self.arrivals == Arrivals::Free && self.faults != FaultModel::Scripted
+    /// Returns whether the search chooses the start times. It does not for schedules that follow skewed clocks,
+    /// because a scenario cannot express every start time for them.
+    pub fn has_free_arrivals(&self, plan: &Plan) -> bool {
+        self.arrivals == Arrivals::Free && self.faults != FaultModel::Scripted && !plan.clients.iter().any(ClientPlan::has_skewed_schedule)
     }
 }
 
@@ -92,7 +93,7 @@ impl AdversarySetup {
             plan.check_budget(budget)?;
         }
         let free_profile =
-            options.has_free_arrivals().then(|| measure(&Arc::new(plan.with_simultaneous_starts()))).transpose()?;
+            options.has_free_arrivals(plan).then(|| measure(&Arc::new(plan.with_simultaneous_starts()))).transpose()?;
         Ok(AdversarySetup { faults: options.faults, scripted_profile, free_profile })
     }
 

@@ -1,10 +1,13 @@
 //! Search results, and merging the results of shards.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
-use crate::check::Property;
+use crate::check::{Coverage, Property};
 use crate::explore::{Answer, Bound, Cost, Counterexample};
 use crate::i18n::Text;
+use crate::sim::FaultClass;
 
 /// The result of a search or of one shard. `C` is the representation of a counterexample.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -17,12 +20,30 @@ pub struct Summary<C = Counterexample> {
     pub frontier_len: u64,
     /// The last cost layer. All cheaper layers have been explored.
     pub reached: Cost,
-    /// Whether a client acquired the lock in any run.
-    pub lock_acquired: bool,
+    /// What the explored runs reached.
+    pub coverage: SearchCoverage,
     /// The limits that the search hit while it ran.
     pub caps: Vec<Bound>,
     /// The error message if the search ended at a command that is not modelled.
     pub unsupported: Option<Text>,
+}
+
+/// What the runs of a search reached.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SearchCoverage {
+    /// The union of the runs' coverage.
+    pub runs: Coverage,
+    /// The classes of the faults that the search injected.
+    pub faults: BTreeSet<FaultClass>,
+}
+
+impl SearchCoverage {
+    /// Adds what another lane, shard or search reached.
+    pub fn union(mut self, other: &SearchCoverage) -> SearchCoverage {
+        self.runs.add(&other.runs);
+        self.faults.extend(&other.faults);
+        self
+    }
 }
 
 impl<C: Clone + AsRef<Cost>> Summary<C> {
@@ -42,24 +63,31 @@ impl<C: Clone + AsRef<Cost>> Summary<C> {
             states: left.states.saturating_add(right.states.saturating_sub(shared_states)),
             frontier_len: left.frontier_len.saturating_add(right.frontier_len),
             reached: left.reached.min(right.reached),
-            lock_acquired: left.lock_acquired || right.lock_acquired,
+            coverage: left.coverage.union(&right.coverage),
             caps: Bound::union(left.caps, right.caps),
             unsupported: left.unsupported.or(right.unsupported),
         });
-        merged.unwrap_or(self)
+        let mut merged = merged.unwrap_or(self);
+        // The parts of a precondition can be reached in different shards.
+        for (property, answer) in &mut merged.answers {
+            if matches!(answer, Answer::NotTested) && merged.coverage.runs.has_tested(*property) {
+                *answer = Answer::Holds;
+            }
+        }
+        merged
     }
 
     /// Converts each counterexample to another representation.
     pub fn map<D>(self, convert: impl Fn(C) -> D) -> Summary<D> {
-        let Summary { answers, states, frontier_len, reached, lock_acquired, caps, unsupported } = self;
+        let Summary { answers, states, frontier_len, reached, coverage, caps, unsupported } = self;
         let map_answer = |answer: Answer<C>| match answer {
             Answer::Violated(counterexample) => Answer::Violated(Box::new(convert(*counterexample))),
             Answer::Holds => Answer::Holds,
-            Answer::NotApplicable => Answer::NotApplicable,
+            Answer::NotTested => Answer::NotTested,
             Answer::Unknown => Answer::Unknown,
         };
         let answers = answers.into_iter().map(|(property, answer)| (property, map_answer(answer))).collect();
-        Summary { answers, states, frontier_len, reached, lock_acquired, caps, unsupported }
+        Summary { answers, states, frontier_len, reached, coverage, caps, unsupported }
     }
 }
 
@@ -72,7 +100,7 @@ impl<C: AsRef<Cost>> Answer<C> {
             (violated @ Answer::Violated(_), _) | (_, violated @ Answer::Violated(_)) => violated,
             (Answer::Unknown, _) | (_, Answer::Unknown) => Answer::Unknown,
             (Answer::Holds, _) | (_, Answer::Holds) => Answer::Holds,
-            (Answer::NotApplicable, Answer::NotApplicable) => Answer::NotApplicable,
+            (Answer::NotTested, Answer::NotTested) => Answer::NotTested,
         }
     }
 }

@@ -22,6 +22,8 @@ pub enum SegmentVerdict {
     Violated,
     /// The result is unknown.
     Unknown,
+    /// Nothing could have violated the property.
+    NotTested,
 }
 
 /// An inclusive parameter range with a single verdict.
@@ -69,6 +71,7 @@ impl SegmentVerdict {
             SegmentVerdict::Holds => '·',
             SegmentVerdict::Violated => '█',
             SegmentVerdict::Unknown => '?',
+            SegmentVerdict::NotTested => '-',
         }
     }
 
@@ -77,6 +80,7 @@ impl SegmentVerdict {
             SegmentVerdict::Holds => "held",
             SegmentVerdict::Violated => "broken",
             SegmentVerdict::Unknown => "unknown",
+            SegmentVerdict::NotTested => "untested",
         }
     }
 
@@ -85,6 +89,7 @@ impl SegmentVerdict {
             SegmentVerdict::Holds => tr!("holds"),
             SegmentVerdict::Violated => tr!("violated"),
             SegmentVerdict::Unknown => tr!("unknown"),
+            SegmentVerdict::NotTested => tr!("not tested"),
         }
     }
 }
@@ -150,9 +155,10 @@ impl StripChart {
         let touches =
             |segment: &&StripSegment| (scale.position(segment.from)..=scale.position(segment.to)).contains(&column);
         let verdicts = || strip.segments.iter().filter(touches).map(|segment| segment.verdict);
-        let worst = [SegmentVerdict::Violated, SegmentVerdict::Unknown, SegmentVerdict::Holds]
-            .into_iter()
-            .find(|verdict| verdicts().any(|other| other == *verdict));
+        let worst =
+            [SegmentVerdict::Violated, SegmentVerdict::Unknown, SegmentVerdict::NotTested, SegmentVerdict::Holds]
+                .into_iter()
+                .find(|verdict| verdicts().any(|other| other == *verdict));
         // A column between two samples takes the earlier sample's verdict.
         let before = || {
             strip
@@ -166,7 +172,7 @@ impl StripChart {
     }
 
     fn verdicts(&self) -> Vec<SegmentVerdict> {
-        let all = [SegmentVerdict::Holds, SegmentVerdict::Violated, SegmentVerdict::Unknown];
+        let all = [SegmentVerdict::Holds, SegmentVerdict::Violated, SegmentVerdict::Unknown, SegmentVerdict::NotTested];
         let has = |verdict: &SegmentVerdict| {
             self.strips.iter().any(|strip| strip.segments.iter().any(|segment| segment.verdict == *verdict))
         };

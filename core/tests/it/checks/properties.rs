@@ -36,6 +36,12 @@ fn single_client() -> History {
     HistoryBuilder::new().at(0).acquires(A, Some(10_001)).at(1_000).releases(A, 1).finish()
 }
 
+/// Starts two clients that use no lock.
+fn without_lock(run: &mut HistoryBuilder) {
+    run.header.guarantees.exclusion = false;
+    run.at(0).client(A, ClientEvent::Started { run: 1 }).client(B, ClientEvent::Started { run: 1 });
+}
+
 #[test]
 fn gc_pause_violates_exactly_four_properties() {
     let report = check(&gc_pause().finish());
@@ -53,17 +59,20 @@ fn sequential_holders_violate_nothing() {
     {
         assert_eq!(report.verdict(property), &Verdict::Holds, "{property}");
     }
-    for property in [Property::Continuity, Property::Available, Property::FencingMonotonic, Property::Fairness] {
-        assert_eq!(report.verdict(property), &Verdict::NotApplicable, "{property}");
+    for property in [Property::Continuity, Property::Available] {
+        assert_eq!(report.verdict(property), &Verdict::NotTested, "{property}");
     }
-    for property in [Property::NoOversell, Property::ExactlyOnce] {
+    for property in [Property::FencingMonotonic, Property::Fairness, Property::NoOversell, Property::ExactlyOnce] {
         assert_eq!(report.verdict(property), &Verdict::NotApplicable, "{property}");
     }
 }
 
 #[test]
 fn exclusion_is_not_tested_by_one_client_or_without_a_lock() {
-    assert_verdict(&single_client(), Property::MutualExclusion, Verdict::NotApplicable);
+    assert_verdict(&single_client(), Property::MutualExclusion, Verdict::NotTested);
+    let mut in_turn = HistoryBuilder::new();
+    in_turn.at(0).acquires(A, None).at(1_000).releases(A, 1).at(2_000).acquires(B, None).at(3_000).releases(B, 2);
+    assert_verdict(&in_turn.finish(), Property::MutualExclusion, Verdict::NotTested);
     let mut run = gc_pause();
     run.header.guarantees.exclusion = false;
     let report = check(&run.finish());
@@ -97,7 +106,7 @@ fn write_is_stale_only_after_newer_holders_request() {
     let mut run = HistoryBuilder::new();
     run.at(0).acquires(A, Some(10_001)).reads(A).at(10_001).expires(1).granted(B, Some(20_002)).enters(B);
     run.at(11_000).writes(A).fails_to_release(A).at(12_000).releases(B, 2);
-    assert_verdict(&run.finish(), Property::NoStaleWrite, Verdict::NotApplicable);
+    assert_verdict(&run.finish(), Property::NoStaleWrite, Verdict::NotTested);
 }
 
 #[test]
@@ -128,6 +137,7 @@ fn later_write_can_restore_lost_update() {
 #[test]
 fn atomic_updates_are_never_lost() {
     let mut run = HistoryBuilder::new();
+    without_lock(&mut run);
     for (client, base) in [(A, 0), (B, 1), (C, 2)] {
         let result = VersionedValue { base, version: base + 1, value: "x".into() };
         run.at(u64::from(base)).effect(client, Operation::Atomic, Outcome::Accepted(result));
@@ -166,7 +176,7 @@ fn takeover_is_not_foreign_release() {
         .granted(B, Some(15_001))
         .enters(B);
     run.at(6_000).releases(B, 2).fails_to_release(A);
-    assert_verdict(&run.finish(), Property::NoForeignRelease, Verdict::NotApplicable);
+    assert_verdict(&run.finish(), Property::NoForeignRelease, Verdict::NotTested);
     assert_violated(&run.finish(), Property::MutualExclusion, 1);
 }
 
@@ -177,7 +187,7 @@ fn reply_after_expiry_is_false_success() {
     run.at(17_000).resumes(A).enters(A).fails_to_release(A);
     assert_violated(&run.finish(), Property::NoFalseSuccess, 1);
     assert_verdict(&single_client(), Property::NoFalseSuccess, Verdict::Holds);
-    assert_verdict(&HistoryBuilder::new().at(0).waits(A).finish(), Property::NoFalseSuccess, Verdict::NotApplicable);
+    assert_verdict(&HistoryBuilder::new().at(0).waits(A).finish(), Property::NoFalseSuccess, Verdict::NotTested);
 }
 
 #[test]
@@ -217,7 +227,7 @@ fn abandoned_lock_without_ttl_is_deadlock() {
     let mut leased = HistoryBuilder::new();
     leased.at(0).acquires(A, Some(10_001)).at(1_000).crashes(A).at(10_001).expires(1);
     assert_verdict(&leased.finish(), Property::NoDeadlock, Verdict::Holds);
-    assert_verdict(&HistoryBuilder::new().finish(), Property::NoDeadlock, Verdict::NotApplicable);
+    assert_verdict(&HistoryBuilder::new().finish(), Property::NoDeadlock, Verdict::NotTested);
 }
 
 #[test]
@@ -246,7 +256,7 @@ fn manually_resolved_deadlock_is_still_reported() {
     let mut run = HistoryBuilder::new();
     run.at(0).acquires(A, None).at(1_000).crashes(A).at(7_200_000).grant_ends(1, GrantEnd::Removed, None);
     assert_violated(&run.finish(), Property::NoDeadlock, 1);
-    assert_verdict(&run.finish(), Property::NoForeignRelease, Verdict::NotApplicable);
+    assert_verdict(&run.finish(), Property::NoForeignRelease, Verdict::NotTested);
 }
 
 #[test]
@@ -293,14 +303,14 @@ fn quiescence_with_waiter_violates_progress() {
     run.at(0).acquires(A, Some(10_001)).at(500).waits(B).at(1_000).releases(A, 1).at(1_001);
     assert_violated(&run.finish(), Property::Progress, 1);
     assert_verdict(&sequential_holders().finish(), Property::Progress, Verdict::Holds);
-    assert_verdict(&single_client(), Property::Progress, Verdict::NotApplicable);
+    assert_verdict(&single_client(), Property::Progress, Verdict::NotTested);
 }
 
 #[test]
 fn progress_is_not_required_during_faults() {
     let mut run = HistoryBuilder::new();
     run.at(0).fault(FaultEvent::Down { node: REDIS }).waits(A).at(100_000);
-    assert_verdict(&run.clone().end(EndReason::TimeLimit), Property::Progress, Verdict::NotApplicable);
+    assert_verdict(&run.clone().end(EndReason::TimeLimit), Property::Progress, Verdict::NotTested);
     assert_violated(&run.end(EndReason::TimeLimit), Property::Available, 1);
 }
 
@@ -346,6 +356,7 @@ fn overwritten_sale_counts_toward_overselling() {
     let mut run = HistoryBuilder::new();
     run.header.resource.kind = ResourceKind::Stock;
     run.header.resource.initial = 1;
+    without_lock(&mut run);
     run.at(0).reads(A).reads(B).writes(A);
     assert_verdict(&run.clone().finish(), Property::NoOversell, Verdict::Holds);
     run.writes(B);
@@ -357,7 +368,7 @@ fn overwritten_sale_counts_toward_overselling() {
 fn detects_duplicate_and_missed_jobs() {
     let job = |writes: &[locklab_core::wire::ClientId]| {
         let mut run = HistoryBuilder::new();
-        run.header.resource.kind = ResourceKind::Job;
+        (run.header.resource.kind, run.header.guarantees.exclusion) = (ResourceKind::Job, false);
         run.at(0).client(A, ClientEvent::Started { run: 1 });
         for client in writes {
             run.reads(*client).writes(*client);
@@ -374,7 +385,7 @@ fn detects_duplicate_and_missed_jobs() {
 fn scheduled_runs_are_checked_separately() {
     let started = |client, run| (client, ClientEvent::Started { run });
     let mut run = HistoryBuilder::new();
-    run.header.resource.kind = ResourceKind::Job;
+    (run.header.resource.kind, run.header.guarantees.exclusion) = (ResourceKind::Job, false);
     for (client, event) in [started(A, 1), started(B, 1)] {
         run.at(0).client(client, event);
     }

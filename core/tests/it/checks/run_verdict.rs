@@ -42,6 +42,10 @@ fn stale_write_that_passes_a_version_check_leaves_data_safe() {
 fn data_is_not_called_safe_without_evidence() {
     let no_writes = overlapping_holders(Guard::None).finish();
     assert_eq!(summary(&no_writes), "Lock property violated");
+    let mut alone = HistoryBuilder::new();
+    alone.at(0).acquires(A, Some(10_001)).reads(A).at(10_001).expires(1).at(11_000).writes(A).fails_to_release(A);
+    alone.at(12_000).acquires(B, Some(22_001)).reads(B).writes(B).releases(B, 2);
+    assert_eq!(summary(&alone.finish()), "Lock property violated", "the data was never at risk");
     let truncated = overlapping_holders(Guard::Fencing).write_rejected(A, "34").end(EndReason::EventLimit);
     assert_eq!(summary(&truncated), "Lock property violated");
 }
@@ -52,7 +56,7 @@ fn no_violations_requires_a_complete_run_that_used_the_lock() {
     assert_eq!(check(&run.clone().finish()).run_verdict, RunVerdict::NotTested);
     run.at(0).acquires(A, Some(10_001)).at(1_000).releases(A, 1);
     assert_eq!(check(&run.clone().end(EndReason::EventLimit)).run_verdict, RunVerdict::Unknown);
-    assert_eq!(summary(&run.finish()), "No violations");
+    assert_eq!(summary(&run.finish()), "No violations (clients never contended)");
 }
 
 #[test]

@@ -161,7 +161,7 @@ fn summary(search: &Search) -> String {
     for (property, answer) in search.answers() {
         let answer = match answer {
             Answer::Holds => "holds".into(),
-            Answer::NotApplicable => "not applicable".into(),
+            Answer::NotTested => "not applicable".into(),
             Answer::Unknown => "unknown".into(),
             Answer::Violated(counterexample) => {
                 let faults = scenario::format_faults(&counterexample.faults, &search.plan().header);

@@ -93,7 +93,7 @@ fn exhaustive(scenario: &Scenario, lock: &LockSpec, faults: &str, durations: Fau
     while search.advance(10_000) == Progress::Running {}
     let answers = search.answers().map(|(_, answer)| match answer {
         Answer::Violated(counterexample) => Some(counterexample.cost.time()),
-        Answer::Holds | Answer::NotApplicable => None,
+        Answer::Holds | Answer::NotTested => None,
         Answer::Unknown => panic!("the search should be conclusive"),
     });
     answers.collect()

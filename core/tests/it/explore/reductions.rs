@@ -73,7 +73,7 @@ fn run_search(text: &str, lock: &str, faults: &str, reductions: Reductions) -> (
     let verdicts = search.answers().map(|(property, answer)| match answer {
         Answer::Violated(counterexample) => (property, Verdict::Violated(counterexample.cost)),
         Answer::Holds => (property, Verdict::Holds),
-        Answer::NotApplicable => (property, Verdict::NotApplicable),
+        Answer::NotTested => (property, Verdict::NotApplicable),
         Answer::Unknown => (property, Verdict::Unknown),
     });
     (search.states(), verdicts.collect())

@@ -44,6 +44,6 @@ fn missed(scenario: &Scenario, lock: &LockSpec, violated: &[Property]) -> Result
     if search.advance(MAX_STATES) == Progress::Running {
         return Err("too many states for this test");
     }
-    let missed = search.answers().filter(|(_, answer)| matches!(answer, Answer::Holds | Answer::NotApplicable));
+    let missed = search.answers().filter(|(_, answer)| matches!(answer, Answer::Holds | Answer::NotTested));
     Ok(missed.map(|(property, _)| property).collect())
 }

@@ -57,7 +57,7 @@ impl Case<'_> {
         while search.advance(10_000) == Progress::Running {}
         let costs = search.answers().map(|(property, answer)| match answer {
             Answer::Violated(counterexample) => Some(counterexample.cost),
-            Answer::Holds | Answer::NotApplicable => None,
+            Answer::Holds | Answer::NotTested => None,
             Answer::Unknown => panic!("{property}: the search should be conclusive"),
         });
         costs.collect()

@@ -80,7 +80,7 @@ fn search_misses_no_violation_caused_by_a_delayed_reply() {
         let mut search = Search::new(&scenario, lock, budget, &violated).expect("compatible lock");
         let _: Progress = search.advance(60_000);
         for (property, answer) in search.answers() {
-            let is_missed = matches!(answer, Answer::Holds | Answer::NotApplicable);
+            let is_missed = matches!(answer, Answer::Holds | Answer::NotTested);
             assert!(!is_missed, "{}: {property} can be violated, but the answer is {answer:?}", lock.name);
         }
         searched += usize::from(!violated.is_empty());

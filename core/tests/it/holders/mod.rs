@@ -32,7 +32,7 @@ fn search(text: &str, faults: &str, properties: &[Property]) -> Vec<&'static str
     let names = search.answers().map(|(_, answer)| match answer {
         Answer::Violated(_) => "violated",
         Answer::Holds => "holds",
-        Answer::NotApplicable => "not-applicable",
+        Answer::NotTested => "not-applicable",
         Answer::Unknown => "unknown",
     });
     names.collect()

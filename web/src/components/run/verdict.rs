@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use locklab_core::api::CoverageReport;
 use locklab_core::check::{Property, Verdict};
 use locklab_core::explore::envelope::Axis;
 use locklab_core::i18n::Language;
@@ -11,6 +12,7 @@ use yew::{Callback, Html, Properties, classes, component, html};
 use super::outcome::violation_list;
 use super::verdict_style;
 use crate::browser;
+use crate::components::prose::coverage;
 use crate::messages::messages;
 use crate::state::{Action, AnalysisAction, AnalysisKind, LoadedRun, Panel, Run};
 
@@ -64,11 +66,13 @@ pub fn PropertyList(properties: &PropertyListProperties) -> Html {
     html! {
         <section class={classes!("card", "properties", verdict_style(run.report.run_verdict).1)}>
             { violations(run, *language) }
-            { row(messages.unknown, "is-unknown", run, *language, |verdict| *verdict == Verdict::Unknown) }
+            { row(messages.unknown, "is-unknown", run, *language, &Verdict::Unknown) }
             if let Some(reason) = &run.report.untracked {
                 <p class="small">{ reason.in_language(*language).to_owned() }</p>
             }
-            { row(messages.holds, "is-ok", run, *language, |verdict| *verdict == Verdict::Holds) }
+            { row(messages.holds, "is-ok", run, *language, &Verdict::Holds) }
+            { row(messages.untested, "is-ok", run, *language, &Verdict::NotTested) }
+            { coverage(&CoverageReport::of_run(&run.report.coverage, &run.history), *language) }
             <details>
                 <summary>{ messages.property_details }</summary>
                 <dl>
@@ -105,10 +109,9 @@ fn violations(run: &Run, language: Language) -> Html {
     }
 }
 
-/// Renders the properties whose verdict satisfies `predicate`.
-fn row(label: &str, class: &'static str, run: &Run, language: Language, predicate: fn(&Verdict) -> bool) -> Html {
-    let matching: Vec<Property> =
-        run.report.verdicts.iter().filter(|(_, verdict)| predicate(verdict)).map(|(property, _)| *property).collect();
+/// Renders the properties that have a verdict.
+fn row(label: &str, class: &'static str, run: &Run, language: Language, verdict: &Verdict) -> Html {
+    let matching = run.report.properties_with(verdict);
     if matching.is_empty() {
         return Html::default();
     }

@@ -8,6 +8,7 @@ use locklab_core::tr;
 use locklab_core::view::svg::StyleSheet;
 use yew::{Html, Properties, component, html};
 
+use crate::components::prose::coverage;
 use crate::messages::messages;
 
 /// Narrower charts are scaled down instead of being laid out again.
@@ -27,7 +28,7 @@ pub fn EnvelopeResults(properties: &EnvelopeResultsProperties) -> Html {
     let messages = messages(language);
     let width = properties.width.saturating_sub(CARD_PADDING_PIXELS).max(MIN_CHART_PIXELS);
     let chart = report.chart(language).svg(language, width.into(), StyleSheet::External);
-    let notes = report.notes().into_iter().chain([report.coverage()]);
+    let notes = report.notes().into_iter().chain([report.extent()]);
     html! {
         <div class="envelope-results" role="status">
             <div class="chart-scroll" tabindex="0" role="group" aria-label={messages.envelope_title}>
@@ -41,6 +42,7 @@ pub fn EnvelopeResults(properties: &EnvelopeResultsProperties) -> Html {
             } else {
                 { intervals(report, language) }
             }
+            { coverage(&report.coverage, language) }
             if !report.thresholds.is_empty() {
                 <h4>{ messages.threshold_counterexamples }</h4>
                 <ul class="counterexamples">

@@ -7,7 +7,7 @@ use locklab_core::check::Property;
 use locklab_core::i18n::{Language, Text};
 use yew::{Html, Properties, classes, component, html, use_memo};
 
-use crate::components::prose::{definitions, with_code};
+use crate::components::prose::{coverage, definitions, with_code};
 use crate::components::run::verdict_style;
 use crate::messages::messages;
 use crate::state::LoadedRun;
@@ -42,8 +42,9 @@ pub fn SearchResults(properties: &SearchResultsProperties) -> Html {
                         <p class="small">{ reason.in_language(language).to_owned() }</p>
                     }
                     { property_row(report, SearchVerdict::Holds, language) }
-                    { property_row(report, SearchVerdict::NotApplicable, language) }
-                    <p class="muted small">{ report.coverage().in_language(language) }</p>
+                    { property_row(report, SearchVerdict::NotTested, language) }
+                    { coverage(&report.coverage, language) }
+                    <p class="muted small">{ report.extent().in_language(language) }</p>
                 </div>
             </section>
             if let Some(first) = &*first {
@@ -63,7 +64,7 @@ fn property_row(report: &ExploreReport, verdict: SearchVerdict, language: Langua
         SearchVerdict::Violated => (messages.violations, "is-violated"),
         SearchVerdict::Unknown => (messages.unknown, "is-unknown"),
         SearchVerdict::Holds => (messages.holds, "is-ok"),
-        SearchVerdict::NotApplicable => (messages.untested, "is-ok"),
+        SearchVerdict::NotTested | SearchVerdict::NotApplicable => (messages.untested, "is-ok"),
     };
     let name = if verdict == SearchVerdict::Violated { Property::violation } else { Property::title };
     if properties.is_empty() {

@@ -7,6 +7,7 @@ use locklab_core::explore::risk::format_number;
 use locklab_core::i18n::Language;
 use yew::{Html, Properties, component, html};
 
+use crate::components::prose::coverage;
 use crate::messages::messages;
 
 #[derive(PartialEq, Properties)]
@@ -23,6 +24,7 @@ pub fn RiskResults(properties: &RiskResultsProperties) -> Html {
     html! {
         <div class="risk-results" role="status">
             <dl>{ for report.properties.iter().map(|risk| estimates(risk, language)) }</dl>
+            { coverage(&report.coverage, language) }
             <h4>{ messages.risk_sources }</h4>
             <div class="chart-scroll" tabindex="0" role="group" aria-label={messages.risk_sources}>
                 <table class="strata">
@@ -56,9 +58,13 @@ fn estimates(risk: &PropertyRisk, language: Language) -> Html {
     html! {
         <div data-risk={risk.property.name()}>
             <dt>{ risk.property.violation().in_language(language) }</dt>
-            { for rates.map(|(label, rate)| html! {
-                <dd><span class="muted">{ label }</span>{ " " }{ rate.in_language(language) }</dd>
-            }) }
+            if let Some(reason) = risk.untested() {
+                <dd>{ reason.in_language(language).to_owned() }</dd>
+            } else {
+                { for rates.map(|(label, rate)| html! {
+                    <dd><span class="muted">{ label }</span>{ " " }{ rate.in_language(language) }</dd>
+                }) }
+            }
             if let Some(code) = &risk.replay_code {
                 <dd><a href={format!("#{code}")}>{ messages.open_example }</a></dd>
             }

@@ -25,51 +25,56 @@ pub struct RunKeys {
 }
 
 impl RunKeys {
-    /// Returns each master with a shell command that deletes its keys.
-    pub fn commands(&self) -> impl Iterator<Item = (&RedisEndpoint, String)> {
-        self.masters.iter().map(|master| {
-            let cli = master.redis_cli();
-            // One key per `DEL`, because a cluster rejects keys from different slots.
-            (master, format!("{cli} --scan --pattern '{}*' | xargs -I {{}} {cli} DEL {{}}", self.prefix))
+    /// Returns a shell command that deletes the keys on one master.
+    pub fn command(&self, master: &RedisEndpoint) -> String {
+        let cli = master.redis_cli();
+        // One key per `DEL`, because a cluster rejects keys from different slots.
+        format!("{cli} --scan --pattern '{}*' | xargs -I {{}} {cli} DEL {{}}", self.prefix)
+    }
+
+    /// Deletes the keys, and returns the masters on which that failed. Works in parallel, so that the timeouts of hung
+    /// servers do not add up.
+    pub fn remove(&self) -> Vec<RedisEndpoint> {
+        let fails = |master: &RedisEndpoint| !matches!(self.remove_from(master), Ok(true));
+        // After a failover or resharding, the keys are on other servers.
+        let follow = |seed: &Seed| {
+            let current = ExternalDeployment::discover(seed).ok()?.endpoints();
+            let new = current.iter().filter(|master| !self.masters.contains(master));
+            let failed: Vec<RedisEndpoint> = new.filter(|master| fails(master)).cloned().collect();
+            Some((current, failed))
+        };
+        thread::scope(|scope| {
+            let old: Vec<_> = self.masters.iter().map(|master| (master, scope.spawn(move || fails(master)))).collect();
+            let seeds: Vec<_> = self.seeds.iter().map(|seed| scope.spawn(move || follow(seed))).collect();
+            let found: Vec<_> = seeds.into_iter().map(|seed| seed.join().ok().flatten()).collect();
+            // A former master takes its data from the new one.
+            let is_former =
+                |master| found.iter().all(|found| found.as_ref().is_some_and(|(now, _)| !now.contains(master)));
+            let old = old.into_iter().filter_map(|(master, failed)| failed.join().unwrap_or(true).then_some(master));
+            let new = found.iter().flatten().flat_map(|(_, failed)| failed);
+            old.filter(|master| !is_former(*master)).chain(new).cloned().collect()
         })
     }
 
-    /// Deletes the keys wherever possible. Works in parallel, so that the timeouts of hung servers do not add up.
-    pub fn remove(&self) {
-        thread::scope(|scope| {
-            for master in &self.masters {
-                scope.spawn(move || self.remove_from(master));
-            }
-            // After a failover or resharding, the keys are on other servers.
-            for seed in &self.seeds {
-                scope.spawn(move || {
-                    let current = ExternalDeployment::discover(seed)?.endpoints();
-                    current
-                        .iter()
-                        .filter(|master| !self.masters.contains(master))
-                        .try_for_each(|master| self.remove_from(master))
-                });
-            }
-        });
-    }
-
-    fn remove_from(&self, master: &RedisEndpoint) -> Result<(), LiveError> {
+    /// Returns whether the server deleted all keys in time.
+    fn remove_from(&self, master: &RedisEndpoint) -> Result<bool, LiveError> {
         let mut connection = master.connect()?;
         let mut cursor = Some(String::from("0"));
         let deadline = Deadline::after(SCAN_TIMEOUT);
-        while let Some(position) = cursor.filter(|_| !deadline.has_passed()) {
+        while let Some(position) = cursor.take_if(|_| !deadline.has_passed()) {
             let reply =
                 connection.query(&["SCAN", &position, "MATCH", &format!("{}*", self.prefix), "COUNT", "1000"])?;
-            let [next, keys] = items(&reply) else { break };
+            let [next, keys] = items(&reply) else { return Ok(false) };
             for key in items(keys) {
                 if let Reply::Bulk(key) = key
                     && key.starts_with(self.prefix.as_bytes())
+                    && let Reply::Error(_) = connection.run(&Command::new([b"DEL", key.as_slice()]))?
                 {
-                    connection.run(&Command::new([b"DEL", key.as_slice()]))?;
+                    return Ok(false);
                 }
             }
             cursor = next.text().filter(|next| next != "0");
         }
-        Ok(())
+        Ok(cursor.is_none())
     }
 }

@@ -1,0 +1,123 @@
+//! The exit code and the JUnit result of every headline.
+
+use super::{GC_PAUSE, locklab, locklab_with};
+
+/// Two clients that contend for a lock, without a fault or an expectation.
+const PLAIN: &str = r#"
+title = "plain"
+[lock]
+kind = "token-lua"
+ttl = "10s"
+wait = "5s"
+retry = "1s"
+[[client]]
+name = "A"
+work = "3s"
+[[client]]
+name = "B"
+starts = "1s"
+work = "3s"
+"#;
+
+const PAUSE: &str = "[[fault]]\npause = 'A'\nat = 'A.acquired'\nfor = '20s'\n";
+const NEVER_FIRES: &str = "[[fault]]\npause = 'A'\nat = 'A.renewed'\nfor = '20s'\n";
+const TAKEN_KEY: &str = "[[fault]]\ncommand = 'SET lock data'\nat = '0s'\n";
+const NO_SUCH_COMMAND: &str = "[[fault]]\npause = 'A'\nat = 'A.sent SETT'\nfor = '1s'\n";
+const ACQUIRES: &str = "[expect]\nevents = ['A.acquired']\n";
+const FINISHES: &str = "[expect]\nevents = ['A.finished']\n";
+
+/// Checks a command's first line, its exit code, and that JUnit has a failure unless that is 0.
+#[track_caller]
+fn assert_result(command: &str, input: &str, headline: &str, code: i32) {
+    let args: Vec<&str> = command.split(' ').collect();
+    let text = locklab_with(&args, &[], input.as_bytes());
+    let first = text.stdout.lines().next().unwrap_or_default();
+    assert!(first.starts_with(headline), "{command}: {first}{}", text.stderr);
+    assert_eq!(text.stderr.contains("nothing was tested"), code == 2, "{command}: {}", text.stderr);
+    assert_eq!(text.code, Some(code), "{command}: {first}");
+    if matches!(args[0], "run" | "replay" | "check-history") {
+        let junit = locklab_with(&[&args[..], &["--format", "junit"]].concat(), &[], input.as_bytes());
+        assert_eq!((junit.code, junit.stdout.contains("<failure ")), (Some(code), code != 0), "{command}: {first}");
+    }
+}
+
+#[test]
+fn a_run_passes_only_if_it_tested_something_and_was_clean_or_as_expected() {
+    let cases: [(&str, &[&str], &str, i32); 19] = [
+        ("-", &[], "No violations", 0),
+        ("- --set B.starts=5s", &[], "No violations (clients never contended)", 0),
+        ("- --set time_limit=2s", &[], "No violations (a client is still waiting)", 0),
+        ("-", &[NEVER_FIRES], "No violations (fault 1 had no effect)", 1),
+        ("-", &[NEVER_FIRES, ACQUIRES], "No violations (fault 1 had no effect) (not as expected)", 1),
+        ("-", &[NEVER_FIRES, ACQUIRES, "ineffective_faults = [1]"], "No violations (fault 1 had no effect) (as", 0),
+        ("-", &[TAKEN_KEY], "Not tested (no client acquired the lock)", 1),
+        ("-", &[TAKEN_KEY, FINISHES], "Not tested (no client acquired the lock) (not as expected)", 1),
+        ("-", &[TAKEN_KEY, FINISHES, "metrics = { grants = 0 }"], "Not tested (no client acquired the lock) (as", 0),
+        ("- --lock none --set B.starts=5s", &[], "Not tested (nothing in the run could have violated", 1),
+        ("- --set time_limit=2s --set wait=forever", &[TAKEN_KEY], "Unknown (the run ended too early)", 1),
+        ("-", &[PAUSE], "Lock property violated: lease overrun", 1),
+        ("expiry/gc-pause --lock fenced", &[], "Lock property violated, data safe", 0),
+        ("expiry/gc-pause --lock fenced --set ttl=9s", &[], "Lock property violated, data safe", 1),
+        ("expiry/gc-pause --lock token-lua", &[], "Data corrupted: 1 stale write accepted, 1 update lost (as", 0),
+        ("expiry/gc-pause --lock redis-py", &[], "Data corrupted", 1),
+        ("expiry/gc-pause --lock redis-py --set ttl=60s", &[], "No violations", 0),
+        ("-", &[NO_SUCH_COMMAND], "Not applicable", 2),
+        ("-", &[NO_SUCH_COMMAND, ACQUIRES], "Not applicable (not as expected)", 1),
+    ];
+    for (args, additions, headline, code) in cases {
+        assert_result(&format!("run {args}"), &format!("{PLAIN}{}", additions.concat()), headline, code);
+    }
+}
+
+#[test]
+fn a_history_passes_only_if_it_is_complete_and_clean() {
+    let history = |ttl| locklab(&["run", GC_PAUSE, "--lock", "token-lua", "--set", ttl, "--format", "history"]).stdout;
+    let clean = history("ttl=60s");
+    let (header, end) = (clean.lines().next().unwrap(), clean.lines().last().unwrap());
+    assert_result("check-history -", &clean, "No violations", 0);
+    assert_result("check-history -", &history("ttl=9s"), "Data corrupted", 1);
+    assert_result("check-history -", header, "Unknown", 1);
+    assert_result("check-history -", &format!("{header}\n{end}"), "Not tested", 1);
+    assert_result("check-history -", &clean.replace("\"idle\"", "\"event-limit\""), "Unknown", 1);
+}
+
+#[test]
+fn a_replay_and_a_comparison_of_one_scenario_follow_the_rule_for_runs() {
+    for (lock, headline, code) in [("token-lua", "Data corrupted", 0), ("redis-py", "Data corrupted", 1)] {
+        let replay_code = super::replay_code(&locklab(&["run", GC_PAUSE, "--lock", lock]));
+        assert_result(&format!("replay {replay_code}"), "", headline, code);
+        assert_result(&format!("compare {GC_PAUSE} --lock {lock}"), "", "GC pause", code);
+    }
+}
+
+#[test]
+fn a_search_passes_only_if_it_tested_what_was_asked() {
+    let (alone, _) = PLAIN.split_once("[[client]]\nname = \"B\"").unwrap();
+    for (args, scenario, headline, code) in [
+        ("", PLAIN, "No violations within the search bounds", 0),
+        ("", alone, "No violations within the search bounds (clients never contended)", 0),
+        (" --property mutual-exclusion", alone, "Not tested: no run could have violated mutual-exclusion", 1),
+        (" --property no-overrun --property no-oversell", PLAIN, "Not tested: no run could have violated no-overs", 1),
+        (" --faults pause=1", alone, "Lock property violated: ", 1),
+    ] {
+        assert_result(&format!("explore -{args}"), scenario, headline, code);
+    }
+}
+
+#[test]
+fn a_sweep_or_an_estimate_fails_if_it_tested_nothing() {
+    let (alone, _) = PLAIN.split_once("[[client]]\nname = \"B\"").unwrap();
+    let model = "--model docs/models/java-service.toml --runs 100";
+    for (command, scenario, finding, code) in [
+        ("envelope - --vary pause --property no-overrun".into(), alone.into(), "no-overrun: holds from", 0),
+        ("envelope - --vary pause --property mutual-exclusion".into(), alone.into(), "exclusion: not tested from", 1),
+        ("envelope - --vary pause --scripted-faults".into(), [PLAIN, NEVER_FIRES].concat(), "overrun: not tested", 1),
+        (format!("risk - {model} --property no-overrun"), alone.into(), "per acquisition", 0),
+        (format!("risk - {model} --property mutual-exclusion"), alone.into(), "Not tested: no sampled run", 1),
+    ] {
+        let (command, scenario): (String, String) = (command, scenario);
+        let output = locklab_with(&command.split(' ').collect::<Vec<_>>(), &[], scenario.as_bytes());
+        assert!(output.stdout.contains(finding), "{command}: {}{}", output.stdout, output.stderr);
+        assert_eq!(output.code, Some(code), "{command}");
+    }
+}
