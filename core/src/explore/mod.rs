@@ -24,5 +24,7 @@ mod swarm;
 pub use budget::{BudgetError, fault_class, parse_budget, scenario_budget, scenario_durations};
 pub use cost::Cost;
 pub use counterexample::Counterexample;
-pub use search::{Answer, Arrivals, Bound, FaultModel, Lane, Progress, Reductions, Search, SearchCoverage, SearchOptions, Summary};
+pub use search::{
+    Answer, Arrivals, Bound, FaultModel, Lane, Progress, Reductions, Search, SearchCoverage, SearchOptions, Summary,
+};
 pub use swarm::{Swarm, SwarmRun};

@@ -143,7 +143,8 @@ fn thresholds(sweep: &Sweep, row: &Row) -> Result<Vec<Threshold>, Error> {
             let loaded = sweep.loaded.with_changes(found.apply_to(scenario, search.plan()), &sweep.lock);
             let choices = recorded_choices(found.choices.clone());
             let moves_starts = !found.starts.is_empty();
-let counterexample = CounterexampleReport::new(property, found.cost, moves_starts, &loaded, &sweep.lock, choices)?;
+            let counterexample =
+                CounterexampleReport::new(property, found.cost, moves_starts, &loaded, &sweep.lock, choices)?;
             thresholds.push(Threshold { property, value, second_axis: row.second_axis, counterexample });
             break;
         }

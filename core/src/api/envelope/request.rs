@@ -117,8 +117,8 @@ impl Sweep {
         let plan = Plan::new(&loaded.scenario, &lock)?;
         let properties = properties::select(&request.properties, &Property::DEFAULT);
         plan.check_decidable(&properties)?;
-let (axis, arrivals, requested) = (request.axis, request.arrivals, request.properties.clone());
-Ok(Sweep { loaded, lock, axis, properties, requested, plan, faults, arrivals })
+        let (axis, arrivals, requested) = (request.axis, request.arrivals, request.properties.clone());
+        Ok(Sweep { loaded, lock, axis, properties, requested, plan, faults, arrivals })
     }
 
     /// Returns the initial grid as `(from, to, step)`.

@@ -100,10 +100,10 @@ pub(super) fn bounds(
     if plan.params.iter().any(|params| params.jitter > Span::ZERO) {
         bounds.push(Bound::JitterExtremes);
     }
-if bounds.contains(&Bound::FaultStarts) || is_free {
-let truncations: Vec<ProfileTruncation> = truncations.collect();
-bounds.extend(truncations.iter().any(|hit| hit.steps).then_some(Bound::ProfileStepsTruncated));
-bounds.extend(truncations.iter().any(|hit| hit.waits || hit.margins).then_some(Bound::ProfileTimingsTruncated));
+    if bounds.contains(&Bound::FaultStarts) || is_free {
+        let truncations: Vec<ProfileTruncation> = truncations.collect();
+        bounds.extend(truncations.iter().any(|hit| hit.steps).then_some(Bound::ProfileStepsTruncated));
+        bounds.extend(truncations.iter().any(|hit| hit.waits || hit.margins).then_some(Bound::ProfileTimingsTruncated));
     }
     bounds
 }

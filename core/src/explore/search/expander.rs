@@ -305,7 +305,7 @@ impl Expander<'_> {
     fn record_coverage(&mut self, world: &CheckedWorld) {
         let coverage = &mut self.lane.coverage;
         world.sink().checker.add_coverage_to(&mut coverage.runs);
-        if let (FaultModel::Searched(budget, _), Some(left)) = (self.search.fault_model, world.remaining_budget())
+        if let (FaultModel::Searched(budget, _), Some(left)) = (self.search.options.faults, world.remaining_budget())
             && left != budget
         {
             let used = budget.iter().filter(|(class, count)| left.count(*class) < *count);

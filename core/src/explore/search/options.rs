@@ -5,7 +5,9 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use crate::explore::sink::CheckerSink;
-use crate::sim::{ClientPlan, FaultBudget, FaultDurations, Model, NotApplicable, Plan, ProfileTruncation, TimingProfile, World};
+use crate::sim::{
+    ClientPlan, FaultBudget, FaultDurations, Model, NotApplicable, Plan, ProfileTruncation, TimingProfile, World,
+};
 
 /// What a search chooses, and how.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -65,7 +67,9 @@ impl SearchOptions {
     /// Returns whether the search chooses the start times. It does not for schedules that follow skewed clocks,
     /// because a scenario cannot express every start time for them.
     pub fn has_free_arrivals(&self, plan: &Plan) -> bool {
-        self.arrivals == Arrivals::Free && self.faults != FaultModel::Scripted && !plan.clients.iter().any(ClientPlan::has_skewed_schedule)
+        self.arrivals == Arrivals::Free
+            && self.faults != FaultModel::Scripted
+            && !plan.clients.iter().any(ClientPlan::has_skewed_schedule)
     }
 }
 

@@ -64,6 +64,7 @@ const REACTIONS: [(&str, Reaction); 3] =
 pub(in crate::scenario) const ACQUIRE_REACTIONS: [(&str, Reaction); 4] =
     [REACTIONS[0], REACTIONS[1], REACTIONS[2], ("unlock", Reaction::Unlock)];
 
+/// The maximum number of clients in a scenario.
 pub const MAX_CLIENTS: usize = 64;
 
 const COUNTS: RangeInclusive<i64> = 1..=MAX_CLIENTS as i64;

@@ -4,7 +4,7 @@
 
 use locklab_core::check::Property;
 use locklab_core::explore::envelope::{Envelope, Interval, Outcome, candidate_thresholds, outcomes};
-use locklab_core::explore::{FaultModel, Progress, Search};
+use locklab_core::explore::{Arrivals, FaultModel, Progress, Search, SearchOptions};
 use locklab_core::locks;
 use locklab_core::scenario::Scenario;
 use locklab_core::sim::{FaultBudget, FaultClass, FaultDurations, Plan};
@@ -52,8 +52,13 @@ fn intervals(
         for value in pending {
             let (scenario, fault_model) = point(value);
             let lock = locks::find(lock).expect("built-in lock");
-            let mut search = Search::with_fault_model(&scenario, lock, fault_model, &[Property::NoOverrun])
-                .expect("compatible lock");
+            let mut search = Search::with_options(
+                &scenario,
+                lock,
+                SearchOptions::new(fault_model, Arrivals::Scripted),
+                &[Property::NoOverrun],
+            )
+            .expect("compatible lock");
             while search.advance(10_000) == Progress::Running {}
             envelope.record(value, outcomes(&search));
         }

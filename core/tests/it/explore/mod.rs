@@ -1,6 +1,7 @@
 //! Tests of the exhaustive search: known verdicts, replayable counterexamples and state counts.
 
 mod api;
+mod arrivals;
 mod envelope;
 mod naive;
 mod parallel;

@@ -1,17 +1,18 @@
 //! A search in lanes or shards must agree with the undivided search, whatever the schedule of its threads.
 
 use locklab_core::check::Property;
-use locklab_core::explore::{Answer, Cost, FaultModel, Progress, Reductions, Search, Summary, parse_budget};
+use locklab_core::explore::{
+    Answer, Arrivals, Cost, Progress, Reductions, Search, SearchOptions, Summary, parse_budget,
+};
 use locklab_core::locks;
-use locklab_core::sim::FaultDurations;
 
 use crate::support;
 
 fn search(lock: &str, properties: &[Property], reductions: Reductions) -> Search {
-    let faults =
-        FaultModel::Searched(parse_budget("pause=1,crash=1").expect("valid budget"), FaultDurations::default());
+    let options =
+        SearchOptions::with_budget(parse_budget("pause=1,crash=1").expect("valid budget"), Arrivals::Scripted);
     let (scenario, lock) = (support::scenario("small", super::SMALL), locks::find(lock).expect("built-in lock"));
-    Search::with_reductions(&scenario, lock, faults, properties, reductions).expect("compatible lock")
+    Search::with_options(&scenario, lock, SearchOptions { reductions, ..options }, properties).expect("compatible lock")
 }
 
 fn undivided(mut search: Search) -> Search {

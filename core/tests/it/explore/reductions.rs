@@ -3,8 +3,9 @@
 use locklab_core::check::Property;
 use locklab_core::explore::{Answer, Arrivals, Cost, Progress, Reductions, Search, SearchOptions, parse_budget};
 use locklab_core::i18n::Language;
-use locklab_core::locks;
-use locklab_core::scenario::Scenario;
+use locklab_core::locks::{self, LockSpec, ServerRequirement};
+use locklab_core::scenario::{ClientSettings, Scenario, Topology};
+use locklab_core::time::Span;
 
 /// A scenario template with two clients and one Redis node. Placeholders start with `@`.
 const SINGLE_NODE: &str = r#"
@@ -58,17 +59,10 @@ events = ["A.acquired"]
 const MAX_STATES: usize = 60_000;
 
 /// Returns the state count and the verdict for each property.
-fn run_search(text: &str, lock: &str, faults: &str, reductions: Reductions) -> (usize, Vec<(Property, Verdict)>) {
-    let scenario = Scenario::parse("small", text).map_err(|errors| errors.render(Language::English));
-    let scenario = scenario.expect("valid input");
-    let lock = locks::find(lock).expect("built-in lock");
-    let options = SearchOptions {
-        reductions,
-        ..SearchOptions::with_budget(parse_budget(faults).expect("valid budget"), Arrivals::Scripted)
-    };
-    let mut search = Search::with_options(&scenario, lock, options, &Property::ALL).expect("compatible lock");
+fn run_search(scenario: &Scenario, lock: &LockSpec, options: SearchOptions) -> (usize, Vec<(Property, Verdict)>) {
+    let mut search = Search::with_options(scenario, lock, options, &Property::ALL).expect("compatible lock");
     while search.advance(1_000) == Progress::Running {
-        assert!(search.states() < MAX_STATES, "too large for a test: {faults} in {text}");
+        assert!(search.states() < MAX_STATES, "too large for a test: {options:?} in {}", scenario.to_toml());
     }
     let verdicts = search.answers().map(|(property, answer)| match answer {
         Answer::Violated(counterexample) => (property, Verdict::Violated(counterexample.cost)),
@@ -89,8 +83,15 @@ enum Verdict {
 
 /// Asserts that both searches agree. Returns the unreduced and reduced state counts and the number of violations.
 fn compare(text: &str, lock: &str, faults: &str) -> [usize; 3] {
-    let (full_states, unreduced) = run_search(text, lock, faults, Reductions::Off);
-    let (reduced_states, reduced) = run_search(text, lock, faults, Reductions::On);
+    let scenario = Scenario::parse("small", text).map_err(|errors| errors.render(Language::English));
+    compare_in(&scenario.expect("valid input"), locks::find(lock).expect("built-in lock"), faults, Arrivals::Scripted)
+}
+
+fn compare_in(scenario: &Scenario, lock: &LockSpec, faults: &str, arrivals: Arrivals) -> [usize; 3] {
+    let options = SearchOptions::with_budget(parse_budget(faults).expect("valid budget"), arrivals);
+    let (full_states, unreduced) = run_search(scenario, lock, SearchOptions { reductions: Reductions::Off, ..options });
+    let (reduced_states, reduced) = run_search(scenario, lock, options);
+    let text = scenario.to_toml();
     assert_eq!(unreduced, reduced, "{faults} in {text}");
     assert!(reduced_states <= full_states, "{reduced_states} of {full_states} with {faults} in {text}");
     [
@@ -189,4 +190,42 @@ fn reductions_change_no_answer_on_three_nodes() {
         reduced_states < full_states && violated > 0,
         "{reduced_states} of {full_states} states, {violated} violations"
     );
+}
+
+/// Clients that start together and retry in lock-step, on three nodes if the lock needs several.
+fn lock_step(lock: &LockSpec, clients: usize) -> Scenario {
+    let mut scenario = Scenario::new("lock-step", lock);
+    if let ServerRequirement::IndependentRedis { .. } = lock.requires {
+        scenario.servers.topology = Some(Topology::Independent { nodes: 3 });
+    }
+    (scenario.lock.retry, scenario.lock.jitter) = (Span::from_secs(1), Span::ZERO);
+    scenario
+        .add_client(ClientSettings { wait: Some(Span::from_secs(2)), ..ClientSettings::new("A", Span::from_secs(2)) });
+    scenario.with_client_count(clients)
+}
+
+#[test]
+#[ignore = "slow; run by cargo xtask test --all"]
+fn reductions_change_no_answer_for_any_built_in_lock() {
+    for lock in locks::all_specs() {
+        compare_in(&lock_step(lock, 2), lock, "crash=1", Arrivals::Scripted);
+        compare_in(&lock_step(lock, 2), lock, "none", Arrivals::Free);
+    }
+}
+
+#[test]
+fn reductions_hide_no_planted_race() {
+    const SET: &str = "SET {key} {token} NX PX {ttl_ms} -> OK: next, nil: retry";
+    const CHECK_THEN_SET: &str = "EXISTS {key} -> 0: next, *: retry\n    SET {key} {token} PX {ttl_ms}";
+    for (header, acquire, clients) in [
+        ("acquire", CHECK_THEN_SET, 3),
+        ("acquire, on a quorum", CHECK_THEN_SET, 2),
+        // The rollback of a failed attempt deletes the winner's keys.
+        ("acquire, on a quorum", SET, 2),
+    ] {
+        let definition = format!("{header}:\n    {acquire}\nrelease:\n    DEL {{key}}\n");
+        let lock = LockSpec::from_definition("planted", &definition).expect("a valid definition");
+        let [full, reduced, violations] = compare_in(&lock_step(&lock, clients), &lock, "none", Arrivals::Scripted);
+        assert!(violations > 0 && reduced < full, "{definition}: {violations} violations, {reduced} of {full} states");
+    }
 }

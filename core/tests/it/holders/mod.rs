@@ -6,7 +6,7 @@ mod rewrites;
 
 use locklab_core::check::Property;
 use locklab_core::choices::Choices;
-use locklab_core::explore::{Answer, FaultModel, Progress, Search, parse_budget};
+use locklab_core::explore::{Answer, Arrivals, FaultModel, Progress, Search, SearchOptions, parse_budget};
 use locklab_core::history::{EventKind, GrantEvent, History, Mode};
 use locklab_core::locks::LockSpec;
 use locklab_core::scenario::Scenario;
@@ -27,7 +27,8 @@ fn run(text: &str) -> History {
 fn search(text: &str, faults: &str, properties: &[Property]) -> Vec<&'static str> {
     let (scenario, lock) = load(text);
     let faults = FaultModel::Searched(parse_budget(faults).expect("valid budget"), FaultDurations::default());
-    let mut search = Search::with_fault_model(&scenario, &lock, faults, properties).expect("compatible lock");
+    let mut search = Search::with_options(&scenario, &lock, SearchOptions::new(faults, Arrivals::Scripted), properties)
+        .expect("compatible lock");
     while search.advance(10_000) == Progress::Running {}
     let names = search.answers().map(|(_, answer)| match answer {
         Answer::Violated(_) => "violated",
