@@ -67,8 +67,9 @@ fn explanations_name_the_injected_fault() {
             let report = check(&history);
             let explanation = crate::explain::explain(&history, &report).texts();
             // Skip violations that also occur without the fault.
-            let baseline_violations: Vec<Property> =
-                check(&replay(&witness, |key| key != "fault" && key != "A.steps")).violated().collect();
+            let adds_fault_to_long_work = matches!(failure_mode, FailureMode::LongWorkAnd(_));
+            let is_kept = |key: &str| key != "fault" && (key != "A.steps" || adds_fault_to_long_work);
+            let baseline_violations: Vec<Property> = check(&replay(&witness, is_kept)).violated().collect();
             if witness.violated.iter().any(|property| baseline_violations.contains(property)) {
                 continue;
             }

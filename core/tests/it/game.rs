@@ -67,7 +67,7 @@ fn an_attempt_over_the_budget_is_rejected() {
     let crash = level.attempt(&with_faults("\n[[fault]]\ncrash = \"A\"\nat = \"A.acquired\"\n"));
     assert!(matches!(crash, Err(AttemptError::OverBudget { class: FaultClass::Crash, .. })));
     assert!(matches!(
-        level.attempt(&with_faults("\n[[fault]]\nevict = \"lock\"\nat = \"A.acquired\"\n")),
+        level.attempt(&with_faults("\n[[fault]]\ncommand = \"DEL lock\"\nat = \"A.acquired\"\n")),
         Err(AttemptError::UnsupportedFault(_))
     ));
 }

@@ -112,7 +112,11 @@ fn run_script(body: &str) -> CommandOutput {
     let text = fs::read_to_string(workspace().join(GC_PAUSE)).unwrap();
     let edited = text.replacen("kind = \"token-lua\"", &definition, 1);
     let scenario = edited.split("[[fault]]").next().unwrap();
-    locklab_with(&["run", "-"], &[], format!("{scenario}[expect]\nevents = [\"A.acquire-failed\"]\n").as_bytes())
+    locklab_with(
+        &["run", "-"],
+        &[],
+        format!("{scenario}[expect]\nevents = [\"A.acquire-failed\"]\nmetrics.grants = 0\n").as_bytes(),
+    )
 }
 
 #[test]

@@ -14,7 +14,7 @@ fn first_line(result: &CommandOutput) -> &str {
 #[test]
 fn lock_file_runs_in_a_built_in_scenario() {
     let result = locklab(&["run", "expiry/gc-pause", "--lock", CUSTOM_LOCK]);
-    assert_eq!((result.code, result.stderr.as_str()), (Some(0), ""), "{}", result.stdout);
+    assert_eq!((result.code, result.stderr.as_str()), (Some(1), ""), "{}", result.stdout);
     assert_eq!(first_line(&result), "Data corrupted: 1 stale write accepted, 1 update lost");
     assert!(result.stdout.contains("lock: our-lock"), "{}", result.stdout);
     assert!(result.stdout.contains("A: SET lock A-1 NX EX 10 → OK"), "{}", result.stdout);
@@ -24,14 +24,14 @@ fn lock_file_runs_in_a_built_in_scenario() {
 fn replay_does_not_need_the_lock_file() {
     let result = locklab(&["run", "expiry/gc-pause", "--lock", CUSTOM_LOCK]);
     let replayed = locklab(&["replay", &replay_code(&result)]);
-    assert_eq!((replayed.code, replayed.stderr.as_str()), (Some(0), ""), "{}", replayed.stdout);
+    assert_eq!((replayed.code, replayed.stderr.as_str()), (Some(1), ""), "{}", replayed.stdout);
     assert_eq!(replayed.stdout, result.stdout);
 }
 
 #[test]
 fn compare_mixes_custom_and_built_in_locks() {
     let result = locklab(&["compare", GC_PAUSE, "--lock", &format!("{CUSTOM_LOCK},fenced")]);
-    assert_eq!((result.code, result.stderr.as_str()), (Some(0), ""), "{}", result.stdout);
+    assert_eq!((result.code, result.stderr.as_str()), (Some(1), ""), "{}", result.stdout);
     let columns: Vec<&str> = result.stdout.lines().nth(2).unwrap_or_default().split_whitespace().collect();
     assert_eq!(columns, ["our-lock", "fenced"]);
 }
@@ -65,7 +65,7 @@ fn comparison_cell_has_a_replay_code() {
     assert_eq!((result.code, result.stderr.as_str()), (Some(0), ""));
     assert!(result.stdout.starts_with("our-lock: client pauses (GC)\n  data corrupted in "), "{}", result.stdout);
     let replayed = locklab(&["replay", &replay_code(&result)]);
-    assert_eq!((replayed.code, replayed.stderr.as_str()), (Some(0), ""));
+    assert_eq!((replayed.code, replayed.stderr.as_str()), (Some(1), ""));
     assert!(replayed.stdout.contains("lock: our-lock\n"), "{}", replayed.stdout);
 }
 
@@ -94,11 +94,11 @@ fn only_run_and_compare_accept_multiple_lock_files() {
     fs::copy(workspace().join(CUSTOM_LOCK), &path).unwrap();
     let path = path.to_str().unwrap();
     let result = locklab(&["compare", GC_PAUSE, "--lock", &format!("{CUSTOM_LOCK},fenced,{path}")]);
-    assert_eq!((result.code, result.stderr.as_str()), (Some(0), ""), "{}", result.stdout);
+    assert_eq!((result.code, result.stderr.as_str()), (Some(1), ""), "{}", result.stdout);
     let columns: Vec<&str> = result.stdout.lines().nth(2).unwrap_or_default().split_whitespace().collect();
     assert_eq!(columns, ["our-lock", "fenced", "theirs"]);
     let result = locklab(&["run", GC_PAUSE, "--lock", CUSTOM_LOCK, "--lock", path]);
-    assert_eq!((result.code, result.stderr.as_str()), (Some(0), ""), "{}", result.stdout);
+    assert_eq!((result.code, result.stderr.as_str()), (Some(1), ""), "{}", result.stdout);
     assert!(result.stdout.contains("2 without an expectation (1 scenario"), "{}", result.stdout);
     let result = locklab(&["explore", GC_PAUSE, "--lock", CUSTOM_LOCK, "--lock", path]);
     assert!(result.stderr.starts_with("error: this command accepts only one lock file"), "{}", result.stderr);
@@ -112,7 +112,7 @@ fn unconditional_renewal_steals_the_lock() {
                    renew every {ttl}/3:\n    SET {key} {token} PX {ttl_ms} -> OK: next\n";
     fs::write(&path, definition).unwrap();
     let result = locklab(&["run", GC_PAUSE, "--lock", path.to_str().unwrap(), "--set", "fault.1.for=9s"]);
-    assert_eq!((result.code, result.stderr.as_str()), (Some(0), ""), "{}", result.stdout);
+    assert_eq!((result.code, result.stderr.as_str()), (Some(1), ""), "{}", result.stdout);
     for part in ["A takes over B's lease", "A-1 PX 10000 → OK; A's lease expires at", " 21.001s", "renewal removed B's"]
     {
         assert!(result.stdout.contains(part), "{part}: {}", result.stdout);

@@ -24,7 +24,7 @@ const NEVER_FIRES: &str = "[[fault]]\npause = 'A'\nat = 'A.renewed'\nfor = '20s'
 const TAKEN_KEY: &str = "[[fault]]\ncommand = 'SET lock data'\nat = '0s'\n";
 const NO_SUCH_COMMAND: &str = "[[fault]]\npause = 'A'\nat = 'A.sent SETT'\nfor = '1s'\n";
 const ACQUIRES: &str = "[expect]\nevents = ['A.acquired']\n";
-const FINISHES: &str = "[expect]\nevents = ['A.finished']\n";
+const GIVES_UP: &str = "[expect]\nevents = ['A.acquire-failed']\n";
 
 /// Checks a command's first line, its exit code, and that JUnit has a failure unless that is 0.
 #[track_caller]
@@ -51,8 +51,8 @@ fn a_run_passes_only_if_it_tested_something_and_was_clean_or_as_expected() {
         ("-", &[NEVER_FIRES, ACQUIRES], "No violations (fault 1 had no effect) (not as expected)", 1),
         ("-", &[NEVER_FIRES, ACQUIRES, "ineffective_faults = [1]"], "No violations (fault 1 had no effect) (as", 0),
         ("-", &[TAKEN_KEY], "Not tested (no client acquired the lock)", 1),
-        ("-", &[TAKEN_KEY, FINISHES], "Not tested (no client acquired the lock) (not as expected)", 1),
-        ("-", &[TAKEN_KEY, FINISHES, "metrics = { grants = 0 }"], "Not tested (no client acquired the lock) (as", 0),
+        ("-", &[TAKEN_KEY, GIVES_UP], "Not tested (no client acquired the lock) (not as expected)", 1),
+        ("-", &[TAKEN_KEY, GIVES_UP, "metrics = { grants = 0 }"], "Not tested (no client acquired the lock) (as", 0),
         ("- --lock none --set B.starts=5s", &[], "Not tested (nothing in the run could have violated", 1),
         ("- --set time_limit=2s --set wait=forever", &[TAKEN_KEY], "Unknown (the run ended too early)", 1),
         ("-", &[PAUSE], "Lock property violated: lease overrun", 1),
@@ -107,7 +107,7 @@ fn a_search_passes_only_if_it_tested_what_was_asked() {
 #[test]
 fn a_sweep_or_an_estimate_fails_if_it_tested_nothing() {
     let (alone, _) = PLAIN.split_once("[[client]]\nname = \"B\"").unwrap();
-    let model = "--model docs/models/java-service.toml --runs 100";
+    let model = "--model docs/models/java-service.toml --runs 1000";
     for (command, scenario, finding, code) in [
         ("envelope - --vary pause --property no-overrun".into(), alone.into(), "no-overrun: holds from", 0),
         ("envelope - --vary pause --property mutual-exclusion".into(), alone.into(), "exclusion: not tested from", 1),

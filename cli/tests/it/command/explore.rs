@@ -21,7 +21,7 @@ fn counterexample_is_reproduced_by_its_replay_code_and_its_faults() {
         .find_map(|line| line.trim().strip_prefix("locklab replay "))
         .expect("a replay code");
     let replayed = locklab(&["replay", code]);
-    assert_eq!((replayed.code, replayed.stderr.as_str()), (Some(0), ""));
+    assert_eq!((replayed.code, replayed.stderr.as_str()), (Some(1), ""));
     assert!(replayed.stdout.contains("concurrent holders [mutual-exclusion]"), "{}", replayed.stdout);
     let faults = output.stdout.lines().find_map(|line| line.trim().strip_prefix("fault = ")).expect("the faults");
     let rerun =
@@ -118,7 +118,7 @@ fn interrupted_search_reports_partial_results() {
     let large = ["explore", GC_PAUSE, "--lock", "fenced", "--faults", "pause=2,crash=1,clock-step=2"];
     let stdout = super::interrupt::output(&[&large[..], &["--property", "no-stale-write"]].concat());
     assert!(stdout.starts_with("Unknown: interrupted"), "{stdout}");
-    assert!(stdout.contains("Unknown:   no-stale-write"), "{stdout}");
+    assert!(stdout.contains("Unknown:     no-stale-write"), "{stdout}");
 }
 
 /// A custom lock that releases with a non-atomic GET and DEL.

@@ -12,7 +12,7 @@ fn replay_reproduces_the_run() {
     for extra_args in [&["--seed", "42"][..], &["--set", "ttl=12s", "--set", "B.starts=3s"]] {
         let run = locklab(&[&["run", GC_PAUSE, "--lock", "fenced"], extra_args].concat());
         let replayed = locklab(&["replay", &replay_code(&run)]);
-        assert_eq!((replayed.code, replayed.stderr.as_str()), (Some(0), ""));
+        assert_eq!((replayed.code, replayed.stderr.as_str()), (run.code, ""));
         assert_eq!(report_body(&replayed), report_body(&run));
     }
 }
@@ -22,7 +22,7 @@ fn replay_code_embeds_a_custom_scenario() {
     let text = std::fs::read_to_string(super::workspace().join(GC_PAUSE)).unwrap().replace("2s", "2500ms");
     let run = locklab_with(&["run", "-", "--lock", "fenced", "--set", "ttl=11s"], &[], text.as_bytes());
     let replayed = locklab(&["replay", &replay_code(&run)]);
-    assert_eq!((replayed.code, replayed.stderr.as_str()), (Some(0), ""));
+    assert_eq!((replayed.code, replayed.stderr.as_str()), (Some(1), ""));
     assert_eq!(report_body(&replayed), report_body(&run));
 }
 

@@ -93,7 +93,7 @@ fn unmet_expectation_exits_with_1_and_lists_the_mismatch() {
         result.stdout
     );
     assert!(
-        result.stdout.contains("Mismatch:  expected mutual-exclusion to hold, but it was violated\n"),
+        result.stdout.contains("Mismatch:    expected mutual-exclusion to hold, but it was violated\n"),
         "{}",
         result.stdout
     );
@@ -111,9 +111,9 @@ fn ineffective_fault_is_reported_in_every_format() {
     };
     let text = run(&[]);
     assert!(text.starts_with("No violations (fault 1 had no effect)\n"), "{text}");
-    assert!(text.contains("\nWarning:   fault 1 was not injected: \"A.renewed\" was never reached\n"), "{text}");
+    assert!(text.contains("\nWarning:     fault 1 was not injected: \"A.renewed\" was never reached\n"), "{text}");
     assert!(run(&["--lang", "zh"]).contains("故障 1 未注入"));
-    assert!(run(&["--format", "junit"]).contains("<system-out>No violations (fault 1 had no effect)\n"));
+    assert!(run(&["--format", "junit"]).contains("<failure "));
     let json: Value = serde_json::from_str(&run(&["--format", "json"])).unwrap();
     assert_eq!(json["runs"][0]["ineffective_faults"][0]["fault"], 1);
 }

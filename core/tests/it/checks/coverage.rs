@@ -26,7 +26,15 @@ fn a_run_lists_what_it_did_and_did_not_reach() {
         spec("redlock/clock-jump-on-one-node", "redlock", &[]),
     ];
     let lines = runs.map(|spec| describe(&api::run(&spec).unwrap().checked().unwrap().coverage()));
-    expect_test::expect![[""]].assert_eq(&lines.join("\n"));
+    expect_test::expect![[r#"
+        Reached: contention, lease takeover, data at risk, fault pause. Not reached: definition line 6
+        Reached: lease takeover, fault pause. Not reached: contention, data at risk, definition line 6
+        Reached: contention. Not reached: lease takeover, lease renewal, data at risk, definition lines 6, 8
+        Reached: contention, lease renewal. Not reached: lease takeover, data at risk, definition line 8
+        Reached: contention, data at risk, fault pause
+        Reached: contention, lease takeover, fault crash. Not reached: data at risk, definition line 6
+        Reached: contention, lease takeover, fault pause. Not reached: lease renewal, bare quorum, data at risk
+        Reached: contention, lease takeover, bare quorum, faults partition, clock. Not reached: lease renewal, data at risk"#]].assert_eq(&lines.join("\n"));
 }
 
 #[test]
@@ -36,5 +44,9 @@ fn a_search_reaches_the_union_of_its_runs() {
         let spec = spec("expiry/gc-pause", "token-lua", &["retry=4s"]);
         describe(&api::explore(&ExploreRequest { faults, ..ExploreRequest::new(spec) }).unwrap().coverage)
     };
-    expect_test::expect![[""]].assert_eq(&["none", "crash=1", "pause=1"].map(search).join("\n"));
+    expect_test::expect![[r#"
+        Reached: contention. Not reached: lease takeover, data at risk, definition line 6
+        Reached: contention, lease takeover, fault crash. Not reached: data at risk, definition line 6
+        Reached: contention, lease takeover, data at risk, fault pause. Not reached: definition line 6"#]]
+    .assert_eq(&["none", "crash=1", "pause=1"].map(search).join("\n"));
 }

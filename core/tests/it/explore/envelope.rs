@@ -106,7 +106,8 @@ fn redlock_validity_is_ttl_minus_elapsed_time_and_drift() {
         let drift = ttl / 100 + 2;
         let lease_ends = latency + ttl + 1;
         // The work exceeds the margin by 8 ms, so an acquisition with almost no validity left overruns. A failed one
-        // does not.
+        // does not,
+        // and tests nothing.
         let work = drift + latency + 1 + 8;
         let found = intervals((MS, 2 * ttl * MS, MS), "redlock", |value| {
             (redlock(ttl, latency, work, &pause_at("A.acquire-sent #3", value)), FaultModel::Scripted)
@@ -116,7 +117,7 @@ fn redlock_validity_is_ttl_minus_elapsed_time_and_drift() {
         let expected = [
             (Outcome::Holds, (lease_ends - work) * MS),
             (Outcome::Violated, last_valid * MS),
-            (Outcome::Holds, 2 * ttl * MS),
+            (Outcome::NotTested, 2 * ttl * MS),
         ];
         assert_eq!(interval_ends(&found), expected, "ttl {ttl}, latency {latency}");
     }

@@ -183,7 +183,7 @@ fn summary(search: &Search) -> String {
 fn pause_gives_replayable_counterexamples() {
     let search = search("token-lua", "pause=1", &Property::ALL);
     expect_test::expect![[r#"
-        948 states
+        927 states
         mutual-exclusion: violated at 0.45s by [{ pause = "A", for = "301.001ms", at = "A.acquire-sent" }] [] until None
         no-overrun: violated at 0.401s by [{ pause = "A", for = "301.001ms", at = "A.acquire-sent" }] [] until None
         no-stale-write: violated at 0.450001s by [{ pause = "A", for = "300.001ms", at = "A.before-write" }] [] until None
@@ -211,7 +211,7 @@ fn pause_gives_replayable_counterexamples() {
 #[test]
 fn lease_tolerates_a_crash() {
     expect_test::expect![[r#"
-        194 states
+        197 states
         mutual-exclusion: holds
         no-overrun: holds
         no-stale-write: holds
@@ -234,12 +234,12 @@ fn lease_tolerates_a_crash() {
 #[test]
 fn crash_deadlocks_a_lock_without_a_lease() {
     expect_test::expect![[r#"
-        49 states
+        51 states
         no-deadlock: violated at 0.05s by [{ crash = "A", at = "A.acquire-sent" }] [] until Some(Time(2000000))
     "#]]
     .assert_eq(&summary(&search("setnx-del", "crash=1", &[Property::NoDeadlock])));
     expect_test::expect![[r#"
-        59 states
+        63 states
         no-deadlock: violated at 0.1s by [{ crash = "A", at = "A.acquire-sent" }] [] until Some(Time(2000000))
     "#]]
     .assert_eq(&summary(&search_in(SECONDS, "setnx-expire", "crash=1", &[Property::NoDeadlock])));
@@ -270,7 +270,7 @@ events = ["A.acquired"]
 #[test]
 fn session_ending_crash_is_reordered_with_simultaneous_events() {
     expect_test::expect![[r#"
-        137 states
+        141 states
         no-stale-write: violated at 0.004s by [{ crash = "A", at = "4ms" }] [(0, 1), (2, 1), (3, 1)] until None
     "#]]
     .assert_eq(&summary(&search_in(SESSIONS, "advisory-lock", "crash=1", &[Property::NoStaleWrite])));
@@ -280,7 +280,7 @@ fn session_ending_crash_is_reordered_with_simultaneous_events() {
 fn fencing_protects_data_from_pauses_and_crashes() {
     let data = [Property::NoStaleWrite, Property::NoLostUpdate, Property::MutualExclusion, Property::NoOverrun];
     expect_test::expect![[r#"
-        6673 states
+        6701 states
         no-stale-write: holds
         no-lost-update: holds
         mutual-exclusion: violated at 0.45s by [{ pause = "A", for = "301.001ms", at = "A.acquire-sent" }] [] until None
