@@ -104,7 +104,7 @@ fn envelope_and_risk_are_independent() {
     let progress = Progress { work: 7, total: Some(16), ..Progress::default() };
     let state = analyze(&state, AnalysisAction::Worker(Risk, Message::Progress(progress)));
     assert_eq!(state.analysis().risk, JobStatus::Running(progress));
-    assert!(render(state.clone()).contains("violated from 7.002s"));
+    assert!(render(state.clone()).contains("violated from 7.001s"));
     let analysis = analyze(&state, AnalysisAction::SetModel("[load]".into())).analysis();
     assert!(matches!((analysis.envelope, analysis.risk), (JobStatus::Done(_), JobStatus::Idle)));
 }

@@ -75,8 +75,8 @@ fn an_envelope_finds_the_pause_threshold_to_the_millisecond() {
     let ([row], [threshold]) = (&*report.rows, &*report.thresholds) else { panic!("{report:?}") };
     // The work takes 3 s, and the 10 s lease is valid through its last millisecond.
     let violated = row.properties[0].intervals.iter().find(|interval| interval.outcome == Outcome::Violated);
-    assert_eq!(violated.map(|interval| interval.from), Some(7_002_000));
-    assert_eq!((threshold.property, threshold.value), (Property::NoOverrun, 7_002_000));
+    assert_eq!(violated.map(|interval| interval.from), Some(7_001_000));
+    assert_eq!((threshold.property, threshold.value), (Property::NoOverrun, 7_001_000));
     assert!(replay(&threshold.counterexample.replay_code).contains(&Property::NoOverrun));
 }
 

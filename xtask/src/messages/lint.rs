@@ -63,8 +63,14 @@ fn problem(call: &Call, catalog: &Catalog, path: &str) -> Option<String> {
     if plural.is_some() && !placeholders(english).is_subset(arguments) {
         return Some(format!("{english:?} has a placeholder that is not among the arguments {arguments:?}"));
     }
-    let mismatch =
-        [plural.as_ref().unwrap_or(english), chinese].into_iter().find(|text| placeholders(text) != *arguments)?;
+    // So may a plural, as in "lines 4, 6", if its translation does too.
+    let in_plural = plural.as_deref().map(placeholders);
+    let expected = in_plural
+        .as_ref()
+        .filter(|used| used.is_subset(arguments) && used.len() + 1 == arguments.len() && !used.is_empty());
+    let mismatch = [plural.as_ref().unwrap_or(english), chinese]
+        .into_iter()
+        .find(|text| placeholders(text) != *expected.unwrap_or(arguments))?;
     Some(format!("the placeholders of {mismatch:?} differ from the arguments {arguments:?}"))
 }
 

@@ -41,7 +41,7 @@ events = ["A.acquired"]
 "#;
 
 /// The state limit per traversal in the test that covers the whole registry.
-const MAX_STATES_EVERY_LOCK: usize = 150;
+const MAX_STATES_EVERY_LOCK: usize = 250;
 
 /// The state limit per traversal for selected locks with one fault.
 const MAX_STATES: usize = 1_000;

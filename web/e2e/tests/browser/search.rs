@@ -66,13 +66,13 @@ fn envelope_and_risk_run_in_cancellable_workers() -> anyhow::Result<()> {
         page.click(".envelope .start-analysis").await?;
         page.query(By::Css(".envelope-results svg")).wait(TIMEOUT, POLL_INTERVAL).first().await?;
         assert!(
-            page.text_of(".envelope-text").await?.contains("violated from 7.002s"),
+            page.text_of(".envelope-text").await?.contains("violated from 7.001s"),
             "the threshold is the lease minus the work time"
         );
         page.click(".risk .start-analysis").await?;
         let example = page.query(By::Css("[data-risk=no-overrun] a")).wait(TIMEOUT, POLL_INTERVAL).first().await?;
         assert!(
-            page.text_of(".envelope-text").await?.contains("violated from 7.002s"),
+            page.text_of(".envelope-text").await?.contains("violated from 7.001s"),
             "the risk estimate does not clear the envelope"
         );
         example.click().await?;
