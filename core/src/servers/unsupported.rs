@@ -1,5 +1,6 @@
 //! Commands that a model cannot execute.
 
+use super::redis::ScriptFailure;
 use crate::wire::{Bytes, Command, Reply};
 
 /// A command that a model does not understand. A real server might, so the model's error reply proves nothing.
@@ -9,6 +10,8 @@ pub struct Unsupported {
     pub command: Command,
     /// The model's error reply.
     pub error: String,
+    /// Set if the model ran the command, but its script is broken. The replies then say nothing about the lock either.
+    pub script_failure: Option<ScriptFailure>,
 }
 
 /// Follows the error code in the replies built by [`reply`].
@@ -17,7 +20,13 @@ const MESSAGE: &str = "invalid or unsupported command";
 impl Unsupported {
     /// Describes the command `args`, which failed with `error`.
     pub fn new(args: &[Bytes], error: &str) -> Unsupported {
-        Unsupported { command: Command::new(args), error: error.trim_end().to_owned() }
+        Unsupported { command: Command::new(args), error: error.trim_end().to_owned(), script_failure: None }
+    }
+
+    /// Describes a Redis command whose `reply` shows that its script is broken.
+    pub(crate) fn from_script_reply(command: &Command, reply: &Reply) -> Option<Unsupported> {
+        let (failure, Reply::Error(error)) = (ScriptFailure::from_reply(reply)?, reply) else { return None };
+        Some(Unsupported { script_failure: Some(failure), ..Unsupported::new(command.args(), error) })
     }
 
     /// Returns the command and its arguments for a message, or only the name for a script.

@@ -177,6 +177,13 @@ impl Backend for Model {
 
     fn execute(&mut self, call: Call<'_>) -> Result<Executed, Infallible> {
         let Call { at, client, command } = call;
+        // The run has no verdict any more, and every retry of a script that hits a limit would take as long again.
+        if let Some(broken) = self.unsupported.as_ref().filter(|first| first.script_failure.is_some()) {
+            return Ok(Executed {
+                response: Response::Reply(Reply::Error(broken.error.clone())),
+                ..Executed::default()
+            });
+        }
         let server = self.server_mut(at.node);
         let Some(redis) = server.redis() else {
             let executed = server.apply(at, Action::Execute(client, command));
@@ -190,6 +197,9 @@ impl Backend for Model {
         let offset = redis.offset();
         let redis::Execution { outcome, effects, deliveries, unsupported } = execution;
         self.unsupported = self.unsupported.take().or(unsupported);
+        if let (None, Some(_), redis::Outcome::Reply(reply)) = (&self.unsupported, client, &outcome) {
+            self.unsupported = Unsupported::from_script_reply(command, reply).map(Arc::new);
+        }
         self.append_to_stream(at.node, effects);
         let response = match outcome {
             redis::Outcome::Reply(reply) => Response::Reply(reply),

@@ -6,7 +6,6 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::lock_spec::is_killed_script;
 use super::{Model, Plan, Progress, Recorder, World};
 use crate::choices::Choices;
 use crate::history::{ClientEvent, Event, EventKind, History, Mode, Step};
@@ -214,16 +213,12 @@ impl<'a> Trials<'a> {
         let Ok(mut world) =
             World::new(plan.clone(), Model::new(plan.clone()), Recorder::default(), Choices::defaults());
         for _ in 0..MAX_STEPS {
-            let seen = world.sink().events.len();
             let Ok(progress) = world.step();
-            if world.sink().events[seen..].iter().any(is_killed_script) {
-                return Err(failed(tr!("a script does not terminate")));
-            }
+            world.check_supported().map_err(|error| failed(error.reason))?;
             if progress != Progress::Running {
                 break;
             }
         }
-        world.check_supported().map_err(|error| failed(error.reason))?;
         Ok(Trial { history: History { header: plan.header.clone(), events: world.into_sink().events }, epoch: 0 })
     }
 }

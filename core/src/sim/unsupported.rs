@@ -1,13 +1,17 @@
-//! Detects runs that use a feature which the server models lack. Such a run gets no verdict.
+//! Detects runs that use a feature which the server models lack, or that call a broken script. Such a run gets no verdict.
 
 use std::sync::Arc;
 
 use super::{MAX_STEPS, Model, NotApplicable, NullSink, Plan, Progress, Sink, World};
 use crate::choices::Choices;
 use crate::history::EndReason;
+use crate::i18n::Text;
+use crate::locks::LockSpec;
+use crate::locks::dsl::Definition;
 use crate::servers::Unsupported;
-use crate::servers::redis::Version;
+use crate::servers::redis::{MAX_SCRIPT_COMMANDS, MAX_SCRIPT_DATA, ScriptBudget, ScriptFailure, Version};
 use crate::tr;
+use crate::wire::{Command, script_digest};
 
 /// Simulates a plan and returns the first command that the server models could not execute.
 pub fn first_unsupported(plan: Plan, choices: Choices) -> Option<Unsupported> {
@@ -46,6 +50,11 @@ impl<S: Sink> World<Model, S> {
     /// Returns [`NotApplicable`] for the first unsupported command.
     pub(crate) fn check_supported(&self) -> Result<(), NotApplicable> {
         let Some(unsupported) = self.backend.unsupported.as_deref() else { return Ok(()) };
+        if let Some(failure) = &unsupported.script_failure {
+            return Err(NotApplicable {
+                reason: describe_script_failure(&self.plan.lock, &unsupported.command, failure),
+            });
+        }
         let server = match self.plan.redis_settings.version {
             Version::Unspecified => tr!("the simulator"),
             version => tr!("the model of {version}", version = version.to_string()),
@@ -57,5 +66,56 @@ impl<S: Sink> World<Model, S> {
             error = unsupported.error.as_str()
         );
         Err(NotApplicable { reason })
+    }
+}
+
+/// Says what went wrong in the script that `command` ran, and on which line of the lock definition.
+fn describe_script_failure(lock: &LockSpec, command: &Command, failure: &ScriptFailure) -> Text {
+    const MIB: usize = 1 << 20;
+    let ScriptBudget { instructions, memory } = ScriptBudget::default();
+    let (line, problem) = match failure {
+        ScriptFailure::Error { line, message } => (*line, Text::same(message)),
+        ScriptFailure::TooLong => {
+            let commands = MAX_SCRIPT_COMMANDS;
+            (
+                1,
+                tr!(
+                    "it exceeds the limit of {instructions} instructions or {commands} commands; check its loops",
+                    instructions,
+                    commands
+                ),
+            )
+        }
+        ScriptFailure::TooLarge => {
+            let (memory, data) = ((memory / MIB) as u64, (MAX_SCRIPT_DATA / MIB) as u64);
+            (
+                1,
+                tr!(
+                    "it exceeds the limit of {memory} MiB of allocations or {data} MiB of command arguments",
+                    memory,
+                    data
+                ),
+            )
+        }
+    };
+    let sent = command.arg(1).unwrap_or_default();
+    let location = Definition::parse(&lock.source).ok().and_then(|definition| {
+        let mut scripts = definition.scripts.into_iter().zip(definition.script_lines);
+        let ((name, _), lines) =
+            scripts.find(|((_, source), _)| **source == *sent || script_digest(source.as_bytes()) == sent)?;
+        Some((name, *lines.get((line as usize).checked_sub(1)?)?))
+    });
+    let lock = &lock.name;
+    match location {
+        Some((name, line)) => {
+            tr!(
+                "lock {lock}: script @{name} failed on line {line} of the definition: {problem}",
+                lock,
+                name,
+                line = line.to_string(),
+                problem
+            )
+        }
+        None => tr!("lock {lock}: a script failed: {problem}", lock, problem),
     }
 }

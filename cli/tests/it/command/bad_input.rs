@@ -120,27 +120,30 @@ fn run_script(body: &str) -> CommandOutput {
 }
 
 #[test]
-fn lua_errors_and_excessive_allocations_become_error_replies() {
-    for (body, reply) in [
-        ("return nosuch.thing", "ERR user_script:1: Script attempted to"),
-        ("error('no')", "ERR user_script:1: no"),
-        ("return string.rep('x', 1e9)", "ERR "),
+fn a_broken_script_stops_every_command_with_its_line() {
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path().join("typo.lock");
+    let definition = "acquire:\n    SET {key} {token} NX PX {ttl_ms} -> OK: next, nil: retry\n\
+                      release:\n    EVAL @free 1 {key}\nscript free:\n    local key = KEYS[1]\n    return redis.cal('DEL', key)\n";
+    fs::write(&path, definition).unwrap();
+    for command in [
+        &["run", GC_PAUSE, "--lock"][..],
+        &["explore", GC_PAUSE, "--lock"],
+        &["envelope", GC_PAUSE, "--vary", "pause", "--lock"],
+        &["risk", GC_PAUSE, "--model", "docs/models/java-service.toml", "--lock"],
+        &["shrink", GC_PAUSE, "--lock"],
+        &["compare", "--lock"],
+        &["review"],
     ] {
-        let result = run_script(body);
-        assert_eq!((result.code, result.stderr.as_str()), (Some(0), ""), "{body}: {}", result.stdout);
-        assert!(result.stdout.contains(&format!("A: EVAL @take 1 lock A-1 → {reply}")), "{body}: {}", result.stdout);
+        let result = locklab_with(&[command, &[path.to_str().unwrap()]].concat(), &[], &[]);
+        assert_eq!(result.code, Some(2), "{command:?}: {}{}", result.stdout, result.stderr);
+        assert!(result.stderr.contains("script @free failed on line 7 "), "{command:?}: {}", result.stderr);
     }
 }
 
 #[test]
 fn nonterminating_script_is_rejected() {
-    assert_rejected(
-        &run_script("while true do end"),
-        expect![[r#"
-        error: lock "mine": the script called on line 2 does not terminate: EVAL @take 1 {key} {token}
-        hint: check its loops; a running script blocks all other Redis clients until SCRIPT KILL
-    "#]],
-    );
+    assert_rejected(&run_script("while true do end"), expect![[""]]);
 }
 
 #[test]

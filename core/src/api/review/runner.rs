@@ -6,7 +6,9 @@ use super::evidence::{TrialRun, Witness};
 use super::messages;
 use super::trial::{Trial, TrialKind};
 use crate::api::explore::{ExploreJob, ExploreRequest};
-use crate::api::{self, CheckedRun, Checkpoint, Error, Job, Outcome, RunResult, RunSpec, Step, StopReason, run_job};
+use crate::api::{
+    self, CheckedRun, Checkpoint, Error, Job, LoadedScenario, Outcome, RunResult, RunSpec, Step, StopReason, run_job,
+};
 use crate::explore::Arrivals;
 use crate::history::{EndReason, EventKind, History};
 use crate::i18n::Text;
@@ -97,7 +99,10 @@ impl Runner {
     ) -> Result<TrialRun, TrialError> {
         let spec = self.spec(trial, overrides);
         // The settings are valid, so an error here means that the fault does not fit the lock's servers.
-        let (loaded, _) = spec.load().map_err(|error| TrialError::NotTried(messages::first_error(error)))?;
+        let loaded = LoadedScenario::new(&spec.scenario, spec.overrides.clone(), spec.lock.as_slice())
+            .map_err(|error| TrialError::NotTried(messages::first_error(error)))?;
+        // A script that fails only in this trial ends the review.
+        loaded.lock(&loaded.scenario.lock.kind)?;
         let (run, log) = match (self, trial.kind) {
             (Runner::Simulator(_), TrialKind::Search(class)) => return self.search(trial, spec, class, checkpoint),
             (Runner::Simulator(_), _) => (checked(api::run(&spec)?)?, String::new()),

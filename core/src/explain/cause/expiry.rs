@@ -247,12 +247,13 @@ fn renewal_starved<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> 
 
 /// Returns the TTL that a client asked for in its last `lock` or `extend` step before `position`.
 fn requested_ttl(trace: &Trace, of: ClientId, position: usize) -> Option<Span> {
-    trace.events(0..position).fold(trace.header.ttl, |current, (_, kind)| match kind {
+    let last = trace.events(0..position).rev().find_map(|(_, kind)| match kind {
         EventKind::Client { client, event: ClientEvent::Step { step } } if *client == of => {
-            step.ttl().or(if matches!(step, Step::Lock { .. }) { trace.header.ttl } else { current })
+            (step.ttl().is_some() || matches!(step, Step::Lock { .. })).then_some(step)
         }
-        _ => current,
-    })
+        _ => None,
+    });
+    last.and_then(|step| step.ttl()).or(trace.header.ttl)
 }
 
 /// Detects a holder that saw a renewal fail, and then neither tried again nor reported the loss although it could have.

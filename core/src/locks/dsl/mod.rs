@@ -58,6 +58,8 @@ pub struct Definition {
     pub variables: Vec<String>,
     /// The Lua scripts, by name.
     pub scripts: Vec<(String, Arc<str>)>,
+    /// For each script, the numbers that its lines have in the definition.
+    pub script_lines: Vec<Vec<u32>>,
     /// The declarations of the `holder` section.
     pub holder: HolderSection,
     /// The definition that readers use, in which each `shared` section replaces the section of that name.

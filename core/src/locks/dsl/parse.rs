@@ -100,6 +100,7 @@ fn parse_with_recovery(text: &str, mode: Mode, errors: &mut Vec<DefinitionError>
     } = declared;
     let quorum_header = commands.iter().flatten().find(|block| block.title == QUORUM_ACQUIRE).map(|block| block.header);
 
+    let script_lines = scripts.iter().map(|(block, ..)| block.body.iter().map(|raw| raw.number).collect()).collect();
     let script_sources = scripts.iter().map(|(_, name, source)| (name.clone(), source.clone())).collect();
     // If a declaration failed to parse, suppress errors about undefined names. A `renew` header declares none.
     let declares_no_name = |error: &DefinitionError| {
@@ -192,6 +193,7 @@ fn parse_with_recovery(text: &str, mode: Mode, errors: &mut Vec<DefinitionError>
         parameters,
         variables,
         scripts,
+        script_lines,
         holder,
         shared,
         sections,

@@ -72,7 +72,7 @@ pub use data::{Bytes, Entry, Score, Value};
 pub use effect::{Change, DeleteCause, Effect};
 pub use outcome::{Blocked, Delivery, Execution, Outcome};
 pub use replication::{Link, Persisted, Role, Snapshot};
-pub use script::{ScriptBudget, Scripting, was_killed};
+pub use script::{MAX_SCRIPT_COMMANDS, MAX_SCRIPT_DATA, ScriptBudget, ScriptFailure, Scripting};
 pub use settings::{Memory, Settings, Snapshots, StaleReads, Subscriptions};
 pub use version::Version;
 

@@ -196,7 +196,9 @@ fn expected_keys(mut namespace: Namespace, simulated: &History) -> Result<BTreeS
         match &event.kind {
             EventKind::Key { key, .. } => drop(keys.insert(key.as_bytes().to_vec())),
             EventKind::Sent { command, .. } => drop(namespace.translate(command)?),
-            EventKind::Received { reply, .. } if redis::was_killed(reply) => {
+            EventKind::Received { reply, .. }
+                if redis::ScriptFailure::from_reply(reply) == Some(redis::ScriptFailure::TooLong) =>
+            {
                 return Err(LiveError::not_applicable(tr!(
                     "a script in this run does not terminate and would block your server"
                 )));

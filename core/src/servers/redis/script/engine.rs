@@ -18,7 +18,7 @@ use crate::wire::{Bytes, Reply};
 pub struct ScriptBudget {
     /// The maximum number of Lua VM instructions.
     pub instructions: u64,
-    /// The maximum memory usage in bytes.
+    /// The maximum number of bytes allocated in total. This also bounds the work of most built-in functions.
     pub memory: usize,
 }
 
@@ -64,10 +64,8 @@ pub(super) enum ScriptResult {
 /// The error that Redis returns after SCRIPT KILL.
 pub(super) const KILLED: &str = "ERR Script killed by user with SCRIPT KILL...";
 
-/// Returns whether `reply` comes from a script that exceeded its instruction or command limit.
-pub fn was_killed(reply: &Reply) -> bool {
-    matches!(reply, Reply::Error(error) if error.starts_with(KILLED))
-}
+/// The error of a script that exceeds its memory limit.
+pub(super) const OUT_OF_MEMORY: &str = "ERR not enough memory";
 
 const PRELUDE: &str = include_str!("prelude.lua");
 
@@ -222,7 +220,7 @@ fn text(value: &Value) -> omnilua::Result<String> {
 fn error_message(error: &str, trip_reason: Option<TripReason>) -> String {
     match trip_reason {
         Some(TripReason::Instructions) => KILLED.into(),
-        Some(TripReason::Memory) => "ERR not enough memory".into(),
+        Some(TripReason::Memory) => OUT_OF_MEMORY.into(),
         None => format!("ERR {error}"),
     }
 }

@@ -3,12 +3,15 @@
 mod cjson;
 mod convert;
 mod engine;
+mod failure;
 mod libraries;
 mod memo;
 mod pattern;
 mod run;
 
-pub use engine::{ScriptBudget, was_killed};
+pub use engine::ScriptBudget;
+pub use failure::ScriptFailure;
+pub use run::{MAX_SCRIPT_COMMANDS, MAX_SCRIPT_DATA};
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

@@ -17,7 +17,7 @@ end
 local environment
 local globals = {
   _VERSION = _VERSION, KEYS = host.keys, ARGV = host.arguments,
-  assert = assert, collectgarbage = collectgarbage, error = error, gcinfo = gcinfo, getmetatable = getmetatable,
+  assert = assert, error = error, gcinfo = gcinfo, getmetatable = getmetatable,
   ipairs = ipairs, next = next, pairs = pairs, rawequal = rawequal, rawget = rawget, rawset = rawset, select = select,
   setmetatable = setmetatable, type = type, unpack = unpack, xpcall = xpcall,
   math = read_only(math), string = read_only(string), table = read_only(table),
@@ -42,6 +42,12 @@ local function unwrap_error(succeeded, ...)
 end
 globals.pcall = function(...)
   return unwrap_error(pcall(...))
+end
+
+-- Nothing is collected, so the memory limit also stops a script that spends its time building large strings.
+collectgarbage("stop")
+globals.collectgarbage = function(option)
+  return option == "count" and collectgarbage("count") or 0
 end
 
 local function sandboxed(chunk, ...)

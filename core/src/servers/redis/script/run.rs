@@ -1,6 +1,6 @@
 //! Runs a script against a server, from the memoization cache where possible.
 
-use super::engine::{self, Host, KILLED, Program, ScriptResult};
+use super::engine::{self, Host, KILLED, OUT_OF_MEMORY, Program, ScriptResult};
 use super::memo::Trace;
 use super::pattern::{self, Symbols, Term};
 use super::{Cache, MAX_CACHED_SCRIPTS, Scripting, Shebang};
@@ -24,10 +24,15 @@ pub(super) struct ScriptState {
     has_written: bool,
     /// The number of commands executed so far.
     commands: u32,
+    /// The size of their arguments in bytes.
+    data: usize,
 }
 
 /// The number of commands after which a script is killed. The instruction limit does not cover the cost of commands.
-const MAX_COMMANDS: u32 = 1_000;
+pub const MAX_SCRIPT_COMMANDS: u32 = 1_000;
+
+/// The maximum size of the arguments of all commands of one script, in bytes.
+pub const MAX_SCRIPT_DATA: usize = 16 << 20;
 
 impl ScriptState {
     /// Derives the permissions from the shebang. `is_read_only` is set for EVAL_RO and EVALSHA_RO.
@@ -38,6 +43,7 @@ impl ScriptState {
             only_slot: None,
             has_written: false,
             commands: 0,
+            data: 0,
         }
     }
 }
@@ -128,8 +134,12 @@ impl Call<'_> {
 
     fn validate_script_command(&self, args: Args<'_>, state: &mut ScriptState) -> Result<&'static Spec, CommandError> {
         state.commands += 1;
-        if state.commands > MAX_COMMANDS {
+        if state.commands > MAX_SCRIPT_COMMANDS {
             return Err(KILLED.into());
+        }
+        state.data = args.iter().fold(state.data, |total, arg| total.saturating_add(arg.len()));
+        if state.data > MAX_SCRIPT_DATA {
+            return Err(OUT_OF_MEMORY.into());
         }
         let spec = look_up(args, self.version()).map_err(|_| {
             CommandError::unsupported(match is_known_command(args, self.version()) {
