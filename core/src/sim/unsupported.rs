@@ -1,4 +1,5 @@
-//! Detects runs that use a feature which the server models lack, or that call a broken script. Such a run gets no verdict.
+//! Detects runs that use a feature which the server models lack, or that call a broken script. Such a run gets no
+//! verdict.
 
 use std::sync::Arc;
 

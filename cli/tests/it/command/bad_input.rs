@@ -143,7 +143,12 @@ fn a_broken_script_stops_every_command_with_its_line() {
 
 #[test]
 fn nonterminating_script_is_rejected() {
-    assert_rejected(&run_script("while true do end"), expect![[""]]);
+    assert_rejected(
+        &run_script("while true do end"),
+        expect![[r#"
+        error: lock mine: script @take failed on line 7 of the definition: it exceeds the limit of 5,000,000 instructions or 1,000 commands; check its loops
+    "#]],
+    );
 }
 
 #[test]

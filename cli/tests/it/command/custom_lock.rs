@@ -99,7 +99,7 @@ fn only_run_and_compare_accept_multiple_lock_files() {
     assert_eq!(columns, ["our-lock", "fenced", "theirs"]);
     let result = locklab(&["run", GC_PAUSE, "--lock", CUSTOM_LOCK, "--lock", path]);
     assert_eq!((result.code, result.stderr.as_str()), (Some(1), ""), "{}", result.stdout);
-    assert!(result.stdout.contains("2 without an expectation (1 scenario"), "{}", result.stdout);
+    assert!(result.stdout.contains("0 passed, 2 failed (1 scenario"), "{}", result.stdout);
     let result = locklab(&["explore", GC_PAUSE, "--lock", CUSTOM_LOCK, "--lock", path]);
     assert!(result.stderr.starts_with("error: this command accepts only one lock file"), "{}", result.stderr);
 }
@@ -181,6 +181,6 @@ fn every_command_rejects_a_nonterminating_script() {
     ] {
         let result = locklab(args);
         assert_eq!((result.code, result.stdout.as_str()), (Some(2), ""), "{args:?}");
-        assert!(result.stderr.contains("the script called on line 4 does not terminate"), "{}", result.stderr);
+        assert!(result.stderr.contains("on line 7 of the definition: it exceeds the limit"), "{}", result.stderr);
     }
 }

@@ -76,12 +76,12 @@ impl RunResult {
 
     /// Returns whether the run passes as a test, or `None` if it was skipped. Exit codes and JUnit both follow this.
     ///
-    /// A run passes if it meets its expectation or, without one, if it tested a property, violated none, and every
-    /// fault fired. A live run that was late never passes.
+    /// A run passes if it meets its expectation or, without one, if it tested a property, violated none, every
+    /// fault fired, and it was not a late live run.
     pub fn passed(&self) -> Option<bool> {
         let Some(run) = self.checked() else { return self.as_expected() };
         let is_clean = run.report.run_verdict == RunVerdict::NoViolations && run.report.ineffective_faults.is_empty();
-        Some(run.lateness.is_none() && self.as_expected().unwrap_or(is_clean))
+        Some(self.as_expected().unwrap_or(is_clean && run.lateness.is_none()))
     }
 
     /// Returns the replay code, unless the run was imported or not executed.

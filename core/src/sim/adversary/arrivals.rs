@@ -1,21 +1,23 @@
 //! Lets the adversary choose when each client process starts.
 //!
 //! The first choice of a run is between the scenario's start times and free arrival. With free arrival, every process
-//! is *absent* until the adversary starts it, at one of the candidate times at which a fault could end. The first one
+//! is *absent* until the adversary starts it, at one of the candidate times at which a fault could end, or so
+//! that one of its later steps meets a step or a lease expiry of another client. The first one
 //! starts at time zero, because shifting a whole run changes nothing.
 
 use std::sync::Arc;
 
 use smallvec::SmallVec;
 
-use super::TimingProfile;
+use super::{EndTimes, TimingProfile};
 use crate::choices::ChoiceKind;
+use crate::history::Step;
 use crate::sim::queue::Rank;
 use crate::sim::sink::Sink;
 use crate::sim::state::{Pending, Recovery};
 use crate::sim::world::World;
 use crate::sim::{Backend, Plan};
-use crate::time::Time;
+use crate::time::{Span, Time};
 use crate::wire::ClientId;
 
 /// The adversary's state for arrivals. A process is identified by its first client.
@@ -91,10 +93,58 @@ impl<B: Backend, S: Sink> World<B, S> {
         chosen
     }
 
+    /// Adds the arrival times before `until` at which a step of an absent client, after all the work before it, meets
+    /// another client's lease expiry or step. That lease need not exist yet.
+    pub(super) fn add_aligned_arrivals(&self, until: Time, times: &mut EndTimes) {
+        let clients = || (0..).map(ClientId).zip(&self.plan.clients);
+        if !clients().any(|(id, _)| self.is_absent(id)) {
+            return;
+        }
+        let mut targets: Vec<Time> = self.lease_expiries().collect();
+        for (id, client) in clients().filter(|(id, _)| self.is_running(*id)) {
+            let Some(wake_at) = self.backend.busy_until(id) else { continue };
+            let wake_at = self.clients[usize::from(id.0)].clock.time_at_monotonic(self.now, wake_at);
+            // The client may be in any of its work steps, or before its next run.
+            let steps = &client.worker.steps;
+            let after_work = (1..steps.len()).filter(|next| matches!(steps[next - 1], Step::Work(_)));
+            let resumes_at = after_work.chain((client.worker.runs > 1).then_some(0));
+            for (offset, step) in resumes_at.flat_map(|next| offsets(&steps[next..])) {
+                let lease = matches!(step, Step::Lock { .. }).then(|| step.ttl().unwrap_or(client.worker.ttl));
+                targets.extend([Span::ZERO].into_iter().chain(lease).map(|lease| wake_at + offset + lease));
+            }
+        }
+        for (_, client) in clients().filter(|(id, _)| self.is_absent(*id)) {
+            for (offset, step) in offsets(&client.worker.steps) {
+                // A server rounds an expiry up to the next millisecond, and only an acquire can race.
+                let slack: &[u64] = if matches!(step, Step::Lock { .. }) { &[0, 1, 1_001] } else { &[1] };
+                let lead = offset + client.worker.start_delay;
+                let aligned =
+                    targets.iter().flat_map(|target| slack.iter().map(move |late| *target + Span(*late) - lead));
+                for at in aligned.filter(|at| *at > self.now && *at < until) {
+                    if !times.contains(&at) {
+                        times.push(at);
+                    }
+                }
+            }
+        }
+    }
+
     /// Of clients that differ only in name, the one listed first is the first to arrive.
     fn may_arrive(&self, process: ClientId) -> bool {
         self.plan.clients[usize::from(process.0)].previous_twin.is_none_or(|twin| !self.is_absent(twin))
     }
+}
+
+/// Returns each step that is not work, with the total duration of the work before it.
+fn offsets(steps: &[Step]) -> impl Iterator<Item = (Span, Step)> {
+    let mut elapsed = Span::ZERO;
+    steps.iter().filter_map(move |step| match step {
+        Step::Work(work) => {
+            elapsed += *work;
+            None
+        }
+        _ => Some((elapsed, *step)),
+    })
 }
 
 impl Plan {

@@ -452,7 +452,9 @@ impl<B: Backend, S: Sink> World<B, S> {
     ///
     /// With an arrival, a fault can only end at the same time. Any other end follows from choosing them one by one.
     fn choose_open_times(&mut self, times: &[Time], latest: Time) {
-        match self.choose_arrivals(times, false) {
+        let mut arrival_times = EndTimes::from_slice(times);
+        self.add_aligned_arrivals(latest, &mut arrival_times);
+        match self.choose_arrivals(&arrival_times, false) {
             Some(arrival) => self.choose_end_times(&[arrival], latest.min(arrival)),
             None => self.choose_end_times(times, latest),
         }

@@ -49,6 +49,26 @@ fn a_late_arrival_corrupts_data_that_the_scripted_starts_leave_intact() {
 }
 
 #[test]
+fn an_arrival_can_aim_at_a_lease_that_does_not_exist_yet() {
+    for (keys, first, second) in [
+        ("", "'5s', 'lock', 'read', '4s', 'write', 'unlock'", "'7300ms', 'lock', 'read', '200ms', 'write', 'unlock'"),
+        (
+            "keys = ['a', 'b', 'c']",
+            "'lock a', '1s', 'unlock a', 'lock b', 'read', '3200ms', 'write', 'unlock b'",
+            "'lock c', '2900ms', 'unlock c', '2500ms', 'lock b', 'read', '100ms', 'write', 'unlock b'",
+        ),
+    ] {
+        let text = format!(
+            "title = 'late locks'\n\
+             client = [{{ name = 'A', steps = [{first}] }}, {{ name = 'B', starts = '30s', steps = [{second}] }}]\n\
+             [lock]\nkind = 'token-lua'\nttl = '3s'\nwait = '0s'\n{keys}"
+        );
+        let report = explore(&request(&Scenario::parse("late-locks", &text).expect("valid input"), "none"));
+        assert!(report.properties_with(SearchVerdict::Violated).contains(&Property::NoLostUpdate), "{text}");
+    }
+}
+
+#[test]
 fn added_clients_take_part() {
     let mut scenario = two_clients("setnx-unchecked", Topology::Single, [Span::ZERO; 2]);
     scenario.clients.pop();
