@@ -220,7 +220,11 @@ impl RunState {
     pub fn hash_state<H: Hasher>(&self, now: Time, hasher: &mut H) {
         for (id, client) in self.iter_clients() {
             (self.is_paused(id), client.exited, client.phase).hash(hasher);
-            client.waiting.map(|waiting| (waiting.lock, self.queue_position(waiting))).hash(hasher);
+            // A client that starts to wait at this instant ties with those whose wait has just begun.
+            client
+                .waiting
+                .map(|waiting| (waiting.lock, self.queue_position(waiting), waiting.since == now))
+                .hash(hasher);
             // A write from the last acquisition may still be in flight.
             client
                 .past_holds
