@@ -280,7 +280,7 @@ fn session_ending_crash_is_reordered_with_simultaneous_events() {
 fn fencing_protects_data_from_pauses_and_crashes() {
     let data = [Property::NoStaleWrite, Property::NoLostUpdate, Property::MutualExclusion, Property::NoOverrun];
     expect_test::expect![[r#"
-        6701 states
+        6737 states
         no-stale-write: holds
         no-lost-update: holds
         mutual-exclusion: violated at 0.45s by [{ pause = "A", for = "301.001ms", at = "A.acquire-sent" }] [] until None

@@ -117,9 +117,11 @@ fn compare_merged_states(plan: &Arc<Plan>, faults: &str, max_states: usize) -> u
     let Ok(mut world) = World::new(plan.clone(), Model::new(plan.clone()), sink, Choices::enumerated());
     let budget = parse_budget(faults).expect("valid fault budget");
     world.set_adversary(budget, FaultDurations::default(), TimingProfile::measure(plan).expect("supported commands"));
-    world.allow_free_arrivals(
-        TimingProfile::measure(&Arc::new(plan.with_simultaneous_starts())).expect("supported commands"),
-    );
+    // Free arrival shifts a run in time. Timestamps in commands would make equivalent successors hash differently.
+    if !plan.wall_clocks_observable() {
+        let profile = TimingProfile::measure(&Arc::new(plan.with_simultaneous_starts()));
+        world.allow_free_arrivals(profile.expect("supported commands"));
+    }
     let mut frontier = VecDeque::from([State::new(world, false)]);
     let mut visited = BTreeMap::new();
     let mut compared = 0;
