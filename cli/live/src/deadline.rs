@@ -9,11 +9,14 @@ use crate::error::LiveError;
 /// The timeout for operations that should complete immediately. It only guards against hangs.
 pub const IO_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The timeout for an external server. Detecting a hang and then trying to clean up must take less than 10 s.
+/// The timeout for an external server. It is short so that a run on a hung server ends within 10 s, cleanup included.
 pub const EXTERNAL_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The pause between two checks of a condition.
 pub const POLL_INTERVAL: Duration = Duration::from_millis(1);
+
+/// The usual stack size of a main thread. The recursive parser of the `redis` crate needs it for deeply nested replies.
+const STACK_BYTES: usize = 8 << 20;
 
 /// A deadline that keeps its original timeout for error messages.
 #[derive(Clone, Copy, Debug)]
@@ -39,8 +42,7 @@ impl Deadline {
     /// Runs a blocking operation on another thread, and abandons it with `TimedOut` at the deadline.
     pub fn run<T: Send + 'static>(self, operation: impl FnOnce() -> T + Send + 'static) -> io::Result<T> {
         let (sender, receiver) = mpsc::channel();
-        // The same stack as the main thread, for the recursive parser of the `redis` crate.
-        thread::Builder::new().stack_size(8 << 20).spawn(move || drop(sender.send(operation())))?;
+        thread::Builder::new().stack_size(STACK_BYTES).spawn(move || drop(sender.send(operation())))?;
         receiver.recv_timeout(self.remaining()).map_err(|_| io::ErrorKind::TimedOut.into())
     }
 

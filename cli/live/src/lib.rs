@@ -9,11 +9,15 @@
 //!       +----------------- driver -------------+
 //! ```
 //!
+//! The *driver* is the process that runs the event loop. A client runs either one of Locklab's locks or an *adapter*:
+//! the user's program, which exposes real lock code over JSON lines. The *clock shim* is an `LD_PRELOAD` library that
+//! lets the driver set a server's clock.
+//!
 //! The modules form layers, and each imports only from those below it:
 //!
 //! | Modules | Responsibility |
 //! | --- | --- |
-//! | `driver` | Validates a request, launches the run and repeats it if it was late |
+//! | `driver` | Validates a request, launches the run and repeats it if it fell behind schedule |
 //! | `backend` | Presents the clients and servers to the event loop |
 //! | `client`, `adapter` | Client processes that run one of Locklab's locks, or the user's program |
 //! | `proxy`, `supervisor` | The clients' network, and the cleanup after a run |
@@ -66,7 +70,7 @@ pub use supervisor::{Leftover, take_leftovers};
 
 locklab_core::translations!();
 
-/// Runs this process as a client, supervisor or reaper if the first argument selects one. Returns `None` otherwise.
+/// Runs this process as a client, supervisor or adapter parent if the first argument selects one, or returns `None`.
 ///
 /// Call this before parsing the command line. `arguments` excludes the program name.
 pub fn run_helper_process(mut arguments: impl Iterator<Item = String>) -> Option<ExitCode> {

@@ -50,6 +50,7 @@ fn try_virtual_clock(program: &RedisProgram) -> Result<(), LiveError> {
     let server = RedisServer::start(program, dir.path().join("probe"), Persistence::Disabled, Vec::new(), Some(clock))?;
     let mut connection = server.connect()?;
     connection.command(&["SET", "lock", "A", "PX", "30000"])?;
+    // Both values are in milliseconds. `PTTL` returns -2 once the key is gone.
     for (elapsed, ttl) in [(0, 30_000), (29_998, 2), (30_000, 0), (30_001, -2)] {
         server.clock().expect("the server was started with a clock").freeze(SHIFTED_EPOCH + elapsed * 1_000);
         let reply = connection.command(&["PTTL", "lock"])?;

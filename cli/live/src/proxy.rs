@@ -29,7 +29,7 @@ pub struct Proxy {
     pub addresses: Vec<SocketAddr>,
     listeners: Vec<TcpListener>,
     connections: BTreeMap<ConnectionId, ConnectionPair>,
-    /// The number of connections that a real program has opened.
+    /// The number of connections that an adapter has opened. It numbers their ids.
     accepted: u16,
     /// Each command sent so far, with its connection.
     pub sent: Vec<(Arc<Command>, ConnectionId)>,
@@ -39,12 +39,13 @@ pub struct Proxy {
     pub subscribed: Vec<(NodeId, ConnectionId)>,
 }
 
+/// A client's connection to the proxy (downstream) and the proxy's matching connections to servers (upstream).
 #[derive(Debug, Default)]
 struct ConnectionPair {
     downstream: Option<Connection>,
     /// One connection per server, with the current one last. On a cluster, a client alternates between masters.
     upstreams: Vec<(RedisEndpoint, Connection)>,
-    /// The server's messages that the client has not been sent.
+    /// The messages that have been read from the server but not yet sent to the client.
     undelivered: Vec<Frame>,
 }
 
@@ -96,7 +97,7 @@ impl Proxy {
         Ok(reply)
     }
 
-    /// Reads the reply to the last command. A timeout names the server that got the command.
+    /// Reads the reply to the last command. On timeout, the error names the server that got the command.
     pub fn reply(&mut self, id: ConnectionId, timeout: Duration) -> Result<Reply, LiveError> {
         match self.receive(id, timeout)? {
             Some(reply) => Ok(reply),
@@ -109,8 +110,8 @@ impl Proxy {
         self.receive(id, Duration::ZERO)
     }
 
-    /// Sends the client the server's own bytes for a message that was received on this connection, if there is one.
-    /// An array can also stand for several messages, such as the confirmations of a `SUBSCRIBE`.
+    /// Finds the undelivered message that equals `reply`, and sends its original bytes to the client. If none does and
+    /// `reply` is an array, does so for each element: the confirmations of a `SUBSCRIBE` are grouped in that way.
     pub fn deliver_unchanged(&mut self, id: ConnectionId, reply: &Reply) {
         let Some(pair) = self.connections.get_mut(&id) else { return };
         if let Some(index) = pair.undelivered.iter().position(|frame| frame.value == *reply) {
@@ -121,20 +122,20 @@ impl Proxy {
         }
     }
 
-    /// Forwards a command and its reply at once.
+    /// Forwards a command and delivers its reply immediately, bypassing the simulated network.
     pub fn relay(&mut self, id: ConnectionId, server: &RedisEndpoint, command: &Command) -> Result<(), LiveError> {
         self.forward(id, server, command)?;
         self.receive(id, IO_TIMEOUT)?.iter().for_each(|reply| self.deliver_unchanged(id, reply));
         Ok(())
     }
 
-    /// Accepts a real program's next connection to the address with this index, without blocking.
+    /// Accepts an adapter's next connection to the address with this index, without blocking.
     pub fn try_accept(&mut self, address: usize) -> io::Result<Option<ConnectionId>> {
         let stream = match self.listeners[address].accept() {
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => return Ok(None),
             accepted => accepted?.0,
         };
-        // Closing the socket then sends a reset.
+        // With a linger time of zero, closing the socket sends a TCP reset.
         rustix::net::sockopt::set_socket_linger(&stream, Some(Duration::ZERO))?;
         self.accepted = self.accepted.wrapping_add(1);
         let id = ConnectionId { address, number: self.accepted };
@@ -154,7 +155,7 @@ impl Proxy {
         self.connections.get(&id).is_some_and(|pair| pair.downstream.is_some())
     }
 
-    /// Returns the sockets that become readable when the client acts.
+    /// Returns the sockets that become readable when the client connects, sends a command or disconnects.
     pub fn descriptors(&self) -> impl Iterator<Item = BorrowedFd<'_>> {
         let connections = self.connections.values().flat_map(|pair| &pair.downstream);
         connections.map(AsFd::as_fd).chain(self.listeners.iter().map(AsFd::as_fd))

@@ -20,7 +20,7 @@ use locklab_core::wire::{ClientId, Command, Records};
 use crate::error::LiveError;
 use crate::net::heartbeat::Heartbeat;
 
-/// The polling interval while a lease or session is overdue.
+/// The polling interval while a lease or session still exists after its expiry time.
 const EXPIRY_POLL_INTERVAL: Span = Span::from_millis(10);
 
 /// A real server that behaves like one of the models.
@@ -43,8 +43,8 @@ pub trait LiveService: fmt::Debug {
     }
 
     /// Runs a command that arrives at `now`. Returns once the server has replied or the command is known to be blocked.
-    /// A blocked command has no timeout, because the server's own timers end it. `client` is `None` for operator
-    /// and setup commands.
+    /// A blocked command has no timeout, because the server's own timers end it. `client` is `None` for a command
+    /// that the scenario itself sends, during setup or on behalf of an operator.
     fn execute(&mut self, now: Time, client: Option<ClientId>, command: &Command) -> Result<Outcome, LiveError>;
 
     /// Sets the server's clock offset in microseconds, if supported.
@@ -75,7 +75,7 @@ pub trait LiveService: fmt::Debug {
     /// Real servers expire records late, so each expiry time must be an upper bound and later than `now`.
     fn records(&mut self, now: Time) -> Result<Records, LiveError>;
 
-    /// Returns the time of the next poll. While an expiry is overdue, this must be a few milliseconds after `now`.
+    /// Returns when to check for expired records next. If one is overdue, that must be a few milliseconds from `now`.
     fn next_poll(&self, now: Time) -> Option<Time>;
 
     /// Kills the server and drops all its connections.
@@ -85,7 +85,7 @@ pub trait LiveService: fmt::Debug {
     fn restart(&mut self, data_kept: bool) -> Result<(), LiveError>;
 }
 
-/// Returns the time of the next poll for leases with these earliest expiries.
+/// Returns when to check for expired leases next, given the earliest time at which each can expire.
 pub fn next_expiry_poll(expiries: impl Iterator<Item = Time>, now: Time) -> Option<Time> {
     expiries.map(|expiry| if expiry > now { expiry } else { now + EXPIRY_POLL_INTERVAL }).min()
 }

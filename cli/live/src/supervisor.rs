@@ -3,7 +3,7 @@
 //! The driver registers each process, directory, key prefix and schema through a pipe. When the pipe closes, the
 //! supervisor removes them and exits. It has its own process group, so Ctrl-C does not reach it.
 //!
-//! It tells the driver what it could not remove from an external server or, if the driver is gone, prints that itself.
+//! It reports each [`Leftover`] that it cannot remove to the driver, or prints it if the driver has exited.
 
 use std::fs;
 use std::io::{self, BufRead, Write};
@@ -26,7 +26,7 @@ use crate::redis::external::cleanup::RunKeys;
 /// The hidden subcommand that starts the supervisor.
 pub const SUBCOMMAND: &str = "live-supervisor";
 
-/// The leftovers of all runs of this process.
+/// The leftovers of all runs of this process. It is global because `Supervisor::drop` cannot return them.
 static LEFTOVERS: Mutex<Vec<Leftover>> = Mutex::new(Vec::new());
 
 /// Keys or a schema that may remain on an external server.
@@ -38,12 +38,12 @@ pub struct Leftover {
 }
 
 impl Leftover {
-    /// Says where the cleanup failed.
+    /// Returns a message that names the server on which the cleanup failed.
     pub fn message(&self) -> Text {
         tr!("cleanup of {server} failed", server = self.server)
     }
 
-    /// Gives the command that finishes the cleanup.
+    /// Returns a hint with the command that finishes the cleanup.
     pub fn hint(&self) -> Text {
         tr!("to finish it, run: {command}", command = self.command)
     }
@@ -64,11 +64,12 @@ pub enum CleanupItem {
     /// A schema on an external PostgreSQL server.
     Schema(Schema),
     Process(ProcessIdentity),
-    /// A [reaper](tree) and all its descendants.
+    /// An adapter's processes, identified by the [reaper](tree) that is their ancestor.
     Tree(ProcessIdentity),
 }
 
 impl CleanupItem {
+    /// Removes the item, and returns what may remain of it on external servers.
     fn remove(&self) -> Vec<Leftover> {
         match self {
             // The run may have removed it already.
@@ -169,9 +170,9 @@ mod tests {
         fs::write(dir.join("file"), "content").unwrap();
         let mut sleeper = Command::new("sleep").arg("600").spawn().unwrap();
         let mut bystander = Command::new("sleep").arg("600").spawn().unwrap();
-        let wrong_start = CleanupItem::Process(ProcessIdentity { id: bystander.id(), started: "earlier".into() });
+        let reused_pid = CleanupItem::Process(ProcessIdentity { id: bystander.id(), started: "earlier".into() });
         let running = CleanupItem::Process(ProcessIdentity::of(sleeper.id()).unwrap());
-        let items = [CleanupItem::Directory(dir.clone()), running, wrong_start];
+        let items = [CleanupItem::Directory(dir.clone()), running, reused_pid];
         let lines: Vec<String> = items.iter().map(|item| serde_json::to_string(item).unwrap()).collect();
 
         supervise(lines.join("\n").as_bytes(), io::sink());

@@ -45,7 +45,7 @@ pub struct TestRedis {
 }
 
 impl TestRedis {
-    /// Starts a server with a single database, like the model.
+    /// Starts a server with a single database, like the model, and Redis's default timer frequency (`hz`).
     pub fn start() -> TestRedis {
         TestRedis::with_binary(None)
     }
@@ -73,7 +73,7 @@ impl TestRedis {
         self.server.address().port()
     }
 
-    /// Opens a connection that reports replies exactly as the proxy sees them.
+    /// Opens a connection of the type that the proxy uses, which parses replies in the same way.
     pub fn connect(&self) -> RedisConnection {
         RedisConnection::connect(self.server.address(), IO_TIMEOUT).unwrap()
     }
@@ -90,11 +90,11 @@ impl TestSentinel {
     /// Starts the servers on the real clock.
     pub fn start() -> TestSentinel {
         let dir = tempfile::tempdir().unwrap();
-        let servers = [(); 2].map(|()| start_member(&dir, free_port().unwrap(), sentinel::SERVER_ARGS));
+        let servers = [(); 2].map(|()| start_redis(&dir, free_port().unwrap(), sentinel::SERVER_ARGS));
         let [master, replica] = &servers;
         start_replication(replica, master.address(), master).unwrap();
-        let (program, port) = (RedisProgram::find().unwrap(), master.address().port());
-        let sentinels = Sentinels::start(&program, dir.path(), port, Span::from_secs(30), None).unwrap();
+        let (program, port, down_after) = (RedisProgram::find().unwrap(), master.address().port(), Span::from_secs(30));
+        let sentinels = Sentinels::start(&program, dir.path(), port, down_after, None).unwrap();
         TestSentinel { sentinels, servers, _dir: dir }
     }
 
@@ -116,13 +116,13 @@ pub struct TestCluster {
 }
 
 impl TestCluster {
-    /// Starts the servers on the real clock, which takes two seconds.
+    /// Starts the servers on the real clock, and waits about two seconds for the cluster to come up.
     pub fn start() -> TestCluster {
         let dir = tempfile::tempdir().unwrap();
         let nodes = [(); 3].map(|()| Ports { data: free_port().unwrap(), bus: free_port().unwrap() });
         let servers = [0, 1, 2].map(|index: usize| {
-            let args = cluster::configure(dir.path(), &nodes, 1, index).unwrap();
-            start_member(&dir, nodes[index].data, &format!("{args} --cluster-port {}", nodes[index].bus))
+            let args = cluster::configure(dir.path(), &nodes, /* shard_size */ 1, index).unwrap();
+            start_redis(&dir, nodes[index].data, &format!("{args} --cluster-port {}", nodes[index].bus))
         });
         for server in &servers {
             let mut connection = server.connect().unwrap();
@@ -137,7 +137,7 @@ impl TestCluster {
     }
 }
 
-fn start_member(dir: &TempDir, port: u16, args: &str) -> RedisServer {
+fn start_redis(dir: &TempDir, port: u16, args: &str) -> RedisServer {
     let (dir, args) = (dir.path().join(port.to_string()), args.split(' ').map(String::from).collect());
     RedisServer::start_on(port, &RedisProgram::find().unwrap(), dir, Persistence::Disabled, args, None).unwrap()
 }
@@ -194,7 +194,7 @@ impl Drop for TestPostgres {
     }
 }
 
-/// A SplitMix64 generator.
+/// A SplitMix64 random number generator, created from its seed. The constants are those of the reference algorithm.
 pub struct Random(pub u64);
 
 impl Random {

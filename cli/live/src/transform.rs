@@ -15,7 +15,7 @@ pub struct Transform {
     pub scale: u32,
     /// The prefix of lock names on an external database. For Redis, the proxy adds the prefix instead.
     pub prefix: Option<String>,
-    /// Whether an external deployment, which the run sees as one server, replaces the masters and replicas.
+    /// Whether to replace the scenario's masters and replicas with one server, which stands for an external Redis.
     pub merges_nodes: bool,
 }
 
@@ -38,39 +38,39 @@ impl Transform {
 
 /// Divides every duration in the scenario, including the defaults that parsing filled in.
 fn scale_durations(scenario: &mut Scenario, scale: u64) {
-    let span = |span: &mut Span| span.0 /= scale;
-    let time = |time: &mut Time| time.0 /= scale;
-    let link = |link: &mut LinkSettings| {
+    let scale_span = |span: &mut Span| span.0 /= scale;
+    let scale_time = |time: &mut Time| time.0 /= scale;
+    let scale_link = |link: &mut LinkSettings| {
         link.latency.0 /= scale;
         link.latency_max.0 /= scale;
     };
-    scenario.time_limit.as_mut().map(time);
-    scenario.liveness_timeout.as_mut().map(span);
-    span(&mut scenario.servers.delayed_restart);
-    scenario.servers.database.pool_lifetime.as_mut().map(span);
-    span(&mut scenario.servers.database.keep_alive);
+    scenario.time_limit.as_mut().map(scale_time);
+    scenario.liveness_timeout.as_mut().map(scale_span);
+    scale_span(&mut scenario.servers.delayed_restart);
+    scenario.servers.database.pool_lifetime.as_mut().map(scale_span);
+    scale_span(&mut scenario.servers.database.keep_alive);
     if let Some(Topology::Replicated { lags, .. }) = &mut scenario.servers.topology {
-        lags.iter_mut().for_each(span);
+        lags.iter_mut().for_each(scale_span);
     }
     for (_, offset, _) in &mut scenario.servers.clocks {
         *offset /= scale.cast_signed();
     }
     let lock = &mut scenario.lock;
-    [&mut lock.ttl, &mut lock.retry, &mut lock.backoff, &mut lock.jitter].into_iter().for_each(span);
-    lock.timeout.as_mut().map(span);
+    [&mut lock.ttl, &mut lock.retry, &mut lock.backoff, &mut lock.jitter].into_iter().for_each(scale_span);
+    lock.timeout.as_mut().map(scale_span);
     lock.connection.time_scale = scale;
     for value in lock.extra.values_mut() {
         if let Value::Span(length) = value {
-            span(length);
+            scale_span(length);
         }
     }
     for client in &mut scenario.clients {
-        time(&mut client.starts);
-        span(&mut client.every);
-        client.wait.as_mut().map(span);
-        client.steps.iter_mut().flat_map(Step::durations_mut).for_each(span);
+        scale_time(&mut client.starts);
+        scale_span(&mut client.every);
+        client.wait.as_mut().map(scale_span);
+        client.steps.iter_mut().flat_map(Step::durations_mut).for_each(scale_span);
     }
-    link(&mut scenario.network.default);
-    scenario.network.links.iter_mut().for_each(|(_, _, setting)| link(setting));
+    scale_link(&mut scenario.network.default);
+    scenario.network.links.iter_mut().for_each(|(_, _, link)| scale_link(link));
     scenario.faults.iter_mut().for_each(|fault| fault.scale_down(scale));
 }

@@ -15,7 +15,7 @@ use super::sessions::Sessions;
 use crate::error::LiveError;
 use crate::proxy::Proxy;
 
-/// One incarnation of a client.
+/// A client from its start until it crashes or the run ends. A restart creates a new value.
 #[derive(Debug)]
 pub struct AdapterClient {
     pub process: AdapterProcess,
@@ -32,7 +32,7 @@ impl AdapterClient {
         AdapterClient { process, sessions: Sessions::default(), inbox: VecDeque::new(), lock, worker }
     }
 
-    /// Reads the pipes and then the sockets, so that every command that preceded an answer is seen with it.
+    /// Reads the pipes and then the sockets, so that an answer is never seen before the commands that preceded it.
     pub fn read(&mut self, proxy: &mut Proxy, routes: &[Route]) -> Result<(), LiveError> {
         while let Some(message) = self.process.receive()? {
             self.inbox.push_back(message);
@@ -77,7 +77,7 @@ impl AdapterClient {
             }
             let Some(message) = self.inbox.pop_front() else { return output };
             self.lock.receive(message);
-            // The worker polls its lock only after an input for it.
+            // The worker polls its lock only after passing it an input, so send a dummy one that the lock ignores.
             self.worker.handle(now, Input::Push { from: NodeId(0), message: Reply::Nil });
         }
     }

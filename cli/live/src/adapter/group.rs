@@ -1,4 +1,4 @@
-//! The adapter processes of one run: starts them, warms them up and waits for them to act.
+//! The adapter processes of one run: starts them, warms them up and waits for their commands and answers.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -29,11 +29,14 @@ use crate::redis::endpoint::RedisEndpoint;
 use crate::redis::node::Node;
 use crate::supervisor::Supervisor;
 
-/// Enough for a JVM on a busy machine.
+/// The time that an adapter has to print `ready`. It is long enough to start a JVM on a busy machine.
 const READY_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The longest sleep. Waking up regularly shows how late the driver would have been for a command.
-const TICK: Duration = Duration::from_millis(25);
+/// The longest sleep between two polls. Regular wake-ups let the driver measure its lag even while no command arrives.
+const MAX_SLEEP: Duration = Duration::from_millis(25);
+
+/// How long the warm-up keeps forwarding commands after the release has returned, in case it is asynchronous.
+const RELEASE_GRACE_PERIOD: Duration = Duration::from_millis(50);
 
 /// The adapters of a run, indexed like its clients.
 #[derive(Debug)]
@@ -43,15 +46,16 @@ pub struct AdapterGroup {
     servers: Vec<RedisEndpoint>,
     watchdog: Watchdog,
     clients: Vec<Option<AdapterClient>>,
-    /// Waiting for a killed process to disappear would stall the run, so that is left until its end.
+    /// Killed clients by index. Dropping one waits for its processes to exit, so they are kept until the run ends.
     killed: Vec<(usize, AdapterClient)>,
+    /// The index and clock of each client whose clock has an offset.
     skewed_clocks: Vec<(usize, ServerClock)>,
-    /// When the driver should next look at the adapters.
-    due: Option<Instant>,
+    /// When the next poll of the adapters is due. Any delay beyond it counts as lag.
+    next_poll: Option<Instant>,
 }
 
 impl AdapterGroup {
-    /// Starts and warms up the first incarnation of each client, and then removes the keys that this has left.
+    /// Starts and warms up each client's adapter, and deletes the keys that the warm-up created.
     pub fn launch(
         command: &str,
         watchdog: &Watchdog,
@@ -68,7 +72,7 @@ impl AdapterGroup {
             clients: plan.clients.iter().map(|_| None).collect(),
             killed: Vec::new(),
             skewed_clocks: Vec::new(),
-            due: None,
+            next_poll: None,
         };
         let masters = &mut nodes[..plan.params[0].nodes.len()];
         for master in masters.iter_mut() {
@@ -77,7 +81,7 @@ impl AdapterGroup {
             }
         }
         for index in 0..plan.clients.len() {
-            group.start(index, 0, &proxies[index], supervisor)?;
+            group.start(index, /* holds */ 0, &proxies[index], supervisor)?;
             group.await_ready(index, proxies)?;
             let keys_before: Vec<_> = masters.iter_mut().map(keys).collect::<Result<_, _>>()?;
             group.warm_up(index, proxies)?;
@@ -112,7 +116,8 @@ impl AdapterGroup {
         }
     }
 
-    /// Starts a client's process unless it is running. Requests wait in its pipe until it is ready.
+    /// Starts a client's process unless it is running. Requests wait in its pipe until it is ready. `holds` is the
+    /// number of critical sections that the client entered before a restart.
     pub fn start(
         &mut self,
         index: usize,
@@ -157,7 +162,7 @@ impl AdapterGroup {
     fn await_ready(&mut self, index: usize, proxies: &mut [Proxy]) -> Result<(), LiveError> {
         match self.relay_until_message(index, proxies, READY_TIMEOUT, &mut BTreeSet::new())? {
             Some(_) => Ok(()),
-            None => Err(self.process(index).error(messages::not_ready(READY_TIMEOUT))),
+            None => Err(self.process(index).with_log(messages::not_ready(READY_TIMEOUT))),
         }
     }
 
@@ -171,23 +176,24 @@ impl AdapterGroup {
             self.process(index).send(&request);
             let problem = match self.relay_until_message(index, proxies, IO_TIMEOUT, &mut used)? {
                 None => messages::no_answer(operation, IO_TIMEOUT.as_secs()),
-                // A release that fails is a finding.
+                // A failed release is a flaw of the lock, which the run will report, and not a protocol error.
                 Some(_) if operation == "release" => continue,
                 Some(Message::Answer(Answer::Error(error))) => messages::acquire_error(&error),
+                // The acquire must reach a majority of the nodes.
                 Some(_) if used.len() * 2 <= nodes => messages::bypassed_proxy(used.len() as u64, nodes as u64),
                 Some(Message::Answer(Answer::Failed)) => messages::acquire_failed(),
                 Some(_) => continue,
             };
-            return Err(self.process(index).error(problem));
+            return Err(self.process(index).with_log(problem));
         }
-        // Lets the last commands of an asynchronous release through.
-        self.relay_until_message(index, proxies, TICK * 2, &mut used)?;
+        self.relay_until_message(index, proxies, RELEASE_GRACE_PERIOD, &mut used)?;
         self.check_clock(index)
     }
 
+    /// Fails if the client needs a clock offset, but its program has not loaded the clock shim.
     fn check_clock(&mut self, index: usize) -> Result<(), LiveError> {
         let Some((_, clock)) = self.skewed_clocks.iter().find(|(owner, _)| *owner == index) else { return Ok(()) };
-        let process = self.clients[index].as_ref().and_then(|client| client.process.innermost());
+        let process = self.clients[index].as_ref().and_then(|client| client.process.innermost_pid());
         if process.is_some_and(|process| clock.is_loaded_by(process)) {
             return Ok(());
         }
@@ -200,7 +206,8 @@ impl AdapterGroup {
         &mut self.clients[index].as_mut().expect("all adapters run during the setup").process
     }
 
-    /// Relays all traffic until one adapter is ready or answers. Adds the addresses that it locked on to `used`.
+    /// Relays the traffic of all adapters until the one with index `awaited` is ready or answers. Adds the index of
+    /// each proxy address to which that adapter sent a lock command to `used`.
     fn relay_until_message(
         &mut self,
         awaited: usize,
@@ -214,7 +221,7 @@ impl AdapterGroup {
             for (index, (client, proxy)) in self.clients.iter_mut().zip(proxies.iter_mut()).enumerate() {
                 let Some(client) = client else { continue };
                 client.read(proxy, &routes)?;
-                let addresses = client.sessions.relay(proxy, &routes, &self.servers, true)?;
+                let addresses = client.sessions.relay(proxy, &routes, &self.servers, /* is_setup */ true)?;
                 client.inbox.retain(|message| *message != Message::Lost);
                 if index == awaited {
                     used.extend(addresses);
@@ -223,12 +230,12 @@ impl AdapterGroup {
                     }
                 }
             }
-            self.sleep(proxies, TICK);
+            self.sleep(proxies, MAX_SLEEP);
         }
         Ok(None)
     }
 
-    /// Returns the first running client whose program acts before `until`.
+    /// Waits until a running client's adapter has output. Returns that client and the time, or `None` at `until`.
     pub fn wait(
         &mut self,
         until: Time,
@@ -237,35 +244,35 @@ impl AdapterGroup {
         clock: &mut ClockSource,
     ) -> Result<Option<(ClientId, Time)>, LiveError> {
         while !clock.time_until(until).is_zero() {
-            clock.record_stall(self.due.replace(Instant::now()).map_or(Duration::ZERO, |due| due.elapsed()));
+            clock.record_stall(self.next_poll.replace(Instant::now()).map_or(Duration::ZERO, |due| due.elapsed()));
             for (index, (client, proxy)) in self.clients.iter_mut().zip(proxies.iter_mut()).enumerate() {
                 let Some(client) = client else { continue };
-                client.read(proxy, &views[index].routes).map_err(|error| name_faulty_run(error, &self.plan))?;
-                client.sessions.relay(proxy, &views[index].routes, &self.servers, false)?;
+                client.read(proxy, &views[index].routes).map_err(|error| mention_fault(error, &self.plan))?;
+                client.sessions.relay(proxy, &views[index].routes, &self.servers, /* is_setup */ false)?;
                 if views[index].is_running && client.has_output() {
                     return Ok(Some((ClientId(index as u16), clock.now(Time::START))));
                 }
             }
-            let timeout = clock.time_until(until).min(TICK);
-            self.due = self.due.map(|due| due + timeout);
+            let timeout = clock.time_until(until).min(MAX_SLEEP);
+            self.next_poll = self.next_poll.map(|due| due + timeout);
             self.sleep(proxies, timeout);
         }
         Ok(None)
     }
 
-    /// Sleeps until a pipe or socket of a live adapter is readable.
+    /// Sleeps until a pipe or socket of a running adapter is readable.
     fn sleep(&self, proxies: &[Proxy], timeout: Duration) {
-        let live = self.clients.iter().zip(proxies).filter_map(|(client, proxy)| Some((client.as_ref()?, proxy)));
-        let descriptors = live.flat_map(|(client, proxy)| proxy.descriptors().chain(client.process.descriptors()));
+        let running = self.clients.iter().zip(proxies).filter_map(|(client, proxy)| Some((client.as_ref()?, proxy)));
+        let descriptors = running.flat_map(|(client, proxy)| proxy.descriptors().chain(client.process.descriptors()));
         let mut descriptors: Vec<_> =
             descriptors.map(|descriptor| PollFd::from_borrowed_fd(descriptor, PollFlags::IN)).collect();
-        // After an interruption, the caller simply looks again.
+        // If a signal interrupts the sleep, the caller polls again.
         let _ = poll(&mut descriptors, Timespec::try_from(timeout).ok().as_ref());
     }
 }
 
-/// Adds the scenario's name to an exit that its fault may have caused.
-fn name_faulty_run(error: LiveError, plan: &Plan) -> LiveError {
+/// If the adapter exited in a run with faults, adds to the error that a fault may be the cause.
+fn mention_fault(error: LiveError, plan: &Plan) -> LiveError {
     if error.kind == LiveErrorKind::AdapterExited && !plan.faults.is_empty() {
         return messages::exited_under_fault(error, &plan.header.scenario);
     }

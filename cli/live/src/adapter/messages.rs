@@ -14,7 +14,7 @@ pub fn exited(status: &str) -> LiveError {
     ))
 }
 
-/// Adds the name of the run to an exit that its fault may have caused.
+/// Extends the error for an adapter's exit with the name of the run, whose injected fault may have caused the exit.
 pub fn exited_under_fault(exit: LiveError, run: &str) -> LiveError {
     let message = tr!("during {run}, in which Locklab injects a fault, {problem}", run, problem = exit.message);
     LiveError::new(exit.kind, message).with_hint(tr!(
@@ -58,7 +58,7 @@ pub fn acquire_error(error: &str) -> LiveError {
     LiveError::invalid_input(message).with_hint(connection_hint())
 }
 
-/// Reports that an acquire reached only `used` of the servers.
+/// Reports that an acquire sent commands through the proxy to only `used` of the `nodes` servers.
 pub fn bypassed_proxy(used: u64, nodes: u64) -> LiveError {
     if used == 0 {
         let message = tr!("the adapter answered an acquire, but no command reached Locklab's proxy");

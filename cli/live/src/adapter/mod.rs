@@ -4,7 +4,7 @@
 //! worker (in the driver) --acquire, release--> adapter process --any connections--> proxy --> redis-server
 //! ```
 //!
-//! The event loop, the proxy, the servers and the checker are those of every live run. Only the clients differ.
+//! The worker runs the client's steps from the scenario. Everything but the clients is the same as in other live runs.
 
 mod client;
 mod group;

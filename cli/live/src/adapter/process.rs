@@ -18,21 +18,26 @@ use crate::process::tree::{self, EXITED, STARTED};
 use crate::process::{helper_command, table};
 use crate::supervisor::Supervisor;
 
+/// The limit for each of stdout and stderr, which stops an adapter that prints endlessly.
 const MAX_OUTPUT_MEGABYTES: u64 = 4;
+/// The number of output lines that are kept for error messages.
 const LOG_LINES: usize = 12;
+/// The pause between two attempts to kill an adapter's processes.
+const KILL_INTERVAL: Duration = Duration::from_millis(5);
 
 /// An adapter process. It and all its descendants are killed on drop.
 #[derive(Debug)]
 pub struct AdapterProcess {
     /// The helper process that starts the adapter and adopts its orphans. See [`tree`].
     reaper: Child,
+    /// The adapter's process group, once the reaper has reported it.
     group: Option<Pid>,
     stdin: ChildStdin,
     stdout: Lines,
     stderr: Lines,
     log: VecDeque<String>,
-    /// Whether a request has not been answered yet.
-    is_busy: bool,
+    /// Whether a request has been sent but not answered.
+    awaits_answer: bool,
 }
 
 impl AdapterProcess {
@@ -45,14 +50,14 @@ impl AdapterProcess {
         let mut helper = helper_command(tree::SUBCOMMAND)?;
         helper.arg(command).envs(environment).process_group(0).stdin(Stdio::piped());
         let mut spawn = || {
-            let ((stdout, output), (stderr, errors)) = (io::pipe()?, io::pipe()?);
-            Ok((Lines::new(stdout)?, Lines::new(stderr)?, helper.stdout(output).stderr(errors).spawn()?))
+            let ((stdout, stdout_writer), (stderr, stderr_writer)) = (io::pipe()?, io::pipe()?);
+            Ok((Lines::new(stdout)?, Lines::new(stderr)?, helper.stdout(stdout_writer).stderr(stderr_writer).spawn()?))
         };
         let (stdout, stderr, mut reaper) = spawn().map_err(LiveError::spawn(tree::SUBCOMMAND))?;
         let stdin = reaper.stdin.take().expect("stdin is piped");
         supervisor.register_tree(reaper.id())?;
         let mut process =
-            AdapterProcess { reaper, group: None, stdin, stdout, stderr, log: VecDeque::new(), is_busy: false };
+            AdapterProcess { reaper, group: None, stdin, stdout, stderr, log: VecDeque::new(), awaits_answer: false };
         // The reaper waits for this line, so that nothing starts before the supervisor knows about it.
         process.write_line("");
         Ok(process)
@@ -60,7 +65,7 @@ impl AdapterProcess {
 
     /// Sends a request.
     pub fn send(&mut self, request: &str) {
-        self.is_busy = true;
+        self.awaits_answer = true;
         self.write_line(request);
     }
 
@@ -73,31 +78,31 @@ impl AdapterProcess {
     pub fn receive(&mut self) -> Result<Option<Message>, LiveError> {
         while let Some(line) = self.stdout.next_line() {
             if let Some(status) = line.strip_prefix(EXITED) {
-                return Err(self.error(messages::exited(&excerpt(status))));
+                return Err(self.with_log(messages::exited(&excerpt(status))));
             }
             if let Some(id) = line.strip_prefix(STARTED).filter(|_| self.group.is_none()) {
                 self.group = id.parse().ok().and_then(table::pid);
                 continue;
             }
             match protocol::parse(&line) {
-                // An answer clears `is_busy`. If no request was pending, it is only logged.
-                Ok(Some(Message::Answer(_))) if !std::mem::take(&mut self.is_busy) => self.append_to_log(&line),
+                // An answer clears `awaits_answer`. If no request was pending, it is only logged.
+                Ok(Some(Message::Answer(_))) if !std::mem::take(&mut self.awaits_answer) => self.append_to_log(&line),
                 Ok(Some(message)) => {
                     if let Message::Answer(Answer::Error(error)) = &message {
                         self.append_to_log(error);
                     }
                     return Ok(Some(message));
                 }
-                Err(line) if self.is_busy => return Err(self.error(messages::invalid_answer(&line))),
+                Err(line) if self.awaits_answer => return Err(self.with_log(messages::invalid_answer(&line))),
                 Ok(None) | Err(_) => self.append_to_log(&line),
             }
         }
         self.read_stderr();
         if self.stdout.has_reached_limit() || self.stderr.has_reached_limit() {
-            return Err(self.error(messages::too_much_output(MAX_OUTPUT_MEGABYTES)));
+            return Err(self.with_log(messages::too_much_output(MAX_OUTPUT_MEGABYTES)));
         }
         if self.stdout.is_closed {
-            return Err(self.error(messages::exited("EOF")));
+            return Err(self.with_log(messages::exited("EOF")));
         }
         Ok(None)
     }
@@ -115,13 +120,13 @@ impl AdapterProcess {
         }
     }
 
-    /// Returns the last lines that were not messages, and the errors that calls ended in.
+    /// Returns the most recent log lines: output that is not part of the protocol, and the text of error answers.
     pub fn log(&self) -> impl Iterator<Item = &str> {
         self.log.iter().map(String::as_str)
     }
 
     /// Attaches the end of the adapter's output to an error.
-    pub fn error(&mut self, error: LiveError) -> LiveError {
+    pub fn with_log(&mut self, error: LiveError) -> LiveError {
         self.read_stderr();
         for unfinished in [self.stdout.take_line(), self.stderr.take_line()] {
             self.append_to_log(&unfinished);
@@ -134,7 +139,7 @@ impl AdapterProcess {
     }
 
     /// Returns the pid of the reaper's innermost descendant: the adapter itself, not a shell or launcher around it.
-    pub fn innermost(&self) -> Option<u32> {
+    pub fn innermost_pid(&self) -> Option<u32> {
         table::descendants(self.reaper.id()).pop()
     }
 
@@ -157,7 +162,7 @@ impl Drop for AdapterProcess {
             }
             // If the adapter has filled the pipe, the reaper blocks on printing the exit status, so drain it.
             let _ = self.stdout.reader.get_mut().get_mut().read(&mut [0; 16 * 1024]);
-            thread::sleep(Duration::from_millis(5));
+            thread::sleep(KILL_INTERVAL);
         }
     }
 }

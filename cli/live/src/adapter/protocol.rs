@@ -15,7 +15,7 @@ pub enum Message {
     Lost,
 }
 
-/// The result of an acquire or release.
+/// The result of an acquire or release. `fence` is the fencing token, if the lock issues one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Answer {
     Succeeded { fence: Option<u64> },
@@ -31,7 +31,7 @@ pub fn release() -> String {
     json!({ "op": "release" }).to_string()
 }
 
-/// Parses a line. Returns `None` for other output, and an excerpt if `ok` or `fence` has the wrong type.
+/// Parses a line, or returns `None` if it is not a message. Fails with an excerpt if `ok` or `fence` is mistyped.
 pub fn parse(line: &str) -> Result<Option<Message>, String> {
     let object = line.trim_start().starts_with('{').then(|| serde_json::from_str::<Value>(line));
     let Some(Ok(fields)) = object else { return Ok(None) };

@@ -1,4 +1,4 @@
-//! The connections of a real program, which opens, pools and closes them as it likes.
+//! The Redis connections of an adapter. Its client library decides when to open, reuse and close them.
 //!
 //! Each connection has one command in flight at a time, which keeps a pipeline in order under any fault. Handshakes
 //! and health checks go straight to the server. All other commands become outputs for the simulator.
@@ -20,7 +20,7 @@ use crate::resp::connection::ConnectionId;
 const HOUSEKEEPING: [&str; 12] =
     ["AUTH", "CLIENT", "CLUSTER", "COMMAND", "CONFIG", "ECHO", "HELLO", "INFO", "PING", "QUIT", "ROLE", "SELECT"];
 
-/// The number of commands that are read ahead on one connection.
+/// The maximum number of commands that are queued for one connection. Further ones stay in the socket's buffer.
 const MAX_PIPELINE: usize = 256;
 
 /// The open connections of one program.
@@ -32,6 +32,7 @@ pub struct Sessions {
     request_count: u32,
 }
 
+/// One connection, with the commands that have been read from it but not yet forwarded.
 #[derive(Debug)]
 struct Session {
     node: NodeId,
@@ -78,7 +79,7 @@ impl Sessions {
                     Arc::new(if command.name() == "SELECT" { Command::new(["SELECT", "0"]) } else { command });
                 session.queue.push_back((command.clone(), phase_of(&command, id.address)));
             }
-            // A command that was sent just before a close, or to a dead server, still appears in the history.
+            // Keep a broken connection until the simulator has its next lock command, so that the history shows it.
             if (!proxy.is_open(id) || target(id.address) != Some(session.node)) && !session.has_lock_command() {
                 self.abandoned.extend(session.in_flight);
                 closed.push(id);
@@ -97,14 +98,14 @@ impl Sessions {
         servers: &[RedisEndpoint],
         is_setup: bool,
     ) -> Result<Vec<usize>, LiveError> {
-        let mut used = Vec::new();
+        let mut lock_addresses = Vec::new();
         for (&id, session) in
             self.open.iter_mut().filter(|(id, session)| routes[id.address] == Route::Open(session.node))
         {
             let subscription = (session.node, id);
             while let Some(command) = session.next_command().filter(|command| is_setup || is_housekeeping(command)) {
                 proxy.relay(id, &servers[usize::from(session.node.0)], command)?;
-                used.extend((!is_housekeeping(command)).then_some(id.address));
+                lock_addresses.extend((!is_housekeeping(command)).then_some(id.address));
                 match command.name().as_str() {
                     "QUIT" => proxy.subscribed.retain(|other| *other != subscription),
                     name if name.ends_with("SUBSCRIBE") => proxy.subscribed.push(subscription),
@@ -119,10 +120,10 @@ impl Sessions {
                 proxy.deliver_unchanged(id, &message);
             }
         }
-        Ok(used)
+        Ok(lock_addresses)
     }
 
-    /// Returns whether [`next_output`](Self::next_output) has something.
+    /// Returns whether [`next_output`](Self::next_output) would return an output.
     pub fn has_output(&self) -> bool {
         !self.abandoned.is_empty() || self.open.values().any(Session::has_lock_command)
     }

@@ -1,20 +1,20 @@
-//! The commands with which a program renews its lease. The warm-up before a run is too short to reach them.
+//! An adapter's lease renewal commands. They are learned in a separate run, because the warm-up is too short to renew.
 
 use std::collections::BTreeSet;
 
 use locklab_core::history::{EventKind, History, Phase};
 use locklab_core::wire::{Command, script_digest};
 
-/// What a program sent while it held the lock.
+/// The commands and Lua scripts that an adapter sent between its acquire and its release.
 #[derive(Clone, Debug, Default)]
 pub struct Watchdog {
     scripts: BTreeSet<String>,
-    /// The signatures of the commands that neither the acquire nor the release also sent.
+    /// The [`signature`] of each of these commands that neither the acquire nor the release also sent.
     signatures: BTreeSet<String>,
 }
 
 impl Watchdog {
-    /// Collects the commands from a lone client's run that is long enough for a renewal.
+    /// Collects the commands from a run in which a single client holds the lock long enough to renew it.
     pub fn learn(history: &History) -> Watchdog {
         let (mut scripts, mut renewals, mut others) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
         for event in &history.events {

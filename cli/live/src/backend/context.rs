@@ -63,7 +63,7 @@ impl LiveContext {
         &mut self.proxies[usize::from(client.0)]
     }
 
-    /// Starts an incarnation of a client, unless it was started in advance.
+    /// Starts or restarts a client's process, unless it was started in advance. See `Backend::spawn` for the arguments.
     pub fn spawn(&mut self, client: ClientId, incarnation: u32, holds: u32) -> Result<(), LiveError> {
         let index = usize::from(client.0);
         let (proxy, supervisor) = (&self.proxies[index], &mut self.supervisor);
@@ -94,7 +94,7 @@ impl LiveContext {
 
     /// Passes an optional input to a client and returns its next output.
     pub fn drive(&mut self, client: ClientId, now: LocalTime, input: Option<Input>) -> Result<Output, LiveError> {
-        // A lock that sends its client's time to Redis needs that time to count from the server's epoch.
+        // If the lock sends timestamps to Redis, shift the client's clock so that it agrees with the server's.
         let epoch = if self.plan.topology.is_redis() && self.plan.lock.reads_clock() { self.epoch() } else { 0 };
         let proxy = &mut self.proxies[usize::from(client.0)];
         match &mut self.clients {

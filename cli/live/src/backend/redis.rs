@@ -28,7 +28,7 @@ use crate::redis::node::Node;
 use crate::redis::server_group::ServerGroup;
 use crate::resp::connection::ConnectionId;
 
-/// The number of polls to wait for an overdue key to expire.
+/// How many times to check, [`POLL_INTERVAL`] apart, whether the server has removed a key that is past its expiry.
 const MAX_EXPIRY_POLLS: u32 = 50;
 
 /// Runs commands and faults on real Redis servers.
@@ -56,12 +56,12 @@ impl RedisBackend {
         &mut self.nodes[usize::from(node.0)]
     }
 
-    /// Returns the Sentinels if `node` stands for them.
+    /// Returns the Sentinels if `node` is their id. They share one id, which follows those of the data nodes.
     fn sentinels(&mut self, node: NodeId) -> Option<&mut Sentinels> {
         self.deployment.as_mut()?.sentinels.as_mut().filter(|_| usize::from(node.0) == self.nodes.len())
     }
 
-    /// Calls `action` if the run has a deployment.
+    /// Calls `action` if the run has Sentinels or a cluster. Otherwise returns the default value.
     fn with_deployment<T: Default>(
         &mut self,
         action: impl FnOnce(&mut Deployment, &mut [Node]) -> Result<T, LiveError>,
@@ -94,6 +94,7 @@ impl RedisBackend {
         NodeContext { now: self.context.clock.now(at.now), ..at }
     }
 
+    /// Returns the changes to a node's keys since the last call. `removal` is the cause to report for missing keys.
     fn observe(
         &mut self,
         at: NodeContext<'_>,
@@ -119,13 +120,13 @@ impl RedisBackend {
         client: ClientId,
         connection: ConnectionId,
     ) -> Result<Option<Reply>, LiveError> {
-        let mut applied: Vec<u64> = self.replicas_of(master).filter_map(Node::applied).collect();
-        applied.sort_unstable_by(|left, right| right.cmp(left));
-        let count = usize::try_from(count).unwrap_or(usize::MAX).min(applied.len());
+        let mut offsets: Vec<u64> = self.replicas_of(master).filter_map(Node::applied).collect();
+        offsets.sort_unstable_by(|left, right| right.cmp(left));
+        let count = usize::try_from(count).unwrap_or(usize::MAX).min(offsets.len());
         let Some(last) = count.checked_sub(1) else { return Ok(None) };
         let mut reply = None;
         wait_for("the acknowledgement of a replica", || {
-            if self.node(master).acknowledgements(applied[last])? >= count {
+            if self.node(master).acknowledgements(offsets[last])? >= count {
                 return Ok(true);
             }
             reply = self.proxy(client).try_receive(connection)?;
@@ -139,11 +140,12 @@ impl RedisBackend {
         let sent = self.proxy(client).sent.iter().rev().find(|(sent, _)| Arc::ptr_eq(sent, command));
         let unknown = || LiveError::internal(format!("the client never sent {command}"));
         let (_, connection) = *sent.ok_or_else(unknown)?;
-        let mut steps = self.node(node).route(client, connection, command)?;
+        let mut commands = self.node(node).route(client, connection, command)?;
         if self.needs_read_only(node) {
-            steps.insert(0, (self.node(node).endpoint().clone(), Command::new(["READONLY"])));
+            commands.insert(0, (self.node(node).endpoint().clone(), Command::new(["READONLY"])));
         }
-        for (index, (server, command)) in steps.iter().enumerate() {
+        // Only the last reply is for the client, so discard those to the commands before it.
+        for (index, (server, command)) in commands.iter().enumerate() {
             if index > 0 {
                 self.reply(node, client, connection)?;
             }
@@ -167,8 +169,8 @@ impl RedisBackend {
     ) -> Result<Response, LiveError> {
         let name = command.name();
         if name.ends_with("SUBSCRIBE") {
-            let confirmations = command.args().len().saturating_sub(1).max(1);
-            let replies = (0..confirmations).map(|_| self.reply(node, client, connection)).collect::<Result<_, _>>()?;
+            let channels = command.args().len().saturating_sub(1).max(1);
+            let replies = (0..channels).map(|_| self.reply(node, client, connection)).collect::<Result<_, _>>()?;
             self.proxy(client).subscribed.retain(|subscription| *subscription != (node, connection));
             self.proxy(client).subscribed.push((node, connection));
             return Ok(Response::Reply(Reply::Array(replies)));
@@ -244,9 +246,11 @@ impl Backend for RedisBackend {
         self.sync_clock(at);
         let has_replicas = self.replicas_of(node).next().is_some();
         if has_replicas {
+            // Hold back the replication stream, because the simulator decides when a write reaches each replica.
             let offset = self.node(node).offset()?;
             self.replicas_of(node).for_each(|replica| replica.close_gate_at(offset));
         }
+        // A failed cluster must reject a client's reads. They are allowed again below, for the driver's own queries.
         self.allow_reads_while_down(node, false)?;
         let response = match client {
             None => Response::Reply(self.node(node).run(command)?),
@@ -431,8 +435,8 @@ fn parse_blocking(command: &Command) -> Option<Blocking> {
             Some(Blocking::Replicas { count: command.arg(1)?.parse().ok()?, timeout })
         }
         "BLPOP" | "BRPOP" | "BRPOPLPUSH" | "BLMOVE" | "BZPOPMIN" | "BZPOPMAX" => {
-            let length = Duration::try_from_secs_f64(last.parse().ok()?).ok()?;
-            let micros = u64::try_from(length.as_micros()).ok()?;
+            let timeout = Duration::try_from_secs_f64(last.parse().ok()?).ok()?;
+            let micros = u64::try_from(timeout.as_micros()).ok()?;
             Some(Blocking::Other { timeout: (micros > 0).then_some(Span(micros)) })
         }
         _ => None,

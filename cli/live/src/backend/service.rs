@@ -157,7 +157,12 @@ impl Backend for ServiceBackend {
         Ok(self.reported.clone())
     }
 
-    fn replicate(&mut self, _at: NodeContext<'_>, _master: NodeId, _upto: u64) -> Result<Vec<RecordChange>, LiveError> {
+    fn replicate(
+        &mut self,
+        _at: NodeContext<'_>,
+        _master: NodeId,
+        _up_to: u64,
+    ) -> Result<Vec<RecordChange>, LiveError> {
         Ok(Vec::new())
     }
 
@@ -183,7 +188,7 @@ impl Backend for ServiceBackend {
     }
 
     fn start_server(&mut self, _at: NodeContext<'_>, data_kept: bool) -> Result<(), LiveError> {
-        // Restarts are instantaneous in a scenario.
+        // Restarts are instantaneous in a scenario, so exclude the real duration from simulation time.
         let start = Instant::now();
         self.service.restart(data_kept)?;
         self.is_up = true;

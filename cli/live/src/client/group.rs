@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use locklab_core::wire::ClientId;
 
-use super::protocol::{Blueprint, Setup};
+use super::protocol::{Setup, WorkerSpec};
 use super::remote::RemoteClient;
 use crate::error::LiveError;
 use crate::proxy::Proxy;
@@ -13,18 +13,14 @@ use crate::supervisor::Supervisor;
 /// The processes that run one of Locklab's locks.
 #[derive(Debug)]
 pub struct WorkerGroup {
-    blueprint: Blueprint,
+    spec: WorkerSpec,
     running: BTreeMap<ClientId, RemoteClient>,
 }
 
 impl WorkerGroup {
-    /// Starts the first incarnation of each client in advance, so that this does not delay the run.
-    pub fn launch(
-        blueprint: Blueprint,
-        proxies: &[Proxy],
-        supervisor: &mut Supervisor,
-    ) -> Result<WorkerGroup, LiveError> {
-        let mut group = WorkerGroup { blueprint, running: BTreeMap::new() };
+    /// Starts each client's process in advance, so that process startup does not delay the run.
+    pub fn launch(spec: WorkerSpec, proxies: &[Proxy], supervisor: &mut Supervisor) -> Result<WorkerGroup, LiveError> {
+        let mut group = WorkerGroup { spec, running: BTreeMap::new() };
         for (client, proxy) in (0..).map(ClientId).zip(proxies) {
             let (incarnation, holds) = (1, 0);
             group.start(client, incarnation, holds, proxy, supervisor)?;
@@ -32,7 +28,7 @@ impl WorkerGroup {
         Ok(group)
     }
 
-    /// Starts a client's process unless it is running. `holds` is the number of acquisitions before a restart.
+    /// Starts a client's process unless it is running. See [`Setup`] for `incarnation` and `holds`.
     pub fn start(
         &mut self,
         client: ClientId,
@@ -42,8 +38,8 @@ impl WorkerGroup {
         supervisor: &mut Supervisor,
     ) -> Result<(), LiveError> {
         if !self.running.contains_key(&client) {
-            let (blueprint, nodes) = (self.blueprint.clone(), proxy.addresses.clone());
-            let process = RemoteClient::start(&Setup { blueprint, client, incarnation, holds, nodes })?;
+            let (spec, nodes) = (self.spec.clone(), proxy.addresses.clone());
+            let process = RemoteClient::start(&Setup { spec, client, incarnation, holds, nodes })?;
             supervisor.register_processes([process.process_id()])?;
             self.running.insert(client, process);
         }

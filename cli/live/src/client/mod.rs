@@ -12,7 +12,7 @@ mod remote;
 
 pub use group::WorkerGroup;
 pub use process::run;
-pub use protocol::Blueprint;
+pub use protocol::WorkerSpec;
 
 /// The hidden subcommand that starts a client process.
 pub const SUBCOMMAND: &str = "live-client";

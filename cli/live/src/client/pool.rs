@@ -17,7 +17,7 @@ pub struct ConnectionPool {
 #[derive(Debug)]
 struct PoolEntry {
     address: SocketAddr,
-    port: u16,
+    local_port: u16,
     connection: Connection,
     request: Option<RequestId>,
     /// Whether the connection is reserved for Pub/Sub.
@@ -30,22 +30,22 @@ impl ConnectionPool {
     /// Always picks the first idle connection, so that sequential commands share one, as `WAIT` and `WATCH` require.
     pub fn send(&mut self, address: SocketAddr, request: RequestId, command: &Command) -> io::Result<u16> {
         self.entries.retain(|entry| entry.request.is_some() || entry.subscribed || entry.connection.is_reusable());
-        let subscribes = command.name().ends_with("SUBSCRIBE");
+        let subscribed = command.name().ends_with("SUBSCRIBE");
         let is_usable =
-            |entry: &PoolEntry| entry.address == address && entry.request.is_none() && entry.subscribed == subscribes;
+            |entry: &PoolEntry| entry.address == address && entry.request.is_none() && entry.subscribed == subscribed;
         let index = match self.entries.iter().position(is_usable) {
             Some(index) => index,
             None => {
                 let connection = Connection::connect(address, IO_TIMEOUT)?;
-                let port = connection.local_port()?;
-                self.entries.push(PoolEntry { address, port, connection, request: None, subscribed: subscribes });
+                let local_port = connection.local_port()?;
+                self.entries.push(PoolEntry { address, local_port, connection, request: None, subscribed });
                 self.entries.len() - 1
             }
         };
         let entry = &mut self.entries[index];
         entry.connection.send(command)?;
         entry.request = Some(request);
-        Ok(entry.port)
+        Ok(entry.local_port)
     }
 
     /// Reads the reply to a request and marks its connection idle.
@@ -57,7 +57,7 @@ impl ConnectionPool {
 
     /// Reads a Pub/Sub message from the connection with this local port.
     pub fn message(&mut self, port: u16) -> io::Result<Reply> {
-        self.find(|entry| entry.port == port)?.receive()
+        self.find(|entry| entry.local_port == port)?.receive()
     }
 
     /// Closes the connection of a request.

@@ -18,17 +18,17 @@ use crate::transform::Transform;
 /// The driver's first message.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Setup {
-    pub blueprint: Blueprint,
+    pub spec: WorkerSpec,
     pub client: ClientId,
     /// Starts at 1 and increases with each restart.
     pub incarnation: u32,
-    /// The number of acquisitions by earlier incarnations.
+    /// The number of critical sections that the client entered before this restart.
     pub holds: u32,
     /// The proxy address for each node.
     pub nodes: Vec<SocketAddr>,
 }
 
-/// Every later message of the driver. It passes an optional input to the worker and asks for its next output.
+/// Each message that follows the [`Setup`]. It passes an optional input to the worker and asks for its next output.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Poll {
     /// The client's clock readings.
@@ -36,7 +36,7 @@ pub struct Poll {
     pub input: Option<ClientInput>,
 }
 
-/// An input to the worker. The process reads the messages of a server from its own sockets.
+/// An input to the worker. For a server's message, it only says which socket the process must read it from.
 #[derive(Debug, Serialize, Deserialize)]
 pub enum ClientInput {
     /// The server's reply to this request is ready to be read.
@@ -60,9 +60,9 @@ pub enum ClientOutput {
     Failed(String),
 }
 
-/// What every client process of a run builds its worker from.
+/// The scenario and lock from which each client process of a run builds its worker.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Blueprint {
+pub struct WorkerSpec {
     scenario_name: String,
     /// The scenario as TOML.
     scenario: String,
@@ -72,10 +72,10 @@ pub struct Blueprint {
     definition: Option<String>,
 }
 
-impl Blueprint {
-    pub fn new(name: &str, source: &str, lock: &LockSpec, transform: Transform) -> Blueprint {
+impl WorkerSpec {
+    pub fn new(name: &str, source: &str, lock: &LockSpec, transform: Transform) -> WorkerSpec {
         let is_builtin = locks::find(&lock.name).is_ok_and(|builtin| builtin.source == lock.source);
-        Blueprint {
+        WorkerSpec {
             scenario_name: name.into(),
             scenario: source.into(),
             transform,
@@ -87,7 +87,7 @@ impl Blueprint {
 
 impl Setup {
     pub fn build_worker(&self) -> Result<Worker<LockClient>, LiveError> {
-        let Blueprint { scenario_name, scenario, transform, lock_name, definition } = &self.blueprint;
+        let WorkerSpec { scenario_name, scenario, transform, lock_name, definition } = &self.spec;
         let mut scenario = Scenario::parse_for(scenario_name, scenario, &[lock_name]).map_err(LiveError::internal)?;
         transform.apply(&mut scenario);
         let lock = match definition {

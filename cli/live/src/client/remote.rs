@@ -70,7 +70,7 @@ impl RemoteClient {
         Ok(output)
     }
 
-    /// Writes a server's message to the client's socket, and returns what to tell the process.
+    /// Writes a server's message to the client's socket, and converts the input into the message for the process.
     fn deliver(&mut self, proxy: &mut Proxy, input: Input) -> Result<ClientInput, LiveError> {
         Ok(match input {
             Input::Reply { request, reply } => {

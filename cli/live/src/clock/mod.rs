@@ -13,7 +13,7 @@ use locklab_core::tr;
 use self::shim::{ServerClock, Shim};
 use crate::error::LiveError;
 
-/// 2026-01-01 as Unix time in microseconds.
+/// The start time of runs that cannot start at Unix time 0 (see [`epoch`]): 2026-01-01, in microseconds.
 pub const SHIFTED_EPOCH: i64 = 1_767_225_600_000_000;
 
 /// Returns whether any server clock is offset, jumps or drifts.
@@ -28,8 +28,8 @@ pub fn has_clock_faults(plan: &Plan) -> bool {
 
 /// Returns the Unix time, in microseconds, that corresponds to time zero of the run.
 ///
-/// This is normally 0, so that `TIME` matches the model. It is later if a clock can fall behind time zero, because
-/// servers cannot handle times before 1970, and in a cluster, whose nodes take 0 to mean "never".
+/// This is normally 0, so that Redis's `TIME` matches the model. It is later if a clock can fall behind time zero,
+/// because servers cannot handle times before 1970. It is also later in a cluster, whose nodes take 0 to mean "never".
 pub fn epoch(plan: &Plan) -> i64 {
     if may_go_back(plan) || plan.replication.is_cluster() { SHIFTED_EPOCH } else { 0 }
 }

@@ -26,9 +26,10 @@ const LIBRARY: Option<&[u8]> = {
     }
 };
 
-/// The positions of the two values in the clock file.
+/// The indexes of the two `i64` values in the clock file. Both are in nanoseconds.
 const FROZEN_TIME: usize = 0;
 const OFFSET: usize = 1;
+const FILE_BYTES: usize = 2 * size_of::<i64>();
 
 /// The library on disk, ready to be preloaded.
 #[derive(Clone, Debug)]
@@ -63,7 +64,7 @@ impl ServerClock {
     fn create(library: PathBuf, file: PathBuf, unix_micros: i64) -> io::Result<ServerClock> {
         let mut handle = fs::OpenOptions::new().read(true).write(true).create(true).truncate(true).open(&file)?;
         // Avoid a sparse file, because storing to it would raise `SIGBUS` on a full disk.
-        handle.write_all(&[0; 16])?;
+        handle.write_all(&[0; FILE_BYTES])?;
         #[expect(unsafe_code, reason = "the file is private to this run and is never truncated")]
         let page = unsafe { MmapMut::map_mut(&handle)? };
         let clock = ServerClock { library, file, page };
@@ -76,7 +77,7 @@ impl ServerClock {
         self.slot(FROZEN_TIME).store(unix_micros.saturating_mul(1_000).max(1), Ordering::Release);
     }
 
-    /// Returns whether only the driver advances the clock.
+    /// Returns whether the clock is frozen, so that it advances only when the driver sets it.
     pub fn is_frozen(&self) -> bool {
         self.slot(FROZEN_TIME).load(Ordering::Acquire) != 0
     }

@@ -30,12 +30,12 @@ pub struct Timeval {
 }
 
 #[repr(C)]
-struct Page {
+struct ClockPage {
     frozen: AtomicI64,
     offset: AtomicI64,
 }
 
-static PAGE: AtomicPtr<Page> = AtomicPtr::new(ptr::null_mut());
+static PAGE: AtomicPtr<ClockPage> = AtomicPtr::new(ptr::null_mut());
 
 unsafe extern "C" {
     fn getenv(name: *const c_char) -> *const c_char;
@@ -49,7 +49,7 @@ unsafe extern "C" {
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn clock_gettime(id: c_int, out: *mut Timespec) -> c_int {
     if id != REALTIME && id != REALTIME_COARSE {
-        let result = unsafe { system_call(number::CLOCK_GETTIME, [id as c_long, out as c_long, 0, 0, 0, 0]) };
+        let result = unsafe { system_call(syscall::CLOCK_GETTIME, [id as c_long, out as c_long, 0, 0, 0, 0]) };
         return if result < 0 { -1 } else { 0 };
     }
     let now = virtual_time();
@@ -89,8 +89,8 @@ pub unsafe extern "C" fn time(out: *mut i64) -> i64 {
 
 /// Overrides libc's `fopen64` to make `/proc/cpuinfo` look empty while the clock is frozen.
 ///
-/// If that file lists a constant-rate TSC, Valkey 9.1 reads the wall clock only once per millisecond and extrapolates
-/// in between, so it would miss the driver's updates.
+/// If that file lists a constant-rate CPU timestamp counter, Valkey 9.1 reads the wall clock only once per millisecond
+/// and extrapolates in between, so it would miss the driver's updates.
 ///
 /// # Safety
 /// `path` and `mode` are C strings.
@@ -111,12 +111,12 @@ fn virtual_time() -> i64 {
 
 fn real_time() -> i64 {
     let mut now = Timespec { seconds: 0, nanos: 0 };
-    unsafe { system_call(number::CLOCK_GETTIME, [REALTIME as c_long, &raw mut now as c_long, 0, 0, 0, 0]) };
+    unsafe { system_call(syscall::CLOCK_GETTIME, [REALTIME as c_long, &raw mut now as c_long, 0, 0, 0, 0]) };
     now.seconds * NANOS_PER_SEC + now.nanos
 }
 
 /// Returns the shared page, mapping it on first use. Returns `None` if the file is unavailable.
-fn page() -> Option<&'static Page> {
+fn page() -> Option<&'static ClockPage> {
     let cached = PAGE.load(Ordering::Acquire);
     if !cached.is_null() {
         return Some(unsafe { &*cached });
@@ -126,28 +126,30 @@ fn page() -> Option<&'static Page> {
     const AT_FDCWD: c_long = -100;
     const PROT_READ: c_long = 1;
     const MAP_SHARED: c_long = 1;
+    const PAGE_BYTES: c_long = 4096;
+    const MAX_ERRNO: c_long = 4095;
     unsafe {
         let path = getenv(c"LOCKLAB_CLOCK".as_ptr());
         if path.is_null() {
             return None;
         }
-        let file = system_call(number::OPENAT, [AT_FDCWD, path as c_long, O_RDONLY | O_CLOEXEC, 0, 0, 0]);
+        let file = system_call(syscall::OPENAT, [AT_FDCWD, path as c_long, O_RDONLY | O_CLOEXEC, 0, 0, 0]);
         if file < 0 {
             return None;
         }
-        let address = system_call(number::MMAP, [0, 4096, PROT_READ, MAP_SHARED, file, 0]);
-        system_call(number::CLOSE, [file, 0, 0, 0, 0, 0]);
-        if (-4095..0).contains(&address) {
+        let address = system_call(syscall::MMAP, [0, PAGE_BYTES, PROT_READ, MAP_SHARED, file, 0]);
+        system_call(syscall::CLOSE, [file, 0, 0, 0, 0, 0]);
+        if (-MAX_ERRNO..0).contains(&address) {
             return None;
         }
-        let page = address as *mut Page;
+        let page = address as *mut ClockPage;
         PAGE.store(page, Ordering::Release);
         Some(&*page)
     }
 }
 
 #[cfg(target_arch = "x86_64")]
-mod number {
+mod syscall {
     use core::ffi::c_long;
     pub const CLOSE: c_long = 3;
     pub const MMAP: c_long = 9;
@@ -158,16 +160,16 @@ mod number {
 #[cfg(target_arch = "x86_64")]
 unsafe fn system_call(number: c_long, arguments: [c_long; 6]) -> c_long {
     let result;
-    let [a, b, c, d, e, f] = arguments;
+    let [arg1, arg2, arg3, arg4, arg5, arg6] = arguments;
     unsafe {
-        asm!("syscall", inlateout("rax") number => result, in("rdi") a, in("rsi") b, in("rdx") c, in("r10") d,
-            in("r8") e, in("r9") f, lateout("rcx") _, lateout("r11") _, options(nostack));
+        asm!("syscall", inlateout("rax") number => result, in("rdi") arg1, in("rsi") arg2, in("rdx") arg3,
+            in("r10") arg4, in("r8") arg5, in("r9") arg6, lateout("rcx") _, lateout("r11") _, options(nostack));
     }
     result
 }
 
 #[cfg(target_arch = "aarch64")]
-mod number {
+mod syscall {
     use core::ffi::c_long;
     pub const OPENAT: c_long = 56;
     pub const CLOSE: c_long = 57;
@@ -178,10 +180,10 @@ mod number {
 #[cfg(target_arch = "aarch64")]
 unsafe fn system_call(number: c_long, arguments: [c_long; 6]) -> c_long {
     let result;
-    let [a, b, c, d, e, f] = arguments;
+    let [arg1, arg2, arg3, arg4, arg5, arg6] = arguments;
     unsafe {
-        asm!("svc 0", in("x8") number, inlateout("x0") a => result, in("x1") b, in("x2") c, in("x3") d, in("x4") e,
-            in("x5") f, options(nostack));
+        asm!("svc 0", in("x8") number, inlateout("x0") arg1 => result, in("x1") arg2, in("x2") arg3, in("x3") arg4,
+            in("x4") arg5, in("x5") arg6, options(nostack));
     }
     result
 }

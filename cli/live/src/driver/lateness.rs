@@ -1,8 +1,8 @@
-//! The rule for late runs.
+//! Repeats wall-clock runs in which the driver fell behind schedule.
 //!
 //! A wall-clock run is late if the driver ever fell behind schedule by more than the run's tolerance. A late run is
-//! repeated, and reported as late if no attempt is on time. Its outcome plays no part in this: preferring the attempts
-//! that agree with the simulation would hide the differences that live runs exist to find.
+//! repeated, and reported as late if no attempt is on time. The outcome of an attempt is ignored: preferring the
+//! attempts that agree with the simulation would hide the differences that live runs exist to find.
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ const MAX_ATTEMPTS: u32 = 5;
 /// late again, so it is not repeated.
 const MIN_ATTAINABLE_LAG: Duration = Duration::from_millis(20);
 
-/// How late a run was.
+/// The largest lag of a late run, and the lag that the run could have tolerated. Ordered by the former.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Lateness {
     lag: Duration,
@@ -43,8 +43,8 @@ impl Lateness {
     }
 }
 
-/// Returns the first attempt that is on time, or else the least late one. Also repeats an attempt that a busy machine
-/// may have kept from starting.
+/// Returns the first attempt that is on time, or else the least late one. Also repeats an attempt that failed to start
+/// with a [transient](LiveError::is_transient) error.
 pub fn repeat_while_late(mut attempt: impl FnMut() -> Result<LiveRun, LiveError>) -> Result<LiveRun, LiveError> {
     let mut late_runs = Vec::new();
     for number in 1..=MAX_ATTEMPTS {
@@ -66,12 +66,12 @@ mod tests {
     use super::*;
 
     /// Returns the number of attempts and the reported lag, given the lag of each attempt in milliseconds.
-    fn repeat(tolerance: u64, lags: &[u64]) -> (usize, Option<u128>) {
+    fn repeat(tolerance_ms: u64, lags_ms: &[u64]) -> (usize, Option<u128>) {
         let scenario = Scenario::parse("test", library::find("expiry/gc-pause").unwrap().text).unwrap();
         let history = sim::run(&scenario, locks::find("token-lua").unwrap(), Choices::defaults()).unwrap().history;
         let mut attempts = 0;
         let run = repeat_while_late(|| {
-            let lateness = Lateness::of(Duration::from_millis(lags[attempts]), Duration::from_millis(tolerance));
+            let lateness = Lateness::of(Duration::from_millis(lags_ms[attempts]), Duration::from_millis(tolerance_ms));
             attempts += 1;
             Ok(LiveRun { history: history.clone(), lateness, log: String::new(), epoch: 0 })
         });

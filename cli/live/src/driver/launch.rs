@@ -9,13 +9,13 @@ use locklab_core::history::{Environment, History};
 use locklab_core::scenario::FailoverMode;
 use locklab_core::sim::{Plan, Run, run_with};
 
-use super::gate::StartGate;
 use super::lateness::{Lateness, repeat_while_late};
 use super::servers::Servers;
+use super::start_limiter::StartLimiter;
 use super::{simulate, unsupported};
 use crate::adapter::{AdapterGroup, Watchdog};
 use crate::backend::{Clients, LiveContext, RedisBackend, ServiceBackend};
-use crate::client::{Blueprint, WorkerGroup};
+use crate::client::{WorkerGroup, WorkerSpec};
 use crate::clock::source::{Clock, ClockSource};
 use crate::clock::{adjustable_clock, epoch, has_clock_faults};
 use crate::error::{FirstFailure, LiveError};
@@ -31,7 +31,7 @@ use crate::service::LiveService;
 use crate::supervisor::{CleanupItem, Supervisor};
 use crate::zookeeper::ZooKeeper;
 
-static START_GATE: StartGate = StartGate::new();
+static START_LIMITER: StartLimiter = StartLimiter::new();
 
 /// A validated run.
 pub struct Launch<'a> {
@@ -42,13 +42,13 @@ pub struct Launch<'a> {
     pub tolerance: Duration,
     pub servers: &'a Servers<'a>,
     pub clients: ClientCode<'a>,
-    /// Shared with the other runs that use the same external server or program.
+    /// The first error of any run that uses the same external server or program. Once it is set, no run starts.
     pub failure: &'a FirstFailure,
 }
 
 /// What the client processes run.
 pub enum ClientCode<'a> {
-    Lock(Blueprint),
+    Lock(WorkerSpec),
     Program { command: &'a str, watchdog: &'a Watchdog },
 }
 
@@ -57,7 +57,7 @@ pub enum ClientCode<'a> {
 pub struct LiveRun {
     /// The recorded events.
     pub history: History,
-    /// Present if the driver was late in every attempt. This run is then the least late one.
+    /// Present if no attempt stayed within the tolerated lag. This run is then the attempt with the smallest lag.
     pub lateness: Option<Lateness>,
     /// The end of the output of the user's program.
     pub(super) log: String,
@@ -79,8 +79,8 @@ impl Launch<'_> {
     }
 
     fn attempt(&self) -> Result<LiveRun, LiveError> {
-        let (servers, context) = START_GATE.pass(|| {
-            // The runs that are waiting at the gate must not each sit out the same timeout.
+        let (servers, context) = START_LIMITER.with_permit(|| {
+            // If another run failed while this one waited for its permit, fail now instead of repeating its timeout.
             self.failure.check()?;
             self.start().inspect_err(|error| {
                 if !error.is_transient() {
@@ -122,8 +122,8 @@ impl Launch<'_> {
         let proxies = self.plan.clients.iter().map(|_| Proxy::open(self.plan.nodes.len()));
         let mut proxies = proxies.collect::<Result<Vec<_>, _>>().map_err(LiveError::listen)?;
         let clients = match (&self.clients, &mut servers) {
-            (ClientCode::Lock(blueprint), _) => {
-                Clients::Workers(WorkerGroup::launch(blueprint.clone(), &proxies, &mut supervisor)?)
+            (ClientCode::Lock(spec), _) => {
+                Clients::Workers(WorkerGroup::launch(spec.clone(), &proxies, &mut supervisor)?)
             }
             (ClientCode::Program { command, watchdog }, RunningServers::Redis { group, .. }) => {
                 let (plan, nodes) = (&self.plan, &mut group.nodes);

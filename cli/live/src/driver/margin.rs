@@ -1,7 +1,7 @@
-//! Estimates how much lag a wall-clock run tolerates.
+//! Estimates how far a wall-clock run can lag behind its schedule without a change in its outcome.
 //!
-//! The scenario is simulated with random message delays and late faults. The tolerance is the largest delay that leaves
-//! the outcome unchanged. A time scale that leaves less than 100 ms of tolerance is rejected.
+//! The scenario is simulated with random message delays and postponed faults. The tolerance is the largest delay that
+//! leaves the outcome unchanged. A time scale (speed-up) that leaves less than 100 ms of tolerance is rejected.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -34,9 +34,9 @@ const MIN_SCALED_TOLERANCE_MS: u64 = 100;
 /// The time scales to suggest when the requested one is too high.
 const SCALES: [u32; 8] = [500, 200, 100, 50, 20, 10, 5, 2];
 
-/// What a scenario's result consists of.
+/// The parts of a run's result that a delay must not change.
 struct Outcome {
-    /// Expected metrics are ignored.
+    /// Whether the run meets the scenario's `[expect]` section, apart from its metrics.
     meets_expectation: bool,
     violated: BTreeSet<Property>,
     terminates: bool,
@@ -117,7 +117,7 @@ fn sensitivity(
     Ok(result)
 }
 
-/// Returns a part of the outcome that random delays change. In every other trial, the faults are also late.
+/// Returns a part of the outcome that random delays change. Every second trial also postpones the faults.
 fn change_under_delay(
     scenario: &Scenario,
     lock: &LockSpec,

@@ -3,12 +3,12 @@
 //! [`run`] and [`Adapter`] only decide what to run. Both then go through [`Launch`].
 
 mod external;
-mod gate;
 mod lateness;
 mod launch;
 mod margin;
 mod program;
 mod servers;
+mod start_limiter;
 mod unsupported;
 
 pub use external::{External, ExternalServers};
@@ -31,7 +31,7 @@ use locklab_core::tr;
 
 use self::launch::{ClientCode, Launch};
 use self::servers::Servers;
-use crate::client::Blueprint;
+use crate::client::WorkerSpec;
 use crate::clock::source::Clock;
 use crate::error::{FirstFailure, LiveError};
 use crate::net::endpoint::shell_word;
@@ -80,7 +80,7 @@ impl LiveOptions {
     pub fn cli_flags(&self) -> String {
         let mut flags = String::from(" --live");
         if let Some(binary) = &self.server_binary {
-            flags += &format!(" --server-binary {}", shlex::try_quote(&binary.to_string_lossy()).unwrap_or_default());
+            flags += &format!(" --server-binary {}", shell_word(&binary.to_string_lossy()));
         }
         match self.clock {
             None => {}
@@ -114,10 +114,10 @@ pub fn run(
     if let Some(reason) = request.scenario.skip_live(&request.lock.name) {
         return Err(LiveError::not_applicable(reason.clone()));
     }
-    let original = request.plan(request.scenario)?;
-    let servers = Servers::select(&original, options)?;
-    let clock = options.clock(&original);
-    servers.check_clock(&original, clock)?;
+    let original_plan = request.plan(request.scenario)?;
+    let servers = Servers::select(&original_plan, options)?;
+    let clock = options.clock(&original_plan);
+    servers.check_clock(&original_plan, clock)?;
     let scale = match clock {
         Clock::Virtual => 1,
         Clock::Wall { scale } => scale.max(1),
@@ -136,9 +136,9 @@ pub fn run(
         servers.check_tolerance(tolerance)?;
         on_wall_clock(duration);
     }
-    let clients = ClientCode::Lock(Blueprint::new(&request.scenario.name, request.source, request.lock, transform));
-    let unshared = FirstFailure::default();
-    let failure = servers.failure().unwrap_or(&unshared);
+    let clients = ClientCode::Lock(WorkerSpec::new(&request.scenario.name, request.source, request.lock, transform));
+    let own_failure = FirstFailure::default();
+    let failure = servers.shared_failure().unwrap_or(&own_failure);
     let run = Launch { plan, choices: &choices, clock, tolerance, servers: &servers, clients, failure }.run()?;
     unsupported::check_history(&run.history)?;
     Ok(run)

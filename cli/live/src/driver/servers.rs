@@ -29,7 +29,7 @@ pub enum Servers<'a> {
     ZooKeeper,
     ExternalRedis {
         server: &'a External<ExternalRedis>,
-        /// The plan with the masters and replicas that the deployment replaces.
+        /// The plan before [`Servers::transform`] merged its masters and replicas into one server.
         original: Arc<Plan>,
     },
     ExternalPostgres {
@@ -106,8 +106,8 @@ impl<'a> Servers<'a> {
         }
     }
 
-    /// Returns the failure record of a server that other runs also use.
-    pub fn failure(&self) -> Option<&FirstFailure> {
+    /// Returns where the first failure of an external server is recorded for all runs that use it.
+    pub fn shared_failure(&self) -> Option<&FirstFailure> {
         match self {
             Servers::Redis { .. } | Servers::Postgres | Servers::Etcd | Servers::ZooKeeper => None,
             Servers::ExternalRedis { server, .. } => Some(&server.failure),

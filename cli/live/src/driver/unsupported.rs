@@ -1,4 +1,4 @@
-//! Withholds the verdict of a run in which the real server did not understand a command.
+//! Rejects a run that uses a command that the real server does not support, because its verdict would be misleading.
 
 use std::path::Path;
 
@@ -19,13 +19,13 @@ const UNSUPPORTED_ERROR_PREFIXES: [&str; 5] =
 
 /// Fails if a local Redis lacks a command of the lock.
 ///
-/// A script can catch the real error, so this simulates the run to find a command that the model of that version does
-/// not know. It then tries that command on a temporary server in `dir`, to confirm that it is rejected.
+/// A Lua script can catch the server's error, which then never appears in the history. So this simulates the run to
+/// find a command that the model of this Redis version lacks, and confirms that on a temporary server in `dir`.
 pub fn check_local(plan: &Plan, choices: &Choices, redis: &RedisProgram, dir: &Path) -> Result<(), LiveError> {
     let Some(suspect) = first_unsupported(plan, choices, redis.model().unwrap_or_default()) else { return Ok(()) };
     let args = ["--databases", "1"].map(String::from).into();
     let server = RedisServer::start(redis, dir.join("scratch"), Persistence::Disabled, args, None)?;
-    // Inside a script, the command cannot block.
+    // Run the command from a script, where it cannot block.
     let script = Command::new(["EVAL", "return redis.pcall(unpack(ARGV))", "0"]);
     let reply = server.connect()?.run(&Command::new(script.args().iter().chain(suspect.command.args())))?;
     rejection(&suspect.command, &reply).map_or(Ok(()), |missing| Err(cannot_execute(redis.version(), &missing)))

@@ -47,7 +47,7 @@ pub fn malformed(problem: Text, received: &[u8]) -> io::Error {
     let quoted = &received[..received.len().min(MAX_QUOTED_BYTES)];
     let excerpt = format!("\"{}{}\"", quoted.escape_ascii(), if quoted == received { "" } else { "…" });
     let description = if received.is_empty() { problem } else { tr!("{problem}: {excerpt}", problem, excerpt) };
-    // An alert or handshake record (RFC 8446, section 5.1).
+    // A TLS record starts with its type, here alert or handshake, and the major version 3 (RFC 8446, section 5.1).
     let is_tls = matches!(received, [0x15 | 0x16, 0x03, ..]);
     io::Error::new(ErrorKind::InvalidData, Cause { description, is_tls })
 }

@@ -1,4 +1,4 @@
-//! The error of a live run. Each module words its own failures; those that several share are here.
+//! The error type of a live run, with constructors for the errors that several modules report.
 
 mod io;
 pub use io::{describe_io_error, invalid_message, login_timeout, malformed, no_reply, too_large};
@@ -20,7 +20,7 @@ const MAX_REPLY_CHARS: usize = 300;
 /// The reason that a live run failed or was rejected. Never contains a password.
 #[derive(Clone, Debug)]
 pub struct LiveError {
-    /// What callers can do about the error.
+    /// The category, which determines how callers handle the error.
     pub kind: LiveErrorKind,
     /// A description of the problem.
     pub message: Text,
@@ -28,7 +28,7 @@ pub struct LiveError {
     pub hint: Option<Text>,
 }
 
-/// The failures that some caller handles differently from the others.
+/// The category of a [`LiveError`]. An error has its own kind only if some caller handles it specially.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LiveErrorKind {
     /// The scenario cannot run with this lock, server, clock or time scale. Other runs in a batch can continue.
@@ -71,8 +71,8 @@ impl LiveError {
         LiveError { hint: hint.into(), ..self }
     }
 
-    /// Returns whether a busy machine can cause the error before a run begins: another process can take a server's
-    /// port, and an adapter's own timeouts can expire.
+    /// Returns whether this is a startup error that a retry may fix. On a busy machine, another process can take a
+    /// server's port, and an adapter's own timeouts can expire.
     pub(crate) fn is_transient(&self) -> bool {
         matches!(self.kind, LiveErrorKind::NotStarted | LiveErrorKind::WarmUpFailed)
     }
@@ -173,7 +173,7 @@ impl From<LiveError> for api::Error {
     }
 }
 
-/// Remembers the failure of a server or program that several runs share, so that they wait for a timeout only once.
+/// Remembers the failure of a server or program that several runs share, so that later runs fail immediately.
 #[derive(Clone, Debug, Default)]
 pub struct FirstFailure(OnceLock<LiveError>);
 

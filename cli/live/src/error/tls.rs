@@ -17,7 +17,7 @@ pub(super) fn handshake_failed(server: &str, error: &Error) -> LiveError {
 
 fn cause_and_hint(error: &Error) -> (Text, Text) {
     match error {
-        Error::InvalidCertificate(error) => certificate(error),
+        Error::InvalidCertificate(error) => certificate_cause_and_hint(error),
         Error::HandshakeNotComplete | Error::InvalidMessage(_) => (
             tr!("the server did not answer the TLS handshake"),
             tr!("if this is a plaintext port, use redis:// or sslmode=disable; \
@@ -35,7 +35,7 @@ pub fn client_certificate_hint() -> Text {
     tr!("if the server requires a client certificate, pass one that it trusts with --cert and --key")
 }
 
-fn certificate(error: &CertificateError) -> (Text, Text) {
+fn certificate_cause_and_hint(error: &CertificateError) -> (Text, Text) {
     let renew = || tr!("renew the certificate, or check this machine's clock");
     match error {
         CertificateError::UnknownIssuer | CertificateError::BadSignature => {

@@ -13,7 +13,7 @@ use crate::deadline::IO_TIMEOUT;
 
 const MAX_HEADER_BYTES: usize = 16 << 10;
 
-/// The response to a unary request.
+/// The response to a unary (non-streaming) gRPC request.
 #[derive(Debug)]
 pub enum Response {
     Success(Value),
@@ -103,7 +103,7 @@ impl Stream {
     }
 }
 
-/// Unary errors have a top-level `code`. Streaming errors are nested under `error`.
+/// Tells success from failure. A unary error has a top-level `code`; a streaming error is nested under `error`.
 fn parse_response(body: Value) -> Response {
     let status = body.get("code").or_else(|| body.pointer("/error/grpc_code"));
     match status.and_then(Value::as_i64) {

@@ -1,7 +1,7 @@
 //! Live runs against a local single-member etcd.
 //!
-//! Each model command maps to one gateway request. The server assigns the lease ids. Keys can expire later than in the
-//! model: the leader checks leases twice per second, and a new leader extends them by its election timeout.
+//! The simulator's etcd commands become requests to the JSON [`gateway`]; etcd assigns the lease ids. Keys can expire
+//! later than simulated: the leader checks leases twice per second, and a new one extends them by its election timeout.
 
 mod gateway;
 #[cfg(test)]
@@ -51,7 +51,7 @@ pub struct Etcd {
     peer: SocketAddr,
     process: ServerProcess,
     leases: BTreeMap<u64, Lease>,
-    /// The last snapshot.
+    /// The keys that the last call of `records` read.
     keys: BTreeMap<String, Entry>,
     /// The most recent lease of each key, including deleted keys.
     key_leases: BTreeMap<String, u64>,
@@ -62,11 +62,11 @@ pub struct Etcd {
 #[derive(Clone, Copy, Debug)]
 struct Lease {
     ttl: Span,
-    /// The earliest expiry and the slack after it. `None` from a restart until the next snapshot.
+    /// The earliest expiry, and how much later etcd may delete the keys. `None` from a restart until `records` runs.
     expiry: Option<(Time, Span)>,
 }
 
-/// A delete watch on a key that was created at or before `revision`.
+/// A client's wait for the deletion of a key that was created at or before `revision`.
 #[derive(Debug)]
 struct Watch {
     client: ClientId,
@@ -142,7 +142,7 @@ impl Etcd {
     }
 
     fn execute_operation(&self, operation: Operation<'_>) -> Result<Reply, LiveError> {
-        let (path, _, request) = translate::operation(operation);
+        let (path, _, request) = translate::request(operation);
         Ok(match self.call(path, &request)? {
             Response::Success(body) => translate::reply(operation, &body, revision(&body)),
             Response::Failure(code, message) => translate::error_reply(code, &message),
@@ -157,8 +157,8 @@ impl Etcd {
         otherwise: &[Operation<'_>],
     ) -> Result<Reply, LiveError> {
         let branch = |operations: &[Operation<'_>]| -> Vec<Value> {
-            let requests = operations.iter().map(|operation| translate::operation(*operation));
-            requests.map(|(_, name, request)| json!({ name: request })).collect()
+            let requests = operations.iter().map(|operation| translate::request(*operation));
+            requests.map(|(_, field, request)| json!({ field: request })).collect()
         };
         let compare = json!({
             "key": to_base64(key), "target": "CREATE", "result": "EQUAL", "create_revision": create_revision.to_string(),
@@ -211,7 +211,7 @@ impl Etcd {
 }
 
 impl Watch {
-    /// Returns `false` if the key has been deleted and recreated.
+    /// Returns whether `entry` is the watched key, and not a later key with the same name.
     fn matches(&self, entry: &Entry) -> bool {
         (1..=self.revision).contains(&entry.create_revision)
     }
@@ -221,6 +221,7 @@ impl Watch {
         let timed_out = || io::Error::new(io::ErrorKind::TimedOut, format!("no delete event for {}", self.key));
         loop {
             let line = self.stream.next_value(IO_TIMEOUT)?.ok_or_else(timed_out)?;
+            // The gateway omits the default event type, `PUT`, so an event that has a type is a deletion.
             let events = line.pointer("/result/events").and_then(Value::as_array);
             if events.is_some_and(|events| events.iter().any(|event| event.get("type").is_some())) {
                 return Ok(Reply::Array(vec![Reply::bulk("DELETE"), Reply::bulk(&self.key)]));
@@ -331,7 +332,7 @@ impl LiveService for Etcd {
     }
 }
 
-/// Builds a range request for all keys.
+/// Builds a range request for all keys, which etcd expresses as a zero byte at both ends of the range.
 fn all_keys() -> Value {
     json!({ "key": to_base64([0]), "range_end": to_base64([0]) })
 }

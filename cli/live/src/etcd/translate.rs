@@ -1,4 +1,4 @@
-//! Translates between the model's commands and the gateway's JSON.
+//! Translates between the commands of the simulator's etcd model and the JSON of etcd's gRPC gateway.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -12,19 +12,19 @@ pub const NOT_FOUND: i64 = 5;
 const UNAVAILABLE: i64 = 14;
 
 /// Returns an operation's URL path, its field name in a transaction and its request body.
-pub fn operation(operation: Operation<'_>) -> (&'static str, &'static str, Value) {
-    const RANGE: (&str, &str) = ("/v3/kv/range", "request_range");
+pub fn request(operation: Operation<'_>) -> (&'static str, &'static str, Value) {
+    let range = |body| ("/v3/kv/range", "request_range", body);
     match operation {
         Operation::Put { key, value, lease } => {
             let lease = lease.unwrap_or(0).to_string();
             ("/v3/kv/put", "request_put", json!({ "key": to_base64(key), "value": to_base64(value), "lease": lease }))
         }
         Operation::Delete { key } => ("/v3/kv/deleterange", "request_delete_range", json!({ "key": to_base64(key) })),
-        Operation::Get { key } => (RANGE.0, RANGE.1, json!({ "key": to_base64(key) })),
-        Operation::First { prefix } => (RANGE.0, RANGE.1, prefix_range(prefix, "ASCEND", None)),
+        Operation::Get { key } => range(json!({ "key": to_base64(key) })),
+        Operation::First { prefix } => range(prefix_range(prefix, "ASCEND", None)),
         Operation::LastBefore { prefix, revision } => {
-            // A maximum of 0 means unlimited. Revision 1 is the empty store, so it matches no key.
-            (RANGE.0, RANGE.1, prefix_range(prefix, "DESCEND", Some(revision.saturating_sub(1).max(1))))
+            // etcd treats a maximum revision of 0 as unlimited. Use 1 instead, at which the store had no keys.
+            range(prefix_range(prefix, "DESCEND", Some(revision.saturating_sub(1).max(1))))
         }
     }
 }

@@ -38,6 +38,7 @@ impl Stream {
             Address::Tcp(host, port) => {
                 let mut result = Err(ErrorKind::AddrNotAvailable.into());
                 for ip in resolve(&host, deadline)? {
+                    // `connect_timeout` rejects a timeout of zero.
                     let timeout = deadline.remaining().max(Duration::from_millis(1));
                     result = result.or_else(|_| TcpStream::connect_timeout(&SocketAddr::new(ip, port), timeout));
                 }
@@ -81,7 +82,7 @@ impl Stream {
         loop {
             match tls.reader().read(buffer) {
                 Err(error) if error.kind() == ErrorKind::WouldBlock => {}
-                // Both protocols delimit their messages, so a missing `close_notify` cannot hide a truncation.
+                // A close without TLS's `close_notify` is safe, because Redis and PostgreSQL delimit their messages.
                 Err(error) if error.kind() == ErrorKind::UnexpectedEof => return Ok(Some(0)),
                 result => return result.map(Some),
             }
@@ -117,7 +118,7 @@ pub fn resolve(host: &str, deadline: Deadline) -> io::Result<Vec<IpAddr>> {
     if let Ok(ip) = host.parse() {
         return Ok(vec![ip]);
     }
-    let query = (host.to_owned(), 0);
+    let query = (host.to_owned(), /* any port */ 0);
     Ok(deadline.run(move || query.to_socket_addrs())??.map(|address| address.ip()).collect())
 }
 

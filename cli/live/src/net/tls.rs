@@ -19,7 +19,7 @@ use super::endpoint::shell_word;
 use crate::error::tls::unusable_certificate;
 use crate::error::{LiveError, LiveErrorKind, describe_io_error};
 
-/// Far more than a system's whole CA bundle.
+/// The most that is read from a PEM file. It is far more than the size of a system's CA bundle.
 const MAX_PEM_BYTES: u64 = 8 << 20;
 
 /// The TLS options of `redis-cli`. All files are in PEM format.
@@ -104,8 +104,8 @@ impl Tls {
                 let key_path = self.options.key.as_ref().unwrap_or(path);
                 let chain = certificates(path, chain)?;
                 let key = PrivateKeyDer::from_pem_slice(key)
-                    .map_err(|_| invalid(key_path, tr!("it contains no private key")))?;
-                builder.with_client_auth_cert(chain, key).map_err(|error| rejected(path, &error))?
+                    .map_err(|_| invalid_file(key_path, tr!("it contains no private key")))?;
+                builder.with_client_auth_cert(chain, key).map_err(|error| rejected_by_rustls(path, &error))?
             }
             _ => builder.with_no_client_auth(),
         };
@@ -119,7 +119,7 @@ impl Tls {
             return Ok(store);
         };
         for certificate in certificates(path, pem)? {
-            store.add(certificate).map_err(|error| rejected(path, &error))?;
+            store.add(certificate).map_err(|error| rejected_by_rustls(path, &error))?;
         }
         Ok(store)
     }
@@ -128,7 +128,7 @@ impl Tls {
 fn read_pem(path: &str) -> Result<Vec<u8>, LiveError> {
     let mut pem = Vec::new();
     let read: io::Result<usize> = File::open(path).and_then(|file| file.take(MAX_PEM_BYTES).read_to_end(&mut pem));
-    read.map(|_| pem).map_err(|error| invalid(path, describe_io_error(&error)))
+    read.map(|_| pem).map_err(|error| invalid_file(path, describe_io_error(&error)))
 }
 
 fn certificates(path: &str, pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, LiveError> {
@@ -136,26 +136,26 @@ fn certificates(path: &str, pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, 
     parsed
         .ok()
         .filter(|certificates| !certificates.is_empty())
-        .ok_or_else(|| invalid(path, tr!("it contains no certificate")))
+        .ok_or_else(|| invalid_file(path, tr!("it contains no certificate")))
 }
 
-fn rejected(path: &str, error: &rustls::Error) -> LiveError {
+fn rejected_by_rustls(path: &str, error: &rustls::Error) -> LiveError {
     let cause = match error {
         rustls::Error::InvalidCertificate(error) => unusable_certificate(error),
         rustls::Error::InconsistentKeys(_) => tr!("the certificate does not match the private key"),
         other => Text::same(other.to_string()),
     };
-    invalid(path, cause)
+    invalid_file(path, cause)
 }
 
-fn invalid(path: &str, cause: Text) -> LiveError {
+fn invalid_file(path: &str, cause: Text) -> LiveError {
     let hint =
         tr!("--cacert and --cert take X.509 v3 certificates, and --key the unencrypted key of --cert, all as PEM");
     LiveError::unusable(path, cause, hint).with_kind(LiveErrorKind::InvalidInput)
 }
 
-/// Skips the host name check. Without `roots` it checks nothing: a signature by an unverified key proves nothing, and
-/// rustls cannot read the key of an X.509 v1 certificate.
+/// A certificate verifier that accepts any host name. Without `roots`, it also skips the chain and the handshake
+/// signature: a signature by an unverified key proves nothing, and checking it would reject X.509 v1 certificates.
 #[derive(Debug)]
 struct AnyHostVerifier {
     roots: Option<RootCertStore>,

@@ -44,7 +44,7 @@ impl UrlError {
     }
 }
 
-/// Parses a URL. Rejects one in which an unescaped password spills into the parts that messages quote.
+/// Parses a URL. Rejects an `@` after the host, because errors could then quote part of an unescaped password.
 pub fn parse_url(text: &str) -> Result<Url, UrlError> {
     if !text.contains(":/") {
         return Err(UrlError::MissingScheme);

@@ -14,7 +14,7 @@ use locklab_core::tr;
 use super::sql_text;
 use crate::error::LiveError;
 
-/// Allows only statements in the model's grammar, on tables that the run created and advisory locks with its prefix.
+/// Allows only SQL that the simulator can parse, on tables that the run created and advisory locks with its prefix.
 #[derive(Debug)]
 pub struct AllowList {
     prefix: String,

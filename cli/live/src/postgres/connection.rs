@@ -21,11 +21,12 @@ use crate::deadline::Deadline;
 use crate::error::{self, LiveError, login_timeout, too_large};
 use crate::net::stream::Stream;
 
-/// The limit that `postgres-protocol` enforces. Checking it here gives a more helpful error.
+/// The most password-hashing rounds that `postgres-protocol` accepts. Checking it here gives a more helpful error.
 const MAX_SCRAM_ITERATIONS: u64 = 100_000;
 /// Extra time for a response that is still arriving at its deadline.
 const GRACE_PERIOD: Duration = Duration::from_secs(5);
 const MAX_RESPONSE_BYTES: usize = 16 << 20;
+const MAX_LOGIN_MESSAGE_BYTES: usize = 32 << 10;
 
 /// The transaction status of a session that is outside a transaction (PostgreSQL documentation, "Message Formats").
 const IDLE: u8 = b'I';
@@ -33,10 +34,9 @@ const IDLE: u8 = b'I';
 /// The tags of the SQLSTATE code and of the message in an error response.
 const SQLSTATE_FIELD: u8 = b'C';
 const MESSAGE_FIELD: u8 = b'M';
-const MAX_LOGIN_MESSAGE_BYTES: usize = 32 << 10;
 /// The tags that are valid during login: authentication, parameter status, key data, notice, error and ready.
 const LOGIN_TAGS: &[u8] = b"RSKNEZ";
-/// `int8`, `int2` and `int4`.
+/// The type OIDs of `int8`, `int2` and `int4`.
 const INTEGER_TYPES: [Oid; 3] = [20, 21, 23];
 
 /// A connection with at most one statement in flight.
@@ -64,7 +64,7 @@ struct Response {
 impl Connection {
     /// Connects, authenticates and waits until the server is ready for a query.
     pub fn open(endpoint: &PostgresEndpoint) -> Result<Connection, LiveError> {
-        // Covers the whole handshake, so that a peer cannot prolong it by trickling bytes.
+        // One deadline covers the whole handshake, so that a peer cannot prolong it by trickling bytes.
         let deadline = Deadline::after(endpoint.server.timeout());
         let mut connection = Connection {
             endpoint: endpoint.clone(),
@@ -286,7 +286,7 @@ fn rows_to_reply(rows: Vec<Vec<Reply>>) -> Reply {
 
 /// Takes one complete message from `buffer`. Checks the length first, because the parser allocates that many bytes.
 fn parse_message(buffer: &mut BytesMut, max_bytes: usize) -> io::Result<Option<Message>> {
-    // Parsing consumes the bytes that the error quotes.
+    // Build the error first, because parsing consumes the bytes that it quotes.
     let error = invalid_message(buffer);
     match Header::parse(buffer) {
         Ok(None) => Ok(None),

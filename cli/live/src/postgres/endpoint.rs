@@ -18,19 +18,19 @@ const DEFAULT_PORT: u16 = 5432;
 /// The connection parameters of a PostgreSQL server. `Display` and `Debug` omit the password.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PostgresEndpoint {
-    /// Its password is only used for SCRAM, so it is never sent to the server.
+    /// The address, TLS settings and password. Only SCRAM uses the password, so it is never sent to the server.
     pub(crate) server: Endpoint,
     pub(crate) user: String,
     pub(crate) database: String,
     /// The `application_name` parameter.
     pub(crate) application: String,
-    /// For an external server, a URL that `psql` accepts.
+    /// The server's name in messages. For an external server, this is a URL that `psql` accepts.
     pub(crate) display: String,
 }
 
 impl PostgresEndpoint {
     /// Parses `postgres://USER[:PASSWORD]@HOST[:PORT][/DATABASE]`, with libpq's parameters `sslmode`, `sslrootcert`,
-    /// `sslcert` and `sslkey`. The database defaults to the user name, and the files to those of `tls`.
+    /// `sslcert` and `sslkey`. The database defaults to the user name; `tls` supplies the default TLS files.
     ///
     /// # Errors
     /// Fails if the URL or a TLS file is invalid.
@@ -101,8 +101,8 @@ fn tls_settings(url: &Url, mut options: TlsOptions) -> Result<Option<(TlsOptions
         }
     }
     let uses_system_roots = options.cacert.take_if(|path| path == "system").is_some();
-    // As in libpq ("SSL Support"), the system's roots imply `verify-full`, and a CA file makes `require` verify.
-    // Unlike libpq, `allow` and `prefer` never try TLS.
+    // As in libpq ("SSL Support"), `sslrootcert=system` implies `verify-full`, and with a CA file `require` acts as
+    // `verify-ca`. Unlike libpq, `allow` and `prefer` never try TLS.
     let verification = match mode.as_deref() {
         None | Some("require" | "verify-ca") if uses_system_roots => Verification::Full,
         None | Some("disable" | "allow" | "prefer") => return Ok(None),

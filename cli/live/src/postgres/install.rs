@@ -43,8 +43,8 @@ pub fn unprivileged_user() -> Option<(u32, u32)> {
     let users = fs::read_to_string("/etc/passwd").unwrap_or_default();
     let lookup = |name: &str| {
         let line = users.lines().find(|line| line.split(':').next() == Some(name))?;
-        let mut fields = line.split(':').skip(2);
-        Some((fields.next()?.parse().ok()?, fields.next()?.parse().ok()?))
+        let [_name, _password, uid, gid, ..] = line.split(':').collect::<Vec<_>>()[..] else { return None };
+        Some((uid.parse().ok()?, gid.parse().ok()?))
     };
     lookup("postgres").or_else(|| lookup("nobody"))
 }

@@ -53,14 +53,17 @@ pub fn cannot_create_schema(server: impl Display, user: &str, database: &str) ->
     LiveError::unusable(server, cause, hint)
 }
 
-/// Reports an error reply, which starts with a SQLSTATE, to a login or to one of the driver's own statements.
+/// Reports that the server rejected a login or one of the driver's own statements. `reply` starts with a SQLSTATE code.
 pub fn refused(server: impl Display, reply: &str) -> LiveError {
+    const INVALID_PASSWORD: &str = "28P01";
+    const INVALID_AUTHORIZATION: &str = "28000";
+    const UNKNOWN_DATABASE: &str = "3D000";
     let hint = match reply.split(' ').next() {
-        Some("28P01") => Some(password_hint()),
-        Some("28000") => {
+        Some(INVALID_PASSWORD) => Some(password_hint()),
+        Some(INVALID_AUTHORIZATION) => {
             Some(tr!("check that pg_hba.conf lets this user connect from here; a `hostssl` line needs sslmode=require"))
         }
-        Some("3D000") => Some(tr!("specify an existing database: {syntax}", syntax = url_syntax())),
+        Some(UNKNOWN_DATABASE) => Some(tr!("specify an existing database: {syntax}", syntax = url_syntax())),
         _ => None,
     };
     LiveError::refused(server, reply).with_hint(hint)

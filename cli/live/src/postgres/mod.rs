@@ -1,8 +1,8 @@
 //! Live runs against a local or external PostgreSQL server.
 //!
 //! Each client has its own connection, and the driver has another for observing rows and locks. The driver detects
-//! blocked statements through `pg_locks`. This is free of races, because a backend grants a released lock to the next
-//! waiter before it sends its own reply.
+//! blocked statements through `pg_locks`. This is free of races, because a backend (the server process of a connection)
+//! grants a released lock to the next waiter before it sends its own reply.
 
 pub mod allow_list;
 #[cfg(test)]
@@ -32,13 +32,13 @@ use locklab_core::wire::{ClientId, Command, Records, Reply};
 use self::allow_list::AllowList;
 use self::connection::Connection;
 use self::endpoint::PostgresEndpoint;
-use self::observer::{Observer, Sessions};
+use self::observer::{Observer, SessionId, Sessions};
 use self::pooler::Pooler;
 use self::schema::Schema;
 use self::server::PostgresServer;
 use self::session::Session;
 use crate::clock::shim::ServerClock;
-use crate::deadline::IO_TIMEOUT;
+use crate::deadline::{IO_TIMEOUT, POLL_INTERVAL};
 use crate::error::{LiveError, no_reply};
 use crate::net::heartbeat::Heartbeat;
 use crate::service::LiveService;
@@ -46,7 +46,7 @@ use crate::service::LiveService;
 /// The time to wait for a reply before checking whether the statement is blocked.
 const REPLY_WAIT: Duration = Duration::from_millis(2);
 /// The polling interval while a server-side timer is due.
-const POLL_INTERVAL: Span = Span::from_millis(3);
+const TIMER_POLL_INTERVAL: Span = Span::from_millis(3);
 
 #[derive(Debug)]
 enum Deployment {
@@ -74,12 +74,13 @@ pub struct Postgres {
     version: String,
     /// The driver's own connection. `None` while the server is down.
     control: Option<Connection>,
+    /// Here and in the methods, the client `None` is the operator, who runs setup and manual statements.
     sessions: BTreeMap<Option<ClientId>, Session>,
     /// Opened in advance, so that connecting does not delay the run.
     spare_connections: BTreeMap<Option<ClientId>, Connection>,
     client_count: usize,
     partitioned: Vec<PartitionedConnection>,
-    /// Blocked backends whose client has disconnected. They exit once they are granted the lock.
+    /// The pids of blocked backends whose client has disconnected. They exit once they are granted the lock.
     orphaned: BTreeSet<u32>,
     sessions_opened: u32,
     observer: Observer,
@@ -152,7 +153,7 @@ impl Postgres {
         };
         let (version, deadlock_timeout) = (read_setting("server_version")?, read_setting("deadlock_timeout")?);
         self.version = version.split(' ').next().unwrap_or_default().to_owned();
-        // An external server may use a different value.
+        // An external server's `deadlock_timeout` may differ from the scenario's.
         self.settings.deadlock_timeout =
             deadlock_timeout.parse().map_or(self.settings.deadlock_timeout, Span::from_millis);
         // Warm the catalog caches before the clock starts.
@@ -201,24 +202,26 @@ impl Postgres {
         Ok(rows.iter().filter_map(|row| row.first()?.integer()).filter_map(|pid| u32::try_from(pid).ok()).collect())
     }
 
-    /// Maps backends to clients.
-    fn owners(&mut self) -> Result<Sessions, LiveError> {
+    /// Returns the client and session number of each backend.
+    fn backend_sessions(&mut self) -> Result<Sessions, LiveError> {
         if self.pooler.is_some() {
             let rows = self.query(pooler::SESSIONS_QUERY)?;
             return Ok(self.pooler.as_mut().map(|pooler| pooler.sessions(&rows)).unwrap_or_default());
         }
-        let sessions = self.sessions.iter();
-        Ok(sessions.map(|(client, session)| (session.connection.backend_pid(), (*client, session.number))).collect())
+        let sessions = self.sessions.iter().map(|(&client, session)| (client, session.number, &session.connection));
+        Ok(sessions
+            .map(|(client, number, connection)| (connection.backend_pid(), SessionId { client, number }))
+            .collect())
     }
 
-    /// Returns the clients that are waiting for a lock. `None` is the operator.
+    /// Returns the clients that are waiting for a lock.
     fn blocked_clients(&mut self) -> Result<BTreeSet<Option<ClientId>>, LiveError> {
         let blocked = self.blocked_backends()?;
-        let owners = self.owners()?;
-        Ok(blocked.iter().filter_map(|pid| owners.get(pid)).map(|(client, _)| *client).collect())
+        let sessions = self.backend_sessions()?;
+        Ok(blocked.iter().filter_map(|pid| sessions.get(pid)).map(|session| session.client).collect())
     }
 
-    /// Returns a client's backend. With a pooler, it has none outside a transaction.
+    /// Returns the pid of a client's backend. Behind a pooler, a client has a backend only during a transaction.
     fn backend_pid(&mut self, client: ClientId) -> Result<Option<u32>, LiveError> {
         let Some(session) = self.sessions.get(&Some(client)) else { return Ok(None) };
         if self.pooler.is_none() {
@@ -303,7 +306,7 @@ impl Postgres {
                 self.orphaned.insert(pid);
                 break;
             }
-            thread::sleep(Duration::from_millis(1));
+            thread::sleep(POLL_INTERVAL);
         }
         Ok(())
     }
@@ -418,15 +421,15 @@ impl LiveService for Postgres {
         if self.control.is_none() {
             return Ok(Records::new());
         }
-        let owners = self.owners()?;
+        let sessions = self.backend_sessions()?;
         let Some(control) = &mut self.control else { return Ok(Records::new()) };
-        self.observer.snapshot(control, &owners, now)
+        self.observer.snapshot(control, &sessions, now)
     }
 
     fn next_poll(&self, now: Time) -> Option<Time> {
         let deadlock_timeout = Duration::from_micros(self.settings.deadlock_timeout.micros());
         let session_deadlines = self.sessions.values().filter_map(|session| session.next_deadline(deadlock_timeout));
-        // When the pooler retires a session, its leaked advisory locks are released.
+        // When the pooler closes a server session, any advisory locks left in it are released.
         let connection_expiry = self
             .pooler
             .as_ref()
@@ -438,9 +441,9 @@ impl LiveService for Postgres {
             .min();
         let next = next.map(|at| {
             let remaining = at.saturating_duration_since(Instant::now()).as_micros();
-            now + Span(u64::try_from(remaining).unwrap_or(u64::MAX)).max(POLL_INTERVAL)
+            now + Span(u64::try_from(remaining).unwrap_or(u64::MAX)).max(TIMER_POLL_INTERVAL)
         });
-        next.into_iter().chain(self.observer.next_expiry().map(|expiry| expiry.max(now + POLL_INTERVAL))).min()
+        next.into_iter().chain(self.observer.next_expiry().map(|expiry| expiry.max(now + TIMER_POLL_INTERVAL))).min()
     }
 
     fn crash(&mut self) {
@@ -456,7 +459,7 @@ impl LiveService for Postgres {
         }
     }
 
-    /// As in the model, data loss empties the tables but keeps them.
+    /// As in the simulator, a restart with data loss deletes all rows but keeps the tables.
     fn restart(&mut self, data_kept: bool) -> Result<(), LiveError> {
         let Deployment::Local(server) = &mut self.deployment else {
             return Err(LiveError::internal("cannot restart an external server"));

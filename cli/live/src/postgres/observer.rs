@@ -1,4 +1,5 @@
-//! Reads the rows and locks of a real PostgreSQL server as the model's [`Records`].
+//! Reads the rows and locks of a real PostgreSQL server as [`Records`], the format that the simulator also uses.
+//! In a table with the columns `locked_by` and `lock_until`, each row is a lease, and is omitted once it has expired.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,8 +19,8 @@ const EXPIRY_SLACK: Span = Span::from_millis(2);
 /// Timestamps earlier than `EPOCH` plus this interval are assumed to come from a client's simulated clock.
 const MAX_RUN_INTERVAL: &str = "7 days";
 
-/// Maps each backend pid to its client and session number.
-pub type Sessions = BTreeMap<u32, (Option<ClientId>, u32)>;
+/// Maps the pid of each backend (server process) to its session.
+pub type Sessions = BTreeMap<u32, SessionId>;
 
 /// Takes snapshots of a database and tracks record identity between them.
 #[derive(Debug, Default)]
@@ -108,23 +109,24 @@ impl Observer {
         &mut self,
         connection: &mut Connection,
         sessions: &Sessions,
-    ) -> Result<BTreeMap<String, Holder>, LiveError> {
+    ) -> Result<BTreeMap<String, SessionId>, LiveError> {
         let query = "SELECT backend_xid::text, pid FROM pg_stat_activity WHERE backend_xid IS NOT NULL";
         let mut open_transactions = BTreeMap::new();
         for row in connection.rows(query)? {
             let Some((transaction, pid)) = row.first().and_then(Reply::text).zip(number(&row, 1)) else { continue };
-            let holder = holder(sessions, pid);
-            self.transactions.insert(transaction.clone(), holder.client);
-            open_transactions.insert(transaction, holder);
+            let session = session_of(sessions, pid);
+            self.transactions.insert(transaction.clone(), session.client);
+            open_transactions.insert(transaction, session);
         }
         Ok(open_transactions)
     }
 
+    /// Adds the records for one result row of [`TableSchema::query`]: its values and, if it is locked, its row lock.
     fn add_row(
         &mut self,
         table: usize,
         row: &[Reply],
-        open_transactions: &BTreeMap<String, Holder>,
+        open_transactions: &BTreeMap<String, SessionId>,
         now: Time,
         records: &mut Records,
     ) {
@@ -135,7 +137,7 @@ impl Observer {
         if let Some((transaction, holder)) = xmax.text().and_then(|xmax| open_transactions.get_key_value(&xmax)) {
             let name = format!("{key} FOR UPDATE");
             let generation = self.record_ids.id(&name, transaction);
-            records.insert(name, holder.record(generation));
+            records.insert(name, holder.lock_record(generation));
         }
         let mut fields: BTreeMap<String, String> = schema
             .columns
@@ -143,7 +145,7 @@ impl Observer {
             .zip(values)
             .filter_map(|(name, value)| Some((name.to_string(), value.text()?)))
             .collect();
-        let (mut expires_at, mut identity) = (None, String::new());
+        let (mut expires_at, mut lease_holder) = (None, String::new());
         if let Some((locked_by, lock_until)) = schema.lease_columns
             && let Some(until) = text(lock_until)
         {
@@ -161,10 +163,10 @@ impl Observer {
             self.expiries.insert(key.clone(), (until, expiry));
             let micros = i64::try_from(expiry.0).unwrap_or(i64::MAX);
             fields.insert(schema.columns[lock_until].to_string(), Datum::Timestamp(micros).to_string());
-            (expires_at, identity) = (Some(expiry), text(locked_by).unwrap_or_default());
+            (expires_at, lease_holder) = (Some(expiry), text(locked_by).unwrap_or_default());
         }
         let created_by = xmin.text().and_then(|xid| self.transactions.get(&xid).copied()).flatten();
-        let generation = self.record_ids.id(&key, &identity);
+        let generation = self.record_ids.id(&key, &lease_holder);
         records.insert(key, Record { value: RecordValue::Fields(fields), expires_at, created_by, generation });
     }
 
@@ -174,6 +176,7 @@ impl Observer {
         sessions: &Sessions,
         records: &mut Records,
     ) -> Result<(), LiveError> {
+        // `pg_locks` splits an advisory lock's 64-bit key between `classid` and `objid`.
         let query = "SELECT (classid::bigint << 32) | objid::bigint, pid FROM pg_locks \
                         WHERE locktype = 'advisory' AND granted \
                         AND database = (SELECT oid FROM pg_database WHERE datname = current_database())";
@@ -184,7 +187,7 @@ impl Observer {
             let Some(name) = self.advisory_names.get(&key).map(|name| format!("advisory/{name}")) else { continue };
             self.has_advisory_locks = true;
             let generation = self.record_ids.id(&name, &pid.to_string());
-            records.insert(name, holder(sessions, pid).record(generation));
+            records.insert(name, session_of(sessions, pid).lock_record(generation));
         }
         Ok(())
     }
@@ -211,24 +214,24 @@ fn remaining_lease_sql(now: Time) -> String {
     )
 }
 
-#[derive(Clone, Copy, Debug)]
-struct Holder {
-    client: Option<ClientId>,
-    session: u32,
+/// A database session and the client that uses it.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct SessionId {
+    pub client: Option<ClientId>,
+    /// The session's sequence number in this run, from 1.
+    pub number: u32,
 }
 
-impl Holder {
-    fn record(self, generation: u64) -> Record {
-        let value = RecordValue::Fields([("session".to_owned(), self.session.to_string())].into());
+impl SessionId {
+    fn lock_record(self, generation: u64) -> Record {
+        let value = RecordValue::Fields([("session".to_owned(), self.number.to_string())].into());
         Record { value, expires_at: None, created_by: self.client, generation }
     }
 }
 
-/// Looks up the session of a backend. It has no client after a disconnect.
-fn holder(sessions: &Sessions, pid: i64) -> Holder {
-    let session = u32::try_from(pid).ok().and_then(|pid| sessions.get(&pid)).copied();
-    let (client, session) = session.unwrap_or((None, 0));
-    Holder { client, session }
+/// Looks up the session of a backend. After its client has disconnected, the result has no client and the number 0.
+fn session_of(sessions: &Sessions, pid: i64) -> SessionId {
+    u32::try_from(pid).ok().and_then(|pid| sessions.get(&pid)).copied().unwrap_or_default()
 }
 
 fn number(row: &[Reply], index: usize) -> Option<i64> {

@@ -17,7 +17,7 @@ use locklab_core::wire::{ClientId, Reply};
 use super::connection::Connection;
 use super::endpoint::PostgresEndpoint;
 use super::install::unprivileged_command;
-use super::observer::Sessions;
+use super::observer::{SessionId, Sessions};
 use crate::error::LiveError;
 use crate::process::ports::free_port;
 use crate::process::server::{ServerProcess, find_on_path, version_line};
@@ -33,7 +33,7 @@ pub const SESSIONS_QUERY: &str =
 
 /// The environment variable that overrides the binary's path.
 const PATH_VAR: &str = "LOCKLAB_PGBOUNCER";
-/// Usually not on an unprivileged user's `PATH`.
+/// Where Debian installs the binary, which is usually not on an unprivileged user's `PATH`.
 const DEBIAN_PATH: &str = "/usr/sbin/pgbouncer";
 
 /// Returns the path of `pgbouncer` and its name and version, such as `PgBouncer 1.18.0`.
@@ -77,7 +77,7 @@ impl Pooler {
         let config_file = dir.join("pgbouncer.ini");
         let port = free_port()?;
         let lifetime = Duration::from_micros(lifetime.micros());
-        write(&config_file, &render_config(server, port, lifetime, client_count))
+        write_world_readable(&config_file, &render_config(server, port, lifetime, client_count))
             .map_err(LiveError::temp_file(&config_file))?;
         let endpoint = PostgresEndpoint { display: "PgBouncer".into(), ..PostgresEndpoint::local(port) };
         let process = ServerProcess::new("PgBouncer", dir.join("pgbouncer.log"));
@@ -123,7 +123,7 @@ impl Pooler {
                 self.sessions_opened += 1;
                 (Instant::now(), self.sessions_opened)
             });
-            sessions.insert(pid, (client, number));
+            sessions.insert(pid, SessionId { client, number });
         }
         self.sessions.retain(|pid, _| sessions.contains_key(pid));
         sessions
@@ -145,7 +145,8 @@ pub fn active_backend_query(client: ClientId) -> String {
     format!("SELECT pid FROM pg_stat_activity WHERE application_name = '{name}' AND state <> 'idle'")
 }
 
-/// Renders `pgbouncer.ini`: no authentication, a pool that is never exhausted, and LIFO reuse of sessions.
+/// Renders `pgbouncer.ini`: no authentication, LIFO reuse of sessions and, in effect, no health checks (one per day).
+/// The pool has a session for each client and the operator, and the limit on client connections is generous.
 fn render_config(server: &PostgresEndpoint, port: u16, lifetime: Duration, client_count: usize) -> String {
     let PostgresEndpoint { user, database, .. } = server;
     format!(
@@ -161,8 +162,8 @@ fn render_config(server: &PostgresEndpoint, port: u16, lifetime: Duration, clien
     )
 }
 
-/// Writes a world-readable file, because the pooler may run as another user.
-fn write(file: &Path, text: &str) -> std::io::Result<()> {
+/// The pooler may run as another user, who must be able to read the file.
+fn write_world_readable(file: &Path, text: &str) -> std::io::Result<()> {
     fs::write(file, text)?;
     fs::set_permissions(file, fs::Permissions::from_mode(0o644))
 }
@@ -171,6 +172,7 @@ fn application_name(client: Option<ClientId>) -> String {
     client.map_or_else(|| OPERATOR.into(), |client| format!("{CLIENT_PREFIX}{}", client.0))
 }
 
+/// The inverse of [`application_name`]. Returns `None` for another application, and `Some(None)` for the operator.
 fn parse_application_name(name: &str) -> Option<Option<ClientId>> {
     match name.strip_prefix(CLIENT_PREFIX) {
         Some(number) => Some(Some(ClientId(number.parse().ok()?))),

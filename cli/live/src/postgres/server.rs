@@ -106,7 +106,7 @@ impl PostgresServer {
     }
 }
 
-/// Creates a data directory that the server's user can write to.
+/// Creates `dir/data`, and lets the server's user enter `dir` and write to `data`.
 fn create_data_dir(dir: &Path) -> std::io::Result<()> {
     let data = dir.join("data");
     fs::create_dir_all(&data)?;

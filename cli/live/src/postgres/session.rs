@@ -45,10 +45,11 @@ impl Session {
         }
     }
 
-    /// Reads the error with which the server has terminated the idle session, if it has.
+    /// Checks whether the server has terminated this idle session, and if so stores its error in `termination`.
     pub fn detect_termination(&mut self) {
         if self.termination.is_none() && self.connection.is_readable() {
             let reply = self.connection.receive(IO_TIMEOUT).ok().flatten();
+            // Without a readable error, assume SQLSTATE `admin_shutdown`.
             self.termination = Some(reply.unwrap_or_else(|| Reply::Error("57P01 terminating connection".into())));
         }
     }

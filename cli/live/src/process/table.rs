@@ -38,10 +38,10 @@ struct Entry {
 
 /// Returns the running descendants of a process, parents first.
 pub fn descendants(root: u32) -> Vec<u32> {
-    let mut others = if cfg!(target_os = "linux") { list_proc() } else { run_ps(&["-A"]) };
+    let mut remaining = if cfg!(target_os = "linux") { list_proc() } else { run_ps(&["-A"]) };
     let mut found = vec![root];
-    while let Some(index) = others.iter().position(|entry| found.contains(&entry.parent)) {
-        found.push(others.remove(index).process.id);
+    while let Some(index) = remaining.iter().position(|entry| found.contains(&entry.parent)) {
+        found.push(remaining.remove(index).process.id);
     }
     found.split_off(1)
 }

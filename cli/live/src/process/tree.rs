@@ -20,12 +20,12 @@ pub const STARTED: &str = "locklab-started ";
 /// Precedes the command's exit status in the reaper's output.
 pub const EXITED: &str = "locklab-exited ";
 
-/// Bounds the race against a command that keeps forking.
+/// How many times [`kill_tree`] lists and kills descendants before it gives up on a command that keeps forking.
 const MAX_ROUNDS: usize = 200;
 
 /// Runs `command` with this process's standard streams, and returns once all descendants have exited.
 ///
-/// It first waits for one byte of input, which tells it that the supervisor knows about it.
+/// It first waits for one byte of input, which the driver sends after registering the reaper for cleanup.
 pub fn reap(command: &str) -> io::Result<()> {
     #[cfg(target_os = "linux")]
     rustix::process::set_child_subreaper(Some(rustix::process::getpid()))?;
@@ -34,7 +34,7 @@ pub fn reap(command: &str) -> io::Result<()> {
     }
     let script = format!("echo {STARTED}$$; {command}");
     let status = Command::new("/bin/sh").args(["-c", &script]).process_group(0).status()?;
-    // The driver may be gone, but the orphans must still be kept.
+    // Ignore a write error: even if the driver has exited, the reaper must stay so that the orphans can be found.
     let _ = writeln!(io::stdout(), "\n{EXITED}{status}");
     while wait(WaitOptions::empty()).is_ok() {}
     Ok(())
@@ -43,10 +43,10 @@ pub fn reap(command: &str) -> io::Result<()> {
 /// Kills all descendants of a reaper, which then exits by itself.
 pub fn kill_tree(reaper: u32) {
     for _ in 0..MAX_ROUNDS {
-        let victims = descendants(reaper);
-        if victims.is_empty() {
+        let processes = descendants(reaper);
+        if processes.is_empty() {
             return;
         }
-        victims.into_iter().for_each(kill);
+        processes.into_iter().for_each(kill);
     }
 }

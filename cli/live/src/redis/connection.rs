@@ -107,11 +107,11 @@ pub fn items(reply: &Reply) -> &[Reply] {
     if let Reply::Array(items) = reply { items } else { &[] }
 }
 
-/// Runs an operation of the `redis` crate. Its timeouts apply to each read and not to name resolution, so an external
-/// server also gets an overall deadline.
+/// Runs an operation of the `redis` crate. The crate's timeouts apply to each read and not to name resolution, so on an
+/// external server the whole operation also gets a deadline.
 fn with_timeout<T: Send + 'static>(
     endpoint: &RedisEndpoint,
-    timeout: impl FnOnce() -> io::Error,
+    timeout_error: impl FnOnce() -> io::Error,
     operation: impl FnOnce() -> RedisResult<T> + Send + 'static,
 ) -> Result<T, LiveError> {
     let result = if endpoint.server.is_external {
@@ -123,7 +123,7 @@ fn with_timeout<T: Send + 'static>(
         let source = match error.code() {
             Some(code) => return endpoint.login_error(&error_line(code, error.detail())),
             None if error.kind() == redis::ErrorKind::Parse => return malformed(endpoint),
-            None if error.is_timeout() => timeout(),
+            None if error.is_timeout() => timeout_error(),
             None if error.is_connection_refusal() => ErrorKind::ConnectionRefused.into(),
             None if error.is_connection_dropped() => ErrorKind::UnexpectedEof.into(),
             None => io::Error::other(error),

@@ -26,7 +26,7 @@ pub struct RedisEndpoint {
     pub(crate) server: Endpoint,
     pub(super) user: Option<String>,
     pub(super) database: i64,
-    /// If so, suggested commands need a placeholder for the password.
+    /// Whether the password came from the URL, in which case suggested commands need a placeholder for it.
     has_password_in_url: bool,
 }
 
@@ -55,11 +55,11 @@ impl RedisEndpoint {
             }
             path => (Address::Unix(path.to_string()), None),
         };
-        // The crate ignores other parameters, so `?db=1` or `?ssl=true` would silently have no effect.
+        // The `redis` crate ignores other parameters, so `?db=1` or `?ssl=true` would silently have no effect.
         let is_known =
             |name: &str| name == "protocol" || matches!((&address, name), (Address::Unix(_), "db" | "user" | "pass"));
         if let Some((name, _)) = url.query_pairs().find(|(name, _)| !is_known(name)) {
-            // After `pass=`, the name may be the rest of a password with an ampersand.
+            // Do not print the name if it could be the rest of a `pass=` value that contains an unescaped `&`.
             let may_be_secret = matches!(address, Address::Unix(_)) && info.redis_settings().password().is_some();
             return Err(invalid_url(if may_be_secret {
                 UrlError::Unescaped
@@ -122,12 +122,12 @@ impl RedisEndpoint {
         Client::build_with_tls(info, TlsCertificates { client_tls, root_cert: tls.roots.clone() })
     }
 
-    /// Converts an error reply to the login. A server on which `AUTH` is renamed quotes the command's arguments.
+    /// Reports a rejected login. Drops the arguments, including the password, that a server without `AUTH` echoes.
     pub(super) fn login_error(&self, reply: &str) -> LiveError {
         messages::refused(self, reply.split(", with args").next().unwrap_or_default())
     }
 
-    /// Returns the URL as a shell word, with `PASSWORD` in place of a password that it had.
+    /// Returns the URL, quoted for a shell, with any password replaced by `PASSWORD`.
     pub(crate) fn redacted_url(&self) -> String {
         let user = self.user.as_ref().map(|user| utf8_percent_encode(user, NON_ALPHANUMERIC).to_string());
         let password = self.has_password_in_url.then_some("PASSWORD");

@@ -29,7 +29,7 @@ pub fn shim_not_loaded() -> LiveError {
     LiveError::unusable("redis-server", tr!("it did not load the virtual clock"), hint)
 }
 
-/// Reports that the server derives the time from a processor counter, which the shim cannot control.
+/// Reports that the server derives the time from a processor counter, which the clock shim cannot control.
 pub fn hardware_clock() -> LiveError {
     let cause = tr!("it does not follow the virtual clock on this processor");
     LiveError::unusable("valkey-server", cause, tr!("use --clock wall"))
@@ -95,7 +95,7 @@ pub fn is_deployment_error(reply: &str) -> bool {
     reply_hint(reply).is_some()
 }
 
-/// Returns the hint for such a reply.
+/// Returns the hint for an error that the server's state or configuration caused, and `None` for any other.
 fn reply_hint(reply: &str) -> Option<Text> {
     Some(match error_code(reply) {
         "NOAUTH" | "WRONGPASS" => {
@@ -123,7 +123,7 @@ fn reply_hint(reply: &str) -> Option<Text> {
     })
 }
 
-/// Also recognizes the errors that scripts and old versions report as a plain `ERR`.
+/// Returns the first word of an error, or the specific code for one that scripts and old versions report as `ERR`.
 fn error_code(reply: &str) -> &str {
     let phrases = [
         ("ACL failure in script", "NOPERM"),

@@ -1,6 +1,7 @@
 //! The driver's view of one Redis server: its process, clock, key observer and replication state.
 //!
-//! Replication offsets count bytes since the start of the run and, unlike the server's offsets, survive restarts.
+//! Replication offsets count bytes since the start of the run and, unlike the server's offsets, survive restarts. A
+//! replica receives its master's stream through a [`Relay`], whose [`Gate`] holds back the bytes beyond a given offset.
 
 use std::sync::Arc;
 
@@ -38,7 +39,7 @@ pub struct Node {
     /// The key changes in the replication stream, used to attribute keys on replicas.
     journal: Vec<JournalEntry>,
     replication: Option<ReplicationLink>,
-    /// Links to earlier masters. They stay open, because a partitioned master must not notice that its replica left.
+    /// Links to earlier masters. They stay open, because a partitioned master must not see its replica disconnect.
     former_links: Vec<ReplicationLink>,
 }
 
@@ -72,7 +73,8 @@ impl Node {
 
     /// Wraps the run's part of an external deployment.
     pub fn external(keyspace: Keyspace) -> Node {
-        let node = Node::new(keyspace.deployment.seed.endpoint.clone(), Observer::new(Scope::Run, true));
+        let is_wall_clock = true;
+        let node = Node::new(keyspace.deployment.seed.endpoint.clone(), Observer::new(Scope::Run, is_wall_clock));
         Node { keyspace: Some(keyspace), ..node }
     }
 
@@ -202,20 +204,20 @@ impl Node {
 
     /// Becomes a replica of `master` and waits for the full sync. Leaves the relay's gate open.
     ///
-    /// In a `deployment`, the server is already trying to connect, and only needs a route.
+    /// With Sentinel or Cluster (`deployment`), the server is already trying to connect, and only needs a route.
     pub fn replicate_from(
         &mut self,
         own_id: NodeId,
-        id: NodeId,
+        master_id: NodeId,
         master: &mut Node,
         deployment: Option<&Deployment>,
     ) -> Result<(), LiveError> {
         let relay = Relay::open(master.local_process()?.address()).map_err(LiveError::listen)?;
         self.leave_master();
         if let Some(deployment) = deployment {
-            deployment.route_replication(own_id, id, relay.address());
-            self.former_links.retain(|link| link.master != id);
-            wait_for("replica sync", || Ok(relay.forwarded() > 0 && self.is_linked()?))?;
+            deployment.route_replication(own_id, master_id, relay.address());
+            self.former_links.retain(|link| link.master != master_id);
+            wait_for("replica sync", || Ok(relay.forwarded() > 0 && self.is_master_link_up()?))?;
         } else {
             start_replication(self.local_process()?, relay.address(), master.local_process()?)?;
         }
@@ -224,7 +226,7 @@ impl Node {
         self.await_offset(applied)?;
         self.observer.copy_origins(&master.observer);
         let relay_base = signed(relay.forwarded()) - signed(applied);
-        self.replication = Some(ReplicationLink { master: id, relay, relay_base, applied });
+        self.replication = Some(ReplicationLink { master: master_id, relay, relay_base, applied });
         Ok(())
     }
 
@@ -289,16 +291,16 @@ impl Node {
         Ok(())
     }
 
-    /// Stops feeding this server its master's stream.
+    /// Stops treating this server as a replica. Its connection to the master stays open; see `former_links`.
     pub fn leave_master(&mut self) {
         self.former_links.extend(self.replication.take());
     }
 
-    fn is_linked(&mut self) -> Result<bool, LiveError> {
+    fn is_master_link_up(&mut self) -> Result<bool, LiveError> {
         Ok(self.connection()?.info("replication")?.text("master_link_status") == Some("up"))
     }
 
-    /// Kills the server and drops its replication link.
+    /// Kills the server and stops treating it as a replica.
     pub fn crash(&mut self) {
         self.connection = None;
         self.leave_master();
@@ -327,7 +329,7 @@ impl Node {
 
     fn await_offset(&mut self, offset: u64) -> Result<(), LiveError> {
         // Sentinel or the cluster may have just given the server another role.
-        wait_for("replication", || Ok(self.offset()? >= offset || !self.is_linked()?))
+        wait_for("replication", || Ok(self.offset()? >= offset || !self.is_master_link_up()?))
     }
 
     /// Returns the applied replication offset, or `None` if this is not a replica.

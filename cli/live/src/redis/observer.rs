@@ -19,7 +19,7 @@ use super::connection::{RedisConnection, items};
 use crate::error::LiveError;
 
 /// Returns `{now_ms, expired_keys or -1, {{key, type, expiry_ms, value}, ...}}` for the keys in `ARGV`, or for all keys
-/// if it is empty. Touches `KEYS` first to trigger lazy expiry. Falls back to `PTTL` before Redis 7.
+/// if it is empty. First accesses `KEYS`, so that Redis deletes the expired ones. Falls back to `PTTL` before Redis 7.
 const SNAPSHOT_SCRIPT: &str = "\
 for _, key in ipairs(KEYS) do redis.call('EXISTS', key) end
 local time = redis.call('TIME')
@@ -46,7 +46,7 @@ local stats = redis.pcall('INFO', 'stats')
 local expired = type(stats) == 'string' and stats:match('expired_keys:(%d+)') or -1
 return {now, tonumber(expired), found}";
 
-/// The error of an expiry time derived from `PTTL` while the clock is running.
+/// How much two readings of the same expiry time can differ if they come from `PTTL` while the clock is running.
 const JITTER: Duration = Duration::from_millis(5);
 
 /// The keys to observe.
@@ -67,9 +67,9 @@ struct KeyState {
 }
 
 impl KeyState {
-    /// Returns whether all members of a sorted set were replaced. Redis deletes a key when it becomes empty, so a
+    /// Returns whether two sorted sets have no member in common. Redis deletes a key when it becomes empty, so a
     /// script that removes expired members and then adds its own creates a new key.
-    fn was_emptied_for(&self, next: &KeyState) -> bool {
+    fn is_disjoint_from(&self, next: &KeyState) -> bool {
         let (RecordValue::Scores(old), RecordValue::Scores(new)) = (&self.value, &next.value) else { return false };
         old.iter().all(|(member, _)| new.iter().all(|(other, _)| other != member))
     }
@@ -95,7 +95,7 @@ pub struct Snapshot {
 }
 
 impl Snapshot {
-    /// Returns the command that expires the overdue keys among `touched`, then reads `keys`, or all if there are none.
+    /// Returns the command that triggers lazy expiry for `touched`, then reads `keys` (all keys if that is empty).
     pub fn command(touched: &[Bytes], keys: &[Bytes]) -> Command {
         let head = ["EVAL", SNAPSHOT_SCRIPT, &touched.len().to_string()].map(Bytes::from);
         head.iter().chain(touched).chain(keys).cloned().collect()
@@ -190,7 +190,7 @@ impl Observer {
                 Some(_) => KeyChange::Changed,
                 None => KeyChange::Created,
             };
-            let is_recreated = client.is_some() && before.get(key).is_some_and(|old| old.was_emptied_for(state));
+            let is_recreated = client.is_some() && before.get(key).is_some_and(|old| old.is_disjoint_from(state));
             if is_recreated || !self.origins.contains_key(key) {
                 self.last_generation += 1;
                 self.origins.insert(key.clone(), Origin { client, generation: self.last_generation });
@@ -258,7 +258,7 @@ impl Observer {
         removed.sort();
         let count = match (self.expired_count, snapshot.expired_count) {
             // A restart resets the counter.
-            (Some(before), Some(now)) => now.checked_sub(before).unwrap_or(now),
+            (Some(before), Some(after)) => after.checked_sub(before).unwrap_or(after),
             _ => u64::MAX,
         };
         removed.into_iter().take(usize::try_from(count).unwrap_or(usize::MAX)).map(|(_, key)| key.clone()).collect()
@@ -266,7 +266,7 @@ impl Observer {
 
     /// Converts a key to a record, translating its expiry to simulation time.
     fn record(&self, key: &str, state: &KeyState, at: NodeContext<'_>) -> Record {
-        /// Later expiry times are treated as never.
+        /// A Unix time in microseconds. Later expiry times are treated as never, which avoids overflow.
         const FAR_FUTURE: i64 = i64::MAX / 2;
         let expires_at =
             state.expires_at.map(|expiry| match expiry.checked_add(1).and_then(|millis| millis.checked_mul(1_000)) {
@@ -337,7 +337,7 @@ mod tests {
             let server =
                 RedisServer::start(&program, dir.path().join("node"), Persistence::Disabled, Vec::new(), None).unwrap();
             let connection = server.connect().unwrap();
-            let observer = Observer { epoch: unix_micros(), ..Observer::new(Scope::All, true) };
+            let observer = Observer { epoch: unix_micros(), is_wall_clock: true, ..Observer::default() };
             Harness { connection, observer, start: Instant::now(), _server: server, _dir: dir }
         }
 
@@ -363,9 +363,9 @@ mod tests {
     fn expiry_jitter_is_ignored() {
         let state =
             |value: &str, expires_at| KeyState { value: RecordValue::Text(value.into()), expires_at: Some(expires_at) };
-        let mut after_reader_release = state("1", 31_002);
-        after_reader_release.ignore_jitter(&state("2", 31_000));
-        assert_eq!(after_reader_release, state("1", 31_000));
+        let mut new_value_same_expiry = state("1", 31_002);
+        new_value_same_expiry.ignore_jitter(&state("2", 31_000));
+        assert_eq!(new_value_same_expiry, state("1", 31_000));
         let mut renewed = state("2", 41_000);
         renewed.ignore_jitter(&state("2", 31_000));
         assert_eq!(renewed, state("2", 41_000));

@@ -222,7 +222,7 @@ mod tests {
     use crate::deadline::IO_TIMEOUT;
     use crate::redis::server::{Persistence, RedisProgram, RedisServer, start_replication};
 
-    /// A acquires the lock, the master crashes and the replica is promoted. Returns the reply to B's attempt.
+    /// Client A acquires the lock, the master crashes and the replica is promoted. Returns the reply to B's attempt.
     fn acquire_after_failover() -> Reply {
         let dir = tempfile::tempdir().unwrap();
         let program = RedisProgram::find().expect("redis-server is installed: apt-get install redis-server");

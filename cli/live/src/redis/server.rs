@@ -59,12 +59,12 @@ impl RedisProgram {
         &self.version
     }
 
-    /// Returns the model of this version, or `None` if it is older than the models.
+    /// Returns the version that the simulator should model, or `None` if it has no model for a server this old.
     pub fn model(&self) -> Option<Version> {
         Version::parse(&self.version)
     }
 
-    /// The binary selects its mode from `argv[0]`.
+    /// Builds the command that starts a server. `redis-check-rdb` acts as one if its `argv[0]` is `redis-server`.
     pub(super) fn command(&self) -> ProcessCommand {
         let mut command = ProcessCommand::new(&self.path);
         if self.path.ends_with("redis-check-rdb") {
@@ -130,7 +130,7 @@ impl RedisServer {
         SocketAddr::from((Ipv4Addr::LOCALHOST, self.port))
     }
 
-    /// Returns the server's clock if it uses the shim.
+    /// Returns the server's clock if it runs with the clock shim, the preloaded library that controls its time.
     pub fn clock(&self) -> Option<&ServerClock> {
         self.clock.as_ref()
     }
@@ -166,14 +166,14 @@ impl RedisServer {
         command.args(["--save", "", "--daemonize", "no", "--protected-mode", "no", "--hz", "100"]);
         // A diskless synchronization can start a second late.
         command.args(["--repl-diskless-sync", "no"]);
-        // Replication must neither time out nor send pings when the clock jumps.
+        // Replication must neither time out nor send pings when the clock jumps: use about 25 days and one day.
         command.args(["--repl-timeout", "2147483", "--repl-ping-replica-period", "86400"]);
         command.args(["--appendonly", if self.persistence == Persistence::AppendOnly { "yes" } else { "no" }]);
         command.args(&self.extra_args);
         if let Some(clock) = &self.clock {
             command.envs(clock.environment());
         }
-        // Redis 6 has no such option, and needs no adjustment.
+        // `make_expiry_exact` needs `DEBUG`. Redis 6, which has no model, lacks this option and needs no adjustment.
         let is_frozen = self.clock.as_ref().is_some_and(ServerClock::is_frozen);
         let version = if is_frozen { self.program.model() } else { None };
         if version.is_some() {
@@ -186,12 +186,12 @@ impl RedisServer {
         }
     }
 
-    /// Ensures that keys expire by the frozen clock alone.
+    /// Ensures that only the virtual clock, which stands still between the driver's steps, decides when keys expire.
     fn make_expiry_exact(&self, version: Version) -> Result<(), LiveError> {
         let mut connection = self.connect()?;
         // Redis 8's background cycle may delete a key during its last millisecond, in which commands still see it.
         connection.query(&["DEBUG", "SET-ACTIVE-EXPIRE", "0"])?;
-        // The shim can stop Valkey from extrapolating the time only on x86-64.
+        // Valkey 9.1 and later derive the time from a processor counter, which the shim prevents only on x86-64.
         if matches!(version, Version::Valkey(major, minor) if (major, minor) >= (9, 1))
             && connection.info("server")?.text("monotonic_clock").is_some_and(|clock| !clock.starts_with("POSIX"))
         {
@@ -210,7 +210,8 @@ pub fn start_replication(replica: &RedisServer, address: SocketAddr, master: &Re
     master_connection.command(&["SET", "locklab-warm", "1"])?;
     wait_for("replica sync", || Ok(replica_connection.command(&["EXISTS", "locklab-warm"])? == Reply::Integer(1)))?;
     master_connection.command(&["DEL", "locklab-warm"])?;
-    master_connection.command(&["WAIT", "1", "1000"])?;
+    let (replicas, timeout_ms) = ("1", "1000");
+    master_connection.command(&["WAIT", replicas, timeout_ms])?;
     Ok(())
 }
 

@@ -67,7 +67,7 @@ impl ServerGroup {
         Ok(ServerGroup { nodes, deployment, heartbeat: None })
     }
 
-    /// Returns the ids of the local servers and Sentinels.
+    /// Returns the process ids of the local servers and Sentinels.
     pub fn process_ids(&self) -> impl Iterator<Item = u32> {
         let sentinels = self.deployment.iter().flat_map(|deployment| &deployment.sentinels);
         self.nodes.iter().filter_map(Node::process_id).chain(sentinels.flat_map(Sentinels::process_ids))
@@ -83,11 +83,11 @@ fn start_nodes(
     deployment: Option<&Deployment>,
 ) -> Result<Vec<Node>, LiveError> {
     // Writing the AOF makes a restart slow, so it is only enabled if some restart needs the data.
-    let reloads = plan
+    let needs_data_after_restart = plan
         .faults
         .iter()
         .any(|fault| matches!(fault.kind, FaultKind::Down { restart: Some(_), data_kept: None | Some(true), .. }));
-    let persistence = if reloads { Persistence::AppendOnly } else { Persistence::Disabled };
+    let persistence = if needs_data_after_restart { Persistence::AppendOnly } else { Persistence::Disabled };
     let servers = (0..).map(NodeId).zip(&plan.nodes).filter(|(id, _)| Some(*id) != plan.sentinels());
     let servers = servers.map(|(id, server)| {
         let name = format!("node-{}", id.0);

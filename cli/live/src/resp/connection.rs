@@ -21,7 +21,7 @@ use crate::net::stream::Stream;
 pub struct ConnectionId {
     /// The index of the proxy address that the client connected to.
     pub address: usize,
-    /// The client's local port or, for a real program, a serial number.
+    /// The client's local port or, if the client is the user's own program, a serial number.
     pub number: u16,
 }
 

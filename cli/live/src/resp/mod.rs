@@ -1,7 +1,7 @@
 //! The Redis protocol: an incremental decoder for RESP2 and RESP3, and a RESP2 encoder.
 //!
 //! The peer is untrusted, so the decoder limits size and nesting and never parses a completed element twice. Unlike the
-//! common Redis crates, it distinguishes `$-1` from `*-1`, as histories do.
+//! common Redis crates, it distinguishes a null string (`$-1`) from a null array (`*-1`), as Locklab's histories do.
 
 pub mod connection;
 
@@ -13,9 +13,9 @@ use locklab_core::wire::{Command, Reply};
 use crate::error::{invalid_message, malformed, too_large};
 
 const MAX_FRAME_BYTES: usize = 8 << 20;
-/// Applies to simple strings and errors.
+/// The limit for simple strings, errors, doubles and big numbers.
 const MAX_LINE_BYTES: usize = 64 << 10;
-/// Enough for `:-9223372036854775808\r\n`.
+/// The limit for a line with an integer or a length. It is enough for `:-9223372036854775808\r\n`.
 const MAX_NUMBER_BYTES: usize = 24;
 const MAX_DEPTH: usize = 32;
 
@@ -116,7 +116,7 @@ impl Decoder {
     /// Returns the next frame, or `None` if it is incomplete. Fails on invalid or oversized input.
     pub fn frame(&mut self) -> io::Result<Option<Frame>> {
         loop {
-            let (element, length) = match element(&self.bytes[self.position..])? {
+            let (element, length) = match parse_element(&self.bytes[self.position..])? {
                 None if self.bytes.len() <= MAX_FRAME_BYTES => return Ok(None),
                 Some(found) if self.position <= MAX_FRAME_BYTES => found,
                 _ => return Err(too_large(MAX_FRAME_BYTES, &self.bytes)),
@@ -168,7 +168,10 @@ impl Decoder {
 }
 
 /// Parses one element and returns it with its length in bytes, or `None` if it is incomplete.
-fn element(bytes: &[u8]) -> io::Result<Option<(Element, usize)>> {
+/// The first byte is the type: `+` status, `-` error, `:` integer, `$` bulk string, `*` array and, in RESP3, `_` null,
+/// `#` boolean, `,` double, `(` big number, `!` bulk error, `=` verbatim string, `~` set, `>` push, `%` map and `|`
+/// attributes (pairs that precede a value). A negative length means null.
+fn parse_element(bytes: &[u8]) -> io::Result<Option<(Element, usize)>> {
     let Some(kind) = bytes.first() else { return Ok(None) };
     let max_length = match kind {
         b'+' | b'-' | b',' | b'(' => MAX_LINE_BYTES,

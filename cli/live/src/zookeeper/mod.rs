@@ -1,8 +1,9 @@
 //! Live runs against a local standalone ZooKeeper.
 //!
-//! The model's path `lock/A-1-` maps to `/lock/A-1-`, and the server assigns the session ids and zxids. As in Curator,
-//! parent znodes are created on demand. They are omitted from the records. The server expires sessions once per tick,
-//! so a session can last up to one tick longer than in the model.
+//! Commands are those of the simulator's ZooKeeper model: paths have no leading `/`, and a final `@ID` names the
+//! session. The server assigns the session ids and zxids (transaction ids). As in the Curator client library, parent
+//! znodes are created on demand. They are omitted from the records. The server expires sessions once per tick, so a
+//! session can last up to one tick longer than in the model.
 
 mod jute;
 mod program;
@@ -26,9 +27,9 @@ use crate::process::ports::free_port;
 use crate::process::server::ServerProcess;
 use crate::service::{LiveService, next_expiry_poll, reported_expiry};
 pub use program::ZooKeeperProgram;
-use session::{NO_NODE, NODE_EXISTS, RequestError, Session, Znode};
+use session::{NO_NODE, NO_WATCH, NODE_EXISTS, RequestError, Session, Znode};
 
-/// `tickTime`. The minimum session timeout is two ticks.
+/// The server's basic time unit, `tickTime`. The minimum session timeout is two ticks.
 const TICK: Span = Span::from_millis(100);
 /// The maximum delay from a session's expiry to the deletion of its znodes.
 const EXPIRY_SLACK: Span = Span::from_millis(500);
@@ -49,7 +50,7 @@ pub struct ZooKeeper {
     sessions: BTreeMap<i64, ClientSession>,
     /// The parent znodes that were created implicitly.
     parents: BTreeSet<String>,
-    /// The last snapshot.
+    /// The znodes that the last call of `records` read.
     znodes: BTreeMap<String, Znode>,
     /// The most recent owning session of each znode, including deleted ones.
     owners: BTreeMap<String, i64>,
@@ -60,11 +61,11 @@ pub struct ZooKeeper {
 struct ClientSession {
     client: Option<ClientId>,
     session: Session,
-    /// The earliest expiry. `None` from a restart until the next snapshot.
+    /// The earliest expiry. `None` from a restart until `records` runs.
     expiry: Option<Time>,
 }
 
-/// A delete watch on the znode that `czxid` created.
+/// A client's wait for the deletion of the znode that the transaction `czxid` created.
 #[derive(Debug)]
 struct Watch {
     client: ClientId,
@@ -129,7 +130,8 @@ impl ZooKeeper {
         Ok(Reply::bulk(id.to_string()))
     }
 
-    /// Runs a command in session `id`, or in the driver's session for an operator.
+    /// Runs a command in session `id`, or in the driver's session if there is none. The inner error is the
+    /// request's own; the outer one means that the driver could not create the parent znodes.
     fn dispatch(
         &mut self,
         client: Option<ClientId>,
@@ -154,7 +156,7 @@ impl ZooKeeper {
             }
             ["create", path, data] => session.create(&absolute_path(path), data).map(create_reply),
             ["ls", path] => session.children(&absolute_path(path)).or_else(ignore_missing).map(children_reply),
-            ["exists", path] => session.read(&absolute_path(path), false).map(exists_reply),
+            ["exists", path] => session.read(&absolute_path(path), NO_WATCH).map(exists_reply),
             ["exists", "-w", path] => match (session.read(&absolute_path(path), client.is_some()), client, id) {
                 (Ok(Some(znode)), Some(client), Some(session)) => {
                     self.watches.push(Watch { client, session, path: path.to_owned(), czxid: znode.czxid });
@@ -198,7 +200,7 @@ impl ZooKeeper {
             if child == "zookeeper" {
                 continue;
             }
-            if let Some(znode) = self.control().read(&absolute_path(&child), false)? {
+            if let Some(znode) = self.control().read(&absolute_path(&child), NO_WATCH)? {
                 // Ephemeral znodes cannot have children.
                 if znode.owner == 0 {
                     self.walk(&child, found)?;
@@ -211,7 +213,7 @@ impl ZooKeeper {
 }
 
 impl Watch {
-    /// Returns `false` if the znode has been deleted and recreated.
+    /// Returns whether `znode` is the watched one, and not a later znode with the same path.
     fn matches(&self, znode: &Znode) -> bool {
         znode.czxid == self.czxid
     }

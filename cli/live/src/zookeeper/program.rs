@@ -44,7 +44,7 @@ impl ZooKeeperProgram {
         format!("ZooKeeper {}", versions.max().unwrap_or_else(|| "(unknown version)".into()))
     }
 
-    /// Java ignores the logger entry if the file does not exist.
+    /// Returns ZooKeeper's JARs followed by [`LOGGER_JAR`], which Java ignores if it does not exist.
     fn class_path(&self) -> OsString {
         let mut path = self.classes.clone().into_os_string();
         path.push(":");

@@ -11,13 +11,16 @@ use super::jute::{Reader, Writer};
 use crate::deadline::IO_TIMEOUT;
 
 const MAX_FRAME_BYTES: usize = 16 << 20;
+/// The ACL bits for read, write, create, delete and admin.
 const ALL_PERMISSIONS: i32 = 31;
+// Creation flags.
 const EPHEMERAL_SEQUENTIAL: i32 = 3;
 const PERSISTENT: i32 = 0;
 /// Matches any version of a znode.
 const ANY_VERSION: i32 = -1;
+pub const NO_WATCH: bool = false;
 const PASSWORD_BYTES: usize = 16;
-/// The size of a response's xid, zxid and error code.
+/// The size of a response's header: the request id (xid), the transaction id (zxid) and the error code.
 const HEADER_BYTES: usize = 16;
 // Request opcodes.
 const DELETE: i32 = 2;
@@ -132,7 +135,7 @@ impl Session {
 
     /// Returns the names of a znode's children.
     pub fn children(&mut self, path: &str) -> Result<Vec<String>, RequestError> {
-        let response = self.request(GET_CHILDREN, Writer::default().buffer(path).bool(false))?;
+        let response = self.request(GET_CHILDREN, Writer::default().buffer(path).bool(NO_WATCH))?;
         Ok(Reader::new(&response).strings()?)
     }
 
@@ -225,9 +228,9 @@ impl Session {
         let mut stream = TcpStream::connect_timeout(&self.address, IO_TIMEOUT)?;
         stream.set_nodelay(true)?;
         stream.set_read_timeout(Some(handshake_timeout))?;
-        let (version, last_zxid) = (0, 0);
+        let (version, last_zxid, is_read_only) = (0, 0, false);
         let handshake = Writer::default().int(version).long(last_zxid).int(self.timeout_ms).long(self.id);
-        stream.write_all(&handshake.buffer(&self.password).bool(false).frame())?;
+        stream.write_all(&handshake.buffer(&self.password).bool(is_read_only).frame())?;
         let response = receive(&mut stream)?;
         let mut response = Reader::new(&response);
         let (_version, timeout_ms, id) = (response.int()?, response.int()?, response.long()?);

@@ -8,7 +8,7 @@ use super::*;
 
 const A: ClientId = ClientId(0);
 
-/// Formats an outcome without zxids, which differ because the driver also writes to the server.
+/// Formats an outcome without zxids (transaction ids), which differ because the driver also writes to the server.
 fn normalize(outcome: &Outcome) -> String {
     match outcome {
         Outcome::Blocked { .. } => "(blocked)".into(),
@@ -26,15 +26,16 @@ fn model_matches_zookeeper() {
     let dir = tempfile::tempdir().unwrap();
     let mut real = ZooKeeper::start(dir.path()).expect("ZooKeeper is installed: apt-get install zookeeper");
     let mut model = Model::default();
-    let mut run_both = |line: &str, session: &str, id: &str| {
-        let command = |id: &str| Command::new(line.replace(session, id).split(' '));
-        let actual = real.execute(Time::START, Some(A), &command(id)).unwrap();
-        (actual, model.execute(LocalTime::default(), Some(A), &command(session)).outcome)
+    // The lines name the model's session, `@1`. The real server assigns a different id.
+    let mut run_both = |line: &str, real_session: &str| {
+        let command = |session: &str| Command::new(line.replace("@1", session).split(' '));
+        let actual = real.execute(Time::START, Some(A), &command(real_session)).unwrap();
+        (actual, model.execute(LocalTime::default(), Some(A), &command("@1")).outcome)
     };
-    let (actual, expected) = run_both("connect 10000", "@1", "@1");
+    let (actual, expected) = run_both("connect 10000", "");
     assert_eq!(expected, Outcome::Reply(Reply::bulk("1")));
     let Outcome::Reply(reply) = actual else { panic!("connect must not block") };
-    let id = format!("@{}", reply.text().unwrap());
+    let real_session = format!("@{}", reply.text().unwrap());
     for line in [
         "ls lock @1",
         "create -s -e lock/A-1- A @1",
@@ -56,7 +57,7 @@ fn model_matches_zookeeper() {
         "ls lock",
         "set k v",
     ] {
-        let (actual, expected) = run_both(line, "@1", &id);
+        let (actual, expected) = run_both(line, &real_session);
         assert_eq!(normalize(&actual), normalize(&expected), "{line}");
     }
     let records = real.records(Time::START).unwrap();

@@ -15,9 +15,11 @@ use crate::adapter::{Watchdog, messages};
 use crate::driver::LiveRun;
 use crate::error::LiveError;
 
+/// The TTL in all calibration runs. It is short because they run in real time.
 const TTL: Span = Span::from_secs(2);
 /// The time limit of each run.
 const LIMIT_SECONDS: u64 = 4;
+/// The time that the first client spends in the critical section.
 const SHORT_WORK: Span = Span::from_millis(500);
 /// Just under the TTL, so that any watchdog renews the lease.
 const LONG_WORK: Span = Span::from_millis(1_900);
@@ -27,10 +29,10 @@ const WAITER_WORK: Span = Span::from_millis(200);
 /// The time from the holder's acquisition to its crash.
 const CRASH_DELAY: Span = Span::from_millis(100);
 
-/// What the checker must know about a program.
+/// The facts about a program's lock that are needed to check its runs.
 #[derive(Clone, Debug)]
 pub struct Calibration {
-    /// The holder rule, or the reason why there is none.
+    /// The rule that derives the lock's holder from the keys in Redis, or the reason why none was found.
     rule: Result<HolderRule, Text>,
     pub issues_fencing_tokens: bool,
     pub watchdog: Watchdog,
@@ -42,7 +44,7 @@ impl Calibration {
         Calibration { rule: Ok(HolderRule::NoHolder), issues_fencing_tokens: false, watchdog: Watchdog::default() }
     }
 
-    /// Runs a lone client, a handover, a takeover after a crash and long work, with the key and servers of `scenario`.
+    /// Runs the four calibration [`scenarios`] in parallel, with the key and servers of `scenario`.
     pub fn measure(
         scenario: &Scenario,
         run: impl Fn(&Scenario) -> Result<LiveRun, LiveError> + Sync,
@@ -79,11 +81,12 @@ impl Calibration {
     }
 }
 
-/// Returns the scenarios of a lone client, a handover, a takeover after a crash and long work.
+/// Returns four scenarios: a single client; a holder that releases while another client waits (handover); a holder that
+/// crashes while another waits (takeover); and a single client that holds the lock long enough to renew it.
 fn scenarios(original: &Scenario) -> [Scenario; 4] {
     let limit = Span::from_secs(LIMIT_SECONDS);
     let client = |name, work| ClientSettings { wait: Some(limit), ..ClientSettings::new(name, work) };
-    let lone_holder = |work| {
+    let single_client = |work| {
         let mut scenario = Scenario::new("calibration", locks::find("token-lua").expect("the lock is built in"));
         scenario.lock.ttl = TTL;
         scenario.lock.keys.clone_from(&original.lock.keys);
@@ -92,17 +95,17 @@ fn scenarios(original: &Scenario) -> [Scenario; 4] {
         scenario.add_client(client("A", work));
         scenario
     };
-    let mut handover = lone_holder(SHORT_WORK);
+    let mut handover = single_client(SHORT_WORK);
     let waiter = ClientSettings { on_acquire_failure: Reaction::Retry, ..client("B", WAITER_WORK) };
     handover.add_client(waiter.starting_at(WAITER_START));
     let mut takeover = handover.clone();
     let holder = ClientId(0);
     let at = FaultTime::milestone(holder, Milestone::Acquired).plus(CRASH_DELAY);
     takeover.add_fault(FaultKind::Crash { client: holder, restart: None }, at);
-    [lone_holder(SHORT_WORK), handover, takeover, lone_holder(LONG_WORK)]
+    [single_client(SHORT_WORK), handover, takeover, single_client(LONG_WORK)]
 }
 
-/// Returns the call in which a lone client was stuck at the end of its run.
+/// Returns the call that had not returned at the end of a run with a single client.
 fn unanswered_call(history: &History) -> Option<&'static str> {
     match lock_events(history).last()? {
         LockEvent::Acquiring => Some("acquire"),

@@ -23,21 +23,21 @@ use crate::clock::source::Clock;
 use crate::error::{FirstFailure, LiveError, LiveErrorKind};
 use crate::transform::Transform;
 
-/// A program cannot be simulated to find the lag that it tolerates, so that is taken to be the TTL divided by this.
+/// A program's run tolerates a lag of the TTL divided by this. Unlike a lock's tolerance, it cannot be simulated.
 const TOLERANCE_DIVISOR: u32 = 10;
 
-/// Connection pools in parallel runs need more than the usual 1,024 file descriptors. macOS allows this many.
+/// The file descriptor limit to request, which is the maximum on macOS. Parallel runs exceed the usual 1,024.
 const WANTED_DESCRIPTORS: u64 = 10_240;
 
-/// The lock key and the number of nodes, on which a holder rule depends.
-type Layout = (Arc<str>, u8);
+/// The lock key and the number of nodes. Scenarios that agree on both share a calibration.
+type CalibrationKey = (Arc<str>, u8);
 
 /// A user's program. It can run several scenarios at once.
 #[derive(Debug)]
 pub struct Adapter {
     command: String,
     server_binary: Option<PathBuf>,
-    calibrations: Mutex<BTreeMap<Layout, Calibration>>,
+    calibrations: Mutex<BTreeMap<CalibrationKey, Calibration>>,
     /// After the adapter or a server has failed, no further run starts.
     failure: FirstFailure,
 }
@@ -61,20 +61,20 @@ impl Adapter {
         // Reject an unsupported scenario before the calibration, which takes seconds.
         plan::plan(&scenario, &Calibration::none())?;
         let mut run = self.launch(&scenario, &self.calibration(&scenario)?, scale, choices)?;
-        run.history.events.iter_mut().for_each(round_to_millis);
+        run.history.events.iter_mut().for_each(truncate_to_millis);
         Ok(run)
     }
 
     fn calibration(&self, scenario: &Scenario) -> Result<Calibration, LiveError> {
         let mut known = self.calibrations.lock().expect("a calibration panicked");
-        let layout = (scenario.lock.keys[0].clone(), plan::node_count(scenario));
-        if let Some(calibration) = known.get(&layout) {
+        let key = (scenario.lock.keys[0].clone(), plan::node_count(scenario));
+        if let Some(calibration) = known.get(&key) {
             return Ok(calibration.clone());
         }
         let run =
-            |trial: &Scenario| self.launch(trial, &Calibration::none(), 1, &Choices::defaults()).and_then(on_time);
+            |trial: &Scenario| reject_if_late(self.launch(trial, &Calibration::none(), 1, &Choices::defaults())?);
         let calibration = Calibration::measure(scenario, run).inspect_err(|error| self.failure.record(error))?;
-        Ok(known.entry(layout).or_insert(calibration).clone())
+        Ok(known.entry(key).or_insert(calibration).clone())
     }
 
     fn launch(
@@ -100,7 +100,7 @@ impl Adapter {
 
 impl Program for Adapter {
     fn run(&self, scenario: &Scenario) -> Result<ProgramRun, TrialError> {
-        match self.run_scenario(scenario, 1, &Choices::defaults()).and_then(on_time) {
+        match self.run_scenario(scenario, 1, &Choices::defaults()).and_then(reject_if_late) {
             Ok(LiveRun { history, log, .. }) => Ok(ProgramRun { history, log }),
             Err(error) if error.kind == LiveErrorKind::NotApplicable => Err(TrialError::NotTried(error.message)),
             Err(error) if error.kind == LiveErrorKind::Late => Err(TrialError::Inconclusive(error.message)),
@@ -110,7 +110,7 @@ impl Program for Adapter {
 }
 
 /// Rejects a late run, from which nothing may be concluded about the program.
-fn on_time(run: LiveRun) -> Result<LiveRun, LiveError> {
+fn reject_if_late(run: LiveRun) -> Result<LiveRun, LiveError> {
     let Some(lateness) = run.lateness else { return Ok(run) };
     let hint = tr!("use a longer TTL, or retry when the machine is idle");
     Err(LiveError::new(LiveErrorKind::Late, lateness.message()).with_hint(hint))
@@ -124,7 +124,7 @@ fn raise_descriptor_limit() {
 }
 
 /// Drops the microseconds, which are only noise in a real program's run.
-fn round_to_millis(event: &mut Event) {
+fn truncate_to_millis(event: &mut Event) {
     let expiry = match &mut event.kind {
         EventKind::Grant {
             event: GrantEvent::Granted { expires_at, .. } | GrantEvent::ExpiryChanged { expires_at, .. },

@@ -1,4 +1,4 @@
-//! Resolves a scenario for a real program, and rejects what the adapter protocol cannot express.
+//! Builds the plan for a run of the user's program, and rejects what the adapter protocol cannot express.
 
 use locklab_core::history::{Machine, Step};
 use locklab_core::i18n::Text;
@@ -62,14 +62,14 @@ fn unsupported(scenario: &Scenario, plan: &Plan) -> Option<Text> {
     features.into_iter().find_map(|(is_used, feature)| is_used.then_some(feature))
 }
 
-/// Returns a time by which all clients could have worked one after another, all faults have ended and the idle limit
-/// has passed. A program can wait forever, and only this limit ends such a run.
+/// Returns a time by which all clients could have worked one after another, all faults have ended and
+/// [`sim::idle_limit`] has passed. A program can wait forever, and only this limit ends such a run.
 fn time_limit(plan: &Plan) -> Time {
     let work = plan.clients.iter().map(|client| {
         let steps = client.worker.steps.iter().map(|step| if let Step::Work(span) = step { span.0 } else { 0 });
         steps.sum::<u64>().max(client.worker.every.0).saturating_mul(client.worker.runs.into())
     });
     let faults = plan.faults.iter().map(|fault| fault.at.delay.0 + fault.kind.duration().map_or(0, Span::micros));
-    let start = plan.clients.iter().map(|client| client.starts).max().unwrap_or(Time::START);
-    start + Span(work.chain(faults).fold(0, u64::saturating_add)) + sim::idle_limit(plan.header.liveness_timeout)
+    let last_start = plan.clients.iter().map(|client| client.starts).max().unwrap_or(Time::START);
+    last_start + Span(work.chain(faults).fold(0, u64::saturating_add)) + sim::idle_limit(plan.header.liveness_timeout)
 }

@@ -12,7 +12,7 @@ pub const SETUP: [&str; 4] = [
     "INSERT INTO stock (id, qty) VALUES ('c', 5)",
 ];
 
-/// Each line is `A: statement`, `A!` (disconnect) or `...` (wait for all timers).
+/// Each line is `A: statement` (client A runs it), `A!` (client A disconnects) or `...` (wait for all timers).
 pub const CASES: [&str; 14] = [
     "A: BEGIN
      A: UPDATE stock SET version = version + 1, qty = 4 WHERE id = 'a' AND version = 0

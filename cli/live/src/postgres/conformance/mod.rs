@@ -19,10 +19,10 @@ const DEADLOCK_TIMEOUT: Duration = Duration::from_millis(150);
 /// A statement counts as blocked if it has no reply for this long.
 const BLOCKED_THRESHOLD: Duration = Duration::from_millis(15);
 const REPLY_TIMEOUT: Duration = Duration::from_secs(10);
-/// Override with `LOCKLAB_DATABASE_CASES`. Seeds 0 to 248 pass. Seed 249 depends on physical row order, which is not
-/// modelled (see `docs/model.md`).
+/// The number of seeds to try, unless `LOCKLAB_DATABASE_CASES` is set. Seed 249 is the first that fails: it depends on
+/// physical row order, which is not modelled (see `docs/model.md`).
 const RANDOM_CASES: u64 = 64;
-const STATEMENTS: usize = 40;
+const STATEMENTS_PER_CASE: usize = 40;
 /// The number of clients in a random case. If all are blocked, only a timer can make progress.
 const RANDOM_CASE_CLIENTS: usize = 3;
 
@@ -41,7 +41,7 @@ fn random_statements_match_postgresql() {
     let server = TestPostgres::start(DEADLOCK_TIMEOUT);
     let count = std::env::var("LOCKLAB_DATABASE_CASES").ok().and_then(|text| text.parse().ok());
     for seed in 0..count.unwrap_or(RANDOM_CASES) {
-        let case = random_case(seed, STATEMENTS);
+        let case = random_case(seed, STATEMENTS_PER_CASE);
         Harness::new(&server).run(&case).unwrap_or_else(|difference| panic!("seed {seed}: {difference}"));
     }
 }
@@ -185,7 +185,7 @@ impl<'a> Harness<'a> {
     }
 }
 
-/// Returns whether a woken statement can race with another: it scans several rows, or it is an `INSERT`, for which
+/// Returns whether a statement can race with another once it is unblocked: it scans rows, or is an `INSERT`, for which
 /// PostgreSQL wakes all waiters at once (see `docs/model.md`).
 fn can_race(statement: &str) -> bool {
     statement.starts_with("INSERT") || !statement.contains("WHERE id = ")

@@ -11,7 +11,7 @@ use locklab_core::wire::shard_slots;
 use crate::error::LiveError;
 use crate::redis::connection::{Info, RedisConnection};
 
-/// The loopback ports at which the other nodes reach a node.
+/// The loopback ports at which the other nodes reach a node: one for commands and one for the cluster bus.
 #[derive(Clone, Copy, Debug)]
 pub struct Ports {
     pub data: u16,
@@ -22,6 +22,8 @@ pub struct Ports {
 /// directory is directly below `dir`. In `nodes`, each shard is a master followed by its replicas.
 pub fn configure(dir: &Path, nodes: &[Ports], shard_size: usize, myself: usize) -> Result<String, LiveError> {
     let shards = nodes.len() / shard_size;
+    // A line has the format of `CLUSTER NODES`: id, address, flags, master's id, last ping, last pong, epoch, link
+    // state and slots. A node's id is its data port, padded to the required 40 characters.
     let line = |(index, Ports { data, bus }): (usize, &Ports)| {
         let (shard, flag) = (index / shard_size, if index == myself { "myself," } else { "" });
         let (slots, epoch) = (shard_slots(shard, shards), shard + 1);
@@ -29,7 +31,6 @@ pub fn configure(dir: &Path, nodes: &[Ports], shard_size: usize, myself: usize) 
             0 => format!("master - 0 0 {epoch} connected {}-{}", slots.start, slots.end - 1),
             _ => format!("slave {:040} 0 0 {epoch} connected", nodes[shard * shard_size].data),
         };
-        // A node's id is its port.
         format!("{data:040} 127.0.0.1:{data}@{bus} {flag}{role}\n")
     };
     let lines: String = nodes.iter().enumerate().map(line).collect();

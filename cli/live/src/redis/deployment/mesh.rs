@@ -1,4 +1,4 @@
-//! A network between servers that can be partitioned.
+//! The mesh: a TCP proxy that carries all traffic between a run's servers, so that the driver can partition them.
 //!
 //! Sentinels and cluster nodes tell each other where to connect, so a server cannot have one proxy per peer. Instead,
 //! it announces one port of the mesh, and the mesh recognizes each peer by its source address in 127.0.0.0/8.
@@ -18,7 +18,7 @@ pub struct Mesh(Arc<Shared>);
 #[derive(Debug, Default)]
 struct Shared {
     state: Mutex<State>,
-    healed: Condvar,
+    partitions_changed: Condvar,
 }
 
 #[derive(Debug, Default)]
@@ -28,9 +28,9 @@ struct State {
     owners: BTreeMap<u16, IpAddr>,
     /// The destination for each source address and port.
     routes: BTreeMap<(IpAddr, u16), SocketAddr>,
-    /// The latest connection that is waiting for its route.
+    /// For each source address and port without a route yet, the latest connection, which waits for one.
     waiting: BTreeMap<(IpAddr, u16), TcpStream>,
-    /// Contains both directions.
+    /// The pairs of servers that cannot communicate. Each pair is stored in both orders.
     partitions: BTreeSet<(IpAddr, IpAddr)>,
 }
 
@@ -73,14 +73,14 @@ impl Mesh {
         } else {
             state.partitions.extend(links);
         }
-        self.0.healed.notify_all();
+        self.0.partitions_changed.notify_all();
     }
 }
 
 impl Drop for Mesh {
     fn drop(&mut self) {
         let state = std::mem::replace(&mut *self.0.state(), State { is_closed: true, ..State::default() });
-        self.0.healed.notify_all();
+        self.0.partitions_changed.notify_all();
         for port in state.owners.into_keys() {
             // Wake the accept thread so that it exits.
             let _ = TcpStream::connect_timeout(&(Ipv4Addr::LOCALHOST, port).into(), IO_TIMEOUT);
@@ -115,12 +115,12 @@ fn connect(shared: &Arc<Shared>, peer: TcpStream, port: u16) -> io::Result<()> {
     Ok(())
 }
 
-/// Copies one direction of a connection. A partition also holds back the end of the stream.
+/// Copies one direction of a connection. A partition delays the data, and also the closing of the connection.
 fn forward(shared: &Shared, link: (IpAddr, IpAddr), mut from: &TcpStream, mut to: &TcpStream) {
     let mut chunk = [0; 16 * 1024];
     loop {
         let length = from.read(&mut chunk).unwrap_or(0);
-        drop(shared.healed.wait_while(shared.state(), |state| state.partitions.contains(&link)));
+        drop(shared.partitions_changed.wait_while(shared.state(), |state| state.partitions.contains(&link)));
         if length == 0 || to.write_all(&chunk[..length]).is_err() {
             // It may be closed already.
             let _ = to.shutdown(Shutdown::Both);

@@ -1,7 +1,8 @@
 //! Local Sentinel and Cluster deployments, which decide on their failovers themselves.
 //!
 //! The driver only kills and partitions servers, and then polls their roles. Their timers and elections need real time,
-//! so after each fault or recovery the virtual clock advances no faster than real time until they have settled.
+//! so after each fault or recovery the virtual clock is *paced*: it advances no faster than real time until the servers
+//! have settled on their new roles.
 
 pub mod cluster;
 mod mesh;
@@ -31,17 +32,18 @@ use crate::process::ports::free_port;
 
 /// The largest step of the paced clock.
 const TICK: Span = Span::from_millis(20);
-/// The paced time after which every process must have run, so that a busy machine causes no timeouts.
+/// The most paced time between two polls. A poll waits for every server, so a busy machine causes no false timeouts.
 const MAX_POLL_GAP: Span = Span::from_millis(250);
 /// How far the paced clock may run ahead at once after it has fallen behind real time.
 const MAX_CATCH_UP: Duration = Duration::from_millis(100);
 /// The time allowed for a repeated election and a demotion, in addition to failure detection.
-const SETTLING: Span = Span::from_secs(15);
-/// How long before time zero cluster nodes start, in microseconds. They reject commands for their first two seconds.
+const SETTLING_TIME: Span = Span::from_secs(15);
+/// How far a cluster node's clock is set back at startup: one hour, in microseconds. A new node rejects commands for
+/// two seconds, which [`Deployment::warm_up`] skips by advancing that clock.
 pub const CLUSTER_HEAD_START: i64 = 3_600_000_000;
 /// How far a new cluster node's clock advances between two checks of whether it serves, in microseconds.
 const WARM_UP_STEP: i64 = 500_000;
-/// The node timeout until the first fault, in milliseconds. Jumps of the virtual clock must not look like failures.
+/// `cluster-node-timeout` until the first fault: about 35 years, so that virtual clock jumps do not look like failures.
 const IDLE_NODE_TIMEOUT_MS: u64 = 1 << 40;
 
 /// The network, the clocks and any Sentinels of a run's servers.
@@ -58,12 +60,12 @@ pub struct Deployment {
     pub clocks: Vec<LocalClock>,
     clock_source: ClockSource,
     now: Time,
-    /// The Sentinels' Unix time in microseconds. It only counts paced time, since a jump would put them in TILT mode.
+    /// The Sentinels' Unix time in microseconds. It counts only paced time: a jump suspends failovers (TILT mode).
     sentinel_time: i64,
     /// The time by which the servers have reacted to the last fault or recovery.
     settled_at: Time,
-    /// When every process last answered.
-    answered_at: Time,
+    /// The time of the last poll.
+    polled_at: Time,
     /// The real time that corresponds to the last paced step.
     ticked_at: Instant,
 }
@@ -87,7 +89,7 @@ impl Deployment {
             now: Time::START,
             sentinel_time: SHIFTED_EPOCH,
             settled_at: Time::START,
-            answered_at: Time::START,
+            polled_at: Time::START,
             ticked_at: Instant::now(),
         })
     }
@@ -131,7 +133,7 @@ impl Deployment {
         wait_for("the start of replication", || Ok(master.is_none() || self.reported_master(node)?.is_some()))
     }
 
-    /// Lets a new cluster node use up its [`CLUSTER_HEAD_START`].
+    /// Advances a new cluster node's clock until it accepts commands, then removes the rest of [`CLUSTER_HEAD_START`].
     pub fn warm_up(&self, node: &mut Node) -> Result<(), LiveError> {
         let mut offset = -CLUSTER_HEAD_START;
         wait_for("the start of the cluster", || {
@@ -150,7 +152,7 @@ impl Deployment {
         Ok(())
     }
 
-    /// Leads a replica's connection to its master through `relay`.
+    /// Routes a replica's connection to its master through `relay`.
     pub fn route_replication(&self, replica: NodeId, master: NodeId, relay: SocketAddr) {
         self.mesh.route(source_address(replica), self.port(master), relay);
     }
@@ -164,7 +166,7 @@ impl Deployment {
         self.mesh.set_link(address(from), address(to), is_up);
     }
 
-    /// Sets whether a node serves reads while its cluster is down, which only the observer may rely on.
+    /// Sets whether a node serves reads while its cluster is down. Allow this only for the driver's own queries.
     pub fn allow_reads_while_down(&self, node: &mut Node, is_allowed: bool) -> Result<(), LiveError> {
         if self.replication.is_cluster() {
             let value = if is_allowed { "yes" } else { "no" };
@@ -176,7 +178,7 @@ impl Deployment {
     /// Starts pacing the clock. Call this before a server or a link fails, and when it recovers.
     pub fn start_pacing_clock(&mut self, nodes: &mut [Node]) -> Result<(), LiveError> {
         let down_after = self.replication.down_after;
-        self.settled_at = self.now + down_after + down_after + SETTLING;
+        self.settled_at = self.now + down_after + down_after + SETTLING_TIME;
         self.sync_clocks(nodes);
         for node in nodes.iter_mut().filter(|node| self.replication.is_cluster() && node.process_id().is_some()) {
             let timeout = down_after.as_millis().to_string();
@@ -185,8 +187,8 @@ impl Deployment {
         Ok(())
     }
 
-    /// Advances the virtual clock. `min-replicas-to-write` depends on an acknowledgement per real second, so it paces
-    /// the whole run.
+    /// Advances the virtual clock. With `min-replicas-to-write`, the whole run is paced, because that setting relies on
+    /// the acknowledgement that each replica sends once per real second.
     pub fn advance_to(&mut self, nodes: &mut [Node], to: Time) -> Result<(), LiveError> {
         let paced_until = if self.replication.min_replicas_to_write > 0 { to } else { to.min(self.settled_at) };
         while self.now < paced_until {
@@ -196,7 +198,7 @@ impl Deployment {
             self.now += step;
             self.sentinel_time += step.0.cast_signed();
             self.sync_clocks(nodes);
-            if self.now >= self.answered_at + MAX_POLL_GAP {
+            if self.now >= self.polled_at + MAX_POLL_GAP {
                 self.poll(nodes)?;
             }
         }
@@ -207,7 +209,7 @@ impl Deployment {
     /// Returns the failures and roles that the servers report, or `None` once they have settled.
     pub fn poll(&mut self, nodes: &mut [Node]) -> Result<Option<Vec<FailoverStep>>, LiveError> {
         let mut failed = self.sentinels.as_mut().map_or(Ok(Vec::new()), Sentinels::failed_ports)?;
-        self.answered_at = self.now;
+        self.polled_at = self.now;
         let mut roles = Vec::new();
         for (id, node) in self.servers().zip(&mut *nodes).filter(|(_, node)| node.process_id().is_some()) {
             let master = self.reported_master(node)?;
@@ -227,10 +229,10 @@ impl Deployment {
         Ok((self.now <= self.settled_at).then(|| self.servers().map(failure).chain(roles).collect()))
     }
 
-    /// Keeps a cluster replica from standing for election if an earlier one has as much data and can reach the voters.
+    /// Disables failover on a cluster replica if one with a lower id has as much data and can reach the other nodes.
     ///
     /// Redis separates replicas with equal data only by a random delay. If they split the vote, the failover comes at
-    /// least four seconds later. The model also promotes the first of them.
+    /// least four seconds later. The simulator also promotes the one with the lowest id.
     fn prevent_split_votes(&self, nodes: &mut [Node]) -> Result<(), LiveError> {
         for (index, master) in self.masters.iter().enumerate() {
             let Some(master) = master.filter(|_| nodes[index].process_id().is_some()) else { continue };
@@ -269,7 +271,7 @@ impl Deployment {
     }
 }
 
-/// Returns the address from which a server connects. The Sentinels connect from 127.0.0.1.
+/// Returns the address from which a server connects: 127.0.0.2 and up. The Sentinels connect from 127.0.0.1.
 fn source_address(node: NodeId) -> IpAddr {
     Ipv4Addr::new(127, 0, 0, 2 + node.0).into()
 }

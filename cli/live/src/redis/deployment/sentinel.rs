@@ -18,20 +18,25 @@ use crate::redis::server::{RedisProgram, is_ready};
 /// The name under which the master is monitored.
 pub const MASTER_NAME: &str = "locklab";
 
-/// The arguments of a monitored server. The Sentinels may not publish their hello messages on it, because those would
-/// enter the replication stream. They also send them to each other directly.
+/// The arguments of a monitored server: an ACL user for the Sentinels that lacks `PUBLISH`. Their hello messages would
+/// otherwise enter the replication stream. The Sentinels still receive them, because they also exchange them directly.
 pub const SERVER_ARGS: &str = "--user sentinel on >sentinel ~* &* +@all -publish";
 
 /// How much longer than `down_after` each Sentinel waits. All three share a clock, so with equal timeouts each could
 /// vote for itself, which would postpone the failover by twice the failover timeout. Instead, the first two form the
 /// quorum and stand for election, and the vote of the third always gives one of them a majority.
-const EXTRA_PATIENCE: [Span; 3] = [Span::ZERO, Span::ZERO, Span::from_secs(2)];
+const EXTRA_DOWN_AFTER: [Span; 3] = [Span::ZERO, Span::ZERO, Span::from_secs(2)];
+
+/// How often a Sentinel sends `INFO`. With the default of 10 s, it would demote a former master up to that much later.
+const INFO_PERIOD_MS: &str = "500";
+/// How long a connection may be idle before a Sentinel reopens it: one day, since no hello messages arrive on it.
+const RECONNECT_PERIOD_MS: &str = "86400000";
 
 /// Sentinel processes, running or crashed. Killed on drop.
 #[derive(Debug)]
 pub struct Sentinels {
     program: RedisProgram,
-    /// `None` for real time.
+    /// The clock that the three processes share, or `None` if they use the system clock.
     pub clock: Option<ServerClock>,
     pub ports: [u16; 3],
     /// Each process with its configuration file.
@@ -53,7 +58,7 @@ impl Sentinels {
         let mut processes = Vec::new();
         for (index, port) in ports.into_iter().enumerate() {
             let file = dir.join(format!("sentinel-{index}.conf"));
-            let text = configuration(port, ports, master_port, (down_after + EXTRA_PATIENCE[index]).as_millis());
+            let text = configuration(port, ports, master_port, (down_after + EXTRA_DOWN_AFTER[index]).as_millis());
             fs::write(&file, text).map_err(LiveError::temp_file(&file))?;
             processes.push((ServerProcess::new("redis-server --sentinel", file.with_extension("log")), file));
         }
@@ -76,10 +81,8 @@ impl Sentinels {
             command.arg(&*file).arg("--sentinel").envs(self.clock.iter().flat_map(ServerClock::environment));
             process.launch(&mut command, |pid| is_ready(port, pid))?;
             let mut connection = RedisEndpoint::local(SocketAddr::from((Ipv4Addr::LOCALHOST, port))).connect()?;
-            // By default, a demotion comes up to 10 s late, depending on when the Sentinel last sent INFO.
-            connection.query(&["SENTINEL", "DEBUG", "INFO-PERIOD", "500"])?;
-            // Without hello messages, the subscriptions are idle, which must not count as a broken link.
-            connection.query(&["SENTINEL", "DEBUG", "MIN-LINK-RECONNECT-PERIOD", "86400000"])?;
+            connection.query(&["SENTINEL", "DEBUG", "INFO-PERIOD", INFO_PERIOD_MS])?;
+            connection.query(&["SENTINEL", "DEBUG", "MIN-LINK-RECONNECT-PERIOD", RECONNECT_PERIOD_MS])?;
             self.connections.push(connection);
         }
         Ok(())
@@ -108,8 +111,9 @@ impl Sentinels {
     }
 }
 
-/// `CLIENT KILL` becomes a harmless command: it would also close the driver's connection, and the simulator disconnects
-/// the clients of a reconfigured server.
+/// Renders one Sentinel's configuration file. A Sentinel's id is its port, padded to the required 40 characters.
+/// A Sentinel sends `CLIENT KILL` to a server that it reconfigures, which would also close the driver's connection. So
+/// `CLIENT` is renamed to the harmless `EXISTS`, and the simulator disconnects the server's clients instead.
 fn configuration(port: u16, all_ports: [u16; 3], master_port: u16, down_after_ms: u64) -> String {
     let peers = all_ports.into_iter().filter(|peer| *peer != port);
     let peers: String =

@@ -15,10 +15,11 @@ use crate::redis::endpoint::RedisEndpoint;
 /// Long enough to scan tens of millions of keys.
 const SCAN_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// All keys with a prefix.
+/// The keys of one run: their common prefix and the servers that may hold them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RunKeys {
     pub prefix: String,
+    /// The `--redis` URLs, through which cleanup finds the current masters.
     pub seeds: Vec<Seed>,
     /// The masters at the start of the run.
     pub masters: Vec<RedisEndpoint>,
@@ -37,22 +38,22 @@ impl RunKeys {
     pub fn remove(&self) -> Vec<RedisEndpoint> {
         let fails = |master: &RedisEndpoint| !matches!(self.remove_from(master), Ok(true));
         // After a failover or resharding, the keys are on other servers.
-        let follow = |seed: &Seed| {
+        let clean_new_masters = |seed: &Seed| {
             let current = ExternalDeployment::discover(seed).ok()?.endpoints();
             let new = current.iter().filter(|master| !self.masters.contains(master));
             let failed: Vec<RedisEndpoint> = new.filter(|master| fails(master)).cloned().collect();
             Some((current, failed))
         };
         thread::scope(|scope| {
-            let old: Vec<_> = self.masters.iter().map(|master| (master, scope.spawn(move || fails(master)))).collect();
-            let seeds: Vec<_> = self.seeds.iter().map(|seed| scope.spawn(move || follow(seed))).collect();
-            let found: Vec<_> = seeds.into_iter().map(|seed| seed.join().ok().flatten()).collect();
-            // A former master takes its data from the new one.
-            let is_former =
-                |master| found.iter().all(|found| found.as_ref().is_some_and(|(now, _)| !now.contains(master)));
-            let old = old.into_iter().filter_map(|(master, failed)| failed.join().unwrap_or(true).then_some(master));
-            let new = found.iter().flatten().flat_map(|(_, failed)| failed);
-            old.filter(|master| !is_former(*master)).chain(new).cloned().collect()
+            let old_jobs: Vec<_> = self.masters.iter().map(|old| (old, scope.spawn(move || fails(old)))).collect();
+            let new_jobs: Vec<_> = self.seeds.iter().map(|seed| scope.spawn(move || clean_new_masters(seed))).collect();
+            let results: Vec<_> = new_jobs.into_iter().map(|job| job.join().ok().flatten()).collect();
+            // A failure on a demoted master does not matter, because it copies its data from the new master.
+            let is_demoted =
+                |old| results.iter().all(|result| result.as_ref().is_some_and(|(current, _)| !current.contains(old)));
+            let old_failures = old_jobs.into_iter().filter_map(|(old, job)| job.join().unwrap_or(true).then_some(old));
+            let new_failures = results.iter().flatten().flat_map(|(_, failed)| failed);
+            old_failures.filter(|old| !is_demoted(*old)).chain(new_failures).cloned().collect()
         })
     }
 

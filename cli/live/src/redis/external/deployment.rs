@@ -20,13 +20,13 @@ use crate::redis::messages;
 
 const MAX_SHOWN_CHARS: usize = 80;
 
-/// One `--redis` URL with its options.
+/// The starting point of discovery: one `--redis` URL with its options.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Seed {
     pub endpoint: RedisEndpoint,
     /// The same address with the login to try if it is a Sentinel, which has its own users and no databases.
     pub sentinel: RedisEndpoint,
-    /// Optional if the Sentinel monitors only one master.
+    /// The master to ask a Sentinel for. Optional if it monitors only one.
     pub master_name: Option<String>,
 }
 
@@ -64,7 +64,7 @@ impl ExternalDeployment {
             _ if seed.master_name.is_some() => return Err(messages::not_a_sentinel(&seed.endpoint)),
             Some("cluster") => discover_cluster(&mut first.connection)?,
             Some(_) => (Topology::Standalone, vec![first]),
-            // `INFO` is forbidden.
+            // The server forbids `INFO`, so try a command that only a cluster node accepts.
             None => match first.connection.command(&["CLUSTER", "SLOTS"])? {
                 Reply::Array(_) => discover_cluster(&mut first.connection)?,
                 _ => (Topology::Standalone, vec![first]),
@@ -90,7 +90,7 @@ impl ExternalDeployment {
     /// Returns checks, each with its own connection, that fail if a master is unreachable or has been replaced.
     pub fn health_checks(&self) -> Result<Vec<HealthCheck>, LiveError> {
         let mut checks = self.masters.iter().map(Master::health_check).collect::<Result<Vec<_>, _>>()?;
-        // Sentinel demotes a reachable master only about 10 s after it has promoted a replica.
+        // Also ask the Sentinel, because a replaced master still calls itself a master for about 10 s.
         if let Topology::Sentinel(initial) = &self.topology {
             let (initial, mut sentinel) = (initial.clone(), log_in(&self.seed)?.connection);
             checks.push(Box::new(move || {
@@ -112,7 +112,7 @@ impl ExternalDeployment {
 
 impl Master {
     fn connect(endpoint: &RedisEndpoint) -> Result<Master, LiveError> {
-        check_proxy_path(endpoint).map_err(|error| match error.kind {
+        ping_with_proxy_client(endpoint).map_err(|error| match error.kind {
             LiveErrorKind::ConnectionClosed => messages::closed_at_login(endpoint, endpoint.server.tls.is_some()),
             _ => error,
         })?;
@@ -167,9 +167,9 @@ pub fn printable(text: &str) -> String {
     text.chars().filter(|char| !char.is_control()).take(MAX_SHOWN_CHARS).collect()
 }
 
-/// Checks that the proxy can talk to the server. This comes first because, unlike the `redis` crate, the proxy limits
-/// the size of a reply from a peer that may not be Redis at all.
-fn check_proxy_path(endpoint: &RedisEndpoint) -> Result<(), LiveError> {
+/// Checks that the proxy's RESP client can talk to the server. Call this before using the `redis` crate, which does not
+/// limit the size of a reply from a peer that may not be Redis at all.
+fn ping_with_proxy_client(endpoint: &RedisEndpoint) -> Result<(), LiveError> {
     let reply = endpoint.connect_raw()?.call(&Command::new(["PING"]), endpoint.server.timeout());
     match reply.map_err(LiveError::connection(endpoint))? {
         Reply::Status(status) if status == "PONG" => Ok(()),
@@ -181,7 +181,7 @@ fn check_proxy_path(endpoint: &RedisEndpoint) -> Result<(), LiveError> {
     }
 }
 
-/// Connects to the URL's address. If the login is refused, tries those that a Sentinel would accept.
+/// Connects to the URL's address. If the login is refused, tries the logins that a Sentinel would accept.
 fn log_in(seed: &Seed) -> Result<Master, LiveError> {
     let refusal = match Master::connect(&seed.endpoint) {
         Err(refusal) if refusal.kind == LiveErrorKind::Refused => refusal,

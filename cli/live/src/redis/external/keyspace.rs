@@ -24,11 +24,11 @@ pub struct Keyspace {
     namespace: Namespace,
     /// Each master's clock minus this machine's, in microseconds.
     clock_offsets: Vec<i64>,
-    /// The master of the last command.
+    /// The master that received the last command, as an index into `deployment.masters`.
     current: usize,
-    /// The master of each client's last key. A new connection starts there, so that a subscriber hears the release
-    /// without a detour over the cluster bus.
-    homes: BTreeMap<ClientId, usize>,
+    /// The master of each client's last key. The client's new connections start there, so that a subscription gets the
+    /// lock's release message directly, without the delay of the cluster bus.
+    client_masters: BTreeMap<ClientId, usize>,
     sessions: BTreeMap<(ClientId, ConnectionId), Session>,
 }
 
@@ -43,7 +43,7 @@ struct Session {
 #[derive(Debug)]
 enum Transaction {
     None,
-    /// `MULTI` and the commands after it, none of which has a key yet.
+    /// `MULTI` and the commands after it, none of which has a key yet, so they can be resent to another master.
     Movable(Vec<Command>),
     /// A key has been watched or queued, so the remaining commands must go to the same master.
     Pinned,
@@ -70,12 +70,12 @@ impl Keyspace {
             namespace,
             clock_offsets,
             current,
-            homes: BTreeMap::new(),
+            client_masters: BTreeMap::new(),
             sessions: BTreeMap::new(),
         })
     }
 
-    /// Returns the offset of the clock that snapshots use from this machine's, in microseconds.
+    /// Returns how far the first master's clock, which snapshots use, is ahead of this machine's, in microseconds.
     pub fn clock_offset(&self) -> i64 {
         self.clock_offsets[0]
     }
@@ -96,9 +96,9 @@ impl Keyspace {
         command: &Command,
     ) -> Result<Vec<(RedisEndpoint, Command)>, LiveError> {
         let (owner, command) = (self.master_of(command), self.namespace.translate(command)?);
-        let home = self.homes.entry(client).or_insert(self.current);
-        *home = owner.unwrap_or(*home);
-        let new_session = Session { master: *home, transaction: Transaction::None };
+        let client_master = self.client_masters.entry(client).or_insert(self.current);
+        *client_master = owner.unwrap_or(*client_master);
+        let new_session = Session { master: *client_master, transaction: Transaction::None };
         let session = self.sessions.entry((client, connection)).or_insert(new_session);
         let steps = session.route(owner, command);
         self.current = session.master;
@@ -146,7 +146,7 @@ impl Keyspace {
 }
 
 impl Session {
-    /// `owner` is the master of the command's first key.
+    /// Returns the commands to send, each with its master. `owner` is the master of the command's first key.
     fn route(&mut self, owner: Option<usize>, command: Command) -> Vec<(usize, Command)> {
         let mut steps = Vec::new();
         match (&mut self.transaction, owner, command.name().as_str()) {
@@ -180,7 +180,7 @@ fn deployment_error(reply: &Reply) -> Option<&str> {
 
 /// Estimates the clock offset in microseconds, from the sample with the shortest round trip.
 fn measure_clock_offset(connection: &mut RedisConnection) -> Result<i64, LiveError> {
-    let mut fastest = (i64::MAX, 0);
+    let mut samples = Vec::new();
     for _ in 0..CLOCK_SAMPLES {
         let sent_at = unix_micros();
         let reply = connection.query(&["TIME"])?;
@@ -188,7 +188,7 @@ fn measure_clock_offset(connection: &mut RedisConnection) -> Result<i64, LiveErr
         let parts: Vec<i64> = items(&reply).iter().filter_map(Reply::integer).collect();
         let &[seconds, micros] = parts.as_slice() else { continue };
         let server_time = seconds.saturating_mul(1_000_000).saturating_add(micros);
-        fastest = fastest.min((received_at - sent_at, server_time.saturating_sub(sent_at.midpoint(received_at))));
+        samples.push((received_at - sent_at, server_time.saturating_sub(sent_at.midpoint(received_at))));
     }
-    Ok(fastest.1)
+    Ok(samples.into_iter().min().map_or(0, |(_round_trip, offset)| offset))
 }

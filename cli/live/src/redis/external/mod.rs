@@ -88,7 +88,7 @@ impl ExternalRedis {
     pub(crate) fn check_plan(&self, plan: &Plan) -> Result<(), LiveError> {
         check_faults(plan)?;
         if plan.is_replicated {
-            return if distinguishes_nodes(plan) { Err(controls_replication()) } else { Ok(()) };
+            return if distinguishes_nodes(plan) { Err(needs_replication_control()) } else { Ok(()) };
         }
         if plan.nodes.len() > self.seeds.len() {
             return Err(LiveError::not_applicable(tr!(
@@ -100,7 +100,7 @@ impl ExternalRedis {
         Ok(())
     }
 
-    /// Opens a keyspace for each node of a plan, given its simulated history. Writes nothing.
+    /// Opens a keyspace for each node, and returns the keys to delete after the run. Writes nothing.
     pub(crate) fn open(
         &self,
         plan: &Plan,
@@ -111,7 +111,7 @@ impl ExternalRedis {
             |event: &Event| matches!(&event.kind, EventKind::Sent { command, .. } if command.name() == "WAIT");
         let has_replicas = simulated.header.nodes.len() > plan.nodes.len();
         if plan.is_replicated || has_replicas && simulated.events.iter().any(is_wait) {
-            return Err(controls_replication());
+            return Err(needs_replication_control());
         }
         let prefix = unique_prefix();
         let mut namespace = Namespace::new(&prefix);
@@ -167,7 +167,7 @@ fn distinguishes_nodes(plan: &Plan) -> bool {
         || !plan.faults.iter().all(concerns_client)
 }
 
-fn controls_replication() -> LiveError {
+fn needs_replication_control() -> LiveError {
     LiveError::not_applicable(tr!(
         "this run depends on individual masters or replicas, which Locklab cannot control on an external deployment; \
          use --live without --redis"
@@ -187,9 +187,10 @@ fn check_faults(plan: &Plan) -> Result<(), LiveError> {
     Ok(())
 }
 
-/// Returns the keys that a simulated run writes, because a script that fails halfway cannot report its own.
+/// Returns the keys that a simulated run writes. The real run observes them from the start, because a script that fails
+/// halfway does not report which keys it wrote.
 ///
-/// Fails if a command cannot be confined or a script does not terminate.
+/// Fails if a command cannot be confined to the key prefix, or if a script does not terminate.
 fn expected_keys(mut namespace: Namespace, simulated: &History) -> Result<BTreeSet<Vec<u8>>, LiveError> {
     let mut keys = BTreeSet::new();
     for event in &simulated.events {
@@ -197,7 +198,10 @@ fn expected_keys(mut namespace: Namespace, simulated: &History) -> Result<BTreeS
             EventKind::Key { key, .. } => drop(keys.insert(key.as_bytes().to_vec())),
             EventKind::Sent { command, .. } => drop(namespace.translate(command)?),
             EventKind::Received { reply, .. }
-                if redis::ScriptFailure::from_reply(reply) == Some(redis::ScriptFailure::TooLong) =>
+                if matches!(
+                    redis::ScriptFailure::from_reply(reply),
+                    Some(redis::ScriptFailure::TooLong | redis::ScriptFailure::TooLarge)
+                ) =>
             {
                 return Err(LiveError::not_applicable(tr!(
                     "a script in this run does not terminate and would block your server"

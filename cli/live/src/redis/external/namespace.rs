@@ -19,19 +19,20 @@ const KEYLESS_COMMANDS: [&str; 11] =
 const NO_KEYS: KeySpec = KeySpec(1, 0, 1);
 /// The key positions of a command whose first argument is its only key or channel.
 const FIRST_ARGUMENT: KeySpec = KeySpec(1, 1, 1);
+const SHA1_HEX_DIGITS: usize = 40;
 
-/// Generates a random prefix that leaves every key in its hash slot.
+/// Generates a prefix with 48 random bits that leaves every key in its hash slot.
 ///
 /// The prefix has no braces, so it does not affect hash tags. Its CRC16 is zero, which is also the initial state of
 /// the checksum, so it does not affect the slot of a key without a tag either.
 pub fn unique_prefix() -> String {
     let random = RandomState::new();
     let mut candidates = (0..u64::MAX).map(|attempt| format!("locklab:{:012x}:", random.hash_one(attempt) >> 16));
-    let is_neutral = |prefix: &String| crc16::State::<crc16::XMODEM>::calculate(prefix.as_bytes()) == 0;
-    candidates.find(is_neutral).expect("one in 65,536 candidates has the checksum zero")
+    let has_zero_crc = |prefix: &String| crc16::State::<crc16::XMODEM>::calculate(prefix.as_bytes()) == 0;
+    candidates.find(has_zero_crc).expect("one in 65,536 candidates has the checksum zero")
 }
 
-/// Translates between a lock's names and the server's.
+/// Adds the prefix to the key and channel names in commands, and removes it from replies.
 #[derive(Clone, Debug)]
 pub struct Namespace {
     prefix: String,
@@ -77,7 +78,7 @@ impl Namespace {
             // Scripts that this run did not load are not confined, so force a `NOSCRIPT` error.
             ("EVALSHA" | "EVALSHA_RO", Some(digest)) => {
                 let known = self.digests.get(&digest.to_string_lossy().to_lowercase());
-                args[1] = known.cloned().unwrap_or_else(|| "0".repeat(40)).into();
+                args[1] = known.cloned().unwrap_or_else(|| "0".repeat(SHA1_HEX_DIGITS)).into();
             }
             _ => {}
         }
@@ -89,6 +90,7 @@ impl Namespace {
         let prefix = self.prefix.as_bytes();
         match reply {
             Reply::Array(items) => match items.as_slice() {
+                // `sandbox.lua` wraps a script's result in an array that starts with the prefix.
                 [Reply::Bulk(marker), Reply::Array(keys), denied, result @ ..] if marker == prefix => {
                     if let Some(name) = denied.text() {
                         return Err(not_allowed(&name));
@@ -100,6 +102,7 @@ impl Namespace {
             },
             // The lock does not know the prefix, so it occurs only in names, as in `BLPOP` replies and messages.
             Reply::Bulk(name) if name.starts_with(prefix) => drop(name.drain(..prefix.len())),
+            // `sandbox.lua` raises the error `locklab<NAME>` when a script uses something that is not allowed.
             Reply::Error(message) => {
                 if let Some((name, _)) = message.split_once("locklab<").and_then(|(_, rest)| rest.split_once('>')) {
                     return Err(not_allowed(name));
@@ -110,8 +113,8 @@ impl Namespace {
         Ok(())
     }
 
-    /// Puts a script in the sandbox. Also checks the commands that it names literally, so that the dry run rejects them
-    /// before anything is written.
+    /// Puts a script in the sandbox. Also checks the commands that it names literally, so that a forbidden one is found
+    /// in the simulated history, before anything is written to the server.
     fn wrap(&self, script: &str) -> Result<String, LiveError> {
         let calls =
             code_lines(script).flat_map(|line| ["redis.call(", "redis.pcall("].map(|call| line.split(call).skip(1)));

@@ -1,5 +1,5 @@
--- Precedes every script on an external server. The locals hide each global that leads to the real `redis.call`.
--- namespace.rs supplies the arguments; `specs` maps each allowed command to its first key, last key and step.
+-- Precedes every script on an external server, to prefix its keys. The locals hide each global that leads to the real
+-- `redis.call`. namespace.rs supplies the arguments; `specs` maps allowed commands to their first key, last key, step.
 local locklab_reply, KEYS, redis, server, loadstring, load, getfenv, setfenv, _G, debug = (function(real, prefix, specs)
   local upper, tostring, type, select, unpack, error = string.upper, tostring, type, select, unpack, error
   local touched, denied = {}, false
@@ -31,7 +31,7 @@ local locklab_reply, KEYS, redis, server, loadstring, load, getfenv, setfenv, _G
   api.call, api.pcall = confine(real.call), confine(real.pcall)
   for i, key in ipairs(KEYS) do keys[i] = key:sub(#prefix + 1) end
 
-  -- Reports the keys that the observer must read, and a denial that the script caught.
+  -- Adds to the result the keys that the script used and any denied name, in case the script caught that error.
   local function reply(result) return {prefix, touched, denied, result} end
   local function deny_table(name) return setmetatable({}, {__index = deny(name)}) end
   return reply, keys, api, rawget(_G, 'server') and api,

@@ -1,4 +1,4 @@
-//! Reports what about a deployment matters to a lock, for `locklab doctor --redis`. It only reads.
+//! Reads the settings of a deployment that affect locks, for `locklab doctor --redis`. It writes nothing.
 
 mod risk;
 
@@ -30,7 +30,7 @@ pub struct Diagnosis {
 #[derive(Debug, Default)]
 struct Settings {
     version: Option<String>,
-    /// `DELEX` or `DELIFEQ`, or else `EVAL`.
+    /// The command that can delete a key only if it has a given value: `DELEX`, `DELIFEQ` or, failing those, `EVAL`.
     compare_and_delete: Option<String>,
     is_replica: bool,
     replicas: Option<i64>,
@@ -41,7 +41,7 @@ struct Settings {
     append_fsync: Option<String>,
     save: Option<String>,
     min_replicas: Option<i64>,
-    /// In seconds; 0 turns `min_replicas` off.
+    /// `min-replicas-max-lag` in seconds; 0 turns `min_replicas` off.
     max_lag: Option<i64>,
 }
 
@@ -124,19 +124,20 @@ impl Settings {
     }
 }
 
+/// Combines the masters' facts: one value where they all agree, and otherwise one for each master.
 fn merge_facts(deployment: &ExternalDeployment, masters: &[Settings]) -> Vec<(Text, Vec<Text>)> {
-    let all: Vec<Vec<(Text, Text)>> = masters.iter().map(Settings::facts).collect();
+    let per_master: Vec<Vec<(Text, Text)>> = masters.iter().map(Settings::facts).collect();
     let merge = |(row, (label, first)): (usize, &(Text, Text))| {
-        if all.iter().all(|facts| facts[row].1 == *first) {
+        if per_master.iter().all(|facts| facts[row].1 == *first) {
             return (label.clone(), vec![first.clone()]);
         }
-        let values = deployment.endpoints().into_iter().zip(&all).map(|(master, facts)| {
+        let values = deployment.endpoints().into_iter().zip(&per_master).map(|(master, facts)| {
             let (address, value) = (master.server.address.to_string(), facts[row].1.clone());
             tr!("{address}: {value}", address, value)
         });
         (label.clone(), values.collect())
     };
-    all[0].iter().enumerate().map(merge).collect()
+    per_master[0].iter().enumerate().map(merge).collect()
 }
 
 fn describe_topology(deployment: &ExternalDeployment) -> Text {

@@ -60,7 +60,7 @@ impl Kind {
         Kind::Pause,
     ];
 
-    /// Returns `None` if the answer depends on a hidden setting.
+    /// Returns whether the risk applies, or `None` if that depends on a setting that the server does not reveal.
     fn applies(self, topology: &Topology, master: &Settings) -> Option<bool> {
         let required_replicas = if master.max_lag == Some(0) { Some(0) } else { master.min_replicas };
         Some(match self {
