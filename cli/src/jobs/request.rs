@@ -24,8 +24,3 @@ pub fn fault_budget(text: Option<&str>) -> Result<Option<FaultBudget>, api::Erro
 pub fn arrivals(scripted_starts: bool) -> Arrivals {
     if scripted_starts { Arrivals::Scripted } else { Arrivals::Free }
 }
-
-/// Removes the local path from a spec, so that shards from different machines have equal requests.
-pub fn strip_path(spec: &mut RunSpec) {
-    spec.scenario.label.clone_from(&spec.scenario.name);
-}

@@ -22,7 +22,7 @@ pub struct CompareRequest {
 }
 
 impl CompareRequest {
-    /// The mechanisms of the summary, as `(name, label, technique)`.
+    /// The mechanisms of [`CompareRequest::summary`]: each name, followed by the two lines of its column heading.
     pub const SUMMARY_LOCKS: [(&str, &str, &str); 8] = [
         ("setnx-del", "v1", "SETNX"),
         ("setnx-expire", "v2", "+EXPIRE"),
@@ -47,7 +47,7 @@ impl CompareRequest {
                 FailureMode::LongWork,
                 FailureMode::LongWorkAnd(&FailureMode::CrashHolding),
                 FailureMode::LongWorkAnd(&FailureMode::Partition),
-                FailureMode::HungTask,
+                FailureMode::PauseWork,
                 FailureMode::Pause,
                 FailureMode::DelayRequest,
                 FailureMode::ClockServer,
@@ -126,7 +126,7 @@ impl CompareReport {
         self.rows.iter().flat_map(|row| row.cells.iter().map(move |cell| (row, cell)))
     }
 
-    /// Explains the cells in which a version of the Redis lock does worse than the one before it.
+    /// Explains the cells in which one of the Redis locks `v1` to `v5` does worse than its predecessor.
     pub fn trade_offs(&self) -> Vec<Text> {
         compare::trade_offs(&self.faults, |mechanism, fault| {
             let (_, cell) = self.cells().find(|(row, cell)| row.mechanism == mechanism && cell.fault == fault)?;
@@ -166,7 +166,7 @@ impl CompareRow {
 pub struct CompareCell {
     /// The failure mode.
     pub fault: FailureMode,
-    /// The verdict, statistics and witness.
+    /// The verdict, the statistics and the witness, which is the cell's worst run.
     #[serde(flatten)]
     pub result: CellResult,
     /// The replay code of the witness, if there is one.
@@ -226,6 +226,7 @@ pub struct CompareJob {
     failure_modes: Vec<FailureMode>,
     timing: Timing,
     shard: Shard,
+    /// The number of cells that `next_batch` has returned so far.
     issued: usize,
     result: Result<CompareShard, Error>,
 }
@@ -283,9 +284,10 @@ impl CompareJob {
     pub fn merge(&self, shards: &[&CompareShard]) -> Result<CompareReport, Error> {
         let mut rows: Vec<CompareRow> =
             self.mechanisms.iter().map(|mechanism| self.empty_row(&mechanism.as_mechanism())).collect();
-        let width = self.failure_modes.len();
+        let columns = self.failure_modes.len();
         for (index, cell) in shards.iter().flat_map(|shard| &shard.cells) {
-            rows.get_mut(index / width).ok_or_else(messages::inconsistent_shards)?.cells[index % width] = cell.clone();
+            rows.get_mut(index / columns).ok_or_else(messages::inconsistent_shards)?.cells[index % columns] =
+                cell.clone();
         }
         let stopped = shards.iter().find_map(|shard| shard.stopped);
         let report = CompareReport { faults: self.failure_modes.clone(), rows, stopped };
@@ -313,6 +315,7 @@ impl CompareJob {
 }
 
 impl Job for CompareJob {
+    /// The row-major index of a cell.
     type Task = usize;
     type Output = Result<CompareShard, Error>;
     type Report = CompareReport;
@@ -330,10 +333,10 @@ impl Job for CompareJob {
         if let Some(reason) = checkpoint(Step::new(1)) {
             return Ok(CompareShard { cells: Vec::new(), stopped: Some(reason) });
         }
-        let width = self.failure_modes.len();
+        let columns = self.failure_modes.len();
         let cell = Cell {
-            mechanism: self.mechanisms[index / width].as_mechanism(),
-            failure_mode: self.failure_modes[index % width],
+            mechanism: self.mechanisms[index / columns].as_mechanism(),
+            failure_mode: self.failure_modes[index % columns],
         };
         Ok(CompareShard { cells: vec![(index, CompareCell::with_timing(cell, self.timing)?)], stopped: None })
     }

@@ -7,9 +7,8 @@ use crate::check::Property;
 use crate::choices::Choice;
 use crate::explain::RootCause;
 use crate::explore::{Cost, Counterexample};
-use crate::locks::LockSpec;
 use crate::replay::{ChoiceSpec, ReplayCode};
-use crate::scenario::format_faults;
+use crate::scenario::{Scenario, format_faults};
 use crate::sim::Plan;
 use crate::time::{Span, Time};
 
@@ -32,29 +31,6 @@ pub struct CounterexampleReport {
 }
 
 impl CounterexampleReport {
-    /// Runs a scenario that has the faults of a counterexample. `moves_starts` is set if it has other start times.
-    pub(super) fn new(
-        property: Property,
-        cost: Cost,
-        moves_starts: bool,
-        loaded: &LoadedScenario,
-        lock: &LockSpec,
-        choices: ChoiceSpec,
-    ) -> Result<CounterexampleReport, Error> {
-        let moved = loaded.scenario.clients.iter().filter(|_| moves_starts);
-        match loaded.run(lock, choices)?.outcome {
-            Outcome::Checked(run) => Ok(CounterexampleReport {
-                faults: format_faults(&loaded.scenario.faults, &run.history.header),
-                starts: moved.map(|client| (client.name.to_string(), client.starts.since(Time::START))).collect(),
-                cost,
-                corrupts_data: run.report.corrupting_properties(&run.history).contains(&property),
-                root_causes: run.explanation.causes,
-                replay_code: run.replay_code.expect("a simulated run has a replay code"),
-            }),
-            Outcome::NotApplicable { reason, .. } => Err(Error::new(reason)),
-        }
-    }
-
     /// Replays the run to obtain its history. `source` is needed for scenarios too large for a replay code.
     ///
     /// # Errors
@@ -65,35 +41,41 @@ impl CounterexampleReport {
     }
 }
 
-/// A counterexample as the spec of its run.
+/// A counterexample in serializable form: the [`RunSpec`] that reproduces it.
 ///
 /// Shard files store this form, so the scenario parser validates their faults when they are merged.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct StoredCounterexample {
     cost: Cost,
+    /// Whether the search chose the clients' start times instead of using the scenario's.
     moves_starts: bool,
     pub spec: RunSpec,
 }
 
 impl StoredCounterexample {
-    pub fn new(counterexample: &Counterexample, plan: &Plan, searched: &LoadedScenario) -> StoredCounterexample {
-        let changed = searched.with_changes(counterexample.apply_to(searched.scenario.clone(), plan), &plan.lock);
+    /// `searched` and `plan` are what the search ran. The spec describes the run as changes to the user's `original`.
+    pub fn new(counterexample: &Counterexample, searched: &Scenario, plan: &Plan, original: &LoadedScenario) -> Self {
+        let changed = original.with_changes(counterexample.apply_to(searched.clone(), plan), &plan.lock);
         let mut spec = changed.spec(&plan.lock, recorded_choices(counterexample.choices.clone()));
-        // Shards from different machines must agree, so the local path is dropped.
-        spec.scenario.label.clone_from(&spec.scenario.name);
+        spec.strip_path();
         StoredCounterexample { cost: counterexample.cost, moves_starts: !counterexample.starts.is_empty(), spec }
     }
 
+    /// Simulates the counterexample as an ordinary run, and describes that run.
     pub fn report(&self, property: Property) -> Result<CounterexampleReport, Error> {
         let (loaded, lock) = self.spec.load()?;
-        CounterexampleReport::new(
-            property,
-            self.cost,
-            self.moves_starts,
-            &loaded,
-            &lock,
-            self.spec.resolve_choices(&loaded),
-        )
+        let moved = loaded.scenario.clients.iter().filter(|_| self.moves_starts);
+        match loaded.run(&lock, self.spec.resolve_choices(&loaded))?.outcome {
+            Outcome::Checked(run) => Ok(CounterexampleReport {
+                faults: format_faults(&loaded.scenario.faults, &run.history.header),
+                starts: moved.map(|client| (client.name.to_string(), client.starts.since(Time::START))).collect(),
+                cost: self.cost,
+                corrupts_data: run.report.corrupting_properties(&run.history).contains(&property),
+                root_causes: run.explanation.causes,
+                replay_code: run.replay_code.expect("a simulated run has a replay code"),
+            }),
+            Outcome::NotApplicable { reason, .. } => Err(Error::new(reason)),
+        }
     }
 }
 

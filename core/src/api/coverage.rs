@@ -1,21 +1,23 @@
-//! What a run, a search or a sample reached, in the form that every report shows.
+//! The coverage section of a report: the situations, faults and lines of the lock definition that its runs exercised.
+
+use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
 use crate::check::{Coverage, Situation};
-use crate::explore::{Bound, SearchCoverage};
-use crate::history::{EventKind, Header, History};
+use crate::explore::{FaultModel, SearchCoverage};
+use crate::history::{Event, EventKind, Header, History};
 use crate::i18n::Text;
 use crate::locks::dsl::Definition;
 use crate::scenario::FaultType;
-use crate::sim::{FaultClass, Plan};
+use crate::sim::{FaultBudget, FaultClass, Plan};
 use crate::tr;
 use crate::view::document::{Document, Tone};
 
-/// What the runs behind a verdict reached, and what they could have reached but did not.
+/// What the checked runs exercised, and what they could have exercised but did not.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CoverageReport {
-    /// The situations that occurred.
+    /// The situations that occurred, such as contention.
     pub reached: Vec<Situation>,
     /// The other situations that apply to this lock.
     pub not_reached: Vec<Situation>,
@@ -23,13 +25,17 @@ pub struct CoverageReport {
     pub faults_fired: Vec<String>,
     /// The classes in a search's fault budget that never fired.
     pub faults_not_fired: Vec<String>,
-    /// The command lines of the definition that never ran. Empty for a lock that is described in pseudocode.
+    /// The line numbers of the lock definition's commands that never ran. Empty if the lock has only pseudocode.
     pub lines_not_run: Vec<u16>,
 }
 
 impl CoverageReport {
     pub(super) fn new(coverage: &Coverage, header: &Header) -> CoverageReport {
-        let situations = Situation::ALL.into_iter().filter(|situation| situation.applies_to(header));
+        // A lock without a watchdog can still be renewed by its caller.
+        let is_relevant = |situation: &Situation| {
+            situation.applies_to(header) || (*situation == Situation::Renewal && coverage.has_reached(*situation))
+        };
+        let situations = Situation::ALL.into_iter().filter(is_relevant);
         let (reached, not_reached) = situations.partition(|situation| coverage.has_reached(*situation));
         let lines = Definition::parse(&header.definition).into_iter().flat_map(|definition| definition.lines);
         let mut lines_not_run: Vec<u16> =
@@ -40,24 +46,19 @@ impl CoverageReport {
 
     /// Describes one run. Its report lists the faults that did not fire, with the reasons.
     pub fn of_run(coverage: &Coverage, history: &History) -> CoverageReport {
-        let fired = |fault: &FaultType| {
-            let mut events = history.events.iter();
-            events.any(
-                |event| matches!(&event.kind, EventKind::Fault(event) if FaultType::of_event(event) == Some(*fault)),
-            )
-        };
-        let faults_fired = FaultType::ALL.into_iter().filter(fired).map(FaultType::name).collect();
+        let fault_type =
+            |event: &Event| if let EventKind::Fault(fault) = &event.kind { FaultType::of_event(fault) } else { None };
+        let fired: BTreeSet<FaultType> = history.events.iter().filter_map(fault_type).collect();
+        let faults_fired = fired.into_iter().map(FaultType::name).collect();
         CoverageReport { faults_fired, ..CoverageReport::new(coverage, &history.header) }
     }
 
-    pub(super) fn of_search(coverage: &SearchCoverage, plan: &Plan, bounds: &[Bound]) -> CoverageReport {
-        let budget =
-            bounds.iter().find_map(|bound| if let Bound::Faults(budget) = bound { Some(*budget) } else { None });
-        // The search skips a clock step only if it can tell that nothing would observe it.
+    pub(super) fn of_search(coverage: &SearchCoverage, plan: &Plan, faults: FaultModel) -> CoverageReport {
+        let budget = if let FaultModel::Searched(budget, _) = faults { budget } else { FaultBudget::default() };
+        // The search deliberately injects no clock steps if nothing reads the wall clock, so they are not missing.
         let is_missing = |class: &FaultClass| {
             !coverage.faults.contains(class) && (*class != FaultClass::ClockStep || plan.wall_clocks_observable())
         };
-        let budget = budget.unwrap_or_default();
         CoverageReport {
             faults_fired: coverage.faults.iter().map(|class| class.name()).collect(),
             faults_not_fired: budget.iter().map(|(class, _)| class).filter(is_missing).map(FaultClass::name).collect(),

@@ -58,7 +58,7 @@ pub trait Job: Sync {
 /// A callback that receives a task's progress every few milliseconds. Returning a reason stops the task.
 pub type Checkpoint<'a> = &'a mut dyn FnMut(Step) -> Option<StopReason>;
 
-/// The progress of one task.
+/// A progress update that a task passes to its [`Checkpoint`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Step {
     /// The work done since the previous checkpoint, in the job's unit: states, points or runs.
@@ -67,7 +67,7 @@ pub struct Step {
     pub bytes: usize,
     /// The size of the search frontier, or zero if the task is not a search.
     pub frontier: u64,
-    /// The cost layer being explored, or zero if the task is not a search.
+    /// The number of faults and scheduling changes in the runs being explored, or zero if the task is not a search.
     pub reached: Cost,
 }
 
@@ -104,7 +104,9 @@ pub fn run_job(job: &mut impl Job, checkpoint: Checkpoint<'_>) {
 
 /// Removes a batch of run numbers from the front of `remaining` and splits it into tasks.
 pub(super) fn take_runs(remaining: &mut Range<u64>) -> Vec<Range<u64>> {
+    /// Small, because a task can be stopped only before its first run.
     const RUNS_PER_TASK: u64 = 10;
+    /// Enough to keep many threads busy.
     const TASKS_PER_BATCH: usize = 256;
     let next_task = || {
         let task = remaining.start..remaining.start.saturating_add(RUNS_PER_TASK).min(remaining.end);

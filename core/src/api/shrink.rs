@@ -27,7 +27,7 @@ pub struct ShrinkReport {
     pub scenario: String,
     /// The reduced run.
     pub result: RunResult,
-    /// The number of candidates tried.
+    /// The number of smaller candidate scenarios that were tried.
     pub attempts: u64,
     /// Whether shrinking reached a local minimum instead of being stopped.
     pub is_minimal: bool,
@@ -64,7 +64,8 @@ pub fn shrink(request: &ShrinkRequest, checkpoint: Checkpoint<'_>) -> Result<Shr
     })?;
     let mut is_minimal = false;
     while !is_minimal && checkpoint(Step::new(1)).is_none() {
-        is_minimal = !shrinker.advance(1);
+        let has_more_candidates = shrinker.advance(1);
+        is_minimal = !has_more_candidates;
     }
 
     let Case { mut scenario, choices } = shrinker.best().clone();
@@ -75,8 +76,8 @@ pub fn shrink(request: &ShrinkRequest, checkpoint: Checkpoint<'_>) -> Result<Shr
     if let Some(run) = LoadedScenario::from(scenario.clone()).run(&lock, ChoiceSpec::Defaults)?.checked() {
         scenario.expectations.push(expectation(&lock, run.report.violated().collect(), &run.history));
     }
-    // The report shows the run of the file that the user gets. Meeting its generated expectation is not worth
-    // reporting.
+    // Run the exact scenario that the user gets. Its expectation was generated just above, so the report does not
+    // compare the run with it.
     let file = ScenarioSource::from(&scenario);
     let result = run(&RunSpec { choices: Some(choices), ..RunSpec::new(file.clone()) })?.without_expectation();
     Ok(ShrinkReport { property, scenario: file.text().into_owned(), result, attempts: shrinker.attempts(), is_minimal })

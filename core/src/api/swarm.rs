@@ -18,6 +18,7 @@ use crate::i18n::Text;
 pub struct SwarmJob {
     loaded: LoadedScenario,
     swarm: Swarm,
+    /// The numbers of the runs that have not been handed out as tasks.
     remaining: Range<u64>,
     /// The properties that have no counterexample yet.
     unviolated: Vec<Property>,
@@ -86,7 +87,8 @@ impl SwarmJob {
                 continue;
             };
             let property = Some(self.unviolated.remove(index));
-            let spec = StoredCounterexample::new(&counterexample, self.swarm.plan(), &self.loaded).spec;
+            let (plan, loaded) = (self.swarm.plan(), &self.loaded);
+            let spec = StoredCounterexample::new(&counterexample, &loaded.scenario, plan, loaded).spec;
             self.report.counterexamples.push((run, ShrinkRequest { spec, property }));
         }
     }
@@ -94,6 +96,7 @@ impl SwarmJob {
 
 impl Job for SwarmJob {
     type Task = Range<u64>;
+    /// The number and the result of each run, or the reason that the task was stopped before it ran.
     type Output = Result<Vec<(u64, Result<SwarmRun, Error>)>, StopReason>;
     type Report = SwarmReport;
 

@@ -8,7 +8,7 @@ use super::coverage_tracker::CoverageTracker;
 use super::monitor::{Monitor, PropertyMonitor, Status};
 use super::state::RunState;
 use super::{Coverage, Property, Situation, Verdict, Violation};
-use crate::history::{EndReason, Event, EventKind, Header};
+use crate::history::{ActiveFaults, EndReason, Event, EventKind, Header};
 use crate::time::Time;
 
 /// Checks a set of properties one event at a time.
@@ -157,6 +157,11 @@ impl Checker {
     /// Returns the reason that the run ended, or `None` if it is still in progress.
     pub fn end_reason(&self) -> Option<EndReason> {
         self.state.end_reason
+    }
+
+    /// Returns the faults that are active now.
+    pub fn active_faults(&self) -> &ActiveFaults {
+        &self.state.faults
     }
 
     pub(super) fn state(&self) -> &RunState {

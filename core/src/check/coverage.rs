@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
 
 use super::Property;
-use crate::history::{Header, Section};
+use crate::history::Header;
 
 /// A situation that puts a lock to the test.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -41,7 +41,7 @@ impl Situation {
             Situation::Contention | Situation::DataAtRisk => true,
             Situation::Acquisition => header.guarantees.exclusion,
             Situation::Takeover => header.guarantees.exclusion && header.untracked().is_none(),
-            Situation::Renewal => header.definition.lines().any(|line| line.starts_with(Section::Renew.name())),
+            Situation::Renewal => header.has_watchdog,
             Situation::BareQuorum => header.guarantees.exclusion && header.uses_quorum(),
         }
     }

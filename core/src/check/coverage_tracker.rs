@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use smallvec::{SmallVec, smallvec};
+use smallvec::SmallVec;
 
 use super::state::RunState;
 use super::{Coverage, Situation};
 use crate::history::{ClientEvent, Effect, EventKind, FaultEvent, GrantEvent, Header, LockEvent, Operation, Phase};
-use crate::wire::{ClientId, LockId};
+use crate::wire::{ClientId, LockId, NodeId};
 
 /// Watches one run for each [`Situation`], and for the lines of the definition that it runs.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -17,38 +17,40 @@ pub struct CoverageTracker {
     running: SmallVec<[ClientId; 8]>,
     /// The last lease that ended without its holder's release, until the lock is granted again.
     unreleased: Option<(LockId, ClientId)>,
-    /// Present if a quorum of nodes determines the holder.
-    votes: Option<Votes>,
+    /// The size of the smallest majority, if a quorum of nodes determines the holder.
+    quorum: Option<usize>,
+    /// The records on those nodes.
+    records: SmallVec<[WrittenRecord; 5]>,
 }
 
-/// The client that wrote each lock's key on each node.
+/// A record on one node, and the client that last wrote it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Votes {
-    keys: Arc<[String]>,
-    nodes: usize,
-    /// Indexed by lock, and then by node.
-    owners: SmallVec<[Option<ClientId>; 8]>,
+struct WrittenRecord {
+    node: NodeId,
+    key: Arc<str>,
+    writer: ClientId,
 }
 
 impl CoverageTracker {
     pub fn new(header: &Header) -> CoverageTracker {
-        let votes = header.uses_quorum().then(|| Votes {
-            keys: header.locks.iter().map(|lock| lock.key.clone()).collect(),
-            nodes: header.independent_nodes(),
-            owners: smallvec![None; header.locks.len() * header.independent_nodes()],
-        });
-        CoverageTracker { coverage: Coverage::default(), running: SmallVec::new(), unreleased: None, votes }
+        CoverageTracker {
+            coverage: Coverage::default(),
+            running: SmallVec::new(),
+            unreleased: None,
+            quorum: header.uses_quorum().then(|| header.independent_nodes() / 2 + 1),
+            records: SmallVec::new(),
+        }
     }
 
     /// Lets time pass. Every acquisition has a bare quorum for an instant, so only one that lasts counts.
     pub fn elapse(&mut self, state: &RunState) {
-        let Some(votes) = &self.votes else { return };
-        let is_bare = |(lock, owners): (LockId, &[Option<ClientId>])| {
-            let count = |client| owners.iter().filter(|owner| **owner == Some(client)).count();
-            let mut holders = state.leases.of(lock).iter().map(|lease| lease.holder);
-            holders.any(|holder| state.section(holder, lock).is_some() && count(holder) == votes.nodes / 2 + 1)
+        let is_bare = |record: &WrittenRecord| {
+            let copies = self.records.iter().filter(|other| (other.writer, &other.key) == (record.writer, &record.key));
+            let mut leases = state.leases.held_by(record.writer);
+            leases.any(|lease| state.section(record.writer, lease.lock).is_some())
+                && Some(copies.count()) == self.quorum
         };
-        if (0..).map(LockId).zip(votes.owners.chunks(votes.nodes)).any(is_bare) {
+        if self.records.iter().any(is_bare) {
             self.coverage.reach(Situation::BareQuorum);
         }
     }
@@ -72,14 +74,11 @@ impl CoverageTracker {
             }
             EventKind::Grant { lock, event } => self.on_grant(before, *lock, event),
             EventKind::Effect(effect) => self.on_effect(before, effect),
-            EventKind::Key { node, key, record, by, .. } => {
-                let Some(votes) = self.votes.as_mut().filter(|votes| usize::from(node.0) < votes.nodes) else { return };
-                // A library can put its own prefix before the key.
-                let with_prefix = || votes.keys.iter().position(|lock| key.ends_with(lock.as_str()));
-                if let Some(lock) = votes.keys.iter().position(|lock| **lock == **key).or_else(with_prefix) {
-                    let owner = &mut votes.owners[lock * votes.nodes + usize::from(node.0)];
-                    *owner = by.or(*owner).filter(|_| record.is_some());
-                }
+            EventKind::Key { node, key, record, by, .. } if self.quorum.is_some() => {
+                let position = self.records.iter().position(|written| (written.node, &written.key) == (*node, key));
+                let last_writer = position.map(|position| self.records.swap_remove(position).writer);
+                let writer = by.or(last_writer).filter(|_| record.is_some());
+                self.records.extend(writer.map(|writer| WrittenRecord { node: *node, key: key.clone(), writer }));
             }
             _ => {}
         }

@@ -42,6 +42,7 @@ impl Baseline<'_> {
         RunOutcome::new(&self.history, &self.setup)
     }
 
+    /// Repeats the run with `faults` injected, and classifies it.
     pub fn run(&self, faults: &[Fault]) -> Result<RunOutcome, Rejection> {
         let plan = Arc::new(Plan { faults: faults.to_vec(), ..self.plan.clone() });
         let (run, _) =

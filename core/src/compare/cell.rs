@@ -22,7 +22,7 @@ impl<'a> Cell<'a> {
     /// # Errors
     /// Fails if a run uses a command that is not modelled.
     pub fn evaluate(&self, timing: Timing) -> Result<CellResult, NotApplicable> {
-        self.run_with_threshold(timing).or_else(rejected)
+        self.run_with_threshold(timing).or_else(result_without_runs)
     }
 
     /// Like [`Cell::evaluate`], but skips the threshold search.
@@ -30,7 +30,7 @@ impl<'a> Cell<'a> {
     /// # Errors
     /// Fails if a run uses a command that is not modelled.
     pub fn decide(&self, timing: Timing) -> Result<CellResult, NotApplicable> {
-        self.run_variants(timing).map(|(result, _)| result).or_else(rejected)
+        self.run_variants(timing).map(|(result, _)| result).or_else(result_without_runs)
     }
 
     fn run_with_threshold(&self, timing: Timing) -> Result<CellResult, Rejection> {
@@ -44,15 +44,17 @@ impl<'a> Cell<'a> {
     /// Returns the result, and the first variant in which the fault corrupted data, if it did in any.
     fn run_variants(&self, timing: Timing) -> Result<(CellResult, Option<Baseline<'a>>), Rejection> {
         let setup = Setup::new(*self, timing)?;
-        let is_short = self.failure_mode.has_long_work() && setup.work() < timing.ttl();
-        if is_short && self.failure_mode != FailureMode::LongWork {
+        // The user gave a work time below the TTL, although the failure mode is about work that outlasts the lease.
+        let long_work_fits_lease = self.failure_mode.has_long_work() && setup.work() < timing.ttl();
+        if long_work_fits_lease && self.failure_mode != FailureMode::LongWork {
             return Err(Rejection::Inapplicable(Inapplicable::ShortWork));
         }
         let baselines = setup.variants().into_iter().map(|variant| setup.baseline(variant));
         let baselines = baselines.collect::<Result<Vec<Baseline>, Rejection>>()?;
-        // The other variants may lack injection points, as when A never gets to release.
+        // The first variant decides whether the fault applies. The others may lack injection points, for example if
+        // client A never releases the lock in them.
         baselines[0].injections().map_err(Rejection::Inapplicable)?;
-        // A workload that fails or cannot be checked by itself says nothing about the fault.
+        // If a fault-free run already corrupts data or is undecided, injecting the fault would show nothing more.
         let skips_fault = self.failure_mode.case().is_some()
             && baselines.iter().any(|baseline| baseline.outcome().severity >= Severity::Unknown);
         let (mut tally, mut corrupting) = (Tally::default(), None);
@@ -66,9 +68,10 @@ impl<'a> Cell<'a> {
         }
         let result = CellResult { without_fault: skips_fault && tally.result.corrupted > 0, ..tally.finish()? };
         if result.verdict == CellVerdict::Safe {
-            if is_short {
+            if long_work_fits_lease {
                 return Err(Rejection::Inapplicable(Inapplicable::ShortWork));
             }
+            // The faults are sized for the TTL, so they prove nothing about a lock that takes a longer lease.
             if let Some(lease) = baselines[0].longest_lease().filter(|lease| *lease >= setup.past_expiry()) {
                 return Err(Rejection::Untested(Untested::LongerLease(lease)));
             }
@@ -77,7 +80,7 @@ impl<'a> Cell<'a> {
     }
 }
 
-fn rejected(rejection: Rejection) -> Result<CellResult, NotApplicable> {
+fn result_without_runs(rejection: Rejection) -> Result<CellResult, NotApplicable> {
     let verdict = match rejection {
         Rejection::Inapplicable(reason) => CellVerdict::NotApplicable { reason },
         Rejection::Untested(reason) => CellVerdict::NotTested { reason },
@@ -93,7 +96,8 @@ struct Tally {
     worst: Rank,
 }
 
-/// Orders candidate witnesses by severity, then by whether critical sections overlapped.
+/// Orders runs to find the worst, which becomes the cell's [`Witness`]: by severity, then by whether critical
+/// sections overlapped.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 struct Rank {
     severity: Severity,
@@ -156,6 +160,7 @@ mod tests {
                 setup.baseline(Variant { stagger: Span::from_secs(stagger), ..setup.variants()[0] }).unwrap();
             let mut fault = baseline.injections().unwrap()[0][0].clone();
             fault.kind = faults::pause(FAULTY_CLIENT, Span::from_millis(1));
+            // A fault has no effect if it waits for an occurrence of its trigger that never comes.
             fault.at.occurrence += if is_effective { 0 } else { 9 };
             let (mut tally, faults) = (Tally::default(), [fault]);
             tally.add(baseline.run(&faults).unwrap(), &faults, &baseline);

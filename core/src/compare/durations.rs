@@ -1,4 +1,4 @@
-//! The durations of a comparison's faults.
+//! The durations of a comparison's faults. Client A holds the lock first, and is the target of client faults.
 
 use super::setup::Setup;
 use super::timing::SHORT_WORK;
@@ -9,9 +9,9 @@ use crate::time::Span;
 const PAST_EXPIRY: Fraction = Fraction::new(1, 6);
 
 /// A time, in TTLs, that outlasts both the lease and the next holder's work.
-const LONG_TIME: Fraction = Fraction::new(5, 3);
+const PAST_NEXT_HOLDER: Fraction = Fraction::new(5, 3);
 
-/// A delay, in TTLs, that no client should have to wait out.
+/// The message delay, in TTLs, that stands in for a permanent fault. It is longer than a client should have to wait.
 const LASTING_DELAY: Fraction = Fraction::times(4);
 
 /// A clock jump, in TTLs, that expires even a fresh lease.
@@ -28,10 +28,13 @@ const CLIENT_RESTART: Fraction = Fraction::new(1, 3);
 const ELECTION: Fraction = Fraction::new(1, 3);
 
 impl Setup<'_> {
-    /// Returns the durations of pauses, delays and partitions. The first two end during the next holder's work, if
-    /// they begin at the end and at the start of A's work. The last ends after it.
+    /// Returns the three durations of pauses, delays and partitions:
+    ///
+    /// 1. One that ends during the next holder's work if it begins at the end of A's work.
+    /// 2. One that does so if it begins at the start of A's work.
+    /// 3. One that ends after the next holder's work.
     pub fn fault_durations(&self) -> [Span; 3] {
-        [self.past_expiry() - self.work_within_lease(), self.past_expiry(), self.long_time()]
+        [self.past_expiry() - self.work_within_lease(), self.past_expiry(), self.past_next_holder()]
     }
 
     /// Returns the durations of temporary outages: one that only breaks connections, and one that outlasts the lease.
@@ -39,8 +42,8 @@ impl Setup<'_> {
         [self.downtime(), self.past_expiry()]
     }
 
-    pub fn long_time(&self) -> Span {
-        LONG_TIME.of(self.timing.ttl())
+    pub fn past_next_holder(&self) -> Span {
+        PAST_NEXT_HOLDER.of(self.timing.ttl())
     }
 
     pub fn lasting_delay(&self) -> Span {
@@ -63,11 +66,13 @@ impl Setup<'_> {
         CLIENT_RESTART.of(self.timing.ttl())
     }
 
-    /// Returns how much of its lease A has used up when it writes. A lease that outlasts the TTL has been renewed.
+    /// Returns how much of its lease A has used up when it writes. If the work outlasts the TTL, the lease is assumed
+    /// to have been renewed, and [`SHORT_WORK`] stands in for its age.
     fn work_within_lease(&self) -> Span {
         if self.work() < self.timing.ttl() { self.work() } else { SHORT_WORK.of(self.timing.ttl()) }
     }
 
+    /// Returns the time from A's acquisition to a moment in the next holder's work, after A's lease has expired.
     pub fn past_expiry(&self) -> Span {
         self.timing.ttl() + PAST_EXPIRY.of(self.timing.ttl())
     }

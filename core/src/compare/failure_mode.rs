@@ -9,7 +9,7 @@ use crate::check::UnknownName;
 use crate::scenario::FaultType;
 use crate::sim::FaultClass;
 
-/// A case of a [`FaultType`], or a workload without a fault, that a mechanism may have to tolerate.
+/// Something that a mechanism may have to tolerate: a particular use of a [`FaultType`], or a difficult workload.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(into = "String", try_from = "String")]
 pub enum FailureMode {
@@ -24,7 +24,7 @@ pub enum FailureMode {
     /// The client is paused between an ownership check and its write.
     PauseAfterCheck,
     /// The holder's task hangs forever, while its process and timers keep running.
-    HungTask,
+    PauseWork,
     /// A request arrives late.
     DelayRequest,
     /// A release arrives after another client has acquired the lock.
@@ -59,7 +59,7 @@ pub enum FailureMode {
     Reentry,
     /// A request arrives twice.
     Duplicate,
-    /// Another failure mode strikes during work that takes longer than the lease.
+    /// Another failure mode occurs during work that takes longer than the lease.
     LongWorkAnd(&'static FailureMode),
 }
 
@@ -71,7 +71,7 @@ impl FailureMode {
         FailureMode::LongWork,
         FailureMode::Pause,
         FailureMode::PauseAfterCheck,
-        FailureMode::HungTask,
+        FailureMode::PauseWork,
         FailureMode::DelayRequest,
         FailureMode::DelayRelease,
         FailureMode::DropReply,
@@ -102,7 +102,6 @@ impl FailureMode {
     pub fn name(self) -> String {
         match (self, self.case()) {
             (FailureMode::LongWorkAnd(fault), _) => format!("{}+{fault}", FailureMode::LongWork),
-            (FailureMode::HungTask, _) => "hung-task".to_owned(),
             (_, Some((fault, qualifier))) => fault.qualified(qualifier),
             (FailureMode::LongWork, None) => "long-work".to_owned(),
             (_, None) => "reentry".to_owned(),
@@ -119,7 +118,8 @@ impl FailureMode {
         if let FailureMode::LongWorkAnd(fault) = self { *fault } else { self }
     }
 
-    /// Returns the fault type and the qualifier of this case, or `None` if no fault is injected.
+    /// Returns the fault type and the qualifier that tells this mode from others of that type, such as `Crash` and
+    /// `"holding"`. Returns `None` if no fault is injected.
     pub fn case(self) -> Option<(FaultType, &'static str)> {
         Some(match self {
             FailureMode::LongWork | FailureMode::Reentry => return None,
@@ -131,7 +131,7 @@ impl FailureMode {
             FailureMode::CrashDataLoss => FaultClass::CrashDataLoss.case(),
             FailureMode::Pause => FaultClass::Pause.case(),
             FailureMode::PauseAfterCheck => (FaultType::Pause, "after-check"),
-            FailureMode::HungTask => (FaultType::Pause, "task"),
+            FailureMode::PauseWork => FaultClass::PauseWork.case(),
             FailureMode::DelayRequest => (FaultType::Delay, "request"),
             FailureMode::DelayRelease => (FaultType::Delay, "release"),
             FailureMode::DropReply => FaultClass::DropReply.case(),

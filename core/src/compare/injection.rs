@@ -1,4 +1,6 @@
 //! Expands a failure mode into the concrete faults of each run.
+//!
+//! Each run injects its faults at one *injection point*: an event of the faulty client in the fault-free run.
 
 use std::collections::BTreeSet;
 use std::slice;
@@ -41,7 +43,10 @@ impl Baseline<'_> {
         let fault_sets = self.fault_sets(failure_mode, durations, clock_jump);
         let mut runs = Vec::new();
         let points = injection_points(&self.history, FAULTY_CLIENT);
-        for point in points.iter().filter(|point| selects(failure_mode, point) && !self.is_repetition(point)) {
+        for point in points
+            .iter()
+            .filter(|point| is_relevant_point(failure_mode, point) && !self.is_in_middle_of_long_work(point))
+        {
             let admitted = fault_sets.iter().filter(|set| set.iter().all(|kind| point.admits(kind)));
             let place = |kind: &FaultKind| Fault { kind: kind.clone(), at: point.at.clone() };
             runs.extend(admitted.map(|set| set.iter().map(place).collect()));
@@ -56,8 +61,9 @@ impl Baseline<'_> {
         Ok(runs)
     }
 
-    /// Returns whether `point` is more than a TTL away from both ends of the work, where the renewals only repeat.
-    fn is_repetition(&self, point: &InjectionPoint) -> bool {
+    /// Returns whether `point` is more than a TTL away from both ends of the work. Such points are skipped, because
+    /// they only repeat earlier renewals.
+    fn is_in_middle_of_long_work(&self, point: &InjectionPoint) -> bool {
         let (worked, ttl) = (point.time.since(Time::START + FIRST_START), self.setup.timing.ttl());
         point.phase == ClientPhase::Holding && ttl < worked && worked + ttl < self.variant.work
     }
@@ -68,16 +74,15 @@ impl Baseline<'_> {
         let majority = &nodes[..(nodes.len() / 2 + 1).min(nodes.len())];
         let forward = clock_jump.0.cast_signed();
         let durations = durations.iter().copied();
-        let pause = |worker_only, duration| FaultKind::Pause { client: FAULTY_CLIENT, worker_only, duration };
+        let pause_process = |duration| FaultKind::Pause { client: FAULTY_CLIENT, worker_only: false, duration };
+        let hang_task = FaultKind::Pause { client: FAULTY_CLIENT, worker_only: true, duration: None };
         match failure_mode {
             FailureMode::LongWork | FailureMode::Reentry | FailureMode::LongWorkAnd(_) => Vec::new(),
             FailureMode::CrashHolding | FailureMode::CrashMidCall => separately(
                 [None, Some(self.setup.client_restart())].map(|restart| faults::crash(FAULTY_CLIENT, restart)),
             ),
-            FailureMode::Pause | FailureMode::PauseAfterCheck => {
-                separately(durations.map(|duration| pause(false, duration)))
-            }
-            FailureMode::HungTask => separately([pause(true, None)]),
+            FailureMode::Pause | FailureMode::PauseAfterCheck => separately(durations.map(pause_process)),
+            FailureMode::PauseWork => separately([hang_task]),
             FailureMode::DelayRequest | FailureMode::DelayRelease => {
                 let delays = durations.map(|by| by.unwrap_or(self.setup.lasting_delay()));
                 separately(delays.map(|by| faults::delay(FAULTY_CLIENT, MessageDirection::Request, by)))
@@ -91,7 +96,7 @@ impl Baseline<'_> {
                 .map(|duration| on_all(nodes, |node| faults::partition_silent(FAULTY_CLIENT, node, duration)))
                 .collect(),
             FailureMode::Reset => separately([FaultKind::Reset { client: FAULTY_CLIENT, node: None }]),
-            // At worst, the server that a cluster loses is its leader.
+            // A consensus cluster is modelled as one server. At worst it loses its leader, and is down for an election.
             FailureMode::Failover | FailureMode::CrashServer if self.setup.uses_consensus() => {
                 let restart = Some(self.setup.election());
                 vec![on_all(nodes, |node| FaultKind::Down { node, restart, data_kept: Some(true) })]
@@ -102,7 +107,7 @@ impl Baseline<'_> {
             FailureMode::CrashMajority => self.outages(majority),
             FailureMode::ClockServer => nodes.iter().flat_map(|node| jumps(slice::from_ref(node), forward)).collect(),
             FailureMode::ClockMajority => jumps(majority, forward),
-            // A waiter whose clock is ahead can take a valid lease for expired.
+            // A waiter whose clock is ahead can mistake a valid lease for an expired one.
             FailureMode::ClockClient => separately(
                 [(FAULTY_CLIENT, forward), (FAULTY_CLIENT, -forward), (HEALTHY_CLIENT, forward)]
                     .map(|(client, by)| FaultKind::ClockJump { machine: Machine::Client(client), by }),
@@ -141,10 +146,10 @@ impl Baseline<'_> {
     }
 }
 
-/// Returns whether `point` is at the moment that the failure mode is about.
-fn selects(failure_mode: FailureMode, point: &InjectionPoint) -> bool {
+/// Returns whether the failure mode injects its fault in the client phase that `point` belongs to.
+fn is_relevant_point(failure_mode: FailureMode, point: &InjectionPoint) -> bool {
     match failure_mode {
-        FailureMode::CrashHolding | FailureMode::HungTask => point.phase == ClientPhase::Holding,
+        FailureMode::CrashHolding | FailureMode::PauseWork => point.phase == ClientPhase::Holding,
         FailureMode::CrashMidCall => point.phase != ClientPhase::Holding,
         FailureMode::PauseAfterCheck => point.phase == ClientPhase::Checked,
         FailureMode::DelayRelease => {

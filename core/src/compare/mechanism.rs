@@ -87,6 +87,7 @@ impl Mechanism<'_> {
         })
     }
 
+    /// Returns whether this is a real lock that is compared both with and without a protection.
     pub(super) fn has_variants(&self) -> bool {
         self.lock.guarantees.exclusion && lock_variants(self.lock).count() > 1
     }
@@ -101,7 +102,8 @@ impl PartialEq for Mechanism<'_> {
 
 impl Eq for Mechanism<'_> {}
 
-/// Returns the mechanisms of the full comparison: the variants of every built-in lock except library presets.
+/// Returns the mechanisms of the full comparison: the [`lock_variants`] of every built-in lock, except for the
+/// presets that model a particular client library.
 pub fn mechanisms() -> Vec<Mechanism<'static>> {
     locks::all_specs().iter().filter(|lock| lock.category == LockCategory::Algorithm).flat_map(lock_variants).collect()
 }
@@ -140,13 +142,14 @@ pub fn find_mechanisms(name: &str) -> Result<Vec<Mechanism<'static>>, UnknownMec
 
 /// Returns the lock by itself and with each protection that it is designed for.
 pub fn lock_variants(lock: &LockSpec) -> impl Iterator<Item = Mechanism<'_>> {
-    let protections: &[Protection] = match (lock.guarantees.exclusion, lock.guarantees.fencing) {
-        (false, _) => {
-            &[Protection::Nothing, Protection::Version, Protection::UniqueKey, Protection::Atomic, Protection::Script]
-        }
-        (true, true) => &[Protection::Nothing, Protection::Fencing],
-        (true, false) if lock.is_transaction_scoped() => &[Protection::Nothing, Protection::Transaction],
-        (true, false) => &[Protection::Nothing],
+    let protections: &[Protection] = if !lock.guarantees.exclusion {
+        &[Protection::Nothing, Protection::Version, Protection::UniqueKey, Protection::Atomic, Protection::Script]
+    } else if lock.guarantees.fencing {
+        &[Protection::Nothing, Protection::Fencing]
+    } else if lock.is_transaction_scoped() {
+        &[Protection::Nothing, Protection::Transaction]
+    } else {
+        &[Protection::Nothing]
     };
     protections.iter().map(move |protection| Mechanism { lock, protection: *protection })
 }

@@ -24,7 +24,7 @@ pub fn workload_note(timing: Timing) -> Text {
     tr!("Tested: a {ttl} TTL and {work} for every lock, one fault per run.", ttl = timing.ttl(), work)
 }
 
-/// Explains why it matters where the fencing counter is kept. Show this with every comparison that has one.
+/// Explains why it matters where the fencing counter is kept. Show this with every comparison that includes fencing.
 pub fn counter_note() -> Text {
     tr!("Fencing is as durable as its counter. Redis can lose it together with the lock. A consensus store such as \
          etcd commits it to a majority, so a failover or a lost server is only a leader election.")
@@ -39,7 +39,7 @@ impl FailureMode {
             FailureMode::LongWork => tr!("work outlasts the lease"),
             FailureMode::Pause => tr!("client pauses (GC)"),
             FailureMode::PauseAfterCheck => tr!("pause between check and write"),
-            FailureMode::HungTask => tr!("holder's task hangs forever"),
+            FailureMode::PauseWork => tr!("holder's task hangs forever"),
             FailureMode::DelayRequest => tr!("write or lock command delayed"),
             FailureMode::DelayRelease => tr!("release is delayed"),
             FailureMode::DropReply => tr!("reply is lost"),
@@ -79,7 +79,7 @@ impl FailureMode {
             FailureMode::PauseAfterCheck => {
                 tr!("A client confirms that it still holds the lock, and is paused before it writes.")
             }
-            FailureMode::HungTask => tr!("The holder's task never finishes, but its process and timers keep running."),
+            FailureMode::PauseWork => tr!("The holder's task never finishes, but its process and timers keep running."),
             FailureMode::DelayRequest => {
                 tr!("A write, a read or a lock command is delayed until its sender no longer holds the lock.")
             }
@@ -304,6 +304,7 @@ impl Threshold {
     }
 }
 
+/// Explains why a run gave no verdict on `property`.
 pub(super) fn undecided(property: Property, header: &Header, end: Option<EndReason>) -> Text {
     if let Some(reason) = header.untracked().filter(|_| property.is_untracked(header)) {
         return reason.clone();
@@ -325,8 +326,8 @@ pub(super) fn coverage(setup: &Setup, skips_fault: bool) -> Text {
         _ => tr!("A works for {work} (B starts {staggers} after A)", work, staggers),
     };
     let faults = if skips_fault { tr!("no fault") } else { faults(setup) };
-    let longer = variants.iter().filter_map(|variant| variant.timeout);
-    let timeouts: Vec<_> = [REQUEST_TIMEOUT.of(ttl)].into_iter().chain(longer).collect();
+    let variant_timeouts = variants.iter().filter_map(|variant| variant.timeout);
+    let timeouts: Vec<_> = [REQUEST_TIMEOUT.of(ttl)].into_iter().chain(variant_timeouts).collect();
     tr!("{faults}; TTL {ttl}; request timeout {timeouts}; {workload}", faults, ttl, timeouts, workload)
 }
 
@@ -338,7 +339,7 @@ fn faults(setup: &Setup) -> Text {
         FailureMode::CrashHolding | FailureMode::CrashMidCall => {
             tr!("with and without a restart")
         }
-        FailureMode::HungTask => tr!("a task that never resumes"),
+        FailureMode::PauseWork => tr!("a task that never resumes"),
         FailureMode::DelayRequest | FailureMode::DelayRelease => {
             tr!("durations of {spans}", spans = [spans, vec![setup.lasting_delay()]].concat())
         }

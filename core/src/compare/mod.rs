@@ -1,9 +1,11 @@
 //! Compares locking mechanisms under a fixed set of failure modes.
 //!
-//! A [`Cell`] pairs one mechanism with one failure mode. The failure mode and the [`Timing`] fix the workload, so all
-//! locks face the same one. [`Cell::evaluate`] runs it without faults, then reruns it with the fault injected at each
-//! event of client A. The [`CellVerdict`] says whether any run corrupted data or blocked the other client, and a
-//! [`Witness`] reproduces the worst run.
+//! A [`Mechanism`] is a lock with a protection at the resource. A [`Cell`] of the comparison matrix pairs one mechanism
+//! with one failure mode. The failure mode and the [`Timing`] fix the workload, so all locks face the same one: client
+//! A takes the lock, and client B competes for it.
+//!
+//! [`Cell::evaluate`] runs the workload without faults, then reruns it with the fault injected at each event of A. The
+//! [`CellVerdict`] says whether any run corrupted data or blocked B, and a [`Witness`] reproduces the worst run.
 //!
 //! ```text
 //! workload -> B's start times -> fault-free baselines -> injection points -> runs -> verdict

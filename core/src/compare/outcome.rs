@@ -2,10 +2,8 @@
 
 use super::setup::Setup;
 use super::{FailureMode, Workload, messages};
-use crate::check::{Checker, Property, Verdict, Violation};
-use crate::history::{
-    ActiveFaults, ClientEvent, Effect, Event, EventKind, Guard, Header, History, LockEvent, Operation, Outcome,
-};
+use crate::check::{Checker, Property, Situation, Verdict, Violation};
+use crate::history::{ClientEvent, Effect, Event, EventKind, Guard, Header, History, LockEvent, Operation, Outcome};
 use crate::i18n::Text;
 use crate::time::{Span, Time};
 use crate::wire::ClientId;
@@ -23,16 +21,11 @@ struct Classifier {
     workload: Workload,
     data_properties: &'static [Property],
     checker: Checker,
-    faults: ActiveFaults,
     updated: Updated,
     /// The start of the healthy client's current wait for the lock.
     waiting_since: Option<Time>,
     longest_wait: Span,
     liveness_timeout: Span,
-    /// Whether the faulty client has finished its steps.
-    is_faulty_done: bool,
-    /// Whether the healthy client started before that.
-    contended: bool,
     ineffective_faults: usize,
 }
 
@@ -93,13 +86,10 @@ impl Classifier {
             workload,
             data_properties,
             checker: Checker::new(header, properties),
-            faults: ActiveFaults::new(header),
             updated: Updated::default(),
             waiting_since: None,
             longest_wait: Span::ZERO,
             liveness_timeout: header.liveness_timeout,
-            is_faulty_done: false,
-            contended: false,
             ineffective_faults: 0,
         }
     }
@@ -130,7 +120,7 @@ impl Classifier {
         };
         RunOutcome {
             severity,
-            contended: is_duplicate || self.contended,
+            contended: is_duplicate || self.checker.coverage().has_reached(Situation::Contention),
             overlapped: violated.contains(&Property::MutualExclusion),
             completed,
             longest_wait: self.longest_wait,
@@ -144,7 +134,7 @@ impl Classifier {
     fn is_stuck(&self) -> bool {
         let deadlocks = self.checker.violations(Property::NoDeadlock);
         let is_blocked = self.waiting_since.is_some() || deadlocks.iter().any(|deadlock| deadlock.until == Time::NEVER);
-        is_blocked && self.faults.obstacles().next().is_none()
+        is_blocked && self.checker.active_faults().obstacles().next().is_none()
     }
 
     /// Returns whether a violation of `property` counts against the mechanism.
@@ -168,11 +158,7 @@ impl Classifier {
         }
         match &event.kind {
             EventKind::Effect(effect) => self.on_effect(effect),
-            EventKind::Client { client: FAULTY_CLIENT, event: ClientEvent::Finished { .. } } => {
-                self.is_faulty_done = true
-            }
             EventKind::Client { client: HEALTHY_CLIENT, event: client_event } => match client_event {
-                ClientEvent::Started { .. } => self.contended |= !self.is_faulty_done,
                 ClientEvent::Lock { event: LockEvent::Acquiring, .. } => {
                     self.waiting_since.get_or_insert(event.at);
                 }
@@ -182,7 +168,6 @@ impl Classifier {
             EventKind::IneffectiveFault { .. } => self.ineffective_faults += 1,
             _ => {}
         }
-        self.faults.step(event);
         self.checker.step(event);
     }
 

@@ -13,11 +13,12 @@ use crate::wire::ClientId;
 /// The round-trip time in the comparison's workloads.
 pub const ROUND_TRIP: Span = Span::from_millis(2);
 
-/// A start time of B by which A has finished, so that they do not contend. A is `FAULTY_CLIENT` and B is
-/// `HEALTHY_CLIENT`, although neither has a fault here.
+/// A time from client A's start to client B's by which A has finished, so that they do not contend. A is
+/// `FAULTY_CLIENT` and B is `HEALTHY_CLIENT`, although neither has a fault here.
 const UNCONTENDED_STAGGER: Span = Span::from_secs(9);
 
-/// Start times of B that cover one retry delay, because the wait of a polling client depends on its phase.
+/// Times from A's start to B's. They span one retry delay (200 ms), because a polling client's wait depends on where
+/// the release falls between two of its attempts.
 const CONTENDED_STAGGERS_MILLIS: [u64; 8] = [100, 125, 150, 175, 200, 225, 250, 275];
 
 /// The overhead of a mechanism, with a one-way latency of 1 ms and no faults.

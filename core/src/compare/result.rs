@@ -11,7 +11,7 @@ use crate::time::Span;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "verdict", rename_all = "kebab-case")]
 pub enum CellVerdict {
-    /// In every run, the data was safe and the healthy client made progress.
+    /// In every run, the data was safe and the healthy client (the one without a fault) made progress.
     Safe,
     /// A run corrupted the data: a stale write, a lost update, overselling or a duplicate effect.
     Corrupted,
@@ -24,7 +24,7 @@ pub enum CellVerdict {
         /// The reason.
         reason: Inapplicable,
     },
-    /// No run put the mechanism to the test.
+    /// The failure mode applies, but no run exercised it.
     NotTested {
         /// The reason.
         reason: Untested,
@@ -53,7 +53,7 @@ impl CellVerdict {
         self.rank() > CellVerdict::Safe.rank()
     }
 
-    /// Ranks the verdicts that judge a mechanism, from best to worst.
+    /// Ranks the verdict from 0 (safe) to 3 (corrupted). Returns `None` if it says nothing about the mechanism.
     pub(super) fn rank(&self) -> Option<usize> {
         let order = [CellVerdict::Safe, CellVerdict::Unavailable, CellVerdict::Stuck, CellVerdict::Corrupted];
         order.iter().position(|verdict| verdict == self)
@@ -90,7 +90,7 @@ pub enum Inapplicable {
 pub enum Untested {
     /// In no run did the fault take effect while clients competed.
     NotReached,
-    /// The lock takes a lease of this duration, which the faults were not sized to outlast.
+    /// The lock takes a lease of this duration instead of the TTL, so the faults are too short to make it expire.
     LongerLease(Span),
     /// The lock cannot run the workload at all.
     Incompatible(Text),

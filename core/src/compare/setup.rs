@@ -1,5 +1,7 @@
 //! The workload of a cell, which follows from its failure mode and the timing.
 //!
+//! Client A starts first and is the target of client faults. Client B competes with it for the lock.
+//!
 //! Every lock gets the same work time and the same start times. Only what belongs to the mechanism differs: its
 //! servers, its default settings and the kind of update that its resource protects.
 
@@ -53,7 +55,10 @@ pub(super) enum Rejection {
 }
 
 impl<'a> Setup<'a> {
-    /// Finds the servers on which the lock is acquired. A lock that uses WAIT needs replicas.
+    /// Chooses a topology in which the lock can be acquired.
+    ///
+    /// A single Redis first gets replicas only if the failure mode is a failover. If no client then acquires the lock,
+    /// as with a lock that uses WAIT, it is tried again with replicas.
     pub fn new(cell: Cell<'a>, timing: Timing) -> Result<Setup<'a>, Rejection> {
         let is_redis = cell.mechanism.lock.requires == ServerRequirement::Redis;
         for is_replicated in [is_redis && cell.failure_mode.base() == FailureMode::Failover, is_redis] {
@@ -81,20 +86,21 @@ impl<'a> Setup<'a> {
         let [soon, together, late] = self.contended(self.work());
         match self.cell.failure_mode.base() {
             FailureMode::Reentry => vec![soon],
-            // B starts after the end, so that only the duplicated message can cause a second effect.
+            // B starts after the time limit, so that only the duplicated message can cause a second effect.
             FailureMode::Duplicate => vec![Variant { stagger: self.time_limit(soon.work), ..soon }],
-            // With its own timeout, or without any, a lock may wait for a lost reply until its lease has expired.
+            // The last variant uses the lock's own request timeout. If that is long or absent, the client may wait for
+            // a lost reply until its lease has expired.
             FailureMode::DropReply => {
                 let defaults = self.cell.mechanism.lock.defaults;
                 let own = defaults.timeout.or(defaults.connection.read_timeout).unwrap_or(MAX_TIMEOUT);
-                vec![soon, together, late, Variant { timeout: Some(own.min(self.long_time())), ..late }]
+                vec![soon, together, late, Variant { timeout: Some(own.min(self.past_next_holder())), ..late }]
             }
             _ => vec![soon, together, late],
         }
     }
 
-    /// Returns the ways in which B contends: it starts soon after A, together with A, or just in time to read before
-    /// A's write. The last does not depend on how often a waiter polls.
+    /// Returns three variants in which B starts soon after A, together with A, and at the end of A's work. In the last,
+    /// B's first attempt comes just before A's write, so the result does not depend on how often B polls.
     pub fn contended(&self, work: Span) -> [Variant; 3] {
         let soon = STAGGER.of(self.timing.ttl()).min(Span(work.0 / 2));
         [soon, Span::ZERO, work].map(|stagger| Variant { work, stagger, timeout: None })

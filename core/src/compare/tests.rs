@@ -15,7 +15,7 @@ fn expected_phrases(failure_mode: FailureMode) -> &'static [&'static str] {
         FailureMode::CrashHolding | FailureMode::CrashMidCall => &["A crashed"],
         FailureMode::LongWork => &["work took longer than its lease"],
         FailureMode::LongWorkAnd(fault) => expected_phrases(*fault),
-        FailureMode::Pause | FailureMode::PauseAfterCheck | FailureMode::HungTask => &["A was paused"],
+        FailureMode::Pause | FailureMode::PauseAfterCheck | FailureMode::PauseWork => &["A was paused"],
         FailureMode::DelayRequest | FailureMode::DelayRelease => &["was delayed"],
         FailureMode::DropReply => &["was lost"],
         FailureMode::Partition => &["a network partition separated"],
@@ -34,6 +34,9 @@ fn expected_phrases(failure_mode: FailureMode) -> &'static [&'static str] {
 
 /// The number of runs to try per cell. Nearly every unsafe cell fails within this many.
 const MAX_RUNS: usize = 8;
+
+/// A lower limit on the cells that the test checks, so that it cannot pass by skipping most of them.
+const MIN_CHECKED_CELLS: usize = 150;
 
 /// Returns the first run of a cell that corrupts data.
 fn witness(mechanism: &Mechanism, failure_mode: FailureMode) -> Option<Witness> {
@@ -68,6 +71,7 @@ fn explanations_name_the_injected_fault() {
             let explanation = crate::explain::explain(&history, &report).texts();
             // Skip violations that also occur without the fault.
             let adds_fault_to_long_work = matches!(failure_mode, FailureMode::LongWorkAnd(_));
+            // The override of A's steps is the failure itself for long work and reentry, so it is removed too.
             let is_kept = |key: &str| key != "fault" && (key != "A.steps" || adds_fault_to_long_work);
             let baseline_violations: Vec<Property> = check(&replay(&witness, is_kept)).violated().collect();
             if witness.violated.iter().any(|property| baseline_violations.contains(property)) {
@@ -88,5 +92,5 @@ fn explanations_name_the_injected_fault() {
         }
     }
     assert!(failures.is_empty(), "{failures}");
-    assert!(checked > 150, "{checked}");
+    assert!(checked > MIN_CHECKED_CELLS, "{checked}");
 }

@@ -33,14 +33,16 @@ impl Baseline<'_> {
     /// Returns the lowest threshold, or `None` if the failure mode has no duration or no duration is safe.
     pub(super) fn threshold(&self) -> Result<Option<Threshold>, Rejection> {
         let resolution = RESOLUTION.of(self.setup.timing.ttl());
-        let longest = self.setup.long_time().0 / resolution.0;
-        let mut last_hit = 0;
+        let max_units = self.setup.past_next_holder().0 / resolution.0;
+        let mut last_corrupting_run = 0;
         match self.setup.cell.failure_mode.case() {
             Some((FaultType::Pause | FaultType::Delay | FaultType::Clock, _)) => {
-                first_threshold(longest, resolution, |duration| self.fault_corrupts(duration, &mut last_hit))
+                first_threshold(max_units, resolution, |duration| {
+                    self.fault_corrupts(duration, &mut last_corrupting_run)
+                })
             }
             None if self.setup.cell.failure_mode == FailureMode::LongWork => {
-                first_threshold(longest, resolution, |work| self.work_corrupts(work))
+                first_threshold(max_units, resolution, |work| self.work_corrupts(work))
             }
             _ => Ok(None),
         }
@@ -55,13 +57,13 @@ impl Baseline<'_> {
         Ok(false)
     }
 
-    /// Returns whether a fault of this duration corrupts data at any injection point. The point `last_hit` is tried
-    /// first, because it is the most likely to do so again.
-    fn fault_corrupts(&self, duration: Span, last_hit: &mut usize) -> Result<bool, Rejection> {
+    /// Returns whether a fault of this duration corrupts data at any injection point. The run with the index
+    /// `last_corrupting_run` is tried first, because it is the most likely to do so again.
+    fn fault_corrupts(&self, duration: Span, last_corrupting_run: &mut usize) -> Result<bool, Rejection> {
         let runs = self.injections_of_size(duration);
-        for (index, faults) in runs.iter().enumerate().cycle().skip(*last_hit).take(runs.len()) {
+        for (index, faults) in runs.iter().enumerate().cycle().skip(*last_corrupting_run).take(runs.len()) {
             if self.run(faults)?.severity == Severity::Corrupted {
-                *last_hit = index;
+                *last_corrupting_run = index;
                 return Ok(true);
             }
         }
@@ -69,14 +71,14 @@ impl Baseline<'_> {
     }
 }
 
-/// Finds the first transition from safe to unsafe in `1..=longest`, in multiples of the resolution.
+/// Finds the first transition from safe to unsafe among the durations of 1 to `max_units` times the resolution.
 fn first_threshold(
-    longest: u64,
+    max_units: u64,
     resolution: Span,
     mut corrupts: impl FnMut(Span) -> Result<bool, Rejection>,
 ) -> Result<Option<Threshold>, Rejection> {
     let span = |units: u64| Span(units * resolution.0);
-    let durations = (1..longest).step_by(STRIDE as usize).chain([longest]);
+    let durations = (1..max_units).step_by(STRIDE as usize).chain([max_units]);
     let mut safe = None;
     let mut corrupting = None;
     for duration in durations {

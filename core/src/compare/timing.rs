@@ -10,7 +10,7 @@ use crate::planner::Fraction;
 use crate::time::Span;
 use crate::tr;
 
-/// The TTL and the work time of a comparison. By default, the TTL is 3 s and each failure mode has its own work.
+/// The TTL and the work time of a comparison. By default, the TTL is 3 s and the work time depends on the failure mode.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Timing {
     ttl: Span,
@@ -29,7 +29,7 @@ pub(super) const REQUEST_TIMEOUT: Fraction = Fraction::new(1, 6);
 /// The time between two attempts to acquire the lock, in TTLs.
 pub(super) const RETRY_DELAY: Fraction = Fraction::new(1, 15);
 
-/// The workloads' 1 ms latency would dominate a shorter TTL.
+/// The TTLs that a comparison accepts. The workloads' 1 ms latency would dominate a shorter one.
 const TTL_RANGE: RangeInclusive<Span> = Span::from_millis(100)..=Span::from_secs(3_600);
 
 impl Timing {
@@ -42,7 +42,7 @@ impl Timing {
     /// Fails unless the TTL is a whole number of milliseconds from 100 ms to 1 hour.
     pub fn new(ttl: Option<Span>, work: Option<Span>) -> Result<Timing, Text> {
         let ttl = ttl.unwrap_or(Self::DEFAULT_TTL);
-        if !TTL_RANGE.contains(&ttl) || !ttl.0.is_multiple_of(1_000) {
+        if !TTL_RANGE.contains(&ttl) || !ttl.0.is_multiple_of(Span::from_millis(1).0) {
             return Err(tr!("invalid TTL {ttl}: expected whole milliseconds from 100ms to 1h", ttl = ttl.to_string()));
         }
         Ok(Timing { ttl, work })

@@ -1,17 +1,19 @@
 //! Explains the cells in which a version of the Redis lock does worse than the one before it.
+//!
+//! The built-in locks with the aliases `v1` to `v5` are successive versions, each of which fixes a flaw of the last.
 
 use super::{CellVerdict, FailureMode};
 use crate::i18n::Text;
 use crate::tr;
 
-/// Returns a note for each version that gives something up in a table of `failure_modes`.
+/// Returns a note for each version that does worse than its predecessor under one of `failure_modes`.
 ///
 /// `verdict` looks up a cell by the name of its mechanism, and returns `None` if the table has no such cell.
 pub fn trade_offs<'a>(
     failure_modes: &[FailureMode],
     verdict: impl Fn(&str, FailureMode) -> Option<&'a CellVerdict>,
 ) -> Vec<Text> {
-    let cells = |lock, predecessor| {
+    let regressions = |lock, predecessor| {
         let is_worse = |mode: &&FailureMode| {
             let rank = |name| verdict(name, **mode)?.rank();
             rank(lock).zip(rank(predecessor)).is_some_and(|(new, old)| new > old)
@@ -19,14 +21,14 @@ pub fn trade_offs<'a>(
         let names: Vec<String> = failure_modes.iter().filter(is_worse).map(|mode| mode.name()).collect();
         (!names.is_empty()).then(|| Text::list(names))
     };
-    let expiry = cells("setnx-expire", "setnx-del").map(|cells| {
+    let expiry = regressions("setnx-expire", "setnx-del").map(|cells| {
         tr!(
             "Trade-off of v2: a TTL frees the lock of a dead holder, but also expires under a live one. It is worse \
              than v1 in: {cells}.",
             cells
         )
     });
-    let renewal = cells("watchdog", "token-lua").map(|cells| {
+    let renewal = regressions("watchdog", "token-lua").map(|cells| {
         tr!(
             "Trade-off of v5: a watchdog keeps the lock through long work, but also for a holder that will never \
              finish. It is worse than v4 in: {cells}.",

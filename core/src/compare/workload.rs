@@ -1,4 +1,6 @@
 //! The workloads of the comparison: built-in scenarios, adapted to each run.
+//!
+//! Client A starts first and is the target of client faults. B, and C if there is one, compete with it for the lock.
 
 use super::outcome::{FAULTY_CLIENT, HEALTHY_CLIENT};
 use super::setup::{Setup, Variant};
@@ -29,7 +31,7 @@ const QUEUE_LIVENESS_TIMEOUT: Fraction = Fraction::times(3);
 /// The lags of a fast and a slow replica.
 const REPLICA_LAGS: [Span; 2] = [Span::from_millis(50), Span::from_secs(2)];
 
-/// A one-way latency that is 1 ms above that of the workloads.
+/// The one-way latency from A to the nodes that B must reach first in [`split_vote`]. Other links take 1 ms.
 const DISTANT_NODE_LATENCY: Span = Span::from_millis(2);
 
 /// A base scenario of the comparison.
@@ -43,6 +45,13 @@ pub enum Workload {
     Once,
     /// Two clients atomically decrement a stock of one.
     Stock,
+}
+
+/// Whether a client verifies that it still holds the lock just before its update.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Ownership {
+    Checked,
+    Assumed,
 }
 
 impl Workload {
@@ -61,19 +70,19 @@ impl Workload {
         let mut scenario = library::find(self.name()).expect("workloads are built-in scenarios").scenario();
         if locks::find(&lock.name).is_err() {
             scenario.set_lock(lock);
-            // The file does not state a jitter, so the default of its lock applies.
+            // The file states no retry jitter, so parsing gave it the default of the file's lock. Use this lock's.
             scenario.lock.jitter = lock.defaults.jitter;
         }
         scenario
     }
 
-    /// Returns a client's steps. If `checks_ownership` is set, it checks the lock just before its update.
-    fn steps(self, work: Span, checks_ownership: bool) -> Vec<Step> {
+    /// Returns a client's steps.
+    fn steps(self, work: Span, ownership: Ownership) -> Vec<Step> {
         let (read, update) = match self {
             Workload::Update | Workload::Queue | Workload::Once => (Some(Step::Read), Step::Write),
             Workload::Stock => (None, Step::Atomic),
         };
-        let check = checks_ownership.then_some(Step::Check { slot: 0 });
+        let check = (ownership == Ownership::Checked).then_some(Step::Check { slot: 0 });
         let steps = [Some(Step::lock(0)), read, Some(Step::Work(work)), check, Some(update), Some(Step::unlock(0))];
         steps.into_iter().flatten().collect()
     }
@@ -107,16 +116,16 @@ impl Setup<'_> {
     }
 
     fn faulty_client_steps(&self, work: Span) -> Vec<Step> {
-        let steps = |checks_ownership| self.cell.mechanism.protection.workload().steps(work, checks_ownership);
+        let steps = |ownership| self.cell.mechanism.protection.workload().steps(work, ownership);
         match self.cell.failure_mode {
-            FailureMode::DelayRelease => Workload::Queue.steps(work, false),
-            FailureMode::PauseAfterCheck => steps(true),
-            FailureMode::Reentry => [vec![Step::lock(0)], steps(false), vec![Step::unlock(0)]].concat(),
-            _ => steps(false),
+            FailureMode::DelayRelease => Workload::Queue.steps(work, Ownership::Assumed),
+            FailureMode::PauseAfterCheck => steps(Ownership::Checked),
+            FailureMode::Reentry => [vec![Step::lock(0)], steps(Ownership::Assumed), vec![Step::unlock(0)]].concat(),
+            _ => steps(Ownership::Assumed),
         }
     }
 
-    /// Sets the times of the workload's file, which suit the default TTL, in proportion to this one.
+    /// Scales the times in the workload's scenario file, which is written for the default TTL, to the chosen TTL.
     fn scale_times(&self, scenario: &mut Scenario) {
         let (workload, ttl) = (self.workload(), self.timing.ttl());
         scenario.lock.ttl = ttl;
@@ -128,7 +137,7 @@ impl Setup<'_> {
         };
         scenario.liveness_timeout = Some(liveness_timeout.of(ttl));
         for waiter in &mut scenario.clients[usize::from(HEALTHY_CLIENT.0)..] {
-            waiter.steps = workload.steps(work.of(ttl), false);
+            waiter.steps = workload.steps(work.of(ttl), Ownership::Assumed);
         }
         if let [_, _, third] = &mut scenario.clients[..] {
             third.starts = Time::START + FIRST_START + THIRD_START.of(ttl);

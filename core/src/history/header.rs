@@ -24,6 +24,9 @@ pub struct Header {
     pub definition: String,
     /// The requested lease duration, or `None` if the lock never expires.
     pub ttl: Option<Span>,
+    /// Whether the lock's model renews a lease by itself.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_watchdog: bool,
     /// The guarantees that the lock claims.
     pub guarantees: Guarantees,
     /// The wait time limit for the `progress` and `available` properties.

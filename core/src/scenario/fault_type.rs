@@ -9,7 +9,7 @@ use crate::i18n::Text;
 use crate::tr;
 
 /// A type of fault, without its target and parameters.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum FaultType {
     /// A client stops running for a while.
     Pause,

@@ -426,6 +426,7 @@ fn header(scenario: &Scenario, spec: &LockSpec, topology: &Topology, names: &[Ar
         lock: spec.name.to_string(),
         definition: spec.source.to_string(),
         ttl,
+        has_watchdog: params.iter().any(|params| spec.build(params, Identity::new("")).supports(Capability::Watchdog)),
         guarantees: spec.guarantees,
         liveness_timeout: scenario.liveness_timeout.unwrap_or(Span(longest_ttl.0.saturating_mul(3))),
         clients: scenario.clients.iter().map(client_info).collect(),

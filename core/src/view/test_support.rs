@@ -34,6 +34,7 @@ impl HistoryBuilder {
             lock: "token-lua".into(),
             definition: "acquire:\n    SET {key} {token} NX PX {ttl_ms} -> OK: next, nil: retry\nrelease:\n    EVAL @release 1 {key} {token}".into(),
             ttl: Some(Span::from_secs(10)),
+            has_watchdog: false,
             guarantees: Guarantees { exclusion: true, ..Guarantees::default() },
             liveness_timeout: Span::from_secs(30),
             clients: clients.iter().map(|name| ClientInfo { name: (*name).into(), cell: None }).collect(),

@@ -113,7 +113,7 @@ fn each_version_is_no_worse_than_its_predecessor_except_in_explained_cells() {
          long-work+crash-server",
         "",
         "",
-        "hung-task, reentry",
+        "pause-work, reentry",
     ];
     let locks = VERSIONS.map(|name| LockSelector::BuiltIn(name.to_owned())).to_vec();
     let report = report(&CompareRequest { locks, ..CompareRequest::default() });

@@ -44,6 +44,7 @@ impl HistoryBuilder {
             lock: "token-lua".into(),
             definition: "acquire:\n    SET {key} {token} NX PX {ttl_ms}\n".into(),
             ttl: Some(Span::from_secs(10)),
+            has_watchdog: false,
             guarantees: Guarantees { exclusion: true, ..Guarantees::default() },
             liveness_timeout: Span::from_secs(30),
             clients: ["A", "B", "C"].map(client).to_vec(),

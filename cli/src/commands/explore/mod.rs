@@ -18,7 +18,7 @@ use crate::error::{CliError, Exit};
 use crate::input::{self, lock_file};
 use crate::jobs::Executor;
 use crate::jobs::interrupt::Interrupt;
-use crate::jobs::request::{arrivals, fault_budget, strip_path};
+use crate::jobs::request::{arrivals, fault_budget};
 use crate::jobs::shard_file::{JobKind, ShardFile};
 use crate::output::analysis::explore::SearchReporter;
 use crate::output::note::note;
@@ -88,7 +88,7 @@ fn write_shard(
     let mut results = Vec::new();
     for request in &mut requests {
         results.push(search(request, shard, executor)?.shard_result());
-        strip_path(&mut request.spec);
+        request.spec.strip_path();
     }
     ShardFile::new(JobKind::Explore, shard, requests, results).write(output)
 }

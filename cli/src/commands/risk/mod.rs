@@ -15,7 +15,7 @@ use crate::error::{CliError, Exit};
 use crate::input;
 use crate::jobs::Executor;
 use crate::jobs::interrupt::Interrupt;
-use crate::jobs::request::{run_spec, strip_path};
+use crate::jobs::request::run_spec;
 use crate::jobs::shard_file::{JobKind, ShardFile};
 use crate::output::{Output, analysis, format};
 
@@ -34,7 +34,7 @@ pub fn risk(args: &RiskArgs, language: Language) -> Result<Exit, CliError> {
     let mut job = RiskJob::new(&request)?.with_shard(args.shard.unwrap_or(Shard::WHOLE));
     executor.run(&mut job, &tr!("runs"));
     if let Some(shard) = args.shard {
-        strip_path(&mut request.spec);
+        request.spec.strip_path();
         return ShardFile::new(JobKind::Risk, shard, request, job.shard_result()).write(output);
     }
     analysis::risk::write(&job.report()?, format, output, language)

@@ -60,7 +60,7 @@ fn explain_shows_a_fault_and_its_failure_mode() {
     assert!(result.stdout.contains("    [[fault]]\n"), "{}", result.stdout);
     assert!(result.stdout.contains("    locklab compare --faults pause\n"), "{}", result.stdout);
     assert!(result.stdout.contains("    locklab compare --faults pause-after-check\n"), "{}", result.stdout);
-    assert!(result.stdout.ends_with("    locklab compare --faults hung-task\n"), "{}", result.stdout);
+    assert!(result.stdout.ends_with("    locklab compare --faults pause-work\n"), "{}", result.stdout);
 }
 
 #[test]

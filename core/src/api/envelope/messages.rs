@@ -1,4 +1,4 @@
-//! User-visible text and the chart for envelopes.
+//! User-visible text and the chart for parameter sweeps.
 
 use super::{AxisValue, EnvelopeReport};
 use crate::api::Error;

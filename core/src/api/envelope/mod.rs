@@ -1,7 +1,7 @@
-//! Finds the parameter values at which a verdict changes.
+//! Sweeps a parameter to find the values at which a verdict changes. The range without violations is the *envelope*.
 //!
-//! Each task is a full search at one point. The first batch covers the initial grid, and later batches bisect between
-//! neighbors with different verdicts.
+//! Each task is a full search at one *point*: one value of the parameter. The first batch covers an initial grid of
+//! points, and later batches bisect between neighbors with different verdicts.
 
 mod messages;
 mod report;
@@ -11,6 +11,7 @@ pub use report::{AxisValue, EnvelopeReport, EnvelopeRow, PropertyIntervals, Thre
 pub use request::{EnvelopeFaults, EnvelopeRequest, SecondAxis};
 
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use super::{Checkpoint, Error, Job, Step, StopReason};
@@ -21,7 +22,7 @@ use crate::explore::{Answer, Bound, Progress, Search, SearchCoverage, scenario_d
 use crate::sim::{Plan, simulate};
 use request::Sweep;
 
-/// The [`Job::time_divisor`] of each attempt at a point.
+/// The [`Job::time_divisor`] of each attempt at a point: it may use 1/128, then 1/16, then 1/2 of the remaining time.
 ///
 /// Points differ in cost by orders of magnitude. One that times out is retried with more time after the cheap ones.
 const TIME_DIVISORS: [u32; 3] = [128, 16, 2];
@@ -30,10 +31,12 @@ const TIME_DIVISORS: [u32; 3] = [128, 16, 2];
 #[derive(Debug)]
 pub struct EnvelopeJob {
     sweep: Sweep,
-    range: (u64, u64),
+    /// The lowest and the highest value of the parameter.
+    range: RangeInclusive<u64>,
     bounds: Vec<Bound>,
     coverage: SearchCoverage,
     rows: Vec<Row>,
+    /// The points that timed out and will be searched again.
     retries: Vec<PointTask>,
     stopped: Option<StopReason>,
     error: Option<Error>,
@@ -53,6 +56,7 @@ struct Row {
 pub struct PointTask {
     row: usize,
     value: u64,
+    /// An index into [`TIME_DIVISORS`].
     attempt: usize,
 }
 
@@ -61,6 +65,7 @@ pub struct PointTask {
 pub struct PointOutput {
     task: PointTask,
     answers: Vec<Answer>,
+    /// The limits that the search hit while it ran.
     caps: Vec<Bound>,
     coverage: SearchCoverage,
     stopped: Option<StopReason>,
@@ -88,7 +93,7 @@ impl EnvelopeJob {
         let bounds = sweep.bounds(from)?;
         Ok(EnvelopeJob {
             sweep,
-            range: (from, to),
+            range: from..=to,
             bounds,
             coverage: SearchCoverage::default(),
             rows,
@@ -99,8 +104,8 @@ impl EnvelopeJob {
     }
 
     /// Returns whether a scripted fault has no effect at a point, although the scenario does not expect that.
-    fn misses_a_fault(&self, plan: &Plan) -> Result<bool, Error> {
-        /// A run that only retries never ends, and then reports no ineffective faults.
+    fn has_ineffective_fault(&self, plan: &Plan) -> Result<bool, Error> {
+        /// Cuts off a run in which a client retries forever. Such a run reports no ineffective faults.
         const MAX_STEPS: u64 = 20_000;
         if plan.faults.is_empty() {
             return Ok(false);
@@ -116,7 +121,7 @@ impl EnvelopeJob {
         self.coverage = coverage.union(&self.coverage);
         self.bounds = Bound::union(std::mem::take(&mut self.bounds), caps);
         let row = &mut self.rows[task.row];
-        // A retry can be stopped sooner than the previous attempt.
+        // A retry can be stopped sooner than the previous attempt, so keep the answers that were already known.
         for (answer, previous) in answers.iter_mut().zip(row.answers.remove(&task.value).unwrap_or_default()) {
             if *answer == Answer::Unknown {
                 *answer = previous;
@@ -165,14 +170,14 @@ impl Job for EnvelopeJob {
             });
         }
         let (_, mut search) = self.sweep.search_at(self.rows[task.row].second_axis, task.value)?;
-        let stopped = finish(&mut search, checkpoint);
+        let stopped = run_search(&mut search, checkpoint);
         let summary = search.summary();
         if let Some(message) = summary.unsupported {
             return Err(Error::new(message));
         }
-        let misses_a_fault = self.misses_a_fault(search.plan())?;
+        let has_ineffective_fault = self.has_ineffective_fault(search.plan())?;
         let answers = summary.answers.into_iter().map(|(_, answer)| match answer {
-            Answer::Holds if misses_a_fault => Answer::NotTested,
+            Answer::Holds if has_ineffective_fault => Answer::NotTested,
             answer => answer,
         });
         Ok(PointOutput { task, answers: answers.collect(), caps: summary.caps, coverage: summary.coverage, stopped })
@@ -195,7 +200,7 @@ impl Job for EnvelopeJob {
 }
 
 /// Advances a search until it finishes or is stopped.
-fn finish(search: &mut Search, checkpoint: Checkpoint<'_>) -> Option<StopReason> {
+fn run_search(search: &mut Search, checkpoint: Checkpoint<'_>) -> Option<StopReason> {
     /// Kept small because a state can have hundreds of successors, and cancellation must be prompt.
     const STATES_PER_CHECKPOINT: usize = 16;
     while search.advance(STATES_PER_CHECKPOINT) == Progress::Running {

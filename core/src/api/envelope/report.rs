@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{EnvelopeJob, Row, Sweep};
-use crate::api::counterexample::recorded_choices;
+use crate::api::counterexample::StoredCounterexample;
 use crate::api::{CounterexampleReport, CoverageReport, Error, StopReason, properties};
 use crate::check::Property;
 use crate::explore::envelope::{Axis, Interval, Outcome};
@@ -32,11 +32,12 @@ pub struct EnvelopeReport {
     pub points: u64,
     /// One row for each value of the second parameter, or a single row if there is none.
     pub rows: Vec<EnvelopeRow>,
-    /// The first violation of each property, in the row that matches the scenario or else in the first row.
+    /// The lowest violating value of each property. They come from the row in which the second parameter has the
+    /// scenario's own value, or else from the first row.
     pub thresholds: Vec<Threshold>,
     /// Whether every point was decided, every kind of fault fired, and the properties were tested at some point.
     pub conclusive: bool,
-    /// What the runs at all points reached.
+    /// The combined coverage of the searches at all points.
     pub coverage: CoverageReport,
     /// The bounds of the search at each point.
     pub bounds: Vec<Bound>,
@@ -105,7 +106,7 @@ impl EnvelopeReport {
             let found = results.filter(|result| result.intervals.iter().any(|part| outcomes.contains(&part.outcome)));
             found.map(|result| result.property).collect()
         };
-        let coverage = CoverageReport::of_search(&job.coverage, &sweep.plan, &job.bounds);
+        let coverage = CoverageReport::of_search(&job.coverage, &sweep.plan, sweep.faults);
         let conclusive = with_outcome(&[Outcome::Unknown]).is_empty()
             && properties::are_tested(&sweep.requested, &with_outcome(&[Outcome::Holds, Outcome::Violated]))
             && coverage.faults_not_fired.is_empty();
@@ -115,8 +116,8 @@ impl EnvelopeReport {
             lock: sweep.lock.name.to_string(),
             ttl: scenario.lock.ttl,
             axis: sweep.axis,
-            from: job.range.0,
-            to: job.range.1,
+            from: *job.range.start(),
+            to: *job.range.end(),
             points: job.rows.iter().map(|row| row.envelope.completed_points() as u64).sum(),
             rows,
             conclusive,
@@ -140,11 +141,8 @@ fn thresholds(sweep: &Sweep, row: &Row) -> Result<Vec<Threshold>, Error> {
         for (&value, answers) in &row.answers {
             let Answer::Violated(found) = &answers[index] else { continue };
             let (scenario, search) = sweep.search_at(row.second_axis, value)?;
-            let loaded = sweep.loaded.with_changes(found.apply_to(scenario, search.plan()), &sweep.lock);
-            let choices = recorded_choices(found.choices.clone());
-            let moves_starts = !found.starts.is_empty();
-            let counterexample =
-                CounterexampleReport::new(property, found.cost, moves_starts, &loaded, &sweep.lock, choices)?;
+            let stored = StoredCounterexample::new(found, &scenario, search.plan(), &sweep.loaded);
+            let counterexample = stored.report(property)?;
             thresholds.push(Threshold { property, value, second_axis: row.second_axis, counterexample });
             break;
         }

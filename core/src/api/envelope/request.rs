@@ -11,7 +11,13 @@ use crate::locks::LockSpec;
 use crate::scenario::Scenario;
 use crate::sim::{FaultBudget, Plan};
 
+/// The number of intervals into which the initial grid divides the range, unless the request gives a step.
+const DEFAULT_GRID_INTERVALS: u64 = 16;
+/// The limit on the size of the initial grid. Each point costs a full search.
 const MAX_GRID_POINTS: u64 = 10_000;
+/// The limits on the values of a second parameter: both ends of its range are needed, and each value costs a sweep.
+const MIN_ROWS: u64 = 2;
+const MAX_ROWS: u64 = 100;
 
 /// A request to find the thresholds along a parameter. Values are in microseconds, or in ppm for drift.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -97,7 +103,7 @@ pub(super) struct Sweep {
     /// The properties that the user named.
     pub requested: Vec<Property>,
     pub plan: Plan,
-    faults: FaultModel,
+    pub faults: FaultModel,
     arrivals: Arrivals,
 }
 
@@ -127,7 +133,7 @@ impl Sweep {
         let from = request.from.unwrap_or_else(|| default_from.next_multiple_of(self.resolution(self.axis)));
         let to = request.to.unwrap_or(default_to);
         let width = range_width(from, to)?;
-        let step = request.step.unwrap_or((width / 16).max(1));
+        let step = request.step.unwrap_or((width / DEFAULT_GRID_INTERVALS).max(1));
         if step == 0 || width / step > MAX_GRID_POINTS {
             return Err(messages::too_many_points(MAX_GRID_POINTS));
         }
@@ -141,7 +147,7 @@ impl Sweep {
             return Err(messages::same_axis());
         }
         let (from, to) = range.unwrap_or_else(|| axis.default_range(&self.plan));
-        let rows = rows.clamp(2, 100);
+        let rows = rows.clamp(MIN_ROWS, MAX_ROWS);
         let step = range_width(from, to)? / (rows - 1);
         let resolution = self.resolution(axis);
         let mut values: Vec<u64> =
@@ -154,13 +160,15 @@ impl Sweep {
         Ok(values.into_iter().map(|value| Some(AxisValue { axis, value })).collect())
     }
 
+    /// Returns the smallest difference between two values of `axis` that the sweep distinguishes.
     pub fn resolution(&self, axis: Axis) -> u64 {
         axis.resolution_for(&self.loaded.scenario, |value| self.search(&[AxisValue { axis, value }]).is_ok())
     }
 
-    /// Returns the bounds of the search at `value`, with the varied parameter left open.
+    /// Returns the bounds of the search at `value`, listing the swept parameter as varied instead of fixed.
     pub fn bounds(&self, value: u64) -> Result<Vec<Bound>, Error> {
-        let mut bounds = self.search_at(None, value)?.1.bounds();
+        let (_, search) = self.search_at(None, value)?;
+        let mut bounds = search.bounds();
         bounds.retain(
             |bound| !matches!(bound, Bound::FixedDuration(class, _) if Some(*class) == self.axis.fault_class()),
         );

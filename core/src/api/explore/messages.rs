@@ -18,9 +18,9 @@ impl ExploreReport {
             (SearchVerdict::Holds, _) => return tr!("{title} within the search bounds", title),
             (SearchVerdict::Violated, _) => {
                 let is_corrupted = self.run_verdict == RunVerdict::DataCorrupted;
-                let causes =
+                let most_severe =
                     self.counterexamples().filter(|(_, counterexample)| counterexample.corrupts_data == is_corrupted);
-                Text::join_clauses(causes.map(|(property, _)| property.violation()))
+                Text::join_clauses(most_severe.map(|(property, _)| property.violation()))
             }
             (SearchVerdict::Unknown, Some(reason)) => {
                 tr!("{reason}; no violations so far", reason = reason.description())
@@ -89,7 +89,9 @@ impl SearchVerdict {
 }
 
 impl CounterexampleReport {
-    /// Returns the number of scheduling changes apart from the start times. Only the replay code records them.
+    /// Returns the number of scheduling changes, without the one that the cost counts for changed start times.
+    ///
+    /// A scenario file cannot express these changes, so only the replay code reproduces them.
     pub fn scheduling_changes(&self) -> u32 {
         self.cost.choices().saturating_sub((!self.starts.is_empty()).into())
     }
@@ -100,9 +102,9 @@ impl CounterexampleReport {
             0 => None,
             count => Some(tr!("{count} scheduling change" | "{count} scheduling changes", count)),
         };
-        let start = tr!("violation at {at}", at = self.cost.time());
+        let time = tr!("violation at {at}", at = self.cost.time());
         let moved = (!self.starts.is_empty()).then(|| tr!("other start times"));
-        Text::join_clauses([self.cost.fault_summary()].into_iter().chain(moved).chain(scheduling).chain([start]))
+        Text::join_clauses([self.cost.fault_summary()].into_iter().chain(moved).chain(scheduling).chain([time]))
     }
 }
 

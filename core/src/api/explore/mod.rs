@@ -1,7 +1,8 @@
 //! Model-checks a scenario and reports a minimal counterexample for each violated property.
 //!
-//! Each batch is one round of the search, with a task for each [`Lane`]. Every shard runs the same rounds up to
-//! [`ExploreRequest::split_after`] states, and then keeps only its share of the frontier.
+//! Each batch is one round of the search, with a task for each [`Lane`] (a work queue with part of the frontier).
+//! If the search is divided among machines, every [`Shard`] runs the same rounds up to [`ExploreRequest::split_after`]
+//! states, and then keeps only its share of the frontier.
 
 mod messages;
 mod report;
@@ -63,6 +64,14 @@ impl ExploreShard {
     pub fn is_mergeable(&self) -> bool {
         self.stopped.is_none() || self.common.is_some()
     }
+
+    /// Returns the spec of the counterexample for `property`, if this shard found one.
+    pub(super) fn counterexample(&self, property: Property) -> Option<&RunSpec> {
+        self.summary.answers.iter().find_map(|(checked, answer)| match answer {
+            Answer::Violated(found) if *checked == property => Some(&found.spec),
+            _ => None,
+        })
+    }
 }
 
 impl ExploreJob {
@@ -121,23 +130,13 @@ impl ExploreJob {
         if let Some(message) = summary.unsupported {
             return Err(Error::new(message));
         }
-        ExploreReport::new(self, summary, first.common.is_some(), shards.iter().find_map(|shard| shard.stopped))
-    }
-
-    /// Returns the spec of the counterexample for `property`, if this job has found one.
-    pub fn counterexample(&self, property: Property) -> Option<RunSpec> {
-        self.search.answers().find_map(|(checked, answer)| match answer {
-            Answer::Violated(found) if checked == property => {
-                Some(StoredCounterexample::new(&found, self.search.plan(), &self.loaded).spec)
-            }
-            _ => None,
-        })
+        let was_split = first.common.is_some();
+        ExploreReport::new(self, summary, was_split, shards.iter().find_map(|shard| shard.stopped))
     }
 
     fn summary(&self) -> Summary<StoredCounterexample> {
-        self.search
-            .summary()
-            .map(|counterexample| StoredCounterexample::new(&counterexample, self.search.plan(), &self.loaded))
+        let (plan, loaded) = (self.search.plan(), &self.loaded);
+        self.search.summary().map(|found| StoredCounterexample::new(&found, &loaded.scenario, plan, loaded))
     }
 }
 
@@ -147,7 +146,7 @@ impl Job for ExploreJob {
     type Report = ExploreReport;
 
     fn next_batch(&mut self) -> Vec<(Lane, Step)> {
-        // The other lanes may have finished the search in the round in which one was stopped.
+        // If the frontier is empty, the search is complete even though one of the last round's tasks was stopped.
         self.stopped = self.stopped.filter(|_| self.search.frontier_len() > 0);
         if self.stopped.is_some() {
             self.search.accept_best();
@@ -158,7 +157,8 @@ impl Job for ExploreJob {
             self.common = Some(self.summary());
             self.search.keep_shard(self.shard.index - 1, self.shard.count);
         }
-        // Distinct states are known only after a merge, so the first task reports those of the previous round.
+        // New states are counted only when a round's lanes are merged, so the first task of this round reports the
+        // previous round's states as its work.
         let mut work = states - self.states;
         (self.states, self.bytes) = (states, self.search.bytes());
         let step = Step { frontier, reached: self.search.reached(), ..Step::default() };

@@ -21,10 +21,10 @@ pub struct ExploreReport {
     pub lock: String,
     /// The verdict over all properties. It holds only if each named property was tested and each kind of fault fired.
     pub verdict: SearchVerdict,
-    /// The verdict refined by the effect on the data. "Data safe" covers all runs within the bounds, in some of
-    /// which the data was at risk.
+    /// The verdict refined by the effect on the data. [`RunVerdict::DataSafe`] means that some runs put the data at
+    /// risk, but none within the bounds corrupted it.
     pub run_verdict: RunVerdict,
-    /// What the explored runs reached.
+    /// The combined coverage of the explored runs.
     pub coverage: CoverageReport,
     /// The number of states visited. They are distinct unless `states_include_repeats` is set.
     pub states: u64,
@@ -32,12 +32,12 @@ pub struct ExploreReport {
     pub states_include_repeats: bool,
     /// The number of unexplored frontier entries, which is zero for a complete search.
     pub frontier: u64,
-    /// The last cost layer. All cheaper layers were explored completely.
+    /// The number of faults and scheduling changes that the search got to. All cheaper runs were explored.
     pub reached: Cost,
     /// The reason why the search stopped early, if it did.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stopped: Option<StopReason>,
-    /// The reason that the holders, and with them some of the requested properties, are unknown.
+    /// The reason that Locklab cannot tell who holds the lock, if that leaves a requested property unknown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub untracked: Option<Text>,
     /// The limits of the verdict.
@@ -62,7 +62,7 @@ pub struct PropertyResult {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum SearchVerdict {
-    /// The lock or the resource makes no such promise.
+    /// The property does not apply to this lock or resource.
     NotApplicable,
     /// No run reached the property's precondition.
     NotTested,
@@ -86,22 +86,23 @@ impl ExploreReport {
         let header = &plan.header;
         let mut properties = Vec::new();
         for (property, answer) in summary.answers {
-            let (verdict, witness) = match answer {
-                Answer::Violated(witness) => (SearchVerdict::Violated, Some(witness)),
+            let (verdict, stored) = match answer {
+                Answer::Violated(stored) => (SearchVerdict::Violated, Some(stored)),
                 Answer::Holds => (SearchVerdict::Holds, None),
                 Answer::NotTested if property.applies_to(header) => (SearchVerdict::NotTested, None),
                 Answer::NotTested => (SearchVerdict::NotApplicable, None),
                 Answer::Unknown => (SearchVerdict::Unknown, None),
             };
-            let counterexample = witness.map(|witness| witness.report(property)).transpose()?;
+            let counterexample = stored.map(|stored| stored.report(property)).transpose()?;
             properties.push(PropertyResult { property, verdict, counterexample });
         }
+        // `false` sorts first: counterexamples that corrupt data, other counterexamples, then properties without one.
         properties.sort_by_key(|result| {
             let rank = result.counterexample.as_ref().map(|example| (!example.corrupts_data, example.cost));
             (rank.is_none(), rank)
         });
         let bounds = Bound::union(job.bounds(), summary.caps);
-        let coverage = CoverageReport::of_search(&summary.coverage, plan, &bounds);
+        let coverage = CoverageReport::of_search(&summary.coverage, plan, job.search.fault_model());
         let holding = properties.iter().filter(|result| result.verdict == SearchVerdict::Holds);
         let holding: Vec<Property> = holding.map(|result| result.property).collect();
         let verdict = match properties.iter().map(|result| result.verdict).max() {

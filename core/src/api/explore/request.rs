@@ -55,6 +55,7 @@ impl ExploreRequest {
         let loaded = LoadedScenario::new(&self.spec.scenario, self.spec.overrides.clone(), lock_names)?;
         let (budget, _) = self.resolve(&loaded)?;
         let requests = loaded.locks(lock_names)?.into_iter().map(|lock| {
+            // Setting up a search is the compatibility check: it also finds commands that are not modelled.
             Search::new(&loaded.scenario, &lock, budget, &[])?;
             let spec = RunSpec { lock: Some(lock.name.to_string()), ..self.spec.clone() };
             Ok(ExploreRequest { spec, ..self.clone() })

@@ -11,10 +11,10 @@ use crate::time::Time;
 use crate::tr;
 use crate::wire::{ClientId, NodeId};
 
-/// The number of commands per operation and node that get faults.
+/// Faults are injected at no more than this many commands per operation and node, which limits the number of trials.
 pub(super) const MAX_COMMANDS: usize = 8;
 
-/// A lock operation.
+/// A lock operation of client A (the holder) or client B (the waiter).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Operation {
     /// A acquires the free lock.
@@ -40,9 +40,9 @@ pub(super) struct LockCommand {
     pub node: NodeId,
     /// The time at which the fault-free run sent it.
     pub time: Time,
-    /// The moment at which the command is sent.
+    /// The trigger for a fault that starts when the command is sent.
     pub sent: FaultTime,
-    /// The moment between its execution and its reply.
+    /// The trigger for a fault that starts after the command is executed and before its reply arrives.
     pub executed: FaultTime,
     /// Whether the command relies on the script cache, and is not itself the retry after a miss.
     pub uses_script_cache: bool,
@@ -53,8 +53,10 @@ impl Operation {
         if self == Operation::Wait { WAITER } else { HOLDER }
     }
 
-    /// Returns the operation's commands to the first and the last of `nodes` servers, or to the first for a waiter. Of
-    /// a loop, only the first round counts.
+    /// Returns the operation's commands in a fault-free `history` with `nodes` servers.
+    ///
+    /// To limit the number of trials, this includes only commands to the first and the last node (for a wait, only the
+    /// first), and only the first iteration of a polling or renewal loop.
     pub fn commands(self, history: &History, nodes: u8) -> Vec<LockCommand> {
         let points = injection_points(history, self.client());
         let all: Vec<(&InjectionPoint, &SentCommand)> = points.iter().filter_map(with_command).collect();
@@ -66,12 +68,12 @@ impl Operation {
         let mut commands = Vec::new();
         for (index, &(point, command)) in all.iter().enumerate() {
             let SentCommand { node, phase, name } = command;
-            let is_part = *phase == self.phase() || index < wait_end;
-            let is_outer_node = node.0 == 0 || (node.0 + 1 == nodes && self != Operation::Wait);
+            let is_in_operation = *phase == self.phase() || index < wait_end;
+            let is_selected_node = node.0 == 0 || (node.0 + 1 == nodes && self != Operation::Wait);
             let earlier: Vec<&SentCommand> = picked.iter().copied().filter(|other| other.node == *node).collect();
             let follows_script_load = earlier.last().is_some_and(|previous| previous.name == "SCRIPT");
             let is_repeat = is_loop && !follows_script_load && earlier.iter().any(|other| other.name == *name);
-            if !is_part || !is_outer_node || is_repeat || earlier.len() == MAX_COMMANDS {
+            if !is_in_operation || !is_selected_node || is_repeat || earlier.len() == MAX_COMMANDS {
                 continue;
             }
             picked.push(command);
@@ -112,10 +114,11 @@ impl Operation {
         (format!("{operation}-{position}@{node}"), tr!("{title} on {node}", title, node))
     }
 
-    /// Returns the moments at which a command is sent and executed. It is this `occurrence` of its name on its node.
+    /// Returns the triggers [`LockCommand::sent`] and [`LockCommand::executed`], in that order. `occurrence` counts the
+    /// client's commands with this name to this node, from 1.
     ///
-    /// The order of parallel requests and the number of polls vary between real runs, so these commands are identified
-    /// by name. The others are identified by their position in the operation.
+    /// The order of parallel requests and the number of polls vary between real runs, so the commands of a quorum or a
+    /// waiter are identified by name. The others are identified by their position in the operation.
     fn triggers(
         self,
         point: &InjectionPoint,

@@ -18,7 +18,7 @@ impl ReviewReport {
         let mut doc = Document::default();
         doc.title(tone.text(self.headline()));
         doc.paragraph(self.setup());
-        lists(&mut doc, self.summary());
+        write_lists(&mut doc, self.summary());
         for finding in &self.findings {
             // Inherent limits start collapsed, so that they do not bury the defects.
             let is_defect = finding.class == FindingClass::Defect;
@@ -27,11 +27,11 @@ impl ReviewReport {
                 finding.details().into_iter().for_each(|(label, text)| doc.field(label, text));
                 doc.field_with(tr!("Reproduce"), |doc| doc.command(&finding.reproduce));
                 if verbose || finding.is_new_defect() {
-                    evidence(doc, finding);
+                    write_timeline_and_log(doc, finding);
                 }
             });
         }
-        lists(&mut doc, self.sections());
+        write_lists(&mut doc, self.sections());
         doc
     }
 
@@ -46,13 +46,13 @@ impl ReviewReport {
     }
 }
 
-fn lists(doc: &mut Document, sections: Vec<(Text, Vec<Text>)>) {
+fn write_lists(doc: &mut Document, sections: Vec<(Text, Vec<Text>)>) {
     for (heading, items) in sections {
         doc.section(heading, |doc| doc.bullets(items));
     }
 }
 
-fn evidence(doc: &mut Document, Finding { history, log, .. }: &Finding) {
+fn write_timeline_and_log(doc: &mut Document, Finding { history, log, .. }: &Finding) {
     doc.gap();
     doc.timeline(view::scene(history, Highlight::from_report(&check(history), &history.header)));
     if !log.is_empty() {

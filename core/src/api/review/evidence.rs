@@ -1,4 +1,4 @@
-//! The runs of each trial, and the choice of the trial that stands for a cause.
+//! Stores the runs of each trial, groups them by root cause, and picks the trials to repeat on a real program.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,8 +9,9 @@ use crate::api::CheckedRun;
 use crate::history::History;
 use crate::i18n::Text;
 
-/// How often a real trial is run if it shows a finding.
-const RUNS: usize = 3;
+/// The total number of runs of a trial that shows a cause in a real program. Real timing varies, so a majority of
+/// them must show the cause.
+const CONFIRMATION_RUNS: usize = 3;
 
 /// The number of trials that are repeated for one cause before it is dismissed.
 const MAX_CANDIDATES: usize = 3;
@@ -18,7 +19,8 @@ const MAX_CANDIDATES: usize = 3;
 /// A trial with its runs so far.
 pub(super) struct Entry {
     pub trial: Trial,
-    /// False for a baseline trial that only runs because the plan depends on it.
+    /// Whether [`ReviewRequest::only`] selects the trial. Baseline trials run regardless, because the other trials are
+    /// planned from them.
     pub is_selected: bool,
     pub runs: Vec<Result<TrialRun, TrialError>>,
 }
@@ -27,7 +29,7 @@ pub(super) struct Entry {
 pub(super) struct TrialRun {
     /// The history of a scripted trial, or the counterexamples of a search.
     pub witnesses: Vec<Witness>,
-    /// The extent of a search.
+    /// For a search, how many states it explored and whether it finished.
     pub note: Option<Text>,
 }
 
@@ -35,13 +37,16 @@ pub(super) struct TrialRun {
 pub(super) struct Witness {
     pub run: CheckedRun,
     pub observations: Vec<Observation>,
+    /// The scenario of the run, as TOML.
     pub scenario: String,
+    /// The end of a real program's output. Empty for a simulated run.
     pub log: String,
 }
 
-/// An occurrence of a cause in the first run of a trial.
+/// An occurrence of a cause in the first run of a trial. One candidate per cause becomes the example in its finding.
 #[derive(Clone, Copy)]
 pub(super) struct Candidate<'a> {
+    /// The index of `entry` among the review's entries.
     index: usize,
     pub entry: &'a Entry,
     pub witness: &'a Witness,
@@ -85,11 +90,13 @@ impl Candidate<'_> {
 
     /// Returns whether most runs of a repeated trial showed the cause.
     pub fn is_confirmed(&self) -> bool {
-        self.repeats().seen as usize * 2 > RUNS
+        self.repeats().seen as usize * 2 > CONFIRMATION_RUNS
     }
 }
 
-/// Groups the occurrences by class and cause. The runs with the fewest defects come first, then plan order applies.
+/// Groups the candidates by class and cause, each group in the order of the trials.
+///
+/// In the group of a defect, runs with fewer defects come first, because they show it most clearly.
 pub(super) fn candidates(entries: &[Entry]) -> Vec<Vec<Candidate<'_>>> {
     let mut groups: BTreeMap<_, Vec<Candidate<'_>>> = BTreeMap::new();
     for (index, entry) in entries.iter().enumerate().filter(|(_, entry)| entry.is_selected) {
@@ -110,13 +117,13 @@ pub(super) fn candidates(entries: &[Entry]) -> Vec<Vec<Candidate<'_>>> {
     groups.into_values().collect()
 }
 
-/// Returns the indices of the trials to run again, so that each cause is either confirmed or dismissed.
+/// Returns the index of a trial once for each further run that it needs to confirm or dismiss a cause.
 pub(super) fn trials_to_rerun(entries: &[Entry]) -> Vec<usize> {
     let next = |group: Vec<Candidate<'_>>| {
-        let is_open = |candidate: &&Candidate<'_>| candidate.entry.runs.len() < RUNS;
-        let candidate = group.iter().take(MAX_CANDIDATES).find(is_open)?;
+        let is_not_yet_repeated = |candidate: &&Candidate<'_>| candidate.entry.runs.len() < CONFIRMATION_RUNS;
+        let candidate = group.iter().take(MAX_CANDIDATES).find(is_not_yet_repeated)?;
         (!group.iter().any(Candidate::is_confirmed)).then_some(candidate.index)
     };
     let indices: BTreeSet<usize> = candidates(entries).into_iter().filter_map(next).collect();
-    indices.into_iter().flat_map(|index| [index; RUNS - 1]).collect()
+    indices.into_iter().flat_map(|index| [index; CONFIRMATION_RUNS - 1]).collect()
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::evidence::{Candidate, Entry, Witness, candidates};
 use super::report::VERSION;
-use super::thresholds::entering;
+use super::thresholds::entering_client;
 use super::trial::Measurement;
 use super::{
     Fencing, Finding, FindingClass, ReviewJob, ReviewReport, ReviewVerdict, Subject, Thresholds, TrialError,
@@ -17,7 +17,7 @@ use crate::i18n::Text;
 
 impl ReviewJob {
     pub(super) fn assemble(&self) -> ReviewReport {
-        let (mut notes, mut incomplete) = (Vec::new(), self.gaps());
+        let (mut notes, mut incomplete) = (Vec::new(), self.reasons_incomplete());
         let findings = self.findings(&mut notes, &mut incomplete);
         let overlaps = |witness: &Witness| witness.run.report.verdict(Property::MutualExclusion).is_violated();
         if self.entry(Measurement::Contended).is_some_and(|entry| entry.witnesses().any(overlaps)) {
@@ -71,7 +71,7 @@ impl ReviewJob {
         }
     }
 
-    /// Returns the confirmed causes, and reports the defects that could not be confirmed.
+    /// Returns the confirmed causes. A defect that was not confirmed is added to `notes` or to `incomplete`.
     fn findings(&self, notes: &mut Vec<Text>, incomplete: &mut Vec<Text>) -> Vec<Finding> {
         let mut findings: Vec<(Finding, Severity)> = Vec::new();
         for group in candidates(&self.entries) {
@@ -118,7 +118,7 @@ impl ReviewJob {
     }
 
     /// Returns the reasons why the absence of defects would prove nothing.
-    fn gaps(&self) -> Vec<Text> {
+    fn reasons_incomplete(&self) -> Vec<Text> {
         let baseline = self.baseline();
         let nothing_checked =
             self.entries.iter().all(|entry| !entry.is_selected || entry.runs.iter().all(Result::is_err));
@@ -129,14 +129,15 @@ impl ReviewJob {
             }
             _ => None,
         });
-        let mut gaps = messages::by_reason(failures);
+        let mut reasons = messages::by_reason(failures);
         if let Some(baseline) = baseline {
-            gaps.extend(baseline.alone.header.untracked().cloned());
-            if baseline.contended.events.iter().filter_map(entering).count() < 2 {
-                gaps.push(messages::no_handover());
+            reasons.extend(baseline.alone.header.untracked().cloned());
+            // Without a fault, each of the two clients must get the lock.
+            if baseline.contended.events.iter().filter_map(entering_client).count() < 2 {
+                reasons.push(messages::no_handover());
             }
         }
-        gaps
+        reasons
     }
 }
 
@@ -147,7 +148,9 @@ enum Severity {
     InNormalUse,
     Deadlock,
     ForeignRelease,
+    /// Two clients were in the critical section together.
     Overlap,
+    /// A client was in the critical section without a valid lease.
     Overrun,
     /// The finding has a lesser effect, such as a delay.
     Other,

@@ -11,7 +11,7 @@ use crate::i18n::Text;
 use crate::time::Span;
 use crate::tr;
 
-/// The number of trial ids that a sentence lists.
+/// The number of trial ids that a sentence lists before it says "and N more".
 const MAX_LISTED: usize = 4;
 
 impl ReviewReport {
@@ -73,15 +73,21 @@ impl ReviewReport {
         sections
     }
 
-    /// Lists the trial ids as `WHERE: WHAT, WHAT`, merging neighbours that got the same faults.
+    /// Lists the checked trials, whose ids are `place/name`, as `place: name, name`. Adjacent places with the same
+    /// names share a line. Each search gets its own line.
     fn tried(&self) -> Vec<Text> {
         let checked = || self.trials.iter().filter(|trial| trial.status == TrialStatus::Checked);
         let ids: Vec<_> =
             checked().filter(|trial| trial.note.is_none()).filter_map(|trial| trial.id.split_once('/')).collect();
-        let places = ids.chunk_by(|left, right| left.0 == right.0);
-        let places: Vec<_> = places.map(|ids| (ids[0].0, Text::list(ids.iter().map(|(_, name)| name)))).collect();
-        let rows = places.chunk_by(|left, right| left.1 == right.1);
-        let rows = rows.map(|row| (Text::list(row.iter().map(|(place, _)| place)), row[0].1.clone()));
+        let by_place = ids.chunk_by(|(place, _), (next_place, _)| place == next_place).map(|ids| {
+            let (place, _) = ids[0];
+            (place, Text::list(ids.iter().map(|(_, name)| name)))
+        });
+        let places: Vec<_> = by_place.collect();
+        let rows = places.chunk_by(|(_, names), (_, next_names)| names == next_names).map(|row| {
+            let (_, names) = &row[0];
+            (Text::list(row.iter().map(|(place, _)| place)), names.clone())
+        });
         let searches = checked().filter_map(|trial| Some((Text::same(&trial.id), trial.note.clone()?)));
         rows.chain(searches).map(|(places, names)| tr!("{places}: {names}", places, names)).collect()
     }
@@ -101,11 +107,9 @@ impl ReviewReport {
                 "A restart while the holder has only a bare majority, which takes two faults. See the scenario redlock/restart-without-persistence."
             ));
         }
-        if self
-            .trials
-            .iter()
-            .any(|trial| trial.id.split(['@', '/']).any(|part| part.ends_with(&format!("-{MAX_COMMANDS}"))))
-        {
+        // An id such as `acquire-8@node-1/pause` has the command's position before the `@` or the `/`.
+        let last_position = format!("-{MAX_COMMANDS}");
+        if self.trials.iter().any(|trial| trial.id.split(['@', '/']).any(|part| part.ends_with(&last_position))) {
             items.push(tr!("Faults after the first {max} commands of an operation.", max = MAX_COMMANDS as u64));
         }
         if self.environment != Environment::Simulator {
@@ -284,14 +288,11 @@ pub(super) fn first_error(error: Error) -> Text {
 }
 
 pub(super) fn unknown_trial(filter: &str, ids: &[&str]) -> Error {
-    let halves = |half: usize| {
-        let names: BTreeSet<&str> = ids.iter().filter_map(|id| id.split('/').nth(half)).collect();
-        Text::list(names)
-    };
+    let (places, names): (BTreeSet<&str>, BTreeSet<&str>) = ids.iter().filter_map(|id| id.split_once('/')).unzip();
     Error::new(tr!("this review has no trial \"{filter}\"", filter)).hint(tr!(
         "use WHERE, WHAT or WHERE/WHAT. WHERE: {places}. WHAT: {names}",
-        places = halves(0),
-        names = halves(1)
+        places = Text::list(places),
+        names = Text::list(names)
     ))
 }
 

@@ -1,11 +1,15 @@
-//! Reviews one lock: sweeps it with single faults and reports each root cause once. See `docs/review.md`.
+//! Reviews one lock: tests it against one fault at a time and reports each root cause once. See `docs/review.md`.
+//!
+//! A *trial* is one test case, in which client A takes the lock and client B usually waits for it. The *baseline*
+//! trials have no fault and show which commands the lock sends. The *sweep* then injects faults at those commands.
 //!
 //! ```text
 //! baseline trials --> their commands --> one trial per command and fault --> repeats --> report
 //! ```
 //!
 //! Every trial is an ordinary scenario. The simulator runs it for a built-in lock or a definition, and the caller's
-//! [`Program`] runs it for real code. Only simulated locks are also searched, and only real runs are repeated.
+//! [`Program`] runs it for real code. A simulated lock is also model-checked. A real program is not deterministic, so
+//! its trials are repeated to confirm each finding.
 
 mod command;
 mod document;
@@ -77,7 +81,7 @@ impl ReviewJob {
         ReviewJob::with_runner(request, request.settings(None)?, Runner::Program(program))
     }
 
-    /// Limits the review to the scripted trials, which a real program also gets.
+    /// Omits the model-checking trials, which a real program does not get either.
     #[must_use]
     pub fn without_searches(self) -> ReviewJob {
         ReviewJob { searches: false, ..self }
@@ -119,7 +123,7 @@ impl ReviewJob {
     fn plan(&mut self) {
         let Some(baseline) = self.baseline() else { return };
         let mut trials = sweep::sweep(self.settings, &baseline, self.runner.is_redis());
-        if self.runner.extends_by_hand() {
+        if self.runner.extends_manually() {
             trials.extend(workloads::extensions(self.settings));
         }
         if self.searches && self.runner.is_simulated() {
@@ -135,6 +139,7 @@ impl ReviewJob {
 }
 
 impl Job for ReviewJob {
+    /// The index of the trial to run.
     type Task = usize;
     type Output = TrialOutput;
     type Report = ReviewReport;

@@ -4,7 +4,7 @@
 //! kind of trial, such as "with one node of three down, a lone client gets the lock".
 
 use super::FindingClass;
-use super::thresholds::{duration, entering, first_lease, whole_millis};
+use super::thresholds::{duration, entering_client, first_lease, whole_millis};
 use super::trial::{HOLDER, Trial, TrialKind};
 use crate::api::CheckedRun;
 use crate::check::Property;
@@ -18,14 +18,14 @@ use crate::time::{Span, Time};
 use crate::tr;
 use crate::wire::ClientId;
 
-/// The range of leases that match the requested TTL.
+/// The shortest and the longest granted lease, relative to the requested TTL, that is not reported as a wrong TTL.
 const MIN_GRANTED: Fraction = Fraction::percent(80);
 const MAX_GRANTED: Fraction = Fraction::percent(110);
 /// The time that a library may add to [`MAX_GRANTED`], as when it rounds up to whole seconds.
-const ROUNDED_UP: Span = Span::from_secs(1);
+const ROUNDING_ALLOWANCE: Span = Span::from_secs(1);
 
-/// A part of the TTL above which no safety margin can justify giving up a lease.
-const AMPLE_LEASE: Fraction = Fraction::percent(50);
+/// A client may give up its lease early as a safety margin, but not while more than this part of the TTL is left.
+const MAX_SAFETY_MARGIN: Fraction = Fraction::percent(50);
 
 /// A cause that one trial shows.
 #[derive(Clone, Debug)]
@@ -41,25 +41,26 @@ pub(super) struct Observation {
 /// Returns the causes in a run of `trial`.
 pub(super) fn observe(trial: &Trial, run: &CheckedRun, is_redis: bool) -> Vec<Observation> {
     let history = &run.history;
-    let unmet = match trial.kind {
+    let unmet_expectations = match trial.kind {
         TrialKind::OwnWorkload => vec![wrong_lease(trial, history).filter(|_| is_redis)],
         TrialKind::FaultFree => vec![wait_timeout(history), false_loss(trial, history)],
         TrialKind::FailedNode | TrialKind::SilentNode => vec![blocked_by_one_node(trial, history)],
-        TrialKind::DyingNode | TrialKind::Fault | TrialKind::Search(_) => Vec::new(),
+        TrialKind::NodeCrashWhileHeld | TrialKind::Fault | TrialKind::Search(_) => Vec::new(),
     };
-    let unmet: Vec<Observation> = unmet.into_iter().flatten().collect();
+    let unmet_expectations: Vec<Observation> = unmet_expectations.into_iter().flatten().collect();
     // An unmet expectation says more precisely why an acquire stalled.
     let is_stall = |cause: &RootCause| {
         matches!(cause.kind, CauseKind::Stalled | CauseKind::NoTimeout | CauseKind::Outage)
             || cause.properties == [Property::Available]
     };
-    let causes = run.explanation.causes.iter().filter(|cause| unmet.is_empty() || !is_stall(cause));
+    let causes = run.explanation.causes.iter().filter(|cause| unmet_expectations.is_empty() || !is_stall(cause));
     let causes: Vec<Observation> = causes.map(|cause| classify(trial, history, cause)).collect();
-    [causes, unmet].concat()
+    [causes, unmet_expectations].concat()
 }
 
+/// Decides whether a root cause is a defect of the lock or a limit of any lease.
 fn classify(trial: &Trial, history: &History, cause: &RootCause) -> Observation {
-    if (trial.kind, cause.kind) == (TrialKind::DyingNode, CauseKind::Stalled) {
+    if (trial.kind, cause.kind) == (TrialKind::NodeCrashWhileHeld, CauseKind::Stalled) {
         return failed_node(cause.summary.clone());
     }
     let withholds_messages = |event: &Event| {
@@ -69,6 +70,7 @@ fn classify(trial: &Trial, history: &History, cause: &RootCause) -> Observation 
         )
     };
     let is_inherent = match cause.kind {
+        // Nothing may go wrong with the user's own settings and no fault.
         _ if trial.kind == TrialKind::OwnWorkload => false,
         // The review itself chose this work time.
         CauseKind::LongWork => true,
@@ -88,7 +90,7 @@ fn classify(trial: &Trial, history: &History, cause: &RootCause) -> Observation 
     let class = if is_inherent { FindingClass::Inherent } else { FindingClass::Defect };
     let RootCause { mut kind, mut summary, mut fix, properties, .. } = cause.clone();
     if never_expires && trial.sets_ttl_later {
-        // A history does not show the command that a real program never got to send.
+        // This history lacks the command that sets the TTL, because it was never sent. Only the baseline shows it.
         (kind, fix) = (CauseKind::SeparateExpiry, CauseKind::SeparateExpiry.fix());
         summary = tr!("The acquire sets the TTL only after it has created the lock. {summary}", summary);
     }
@@ -102,7 +104,7 @@ fn defect(id: &'static str, title: Text, cause: Text, fix: Text) -> Observation 
 /// The server must grant about the requested lease. Some libraries round it up or add a second.
 fn wrong_lease(trial: &Trial, history: &History) -> Option<Observation> {
     let (requested, granted) = (trial.settings.ttl, duration(&first_lease(history)?)?);
-    if (MIN_GRANTED.of(requested)..=MAX_GRANTED.of(requested) + ROUNDED_UP).contains(&granted) {
+    if (MIN_GRANTED.of(requested)..=MAX_GRANTED.of(requested) + ROUNDING_ALLOWANCE).contains(&granted) {
         return None;
     }
     Some(defect(
@@ -134,14 +136,20 @@ fn wait_timeout(history: &History) -> Option<Observation> {
         }
         _ => None,
     })?;
-    let is_blocked = |event: &Event| matches!(event.kind, EventKind::Executed { client, request, reply: None, .. } if (client, request) == (Some(waiter), Some(timed_out)));
+    // A blocking command, such as BLPOP, is executed without a reply.
+    let is_blocked = |event: &Event| match event.kind {
+        EventKind::Executed { client, request, reply: None, .. } => {
+            (client, request) == (Some(waiter), Some(timed_out))
+        }
+        _ => false,
+    };
     before.iter().find(|event| is_blocked(event))?;
     Some(defect(
         "wait-exceeds-socket-timeout",
         tr!("Waiting for the lock fails with a timeout error"),
         tr!(
             "{client}'s {command} was still blocked after {waited}. The client closed the connection and its acquire failed with an error, although the server was healthy.",
-            client = name(history, waiter),
+            client = client_name(history, waiter),
             command,
             waited = whole_millis(after[0].at.since(sent_at))
         ),
@@ -158,7 +166,7 @@ fn false_loss(trial: &Trial, history: &History) -> Option<Observation> {
         let lost = history.events.iter().position(|event| lock_event(event, client) == Some(&LockEvent::Lost))?;
         let at = history.events[lost].at;
         let remaining = leases.term_before(client, lost)?.expires_at?.since(at);
-        (remaining > AMPLE_LEASE.of(trial.settings.ttl)).then_some((client, at, whole_millis(remaining)))
+        (remaining > MAX_SAFETY_MARGIN.of(trial.settings.ttl)).then_some((client, at, whole_millis(remaining)))
     })?;
     Some(defect(
         "valid-lock-reported-lost",
@@ -166,7 +174,7 @@ fn false_loss(trial: &Trial, history: &History) -> Option<Observation> {
         tr!(
             "At {at}, {client} was told that it had lost the lock, but its lease on the server was valid for another {remaining}.",
             at,
-            client = name(history, client),
+            client = client_name(history, client),
             remaining
         ),
         tr!(
@@ -175,8 +183,8 @@ fn false_loss(trial: &Trial, history: &History) -> Option<Observation> {
     ))
 }
 
-/// With a healthy majority, the last client must get the free lock within one TTL ("Distributed Locks with Redis",
-/// liveness property B and step 2 of the algorithm).
+/// With a healthy majority, the client that starts last must get the free lock within one TTL ("Distributed Locks
+/// with Redis", liveness property B and step 2 of the algorithm).
 fn blocked_by_one_node(trial: &Trial, history: &History) -> Option<Observation> {
     let client = trial.last_client();
     let free_since = match client {
@@ -186,8 +194,8 @@ fn blocked_by_one_node(trial: &Trial, history: &History) -> Option<Observation> 
     let while_free = || history.events.iter().filter(|event| event.at >= free_since);
     let time = |event: &Event| event.at;
     let has_failed = |event: &&Event| matches!(lock_event(event, client), Some(LockEvent::AcquireFailed { .. }));
-    let has_entered = |event: &&Event| entering(event) == Some(client);
-    // A client that does not wait has its answer before the lock is free.
+    let has_entered = |event: &&Event| entering_client(event) == Some(client);
+    // The expectation does not apply if the client's acquire returned before the lock was free.
     if history.events.iter().any(|event| event.at < free_since && (has_failed(&event) || has_entered(&event))) {
         return None;
     }
@@ -202,7 +210,7 @@ fn blocked_by_one_node(trial: &Trial, history: &History) -> Option<Observation> 
     let cause = tr!(
         "The lock was free from {free_since} and {healthy} of {nodes} nodes were healthy, but {name}'s acquire {result}.",
         free_since,
-        name = name(history, client),
+        name = client_name(history, client),
         healthy = u32::from(trial.settings.nodes - 1),
         nodes = u32::from(trial.settings.nodes),
         result
@@ -225,7 +233,10 @@ fn failed_node(cause: Text) -> Observation {
 fn is_grant_received(history: &History, cause: &RootCause) -> bool {
     let first = cause.commands.first().map(|position| &history.events[*position].kind);
     let Some(&EventKind::Executed { client: Some(sender), request: Some(sent), .. }) = first else { return true };
-    history.events.iter().any(|event| matches!(event.kind, EventKind::Received { client, request, .. } if (client, request) == (sender, sent)))
+    history.events.iter().any(|event| match event.kind {
+        EventKind::Received { client, request, .. } => (client, request) == (sender, sent),
+        _ => false,
+    })
 }
 
 fn is_acquire_error(event: &Event) -> bool {
@@ -233,13 +244,13 @@ fn is_acquire_error(event: &Event) -> bool {
     matches!(event, LockEvent::AcquireFailed { reason: LockFailure::Error(_) | LockFailure::TimedOut })
 }
 
-fn lock_event(event: &Event, of: ClientId) -> Option<&LockEvent> {
+fn lock_event(event: &Event, target: ClientId) -> Option<&LockEvent> {
     match &event.kind {
-        EventKind::Client { client, event: ClientEvent::Lock { event, .. } } if *client == of => Some(event),
+        EventKind::Client { client, event: ClientEvent::Lock { event, .. } } if *client == target => Some(event),
         _ => None,
     }
 }
 
-fn name(history: &History, client: ClientId) -> &str {
+fn client_name(history: &History, client: ClientId) -> &str {
     &history.header.clients[usize::from(client.0)].name
 }

@@ -28,7 +28,7 @@ pub struct ReviewReport {
     pub settings: Settings,
     /// The reasons why the review is incomplete. It can have found defects nevertheless.
     pub incomplete: Vec<Text>,
-    /// The measured limits, if the holder could be tracked.
+    /// The measured limits, or `None` if Locklab could not tell who holds the lock.
     pub thresholds: Option<Thresholds>,
     /// Whether the resource needs fencing.
     pub fencing: Fencing,
@@ -83,7 +83,7 @@ pub struct Finding {
     pub id: String,
     /// Defect or inherent limit.
     pub class: FindingClass,
-    /// Whether the request accepts the finding.
+    /// Whether the user listed the finding as known, so that it does not fail the review.
     pub accepted: bool,
     /// The cause in a few words.
     pub title: Text,
@@ -105,7 +105,7 @@ pub struct Finding {
     pub replay_code: Option<ReplayCode>,
     /// The trial as a scenario file.
     pub scenario: String,
-    /// The end of what a real program printed besides its answers.
+    /// The end of a real program's output, apart from its adapter protocol messages.
     pub log: String,
     /// The events of the trial.
     pub history: History,
@@ -116,20 +116,20 @@ pub struct Finding {
 pub struct Repeats {
     /// The runs that showed it.
     pub seen: u32,
-    /// All runs.
+    /// The runs that gave a verdict.
     pub runs: u32,
 }
 
-/// The outcome of a trial's first run. A model and a program that send the same commands have the same trial ids.
+/// The outcome of a trial's first run. Simulated and real locks that send the same commands share trial ids.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TrialReport {
-    /// `WHERE/WHAT`, such as `release-1/pause`.
+    /// The id, as `place/name`. For example, `release-1/pause` is a pause at the first command of the release.
     pub id: String,
     /// The workload or fault, in words.
     pub title: Text,
     /// Whether the trial gave a verdict.
     pub status: TrialStatus,
-    /// The reason why it did not, or the extent of a search.
+    /// The reason why it gave no verdict or, for a search, how many states it explored.
     pub note: Option<Text>,
     /// The violated properties.
     pub violated: Vec<Property>,

@@ -13,8 +13,12 @@ use crate::time::Span;
 const PROGRAM_TTL: Span = Span::from_secs(2);
 /// The default work time is the TTL divided by this.
 const DEFAULT_WORK_DIVISOR: u64 = 4;
+/// The shortest TTL of a real program. Trials space their events in fractions of the TTL, which must exceed the jitter.
 const MIN_PROGRAM_TTL: Span = Span::from_millis(500);
+/// The shortest TTL of a simulated lock, at which the smallest of those fractions (1%) is one millisecond.
 const MIN_TTL: Span = Span::from_millis(100);
+const MIN_WORK: Span = Span::from_millis(1);
+/// The longest TTL and the longest work time.
 const MAX_DURATION: Span = Span::from_secs(3_600);
 
 /// The lock to review.
@@ -49,7 +53,7 @@ pub struct ReviewRequest {
     pub replicas: Option<u8>,
     /// Overrides that apply to every trial, such as lock parameters.
     pub overrides: Vec<Override>,
-    /// If not empty, selects trials by their id (`acquire-1/pause`) or by either half of it.
+    /// If not empty, selects trials by their id (`acquire-1/pause`) or by its part before or after the `/`.
     pub only: Vec<String>,
     /// The ids of known findings that do not fail the review.
     pub accepted: Vec<String>,
@@ -100,7 +104,7 @@ impl ReviewRequest {
         let ttl = self.ttl.unwrap_or(lock.map_or(PROGRAM_TTL, |lock| lock.defaults.ttl));
         let work = self.work.unwrap_or(Span(ttl.0 / DEFAULT_WORK_DIVISOR));
         let min_ttl = if lock.is_some() { MIN_TTL } else { MIN_PROGRAM_TTL };
-        for (option, value, min) in [("--ttl", ttl, min_ttl), ("--work", work, Span::from_millis(1))] {
+        for (option, value, min) in [("--ttl", ttl, min_ttl), ("--work", work, MIN_WORK)] {
             if !(min..=MAX_DURATION).contains(&value) {
                 return Err(messages::out_of_range(option, value, min, MAX_DURATION));
             }
@@ -112,8 +116,9 @@ impl ReviewRequest {
             Some(_) => 1,
         };
         // A lock that waits for a replica cannot be acquired without one.
-        let waits = lock.is_some_and(|lock| lock.source.lines().any(|line| line.trim_start().starts_with("WAIT ")));
-        let replicas = self.replicas.unwrap_or(u8::from(waits && nodes == 1));
+        let needs_replica =
+            lock.is_some_and(|lock| lock.source.lines().any(|line| line.trim_start().starts_with("WAIT ")));
+        let replicas = self.replicas.unwrap_or(u8::from(needs_replica && nodes == 1));
         if nodes > 1 && replicas > 0 {
             return Err(messages::nodes_with_replicas());
         }
@@ -141,7 +146,7 @@ impl ReviewRequest {
     }
 }
 
-/// Returns whether `filter` is a trial's id or one half of it.
+/// Returns whether `filter` is a trial's id or its part before or after the `/`.
 pub(super) fn matches_filter(id: &str, filter: &str) -> bool {
     id == filter || id.split('/').any(|half| half == filter)
 }

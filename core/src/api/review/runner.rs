@@ -7,7 +7,7 @@ use super::messages;
 use super::trial::{Trial, TrialKind};
 use crate::api::explore::{ExploreJob, ExploreRequest};
 use crate::api::{
-    self, CheckedRun, Checkpoint, Error, Job, LoadedScenario, Outcome, RunResult, RunSpec, Step, StopReason, run_job,
+    CheckedRun, Checkpoint, Error, LoadedScenario, Outcome, RunResult, RunSpec, Step, StopReason, run_job,
 };
 use crate::explore::Arrivals;
 use crate::history::{EndReason, EventKind, History};
@@ -18,7 +18,7 @@ use crate::scenario::Scenario;
 use crate::sim::{FaultBudget, FaultClass, Plan};
 use crate::wire::NodeId;
 
-/// The size at which a search is cut off. The report says so.
+/// The number of states after which a search is stopped, to keep the review quick. The report mentions the cutoff.
 const MAX_STATES: u64 = 50_000;
 
 /// Real lock code that can run a scenario in place of the scenario's own lock.
@@ -35,7 +35,7 @@ pub trait Program: Send + Sync {
 pub struct ProgramRun {
     /// The recorded events.
     pub history: History,
-    /// The end of the program's other output.
+    /// The end of the program's output, apart from its adapter protocol messages.
     pub log: String,
 }
 
@@ -72,7 +72,7 @@ impl Runner {
     }
 
     /// Returns whether the lock renews its lease only when the application asks it to.
-    pub fn extends_by_hand(&self) -> bool {
+    pub fn extends_manually(&self) -> bool {
         let Runner::Simulator(lock) = self else { return false };
         let client = lock.build(&lock.default_params("lock".into(), vec![NodeId(0)]), Identity::new("A"));
         client.supports(Capability::Extend) && !client.supports(Capability::Watchdog)
@@ -101,11 +101,11 @@ impl Runner {
         // The settings are valid, so an error here means that the fault does not fit the lock's servers.
         let loaded = LoadedScenario::new(&spec.scenario, spec.overrides.clone(), spec.lock.as_slice())
             .map_err(|error| TrialError::NotTried(messages::first_error(error)))?;
-        // A script that fails only in this trial ends the review.
-        loaded.lock(&loaded.scenario.lock.kind)?;
+        // Resolving a custom lock tests its scripts. One that fails is a fatal error, even if only in this trial.
+        let lock = loaded.lock(&loaded.scenario.lock.kind)?;
         let (run, log) = match (self, trial.kind) {
             (Runner::Simulator(_), TrialKind::Search(class)) => return self.search(trial, spec, class, checkpoint),
-            (Runner::Simulator(_), _) => (checked(api::run(&spec)?)?, String::new()),
+            (Runner::Simulator(_), _) => (checked(loaded.run(&lock, spec.resolve_choices(&loaded))?)?, String::new()),
             (Runner::Program(program), _) => {
                 let ProgramRun { history, log } = program.run(&loaded.scenario)?;
                 (CheckedRun::new(history), log)
@@ -125,7 +125,7 @@ impl Runner {
     fn spec(&self, trial: &Trial, overrides: &[Override]) -> RunSpec {
         let lock = match self {
             Runner::Simulator(lock) => lock.as_ref(),
-            // A scenario must name a lock. The program takes the place of one that uses the same servers.
+            // A scenario must name a lock. Name a built-in one that uses the same servers; the program replaces it.
             Runner::Program(_) => {
                 let name = if trial.settings.nodes > 1 { "redlock" } else { "token-lua" };
                 locks::find(name).expect("a built-in lock")
@@ -149,14 +149,15 @@ impl Runner {
             states += step.work;
             checkpoint(Step::new(0)).or((states >= MAX_STATES).then_some(StopReason::Memory))
         });
-        let report = job.report()?;
+        let result = job.shard_result();
+        let report = job.merge(&[&result])?;
         if report.stopped.is_some() && states < MAX_STATES {
             return Err(TrialError::Inconclusive(messages::stopped()));
         }
         let mut witnesses = Vec::new();
-        for spec in report.counterexamples().filter_map(|(property, _)| job.counterexample(property)) {
-            let run = checked(api::run(&spec)?)?;
-            let (loaded, _) = spec.load()?;
+        for spec in report.counterexamples().filter_map(|(property, _)| result.counterexample(property)) {
+            let (loaded, lock) = spec.load()?;
+            let run = checked(loaded.run(&lock, spec.resolve_choices(&loaded))?)?;
             witnesses.push(Witness::new(trial, run, &loaded.text(), self.is_redis()));
         }
         Ok(TrialRun { witnesses, note: Some(messages::search_extent(report.states, report.stopped.is_none())) })

@@ -1,4 +1,4 @@
-//! Plans the trials with a fault, simplest first.
+//! Plans the trials with a fault, simplest first. Client A is the holder of the lock, and client B waits for it.
 
 use super::command::{LockCommand, Operation};
 use super::thresholds::sets_ttl_later;
@@ -23,7 +23,7 @@ use crate::wire::NodeId;
 const SERVER: NodeId = NodeId(0);
 const REPLICA: NodeId = NodeId(1);
 
-/// The smallest quorum that tolerates a faulty node.
+/// The smallest number of nodes that still has a majority when one of them fails.
 const FAULT_TOLERANT_NODES: u8 = 3;
 
 /// The histories of the [baseline trials](workloads::baseline).
@@ -61,7 +61,7 @@ pub(super) fn sweep(settings: Settings, baseline: &Baseline<'_>, is_redis: bool)
     trials.into_iter().map(|trial| Trial { sets_ttl_later, ..trial }).collect()
 }
 
-/// What the choice of faults depends on.
+/// The properties of the lock that determine which faults are tried.
 struct Sweep {
     settings: Settings,
     is_redis: bool,
@@ -122,7 +122,7 @@ impl Sweep {
         };
         let title = tr!("{node} goes down while A holds the lock", node);
         let crash_while_held = Trial {
-            kind: TrialKind::DyingNode,
+            kind: TrialKind::NodeCrashWhileHeld,
             ..self.trial(node, crash.clone(), "server-holding", &self.while_holding(), title)
         };
         let (failed, silent) = (TrialKind::FailedNode, TrialKind::SilentNode);
@@ -141,11 +141,11 @@ impl Sweep {
         let LockCommand { operation, title, node, .. } = command;
         let (client, node) = (operation.client(), *node);
         let trial = |fault, qualifier, at, title| {
-            self.trial(&command.id, fault, qualifier, at, title).working_for(self.work_around(*operation))
+            self.trial(&command.id, fault, qualifier, at, title).working_for(self.work_for_operation(*operation))
         };
         let before = |fault, qualifier, title| trial(fault, qualifier, &command.sent, title);
         let after = |fault, qualifier, title| trial(fault, qualifier, &command.executed, title);
-        let (long_before, long_after) = self.long_faults(command);
+        let (long_before, long_after) = self.long_fault_durations(command);
         let reset = FaultKind::Reset { client, node: Some(node) };
         let mut trials = vec![
             after(faults::crash(client, None), "", tr!("A crash after {title}", title)),
@@ -155,7 +155,7 @@ impl Sweep {
             before(faults::delay(client, Request, long_before), "request", tr!("{title} arrives late", title)),
             after(faults::delay(client, Reply, long_after), "reply", tr!("The reply to {title} arrives late", title)),
         ];
-        // The other services tie the lock to a session, which does not go on after losing a message.
+        // Services other than Redis tie the lock to a session, which cannot lose one message and then continue.
         if self.is_redis {
             trials.extend([
                 before(faults::drop(client, Request), "request", tr!("{title} is lost", title)),
@@ -196,25 +196,26 @@ impl Sweep {
         ]
     }
 
-    /// Creates a trial with one fault. Its id is `place`, followed by the fault's name with the qualifier.
+    /// Creates a trial with one fault. Its id is `place/type-qualifier`, such as `acquire-1/drop-reply`, or
+    /// `place/type` if the qualifier is empty.
     fn trial(&self, place: &str, kind: FaultKind, qualifier: &str, at: &FaultTime, title: Text) -> Trial {
         let trial = Trial::new(place, &kind.fault_type().qualified(qualifier), title, self.settings);
         Trial { kind: TrialKind::Fault, fault: Some(Fault { kind, at: at.clone() }), ..trial }
     }
 
     /// Returns A's work time in the trials of an operation.
-    fn work_around(&self, operation: Operation) -> Span {
+    fn work_for_operation(&self, operation: Operation) -> Span {
         match operation {
             Operation::Acquire | Operation::Release => self.of_ttl(SHORT_WORK),
             Operation::Wait => self.of_ttl(CONTENDED_WORK),
-            // Renewal has only stopped for good if it does not resume after the client's own timeout.
+            // Work past the client's socket timeout, to see whether renewal resumes after that timeout.
             Operation::Renew => self.of_ttl(WORK_PAST_RENEWAL_FAULT).max(PAST_SOCKET_TIMEOUT),
         }
     }
 
-    /// Returns the durations of two faults that end at [`LONG_FAULT_END`]: one that starts before the command is
-    /// executed, and one that starts after it.
-    fn long_faults(&self, command: &LockCommand) -> (Span, Span) {
+    /// Returns the durations of two faults that end when the lease's age is [`LONG_FAULT_END`]: one that starts before
+    /// the command is executed, and one that starts after it.
+    fn long_fault_durations(&self, command: &LockCommand) -> (Span, Span) {
         let (lease_age_before, lease_age_after) = match command.operation {
             Operation::Acquire | Operation::Wait => (Span::ZERO, Span::ZERO),
             Operation::Renew => {

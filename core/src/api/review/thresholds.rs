@@ -1,4 +1,4 @@
-//! Measures the lease and the safety margins in the histories of a review.
+//! Measures the lease and the safety margins in the histories of a review. A is the client that gets the lock first.
 
 use serde::{Deserialize, Serialize};
 
@@ -15,7 +15,7 @@ pub struct Thresholds {
     pub lease: Option<Span>,
     /// The longest pause that the lease survives at the worst moment, or `None` if it does not expire.
     pub longest_pause: Option<Span>,
-    /// Whether the lease lasted through work that took longer than the lease.
+    /// Whether renewals kept the lease valid during work that took longer than the TTL.
     pub renews: bool,
     /// The time from the holder's crash until the waiter entered, if that was tried and it did enter.
     pub takeover: Option<Span>,
@@ -25,15 +25,15 @@ impl Thresholds {
     /// Returns `None` if the lone client had no lease that Locklab could track.
     pub(super) fn measure(baseline: &Baseline<'_>, crash: Option<&History>) -> Option<Thresholds> {
         let lease = duration(&first_lease(baseline.alone)?);
-        let long_work = least_remaining(baseline.long_work);
-        let renews = long_work.is_some_and(|(remaining, renewed)| renewed && remaining > Span::ZERO);
-        let margins = least_remaining(baseline.alone).into_iter().chain(long_work.filter(|_| renews));
-        let longest_pause = margins.map(|(remaining, _)| whole_millis(remaining)).min();
+        let long_work = lease_margin(baseline.long_work);
+        let renews = long_work.is_some_and(|margin| margin.was_renewed && margin.least_remaining > Span::ZERO);
+        let margins = lease_margin(baseline.alone).into_iter().chain(long_work.filter(|_| renews));
+        let longest_pause = margins.map(|margin| whole_millis(margin.least_remaining)).min();
         Some(Thresholds { lease, longest_pause, renews, takeover: crash.and_then(takeover) })
     }
 }
 
-/// Returns how long a term was to last, or `None` if it has no expiry.
+/// Returns the time from a grant or a renewal to the expiry that it set, or `None` if it set none.
 pub(super) fn duration(term: &Term) -> Option<Span> {
     term.expires_at.map(|end| whole_millis(end.since(term.since)))
 }
@@ -51,21 +51,28 @@ pub(super) fn sets_ttl_later(history: &History) -> bool {
         && first_lease(history).is_some_and(|term| term.expires_at.is_some())
 }
 
-/// Returns the position at which A first entered the critical section.
+/// Returns the index of the event in which A first entered the critical section.
 fn first_entry(history: &History) -> Option<usize> {
-    history.events.iter().position(|event| entering(event) == Some(HOLDER))
+    history.events.iter().position(|event| entering_client(event) == Some(HOLDER))
 }
 
 /// Returns the client that enters the critical section in this event, if any.
-pub(super) fn entering(event: &Event) -> Option<ClientId> {
+pub(super) fn entering_client(event: &Event) -> Option<ClientId> {
     match event.kind {
         EventKind::Client { client, event: ClientEvent::Entered { .. } } => Some(client),
         _ => None,
     }
 }
 
-/// Returns the least that was left of A's lease during its critical section, and whether A renewed it.
-fn least_remaining(history: &History) -> Option<(Span, bool)> {
+/// How close A's lease came to expiring during its critical section.
+#[derive(Clone, Copy)]
+struct LeaseMargin {
+    least_remaining: Span,
+    was_renewed: bool,
+}
+
+/// Returns `None` if A did not enter with a lease, or if its lease does not expire.
+fn lease_margin(history: &History) -> Option<LeaseMargin> {
     let (leases, entry) = (LeaseIndex::new(history), first_entry(history)?);
     leases.term_before(HOLDER, entry)?;
     let (mut least, mut renewed) = (Span(u64::MAX), false);
@@ -78,17 +85,21 @@ fn least_remaining(history: &History) -> Option<(Span, bool)> {
             break;
         }
     }
-    Some((least, renewed))
+    Some(LeaseMargin { least_remaining: least, was_renewed: renewed })
 }
 
+/// Returns the time from a client's crash until the next client entered the critical section.
 fn takeover(history: &History) -> Option<Span> {
     let mut events = history.events.iter();
     let crash = events.find(|event| matches!(event.kind, EventKind::Fault(FaultEvent::Crashed { .. })))?;
-    Some(whole_millis(events.find(|event| entering(event).is_some())?.at.since(crash.at)))
+    Some(whole_millis(events.find(|event| entering_client(event).is_some())?.at.since(crash.at)))
 }
 
-/// Rounds down. Redis keeps a key through its last millisecond, which does not count as part of the lease.
+/// Rounds down to whole milliseconds, for display.
+///
+/// Redis keeps a key through the millisecond in which it expires, so a TTL of 2000 ms is measured as 2001 ms. A span
+/// that is exactly 1 ms more than a multiple of 10 ms is taken to be such a lease, and loses that millisecond.
 pub(super) fn whole_millis(span: Span) -> Span {
-    let millis = span.as_millis();
-    Span::from_millis(if span.0 % 10_000 == 1_000 { millis - 1 } else { millis })
+    let has_extra_millisecond = span.0 % Span::from_millis(10).0 == Span::from_millis(1).0;
+    Span::from_millis(span.as_millis() - u64::from(has_extra_millisecond))
 }

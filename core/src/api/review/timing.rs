@@ -1,5 +1,7 @@
 //! The times of a review's trials. A [`Fraction`] is a part of the TTL.
 //!
+//! Client A gets the lock first, and client B waits for it. A *long fault* is one that outlasts A's lease.
+//!
 //! A trial must have the same outcome in every real run, so events that decide it are kept well apart. If A's lease
 //! runs out, B holds the lock from about 100% to 180% of the TTL, and a long fault ends in the middle of that.
 //!
@@ -32,7 +34,7 @@ pub(super) const TIMELY_EXTENSION: [Fraction; 2] = [Fraction::percent(50), Fract
 /// A's work before and after it extends a lease that B has taken over.
 pub(super) const LATE_EXTENSION: [Fraction; 2] = [LONG_FAULT_END, Fraction::percent(10)];
 
-/// B's start, by which A has the lock.
+/// B's start time, which is late enough for A to have the lock.
 pub(super) const WAITER_START: Fraction = Fraction::percent(10);
 /// B's start after a failover. Its Redis client needs time to reconnect.
 pub(super) const WAITER_START_AFTER_FAILOVER: Fraction = Fraction::percent(40);
@@ -63,17 +65,20 @@ pub(super) const REFUSED_WRITES: Fraction = Fraction::percent(30);
 pub(super) const SLOW_COMMAND: Fraction = Fraction::percent(20);
 /// The duration of a restart or a failover.
 pub(super) const DOWNTIME: Fraction = Fraction::percent(2);
-/// A replication lag that loses the last write in a failover. With the default lag, that is a race on real servers.
+/// A replication lag at which a failover reliably loses the last write. With the default lag, real servers sometimes
+/// replicate it in time.
 pub(super) const SHORT_LAG: Fraction = Fraction::percent(4);
 /// A replication lag that loses the whole acquisition in a failover.
 pub(super) const LONG_LAG: Fraction = Fraction::percent(50);
 
 /// The error of a skewed clock.
 pub(super) const CLOCK_SKEW: Fraction = Fraction::times(2);
-/// The start of a trial with a slow clock, which must never read a time before the Unix epoch.
+/// The clients' start time if a clock is behind by [`CLOCK_SKEW`]. Runs begin at the Unix epoch, and that clock must
+/// never read an earlier time.
 pub(super) const SLOW_CLOCK_START: Fraction = Fraction::percent(250);
 
-/// The latency in a race. Both first commands are then executed before either client sends its second.
+/// The network latency when both clients start together. It ensures that both of their first commands are executed
+/// before either sends its second.
 pub(super) const RACE_LATENCY: Fraction = Fraction::percent(1);
 /// The upper limit of [`RACE_LATENCY`].
 pub(super) const MAX_RACE_LATENCY: Span = Span::from_millis(10);
@@ -83,4 +88,4 @@ pub(super) const PAST_SOCKET_TIMEOUT: Span = Span::from_secs(7);
 /// A lease that lasts through [`PAST_SOCKET_TIMEOUT`] without a renewal.
 pub(super) const LONG_LEASE: Span = Span::from_secs(15);
 /// B's start and work time with a [`LONG_LEASE`].
-pub(super) const LONG_LEASE_WAITER: Span = Span::from_millis(500);
+pub(super) const LONG_LEASE_WAITER_TIME: Span = Span::from_millis(500);

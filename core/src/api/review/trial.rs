@@ -17,10 +17,10 @@ pub(super) const HOLDER: ClientId = ClientId(0);
 /// Client B, which waits for A.
 pub(super) const WAITER: ClientId = ClientId(1);
 
-/// One run of a review. Simulated locks and real programs get the same trials, with the same ids.
+/// One test case of a review. Simulated locks and real programs get the same trials, with the same ids.
 #[derive(Clone, Debug)]
 pub(super) struct Trial {
-    /// `WHERE/WHAT`, such as `release-1/pause`.
+    /// The id, as `place/name`. For example, `release-1/pause` is a pause at the first command of the release.
     pub id: String,
     /// The workload or fault, in words.
     pub title: Text,
@@ -52,15 +52,15 @@ pub(super) enum TrialKind {
     Fault,
     /// One node of a quorum refuses or resets connections, which a lone client must tolerate.
     FailedNode,
-    /// One node of a quorum goes down during contention.
-    DyingNode,
-    /// One node of a quorum answers late or never, which the last client must tolerate.
+    /// One node of a quorum goes down while A holds the lock and B waits.
+    NodeCrashWhileHeld,
+    /// One node of a quorum answers late or never, which the client that starts last must tolerate.
     SilentNode,
     /// A model-checking search with one fault of this class.
     Search(FaultClass),
 }
 
-/// A history from which the review plans its trials or measures the thresholds.
+/// Identifies a trial whose history the review uses to plan other trials or to measure the thresholds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Measurement {
     /// One client acquires and releases the lock.
@@ -80,7 +80,9 @@ pub(super) struct Client {
     pub work: Span,
     /// The work that follows an `extend` step, if there is one.
     pub extended_work: Option<Span>,
+    /// The time for which an acquire waits for the lock.
     pub wait: Span,
+    /// The number of times that the client acquires the lock and works.
     pub runs: u32,
     /// Whether the client calls acquire again after a failure. Not every lock keeps trying for `wait` by itself.
     pub retries: bool,
@@ -150,7 +152,9 @@ impl Trial {
         scenario.lock.ttl = self.settings.ttl;
         self.add_servers(&mut scenario, lock);
         (scenario.network.default.latency, scenario.network.default.latency_max) = (self.latency, self.latency);
-        scenario.servers.clocks.extend(self.clock_offset.map(|(client, offset)| (Machine::Client(client), offset, 0)));
+        let drift_ppm = 0;
+        let clock = self.clock_offset.map(|(client, offset)| (Machine::Client(client), offset, drift_ppm));
+        scenario.servers.clocks.extend(clock);
         scenario.faults.extend(self.fault.clone());
         // A deadline would make every polling round a new state of a search.
         let has_deadlines = !matches!(self.kind, TrialKind::Search(_));

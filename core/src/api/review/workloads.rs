@@ -2,7 +2,7 @@
 
 use super::Settings;
 use super::timing::{
-    CONTENDED_WORK, IMPATIENT_WAIT, LATE_EXTENSION, LONG_LEASE, LONG_LEASE_WAITER, LONG_WORK, MAX_RACE_LATENCY,
+    CONTENDED_WORK, IMPATIENT_WAIT, LATE_EXTENSION, LONG_LEASE, LONG_LEASE_WAITER_TIME, LONG_WORK, MAX_RACE_LATENCY,
     PAST_SOCKET_TIMEOUT, RACE_LATENCY, TIMELY_EXTENSION, VERY_LONG_WORK,
 };
 use super::trial::{Client, Measurement, Trial, TrialKind};
@@ -33,7 +33,7 @@ pub(super) fn variations(settings: Settings, renews: bool) -> Vec<Trial> {
     trials
 }
 
-/// Returns the trials of a lock that the application extends by hand.
+/// Returns the trials of a lock whose lease the application must extend itself.
 pub(super) fn extensions(settings: Settings) -> [Trial; 2] {
     let trial = |name, [before, after]: [Fraction; 2], title| {
         let mut trial = Trial::new("extend", name, title, settings).working(before);
@@ -58,12 +58,13 @@ pub(super) fn searches(settings: Settings) -> [Trial; 2] {
     ]
 }
 
+/// Returns the trial in which the waiter waits for longer than common socket timeouts.
 fn long_wait(settings: Settings) -> Trial {
     let title = tr!("A long lease and a long wait");
     let mut trial = fault_free("long-wait", title, settings).working_for(PAST_SOCKET_TIMEOUT);
     trial.settings.ttl = settings.ttl.max(LONG_LEASE);
     trial.waiter =
-        Some(Client { starts: LONG_LEASE_WAITER, work: LONG_LEASE_WAITER, wait: LONG_LEASE, ..trial.holder });
+        Some(Client { starts: LONG_LEASE_WAITER_TIME, work: LONG_LEASE_WAITER_TIME, wait: LONG_LEASE, ..trial.holder });
     trial
 }
 

@@ -1,7 +1,7 @@
 //! Estimates how often a property is violated, given the fault rates of a deployment.
 //!
-//! The job samples in stages. The first stages double the main sample, to show how the estimate converges. Each later
-//! stage samples one alternative TTL.
+//! The job samples random runs in stages. The first stages make up the *main sample*, at the scenario's own TTL. Each
+//! doubles the sample's size, to show how the estimate converges. Each later stage samples one alternative TTL.
 
 mod messages;
 mod report;
@@ -24,6 +24,9 @@ use crate::time::Span;
 /// The number of stages of the main sample. They end after 1/16, 1/8, 1/4, 1/2 and all of its runs.
 const MAIN_STAGES: usize = 5;
 
+/// An alternative TTL only adds a point to the chart, so it gets the main sample's size divided by this.
+const OTHER_TTL_RUNS_DIVISOR: u64 = 4;
+
 /// A request for a risk estimate.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RiskRequest {
@@ -31,7 +34,7 @@ pub struct RiskRequest {
     pub spec: RunSpec,
     /// The TOML text of the risk model.
     pub model: String,
-    /// The contents of the pause log, if the model refers to one.
+    /// The contents of the log of measured pauses, if the model refers to one.
     pub log: Option<String>,
     /// The properties to check, or [`Property::DEFAULT`] if empty.
     pub properties: Vec<Property>,
@@ -74,7 +77,7 @@ pub struct RiskJob {
 pub struct RiskShard {
     /// The reason why the shard stopped early, if it did.
     pub stopped: Option<StopReason>,
-    /// One tally per started stage. The last is partial if the shard was stopped.
+    /// The counts of runs and violations in each started stage. The last is partial if the shard was stopped.
     stages: Vec<Tally>,
     /// Set if a run used a command that is not modelled, which ends the job.
     error: Option<Error>,
@@ -168,8 +171,8 @@ impl RiskJob {
         self.shard.subrange(&match stage {
             0 => 0..end(0),
             1..MAIN_STAGES => end(stage - 1)..end(stage),
-            // An alternative TTL gets a quarter of the main sample's runs, and no fewer than there are strata.
-            _ => 0..(self.runs / 4).max(self.sampler(stage).strata().len() as u64),
+            // An alternative TTL needs at least one run for each stratum (a class of runs with the same faults).
+            _ => 0..(self.runs / OTHER_TTL_RUNS_DIVISOR).max(self.sampler(stage).strata().len() as u64),
         })
     }
 }

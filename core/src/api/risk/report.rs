@@ -24,7 +24,7 @@ pub struct RiskReport {
     pub model: String,
     /// The origin of the model's data. May be empty.
     pub source: String,
-    /// The number of runs in the main sample.
+    /// The number of runs in the main sample, which uses the scenario's own TTL.
     pub runs: u64,
     /// The number of runs requested, which can exceed `runs` if the job was stopped.
     pub requested_runs: u64,
@@ -41,7 +41,7 @@ pub struct RiskReport {
     pub failovers_ignored: bool,
     /// Whether sampling finished and tested the properties.
     pub conclusive: bool,
-    /// What the main sample reached. Its faults are listed in `strata`.
+    /// The coverage of the main sample. It omits the faults, which `strata` lists.
     pub coverage: CoverageReport,
     /// The estimates, in the order of the request.
     pub properties: Vec<PropertyRisk>,
@@ -69,7 +69,7 @@ pub struct PropertyRisk {
     pub convergence: Vec<ConvergencePoint>,
     /// The estimate at increasing TTLs. Empty if no alternative TTL was sampled.
     pub ttl: Vec<TtlPoint>,
-    /// The index of the stratum that could hide the most unobserved risk.
+    /// The index in [`RiskReport::strata`] of the stratum in which sampling could have missed the most risk.
     pub most_uncertain_stratum: Option<usize>,
     /// The first sampled run that violates the property, if any.
     pub replay_code: Option<ReplayCode>,
@@ -93,7 +93,9 @@ pub struct TtlPoint {
     pub acquisition: Estimate,
 }
 
-/// The results of one stratum. Its vectors are parallel to [`RiskReport::properties`].
+/// The results of one stratum: a class of runs with the same kinds of faults, which is sampled separately.
+///
+/// Its vectors are parallel to [`RiskReport::properties`].
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct StratumReport {
     /// A description of the faults in the stratum's runs.
@@ -170,14 +172,15 @@ impl RiskReport {
         })
     }
 
-    /// Returns the stratum behind the most imprecise estimate, and a sample size that would fix it.
+    /// Returns the stratum that makes an estimate most imprecise, and a sample size that would make it precise.
     ///
-    /// At that size, the bound on unobserved risk drops to the observed risk. Returns `None` if it is already close.
+    /// At that size, the bound on the risk that sampling could have missed drops to the observed risk. The size is
+    /// rounded up to one significant digit. Returns `None` if no estimate with an observed risk is imprecise.
     pub fn suggested_runs(&self) -> Option<(&StratumReport, u64)> {
         let imprecise = self.properties.iter().filter(|risk| risk.acquisition.is_imprecise());
         let factors =
             imprecise.filter_map(|risk| Some((risk, risk.acquisition.unobserved / risk.acquisition.probability?)));
-        let (risk, factor) = factors.max_by(|a, b| a.1.total_cmp(&b.1))?;
+        let (risk, factor) = factors.max_by(|(_, left), (_, right)| left.total_cmp(right))?;
         let runs = ((self.runs as f64 * factor) as u64).max(1);
         let rounded = runs.checked_next_multiple_of(10_u64.pow(runs.ilog10())).unwrap_or(runs);
         Some((&self.strata[risk.most_uncertain_stratum?], rounded))

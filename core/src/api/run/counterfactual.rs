@@ -13,41 +13,57 @@ use crate::sim::{self, Plan};
 use crate::time::Time;
 use crate::tr;
 
-/// The limits on the re-runs of one run: their number, and about how many events they may have in all.
+/// The limit on the faults and settings that are tested for one run, so that explaining it stays quick.
 const MAX_RERUNS: usize = 32;
+/// The approximate limit on the events of all re-runs together.
 const MAX_EVENTS: u64 = 400_000;
 
 /// The scenario without one fault or setting.
 struct Variant {
+    /// The fault or setting in scenario syntax, for messages.
     removed: String,
-    is_fault: bool,
+    removal: Removal,
+    /// Whether the setting is one of the lock's own.
     changes_lock: bool,
     scenario: Scenario,
+}
+
+/// The kind of thing that a [`Variant`] removes.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Removal {
+    Fault,
+    Setting,
 }
 
 /// The result of a re-run.
 struct Rerun {
     report: Report,
+    /// The root causes of its violations.
     kinds: Vec<CauseKind>,
+    /// Whether it ended before the event limit.
     is_complete: bool,
 }
 
 /// The re-runs of one run.
 struct Experiment {
     variants: Vec<(Variant, Rerun)>,
+    /// The re-run without any fault, if the scenario has several. If it has one, that re-run is in `variants`.
     fault_free: Option<Rerun>,
     has_faults: bool,
+    /// Whether every fault and setting was tested within [`MAX_RERUNS`].
     is_exhaustive: bool,
 }
 
-/// Fills in the trigger of each root cause of `run`, which executed `plan`.
-pub(super) fn add_conditions(run: &mut CheckedRun, scenario: &Scenario, plan: &Plan, choices: &ChoiceSpec) {
+/// Fills in the trigger of each root cause of `run`: the faults and settings that it needs. `run` executed `plan`.
+pub(super) fn add_triggers(run: &mut CheckedRun, scenario: &Scenario, plan: &Plan, choices: &ChoiceSpec) {
     let Some(end) = run.history.events.last().filter(|_| run.report.run_verdict.is_violation()) else { return };
+    // Unless the scenario has a time limit, a re-run may take twice as long as the run, plus time for liveness checks.
     let time_limit =
         plan.time_limit.or(Some(end.at + end.at.since(Time::START) + sim::idle_limit(plan.header.liveness_timeout)));
     let mut budget = MAX_EVENTS;
     let mut rerun = |scenario: &Scenario| {
         let plan = Plan { reorders_events: plan.reorders_events, time_limit, ..Plan::new(scenario, &plan.lock).ok()? };
+        // Each re-run gets half of the remaining budget, so that an endless one leaves some for the others.
         let run = sim::simulate(Arc::new(plan), choices.choices(), budget / 2).ok()?;
         budget = budget.saturating_sub(run.history.events.len() as u64);
         let report = check(&run.history);
@@ -55,8 +71,9 @@ pub(super) fn add_conditions(run: &mut CheckedRun, scenario: &Scenario, plan: &P
         let kinds = causes.iter().filter(|cause| !cause.properties.is_empty()).map(|cause| cause.kind).collect();
         Some(Rerun { is_complete: run.end != EndReason::EventLimit, report, kinds })
     };
-    // Simulations say something about a live run only if they reproduce its cause.
-    let baseline = (run.history.header.environment != Environment::Simulator).then(|| rerun(scenario));
+    // The re-runs are simulated, so they explain a live run only if the unchanged scenario has the same cause there.
+    let is_live = run.history.header.environment != Environment::Simulator;
+    let unchanged = if is_live { rerun(scenario) } else { None };
     let mut all = without_each_fault(scenario, &plan.header).chain(without_each_setting(scenario));
     let tried = all.by_ref().take(MAX_RERUNS);
     let experiment = Experiment {
@@ -69,7 +86,7 @@ pub(super) fn add_conditions(run: &mut CheckedRun, scenario: &Scenario, plan: &P
     };
     let corrupted = run.report.corrupting_properties(&run.history);
     for cause in run.explanation.causes.iter_mut().filter(|cause| !cause.properties.is_empty()) {
-        if baseline.as_ref().is_none_or(|rerun| rerun.as_ref().is_some_and(|rerun| rerun.has(cause) == Some(true))) {
+        if !is_live || unchanged.as_ref().is_some_and(|rerun| rerun.has(cause) == Some(true)) {
             let corrupts = cause.properties.iter().any(|property| corrupted.contains(property));
             experiment.annotate(cause, corrupts);
         }
@@ -91,19 +108,20 @@ impl Rerun {
 }
 
 impl Experiment {
-    /// Lists the faults or the settings whose removal had a certain result.
-    fn removed(&self, is_fault: bool, result: impl Fn(&Rerun) -> bool) -> Vec<&str> {
-        let matching = self.variants.iter().filter(|(variant, rerun)| variant.is_fault == is_fault && result(rerun));
+    /// Lists the faults or the settings whose removal gave a re-run that satisfies `predicate`.
+    fn removed(&self, removal: Removal, predicate: impl Fn(&Rerun) -> bool) -> Vec<&str> {
+        let matching = self.variants.iter().filter(|(variant, rerun)| variant.removal == removal && predicate(rerun));
         matching.map(|(variant, _)| variant.removed.as_str()).collect()
     }
 
+    /// Sets the trigger of `cause`, and adds to its fix the lock settings whose removal cures it.
     fn annotate(&self, cause: &mut RootCause, corrupts_data: bool) {
-        let faults = self.removed(true, |rerun| rerun.has(cause) == Some(false));
-        let settings = self.removed(false, |rerun| rerun.is_cured_of(cause));
+        let faults = self.removed(Removal::Fault, |rerun| rerun.has(cause) == Some(false));
+        let settings = self.removed(Removal::Setting, |rerun| rerun.is_cured_of(cause));
         let needed = [&faults[..], &settings].concat();
         let still_violates =
             |rerun: &Rerun| cause.properties.iter().all(|property| rerun.report.verdict(*property).is_violated());
-        let replaced = self.removed(true, |rerun| rerun.has(cause) == Some(false) && still_violates(rerun));
+        let replaced = self.removed(Removal::Fault, |rerun| rerun.has(cause) == Some(false) && still_violates(rerun));
         let needs = (!needed.is_empty()).then(|| match needed.len() {
             _ if !replaced.is_empty() => tr!(
                 "This cause requires {needed}. Without {fault}, the same properties are still violated for another reason.",
@@ -119,7 +137,7 @@ impl Experiment {
                 needed
             ),
         });
-        let harmful = self.removed(false, |rerun| {
+        let harmful = self.removed(Removal::Setting, |rerun| {
             corrupts_data && rerun.has(cause) == Some(true) && rerun.report.run_verdict == RunVerdict::DataSafe
         });
         let damage = harmful.first().map(|setting| tr!("Without {setting}, the data stays safe.", setting));
@@ -139,12 +157,14 @@ impl Experiment {
 
     /// Says what the re-runs show about the faults that are not necessary.
     fn other_faults(&self, cause: &RootCause, needs_a_fault: bool) -> Option<Text> {
-        let spare = self.removed(true, |rerun| rerun.has(cause) == Some(true));
+        let unnecessary = self.removed(Removal::Fault, |rerun| rerun.has(cause) == Some(true));
         if needs_a_fault {
-            return (!spare.is_empty()).then(|| tr!("No other single fault is necessary."));
+            return (!unnecessary.is_empty()).then(|| tr!("No other single fault is necessary."));
         }
-        let only_fault =
-            self.variants.iter().find(|(variant, _)| variant.is_fault && variant.scenario.faults.is_empty());
+        let only_fault = self
+            .variants
+            .iter()
+            .find(|(variant, _)| variant.removal == Removal::Fault && variant.scenario.faults.is_empty());
         let fault_free = self.fault_free.as_ref().or(only_fault.map(|(_, rerun)| rerun));
         Some(match !self.has_faults || fault_free?.has(cause)? {
             true => tr!("It happens without any injected fault."),
@@ -159,13 +179,13 @@ fn without_each_fault(scenario: &Scenario, header: &Header) -> impl Iterator<Ite
     (0..scenario.faults.len()).map(|index| {
         let mut scenario = scenario.clone();
         let removed = format!("`{}`", format_fault(&scenario.faults.remove(index), header));
-        Variant { removed, is_fault: true, changes_lock: false, scenario }
+        Variant { removed, removal: Removal::Fault, changes_lock: false, scenario }
     })
 }
 
 fn without_each_setting(base: &Scenario) -> impl Iterator<Item = Variant> {
     base.without_each_setting().into_iter().filter_map(|scenario| {
         let removed = format!("`{}`", base.setting_missing_from(&scenario)?);
-        Some(Variant { removed, is_fault: false, changes_lock: scenario.lock != base.lock, scenario })
+        Some(Variant { removed, removal: Removal::Setting, changes_lock: scenario.lock != base.lock, scenario })
     })
 }

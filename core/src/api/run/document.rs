@@ -16,8 +16,9 @@ impl RunResult {
         let Some(run) = self.checked() else { return (tr!("Not applicable"), Tone::Muted) };
         let (text, verdict) = (run.report.headline(), run.report.run_verdict);
         let text = if run.lateness.is_some() { tr!("{text} (the run was late)", text) } else { text };
-        let is_empty_pass = verdict == RunVerdict::NoViolations && self.passed() == Some(false);
-        (text, if is_empty_pass { Tone::Warning } else { verdict.into() })
+        // This happens if a fault had no effect, a live run was late or the expectation was not met.
+        let fails_without_violation = verdict == RunVerdict::NoViolations && self.passed() == Some(false);
+        (text, if fails_without_violation { Tone::Warning } else { verdict.into() })
     }
 
     /// Builds the report. `verbose` adds the definitions of violated properties and of metrics, and `replay_flags` is
@@ -71,13 +72,13 @@ pub struct Verdicts<'a> {
     pub violated: Vec<Property>,
     /// The properties that could not be decided.
     pub unknown: Vec<Property>,
-    /// The reason why the holders of the lock are not known, if they are not.
+    /// The reason that Locklab cannot tell who holds the lock, if that is the case.
     pub untracked: Option<&'a Text>,
     /// The properties that hold.
     pub holding: Vec<Property>,
     /// The properties that apply, but whose precondition no run reached.
     pub untested: Vec<Property>,
-    /// What the runs reached.
+    /// The coverage of the runs.
     pub coverage: &'a CoverageReport,
 }
 
@@ -137,7 +138,7 @@ fn setup(doc: &mut Document, run: &CheckedRun) {
     let header = &run.history.header;
     let overrides: Vec<String> =
         run.replay_code.iter().flat_map(|code| &code.overrides).map(Override::to_string).collect();
-    // The question quotes the original values, so overrides can make it wrong.
+    // The scenario's introductory question quotes its original values, so overrides can make it wrong.
     if overrides.is_empty() {
         doc.paragraph(&header.question);
     } else {

@@ -50,8 +50,8 @@ impl LoadedScenario {
 
     /// Returns `changed`, a modified copy of this scenario, ready to run with `lock`. Expectations no longer apply.
     ///
-    /// Its replay codes hold the differences as overrides if those decode to the same value, which is much shorter than
-    /// the whole scenario.
+    /// If overrides can express the changes exactly, the result is the original source with those overrides. This keeps
+    /// its replay codes short, because otherwise they must embed the whole scenario.
     pub fn with_changes(&self, changed: Scenario, lock: &LockSpec) -> LoadedScenario {
         let without_expectations = |scenario| Scenario { expectations: Vec::new(), ..scenario };
         let changed = without_expectations(changed);
@@ -125,7 +125,7 @@ impl LoadedScenario {
 
     /// Checks the history of a real program that took the place of the scenario's lock, or reports why there is none.
     ///
-    /// As for any substituted lock, only a plain `[expect]` table applies. There is no replay code.
+    /// Only an `[expect]` table that names no lock applies. There is no replay code.
     pub fn program_result(&self, history: Result<History, Text>) -> RunResult {
         let outcome = match history {
             Ok(history) => {
@@ -136,7 +136,9 @@ impl LoadedScenario {
             }
             Err(reason) => Outcome::NotApplicable { reason, expected_to_run: false },
         };
-        self.result(&LockSpec::program(1, false), outcome)
+        // The result uses only the lock's name, so these values do not matter.
+        let (nodes, fencing) = (1, false);
+        self.result(&LockSpec::program(nodes, fencing), outcome)
     }
 
     /// Returns the result for a lock that is incompatible with this scenario.
@@ -184,7 +186,7 @@ impl From<Scenario> for LoadedScenario {
 pub(super) fn compare_with(expectation: Option<&Expectation>, run: &CheckedRun) -> ExpectationResult {
     let Some(mut expectation) = expectation.cloned() else { return ExpectationResult::Absent };
     if run.timing == Timing::WallClock {
-        // Other expected metrics are exact values, which real timing cannot reproduce.
+        // Keep only `grants = 0`. Other expected metrics are exact values, which real timing cannot reproduce.
         expectation.metrics.retain(Expectation::is_no_grants);
     }
     let differences = expectation.compare(&run.report, &run.history).differences;

@@ -47,7 +47,7 @@ impl<'a> PreparedRun<'a> {
     /// Checks the run's history, compares it with the expectation and creates the replay code.
     pub fn finish(&self, history: History, timing: Timing) -> RunResult {
         let mut run = CheckedRun { timing, ..CheckedRun::new(history) };
-        counterfactual::add_conditions(&mut run, &self.loaded.scenario, &self.plan, &self.choices);
+        counterfactual::add_triggers(&mut run, &self.loaded.scenario, &self.plan, &self.choices);
         run.expectation = compare_with(self.loaded.expectation(self.lock), &run);
         run.replay_code = Some(ReplayCode {
             scenario: self.loaded.source.reference(),

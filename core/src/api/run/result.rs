@@ -46,7 +46,7 @@ impl RunResult {
         self
     }
 
-    /// Records why the run's timing cannot be trusted, if it cannot.
+    /// Sets [`CheckedRun::lateness`], the warning that a live run fell behind schedule.
     pub fn with_lateness(mut self, lateness: Option<Text>) -> RunResult {
         if let Outcome::Checked(run) = &mut self.outcome {
             run.lateness = lateness;
@@ -143,7 +143,7 @@ impl CheckedRun {
         }
     }
 
-    /// Returns what the run reached.
+    /// Returns the situations, faults and definition lines that the run exercised.
     pub fn coverage(&self) -> CoverageReport {
         CoverageReport::of_run(&self.report.coverage, &self.history)
     }

@@ -70,20 +70,25 @@ impl RunSpec {
         Ok((loaded, lock))
     }
 
+    /// Removes the scenario's local path, so that shards from different machines have equal specs.
+    pub fn strip_path(&mut self) {
+        self.scenario.label.clone_from(&self.scenario.name);
+    }
+
     /// Returns the spec's choices, falling back to those of the scenario.
     pub fn resolve_choices(&self, loaded: &LoadedScenario) -> ChoiceSpec {
         self.choices.clone().unwrap_or_else(|| loaded.choices(None))
     }
 }
 
-/// Creates a spec that runs a scenario value as it is.
+/// Creates a spec that runs a [`Scenario`] without overrides.
 impl From<&Scenario> for RunSpec {
     fn from(scenario: &Scenario) -> RunSpec {
         RunSpec::new(scenario.into())
     }
 }
 
-/// A scenario before overrides: the text of a file, or a value.
+/// A scenario before overrides: either the text of a file, or a [`Scenario`] value that was built in code.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ScenarioSource {
     /// The topic and file stem, such as `expiry/gc-pause`.
@@ -93,6 +98,8 @@ pub struct ScenarioSource {
     content: Content,
 }
 
+/// The text or the value of a scenario.
+///
 /// A value is written as TOML only to leave the process: in a replay code, a shard file or a message to a Web Worker.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "String", into = "String")]

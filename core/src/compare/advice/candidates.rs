@@ -26,13 +26,14 @@ pub(super) fn requirements(situation: &Situation) -> Vec<Requirement> {
             FailureMode::DropReply,
         ]);
     }
-    let with_long_work = situation.failure_modes().filter(|mode| *mode != mode.base());
+    // Each required failure mode is also required in combination with long work, where that combination exists.
+    let with_long_work = situation.failure_modes().filter(|mode| matches!(mode, FailureMode::LongWorkAnd(_)));
     failure_modes.extend(with_long_work.filter(|mode| failure_modes.contains(&mode.base())).collect::<Vec<_>>());
     if situation.task == Task::Once {
         failure_modes.push(FailureMode::Duplicate);
     }
     let requirements = failure_modes.into_iter().map(|failure_mode| Requirement { failure_mode, is_strict: false });
-    // A pause defeats mutual exclusion with any lease, so only server failures are held to the strict standard.
+    // A pause defeats mutual exclusion with any lease, so mutual exclusion is required only under server failures.
     let server_failures =
         [FailureMode::Failover, FailureMode::CrashDataLoss, FailureMode::ClockServer, FailureMode::ClockMajority];
     let server_failures = server_failures.into_iter().filter(|_| situation.impact == Impact::FinancialLoss);
@@ -43,7 +44,7 @@ pub(super) fn requirements(situation: &Situation) -> Vec<Requirement> {
 pub(super) fn candidates(situation: &Situation) -> Vec<Mechanism<'static>> {
     let mut candidates = lock_free(situation);
     let locks = available_locks(situation);
-    // If correctness is at stake, prefer a lock that is backed by a guard.
+    // If correctness is at stake, prefer a lock together with a guard (a check at the resource).
     if situation.impact > Impact::WastedWork {
         candidates.extend(locks.iter().filter_map(|lock| with_guard(lock, situation.check)));
     }

@@ -43,9 +43,10 @@ pub struct Evidence {
     pub is_strict: bool,
 }
 
+/// The number of other suitable mechanisms that the advice names.
 const MAX_ALTERNATIVES: usize = 2;
 
-/// The longest work, in TTLs, that is run without faults.
+/// The longest work, in TTLs, that is simulated for [`FailureMode::LongWork`], which needs few runs.
 const MAX_WORK: Fraction = Fraction::times(100);
 
 impl Situation {
@@ -54,7 +55,8 @@ impl Situation {
         self.timing.with_work_limit(if failure_mode == FailureMode::LongWork { MAX_WORK } else { LONG_WORK })
     }
 
-    /// Returns the failure modes to consider. A known work time applies to all, so none needs a long-work version.
+    /// Returns the failure modes to consider. If the user gave a work time, every run uses it, so the combinations with
+    /// long work would be duplicates.
     fn failure_modes(&self) -> impl Iterator<Item = FailureMode> {
         FailureMode::ALL.into_iter().filter(|mode| self.timing.work().is_none() || *mode == mode.base())
     }
@@ -73,12 +75,8 @@ impl Advice {
 }
 
 impl Evidence {
-    fn new(
-        mechanism: Mechanism<'static>,
-        failure_mode: FailureMode,
-        is_strict: bool,
-        situation: &Situation,
-    ) -> Evidence {
+    fn new(mechanism: Mechanism<'static>, requirement: Requirement, situation: &Situation) -> Evidence {
+        let Requirement { failure_mode, is_strict } = requirement;
         let cell = Cell { mechanism, failure_mode };
         let result = cell
             .decide(situation.timing_under(failure_mode))
@@ -114,11 +112,13 @@ pub fn advise(situation: &Situation) -> Advice {
         }
     }
     if accepted.is_empty() {
+        // No candidate meets every requirement, so recommend those that do least badly.
         let all = evaluate_all(&rejected, &requirements, situation);
         let best_score = all.iter().map(|(_, reasons)| failure_score(reasons)).min();
         let (best, worse): (Vec<_>, Vec<_>) =
             all.into_iter().partition(|(_, reasons)| Some(failure_score(reasons)) == best_score);
-        rejected = worse.iter().map(|(_, others)| decisive_failure(others, &best[0].1)).collect();
+        let (_, best_reasons) = &best[0];
+        rejected = worse.iter().map(|(_, reasons)| decisive_failure(reasons, best_reasons)).collect();
         accepted = best;
     }
     let mut accepted = accepted.into_iter();
@@ -139,7 +139,7 @@ fn evaluate(
     situation: &Situation,
 ) -> Result<Vec<Evidence>, Box<Evidence>> {
     let evidence = |requirement: &Requirement| {
-        let evidence = Evidence::new(mechanism, requirement.failure_mode, requirement.is_strict, situation);
+        let evidence = Evidence::new(mechanism, *requirement, situation);
         if evidence.passes() { Ok(evidence) } else { Err(Box::new(evidence)) }
     };
     requirements.iter().map(evidence).collect()
@@ -153,9 +153,7 @@ fn evaluate_all(
 ) -> Vec<(Mechanism<'static>, Vec<Evidence>)> {
     let evaluate_one = |evidence: &Evidence| {
         let mechanism = evidence.cell.mechanism;
-        let reasons = requirements
-            .iter()
-            .map(|requirement| Evidence::new(mechanism, requirement.failure_mode, requirement.is_strict, situation));
+        let reasons = requirements.iter().map(|requirement| Evidence::new(mechanism, *requirement, situation));
         (mechanism, reasons.collect())
     };
     rejected.iter().map(evaluate_one).collect()
@@ -189,8 +187,8 @@ fn remaining_risks(
         .failure_modes()
         .filter(|failure_mode| !requirements.iter().any(|requirement| requirement.failure_mode == *failure_mode));
     let others = others
-        .map(|failure_mode| Evidence::new(choice, failure_mode, false, situation))
-        // A workload that fails by itself is already among the required risks, as `long-work`.
+        .map(|failure_mode| Evidence::new(choice, Requirement { failure_mode, is_strict: false }, situation))
+        // If the work alone corrupts data, the `long-work` requirement has already reported that.
         .filter(|evidence| !evidence.passes() && !evidence.result.without_fault);
     required.chain(others).collect()
 }

@@ -86,7 +86,8 @@ question! {
 }
 
 question! {
-    /// The cost of a duplicate execution: efficiency or correctness, in Kleppmann's terms.
+    /// The cost of a duplicate execution, from least to most severe. Kleppmann's "How to do distributed locking" makes
+    /// the same distinction between locks for efficiency and locks for correctness.
     Impact, "cost of a double execution", tr!("What happens if the operation runs twice?");
     /// Wasted work.
     WastedWork = "wasted-work", tr!("some wasted work: the lock is for efficiency");
@@ -97,7 +98,7 @@ question! {
 }
 
 question! {
-    /// The checks that the resource can enforce.
+    /// The checks that the resource can enforce. Each option includes the ones before it.
     Check, "check at the resource", tr!("Which checks can the resource enforce?");
     /// No checks.
     None = "none", tr!("none, as with a third-party API or a plain file");

@@ -43,7 +43,7 @@ impl Evidence {
                 FailureMode::CrashHolding | FailureMode::CrashMidCall => Remedy::SetTtl,
                 FailureMode::Pause
                 | FailureMode::PauseAfterCheck
-                | FailureMode::HungTask
+                | FailureMode::PauseWork
                 | FailureMode::DelayRequest
                 | FailureMode::DelayRelease => Remedy::LimitHoldTime,
                 _ if self.result.verdict == CellVerdict::Stuck => Remedy::SetTtl,

@@ -2,7 +2,6 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::locks::{Capability, LockClient};
 use crate::scenario::FaultType;
 use crate::sim::{NotApplicable, Plan};
 use crate::tr;
@@ -161,13 +160,11 @@ impl Plan {
     /// Returns [`NotApplicable`] if a class needs a replica, a watchdog or Redis, and there is none.
     pub fn check_budget(&self, budget: FaultBudget) -> Result<(), NotApplicable> {
         let lock = &self.lock.name;
-        let mut clients = self.clients.iter().flat_map(|client| client.initial_worker.locks());
-        let has_watchdog = clients.any(|client| client.supports(Capability::Watchdog));
         let problem = budget.iter().find_map(|(class, _)| match class {
             FaultClass::Failover if !self.is_replicated => {
                 Some(tr!("failover requires a replica, but lock {lock} has none in this scenario", lock))
             }
-            FaultClass::PauseRenewal if !has_watchdog => {
+            FaultClass::PauseRenewal if !self.header.has_watchdog => {
                 Some(tr!("pause-renewal requires a watchdog, but lock {lock} has none", lock))
             }
             _ if class.case().0.requires_redis() && !self.topology.is_redis() => {
