@@ -79,7 +79,8 @@ impl Sessions {
                     Arc::new(if command.name() == "SELECT" { Command::new(["SELECT", "0"]) } else { command });
                 session.queue.push_back((command.clone(), phase_of(&command, id.address)));
             }
-            // Keep a broken connection until the simulator has its next lock command, so that the history shows it.
+            // If a broken connection still has a lock command to send, keep it until `next_output` has passed that
+            // command to the simulator. The history then shows the attempt.
             if (!proxy.is_open(id) || target(id.address) != Some(session.node)) && !session.has_lock_command() {
                 self.abandoned.extend(session.in_flight);
                 closed.push(id);

@@ -1,4 +1,6 @@
-//! An adapter's lease renewal commands. They are learned in a separate run, because the warm-up is too short to renew.
+//! An adapter's lease renewal commands.
+//!
+//! They are learned in a separate run. The warm-up, one acquire and release before each run, ends before any renewal.
 
 use std::collections::BTreeSet;
 

@@ -1,7 +1,8 @@
 //! Estimates how far a wall-clock run can lag behind its schedule without a change in its outcome.
 //!
-//! The scenario is simulated with random message delays and postponed faults. The tolerance is the largest delay that
-//! leaves the outcome unchanged. A time scale (speed-up) that leaves less than 100 ms of tolerance is rejected.
+//! The scenario is simulated with random message delays and postponed faults. The *tolerance*, which reports call
+//! the timing margin, is the largest delay that leaves the outcome unchanged. A time scale (speed-up) that leaves less
+//! than 100 ms of tolerance is rejected.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -18,7 +18,7 @@ pub enum Remedy {
     IdempotencyTable,
     /// Deduplicate requests at the resource.
     IdempotencyKey,
-    /// Move the counter to durable storage.
+    /// Keep the protected counter, such as the stock, in a database instead of Redis.
     DurableCounter,
     /// Issue fencing tokens from a durable service.
     DurableTokens,

@@ -62,6 +62,7 @@ impl Keyspace {
             clock_offsets.push(measure_clock_offset(&mut master.connection)?);
         }
         let current = deployment.master_of(hash_slot(probe.as_bytes()));
+        // This only tests permissions: the probe key does not exist, so `SET XX` and `DEL` change nothing.
         for args in [&["SET", &probe, "", "XX"][..], &["EVAL", "return 1", "1", &probe], &["DEL", &probe]] {
             deployment.masters[current].connection.query(args)?;
         }
