@@ -159,13 +159,21 @@ impl Choices {
     ///
     /// Faults and arrivals are not recorded, because a counterexample is replayed with them written into the scenario.
     pub fn choose(&mut self, kind: ChoiceKind, count: u32) -> u32 {
+        let index = self.choose_unrecorded(kind, count);
+        if !matches!(kind, ChoiceKind::Fault | ChoiceKind::Duration | ChoiceKind::Arrival) {
+            self.record(count, index);
+        }
+        index
+    }
+
+    /// Like [`Choices::choose`], but leaves it to the caller to [record](Choices::record) what a replay needs.
+    ///
+    /// A replayed order can exceed `count`, because a search tries more orders than a random run.
+    pub fn choose_unrecorded(&mut self, kind: ChoiceKind, count: u32) -> u32 {
         if count < 2 {
             return 0;
         }
-        let at = self.position;
-        let is_recorded = !matches!(kind, ChoiceKind::Fault | ChoiceKind::Duration | ChoiceKind::Arrival);
-        self.position += u32::from(is_recorded);
-        let index = match &mut self.source {
+        match &mut self.source {
             Source::Default => 0,
             Source::Seeded(rng) => below(rng, count),
             Source::Swarm { rng, rates } => {
@@ -185,9 +193,10 @@ impl Choices {
             Source::Sampled { rng, delays } if kind == ChoiceKind::Delay => sample_cdf(rng, delays).min(count - 1),
             Source::Sampled { rng, .. } => below(rng, count),
             Source::Replayed { recorded, next } => match recorded.get(*next) {
-                Some(choice) if choice.at == at => {
+                Some(choice) if choice.at == self.position => {
                     *next += 1;
-                    choice.index.min(count - 1)
+                    let is_order = matches!(kind, ChoiceKind::Order | ChoiceKind::Reorder);
+                    if is_order { choice.index } else { choice.index.min(count - 1) }
                 }
                 _ => 0,
             },
@@ -196,18 +205,15 @@ impl Choices {
                 choice_points.push(ChoicePoint { kind, count });
                 index.min(count - 1)
             }
-        };
-        if index > 0 && is_recorded {
-            self.recorded.push(Choice { at, index });
         }
-        index
     }
 
-    /// Takes the default at a choice point that a search has pruned. The point is still counted, so that positions
-    /// match in a replay, which does not prune.
-    pub fn skip(&mut self, count: u32) -> u32 {
+    /// Records the result of a choice point with `count` alternatives, so that a replay repeats it.
+    pub fn record(&mut self, count: u32, index: u32) {
+        if index > 0 {
+            self.recorded.push(Choice { at: self.position, index });
+        }
         self.position += u32::from(count > 1);
-        0
     }
 
     /// Returns the non-default choices made so far.

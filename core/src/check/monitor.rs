@@ -29,6 +29,9 @@ pub enum Status {
 /// A state machine that checks one property.
 ///
 /// Its checking state should be bounded, because searches hash it. Details for reports belong in `Evidence`.
+///
+/// Its result must not depend on the order of a grant event and a simultaneous event of a client other than the holder,
+/// unless that is a grant event too. Node symmetry tries only some of those orders.
 pub trait PropertyMonitor {
     /// Advances time from `state.now` to the later time `until`, with no events in between.
     fn elapse(&mut self, _state: &RunState, _until: Time) {}

@@ -91,6 +91,15 @@ impl Client {
     pub fn depends_on_wall_clock(&self) -> bool {
         self.machine.as_dyn().depends_on_wall_clock()
     }
+
+    /// Returns whether a search may treat the nodes as interchangeable. That requires a client that
+    ///
+    /// - sends each command to its nodes at once, and ends up in the same state whatever the order of the replies;
+    /// - changes no other client's records, and gets no pushed messages;
+    /// - hashes its requests with [`NodeId::hash_part`](crate::wire::NodeId::hash_part).
+    pub fn treats_nodes_alike(&self) -> bool {
+        self.machine.as_dyn().treats_nodes_alike()
+    }
 }
 
 impl LockClient for Client {
@@ -141,11 +150,14 @@ impl Hash for Client {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         // Each input overwrites the time before it is used.
         let Context { now: _, wall: _, renewal_starved, request_ids, outputs } = &self.context;
-        (renewal_starved, outputs).hash(hasher);
-        self.machine.hash(&mut RelativeHasher {
-            origin: Origin::NextRequest,
-            current: request_ids.next.into(),
-            hasher,
-        });
+        let hasher = &mut RelativeHasher { origin: Origin::NextRequest, current: request_ids.next.into(), hasher };
+        (renewal_starved, outputs.len()).hash(hasher);
+        for output in outputs {
+            match output {
+                Output::Send { to, .. } => to.hash_part(hasher, |hasher| output.hash(hasher)),
+                _ => output.hash(hasher),
+            }
+        }
+        self.machine.hash(hasher);
     }
 }

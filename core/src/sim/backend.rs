@@ -92,6 +92,10 @@ pub trait Backend {
     fn server_digest(&self, _at: NodeContext<'_>) -> Option<u64> {
         None
     }
+    /// Executes commands on a copy of a server, if the backend can. Returns its digest afterwards, and the replies.
+    fn dry_run(&self, _at: NodeContext<'_>, _calls: &[(ClientId, &Arc<Command>)]) -> Option<(u64, Vec<Reply>)> {
+        None
+    }
     /// Removes everything that has expired according to the server's clock.
     fn expire(&mut self, at: NodeContext<'_>) -> Result<Executed, Self::Error>;
     /// Returns all records of a server. Called after a change that may affect every key, such as a clock step.

@@ -59,7 +59,7 @@ impl<B: Backend, S: Sink> World<B, S> {
                 if !self.is_running(client) {
                     // A fault hit between the reply's arrival and its handling. Defer the reply until the client
                     // resumes.
-                    self.client(client).backlog.push(ClientItem::DeferredReply { request, reply });
+                    self.client(client).backlog.push(ClientItem::DeferredReply { node, phase, request, reply });
                     return Ok(());
                 }
                 // The server's reply cache usually holds a reference, so trying to unwrap the `Arc` is pointless.
@@ -73,7 +73,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             ClientItem::Disconnected { request } => Input::Disconnected { request },
             ClientItem::Refused { request } => Input::Refused { request },
             ClientItem::Local(input) => Arc::unwrap_or_clone(input),
-            ClientItem::DeferredReply { request, reply } => {
+            ClientItem::DeferredReply { request, reply, .. } => {
                 Input::Reply { request, reply: Arc::unwrap_or_clone(reply) }
             }
         };

@@ -2,6 +2,8 @@
 
 use std::hash::Hasher;
 
+use crate::wire::HashMark;
+
 /// A non-cryptographic 64-bit hasher whose result is independent of pointer width and byte order.
 ///
 /// States consist of many small fields, so writes are buffered and mixed in one block at a time.
@@ -24,7 +26,7 @@ const FACTORS: [u64; 2] = [0x9e37_79b9_7f4a_7c15, 0xd6e8_feb8_6659_fd93];
 const USIZE_ESCAPE: usize = u8::MAX as usize;
 
 impl Fingerprint {
-    pub fn new() -> Fingerprint {
+    pub(crate) fn new() -> Fingerprint {
         Fingerprint { lanes: SEEDS, buffer: [0; BLOCK_BYTES], length: 0 }
     }
 
@@ -90,6 +92,12 @@ impl Hasher for Fingerprint {
     #[inline]
     fn write_u64(&mut self, word: u64) {
         self.push(word, WORD_BYTES);
+    }
+
+    /// Only a [`HashMark`] is written as an `i128`.
+    #[inline]
+    fn write_i128(&mut self, mark: i128) {
+        self.push(mark as u64, HashMark::BYTES);
     }
 
     /// Uses a compact encoding, because lengths and enum discriminants are frequent and small.

@@ -16,8 +16,8 @@ use crate::resource::{Resource, ResourceRequest};
 use crate::servers::Unsupported;
 use crate::servers::redis::{self, ClusterView, Effect, Persisted, Redis};
 use crate::time::{LocalTime, Time};
-use crate::wire::{ClientId, NodeId, Records, Reply, RequestId};
-use crate::worker::{Input, Output, Worker};
+use crate::wire::{ClientId, Command, NodeId, Records, Reply, RequestId};
+use crate::worker::{Input, Output, RequestAge, Worker};
 
 /// A [`Backend`] made of in-memory models of the clients, the servers and the resource.
 #[derive(Educe, Debug)]
@@ -104,7 +104,7 @@ impl Model {
     }
 
     /// See [`Worker::request_age`].
-    pub(super) fn request_age(&self, client: ClientId, request: RequestId) -> u32 {
+    pub(super) fn request_age(&self, client: ClientId, request: RequestId) -> RequestAge {
         self.workers[usize::from(client.0)].request_age(request)
     }
 
@@ -258,6 +258,16 @@ impl Backend for Model {
         let mut hasher = Fingerprint::new();
         self.hash_server(at, &mut hasher);
         Some(hasher.finish())
+    }
+
+    fn dry_run(&self, at: NodeContext<'_>, calls: &[(ClientId, &Arc<Command>)]) -> Option<(u64, Vec<Reply>)> {
+        let mut copy = self.clone();
+        let reply = |&(client, command): &(ClientId, &Arc<Command>)| {
+            let Ok(executed) = copy.execute(Call { at, client: Some(client), command });
+            if let Response::Reply(reply) = executed.response { Some(reply) } else { None }
+        };
+        let replies = calls.iter().map(reply).collect::<Option<_>>()?;
+        Some((copy.server_digest(at)?, replies))
     }
 
     fn expire(&mut self, at: NodeContext<'_>) -> Result<Executed, Infallible> {

@@ -17,6 +17,14 @@ impl Rank {
     }
 }
 
+/// Identifies one of the events at the next instant.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Place {
+    pub rank: Rank,
+    /// The number of events of that rank before it.
+    pub depth: u32,
+}
+
 #[derive(Clone, Debug)]
 struct Entry<T> {
     at: Time,
@@ -95,36 +103,35 @@ impl<T> Queue<T> {
         self.entries.iter().map(|entry| (entry.at, entry.rank, &entry.item))
     }
 
-    /// Counts the distinct ranks at the next instant. These are the alternatives of an ordering choice.
-    pub fn simultaneous_ranks(&self) -> u32 {
-        let Some(next) = self.entries.last() else { return 0 };
-        let same = self.entries.iter().rev().take_while(|entry| entry.at == next.at);
-        let mut count = 0;
-        let mut rank = None;
-        for entry in same {
-            if rank != Some(entry.rank) {
-                rank = Some(entry.rank);
-                count += 1;
-            }
-        }
-        count
+    /// Iterates over the distinct ranks at the next instant. These are the alternatives of an ordering choice.
+    pub fn ranks(&self) -> impl Iterator<Item = Rank> {
+        let mut previous = None;
+        self.at_next_instant().map(|entry| entry.rank).filter(move |rank| previous.replace(*rank) != Some(*rank))
     }
 
-    /// Removes the first event of the `index`-th distinct rank at the next instant.
-    pub fn pop_rank(&mut self, index: u32) -> Option<T> {
-        let Entry { at, mut rank, .. } = *self.entries.last()?;
-        let (mut position, mut seen) = (self.entries.len() - 1, 0);
-        for (candidate, entry) in self.entries.iter().enumerate().rev() {
-            if entry.at != at || seen == index {
-                break;
-            }
-            if entry.rank != rank {
-                rank = entry.rank;
-                position = candidate;
-                seen += 1;
-            }
-        }
-        Some(self.entries.remove(position).item)
+    /// Counts the [`Queue::ranks`].
+    pub fn simultaneous_ranks(&self) -> u32 {
+        self.ranks().count() as u32
+    }
+
+    /// Iterates over the events of `rank` at the next instant, in order.
+    pub fn events_of(&self, rank: Rank) -> impl Iterator<Item = &T> {
+        self.at_next_instant().filter(move |entry| entry.rank == rank).map(|entry| &entry.item)
+    }
+
+    /// Removes an event of the next instant.
+    ///
+    /// # Panics
+    ///
+    /// Panics if there is no such event.
+    pub fn remove(&mut self, Place { rank, depth }: Place) -> T {
+        let first = self.at_next_instant().position(|entry| entry.rank == rank).expect("the rank has an event");
+        self.entries.remove(self.entries.len() - 1 - first - depth as usize).item
+    }
+
+    fn at_next_instant(&self) -> impl Iterator<Item = &Entry<T>> {
+        let next = self.entries.last().map(|entry| entry.at);
+        self.entries.iter().rev().take_while(move |entry| Some(entry.at) == next)
     }
 }
 
@@ -142,7 +149,7 @@ mod tests {
         queue.push(Time(5), Rank(2), "a2");
         assert_eq!(queue.pop(), Some("first"));
         assert_eq!(queue.simultaneous_ranks(), 2);
-        assert_eq!(queue.clone().pop_rank(1), Some("b1"));
+        assert_eq!(queue.clone().remove(Place { rank: Rank(3), depth: 1 }), "b2");
         let rest: Vec<_> = std::iter::from_fn(|| queue.pop()).collect();
         assert_eq!(rest, ["a1", "a2", "b1", "b2"]);
     }

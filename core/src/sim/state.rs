@@ -70,9 +70,34 @@ pub(super) enum ClientItem {
     Local(Arc<Input>),
     /// A reply whose arrival was already reported when the client was paused.
     DeferredReply {
+        node: NodeId,
+        phase: Phase,
         request: RequestId,
         reply: Arc<Reply>,
     },
+}
+
+impl Pending {
+    /// Returns the node and the phase of a command or a reply.
+    pub fn route(&self) -> Option<(NodeId, Phase)> {
+        match self {
+            Pending::Request { node, message, .. } => Some((*node, message.phase)),
+            Pending::Client { item, .. } => item.route(),
+            _ => None,
+        }
+    }
+}
+
+impl ClientItem {
+    /// Returns the node and the phase of a reply.
+    pub fn route(&self) -> Option<(NodeId, Phase)> {
+        match *self {
+            ClientItem::Reply { node, phase, .. } | ClientItem::DeferredReply { node, phase, .. } => {
+                Some((node, phase))
+            }
+            _ => None,
+        }
+    }
 }
 
 /// An in-flight command.

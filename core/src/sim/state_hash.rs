@@ -8,6 +8,7 @@
 //! destructured without `..`, with a reason for each ignored field. `tests/it/explore/state_hash.rs` tests the result.
 
 use std::hash::{Hash, Hasher};
+use std::mem::discriminant;
 
 use super::adversary::{
     ActiveFault, Adversary, ArrivalState, DelayedMessage, EndWindow, FaultBudget, FaultClass, FaultEnd,
@@ -17,6 +18,7 @@ use super::state::{Blocked, ClientItem, ClientState, Message, NodeState, Pending
 use super::trigger::ArmedFault;
 use super::world::World;
 use super::{Model, NodeContext};
+use crate::history::Phase;
 use crate::locks::Ownership;
 use crate::resource::ResourceRequest;
 use crate::scenario::Topology;
@@ -65,22 +67,24 @@ impl<S: Sink> World<Model, S> {
             self.hash_client(ClientId(index as u16), client, hasher);
         }
         for (index, node) in nodes.iter().enumerate() {
-            self.hash_node(NodeId(index as u8), node, hasher);
+            let id = NodeId(index as u8);
+            id.hash_part(hasher, |hasher| self.hash_node(id, node, hasher));
         }
-        for (at, rank, item) in queue.iter() {
-            self.micros_until(Some(at)).hash(hasher);
-            rank.hash(hasher);
-            self.hash_pending(item, hasher);
-        }
+        let events = queue
+            .iter()
+            .map(|(at, rank, item)| ((self.micros_until(Some(at)), rank, discriminant(item)), item.route(), item));
+        hash_in_batches(events, hasher, |item, hasher| self.hash_pending(item, hasher));
+        // Without replication, a lease never moves and no master changes.
+        let is_replicated = matches!(self.plan.topology, Topology::Replicated { .. });
         for tracker in grants {
             // Grant ids and creation numbers are only labels.
             for (_, Ownership { holder, mode, expires_at, lease_id: (node, _) }) in tracker.active() {
-                (holder, mode, self.micros_until(*expires_at), node).hash(hasher);
+                (holder, mode, self.micros_until(*expires_at), is_replicated.then_some(node)).hash(hasher);
             }
             tracker.writers.hash(hasher);
             hasher.write_u8(0xfe);
         }
-        (shards, partitions, observer).hash(hasher);
+        (is_replicated.then_some(shards), partitions, observer).hash(hasher);
         if let Some(adversary) = adversary {
             self.hash_adversary(adversary, hasher);
         }
@@ -127,6 +131,7 @@ impl<S: Sink> World<Model, S> {
             last_race: _,
             last_machine: _,
             local_client: _,
+            symmetry: _, // See `completing_client`.
             // Depends only on whether the arrivals are free.
             profile: _,
         } = adversary;
@@ -141,7 +146,7 @@ impl<S: Sink> World<Model, S> {
                 }
             }
         }
-        (*last_dispatch == Some(self.now)).hash(hasher);
+        (*last_dispatch == Some(self.now), self.completing_client()).hash(hasher);
         (offer.is_some(), absent, started.is_empty()).hash(hasher);
         if adversary.has_open_times() {
             polls.hash(hasher);
@@ -186,12 +191,15 @@ impl<S: Sink> World<Model, S> {
             (lock, holds - hold).hash(hasher);
         }
         for (request, node) in outstanding {
-            (self.backend.request_age(id, *request), node).hash(hasher);
+            let request = self.backend.request_age(id, *request);
+            match node {
+                Some(node) => node.hash_part(hasher, |hasher| request.hash(hasher)),
+                None => request.hash(hasher),
+            }
         }
         hasher.write_u8(0xfd);
-        for item in backlog {
-            self.hash_client_item(id, item, hasher);
-        }
+        let backlog = backlog.iter().map(|item| ((), item.route(), item));
+        hash_in_batches(backlog, hasher, |item, hasher| self.hash_client_item(id, item, hasher));
         if *up {
             self.backend.hash_worker(id, clock.read(self.now), hasher);
         }
@@ -251,7 +259,6 @@ impl<S: Sink> World<Model, S> {
     }
 
     fn hash_pending<H: Hasher>(&self, item: &Pending, hasher: &mut H) {
-        std::mem::discriminant(item).hash(hasher);
         match item {
             Pending::Client { client, incarnation, item } => {
                 (*client, self.is_current_incarnation(*client, *incarnation)).hash(hasher);
@@ -299,12 +306,13 @@ impl<S: Sink> World<Model, S> {
     }
 
     fn hash_client_item<H: Hasher>(&self, client: ClientId, item: &ClientItem, hasher: &mut H) {
-        std::mem::discriminant(item).hash(hasher);
+        discriminant(item).hash(hasher);
         match item {
             ClientItem::Timer { generation } => {
                 (self.clients[usize::from(client.0)].timer_generation == *generation).hash(hasher);
             }
-            ClientItem::Reply { node, request, phase, reply } => {
+            ClientItem::Reply { node, request, phase, reply }
+            | ClientItem::DeferredReply { node, request, phase, reply } => {
                 (*node, self.backend.request_age(client, *request), *phase, reply).hash(hasher);
             }
             ClientItem::ResourceReply { request, outcome } => {
@@ -315,9 +323,28 @@ impl<S: Sink> World<Model, S> {
             ClientItem::Disconnected { request } | ClientItem::Refused { request } => {
                 self.backend.request_age(client, *request).hash(hasher)
             }
-            ClientItem::DeferredReply { request, reply } => {
-                (self.backend.request_age(client, *request), reply).hash(hasher)
-            }
         }
     }
+}
+
+/// Hashes a sequence of `(key, route, item)`. Consecutive messages with the same key and phase form a batch, in which
+/// each message is a [part](NodeId::hash_part) of its node.
+fn hash_in_batches<K: Hash + PartialEq, T, H: Hasher>(
+    items: impl Iterator<Item = (K, Option<(NodeId, Phase)>, T)>,
+    hasher: &mut H,
+    hash_item: impl Fn(T, &mut H),
+) {
+    let mut previous = None;
+    for (key, route, item) in items {
+        let batch = Some((key, route.map(|(_, phase)| phase)));
+        if route.is_none() || batch != previous {
+            batch.hash(hasher);
+        }
+        previous = batch;
+        match route {
+            Some((node, _)) => node.hash_part(hasher, |hasher| hash_item(item, hasher)),
+            None => hash_item(item, hasher),
+        }
+    }
+    hasher.write_u8(0xfb);
 }

@@ -6,6 +6,7 @@ use std::hash::{Hash, Hasher};
 use crate::history::{ClientEvent, Event, EventKind, LockEvent, Operation, Phase, Step};
 use crate::scenario::{Milestone, Trigger};
 use crate::wire::{ClientId, Command};
+use crate::worker::RequestAge;
 
 /// A scenario fault that is waiting for its trigger.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -77,7 +78,7 @@ impl TriggerMatcher {
 
     /// Hashes the in-flight requests. `age` returns a request's canonical id, or `None` if it can no longer get a
     /// reply.
-    pub fn hash_state<H: Hasher>(&self, age: impl Fn(ClientId, u32) -> Option<u32>, hasher: &mut H) {
+    pub fn hash_state<H: Hasher>(&self, age: impl Fn(ClientId, u32) -> Option<RequestAge>, hasher: &mut H) {
         let TriggerMatcher { sent, resource_requests } = self;
         for (client, request, name) in sent {
             if let Some(age) = age(*client, *request) {

@@ -7,7 +7,7 @@ use smallvec::SmallVec;
 
 use super::adversary::Adversary;
 use super::plan::Plan;
-use super::queue::{Queue, Rank};
+use super::queue::{Place, Queue, Rank};
 use super::replication::Shard;
 use super::server::DisconnectKind;
 use super::sink::Sink;
@@ -216,22 +216,42 @@ impl<B: Backend, S: Sink> World<B, S> {
     }
 
     /// Removes the next event from the queue. The order of simultaneous events may be a choice point.
+    ///
+    /// Its index is that of a rank. A replay can add a multiple of the number of ranks, to select a later request of
+    /// the rank's first batch.
     pub(super) fn pop(&mut self) -> Pending {
-        let popped = if self.plan.reorders_events {
-            let count = self.queue.simultaneous_ranks();
-            let kind = if self.reordered_at == Some(self.now) { ChoiceKind::Reorder } else { ChoiceKind::Order };
-            let index = match self.next_is_local_fault() {
-                true => self.choices.skip(count),
-                false => self.choices.choose(kind, count),
-            };
-            if index > 0 {
-                self.reordered_at = Some(self.now);
-            }
-            self.queue.pop_rank(index)
-        } else {
-            self.queue.pop()
-        };
-        popped.expect("the queue is not empty")
+        let count = if self.plan.reorders_events { self.queue.simultaneous_ranks() } else { 1 };
+        let is_pruned = count < 2 || self.next_is_local_fault();
+        let index = if is_pruned { 0 } else { self.choices.choose_unrecorded(self.order_choice_kind(), count) };
+        if index == 0 {
+            // A replay does not prune, so the choice point still counts.
+            self.choices.record(count, 0);
+            return self.queue.pop().expect("the queue is not empty");
+        }
+        self.reordered_at = Some(self.now);
+        let rank = self.queue.ranks().nth((index % count) as usize).expect("the index is below the count");
+        let depth = Some(index / count).filter(|depth| (*depth as usize) < self.first_batch(rank).count());
+        self.take(Place { rank, depth: depth.unwrap_or(0) })
+    }
+
+    /// Removes one of the simultaneous events, and records the choice that makes [`World::pop`] do the same.
+    pub(super) fn take(&mut self, place: Place) -> Pending {
+        let count = self.queue.simultaneous_ranks();
+        let rank_index = self.queue.ranks().take_while(|rank| *rank != place.rank).count() as u32;
+        self.choices.record(count, rank_index + count * place.depth);
+        self.queue.remove(place)
+    }
+
+    /// Returns the consecutive requests of one phase with which the events of `rank` at the next instant begin.
+    pub(super) fn first_batch(&self, rank: Rank) -> impl Iterator<Item = &Pending> {
+        let mut phase = None;
+        self.queue.events_of(rank).take_while(move |item| {
+            matches!(item, Pending::Request { message, .. } if *phase.get_or_insert(message.phase) == message.phase)
+        })
+    }
+
+    pub(super) fn order_choice_kind(&self) -> ChoiceKind {
+        if self.reordered_at == Some(self.now) { ChoiceKind::Reorder } else { ChoiceKind::Order }
     }
 
     pub(super) fn dispatch(&mut self, item: Pending) -> Result<(), B::Error> {

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 pub struct ClientId(pub u16);
 
 /// The index of a server: first the master, then its replicas, then other services.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct NodeId(pub u8);
 
 /// The index of a lock, in scenario order. Most scenarios have one lock.

@@ -7,6 +7,7 @@
 mod bytes;
 mod command;
 mod digest;
+mod hash_mark;
 mod ids;
 mod keys;
 mod record;
@@ -15,6 +16,7 @@ mod reply;
 pub use bytes::Bytes;
 pub use command::Command;
 pub use digest::script_digest;
+pub use hash_mark::HashMark;
 pub use ids::{ClientId, LockId, NodeId, RequestId};
 pub use keys::{
     KEY_SPECS, KeySpec, hash_slot, hash_tag, key_positions, key_slots, shard_slots, slot_shard, tagged_key,

@@ -9,7 +9,7 @@ use std::hash::{Hash, Hasher};
 use crate::history::{LockEvent, Phase};
 use crate::locks::{ConnectionPolicy, Input, LockClient, LockRequestId, Output};
 use crate::time::{LocalTime, Span, add_span};
-use crate::wire::Reply;
+use crate::wire::{HashMark, Reply};
 
 /// The unfinished commands of one lock client.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -190,13 +190,17 @@ impl Connection {
         // The policy and the window are constant.
         let Connection { policy: _, retry_window: _, calls, transmissions, is_unlocking, timed_out } = self;
         (is_unlocking, calls.len(), timed_out.len()).hash(hasher);
-        timed_out.iter().for_each(|sent| (transmissions - sent.0).hash(hasher));
+        timed_out.iter().for_each(|sent| HashMark::Request(transmissions - sent.0).hash(hasher));
         for Call { request, send, state, deadline, retry_until, reconnects, resends } in calls {
-            (requests.wrapping_sub(request.0), send, std::mem::discriminant(state), reconnects, resends).hash(hasher);
-            [deadline, retry_until].map(|at| at.map(|at| (at - now).max(0))).hash(hasher);
-            if let CallState::InFlight(sent) = state {
-                (transmissions - sent.0).hash(hasher);
-            }
+            let Output::Send { to, .. } = send else { unreachable!("a call starts with a send") };
+            to.hash_part(hasher, |hasher| {
+                let request = HashMark::Request(requests.wrapping_sub(request.0));
+                (request, send, std::mem::discriminant(state), reconnects, resends).hash(hasher);
+                [deadline, retry_until].map(|at| at.map(|at| (at - now).max(0))).hash(hasher);
+                if let CallState::InFlight(sent) = state {
+                    HashMark::Request(transmissions - sent.0).hash(hasher);
+                }
+            });
         }
     }
 }

@@ -13,3 +13,4 @@ mod state_hash;
 pub use io::{Input, Output};
 pub use machine::Worker;
 pub use plan::{Plan, Reaction, ResourceLocation};
+pub use state_hash::RequestAge;

@@ -7,18 +7,29 @@ use super::machine::State;
 use super::slot::{RESOURCE_SLOT, Slot, split_request};
 use crate::locks::Client;
 use crate::time::{LocalTime, Span};
-use crate::wire::RequestId;
+use crate::wire::{HashMark, RequestId};
+
+/// A canonical request id: the distance from a request to its sender's request counter.
+#[derive(Clone, Copy, Debug, Hash)]
+pub enum RequestAge {
+    /// A request to the resource.
+    Resource(u32),
+    /// A request of the lock in this slot.
+    Lock(usize, HashMark),
+}
 
 impl Worker<Client> {
-    /// Returns the distance from `request` to the sender's request counter, for use as a canonical request id.
-    pub fn request_age(&self, request: RequestId) -> u32 {
-        match split_request(request) {
-            (RESOURCE_SLOT, id) => self.next_request.wrapping_sub(id.0),
-            (slot, id) => self.slots.get(slot).map_or(0, |slot| {
-                let transmissions = slot.connection.as_ref().map(|connection| connection.requests_sent());
-                transmissions.unwrap_or_else(|| slot.client.requests_sent()).wrapping_sub(id.0)
-            }),
+    /// Returns the canonical id of `request`.
+    pub fn request_age(&self, request: RequestId) -> RequestAge {
+        let (index, id) = split_request(request);
+        if index == RESOURCE_SLOT {
+            return RequestAge::Resource(self.next_request.wrapping_sub(id.0));
         }
+        let age = self.slots.get(index).map_or(0, |slot| {
+            let transmissions = slot.connection.as_ref().map(|connection| connection.requests_sent());
+            transmissions.unwrap_or_else(|| slot.client.requests_sent()).wrapping_sub(id.0)
+        });
+        RequestAge::Lock(index, HashMark::Request(age))
     }
 
     /// Hashes the worker's state, with times relative to `now` and request and hold numbers relative to the latest.

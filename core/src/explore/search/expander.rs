@@ -123,7 +123,11 @@ impl Expander<'_> {
         let progress = self.lane.replayer.step(&mut world, &choices);
         let mut suffix = PathSuffix::new(start);
         suffix.push(self.open_choice_points(&world, choices.len()));
-        if kind.is_order() && self.search.options.reductions == Reductions::On && world.last_step_was_local() {
+        if world.last_step_was_redundant() {
+            // More requests may overtake at the step's later choice points.
+            self.lane.frontier.add(&suffix);
+            self.lane.replayer.recycle(world);
+        } else if kind.is_order() && self.search.options.reductions == Reductions::On && world.last_step_was_local() {
             // Moving a local step earlier matters only if its client goes on, so the run continues only with that
             // client. The order is the first choice of its next step.
             if world.local_client_has_next_event() {

@@ -276,5 +276,8 @@ fn initial_world(plan: &Arc<Plan>, adversary: &AdversarySetup, properties: &[Pro
     let sink = CheckerSink::new(Checker::new(&plan.header, properties.iter().copied()));
     let Ok(mut world) = World::new(plan.clone(), Model::new(plan.clone()), sink, Choices::enumerated());
     adversary.attach(&mut world);
+    if adversary.reductions == Reductions::On {
+        world.allow_node_symmetry();
+    }
     Box::new(world)
 }

@@ -33,8 +33,9 @@ pub enum Arrivals {
 
 /// Whether to reduce the state space.
 ///
-/// The reductions skip dominated states, reorderings of independent steps (partial-order reduction), states between
-/// forced steps, and fault end times in repeated rounds of a retry loop.
+/// The reductions skip dominated states, reorderings of independent steps (partial-order reduction), states that
+/// differ only in the numbering of the nodes, states between forced steps, and fault end times in repeated rounds of a
+/// retry loop.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reductions {
     /// Applies all reductions.
@@ -77,6 +78,7 @@ impl SearchOptions {
 #[derive(Clone, Debug)]
 pub(in crate::explore) struct AdversarySetup {
     faults: FaultModel,
+    pub reductions: Reductions,
     scripted_profile: TimingProfile,
     free_profile: Option<TimingProfile>,
 }
@@ -98,7 +100,7 @@ impl AdversarySetup {
         }
         let free_profile =
             options.has_free_arrivals(plan).then(|| measure(&Arc::new(plan.with_simultaneous_starts()))).transpose()?;
-        Ok(AdversarySetup { faults: options.faults, scripted_profile, free_profile })
+        Ok(AdversarySetup { faults: options.faults, reductions: options.reductions, scripted_profile, free_profile })
     }
 
     /// Attaches the adversary to a new world, unless the faults are scripted.

@@ -3,6 +3,8 @@
 //! A state is *dominated* if it was already visited with a larger remaining fault budget. Every continuation is also
 //! possible from that visit, at a lower cost. The search therefore skips the rest of a run after a fault without
 //! effect, such as the crash of a finished client or the jump of an unused clock.
+//!
+//! A state with interchangeable nodes has more orders than that visit had. Its hash differs, so it is never dominated.
 
 use std::hash::{Hash, Hasher};
 
@@ -19,11 +21,10 @@ impl StateHash {
     pub fn new(world: &mut CheckedWorld, is_finished: bool) -> StateHash {
         let now = world.now();
         world.sink_mut().checker.advance(now);
-        let mut hasher = Fingerprint::new();
-        is_finished.hash(&mut hasher);
-        world.hash_state_without_budget(&mut hasher);
-        world.sink().checker.hash_state(&mut hasher);
-        StateHash(hasher)
+        StateHash(match world.symmetric_hasher() {
+            Some(hasher) => hash_into(hasher, world, is_finished).combine(),
+            None => hash_into(Fingerprint::new(), world, is_finished),
+        })
     }
 
     /// Returns the fingerprint, including the remaining fault budget.
@@ -42,4 +43,11 @@ impl StateHash {
         world.hash_budget(remaining, &mut hasher);
         hasher.finish()
     }
+}
+
+fn hash_into<H: Hasher>(mut hasher: H, world: &CheckedWorld, is_finished: bool) -> H {
+    is_finished.hash(&mut hasher);
+    world.hash_state_without_budget(&mut hasher);
+    world.sink().checker.hash_state(&mut hasher);
+    hasher
 }

@@ -82,6 +82,11 @@ pub trait StateMachine {
         true
     }
 
+    /// See [`Client::treats_nodes_alike`](super::Client::treats_nodes_alike).
+    fn treats_nodes_alike(&self) -> bool {
+        false
+    }
+
     /// Returns the IDs for the machine's requests after a start or restart.
     fn first_request_ids(&self) -> RequestIds {
         RequestIds { next: 0, step: 1 }

@@ -11,6 +11,7 @@ use std::hash::{Hash, Hasher};
 use std::ops::Deref;
 
 use crate::locks::LockRequestId;
+use crate::wire::HashMark;
 
 /// A counter from whose current value distances are measured.
 #[derive(Clone, Copy, Debug)]
@@ -51,15 +52,16 @@ macro_rules! forward {
 
 impl<H: Hasher> Hasher for RelativeHasher<H> {
     fn write_u128(&mut self, pair: u128) {
-        if pair >> u64::BITS == self.origin as u128 {
-            self.hasher.write_i64((pair as i64).saturating_sub(self.current));
-        } else {
-            self.hasher.write_u128(pair);
+        let distance = (pair as i64).saturating_sub(self.current);
+        match self.origin {
+            origin if pair >> u64::BITS != origin as u128 => self.hasher.write_u128(pair),
+            Origin::MonotonicClock | Origin::WallClock => self.hasher.write_i64(distance),
+            Origin::NextRequest => HashMark::Request((-distance) as u32).hash(&mut self.hasher),
         }
     }
 
     forward!(write(&[u8]), write_u8(u8), write_u16(u16), write_u32(u32), write_u64(u64), write_usize(usize));
-    forward!(write_i8(i8), write_i16(i16), write_i32(i32), write_i64(i64), write_isize(isize));
+    forward!(write_i8(i8), write_i16(i16), write_i32(i32), write_i64(i64), write_i128(i128), write_isize(isize));
 
     fn finish(&self) -> u64 {
         self.hasher.finish()

@@ -18,7 +18,7 @@ mod state;
 
 use std::sync::Arc;
 
-use config::{Config, Operation, Rollback};
+use config::{Config, Operation, Rollback, WaitFor};
 use round::QuorumRound;
 pub(super) use spec::{on_quorum, spec};
 use state::{Attempt, Hold, Lease, Purpose, State};
@@ -26,7 +26,7 @@ use state::{Attempt, Hold, Lease, Purpose, State};
 use super::dsl::interpreter::program::Program;
 use super::dsl::{Definition, Outcome};
 use super::machine::{Backoff, Context, Deadline, Instant, Response, StateMachine, Unhashed, earliest};
-use super::{Capability, Identity, LockRequestId, Params};
+use super::{Capability, Identity, LockRequestId, Params, TokenFormat};
 use crate::choices::ChoiceKind;
 use crate::history::{LockEvent, LockFailure, Section, Token};
 use crate::time::Span;
@@ -313,6 +313,13 @@ impl StateMachine for Redlock {
 
     fn owner_token(&self) -> Option<Arc<str>> {
         Some(self.config.token(self.acquisitions).into())
+    }
+
+    fn treats_nodes_alike(&self) -> bool {
+        // A definition's commands, like a token that all clients share, can change another client's key.
+        let Config { program, parallel, wait_for, error_is_fatal, params, .. } = &**self.config;
+        let keeps_to_own_keys = program.is_none() && params.token != TokenFormat::Fixed;
+        keeps_to_own_keys && *parallel && *wait_for == WaitFor::All && !error_is_fatal
     }
 
     fn depends_on_wall_clock(&self) -> bool {

@@ -1,5 +1,6 @@
 //! Tallies the responses to a command that is sent to several nodes.
 
+use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
 use super::config::{Config, Operation, QuorumBasis, Vote, WaitFor};
@@ -8,16 +9,16 @@ use super::state::Lease;
 use crate::history::LockFailure;
 use crate::locks::LockRequestId;
 use crate::locks::dsl::Outcome;
-use crate::locks::machine::{Context, Instant, Request, Response, Unhashed, earliest};
+use crate::locks::machine::{Context, Instant, Request, Response, earliest};
 use crate::wire::{Command, NodeId};
 
 /// One request to each of a set of nodes, and the votes received so far.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct QuorumRound {
     pub operation: Operation,
     pub lease: Lease,
     /// The command for every node, unless a lock definition supplies the commands.
-    command: Unhashed<Arc<Command>>,
+    command: Arc<Command>,
     /// The target nodes, in sending order.
     pub nodes: Vec<NodeId>,
     pub sent_count: usize,
@@ -54,7 +55,7 @@ impl QuorumRound {
             lease.until_ms = cx.wall.millis_after(lease.ttl);
         }
         let mut round = QuorumRound {
-            command: Unhashed(config.command(operation, &lease)),
+            command: config.command(operation, &lease),
             operation,
             lease,
             nodes,
@@ -183,5 +184,31 @@ impl QuorumRound {
     /// Returns the earliest deadline of any pending request.
     pub fn timeout_at(&self, config: &Config) -> Option<Instant> {
         earliest(self.pending.iter().map(|pending| pending.request.timeout_at(config.params.timeout)))
+    }
+}
+
+impl Hash for QuorumRound {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        // The command follows from the operation and the lease.
+        let QuorumRound {
+            operation,
+            lease,
+            command: _,
+            nodes,
+            sent_count,
+            pending,
+            granted,
+            against,
+            unknown,
+            first_error,
+            outcome,
+        } = self;
+        (operation, lease, sent_count, against, unknown, first_error, outcome).hash(hasher);
+        for nodes in [nodes, granted] {
+            nodes.len().hash(hasher);
+            nodes.iter().for_each(|node| node.hash_part(hasher, |_| {}));
+        }
+        pending.len().hash(hasher);
+        pending.iter().for_each(|request| request.node.hash_part(hasher, |hasher| request.hash(hasher)));
     }
 }

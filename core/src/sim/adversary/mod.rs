@@ -34,7 +34,7 @@
 //! # Reductions
 //!
 //! [`partial_order`] and [`footprint`] identify equivalent orders of simultaneous events, and [`polling`] skips end
-//! times inside retry loops.
+//! times inside retry loops. [`symmetry`] identifies states that differ only in the numbering of the nodes.
 
 mod arrivals;
 mod budget;
@@ -44,6 +44,7 @@ mod durations;
 mod footprint;
 mod partial_order;
 mod polling;
+mod symmetry;
 mod timing_profile;
 
 pub(super) use arrivals::ArrivalState;
@@ -54,6 +55,7 @@ pub use durations::FaultDurations;
 pub use footprint::Footprint;
 pub use polling::POLLING_ROUNDS;
 use polling::PollCounts;
+use symmetry::Symmetry;
 pub use timing_profile::{ProfileTruncation, TimingProfile};
 
 use std::sync::Arc;
@@ -114,6 +116,8 @@ pub(super) struct Adversary {
     pub last_machine: Option<Machine>,
     /// The client that handled the last search step, if that step was local.
     pub local_client: Option<ClientId>,
+    /// `None` unless node symmetry is enabled.
+    pub symmetry: Option<Symmetry>,
 }
 
 impl Adversary {
@@ -202,6 +206,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             footprint: Footprint::default(),
             last_machine: None,
             local_client: None,
+            symmetry: None,
         });
     }
 
@@ -285,7 +290,9 @@ impl<B: Backend, S: Sink> World<B, S> {
                 self.advance_to(queued)?;
                 let is_race = self.has_order_choice()
                     || self.adversary.as_ref().is_some_and(|adversary| adversary.last_race == Some(queued));
-                let item = self.pop();
+                let commands = self.command_count;
+                let item = self.pop_with_symmetry()?;
+                let was_overtaken = self.command_count > commands;
                 self.count_polls(&item);
                 if let Some(adversary) = &mut self.adversary {
                     adversary.last_dispatch = Some(queued);
@@ -297,7 +304,7 @@ impl<B: Backend, S: Sink> World<B, S> {
                         *last_event_at = queued;
                     }
                 }
-                let start = self.begin_step(&item, is_race);
+                let start = self.begin_step(&item, is_race).filter(|_| !was_overtaken);
                 self.dispatch(item)?;
                 self.inject_triggered()?;
                 self.end_step(start);

@@ -4,6 +4,7 @@ mod api;
 mod arrivals;
 mod envelope;
 mod naive;
+mod node_symmetry;
 mod parallel;
 mod reductions;
 mod risk;

@@ -192,6 +192,24 @@ fn reductions_change_no_answer_on_three_nodes() {
     );
 }
 
+#[test]
+#[ignore = "slow; run by cargo xtask test --all"]
+fn node_symmetry_hides_no_planted_mistake() {
+    for (mistake, faults) in [
+        ("check_validity = false", "pause=1"),
+        ("rollback = \"never\"", "drop-reply=2"),
+        ("rollback = \"granted-nodes\"", "drop-reply=2"),
+        ("quorum = \"responding\"", "drop-request=2"),
+        ("renew = \"recreate\"", "evict=2"),
+        ("", "crash-data-loss=1"),
+    ] {
+        let text = THREE_NODES.replace("@sends", mistake).replace("@clocks", "").replace("@starts", "0ms");
+        let text = text.replace("work = \"", "wait = \"3ms\"\nwork = \"");
+        let [full, reduced, violations] = compare(&text, "redlock", faults);
+        assert!(violations > 0 && reduced < full, "{mistake}: {violations} violations, {reduced} of {full} states");
+    }
+}
+
 /// Clients that start together and retry in lock-step, on three nodes if the lock needs several.
 fn lock_step(lock: &LockSpec, clients: usize) -> Scenario {
     let mut scenario = Scenario::new("lock-step", lock);

@@ -1,0 +1,71 @@
+//! Marks that tell a hasher which parts of a state belong to which node.
+//!
+//! They let the search hash a state without regard to the numbering of the nodes. `Hash` has no argument for that, so a
+//! mark is written as an `i128`, and a state must contain no other. To an ordinary hasher, a mark is just more input.
+
+use std::hash::{Hash, Hasher};
+
+use super::NodeId;
+
+/// A part of a state's hash input that depends on the numbering of the nodes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum HashMark {
+    /// The input up to the next [`HashMark::Leave`] describes this node.
+    Enter(NodeId),
+    /// See [`HashMark::Enter`].
+    Leave,
+    /// A reference to a node.
+    Node(NodeId),
+    /// A request to a node, identified by the number of requests that its sender has made since.
+    Request(u32),
+}
+
+/// The number of bits below a mark's variant number.
+const VALUE_BITS: u32 = 32;
+
+impl HashMark {
+    /// The number of bytes that a mark uses.
+    pub const BYTES: usize = 5;
+
+    /// Returns the mark that was hashed as `word`.
+    pub fn decode(word: i128) -> HashMark {
+        match word >> VALUE_BITS {
+            0 => HashMark::Enter(NodeId(word as u8)),
+            1 => HashMark::Leave,
+            2 => HashMark::Node(NodeId(word as u8)),
+            _ => HashMark::Request(word as u32),
+        }
+    }
+}
+
+impl Hash for HashMark {
+    #[inline]
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        let (variant, value): (i128, u32) = match *self {
+            HashMark::Enter(node) => (0, node.0.into()),
+            HashMark::Leave => (1, 0),
+            HashMark::Node(node) => (2, node.0.into()),
+            HashMark::Request(age) => (3, age),
+        };
+        hasher.write_i128(variant << VALUE_BITS | i128::from(value));
+    }
+}
+
+impl Hash for NodeId {
+    #[inline]
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        HashMark::Node(*self).hash(hasher);
+    }
+}
+
+impl NodeId {
+    /// Hashes a part of a state that concerns only this node.
+    ///
+    /// Consecutive parts for different nodes count as unordered, so their order must not affect the future.
+    #[inline]
+    pub fn hash_part<H: Hasher>(self, hasher: &mut H, part: impl FnOnce(&mut H)) {
+        HashMark::Enter(self).hash(hasher);
+        part(hasher);
+        HashMark::Leave.hash(hasher);
+    }
+}
