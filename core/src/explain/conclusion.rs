@@ -206,6 +206,9 @@ fn overlaps(header: &Header, all: &[Violation], metrics: &Metrics) -> Option<Tex
     const MAX_SEARCHED: usize = 256;
     let listed = all.iter().take(MAX_LISTED).map(|overlap| {
         let (clients, from, until) = (names::clients(header, &overlap.clients), overlap.from, names::until(overlap));
+        if overlap.until == from && !overlap.open {
+            return tr!("{clients} at {from}", clients, from);
+        }
         tr!("{clients} from {from} {until}", clients, from, until)
     });
     let more = (all.len() > MAX_LISTED).then(|| tr!("and more"));

@@ -38,8 +38,15 @@ fn start(explainer: &mut Explainer, lease: &Lease, mode: Mode) -> Option<Text> {
     if let Some(Token::Fencing(token)) = hold.and_then(|hold| hold.token) {
         terms = tr!("{terms} and fencing token {token}", terms, token);
     }
+    // As for the checker, a section that ends at this instant is adjacent to the new one, unless it outlasts it.
+    let ends_now = |hold: &Hold| trace.history.events.get(hold.left).is_some_and(|left| left.at <= explainer.state.now);
+    let remains = |client| {
+        let theirs = trace.hold_at(client, Some(lease.lock), lease.start);
+        theirs.is_none_or(|theirs| !ends_now(theirs) || hold.is_some_and(|own| own.left < theirs.left))
+    };
     let conflicts = |client: &ClientId| {
-        let section = explainer.state.section(*client, lease.lock).filter(|_| *client != lease.holder);
+        let section =
+            explainer.state.section(*client, lease.lock).filter(|_| *client != lease.holder && remains(*client));
         section.is_some_and(|section| section.mode == Mode::Exclusive || mode == Mode::Exclusive)
     };
     let others: Vec<ClientId> = explainer.state.iter_clients().map(|(id, _)| id).filter(conflicts).collect();

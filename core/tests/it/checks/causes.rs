@@ -176,3 +176,14 @@ fn an_expiry_that_a_busy_machine_recorded_early_is_still_an_expiry() {
     let history = History::from_jsonl(include_str!("../data/expiry-recorded-early.jsonl")).expect("a valid history");
     assert_cause(&CheckedRun::new(history), CauseKind::Pause, &["was paused"]);
 }
+
+#[test]
+fn the_explanation_has_an_overlap_only_if_the_checker_does() {
+    let adjacent = ["fault=[]", "B.starts=0s", "B.work=10001ms", "A.starts=10001ms"];
+    for (settings, overlaps) in [(&["B.work=0s"][..], true), (&adjacent, false)] {
+        let run = built_in("expiry/gc-pause", settings);
+        let is_explained = run.explanation.texts().iter().any(|text| text.english().contains("remained in the"));
+        let is_violated = run.report.verdict(Property::MutualExclusion).is_violated();
+        assert_eq!((is_violated, is_explained), (overlaps, overlaps), "{settings:?}");
+    }
+}

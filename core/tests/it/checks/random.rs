@@ -92,6 +92,21 @@ fn state_at(history: &History, millis: u64) -> (Vec<ClientId>, Vec<ClientId>) {
     (in_section, leases.into_iter().map(|(_, holder)| holder).collect())
 }
 
+/// Returns whether a client enters and leaves at one instant, while another is in the critical section.
+fn overlaps_instantly(history: &History) -> bool {
+    let mut entered = [None; 3];
+    history.events.iter().any(|Event { at, kind }| match kind {
+        EventKind::Client { client, event: ClientEvent::Entered { .. } } => {
+            entered[usize::from(client.0)] = Some(*at);
+            false
+        }
+        EventKind::Client { client, event: ClientEvent::Left { .. } } => {
+            entered[usize::from(client.0)].take() == Some(*at) && entered.iter().any(Option::is_some)
+        }
+        _ => false,
+    })
+}
+
 /// Counts lost updates. Each write appends one letter to the value that it read.
 fn count_lost_updates(history: &History) -> u64 {
     let (mut accepted, mut last) = (0, 0);
@@ -120,7 +135,7 @@ proptest! {
         prop_assert_eq!(report.metrics.overlap, Span::from_millis(overlap as u64));
         prop_assert_eq!(report.metrics.overrun, Span::from_millis(overrun as u64));
         prop_assert_eq!(report.metrics.lost_updates, count_lost_updates(&history));
-        prop_assert_eq!(report.verdict(Property::MutualExclusion).is_violated(), overlap > 0);
+        prop_assert_eq!(report.verdict(Property::MutualExclusion).is_violated(), overlap > 0 || overlaps_instantly(&history));
         prop_assert_eq!(report.verdict(Property::NoOverrun).is_violated(), overrun > 0);
     }
 
