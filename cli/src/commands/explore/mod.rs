@@ -50,7 +50,7 @@ pub fn explore(args: &ExploreArgs, language: Language) -> Result<Exit, CliError>
     reporter.finish()
 }
 
-/// Builds one request per lock. An incompatible lock is skipped unless the user named it.
+/// Builds one request per lock. An incompatible lock is skipped unless the user named it or no other is left.
 fn requests(args: &ExploreArgs, language: Language) -> Result<Vec<ExploreRequest>, CliError> {
     let (scenario, locks) = lock_file::embed(input::read_scenario(&args.file)?, &args.locks)?;
     let template = ExploreRequest {
@@ -62,11 +62,13 @@ fn requests(args: &ExploreArgs, language: Language) -> Result<Vec<ExploreRequest
         split_after: args.split_after,
     };
     template.reject_fault_overrides()?;
+    let candidates = template.for_locks(&locks)?;
+    let may_skip = locks.is_empty() && candidates.iter().any(Result::is_ok);
     let mut requests = Vec::new();
-    for request in template.for_locks(&locks)? {
+    for request in candidates {
         match request {
             Ok(request) => requests.push(request),
-            Err(error) if locks.is_empty() => note(&error.reason, language),
+            Err(error) if may_skip => note(&error.reason, language),
             Err(error) => return Err(CliError::input(error.reason)),
         }
     }

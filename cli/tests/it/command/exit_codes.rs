@@ -93,7 +93,11 @@ fn a_replay_and_a_comparison_of_one_scenario_follow_the_rule_for_runs() {
 #[test]
 fn a_search_passes_only_if_it_tested_what_was_asked() {
     let (alone, _) = PLAIN.split_once("[[client]]\nname = \"B\"").unwrap();
+    let thread = |starts| format!("[[client]]\nname = 'T{starts}'\nprocess = 'p'\nstarts = '{starts}'\nwork = '1s'\n");
+    let threads = [alone, &thread("0s"), &thread("60s")].concat();
     for (args, scenario, headline, code) in [
+        (" --property no-overrun", alone, "No violations within the search bounds (clients never contended)", 0),
+        (" --set retry=1s", &threads, "No violations within the search bounds (threads started only at their", 0),
         ("", PLAIN, "No violations within the search bounds", 0),
         ("", alone, "No violations within the search bounds (clients never contended)", 0),
         (" --property mutual-exclusion", alone, "Not tested: no run could have violated mutual-exclusion", 1),

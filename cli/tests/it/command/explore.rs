@@ -106,6 +106,15 @@ fn overriding_faults_discards_their_expectations() {
 }
 
 #[test]
+fn a_fault_class_that_no_lock_supports_is_an_input_error() {
+    for lock in [&[][..], &["--lock", "token-lua"]] {
+        let output = locklab(&[&["explore", "expiry/short-pause", "--faults", "pause-renewal=1"], lock].concat());
+        assert_eq!(output.code, Some(2), "{}", output.stderr);
+        assert!(output.stderr.starts_with("error: pause-renewal requires a watchdog"), "{}", output.stderr);
+    }
+}
+
+#[test]
 fn untested_property_is_not_a_success() {
     let output = locklab(&["explore", "basics/uncontended", "--faults", "none", "--property", "mutual-exclusion"]);
     assert_eq!(output.code, Some(1), "{}", output.stdout);

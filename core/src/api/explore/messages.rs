@@ -2,7 +2,8 @@
 
 use super::{ExploreReport, SearchVerdict};
 use crate::api::{CounterexampleReport, Error};
-use crate::check::{Property, RunVerdict, Situation};
+use crate::check::{RunVerdict, Situation};
+use crate::explore::Bound;
 use crate::i18n::Text;
 use crate::tr;
 
@@ -10,10 +11,16 @@ impl ExploreReport {
     /// Returns the one-line conclusion, such as "Data corrupted: stale write, lost update".
     pub fn headline(&self) -> Text {
         let title = self.run_verdict.title();
-        let untested = self.properties_with(SearchVerdict::NotTested);
         let detail = match (self.verdict, self.stopped) {
-            (SearchVerdict::Holds, _) if untested.contains(&Property::MutualExclusion) => {
+            (SearchVerdict::Holds, _) if self.coverage.not_reached.contains(&Situation::Contention) => {
                 return tr!("{title} within the search bounds (clients never contended)", title);
+            }
+            // Contention with another process does not show that two threads ever met.
+            (SearchVerdict::Holds, _) if self.bounds.contains(&Bound::ThreadStarts) => {
+                return tr!(
+                    "{title} within the search bounds (threads started only at their scripted distances)",
+                    title
+                );
             }
             (SearchVerdict::Holds, _) => return tr!("{title} within the search bounds", title),
             (SearchVerdict::Violated, _) => {
