@@ -9,7 +9,7 @@ use crate::explore::{FaultModel, SearchCoverage};
 use crate::history::{Event, EventKind, Header, History};
 use crate::i18n::Text;
 use crate::locks::dsl::Definition;
-use crate::scenario::FaultType;
+use crate::scenario::{FaultType, IgnoredSetting};
 use crate::sim::{FaultBudget, FaultClass, Plan};
 use crate::tr;
 use crate::view::document::{Document, Tone};
@@ -27,6 +27,8 @@ pub struct CoverageReport {
     pub faults_not_fired: Vec<String>,
     /// The line numbers of the lock definition's commands that never ran. Empty if the lock has only pseudocode.
     pub lines_not_run: Vec<u16>,
+    /// The settings of the scenario that had no effect, ordered by reason.
+    pub ignored_settings: Vec<IgnoredSetting>,
 }
 
 impl CoverageReport {
@@ -45,7 +47,7 @@ impl CoverageReport {
     }
 
     /// Describes one run. Its report lists the faults that did not fire, with the reasons.
-    pub fn of_run(coverage: &Coverage, history: &History) -> CoverageReport {
+    pub(super) fn of_run(coverage: &Coverage, history: &History) -> CoverageReport {
         let fault_type =
             |event: &Event| if let EventKind::Fault(fault) = &event.kind { FaultType::of_event(fault) } else { None };
         let fired: BTreeSet<FaultType> = history.events.iter().filter_map(fault_type).collect();
@@ -66,7 +68,11 @@ impl CoverageReport {
         }
     }
 
-    /// Returns what was and what was not reached, as labelled lists. An empty list is omitted.
+    pub(super) fn with_ignored(self, ignored_settings: Vec<IgnoredSetting>) -> CoverageReport {
+        CoverageReport { ignored_settings, ..self }
+    }
+
+    /// Returns what was reached, what was not, and the ignored settings, as labelled lists. Omits empty lists.
     pub fn labelled(&self) -> Vec<(Text, Text)> {
         let list = |situations: &[Situation], faults: &[String], lines: &[u16]| {
             let notable = situations.iter().filter(|situation| **situation != Situation::Acquisition);
@@ -81,6 +87,7 @@ impl CoverageReport {
         let lists = [
             (tr!("Reached"), list(&self.reached, &self.faults_fired, &[])),
             (tr!("Not reached"), list(&self.not_reached, &self.faults_not_fired, &self.lines_not_run)),
+            IgnoredSetting::labelled(&self.ignored_settings),
         ];
         lists.into_iter().filter(|(_, list)| !list.english().is_empty()).collect()
     }

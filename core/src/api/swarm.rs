@@ -12,6 +12,7 @@ use super::{Checkpoint, Error, Job, LoadedScenario, Step, StopReason};
 use crate::check::Property;
 use crate::explore::{Swarm, SwarmRun};
 use crate::i18n::Text;
+use crate::scenario::{Execution, IgnoredSetting};
 
 /// A random search. Its unit of work is a run.
 #[derive(Debug)]
@@ -42,6 +43,8 @@ pub struct SwarmReport {
     pub truncated: u64,
     /// The number of the first run that violates each property, with a request to shrink that run.
     pub counterexamples: Vec<(u64, ShrinkRequest)>,
+    /// The settings of the scenario that had no effect.
+    pub ignored_settings: Vec<IgnoredSetting>,
     /// The reason why the search stopped early, if it did.
     pub stopped: Option<StopReason>,
 }
@@ -63,6 +66,7 @@ impl SwarmJob {
             runs: 0,
             truncated: 0,
             counterexamples: Vec::new(),
+            ignored_settings: loaded.ignored_settings(&lock, Execution::Search),
             stopped: None,
         };
         Ok(SwarmJob { loaded, swarm, remaining: 0..runs, unviolated, report, error: None })

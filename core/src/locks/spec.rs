@@ -1,15 +1,16 @@
 //! The description of a lock: its name, source, parameters and guarantees.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::dsl::interpreter::Interpreter;
-use super::dsl::{Definition, DefinitionError, MAX_PERMITS, Part};
+use super::dsl::{Definition, DefinitionError, MAX_PERMITS, Outcome, Part};
 use super::redlock::Redlock;
 use super::{
-    Client, ConnectionPolicy, HolderRule, Identity, MAX_RENEWALS, ParamError, ParamErrorKind, Parameter, Params,
-    RENEW_EVERY, Range, TokenFormat, Value,
+    Capability, Client, ConnectionPolicy, HolderRule, Identity, LockClient, MAX_RENEWALS, ParamError, ParamErrorKind,
+    Parameter, Params, RENEW_EVERY, Range, TokenFormat, Value,
 };
-use crate::history::{Guarantees, Mode};
+use crate::history::{Guarantees, Mode, Section};
 use crate::i18n::{Text, nearest};
 use crate::time::Span;
 use crate::tr;
@@ -216,6 +217,35 @@ impl LockSpec {
         definition.shared.iter().chain([definition]).any(|definition| definition.reads_clock())
     }
 
+    /// Returns whether the lock's commands may contain the owner token. ZooKeeper identifies the owner by its session.
+    pub fn sends_token(&self) -> bool {
+        let Implementation::Interpreted(definition) = &self.implementation else {
+            return self.requires != ServerRequirement::ZooKeeper;
+        };
+        let lines = definition.shared.iter().chain([definition]).flat_map(|definition| &definition.lines);
+        lines.flat_map(|line| &line.args).any(|argument| argument.parts().contains(&Part::Token))
+    }
+
+    /// Returns whether the client itself waits for a lock that is taken, rather than blocking or failing at once.
+    pub fn waits_in_client(&self) -> bool {
+        let Implementation::Interpreted(definition) = &self.implementation else { return true };
+        let mut lines = definition.shared.iter().chain([definition]).flat_map(|definition| &definition.lines);
+        definition.quorum
+            || definition.uses(Section::Acquire, |part| *part == Part::WaitSeconds)
+            || lines.any(|line| {
+                line.cases.iter().any(|case| matches!(case.outcome, Outcome::Retry | Outcome::ReleaseThenRetry))
+            })
+    }
+
+    /// Returns whether the lock can tell a client that does not call it that the lease is lost.
+    pub fn reports_loss(&self, extra: &BTreeMap<String, Value>) -> bool {
+        let mut params = self.default_params("lock".into(), vec![NodeId(0)]);
+        params.extra = extra.clone();
+        params.extra.retain(|name, value| self.parameter(name).is_ok_and(|known| known.check(value).is_ok()));
+        let client = self.build(&params, Identity::new("A"));
+        client.supports(Capability::Watchdog) && !client.ignored_params().contains(&"on_lock_lost")
+    }
+
     /// Returns the number of permits if the lock is a semaphore.
     pub fn permits(&self, params: &Params) -> Option<u32> {
         let Implementation::Interpreted(definition) = &self.implementation else { return None };
@@ -264,7 +294,7 @@ impl LockSpec {
         params.extra.iter().try_for_each(|(name, value)| self.parameter(name)?.check(value))
     }
 
-    /// Returns the names of the common parameters that have no effect on this lock.
+    /// Returns the names of the common settings that have no effect on this lock.
     pub fn ignored_params(&self) -> &'static [&'static str] {
         self.build(&self.default_params("lock".into(), vec![NodeId(0)]), Identity::new("A")).ignored_params()
     }

@@ -262,6 +262,13 @@ pub struct ResourceSettings {
     pub resolution: Span,
 }
 
+impl ResourceSettings {
+    /// Returns the guard in a run with `lock`.
+    pub fn guard_for(&self, lock: &LockSpec) -> Guard {
+        self.guard.unwrap_or(if lock.guarantees.fencing { Guard::Fencing } else { Guard::None })
+    }
+}
+
 /// The server that stores the resource.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum ResourceStore {
@@ -329,6 +336,11 @@ pub struct NetworkSettings {
 }
 
 impl NetworkSettings {
+    /// Returns whether any link has a latency range, loss or duplicates.
+    pub fn is_random(&self) -> bool {
+        self.default.is_random() || self.links.iter().any(|(.., link)| link.is_random())
+    }
+
     /// Sets a constant latency for all links that have the default latency.
     pub fn set_latency(&mut self, latency: Span) {
         let range = |link: &LinkSettings| (link.latency, link.latency_max);
@@ -351,4 +363,10 @@ pub struct LinkSettings {
     pub loss_ppm: u32,
     /// The probability that a message is duplicated, in parts per million.
     pub duplicate_ppm: u32,
+}
+
+impl LinkSettings {
+    pub(super) fn is_random(&self) -> bool {
+        self.latency_max > self.latency || self.loss_ppm + self.duplicate_ppm > 0
+    }
 }

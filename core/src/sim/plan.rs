@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::process::Threads;
 use super::shards::assign_shard;
 use crate::history::{
-    CellId, ClientInfo, Environment, Guard, Header, LockInfo, Machine, NodeInfo, NodeRole, ResourceInfo, Step, VERSION,
+    CellId, ClientInfo, Environment, Header, LockInfo, Machine, NodeInfo, NodeRole, ResourceInfo, Step, VERSION,
 };
 use crate::i18n::Text;
 use crate::locks::{
@@ -290,11 +290,7 @@ fn resource_observer(
 
 fn statements(scenario: &Scenario, spec: &LockSpec) -> Statements {
     let resolution = scenario.resource.resolution.as_millis() as u32;
-    Statements { kind: scenario.resource.kind, guard: guard(scenario, spec), resolution }
-}
-
-fn guard(scenario: &Scenario, spec: &LockSpec) -> Guard {
-    scenario.resource.guard.unwrap_or(if spec.guarantees.fencing { Guard::Fencing } else { Guard::None })
+    Statements { kind: scenario.resource.kind, guard: scenario.resource.guard_for(spec), resolution }
 }
 
 fn database_settings(scenario: &Scenario) -> database::Settings {
@@ -441,7 +437,7 @@ fn header(scenario: &Scenario, spec: &LockSpec, topology: &Topology, names: &[Ar
             .collect(),
         resource: ResourceInfo {
             kind: scenario.resource.kind,
-            guard: guard(scenario, spec),
+            guard: scenario.resource.guard_for(spec),
             initial: scenario.resource.initial,
             cells: scenario.resource.cells.iter().map(ToString::to_string).collect(),
         },

@@ -13,6 +13,7 @@ mod game;
 mod history_builder;
 mod history_jsonl;
 mod holders;
+mod ignored_settings;
 mod ineffective_faults;
 mod lessons;
 mod library_models;

@@ -4,7 +4,7 @@
 
 use std::rc::Rc;
 
-use locklab_core::api::{CheckedRun, Error, Outcome, PreparedRun, RunResult, Timing};
+use locklab_core::api::{CheckedRun, CoverageReport, Error, Outcome, PreparedRun, RunResult, Timing};
 use locklab_core::check::Report;
 use locklab_core::explain::Explanation;
 use locklab_core::history::{EndReason, EventKind, History};
@@ -44,6 +44,8 @@ pub struct Run {
     pub history: Rc<History>,
     /// The verdicts and metrics.
     pub report: Report,
+    /// What the run reached, and the settings that it ignored.
+    pub coverage: CoverageReport,
     /// The root causes, and the events that led to the verdict.
     pub explanation: Explanation,
     /// The lanes and elements of the timeline.
@@ -151,7 +153,7 @@ impl PartialEq for LoadedRun {
 
 impl Run {
     fn new(run: CheckedRun) -> Run {
-        let scene = run.scene();
+        let (scene, coverage) = (run.scene(), run.coverage());
         let CheckedRun { history, report, explanation, replay_code, .. } = run;
         let history = Rc::new(history);
         Run {
@@ -167,6 +169,7 @@ impl Run {
                 .is_some_and(|event| event.kind == EventKind::End(EndReason::EventLimit)),
             history,
             report,
+            coverage,
             explanation,
             scene,
         }
@@ -178,6 +181,7 @@ impl Run {
         if let Outcome::Checked(run) = &mut result.outcome {
             // The history alone does not show which faults and settings were necessary.
             run.explanation = self.explanation.clone();
+            run.ignored_settings = self.coverage.ignored_settings.clone();
         }
         result.document(true, "").html(language)
     }

@@ -16,7 +16,7 @@ pub struct CompareArgs {
     #[arg(value_name = "FILE")]
     pub file: Option<PathBuf>,
     /// Compare all locks under all failure modes, instead of the summary.
-    #[arg(long, conflicts_with = "file")]
+    #[arg(long, conflicts_with_all = ["file", "locks", "faults"])]
     pub all: bool,
     /// Lock names or .lock files to compare, such as token-lua,fenced+fencing.
     ///

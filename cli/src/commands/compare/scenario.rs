@@ -69,7 +69,7 @@ fn document(title: Text, runs: &[RunResult]) -> Document {
     doc.gap();
     doc.table(table(Text::default(), runs));
     for run in runs {
-        if let Some(reason) = skip_reason(run) {
+        if let Some(reason) = skip_reason(run).cloned().or_else(|| run.ignored_note()) {
             doc.paragraph(tr!("{lock}: {reason}", lock = run.lock, reason));
         }
     }
@@ -125,6 +125,7 @@ fn run_json(run: &RunResult) -> Value {
         "properties": verdicts,
         "metrics": metrics,
         "reason": skip_reason(run),
+        "ignored_settings": run.checked().map(|checked| &checked.ignored_settings),
         "replay_code": run.replay_code().map(ToString::to_string),
     })
 }

@@ -32,7 +32,7 @@ pub struct EnvelopeArgs {
     #[arg(long, value_name = "PARAMETER[=FROM..TO]")]
     pub also_vary: Option<String>,
     /// Number of values of the second parameter.
-    #[arg(long, allow_hyphen_values = true, value_name = "N", default_value_t = 9)]
+    #[arg(long, allow_hyphen_values = true, value_name = "N", default_value_t = 9, requires = "also_vary")]
     #[arg(value_parser = integer_in::<u64>(2..=100))]
     pub rows: u64,
     /// A property to check (repeatable) [default: mutual-exclusion, no-overrun, no-stale-write, no-lost-update].

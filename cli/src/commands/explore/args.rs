@@ -43,12 +43,13 @@ pub struct ExploreArgs {
     pub timeout: Span,
     /// Memory limit, such as 500MB or 2GB.
     #[arg(long, allow_hyphen_values = true, value_name = "SIZE", default_value = "1GB", value_parser = parse_size)]
+    #[arg(conflicts_with = "random_runs")]
     pub memory: usize,
     /// Number of threads; does not affect the result [default: one per CPU].
     #[arg(long, allow_hyphen_values = true, value_name = "N", value_parser = integer_in::<u16>(1..=1_024))]
     pub threads: Option<u16>,
     /// With --shard, divide the search among the shards after this many states.
-    #[arg(long, allow_hyphen_values = true, value_name = "STATES", default_value_t = 65_536)]
+    #[arg(long, allow_hyphen_values = true, value_name = "STATES", default_value_t = 65_536, requires = "shard")]
     #[arg(value_parser = integer_in::<u64>(1..=1_000_000_000))]
     pub split_after: u64,
     /// Run only shard I of N; combine the results with `locklab merge`.

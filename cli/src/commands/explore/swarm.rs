@@ -6,6 +6,7 @@ use locklab_core::api::swarm::{SwarmJob, SwarmReport};
 use locklab_core::api::{Job, subject};
 use locklab_core::explore::Swarm;
 use locklab_core::i18n::{Language, Text};
+use locklab_core::scenario::IgnoredSetting;
 use locklab_core::tr;
 use locklab_core::view::document::{Document, Tone};
 use serde_json::{Value, json};
@@ -71,6 +72,8 @@ fn document(report: &SwarmReport, shrunk: &[(u64, ShrinkReport)], seed: u64) -> 
     let mut doc = Document::default();
     doc.title(tone.text(headline));
     doc.line(subject(&report.title, &report.scenario, &report.lock));
+    let (label, ignored) = IgnoredSetting::labelled(&report.ignored_settings);
+    doc.field(Tone::Muted.text(label), ignored);
     if report.truncated > 0 {
         let (count, steps) = (report.truncated, Swarm::MAX_STEPS);
         let warning = tr!("Runs cut off after {steps} steps: {count}", steps, count);
@@ -95,6 +98,7 @@ fn json_entry(report: &SwarmReport, shrunk: &[(u64, ShrinkReport)]) -> Value {
         "verdict": if shrunk.is_empty() { SearchVerdict::Unknown } else { SearchVerdict::Violated },
         "runs": report.runs,
         "truncated": report.truncated,
+        "ignored_settings": report.ignored_settings,
         "counterexamples": counterexamples.collect::<Value>(),
     });
     if let Some(reason) = report.stopped {

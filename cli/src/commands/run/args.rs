@@ -21,14 +21,15 @@ pub struct RunArgs {
     /// Randomize delays and other choices with this seed [default: the scenario's seed, or no randomness].
     #[arg(long, allow_hyphen_values = true, value_name = "N")]
     pub seed: Option<u64>,
-    /// Repeat each run N times, incrementing --seed each time.
+    /// Repeat each run N times, incrementing the seed each time.
     #[arg(long, allow_hyphen_values = true, value_name = "N", default_value_t = 1)]
     #[arg(value_parser = integer_in::<u32>(1..=1_000_000))]
     pub runs: u32,
     #[command(flatten)]
     pub live: LiveArgs,
     /// Run real code in place of the scenario's lock: the shell command that starts your adapter (see locklab init).
-    #[arg(long, value_name = "COMMAND", group = "live_run", conflicts_with_all = ["locks", "redis", "postgres", "open"])]
+    #[arg(long, value_name = "COMMAND", group = "live_run")]
+    #[arg(conflicts_with_all = ["locks", "redis", "postgres", "cacert", "cert", "open"])]
     pub exec: Option<String>,
     /// The number of independent Redis nodes for --exec [default: from the scenario].
     #[arg(long, allow_hyphen_values = true, value_name = "N", requires = "exec", value_parser = integer_in::<u8>(1..=15))]

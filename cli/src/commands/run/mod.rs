@@ -8,12 +8,14 @@ mod unavailable;
 use locklab_core::api::{self, LoadedScenario};
 use locklab_core::i18n::Language;
 use locklab_core::locks::LockSpec;
+use locklab_core::tr;
 use unicode_width::UnicodeWidthStr;
 
 use self::unavailable::ServerErrors;
 use crate::error::{CliError, Exit, collect_all};
 use crate::input::{self, lock_file};
 use crate::output::Output;
+use crate::output::note::note;
 use crate::output::page::PageServer;
 use crate::output::report::{Batch, Reporter};
 use crate::runner::RunMode;
@@ -34,7 +36,7 @@ pub fn run(args: &RunArgs, language: Language) -> Result<Exit, CliError> {
     for Case { loaded, locks } in &cases {
         for lock in locks {
             for repetition in 0..u64::from(args.runs) {
-                let seed = args.seed.map(|seed| seed.wrapping_add(repetition));
+                let seed = args.seed.or(loaded.scenario.seed).map(|seed| seed.wrapping_add(repetition));
                 match mode.run(loaded, lock, loaded.choices(seed), language) {
                     Ok(result) => {
                         last_code = result.replay_code().cloned();
@@ -53,6 +55,10 @@ pub fn run(args: &RunArgs, language: Language) -> Result<Exit, CliError> {
         return Err(error);
     }
     let exit = reporter.finish()?;
+    let is_unseeded = args.seed.is_none() && cases.iter().any(|case| case.loaded.scenario.seed.is_none());
+    if args.runs > 1 && is_unseeded && matches!(mode, RunMode::Simulated) {
+        note(&tr!("without a seed, --runs repeats the same run; add --seed 1"), language);
+    }
     server.map_or(Ok(exit), |server| server.open(last_code.as_ref(), language))
 }
 

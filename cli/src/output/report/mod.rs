@@ -6,11 +6,12 @@ mod json;
 use locklab_core::api::{CheckedRun, Outcome, RunResult};
 use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
-use locklab_core::view::document::Document;
+use locklab_core::view::document::{Document, Inline, Tone};
 use locklab_core::view::{mermaid, svg};
 
 use crate::error::{CliError, Exit};
 use crate::input::options::{Format, OutputArgs};
+use crate::output::note::note;
 use crate::output::{Output, format, junit, terminal};
 
 /// Reports runs as they finish. JSON and JUnit output is buffered until [`Reporter::finish`].
@@ -85,6 +86,9 @@ impl Reporter {
         if matches!(format, Format::Svg | Format::Html | Format::Mermaid | Format::History) && batch.runs != 1 {
             return Err(single_run_format(batch.runs));
         }
+        if args.verbose && !matches!(format, Format::Text | Format::Html) {
+            note(&tr!("--verbose has no effect on the {name} format", name = format::name_of(format)), language);
+        }
         let (counts, json_runs, test_cases) = Default::default();
         let verbose = args.verbose;
         Ok(Reporter { output, format, language, verbose, replay_flags, batch, counts, json_runs, test_cases })
@@ -152,6 +156,9 @@ impl Reporter {
         doc.line(brief::line(result, &self.batch));
         if single_scenario {
             brief::safety_metrics(&mut doc, result);
+        }
+        if let Some(note) = result.ignored_note() {
+            doc.line(Inline::from("  ") + Tone::Muted.text(note));
         }
         terminal::render(&doc, self.language)
     }

@@ -237,7 +237,9 @@ fn metric_definitions_require_verbose() {
 fn without_expectations_any_violation_fails_the_run() {
     let text = fs::read_to_string(workspace().join(GC_PAUSE)).unwrap();
     let (scenario, _) = text.split_once("\n[expect").unwrap();
-    for (extra, code) in [(&[][..], 1), (&["--lock", "fenced"], 1), (&["--set", "ttl=60s", "--runs", "2"], 0)] {
+    for (extra, code) in
+        [(&[][..], 1), (&["--lock", "fenced"], 1), (&["--set", "ttl=60s", "--runs", "2", "--seed", "1"], 0)]
+    {
         let run = |format| locklab_with(&[&["run", "-", "--format", format], extra].concat(), &[], scenario.as_bytes());
         let result = run("text");
         assert_eq!((result.code, result.stderr.as_str()), (Some(code), ""), "{extra:?}");
@@ -261,4 +263,36 @@ fn end_of_a_drift_is_explained_as_a_recovery() {
     let output = locklab(&["run", GC_PAUSE, "--lock", "token-lua", "--set", "A.work=9s", "--set", fault]);
     assert!(output.stdout.contains("At 5s, redis's clock stopped drifting."), "{}{}", output.stdout, output.stderr);
     assert!(!output.stdout.contains(" 0 ppm"), "{}", output.stdout);
+}
+
+#[test]
+fn every_command_names_the_settings_and_options_without_effect() {
+    let lock = "expiry/gc-pause --lock setnx --set ttl=1s --set retry=4s";
+    let unused = "lock.ttl (not used by this lock)";
+    for (command, message) in [
+        (format!("run {lock}"), unused),
+        (format!("run {lock} --format json"), "\"reason\": \"not-used-by-lock\""),
+        (format!("run --lock fenced {lock}"), unused),
+        (format!("compare {lock}"), unused),
+        (format!("explore {lock} --faults none"), unused),
+        (format!("explore {lock} --random-runs 1 --faults none"), unused),
+        (format!("envelope {lock} --vary pause --to 2ms --set fault.1.at=1s"), "fault.1.at (this analysis"),
+        (format!("risk {lock} --model docs/models/java-service.toml --runs 1000"), unused),
+        (format!("run {lock} --runs 2"), "--runs repeats the same run"),
+        (format!("run {lock} -v --format junit"), "--verbose has no effect"),
+        (format!("explore {lock} --split-after 9"), "--shard"),
+        (format!("explore {lock} --random-runs 1 --memory 1MB"), "cannot be used with"),
+        (format!("envelope {lock} --vary pause --rows 3"), "--also-vary"),
+        ("compare --all --lock setnx".into(), "cannot be used with"),
+    ] {
+        let output = locklab(&command.split(' ').collect::<Vec<_>>());
+        let text = output.stdout + &output.stderr;
+        assert!(text.contains(message), "{command}: {text}");
+    }
+}
+
+#[test]
+fn repeated_runs_increment_the_seed_of_the_scenario() {
+    let args = ["run", "redlock/split-vote-with-jitter", "--lock", "redlock", "--runs", "2", "--format", "json"];
+    assert_eq!(locklab(&args).stdout, locklab(&[&args[..], &["--seed", "1"]].concat()).stdout);
 }

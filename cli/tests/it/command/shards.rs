@@ -26,10 +26,7 @@ impl TestJob {
     /// A small search that is split early enough to be sharded.
     fn explore() -> TestJob {
         let short_lease = ["--set", "ttl=1s", "--set", "A.work=300ms", "--set", "B.work=200ms"];
-        TestJob::new(
-            &[&["explore", GC_PAUSE, "--lock", "token-lua", "--split-after", "300"][..], &short_lease].concat(),
-            1,
-        )
+        TestJob::new(&[&["explore", GC_PAUSE, "--lock", "token-lua"][..], &short_lease].concat(), 1)
     }
 
     fn risk() -> TestJob {
@@ -60,7 +57,10 @@ impl TestJob {
     }
 
     fn run(&self, extra: &[&str]) -> super::CommandOutput {
-        let arguments: Vec<&str> = self.arguments.iter().map(String::as_str).chain(extra.iter().copied()).collect();
+        let mut arguments: Vec<&str> = self.arguments.iter().map(String::as_str).chain(extra.iter().copied()).collect();
+        if arguments[0] == "explore" && extra.contains(&"--shard") {
+            arguments.extend(["--split-after", "300"]);
+        }
         locklab(&arguments)
     }
 

@@ -106,7 +106,8 @@ impl EnvelopeReport {
             let found = results.filter(|result| result.intervals.iter().any(|part| outcomes.contains(&part.outcome)));
             found.map(|result| result.property).collect()
         };
-        let coverage = CoverageReport::of_search(&job.coverage, &sweep.plan, sweep.faults);
+        let coverage =
+            CoverageReport::of_search(&job.coverage, &sweep.plan, sweep.faults).with_ignored(sweep.ignored_settings());
         let conclusive = with_outcome(&[Outcome::Unknown]).is_empty()
             && properties::are_tested(&sweep.requested, &with_outcome(&[Outcome::Holds, Outcome::Violated]))
             && coverage.faults_not_fired.is_empty();

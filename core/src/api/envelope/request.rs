@@ -8,7 +8,7 @@ use crate::check::Property;
 use crate::explore::envelope::{Axis, configure_point};
 use crate::explore::{Arrivals, Bound, FaultModel, Search, SearchOptions, scenario_budget, scenario_durations};
 use crate::locks::LockSpec;
-use crate::scenario::Scenario;
+use crate::scenario::{Execution, IgnoreReason, IgnoredSetting, Scenario};
 use crate::sim::{FaultBudget, Plan};
 
 /// The number of intervals into which the initial grid divides the range, unless the request gives a step.
@@ -125,6 +125,16 @@ impl Sweep {
         plan.check_decidable(&properties)?;
         let (axis, arrivals, requested) = (request.axis, request.arrivals, request.properties.clone());
         Ok(Sweep { loaded, lock, axis, properties, requested, plan, faults, arrivals })
+    }
+
+    /// Returns the settings that have no effect, including overrides of the times of faults that the search places.
+    pub fn ignored_settings(&self) -> Vec<IgnoredSetting> {
+        let mut ignored = self.loaded.ignored_settings(&self.lock, Execution::Search);
+        let keys = self.loaded.overrides.iter().map(|setting| setting.key.clone());
+        let times =
+            keys.filter(|key| self.faults != FaultModel::Scripted && key.starts_with("fault.") && key.ends_with(".at"));
+        ignored.extend(times.map(|setting| IgnoredSetting { setting, reason: IgnoreReason::ReplacedByJob }));
+        ignored
     }
 
     /// Returns the initial grid as `(from, to, step)`.

@@ -9,6 +9,7 @@ use crate::check::{Property, RunVerdict, Situation};
 use crate::explore::{Answer, Bound, Cost, Summary};
 use crate::history::Guard;
 use crate::i18n::Text;
+use crate::scenario::Execution;
 
 /// The result of searching one scenario with one lock.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -102,7 +103,8 @@ impl ExploreReport {
             (rank.is_none(), rank)
         });
         let bounds = Bound::union(job.bounds(), summary.caps);
-        let coverage = CoverageReport::of_search(&summary.coverage, plan, job.search.fault_model());
+        let coverage = CoverageReport::of_search(&summary.coverage, plan, job.search.fault_model())
+            .with_ignored(job.loaded.ignored_settings(&job.lock, Execution::Search));
         let holding = properties.iter().filter(|result| result.verdict == SearchVerdict::Holds);
         let holding: Vec<Property> = holding.map(|result| result.property).collect();
         let verdict = match properties.iter().map(|result| result.verdict).max() {

@@ -8,7 +8,7 @@ use crate::check::Property;
 use crate::explore::risk::{Estimate, Tally};
 use crate::i18n::Text;
 use crate::replay::{ChoiceSpec, ReplayCode};
-use crate::scenario::Scenario;
+use crate::scenario::{Execution, Scenario};
 use crate::time::Span;
 
 /// The estimated violation rates of one scenario with one lock.
@@ -151,6 +151,7 @@ impl RiskReport {
             shares: indices().map(|property| sampler.share(&total, index, property).unwrap_or(0.0)).collect(),
             excluded: indices().map(|property| sampler.is_excluded(index, property)).collect(),
         });
+        let execution = Execution::Sampling { replaces_latency: job.model.latency.is_some() };
         Ok(RiskReport {
             scenario: job.loaded.scenario.name.to_string(),
             title: job.loaded.scenario.title.clone(),
@@ -165,7 +166,8 @@ impl RiskReport {
             run_duration: sampler.window(),
             failovers_ignored: job.model.failovers.is_some() && !sampler.plan().is_replicated,
             conclusive: stopped.is_none() && are_tested(&job.requested, &tested),
-            coverage: CoverageReport::new(&total.coverage, &sampler.plan().header),
+            coverage: CoverageReport::new(&total.coverage, &sampler.plan().header)
+                .with_ignored(job.loaded.ignored_settings(&job.lock, execution)),
             properties: properties.collect::<Result<_, Error>>()?,
             strata: strata.collect(),
             stopped,

@@ -8,7 +8,7 @@ use crate::history::History;
 use crate::i18n::Text;
 use crate::locks::{self, LockSpec};
 use crate::replay::{ChoiceSpec, Override};
-use crate::scenario::{self, Expectation, FileErrors, Scenario};
+use crate::scenario::{self, Execution, Expectation, FileErrors, IgnoredSetting, Scenario};
 use crate::sim;
 
 /// A validated scenario that can be run repeatedly with different locks and choices.
@@ -110,6 +110,34 @@ impl LoadedScenario {
     /// Returns the choices for `seed`, falling back to the scenario's seed and then to the default choices.
     pub fn choices(&self, seed: Option<u64>) -> ChoiceSpec {
         seed.or(self.scenario.seed).map_or(ChoiceSpec::Defaults, ChoiceSpec::Seed)
+    }
+
+    /// Returns the settings that have no effect on a job with `lock`.
+    ///
+    /// A file that has an expectation for `lock` was written for all of its expected runs. A setting that acts in one
+    /// of them is therefore omitted, unless it is overridden.
+    pub fn ignored_settings(&self, lock: &LockSpec, execution: Execution) -> Vec<IgnoredSetting> {
+        let Scenario { expectations, seed, .. } = &self.scenario;
+        let mut ignored = self.scenario.ignored_settings(lock, execution);
+        if ignored.is_empty() || expectations.iter().all(|expectation| expectation.lock != lock.name) {
+            return ignored;
+        }
+        let is_overridden = |setting: &str| {
+            let mut keys = self.overrides.iter().map(|Override { key, .. }| key);
+            keys.any(|key| {
+                [setting, setting.trim_start_matches("lock.")].contains(&&**key)
+                    || key.starts_with(&format!("{setting}."))
+            })
+        };
+        let is_seeded = seed.is_some() || execution == Execution::Seeded;
+        for other in expectations.iter().filter_map(|expectation| self.lock(&expectation.lock).ok()) {
+            let expected_run = if is_seeded { Execution::Seeded } else { Execution::Unseeded };
+            let also_ignored = self.scenario.ignored_settings(&other, expected_run);
+            ignored.retain(|IgnoredSetting { setting, .. }| {
+                is_overridden(setting) || also_ignored.iter().any(|also| also.setting == *setting)
+            });
+        }
+        ignored
     }
 
     /// Simulates a run and checks its history. An incompatible lock gives [`Outcome::NotApplicable`].

@@ -8,6 +8,7 @@ use crate::history::History;
 use crate::i18n::Text;
 use crate::locks::LockSpec;
 use crate::replay::{Checksum, ChoiceSpec, ReplayCode};
+use crate::scenario::Execution;
 use crate::sim::{self, NotApplicable, Plan};
 
 /// A run that is ready to execute in the simulator or against real servers.
@@ -48,6 +49,12 @@ impl<'a> PreparedRun<'a> {
     pub fn finish(&self, history: History, timing: Timing) -> RunResult {
         let mut run = CheckedRun { timing, ..CheckedRun::new(history) };
         counterfactual::add_triggers(&mut run, &self.loaded.scenario, &self.plan, &self.choices);
+        let execution = match self.choices {
+            ChoiceSpec::Defaults => Execution::Unseeded,
+            ChoiceSpec::Seed(_) => Execution::Seeded,
+            ChoiceSpec::Recorded(_) => Execution::Recorded,
+        };
+        run.ignored_settings = self.loaded.ignored_settings(self.lock, execution);
         run.expectation = compare_with(self.loaded.expectation(self.lock), &run);
         run.replay_code = Some(ReplayCode {
             scenario: self.loaded.source.reference(),

@@ -9,6 +9,8 @@ use crate::explain::{Explanation, explain};
 use crate::history::History;
 use crate::i18n::Text;
 use crate::replay::ReplayCode;
+use crate::scenario::IgnoredSetting;
+use crate::tr;
 use crate::view::{self, Highlight, Scene};
 
 /// The result of running one scenario with one lock.
@@ -84,6 +86,13 @@ impl RunResult {
         Some(self.as_expected().unwrap_or(is_clean && run.lateness.is_none()))
     }
 
+    /// Returns the note about the settings that had no effect, for a report that does not show the run's coverage.
+    pub fn ignored_note(&self) -> Option<Text> {
+        let settings = Some(&self.checked()?.ignored_settings).filter(|settings| !settings.is_empty())?;
+        let (label, text) = IgnoredSetting::labelled(settings);
+        Some(tr!("{label}: {text}", label, text))
+    }
+
     /// Returns the replay code, unless the run was imported or not executed.
     pub fn replay_code(&self) -> Option<&ReplayCode> {
         self.checked()?.replay_code.as_ref()
@@ -126,6 +135,8 @@ pub struct CheckedRun {
     pub timing: Timing,
     /// Describes the lag of a live run that fell behind schedule in every attempt.
     pub lateness: Option<Text>,
+    /// The settings of the scenario that had no effect.
+    pub ignored_settings: Vec<IgnoredSetting>,
 }
 
 impl CheckedRun {
@@ -140,12 +151,13 @@ impl CheckedRun {
             replay_code: None,
             timing: Timing::Deterministic,
             lateness: None,
+            ignored_settings: Vec::new(),
         }
     }
 
     /// Returns the situations, faults and definition lines that the run exercised.
     pub fn coverage(&self) -> CoverageReport {
-        CoverageReport::of_run(&self.report.coverage, &self.history)
+        CoverageReport::of_run(&self.report.coverage, &self.history).with_ignored(self.ignored_settings.clone())
     }
 
     /// Lays out the timeline, with the violations highlighted.

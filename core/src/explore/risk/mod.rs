@@ -360,9 +360,7 @@ impl Tally {
 
 /// Returns whether latency, loss, duplication or jitter is random. A search tries only the extremes of those.
 fn has_randomness(plan: &Plan) -> bool {
-    let links = std::iter::once(&plan.network.default).chain(plan.network.links.iter().map(|(_, _, link)| link));
-    let mut random_links = links.map(|link| link.latency_max > link.latency || link.loss_ppm + link.duplicate_ppm > 0);
-    random_links.any(|is_random| is_random) || plan.params.iter().any(|params| params.jitter > Span::ZERO)
+    plan.network.is_random() || plan.params.iter().any(|params| params.jitter > Span::ZERO)
 }
 
 /// Returns, for each property, whether a short search rules out a violation in a stratum.

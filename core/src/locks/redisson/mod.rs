@@ -440,7 +440,7 @@ impl StateMachine for Redisson {
     }
 
     fn ignored_params(&self) -> &'static [&'static str] {
-        &["backoff", "jitter", "token"]
+        &["backoff", "jitter", "token", "on_lock_lost"]
     }
 }
 

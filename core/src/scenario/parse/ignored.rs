@@ -1,38 +1,27 @@
 //! Rejects input that would otherwise have no effect, because the verdict would not be about what the user wrote.
 //!
-//! A scenario can name several locks, so a setting is an error only if all of them ignore it. The simulator checks
-//! the settings that affect safety again for the lock that it runs.
+//! A scenario can name several locks, so a setting is an error only if none of them supports it. Reports name the
+//! settings that the lock of a run ignores; see `scenario::ignored`.
 
-use super::lock::ParsedLock;
 use crate::config::{Diagnostics, Fields};
 use crate::i18n::nearest;
 use crate::locks::LockSpec;
+use crate::scenario::ignored::is_unsupported;
 use crate::scenario::{FaultType, Topology};
 use crate::servers::redis::command_names;
 use crate::tr;
 
-/// Reports the keys of `[lock]` that none of `specs` uses.
-pub(super) fn lock_keys(lock: &ParsedLock, specs: &[&LockSpec], diagnostics: &mut Diagnostics) {
-    for (key, at) in &lock.ranges {
-        if specs.iter().all(|spec| spec.ignored_params().contains(&key.as_str())) {
-            report(key, at.clone(), &lock.spec, diagnostics);
-        }
-    }
-}
-
-/// Reports the keys of `[servers]` that describe servers on which none of `specs` runs.
-pub(super) fn server_keys(
-    fields: &Fields,
-    topology: Option<&Topology>,
-    specs: &[&LockSpec],
-    diagnostics: &mut Diagnostics,
-) {
-    let redis_keys = ["persistence", "memory", "version"].map(|key| (key, Some(&Topology::Single)));
-    for (key, topology) in [("redis", topology), ("service", topology)].into_iter().chain(redis_keys) {
-        if let (Some(topology), Some(_)) = (topology, fields.value(key))
-            && !specs.iter().any(|spec| spec.is_no_op() || topology.can_host(spec))
-        {
-            report(key, fields.key_range(key), specs[0], diagnostics);
+/// Reports the keys of `[servers]` and `[lock]` that none of `specs` supports.
+pub(super) fn keys(root: &Fields, topology: Option<&Topology>, specs: &[&LockSpec], diagnostics: &mut Diagnostics) {
+    for section in ["servers", "lock"] {
+        let table = root.value(section).and_then(|value| value.get_ref().as_table());
+        for key in table.iter().flat_map(|table| table.keys()) {
+            if specs.iter().all(|spec| is_unsupported(spec, topology, section, key.get_ref())) {
+                let (at, key, lock) = (key.span(), key.get_ref().to_string(), &specs[0].name);
+                diagnostics
+                    .add(at, tr!("this `{key}` setting has no effect on the lock `{lock}`", key, lock))
+                    .hint(tr!("remove it, or choose a lock that supports it"));
+            }
         }
     }
 }
@@ -51,11 +40,4 @@ pub(super) fn mistyped_commands(root: &Fields, diagnostics: &mut Diagnostics) {
                 .hint(tr!("did you mean {known}?", known));
         }
     }
-}
-
-fn report(key: &str, at: std::ops::Range<usize>, spec: &LockSpec, diagnostics: &mut Diagnostics) {
-    let lock = &spec.name;
-    diagnostics
-        .add(at, tr!("this `{key}` setting has no effect on the lock `{lock}`", key, lock))
-        .hint(tr!("remove it, or choose a lock that supports it"));
 }

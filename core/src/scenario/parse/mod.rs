@@ -211,10 +211,7 @@ fn scenario(name: &str, document: &DeTable, selected: &[&str], diagnostics: &mut
         let selected = selected.iter().filter_map(|name| locks::find(name).ok());
         let mut specs: Vec<&LockSpec> = selected.collect();
         specs.extend([&lock.spec].into_iter().chain(&named_locks));
-        ignored::lock_keys(lock, &specs, diagnostics);
-        if let Some(fields) = &servers_table {
-            ignored::server_keys(fields, servers.topology.as_ref(), &specs, diagnostics);
-        }
+        ignored::keys(&root, servers.topology.as_ref(), &specs, diagnostics);
         if servers.topology.as_ref().map_or_else(|| Topology::Single.can_host(&lock.spec), Topology::is_redis) {
             ignored::mistyped_commands(&root, diagnostics);
         }

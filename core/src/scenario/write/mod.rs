@@ -19,6 +19,7 @@ use self::names::Names;
 use self::table::{Entry, Table, ToToml, keyword};
 use super::parse::resource::{GUARDS, KINDS, STORES};
 use super::{ResourceSettings, Scenario};
+use crate::history::Machine;
 use crate::i18n::Text;
 use crate::locks::LockSpec;
 use crate::time::Time;
@@ -26,11 +27,13 @@ use crate::time::Time;
 /// A line of a scenario file, for display: `lock.backoff = "2s"`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Setting {
-    /// The name of the table or client.
-    section: String,
-    key: String,
+    /// The name of the table or client. Empty at the top level.
+    pub(super) section: String,
+    pub(super) key: String,
     /// The value, unless it is a list of tables.
     value: Option<String>,
+    /// The machines of a clock or a link.
+    pub(super) machines: Vec<Machine>,
 }
 
 /// The tables of a scenario file.
@@ -78,16 +81,44 @@ impl Scenario {
         let (own, other) = (Document::new(self, None), Document::new(other, None));
         let missing = own.sections().zip(other.sections()).find_map(|((section, table), (_, other))| {
             let entry = table.stated().find(|entry| other.stated().all(|kept| kept.key != entry.key))?;
-            Some(Setting { section: section.to_owned(), key: entry.key.clone(), value: Some(entry.value.to_string()) })
+            Some(Setting::new(section, entry))
         });
-        let links = || Setting { section: "network".to_owned(), key: "link".to_owned(), value: None };
-        missing.or_else(|| (other.links.len() < own.links.len()).then(links))
+        missing.or_else(|| (other.links.len() < own.links.len()).then(|| Setting::tables("network", "link")))
+    }
+
+    /// Returns the settings that this scenario's file states. Servers are named as for a run with `lock`.
+    pub(super) fn settings(&self, lock: &LockSpec) -> Vec<Setting> {
+        let document = Document::new(self, Some(lock));
+        let tables = document.sections().filter(|(name, _)| *name != "clocks").chain([("", &document.root)]);
+        let values = tables.flat_map(|(section, table)| table.stated().map(|entry| Setting::new(section, entry)));
+        let clocks = document.clocks.stated().zip(&self.servers.clocks);
+        let clocks =
+            clocks.map(|(entry, (machine, ..))| Setting { machines: vec![*machine], ..Setting::new("clocks", entry) });
+        let links = self.network.links.iter();
+        let links =
+            links.map(|(from, to, _)| Setting { machines: vec![*from, *to], ..Setting::tables("network", "link") });
+        values.chain(clocks).chain(links).chain(self.faults.first().map(|_| Setting::tables("", "fault"))).collect()
+    }
+}
+
+impl Setting {
+    fn new(section: &str, entry: &Entry) -> Setting {
+        Setting { value: Some(entry.value.to_string()), ..Setting::tables(section, &entry.key) }
+    }
+
+    fn tables(section: &str, key: &str) -> Setting {
+        Setting { section: section.to_owned(), key: key.to_owned(), value: None, machines: Vec::new() }
+    }
+
+    /// Returns the key as `--set` takes it.
+    pub(super) fn name(&self) -> String {
+        if self.section.is_empty() { self.key.clone() } else { format!("{}.{}", self.section, self.key) }
     }
 }
 
 impl fmt::Display for Setting {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}.{}", self.section, self.key)?;
+        f.write_str(&self.name())?;
         self.value.iter().try_for_each(|value| write!(f, " = {value}"))
     }
 }

@@ -31,10 +31,11 @@ fn a_run_lists_what_it_did_and_did_not_reach() {
         Reached: lease takeover, fault pause. Not reached: contention, data at risk, definition line 6
         Reached: contention. Not reached: lease takeover, lease renewal, data at risk, definition lines 6, 8
         Reached: contention, lease renewal. Not reached: lease takeover, data at risk, definition line 8
-        Reached: contention, data at risk, fault pause
+        Reached: contention, data at risk, fault pause. Ignored: servers.redis (not used by this lock)
         Reached: contention, lease takeover, fault crash. Not reached: data at risk, definition line 6
         Reached: contention, lease takeover, fault pause. Not reached: bare quorum, data at risk
-        Reached: contention, lease takeover, bare quorum, faults partition, clock. Not reached: data at risk"#]].assert_eq(&lines.join("\n"));
+        Reached: contention, lease takeover, bare quorum, faults partition, clock. Not reached: data at risk"#]]
+    .assert_eq(&lines.join("\n"));
 }
 
 #[test]

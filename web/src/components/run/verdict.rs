@@ -2,7 +2,6 @@
 
 use std::rc::Rc;
 
-use locklab_core::api::CoverageReport;
 use locklab_core::check::{Property, Verdict};
 use locklab_core::explore::envelope::Axis;
 use locklab_core::i18n::Language;
@@ -72,7 +71,7 @@ pub fn PropertyList(properties: &PropertyListProperties) -> Html {
             }
             { row(messages.holds, "is-ok", run, *language, &Verdict::Holds) }
             { row(messages.untested, "is-ok", run, *language, &Verdict::NotTested) }
-            { coverage(&CoverageReport::of_run(&run.report.coverage, &run.history), *language) }
+            { coverage(&run.coverage, *language) }
             <details>
                 <summary>{ messages.property_details }</summary>
                 <dl>

@@ -1,0 +1,76 @@
+//! Every setting acts, is rejected or is reported.
+
+use locklab_core::api::{self, CheckedRun, LoadedScenario, RunSpec, ScenarioSource};
+use locklab_core::scenario::{Execution, file_keys, library};
+
+const SETTINGS: &str = include_str!("data/settings.txt");
+
+/// The keys that describe a scenario or its result, or that only group other keys.
+const OTHER_KEYS: &str = "title question takeaway source skip_live name between servers clocks lock resource client \
+    network expect violated unknown events ineffective_faults metrics";
+
+/// Its lock is replaced in each run, as with `--lock`.
+const SCENARIO: &str = "title = 'T'\ntime_limit = '60s'\nlock = { kind = 'watchdog', renew_every = '1s' }\n\
+    client = [{ name = 'A', work = '3s' }, { name = 'B', starts = '1s', work = '2s' }]";
+
+const LOCKS: [&str; 9] =
+    ["watchdog", "setnx", "none", "redlock", "redisson", "zookeeper", "etcd", "kubernetes", "advisory-lock"];
+
+/// Returns the overrides and the locks of each line.
+fn lines() -> impl Iterator<Item = (Vec<String>, Vec<&'static str>)> {
+    SETTINGS.lines().filter(|line| !line.starts_with('#')).map(|line| {
+        let (settings, skipped) = line.split_once(" | ").unwrap_or((line, ""));
+        let locks = LOCKS.into_iter().filter(|lock| !skipped.contains(lock));
+        (settings.split(" ; ").map(str::to_owned).collect(), locks.collect())
+    })
+}
+
+fn key(setting: &str) -> &str {
+    setting.split('=').next().and_then(|path| path.rsplit('.').next()).unwrap()
+}
+
+/// Returns `None` if the settings are rejected.
+fn run(lock: &str, settings: &[String]) -> Option<CheckedRun> {
+    let (scenario, overrides) = (ScenarioSource::new("base", SCENARIO), api::parse_overrides(settings).unwrap());
+    api::run(&RunSpec { lock: Some(lock.into()), overrides, ..RunSpec::new(scenario) }).ok()?.checked().cloned()
+}
+
+#[test]
+fn every_key_has_a_line() {
+    for name in file_keys().filter(|name| !OTHER_KEYS.split(' ').any(|other| other == *name)) {
+        assert!(lines().any(|(settings, _)| key(&settings[0]) == name), "{name}");
+    }
+}
+
+#[test]
+fn a_setting_is_rejected_or_changes_the_run_or_else_is_reported() {
+    let mut wrong = Vec::new();
+    for (settings, locks) in lines() {
+        for lock in locks {
+            let Some((changed, base)) = run(lock, &settings).zip(run(lock, &settings[1..])) else { continue };
+            let acts = base.history.events != changed.history.events || base.report.verdicts != changed.report.verdicts;
+            let name = key(&settings[0]);
+            let is_reported = changed.ignored_settings.iter().any(|ignored| key(&ignored.setting) == name);
+            if acts == is_reported {
+                wrong.push(format!("{lock}, acts and reported: {acts}, {}", settings.join(" ; ")));
+            }
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+#[test]
+fn built_in_scenarios_report_nothing_for_their_own_locks() {
+    let executions = [Execution::Search, Execution::Sampling { replaces_latency: true }];
+    let mut reported = Vec::new();
+    for built_in in library::all() {
+        let source = ScenarioSource::built_in(built_in.name).unwrap();
+        let loaded = LoadedScenario::new(&source, Vec::new(), &[] as &[&str]).unwrap();
+        let own = if loaded.scenario.seed.is_some() { Execution::Seeded } else { Execution::Unseeded };
+        for lock in loaded.locks(&[]).unwrap() {
+            let ignored = executions.into_iter().chain([own]).flat_map(|how| loaded.ignored_settings(&lock, how));
+            reported.extend(ignored.map(|ignored| format!("{}, {}: {ignored:?}", built_in.name, lock.name)));
+        }
+    }
+    assert!(reported.is_empty(), "{}", reported.join("\n"));
+}
