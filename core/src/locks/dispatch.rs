@@ -81,7 +81,7 @@ impl Client {
         self.machine.as_dyn().requests_sent(&self.context)
     }
 
-    /// Returns the names of the common [`Params`](super::Params) and client settings that have no effect on this client.
+    /// Returns the names of the common [`Params`](super::Params) and client settings that this client ignores.
     pub fn ignored_params(&self) -> &'static [&'static str] {
         self.machine.as_dyn().ignored_params()
     }

@@ -135,7 +135,8 @@ proptest! {
         prop_assert_eq!(report.metrics.overlap, Span::from_millis(overlap as u64));
         prop_assert_eq!(report.metrics.overrun, Span::from_millis(overrun as u64));
         prop_assert_eq!(report.metrics.lost_updates, count_lost_updates(&history));
-        prop_assert_eq!(report.verdict(Property::MutualExclusion).is_violated(), overlap > 0 || overlaps_instantly(&history));
+        let overlaps = overlap > 0 || overlaps_instantly(&history);
+        prop_assert_eq!(report.verdict(Property::MutualExclusion).is_violated(), overlaps);
         prop_assert_eq!(report.verdict(Property::NoOverrun).is_violated(), overrun > 0);
     }
 
