@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use crate::error::LiveError;
+use crate::process::server::version_key;
 
 /// The environment variable that overrides the binary directory.
 const BIN_DIR_VAR: &str = "LOCKLAB_POSTGRESQL";
@@ -16,8 +17,9 @@ pub fn find_bin_dir() -> Result<PathBuf, LiveError> {
     let candidates: Vec<PathBuf> = match env::var_os(BIN_DIR_VAR) {
         Some(configured) => vec![configured.into()],
         None => {
-            let debian = glob::glob("/usr/lib/postgresql/*/bin").into_iter().flatten().flatten().max();
-            debian.into_iter().chain(env::split_paths(&env::var_os("PATH").unwrap_or_default())).collect()
+            let debian = glob::glob("/usr/lib/postgresql/*/bin").into_iter().flatten().flatten();
+            let newest = debian.max_by_key(|dir| version_key(&dir.to_string_lossy()));
+            newest.into_iter().chain(env::split_paths(&env::var_os("PATH").unwrap_or_default())).collect()
         }
     };
     let is_complete = |dir: &PathBuf| dir.join("initdb").is_file() && dir.join("postgres").is_file();

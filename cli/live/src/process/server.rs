@@ -17,6 +17,11 @@ pub fn find_on_path(program: &str) -> Option<PathBuf> {
     env::split_paths(&path).map(|dir| dir.join(program)).find(|file| file.is_file())
 }
 
+/// Returns the numbers in `text`, as a key that sorts version 9.6 before 16.
+pub fn version_key(text: &str) -> Vec<u64> {
+    text.split(|char: char| !char.is_ascii_digit()).filter_map(|number| number.parse().ok()).collect()
+}
+
 /// Returns the first line that a program prints for `--version`.
 pub fn version_line(program: &mut Command) -> Result<String, LiveError> {
     let name = program.get_program().to_string_lossy().into_owned();

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use crate::error::LiveError;
-use crate::process::server::find_on_path;
+use crate::process::server::{find_on_path, version_key};
 
 const DEBIAN_JAR: &str = "/usr/share/java/zookeeper.jar";
 
@@ -41,7 +41,8 @@ impl ZooKeeperProgram {
         let names = jars.into_iter().flatten().flatten();
         let versions =
             names.filter_map(|path| path.file_stem()?.to_str()?.strip_prefix("zookeeper-").map(str::to_owned));
-        format!("ZooKeeper {}", versions.max().unwrap_or_else(|| "(unknown version)".into()))
+        let newest = versions.max_by_key(|version| version_key(version));
+        format!("ZooKeeper {}", newest.unwrap_or_else(|| "(unknown version)".into()))
     }
 
     /// Returns ZooKeeper's JARs followed by [`LOGGER_JAR`], which Java ignores if it does not exist.
