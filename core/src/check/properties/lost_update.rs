@@ -1,5 +1,6 @@
 //! `no-lost-update`: the final value reflects every accepted update.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{Hash, Hasher};
 
 use crate::check::monitor::{PropertyMonitor, Status, status};
@@ -29,13 +30,18 @@ struct Cell {
     attempts: u32,
     /// The accepted updates. Index 0 produced version 1.
     updates: Vec<Update>,
+    /// The version and base of each update that is not based on the version before it.
+    forks: Vec<(u32, u32)>,
+    /// The version that each write first produced.
+    versions: BTreeMap<WriteId, u32>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Update {
     base: u32,
+    /// The length of the chain of bases, including this update.
+    depth: u32,
     client: ClientId,
-    write_id: Option<WriteId>,
     at: Time,
     event: usize,
 }
@@ -50,7 +56,8 @@ impl Monitor {
         let index = match self.cells.iter().position(|known| known.cell == cell) {
             Some(index) => index,
             None => {
-                self.cells.push(Cell { cell, attempts: 0, updates: Vec::new() });
+                let (updates, forks, versions) = Default::default();
+                self.cells.push(Cell { cell, attempts: 0, updates, forks, versions });
                 self.cells.len() - 1
             }
         };
@@ -63,28 +70,31 @@ impl Cell {
         self.updates.len() as u32
     }
 
-    /// Returns `version` and its chain of base versions, newest first.
-    fn ancestry(&self, version: u32) -> impl Iterator<Item = u32> + '_ {
-        // Terminates because a base is always older than its update.
-        std::iter::successors(Some(version), |version| {
-            Some(self.updates.get((*version as usize).checked_sub(1)?)?.base)
-        })
-        .take_while(|version| *version > 0)
+    /// Returns the update that produced `version`, or `None` for the initial version.
+    fn update(&self, version: u32) -> Option<&Update> {
+        self.updates.get((version as usize).checked_sub(1)?)
     }
 
     fn lost(&self) -> u32 {
-        self.version() - self.ancestry(self.version()).count() as u32
+        self.version() - self.updates.last().map_or(0, |update| update.depth)
     }
 
     /// Returns one violation per lost update, attributed to the first write that omitted it.
     fn violations(&self) -> impl Iterator<Item = Violation> + '_ {
-        let kept: Vec<u32> = self.ancestry(self.version()).collect();
-        let lost = (1..=self.version()).filter(move |version| !kept.contains(version));
-        lost.filter_map(|version| {
-            let culprit = (version + 1..=self.version()).find(|later| !self.ancestry(*later).any(|v| v == version))?;
-            let (culprit, victim) = (self.updates[culprit as usize - 1], self.updates[version as usize - 1]);
-            let clients = vec![culprit.client, victim.client];
-            Some(Violation::at(Property::NoLostUpdate, culprit.at, culprit.event, clients).with_cell(self.cell))
+        // Terminates because a base is always older than its update.
+        let kept: BTreeSet<u32> =
+            std::iter::successors(Some(self.version()), |version| Some(self.update(*version)?.base)).collect();
+        let mut culprits = BTreeMap::new();
+        let mut never_omitted = Vec::new();
+        for (version, update) in (1..).zip(&self.updates) {
+            while let Some(omitted) = never_omitted.pop_if(|earlier| *earlier > update.base) {
+                culprits.insert(omitted, update);
+            }
+            never_omitted.push(version);
+        }
+        culprits.into_iter().filter(move |(version, _)| !kept.contains(version)).map(|(version, culprit)| {
+            let clients = vec![culprit.client, self.updates[version as usize - 1].client];
+            Violation::at(Property::NoLostUpdate, culprit.at, culprit.event, clients).with_cell(self.cell)
         })
     }
 }
@@ -98,17 +108,14 @@ impl PropertyMonitor for Monitor {
         let cell = self.cell(effect.cell);
         cell.attempts = (cell.attempts + 1).min(2);
         if let Outcome::Accepted(accepted) = &effect.outcome {
-            let write_id = effect.write_id();
-            let is_duplicate = |(_, update): &(u32, &Update)| write_id.is_some() && update.write_id == write_id;
-            let original = (1..).zip(&cell.updates).find(is_duplicate).map(|(version, _)| version);
-            let base = original.unwrap_or(accepted.base).min(cell.version());
-            cell.updates.push(Update {
-                base,
-                client: effect.client,
-                write_id,
-                at: event.at,
-                event: before.event_count,
-            });
+            let version = cell.version() + 1;
+            let first = effect.write_id().map_or(version, |id| *cell.versions.entry(id).or_insert(version));
+            let base = if first < version { first } else { accepted.base.min(version - 1) };
+            if base != version - 1 {
+                cell.forks.push((version, base));
+            }
+            let depth = cell.update(base).map_or(0, |update| update.depth) + 1;
+            cell.updates.push(Update { base, depth, client: effect.client, at: event.at, event: before.event_count });
         }
     }
 
@@ -124,10 +131,7 @@ impl PropertyMonitor for Monitor {
 
     fn hash_state<H: Hasher>(&self, _: &RunState, hasher: &mut H) {
         for cell in &self.cells {
-            (cell.cell, cell.attempts, cell.lost()).hash(hasher);
-            for (version, update) in (1..).zip(&cell.updates) {
-                (version - update.base).hash(hasher);
-            }
+            (cell.cell, cell.attempts, cell.version(), &cell.forks).hash(hasher);
         }
     }
 }
