@@ -94,6 +94,7 @@ fn render(lock: &str, run: &Run, report: &Report) -> String {
     }
     writeln!(output, "metrics: {}\n", metrics.collect::<Vec<_>>().join("; ")).expect("writing to a String cannot fail");
     let scene = view::scene(&run.history, Highlight::from_report(report, &run.history.header));
-    writeln!(output, "{}", view::timeline(&scene, Language::English, WIDTH)).expect("writing to a String cannot fail");
+    writeln!(output, "{}", view::timeline(&scene, Language::English, WIDTH, view::Extent::Full))
+        .expect("writing to a String cannot fail");
     output
 }

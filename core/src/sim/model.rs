@@ -32,6 +32,8 @@ pub struct Model {
     resource: Arc<Resource>,
     /// The first command that a server could not execute.
     pub(super) unsupported: Option<Arc<Unsupported>>,
+    /// The total cost of the Redis commands so far.
+    cost: u64,
 }
 
 /// A server's end of a replication stream.
@@ -53,7 +55,7 @@ impl Model {
         let resource = Arc::new(Resource::new(resource.kind, resource.guard, resource.initial, resource.cells.len()));
         let workers = plan.clients.iter().map(|client| client.initial_worker.clone()).collect();
         let streams = vec![Stream::default(); if plan.is_replicated { plan.nodes.len() } else { 0 }];
-        let mut model = Model { workers, servers, streams, resource, unsupported: None, plan };
+        let mut model = Model { workers, servers, streams, resource, unsupported: None, cost: 0, plan };
         (0..model.servers.len() as u8).for_each(|node| model.join_shard(NodeId(node)));
         model
     }
@@ -115,9 +117,9 @@ impl Model {
 
     /// Hashes a server's state. For the master, this includes the effects that a replica has yet to apply.
     pub(super) fn hash_server<H: Hasher>(&self, at: NodeContext<'_>, hasher: &mut H) {
-        // Workers and the resource are hashed by `hash_worker` and `hash_resource`. An unsupported command ends
-        // the search.
-        let Model { plan, workers: _, servers, streams, resource: _, unsupported: _ } = self;
+        // Workers and the resource are hashed by `hash_worker` and `hash_resource`. An unsupported command or an
+        // excessive cost ends the search.
+        let Model { plan, workers: _, servers, streams, resource: _, unsupported: _, cost: _ } = self;
         servers[usize::from(at.node.0)].hash_state(at, hasher);
         if plan.reads_script_cache
             && let Service::Redis(redis) = self.server(at.node)
@@ -195,10 +197,18 @@ impl Backend for Model {
         let execution = redis.execute(at.local(), client, command);
         let changes = if execution.effects.is_empty() { Vec::new() } else { changes(redis, at, &execution) };
         let offset = redis.offset();
-        let redis::Execution { outcome, effects, deliveries, unsupported } = execution;
+        let redis::Execution { outcome, effects, deliveries, unsupported, cost } = execution;
         self.unsupported = self.unsupported.take().or(unsupported);
         if let (None, Some(_), redis::Outcome::Reply(reply)) = (&self.unsupported, client, &outcome) {
             self.unsupported = Unsupported::from_script_reply(command, reply).map(Arc::new);
+        }
+        self.cost += cost;
+        if self.cost > redis::MAX_RUN_COST
+            && self.unsupported.as_ref().is_none_or(|first| first.script_failure.is_none())
+        {
+            let script_failure = Some(redis::ScriptFailure::RunTooCostly);
+            self.unsupported =
+                Some(Arc::new(Unsupported { script_failure, ..Unsupported::new(command.args(), "BUSY") }));
         }
         self.append_to_stream(at.node, effects);
         let response = match outcome {
@@ -287,6 +297,7 @@ impl Backend for Model {
             effects,
             deliveries: Vec::new(),
             unsupported: None,
+            cost: 0,
         };
         Ok(changes(replica, at, &execution))
     }

@@ -10,7 +10,9 @@ use crate::i18n::Text;
 use crate::locks::LockSpec;
 use crate::locks::dsl::Definition;
 use crate::servers::Unsupported;
-use crate::servers::redis::{MAX_SCRIPT_COMMANDS, MAX_SCRIPT_DATA, ScriptBudget, ScriptFailure, Version};
+use crate::servers::redis::{
+    MAX_RUN_COST, MAX_SCRIPT_COMMANDS, MAX_SCRIPT_DATA, MAX_SCRIPT_VALUE, ScriptBudget, ScriptFailure, Version,
+};
 use crate::tr;
 use crate::wire::{Command, script_digest};
 
@@ -74,29 +76,28 @@ impl<S: Sink> World<Model, S> {
 fn describe_script_failure(lock: &LockSpec, command: &Command, failure: &ScriptFailure) -> Text {
     const MIB: usize = 1 << 20;
     let ScriptBudget { instructions, memory } = ScriptBudget::default();
+    let [memory, value, data] = [memory, MAX_SCRIPT_VALUE, MAX_SCRIPT_DATA].map(|bytes| (bytes / MIB) as u64);
+    let too_long = tr!(
+        "it exceeds the limit of {instructions} instructions or {commands} commands; check its loops and the size of its values",
+        instructions,
+        commands = MAX_SCRIPT_COMMANDS
+    );
+    let too_large = tr!(
+        "it exceeds the limit of {memory} MiB of allocations, {value} MiB for one value or {data} MiB of data in commands",
+        memory,
+        value,
+        data
+    );
     let (line, problem) = match failure {
         ScriptFailure::Error { line, message } => (*line, Text::same(message)),
-        ScriptFailure::TooLong => {
-            let commands = MAX_SCRIPT_COMMANDS;
-            (
-                1,
-                tr!(
-                    "it exceeds the limit of {instructions} instructions or {commands} commands; check its loops",
-                    instructions,
-                    commands
-                ),
-            )
-        }
-        ScriptFailure::TooLarge => {
-            let (memory, data) = ((memory / MIB) as u64, (MAX_SCRIPT_DATA / MIB) as u64);
-            (
-                1,
-                tr!(
-                    "it exceeds the limit of {memory} MiB of allocations or {data} MiB of command arguments",
-                    memory,
-                    data
-                ),
-            )
+        ScriptFailure::TooLong => (1, too_long),
+        ScriptFailure::TooLarge => (1, too_large),
+        ScriptFailure::RunTooCostly => {
+            return tr!(
+                "lock {lock}: its Redis commands exceed the limit of {limit} instructions per run, which also counts the data that they handle; look for a slow script or for data that keeps growing",
+                lock = &lock.name,
+                limit = MAX_RUN_COST
+            );
         }
     };
     let sent = command.arg(1).unwrap_or_default();

@@ -40,4 +40,4 @@ pub use scene::{
 pub use snapshot::{Belief, CellSnapshot, ClientSnapshot, NodeSnapshot, Snapshot, Snapshots};
 pub use state::StateLine;
 pub use step::{Step, steps};
-pub use text::{Fragment, Line, Style, Timeline, timeline};
+pub use text::{Extent, Fragment, Line, Style, Timeline, timeline};

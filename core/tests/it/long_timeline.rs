@@ -1,23 +1,29 @@
 //! Timelines of very long runs.
 
+use locklab_core::check::check;
 use locklab_core::i18n::Language;
+use locklab_core::view::{Extent, Highlight};
 use locklab_core::{scenario, view};
 
 use crate::support;
 
 #[test]
-fn long_timeline_omits_middle_rows() {
-    let built_in = scenario::library::find("basics/uncontended").expect("a built-in scenario");
-    let settings = ["A.runs=2000", "A.every=1s"];
-    let text = settings
-        .iter()
-        .fold(built_in.text.to_owned(), |text, setting| scenario::set(&text, setting).expect("a valid override"));
-    let run = support::run(&support::scenario(built_in.name, &text), "token-lua");
-    let scene = view::scene(&run.history, Vec::new());
-    let lines = view::timeline(&scene, Language::English, 100).lines;
-    let omissions = lines.iter().filter(|line| line.to_string().contains("rows omitted")).count();
-    assert_eq!(omissions, 1);
-    assert!(lines.len() < 10_000, "{} lines", lines.len());
+fn long_timeline_keeps_its_start_end_faults_and_violations() {
+    let text = r#"title = "a pause in the middle of many runs"
+        lock.kind = "token-lua"
+        client = [{ name = "A", work = "1s", runs = 400 }, { name = "B", work = "1s", starts = "200.6s" }]
+        fault = [{ pause = "A", at = "200.5s", for = "20s" }]"#;
+    let history = support::run(&support::scenario("long", text), "token-lua").history;
+    let highlights = Highlight::from_report(&check(&history), &history.header);
+    let scene = view::scene(&history, highlights);
+    let [abridged, full] = [Extent::Abridged, Extent::Full]
+        .map(|extent| view::timeline(&scene, Language::English, 200, extent).to_string());
+    assert!(abridged.lines().count() < 120, "{abridged}");
+    let is_important = |line: &&str| ["!!", " * ", "lock A-1 ", "lock A-400 "].iter().any(|text| line.contains(text));
+    assert!(full.contains("!!") && full.lines().filter(is_important).eq(abridged.lines().filter(is_important)));
+    for note in ["rows omitted", "add -v"] {
+        assert!(abridged.contains(note) && !full.contains(note), "{note}");
+    }
 }
 
 #[test]
@@ -27,7 +33,7 @@ fn repeated_events_without_requests_are_folded() {
     let steps = format!(r#"A.steps=["lock", {} "unlock"]"#, r#""lock", "unlock", "100ms","#.repeat(5));
     let text = scenario::set(built_in.text, &steps).expect("a valid override");
     let run = support::run(&support::scenario(built_in.name, &text), "zookeeper");
-    let timeline = view::timeline(&view::scene(&run.history, Vec::new()), Language::English, 200).lines;
+    let timeline = view::timeline(&view::scene(&run.history, Vec::new()), Language::English, 200, Extent::Full).lines;
     let rows = timeline.iter().filter(|line| line.to_string().contains("A re-enters")).count();
     assert_eq!(rows, 2, "one row for the first nested acquire and one for the repeats");
 }

@@ -3,8 +3,8 @@
 use std::hash::{DefaultHasher, Hasher};
 
 use locklab_core::servers::redis::{
-    Blocked, Change, DeleteCause, Delivery, Execution, Link, Outcome, Persisted, Redis, ScriptBudget, Scripting,
-    Settings,
+    Blocked, Change, DeleteCause, Delivery, Execution, Link, Outcome, Persisted, Redis, ScriptBudget, ScriptFailure,
+    Scripting, Settings,
 };
 use locklab_core::time::{LocalClock, LocalTime, Span, Time};
 use locklab_core::wire::{ClientId, Command, NodeId, RecordValue, Reply};
@@ -240,6 +240,38 @@ fn a_script_that_exceeds_its_budget_is_stopped_at_the_same_instruction() {
     assert!(eval("local t = {} while true do t[#t + 1] = string.rep('x', 10000) end").contains("not enough memory"));
     assert!(eval("local s = 'x' while true do s = s..s end").contains("not enough memory"));
     assert!(eval("local s = 'x' while true do s = s..s..s..s..s..s..s..s end").contains("not enough memory"));
+}
+
+#[test]
+fn work_on_large_values_counts_towards_the_budget() {
+    let values = "local s, u, t = ('1'):rep(500000), ('1'):rep(500000), {} for i = 1, 500 do t[i] = s end";
+    let eval = |work: &str| {
+        let command = Command::new(["EVAL", &format!("{values} {work}"), "0"]);
+        Redis::default().execute(at(0), Some(A), &command).reply().expect("a reply").clone()
+    };
+    assert_eq!(eval("return s == u"), Reply::Integer(1));
+    for work in [
+        "while s == u do end",
+        "while s + 0 do end",
+        "while redis.sha1hex(s) do end",
+        "while true do table.sort(t) end",
+        "while true do pcall(unpack, {}, 1, 900000) end",
+        "return table.concat(t)",
+        "return table.concat(setmetatable({}, {__index = t}), '', 1, 500)",
+        "return s:gsub('.', u)",
+        "return s:gsub('.', function() return u end)",
+        "return s:find(u:sub(250000) .. 'x', 1, true)",
+        "return ('('):rep(500000):find('%b()')",
+        "return (''):rep(2e9)",
+        "local function grow(...) return grow(1, ...) end grow()",
+        "local function recurse() return 1 + recurse() end recurse()",
+        "return redis.call('rpush', 'k', unpack(t))",
+        "for i = 1, 999 do redis.call('setrange', i, 1000000, 'x') end",
+        "local nested = {} for i = 1, 60 do nested = {nested, nested} end return nested",
+    ] {
+        let failure = ScriptFailure::from_reply(&eval(work));
+        assert!(matches!(failure, Some(ScriptFailure::TooLong | ScriptFailure::TooLarge)), "{work}: {failure:?}");
+    }
 }
 
 #[test]

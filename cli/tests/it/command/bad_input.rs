@@ -146,9 +146,18 @@ fn nonterminating_script_is_rejected() {
     assert_rejected(
         &run_script("while true do end"),
         expect![[r#"
-        error: lock mine: script @take failed on line 7 of the definition: it exceeds the limit of 5,000,000 instructions or 1,000 commands; check its loops
+        error: lock mine: script @take failed on line 7 of the definition: it exceeds the limit of 5,000,000 instructions or 1,000 commands; check its loops and the size of its values
     "#]],
     );
+}
+
+#[test]
+fn the_cost_of_a_run_is_limited_even_if_each_script_is_within_its_limits() {
+    for script in ["for i = 1, 1e6 do end return 0", "redis.call('rpush', 'log', ('x'):rep(9999)) return 0"] {
+        let result = run_script(script);
+        assert_eq!(result.code, Some(2), "{script}");
+        assert!(result.stderr.contains("limit of 20,000,000 instructions per run"), "{script}: {}", result.stderr);
+    }
 }
 
 #[test]

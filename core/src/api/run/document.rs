@@ -4,10 +4,12 @@ use super::{CheckedRun, Outcome, RunResult, Timing};
 use crate::api::CoverageReport;
 use crate::check::{Property, RunVerdict, Verdict};
 use crate::explain::Explanation;
-use crate::history::Environment;
+use crate::history::{EndReason, Environment, EventKind};
 use crate::i18n::Text;
 use crate::replay::Override;
+use crate::sim::MAX_STEPS;
 use crate::tr;
+use crate::view::Extent;
 use crate::view::document::{Document, Inline, Table, Tone};
 
 impl RunResult {
@@ -21,10 +23,11 @@ impl RunResult {
         (text, if fails_without_violation { Tone::Warning } else { verdict.into() })
     }
 
-    /// Builds the report. `verbose` adds the definitions of violated properties and of metrics, and `replay_flags` is
-    /// appended to the replay command.
+    /// Builds the report. `verbose` adds the definitions of violated properties and of metrics, and every row of a long
+    /// timeline. `replay_flags` is appended to the replay command.
     pub fn document(&self, verbose: bool, replay_flags: &str) -> Document {
         let mut doc = Document::default();
+        doc.extent = if verbose { Extent::Full } else { Extent::Abridged };
         doc.title(title(self));
         doc.line(subject(&self.title, &self.scenario, &self.lock));
         match &self.outcome {
@@ -163,6 +166,11 @@ fn findings(doc: &mut Document, run: &CheckedRun, verbose: bool) {
         coverage: &run.coverage(),
     };
     verdicts.write(doc, verbose);
+    if run.history.events.last().is_some_and(|event| event.kind == EventKind::End(EndReason::EventLimit)) {
+        let warning =
+            tr!("The run was cut off at the limit of {steps} steps. Use fewer runs or clients.", steps = MAX_STEPS);
+        doc.field(Tone::Warning.text(tr!("Warning")), warning);
+    }
     // Without these warnings, a reader could conclude that the lock tolerated the faults.
     for warning in run.report.ineffective_faults.iter().map(|fault| &fault.reason).chain(&run.lateness) {
         doc.field(Tone::Warning.text(tr!("Warning")), warning);

@@ -4,6 +4,7 @@
 
 use std::sync::Arc;
 
+use super::cost::Cost;
 use super::data::{Bytes, Entry, Value};
 use super::effect::{Change, DeleteCause, Effect};
 use super::error::CommandError;
@@ -42,6 +43,7 @@ pub(super) struct Call<'a> {
     pub(super) context: Context,
     pub(super) effects: Vec<Effect>,
     pub(super) deliveries: Vec<(ClientId, Delivery)>,
+    pub(super) cost: Cost,
     unsupported: Option<Arc<Unsupported>>,
 }
 
@@ -55,6 +57,7 @@ impl<'a> Call<'a> {
             context: Context::Direct,
             effects: Vec::new(),
             deliveries: Vec::new(),
+            cost: Cost::default(),
             unsupported: None,
         }
     }
@@ -83,7 +86,8 @@ impl<'a> Call<'a> {
         if !self.redis.replicas.is_empty() {
             self.record_write_offset();
         }
-        Execution { outcome, effects: self.effects, deliveries: self.deliveries, unsupported: self.unsupported }
+        let Call { effects, deliveries, unsupported, cost, .. } = self;
+        Execution { outcome, effects, deliveries, unsupported, cost: cost.counted() }
     }
 
     /// Records the replication offset that the caller's next WAIT must wait for.
@@ -125,6 +129,7 @@ impl<'a> Call<'a> {
 
     /// Sets a string with the given expiry.
     pub(super) fn set_text(&mut self, slot: Slot, key: &Bytes, text: Bytes, expires_at: Option<i64>) {
+        self.cost.bytes += text.len() as u64;
         let value = Value::Text(text.clone());
         let key = match slot {
             Slot::Occupied(index) => {

@@ -121,6 +121,10 @@ impl Call<'_> {
 
     /// Executes a validated command.
     pub(super) fn run(&mut self, spec: &Spec, args: Args<'_>) -> Result<Outcome, CommandError> {
+        // A script pays for what it does, rather than for its length.
+        if !matches!(spec.verb, Verb::Eval | Verb::EvalRo) {
+            self.charge(args);
+        }
         match spec.verb {
             Verb::Blpop | Verb::Brpop => self.blocking_pop(spec.verb, args),
             Verb::Wait => self.wait(args),

@@ -152,19 +152,28 @@ fn encoding(value: &Value) -> &'static str {
 }
 
 /// Matches a glob pattern with `*`, `?`, `[a-z]`, `[^a]` and backslash escapes.
-pub(super) fn glob(pattern: &[u8], text: &[u8]) -> bool {
-    match pattern {
-        [] => text.is_empty(),
-        [b'*', rest @ ..] => (0..=text.len()).any(|skipped| glob(rest, &text[skipped..])),
-        [b'?', rest @ ..] => !text.is_empty() && glob(rest, &text[1..]),
-        [b'[', rest @ ..] => {
-            let Some((&first, others)) = text.split_first() else { return false };
-            let (matches, rest) = match_class(rest, first);
-            matches && glob(rest, others)
-        }
-        [b'\\', literal, rest @ ..] | [literal, rest @ ..] => {
-            text.split_first().is_some_and(|(first, others)| first == literal && glob(rest, others))
-        }
+pub(super) fn glob(mut pattern: &[u8], mut text: &[u8]) -> bool {
+    // The pattern and the text after the latest `*`. Extending an earlier one cannot help.
+    let mut star: Option<(&[u8], &[u8])> = None;
+    loop {
+        let matched = match (pattern, text) {
+            ([], []) => return true,
+            ([b'*', rest @ ..], _) => Some(*star.insert((rest, text))),
+            ([], _) | (_, []) => None,
+            ([b'?', rest @ ..], [_, others @ ..]) => Some((rest, others)),
+            ([b'[', rest @ ..], [first, others @ ..]) => {
+                let (matches, rest) = match_class(rest, *first);
+                matches.then_some((rest, others))
+            }
+            ([b'\\', literal, rest @ ..] | [literal, rest @ ..], [first, others @ ..]) => {
+                (first == literal).then_some((rest, others))
+            }
+        };
+        (pattern, text) = match (matched, star) {
+            (Some(next), _) => next,
+            (None, Some((rest, [_, others @ ..]))) => *star.insert((rest, others)),
+            (None, _) => return false,
+        };
     }
 }
 

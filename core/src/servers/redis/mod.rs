@@ -42,6 +42,7 @@
 mod call;
 mod cluster;
 mod command_table;
+mod cost;
 mod data;
 mod dispatch;
 mod effect;
@@ -68,11 +69,12 @@ mod version;
 
 pub use cluster::{ClusterView, is_read_only};
 pub use command_table::command_names;
+pub use cost::MAX_RUN_COST;
 pub use data::{Bytes, Entry, Score, Value};
 pub use effect::{Change, DeleteCause, Effect};
 pub use outcome::{Blocked, Delivery, Execution, Outcome};
 pub use replication::{Link, Persisted, Role, Snapshot};
-pub use script::{MAX_SCRIPT_COMMANDS, MAX_SCRIPT_DATA, ScriptBudget, ScriptFailure, Scripting};
+pub use script::{MAX_SCRIPT_COMMANDS, MAX_SCRIPT_DATA, MAX_SCRIPT_VALUE, ScriptBudget, ScriptFailure, Scripting};
 pub use settings::{Memory, Settings, Snapshots, StaleReads, Subscriptions};
 pub use version::Version;
 

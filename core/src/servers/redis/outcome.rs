@@ -19,6 +19,8 @@ pub struct Execution {
     pub deliveries: Vec<(ClientId, Delivery)>,
     /// The first command that the model could not execute, even if a script caught the error.
     pub unsupported: Option<Arc<Unsupported>>,
+    /// The work that counts towards [`MAX_RUN_COST`](super::MAX_RUN_COST).
+    pub cost: u64,
 }
 
 impl Execution {

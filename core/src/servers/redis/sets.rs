@@ -86,7 +86,13 @@ impl Call<'_> {
             // A negative count allows repeated members.
             Err(_) if ordered.is_empty() => Vec::new(),
             Err(_) if requested < -1_000_000 => return Err("ERR value is out of range".into()),
-            Err(_) => ordered.iter().cycle().take(requested.unsigned_abs() as usize).cloned().collect(),
+            Err(_) => {
+                self.cost.bytes += self.stored_size(args) / ordered.len() as u64 * requested.unsigned_abs();
+                if self.cost.bytes > super::MAX_SCRIPT_DATA as u64 {
+                    return Err(CommandError::unsupported("ERR a reply of this size is not modelled"));
+                }
+                ordered.iter().cycle().take(requested.unsigned_abs() as usize).cloned().collect()
+            }
         };
         if pops && !picked.is_empty() {
             Arc::make_mut(&mut members).retain(|member| !picked.contains(member));

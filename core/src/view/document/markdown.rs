@@ -34,9 +34,10 @@ fn render(block: &Block, language: Language) -> Option<String> {
         Block::Table(content) => table(content, language),
         Block::Code(text) | Block::Figure(text) => fenced("text", text),
         Block::Command(command) => fenced("sh", command),
-        Block::Timeline(scene) | Block::Player(scene, _) => {
-            fenced("text", view::timeline(scene, language, TIMELINE_WIDTH).to_string().trim_end())
-        }
+        Block::Timeline(scene) | Block::Player(scene, _) => fenced(
+            "text",
+            view::timeline(scene, language, TIMELINE_WIDTH, view::Extent::Abridged).to_string().trim_end(),
+        ),
         Block::Anchor(_) | Block::Gap => return None,
     })
 }

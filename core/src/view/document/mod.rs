@@ -29,11 +29,14 @@ pub use terminal::escape_controls;
 
 use super::Scene;
 use crate::history::History;
+use crate::view::Extent;
 
 /// A sequence of blocks, in every language.
 #[derive(Clone, Debug, Default)]
 pub struct Document {
     blocks: Vec<Block>,
+    /// How much of its timelines a terminal shows, including those of nested documents.
+    pub extent: Extent,
 }
 
 /// Each variant is described at the method of [`Document`] that adds it.

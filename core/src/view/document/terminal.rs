@@ -10,7 +10,7 @@ use super::{Block, Document, Inline, Item, ListKind, Table, Tone};
 use crate::i18n::Language;
 use crate::tr;
 use crate::view::wrap::segments;
-use crate::view::{self, Scene};
+use crate::view::{self, Extent, Scene};
 
 const INDENT: &str = "  ";
 
@@ -26,7 +26,8 @@ const CLIENT_COLORS: [AnsiColor; 4] = [AnsiColor::Blue, AnsiColor::Yellow, AnsiC
 impl Document {
     /// Renders the document for a terminal of `width` columns. The text is complete without its ANSI styles.
     pub fn terminal(&self, language: Language, width: usize) -> String {
-        let mut writer = Writer { language, width, output: String::new(), margin: String::new(), indent: 0 };
+        let mut writer =
+            Writer { language, width, extent: self.extent, output: String::new(), margin: String::new(), indent: 0 };
         writer.document(self);
         writer.output
     }
@@ -35,6 +36,7 @@ impl Document {
 struct Writer {
     language: Language,
     width: usize,
+    extent: Extent,
     output: String,
     /// The start of the next line, such as a bullet.
     margin: String,
@@ -142,7 +144,7 @@ impl Writer {
 
     /// Timelines ignore the margin, because they need the full width.
     fn timeline(&mut self, scene: &Scene) {
-        for line in view::timeline(scene, self.language, self.width).lines {
+        for line in view::timeline(scene, self.language, self.width, self.extent).lines {
             self.output.extend(line.fragments.iter().map(|part| styled(&part.text, timeline_style(part.style))));
             self.output.push('\n');
         }

@@ -9,6 +9,7 @@
 //! The output is complete without color, so it works in diffs and golden files. Callers can map each [`Style`] to an
 //! ANSI color. Lines never exceed the requested width, counting wide characters as two columns.
 
+mod abridge;
 mod columns;
 mod paint;
 pub(super) mod rows;
@@ -65,9 +66,19 @@ pub enum Style {
     Rejected,
 }
 
+/// How much of a long timeline to show.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Extent {
+    /// A few screens: the start, the end, and the first faults and violations.
+    #[default]
+    Abridged,
+    /// Every row.
+    Full,
+}
+
 /// Renders `scene` in at most `width` columns. A width below 24 is treated as 24.
-pub fn timeline(scene: &Scene, language: Language, width: usize) -> Timeline {
-    paint::paint(scene, language, width.max(24))
+pub fn timeline(scene: &Scene, language: Language, width: usize, extent: Extent) -> Timeline {
+    paint::paint(scene, language, width.max(24), extent)
 }
 
 /// Formats as plain text, with a newline after each line.

@@ -1,45 +1,47 @@
 //! Draws timeline rows on a character grid.
 
+use std::ops::RangeInclusive;
+
 use unicode_width::UnicodeWidthStr;
 
+use super::abridge::abridge;
 use super::columns::{Column, Columns, columns};
 use super::rows::{Arrow, ArrowKind, Row, rows};
-use super::{Fragment, Line, Style, Timeline};
+use super::{Extent, Fragment, Line, Style, Timeline};
 use crate::i18n::{Language, Localize};
 use crate::time::{Span, Time};
 use crate::tr;
-use crate::view::wrap::{truncate, truncate_name, wrap};
-use crate::view::{Bar, BarKind, Highlight, LaneId, LaneOwner, Point, Scene, Tone};
+use crate::view::wrap::{truncate_name, wrap};
+use crate::view::{Bar, BarKind, Highlight, LaneId, LaneOwner, Scene, Tone};
 
 /// A gap between events of at least this duration gets its own row.
 const MIN_GAP: Span = Span::from_millis(500);
 
-/// The maximum number of rows. Longer timelines omit rows in the middle.
-const MAX_ROWS: usize = 2_000;
-
-/// The number of rows kept before the omission.
-const HEAD_ROWS: usize = 1_500;
-
-pub(super) fn paint(scene: &Scene, language: Language, width: usize) -> Timeline {
+pub(super) fn paint(scene: &Scene, language: Language, width: usize, extent: Extent) -> Timeline {
     let rows = rows(scene);
     let heading = tr!("time");
     let heading = heading.in_language(language);
     let time =
         rows.iter().map(|row| row.at.time.localize(language).width()).chain([heading.width(), 8]).max().unwrap_or(8);
     let columns = columns(scene, language, width, time);
-    let highlights = scene.highlights.iter().map(|highlight| (highlight, highlight.start(scene))).collect();
-    let painter = Painter { scene, language, columns, bars: bars_by_lane(scene), highlights };
+    let bars =
+        ByEvent::new(scene, &scene.bars, |bar| bar.from.event..=if bar.open { u32::MAX } else { bar.until.event });
+    let highlights = ByEvent::new(scene, &scene.highlights, |highlight| {
+        highlight.start(scene).event..=scene.times.partition_point(|time| *time <= highlight.until) as u32
+    });
+    let painter = Painter { scene, language, columns, bars, highlights };
     let mut lines = painter.headings(heading);
     let mut used = UsedSymbols::default();
     let mut last: Option<Time> = None;
-    let omitted = rows.len().saturating_sub(MAX_ROWS);
-    for (index, row) in rows.iter().enumerate() {
-        if (HEAD_ROWS..HEAD_ROWS + omitted).contains(&index) {
-            if index == HEAD_ROWS {
-                lines.push(painter.omission_row(omitted, width));
-            }
-            continue;
+    let shown = if extent == Extent::Full { (0..rows.len()).collect() } else { abridge(&rows) };
+    let mut next = 0;
+    for &index in &shown {
+        if next < index {
+            lines.extend(painter.omission(&rows[next..index], width));
+            last = None;
         }
+        next = index + 1;
+        let row = &rows[index];
         if last.is_some_and(|last| row.at.time.since(last) >= MIN_GAP) && !painter.columns.lanes.is_empty() {
             lines.push(painter.gap_row(row, &mut used));
         }
@@ -47,7 +49,40 @@ pub(super) fn paint(scene: &Scene, language: Language, width: usize) -> Timeline
         last = Some(row.at.time);
     }
     lines.extend(painter.legend(&used, width));
+    if shown.len() < rows.len() {
+        let hint = tr!("To see every row, add -v to locklab run or locklab replay.");
+        lines.extend(wrap(hint.in_language(language), width, width).into_iter().map(faint));
+    }
     Timeline { lines }
+}
+
+fn faint(text: String) -> Line {
+    Line { fragments: vec![Fragment { text, style: Style::Faint }] }
+}
+
+/// Items that last for a range of events, indexed so that a row need not look at all of them.
+struct ByEvent<'s, T> {
+    /// The items that overlap each block of events, in their original order.
+    blocks: Vec<Vec<&'s T>>,
+}
+
+impl<'s, T> ByEvent<'s, T> {
+    const BLOCK_LEN: usize = 512;
+
+    fn new(scene: &Scene, items: &'s [T], events: impl Fn(&T) -> RangeInclusive<u32>) -> Self {
+        let mut blocks = vec![Vec::new(); scene.times.len() / Self::BLOCK_LEN + 1];
+        for item in items {
+            let (first, last) = events(item).into_inner();
+            let overlapped = blocks.iter_mut().take(last as usize / Self::BLOCK_LEN + 1);
+            overlapped.skip(first as usize / Self::BLOCK_LEN).for_each(|block| block.push(item));
+        }
+        ByEvent { blocks }
+    }
+
+    /// Returns the items whose range contains `event`, and possibly others.
+    fn near(&self, event: u32) -> impl Iterator<Item = &'s T> {
+        self.blocks.get(event as usize / Self::BLOCK_LEN).into_iter().flatten().copied()
+    }
 }
 
 /// The symbols drawn so far, for the legend.
@@ -77,8 +112,8 @@ struct Painter<'s> {
     scene: &'s Scene,
     language: Language,
     columns: Columns,
-    bars: Vec<Vec<&'s Bar>>,
-    highlights: Vec<(&'s Highlight, Point)>,
+    bars: ByEvent<'s, Bar>,
+    highlights: ByEvent<'s, Highlight>,
 }
 
 /// A lane's lifeline character and the label to its right.
@@ -121,11 +156,13 @@ impl Painter<'_> {
         }
     }
 
-    fn omission_row(&self, rows: usize, width: usize) -> Line {
-        let description = tr!("… {rows} row omitted" | "… {rows} rows omitted", rows = rows as u64);
-        let mut canvas = Canvas::default();
-        canvas.put(0, &truncate(description.in_language(self.language), width), Style::Faint);
-        canvas.line()
+    fn omission(&self, rows: &[Row], width: usize) -> impl Iterator<Item = Line> {
+        let omitted = tr!("… {rows} row omitted" | "… {rows} rows omitted", rows = rows.len() as u64);
+        let text = match rows.iter().filter(|row| row.violation.is_some()).count() as u64 {
+            0 => omitted,
+            count => tr!("{omitted}, with {count} violation" | "{omitted}, with {count} violations", count, omitted),
+        };
+        wrap(text.in_language(self.language), width, width).into_iter().map(faint)
     }
 
     /// Draws a row of lifelines to show that time passes.
@@ -154,9 +191,9 @@ impl Painter<'_> {
     }
 
     fn in_violation(&self, at: Time, event: u32) -> bool {
-        let covers =
-            |(highlight, start): &(&Highlight, Point)| start.event <= event && start.time <= at && at < highlight.until;
-        self.highlights.iter().any(covers)
+        self.highlights.near(event).any(|highlight| {
+            (highlight.from..highlight.until).contains(&at) && highlight.start(self.scene).event <= event
+        })
     }
 
     /// Returns each lane's symbol after `event`.
@@ -165,10 +202,8 @@ impl Painter<'_> {
             .lanes
             .iter()
             .map(|column| {
-                let active = self.bars[usize::from(column.lane.0)]
-                    .iter()
-                    .copied()
-                    .filter(move |bar| bar.from.event <= event && (event < bar.until.event || bar.open));
+                let bars = self.bars.near(event).filter(|bar| bar.lane == column.lane);
+                let active = bars.filter(|bar| bar.from.event <= event && (event < bar.until.event || bar.open));
                 self.symbol(column, active.collect(), used)
             })
             .collect()
@@ -287,9 +322,8 @@ impl Painter<'_> {
                 _ => lines.extend(wrap(description, width, width)),
             }
         }
-        let styled = |text: String| Line { fragments: vec![Fragment { text, style: Style::Faint }] };
         let space = (!lines.is_empty()).then(Line::default);
-        space.into_iter().chain(lines.into_iter().map(styled)).collect()
+        space.into_iter().chain(lines.into_iter().map(faint)).collect()
     }
 
     fn lanes_at(&self) -> usize {
@@ -302,14 +336,6 @@ impl Painter<'_> {
             width => self.lanes_at() + width + 2,
         }
     }
-}
-
-fn bars_by_lane(scene: &Scene) -> Vec<Vec<&Bar>> {
-    let mut lanes: Vec<Vec<&Bar>> = scene.lanes.iter().map(|_| Vec::new()).collect();
-    for bar in &scene.bars {
-        lanes[usize::from(bar.lane.0)].push(bar);
-    }
-    lanes
 }
 
 /// One line of styled cells. The second cell of a wide character is `None`.

@@ -1,13 +1,16 @@
 //! Flattens a scene into timeline rows.
 
+use std::collections::BTreeMap;
+
 use super::Style;
+use crate::check::Property;
 use crate::history::LossReason;
 use crate::i18n::Text;
 use crate::time::{Span, Time};
 use crate::tr;
 use crate::view::scene::loss;
 use crate::view::{
-    Bar, BarKind, Element, Exchange, ExchangeTarget, Fold, LaneId, LaneOwner, MarkKind, Point, Prominence, Scene, Tone,
+    Bar, BarKind, Element, Exchange, ExchangeTarget, LaneId, LaneOwner, MarkKind, Point, Prominence, Scene, Tone,
 };
 
 /// A message with more latency than this gets separate rows for sending and arrival.
@@ -21,6 +24,8 @@ pub(in crate::view) struct Row {
     pub arrow: Option<Arrow>,
     pub description: Text,
     pub style: Style,
+    /// The property whose violation this row reports.
+    pub violation: Option<Property>,
 }
 
 /// A message between two lanes.
@@ -58,10 +63,11 @@ pub(in crate::view) fn rows(scene: &Scene) -> Vec<Row> {
         rows.push(plain(mark.at, mark.description.clone(), tone_style(mark.tone)));
     }
     // Hide work between folded resource requests.
+    let folds = scene.folds.iter().filter(|fold| scene.lanes[usize::from(fold.server.0)].owner == LaneOwner::Resource);
+    let folds: BTreeMap<_, _> = folds.map(|fold| ((fold.client.0, fold.from.event), fold.until.event)).collect();
     let is_folded = |bar: &Bar| {
-        let resource = |fold: &Fold| scene.lanes[usize::from(fold.server.0)].owner == LaneOwner::Resource;
-        let within = |fold: &Fold| fold.from.event < bar.from.event && bar.from.event <= fold.until.event;
-        scene.folds.iter().any(|fold| fold.client == bar.lane && resource(fold) && within(fold))
+        let mut earlier = folds.range((bar.lane.0, 0)..(bar.lane.0, bar.from.event));
+        earlier.next_back().is_some_and(|(_, until)| bar.from.event <= *until)
     };
     for bar in scene.bars.iter().filter(|bar| !is_folded(bar)).filter(|bar| {
         bar.kind == BarKind::Work || (bar.kind == BarKind::ClockOffset && !has_clock_mark(scene, bar.from))
@@ -69,7 +75,8 @@ pub(in crate::view) fn rows(scene: &Scene) -> Vec<Row> {
         rows.push(plain(bar.from, bar.description.clone(), tone_style(bar.tone)));
     }
     for highlight in &scene.highlights {
-        rows.push(plain(highlight.start(scene), highlight.description.clone(), Style::Violation));
+        let row = plain(highlight.start(scene), highlight.description.clone(), Style::Violation);
+        rows.push(Row { violation: Some(highlight.property), ..row });
     }
     rows.sort_by_key(|row| (row.at.event, row.style == Style::Violation));
     // In a live run, a violation can start just before the event that reveals it. Keep row times monotonic.
@@ -82,7 +89,7 @@ pub(in crate::view) fn rows(scene: &Scene) -> Vec<Row> {
 }
 
 fn plain(at: Point, description: Text, style: Style) -> Row {
-    Row { at, last_event: at.event, arrow: None, description, style }
+    Row { at, last_event: at.event, arrow: None, description, style, violation: None }
 }
 
 fn tone_style(tone: Tone) -> Style {
@@ -111,6 +118,7 @@ fn exchange_rows(scene: &Scene, element: Element, exchange: &Exchange, rows: &mu
         arrow: Some(Arrow { client, server, kind }),
         description,
         style,
+        violation: None,
     };
     let (description, name) = (with_effects(&exchange.description, exchange), &scene.lanes[usize::from(client.0)].name);
     let Some(executed) = exchange.executed else {

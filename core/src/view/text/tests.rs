@@ -9,7 +9,7 @@ use crate::view::test_support::{failover, gc_pause, gc_pause_highlights, quorum}
 use crate::view::{Element, Scene, scene, timeline};
 
 fn english(scene: &Scene) -> String {
-    timeline(scene, Language::English, 100).to_string()
+    timeline(scene, Language::English, 100, super::Extent::Full).to_string()
 }
 
 /// Prepends an unindented line so that `expect!` preserves leading spaces.
@@ -62,7 +62,7 @@ fn gc_pause_timeline() {
 
 #[test]
 fn chinese_timeline_is_aligned() {
-    let chinese = timeline(&scene(&gc_pause(), gc_pause_highlights()), Language::Chinese, 80);
+    let chinese = timeline(&scene(&gc_pause(), gc_pause_highlights()), Language::Chinese, 80, super::Extent::Full);
     check(
         &chinese.to_string(),
         expect![[r#"
@@ -191,7 +191,7 @@ fn quorum_timeline_fits_five_nodes() {
 
 #[test]
 fn narrow_timeline_omits_lanes() {
-    let narrow = timeline(&scene(&failover(), Vec::new()), Language::English, 44);
+    let narrow = timeline(&scene(&failover(), Vec::new()), Language::English, 44, super::Extent::Full);
     check(
         &narrow.to_string(),
         expect![[r#"
@@ -267,7 +267,7 @@ proptest! {
     fn lines_fit_requested_width(width in 24_usize..160, chinese in any::<bool>(), which in 0_usize..3) {
         let language = if chinese { Language::Chinese } else { Language::English };
         let history = [gc_pause, failover, quorum][which]();
-        let timeline = timeline(&scene(&history, gc_pause_highlights()), language, width);
+        let timeline = timeline(&scene(&history, gc_pause_highlights()), language, width, super::Extent::Full);
         for line in &timeline.lines {
             let line = line.to_string();
             prop_assert!(line.width() <= width, "{} columns: {line}", line.width());

@@ -34,7 +34,8 @@ fn a_run_lists_what_it_did_and_did_not_reach() {
         Reached: contention, data at risk, fault pause
         Reached: contention, lease takeover, fault crash. Not reached: data at risk, definition line 6
         Reached: contention, lease takeover, fault pause. Not reached: bare quorum, data at risk
-        Reached: contention, lease takeover, bare quorum, faults partition, clock. Not reached: data at risk"#]].assert_eq(&lines.join("\n"));
+        Reached: contention, lease takeover, bare quorum, faults partition, clock. Not reached: data at risk"#]]
+    .assert_eq(&lines.join("\n"));
 }
 
 #[test]

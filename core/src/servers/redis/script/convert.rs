@@ -6,7 +6,7 @@ use crate::servers::redis::{Version, number};
 use crate::wire::{Bytes, Reply};
 
 /// The maximum nesting depth of a script result.
-const MAX_DEPTH: usize = 100;
+pub(super) const MAX_DEPTH: usize = 100;
 
 /// Converts a reply to Lua. Nil becomes `false`, a status `{ok = ...}` and an error `{err = ...}`.
 pub(super) fn reply_to_lua(lua: &Lua, reply: &Reply) -> omnilua::Result<Value> {

@@ -3,12 +3,12 @@
 //! Each call gets a new interpreter, so a script is a pure function of its keys, arguments and command replies. The
 //! limits count instructions and bytes rather than time, so a script is stopped at the same point on every platform.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::sync::OnceLock;
 
 use omnilua::{Function, Lua, LuaVersion, SandboxConfig, Table, TripReason, Value, Variadic};
 
-use super::convert::{lua_to_arg, lua_to_reply, reply_to_lua, string_array};
+use super::convert::{MAX_DEPTH, lua_to_arg, lua_to_reply, reply_to_lua, string_array};
 use super::libraries::{self, MissingFeature};
 use crate::servers::redis::version::{Feature, Version};
 use crate::wire::{Bytes, Reply};
@@ -16,9 +16,9 @@ use crate::wire::{Bytes, Reply};
 /// The resource limits for one script call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct ScriptBudget {
-    /// The maximum number of Lua VM instructions.
+    /// The maximum number of Lua VM instructions. The surcharge for large values has the same limit: see `meter.lua`.
     pub instructions: u64,
-    /// The maximum number of bytes allocated in total. This also bounds the work of most built-in functions.
+    /// The maximum number of bytes allocated in total.
     pub memory: usize,
 }
 
@@ -28,6 +28,12 @@ impl Default for ScriptBudget {
         ScriptBudget { instructions: 5_000_000, memory: 64 << 20 }
     }
 }
+
+/// The maximum number of bytes that a script can allocate at once, which bounds the size of a string or table.
+pub const MAX_SCRIPT_VALUE: usize = 2 << 20;
+
+/// The number of instructions between checks of the limits. A string can double in three.
+const CHECK_INTERVAL: u32 = 3;
 
 /// Executes the commands that a script calls.
 pub(super) trait Host {
@@ -67,7 +73,7 @@ pub(super) const KILLED: &str = "ERR Script killed by user with SCRIPT KILL...";
 /// The error of a script that exceeds its memory limit.
 pub(super) const OUT_OF_MEMORY: &str = "ERR not enough memory";
 
-const PRELUDE: &str = include_str!("prelude.lua");
+const PRELUDE: &str = concat!(include_str!("meter.lua"), include_str!("prelude.lua"));
 
 /// Returns the prelude's bytecode. It is cached because compiling it takes longer than running most scripts.
 fn prelude() -> &'static [u8] {
@@ -88,15 +94,12 @@ pub(super) fn compile(source: &[u8]) -> Result<(), String> {
     }
 }
 
-/// Runs a script to completion.
-pub(super) fn run(program: &Program<'_>, budget: ScriptBudget, host: &mut dyn Host) -> ScriptResult {
+/// Runs a script to completion. Also returns its cost in instructions, which is 0 if it was stopped.
+pub(super) fn run(program: &Program<'_>, budget: ScriptBudget, host: &mut dyn Host) -> (ScriptResult, u64) {
     let lua = Lua::new_versioned(LuaVersion::V51);
-    match run_in(&lua, program, budget, host) {
-        Ok(result) => result,
-        Err((error, trip_reason)) => {
-            ScriptResult::Failed { error: error_message(&error.to_string(), trip_reason), line: None }
-        }
-    }
+    run_in(&lua, program, budget, host).unwrap_or_else(|(error, trip_reason)| {
+        (ScriptResult::Failed { error: error_message(&error.to_string(), trip_reason), line: None }, 0)
+    })
 }
 
 type SandboxError = (omnilua::Error, Option<TripReason>);
@@ -106,18 +109,18 @@ fn run_in(
     program: &Program<'_>,
     budget: ScriptBudget,
     host: &mut dyn Host,
-) -> Result<ScriptResult, SandboxError> {
+) -> Result<(ScriptResult, u64), SandboxError> {
     let limits = SandboxConfig {
         instruction_limit: Some(budget.instructions),
         memory_limit_bytes: Some(budget.memory),
-        // A string can double in three instructions.
-        check_interval: 3,
+        check_interval: CHECK_INTERVAL,
         remove_globals: Vec::new(),
     };
     let without_reason = |error| (error, None);
     let prelude = lua.load(prelude()).set_name("=prelude").into_function().map_err(without_reason)?;
+    let exhausted = SandboxConfig { instruction_limit: Some(0), ..limits.clone() };
     let sandbox = lua.install_sandbox(limits).map_err(without_reason)?;
-    let host = RefCell::new(host);
+    let (host, meter_trip) = (RefCell::new(host), Cell::new(None));
     let missing_feature = MissingFeature::default();
     let outcome = lua.scope(|scope| {
         let prelude_args = libraries::prelude_args(lua, &missing_feature)?;
@@ -144,13 +147,31 @@ fn run_in(
         prelude_args.set("source", lua.create_string(program.source)?)?;
         prelude_args.set("keys", string_array(lua, program.keys)?)?;
         prelude_args.set("arguments", string_array(lua, program.arguments)?)?;
-        let results: Variadic<Value> = prelude.call(prelude_args)?;
-        parse_result(results.into_vec())
+        // The interpreter ignores errors in hooks, so the meter stops a script by taking its instructions away.
+        let stop = |lua: &Lua, is_too_large: bool| {
+            meter_trip.set(Some(if is_too_large { TripReason::Memory } else { TripReason::Instructions }));
+            lua.install_sandbox(exhausted.clone()).map(drop)
+        };
+        prelude_args.set("stop", scope.create_function(lua, stop)?)?;
+        let inputs = program.keys.iter().chain(program.arguments).map(|input| input.len());
+        for (name, value) in [
+            ("instructions", budget.instructions),
+            ("check_interval", CHECK_INTERVAL.into()),
+            ("max_value", MAX_SCRIPT_VALUE as u64),
+            ("max_depth", MAX_DEPTH as u64 + 1),
+            ("largest_input", inputs.fold(program.source.len(), usize::max) as u64),
+            ("surcharge", 0),
+        ] {
+            prelude_args.set(name, value as f64)?;
+        }
+        let results: Variadic<Value> = prelude.call(&prelude_args)?;
+        let cost = sandbox.instructions_used().unwrap_or(0) + prelude_args.get::<_, f64>("surcharge")? as u64;
+        Ok((parse_result(results.into_vec())?, cost))
     });
     if let Some(message) = missing_feature.message() {
-        return Ok(ScriptResult::Unsupported(message));
+        return Ok((ScriptResult::Unsupported(message), 0));
     }
-    outcome.map_err(|error| (error, sandbox.tripped()))
+    outcome.map_err(|error| (error, meter_trip.get().or(sandbox.tripped())))
 }
 
 /// Implements `redis.pcall`: validates the arguments and executes the command.

@@ -18,6 +18,8 @@ pub enum ScriptFailure {
     TooLong,
     /// The script exceeded its limit of memory or of data sent to the server.
     TooLarge,
+    /// The commands and scripts of the run exceeded their total limit.
+    RunTooCostly,
 }
 
 impl ScriptFailure {

@@ -22,11 +22,14 @@ const MAX_BRANCHES: usize = 4_096;
 /// The known continuations of a script run.
 #[derive(Debug)]
 pub(super) enum Trace {
-    /// The script ends with this result.
-    End(SymbolicResult),
+    /// The script ends.
+    End(End),
     /// The script executes a command and branches on its reply.
     Command { args: Vec<Term>, branches: BTreeMap<SymbolicReply, Trace> },
 }
+
+/// The result of a run and its cost in instructions.
+pub(super) type End = (SymbolicResult, u64);
 
 /// One command of a run and its reply.
 pub(super) type Step = (Vec<Term>, SymbolicReply);
@@ -45,7 +48,7 @@ impl Memo {
     }
 
     /// Stores a complete run.
-    pub(super) fn insert(&mut self, digest: &Bytes, args: Vec<Term>, steps: Vec<Step>, result: SymbolicResult) {
+    pub(super) fn insert(&mut self, digest: &Bytes, args: Vec<Term>, steps: Vec<Step>, result: End) {
         if self.nodes >= MAX_NODES {
             *self = Memo::default();
         }
@@ -59,7 +62,7 @@ impl Memo {
     }
 }
 
-fn linear_trace(steps: Vec<Step>, result: SymbolicResult) -> Trace {
+fn linear_trace(steps: Vec<Step>, result: End) -> Trace {
     steps.into_iter().rev().fold(Trace::End(result), |rest, (args, reply)| Trace::Command {
         args,
         branches: BTreeMap::from([(reply, rest)]),
@@ -67,7 +70,7 @@ fn linear_trace(steps: Vec<Step>, result: SymbolicResult) -> Trace {
 }
 
 /// Merges a run into a trace and returns the number of new nodes.
-fn extend(trace: &mut Trace, steps: Vec<Step>, result: SymbolicResult) -> usize {
+fn extend(trace: &mut Trace, steps: Vec<Step>, result: End) -> usize {
     let mut steps = steps.into_iter();
     let Trace::Command { branches, .. } = trace else { return 0 };
     let Some((_, reply)) = steps.next() else { return 0 };

@@ -122,5 +122,7 @@ if not chunk then
   return "malformed", message
 end
 setfenv(chunk, environment)
+local finish = start_meter(host)
 local succeeded, result = xpcall(chunk, with_line)
+finish(result)
 return succeeded and "done" or "failed", result

@@ -24,14 +24,12 @@ pub(super) struct ScriptState {
     has_written: bool,
     /// The number of commands executed so far.
     commands: u32,
-    /// The size of their arguments in bytes.
-    data: usize,
 }
 
 /// The number of commands after which a script is killed. The instruction limit does not cover the cost of commands.
 pub const MAX_SCRIPT_COMMANDS: u32 = 1_000;
 
-/// The maximum size of the arguments of all commands of one script, in bytes.
+/// The maximum number of bytes that the commands of one script can receive, read and store.
 pub const MAX_SCRIPT_DATA: usize = 16 << 20;
 
 impl ScriptState {
@@ -43,7 +41,6 @@ impl ScriptState {
             only_slot: None,
             has_written: false,
             commands: 0,
-            data: 0,
         }
     }
 }
@@ -63,15 +60,16 @@ impl Call<'_> {
     pub(super) fn run_script(&mut self, mut run: Run<'_>) -> ScriptResult {
         let outer_context = std::mem::replace(&mut self.context, Context::Script);
         let scripting = self.redis.scripting.clone();
-        let result = match scripting.cache() {
+        let (result, cost) = match scripting.cache() {
             None => self.interpret(&scripting, &mut run, Vec::new()).1,
             Some(mut cache) => self.run_memoized(&scripting, &mut run, &mut cache),
         };
         self.context = outer_context;
+        self.cost.instructions += cost;
         result
     }
 
-    fn run_memoized(&mut self, scripting: &Scripting, run: &mut Run<'_>, cache: &mut Cache) -> ScriptResult {
+    fn run_memoized(&mut self, scripting: &Scripting, run: &mut Run<'_>, cache: &mut Cache) -> (ScriptResult, u64) {
         let Cache { memo, literals, .. } = cache;
         if literals.len() >= MAX_CACHED_SCRIPTS {
             literals.clear();
@@ -86,7 +84,7 @@ impl Call<'_> {
         let mut trace = memo.find(run.digest, &terms);
         while let Some(known) = trace {
             let (args, branches) = match known {
-                Trace::End(symbolic) => return symbols.resolve_result(symbolic),
+                Trace::End((symbolic, cost)) => return (symbols.resolve_result(symbolic), *cost),
                 Trace::Command { args, branches } => (args, branches),
             };
             let args: Vec<Bytes> = args.iter().map(|arg| symbols.resolve(arg).clone()).collect();
@@ -94,15 +92,15 @@ impl Call<'_> {
             trace = branches.get(&symbols.intern_reply(&reply));
             replies.push(reply);
         }
-        let (steps, result) = self.interpret(scripting, run, replies);
+        let (steps, (result, cost)) = self.interpret(scripting, run, replies);
         let mut symbols = Symbols::new(known.as_deref());
         run.args[1..].iter().for_each(|arg| drop(symbols.intern(arg)));
         let steps = steps
             .into_iter()
             .map(|(args, reply)| (args.iter().map(|arg| symbols.lookup(arg)).collect(), symbols.intern_reply(&reply)))
             .collect();
-        memo.insert(run.digest, terms, steps, symbols.lookup_result(&result));
-        result
+        memo.insert(run.digest, terms, steps, (symbols.lookup_result(&result), cost));
+        (result, cost)
     }
 
     /// Interprets a script. Its first commands have already been executed and get their results from `replies`.
@@ -111,7 +109,7 @@ impl Call<'_> {
         scripting: &Scripting,
         run: &mut Run<'_>,
         replies: Vec<Reply>,
-    ) -> (Vec<ConcreteStep>, ScriptResult) {
+    ) -> (Vec<ConcreteStep>, (ScriptResult, u64)) {
         let (keys, arguments) = run.args[1..].split_at(run.key_count);
         let program = Program { source: run.body, keys, arguments, version: self.version() };
         let mut recorder =
@@ -137,8 +135,8 @@ impl Call<'_> {
         if state.commands > MAX_SCRIPT_COMMANDS {
             return Err(KILLED.into());
         }
-        state.data = args.iter().fold(state.data, |total, arg| total.saturating_add(arg.len()));
-        if state.data > MAX_SCRIPT_DATA {
+        // A command can return a stored value once for each argument.
+        if self.cost.bytes + self.stored_size(args) * args.len() as u64 > MAX_SCRIPT_DATA as u64 {
             return Err(OUT_OF_MEMORY.into());
         }
         let spec = look_up(args, self.version()).map_err(|_| {

@@ -1,0 +1,56 @@
+//! Measures the work that commands cause, so that a run can be stopped at a limit that does not depend on a clock.
+
+use super::call::{Args, Call};
+use super::data::{Bytes, Value};
+
+/// The maximum total cost of the commands of one run, in Lua instructions or their equivalent.
+pub const MAX_RUN_COST: u64 = 20_000_000;
+
+/// The part of each command's cost that is not counted. It is twice what the built-in scripts need.
+const ALLOWANCE: u64 = 5_000;
+
+/// The number of bytes that cost as much as one instruction.
+const BYTES_PER_INSTRUCTION: u64 = 4;
+
+/// The size of an element of a collection, not counting its text.
+const ELEMENT_BYTES: u64 = 16;
+
+/// The work done for one command, including the commands of its script or transaction.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Cost {
+    pub(super) instructions: u64,
+    /// The number of bytes received, read and stored.
+    pub(super) bytes: u64,
+}
+
+impl Cost {
+    /// Returns the amount that counts towards [`MAX_RUN_COST`].
+    pub(super) fn counted(self) -> u64 {
+        (self.instructions + self.bytes / BYTES_PER_INSTRUCTION).saturating_sub(ALLOWANCE)
+    }
+}
+
+impl Call<'_> {
+    /// Charges a command for its arguments, the values that they name, and a scan of the keyspace.
+    pub(super) fn charge(&mut self, args: Args<'_>) {
+        self.cost.bytes += size(args) + self.stored_size(args);
+        self.cost.instructions += self.redis.keys.len() as u64;
+    }
+
+    /// Returns the size of the values at those of `args` that are keys.
+    pub(super) fn stored_size(&self, args: Args<'_>) -> u64 {
+        let entries = args.iter().skip(1).filter_map(|arg| self.redis.entry(arg));
+        let sizes = entries.map(|entry| match &entry.value {
+            Value::Text(text) => size([text]),
+            Value::Hash(fields) => size(fields.iter().flat_map(|(field, value)| [field, value])),
+            Value::List(items) => size(items.iter()),
+            Value::Set(members) => size(members.iter()),
+            Value::SortedSet(members) => size(members.iter().map(|(_, member)| member)),
+        });
+        sizes.sum()
+    }
+}
+
+fn size<'a>(elements: impl IntoIterator<Item = &'a Bytes>) -> u64 {
+    elements.into_iter().map(|element| ELEMENT_BYTES + element.len() as u64).sum()
+}
