@@ -92,7 +92,8 @@ events = ["A.acquired"]
         for (body, problem) in [
             ("while redis.call('GET', KEYS[1]) do end", "or 1,000 commands"),
             ("return redis.cal('DEL', KEYS[1])", "attempt to call"),
-            ("local s = string.rep('a', 1e6) for i = 1, 1e6 do s:upper() collectgarbage() end", "64 MiB"),
+            ("local s = string.rep('a', 1e6) for i = 1, 1e6 do s:upper() collectgarbage() end", "size of its values"),
+            ("local s = string.rep('a', 3e3) for i = 1, 1e6 do local copy = s .. i collectgarbage() end", "64 MiB"),
             ("local s = string.rep('a', 1e6) for i = 1, 900 do redis.call('SET', i, s) end", "16 MiB"),
         ] {
             let error = custom_lock(body).expect_err(body).message;

@@ -11,7 +11,8 @@ use crate::locks::LockSpec;
 use crate::locks::dsl::Definition;
 use crate::servers::Unsupported;
 use crate::servers::redis::{
-    MAX_RUN_COST, MAX_SCRIPT_COMMANDS, MAX_SCRIPT_DATA, MAX_SCRIPT_VALUE, ScriptBudget, ScriptFailure, Version,
+    MAX_RUN_COST, MAX_SCRIPT_COMMANDS, MAX_SCRIPT_DATA, MAX_SCRIPT_NESTING, MAX_SCRIPT_VALUE, ScriptBudget,
+    ScriptFailure, Version,
 };
 use crate::tr;
 use crate::wire::{Command, script_digest};
@@ -78,8 +79,9 @@ fn describe_script_failure(lock: &LockSpec, command: &Command, failure: &ScriptF
     let ScriptBudget { instructions, memory } = ScriptBudget::default();
     let [memory, value, data] = [memory, MAX_SCRIPT_VALUE, MAX_SCRIPT_DATA].map(|bytes| (bytes / MIB) as u64);
     let too_long = tr!(
-        "it exceeds the limit of {instructions} instructions or {commands} commands; check its loops and the size of its values",
+        "it exceeds the limit of {instructions} instructions, {nesting} nested calls or {commands} commands; check its loops and the size of its values",
         instructions,
+        nesting = MAX_SCRIPT_NESTING,
         commands = MAX_SCRIPT_COMMANDS
     );
     let too_large = tr!(

@@ -237,7 +237,7 @@ fn a_script_that_exceeds_its_budget_is_stopped_at_the_same_instruction() {
     // Commands have a separate limit.
     assert!(eval("for n = 1, 1001 do redis.call('set', n, n) end").contains("Script killed"));
     assert_eq!(eval("for n = 1, 1000 do redis.call('set', n, n) end return 1"), "(integer) 1");
-    assert!(eval("local t = {} while true do t[#t + 1] = string.rep('x', 10000) end").contains("not enough memory"));
+    assert!(eval("local s = ('x'):rep(3000) while true do local t = s .. 'y' end").contains("not enough memory"));
     assert!(eval("local s = 'x' while true do s = s..s end").contains("not enough memory"));
     assert!(eval("local s = 'x' while true do s = s..s..s..s..s..s..s..s end").contains("not enough memory"));
 }
@@ -263,6 +263,9 @@ fn work_on_large_values_counts_towards_the_budget() {
         "return s:find(u:sub(250000) .. 'x', 1, true)",
         "return ('('):rep(500000):find('%b()')",
         "return (''):rep(2e9)",
+        "local function nest() return pcall(nest) end nest()",
+        "xpcall(error, function() while true do end end)",
+        "xpcall(error, function() return ('a'):rep(40):find(('a*'):rep(40) .. 'b') end)",
         "local function grow(...) return grow(1, ...) end grow()",
         "local function recurse() return 1 + recurse() end recurse()",
         "return redis.call('rpush', 'k', unpack(t))",

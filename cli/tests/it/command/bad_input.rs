@@ -146,7 +146,7 @@ fn nonterminating_script_is_rejected() {
     assert_rejected(
         &run_script("while true do end"),
         expect![[r#"
-        error: lock mine: script @take failed on line 7 of the definition: it exceeds the limit of 5,000,000 instructions or 1,000 commands; check its loops and the size of its values
+        error: lock mine: script @take failed on line 7 of the definition: it exceeds the limit of 5,000,000 instructions, 90 nested calls or 1,000 commands; check its loops and the size of its values
     "#]],
     );
 }

@@ -74,7 +74,9 @@ pub use data::{Bytes, Entry, Score, Value};
 pub use effect::{Change, DeleteCause, Effect};
 pub use outcome::{Blocked, Delivery, Execution, Outcome};
 pub use replication::{Link, Persisted, Role, Snapshot};
-pub use script::{MAX_SCRIPT_COMMANDS, MAX_SCRIPT_DATA, MAX_SCRIPT_VALUE, ScriptBudget, ScriptFailure, Scripting};
+pub use script::{
+    MAX_SCRIPT_COMMANDS, MAX_SCRIPT_DATA, MAX_SCRIPT_NESTING, MAX_SCRIPT_VALUE, ScriptBudget, ScriptFailure, Scripting,
+};
 pub use settings::{Memory, Settings, Snapshots, StaleReads, Subscriptions};
 pub use version::Version;
 

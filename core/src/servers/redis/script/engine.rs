@@ -32,6 +32,9 @@ impl Default for ScriptBudget {
 /// The maximum number of bytes that a script can allocate at once, which bounds the size of a string or table.
 pub const MAX_SCRIPT_VALUE: usize = 2 << 20;
 
+/// The maximum depth of a script's call stack. The interpreter fails at 200 levels, and a call can take two.
+pub const MAX_SCRIPT_NESTING: u32 = 90;
+
 /// The number of instructions between checks of the limits. A string can double in three.
 const CHECK_INTERVAL: u32 = 3;
 
@@ -149,14 +152,17 @@ fn run_in(
         prelude_args.set("arguments", string_array(lua, program.arguments)?)?;
         // The interpreter ignores errors in hooks, so the meter stops a script by taking its instructions away.
         let stop = |lua: &Lua, is_too_large: bool| {
-            meter_trip.set(Some(if is_too_large { TripReason::Memory } else { TripReason::Instructions }));
+            let reason = if is_too_large { TripReason::Memory } else { TripReason::Instructions };
+            meter_trip.set(sandbox.tripped().or(Some(reason)));
             lua.install_sandbox(exhausted.clone()).map(drop)
         };
         prelude_args.set("stop", scope.create_function(lua, stop)?)?;
+        prelude_args.set("has_tripped", scope.create_function(lua, |_, ()| Ok(sandbox.tripped().is_some()))?)?;
         let inputs = program.keys.iter().chain(program.arguments).map(|input| input.len());
         for (name, value) in [
             ("instructions", budget.instructions),
             ("check_interval", CHECK_INTERVAL.into()),
+            ("max_nesting", MAX_SCRIPT_NESTING.into()),
             ("max_value", MAX_SCRIPT_VALUE as u64),
             ("max_depth", MAX_DEPTH as u64 + 1),
             ("largest_input", inputs.fold(program.source.len(), usize::max) as u64),

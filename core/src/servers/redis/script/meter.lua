@@ -12,8 +12,6 @@ local function start_meter(host)
   local SMALL = 4096
   -- The size in bytes of a table entry or a stack slot.
   local SLOT = 16
-  -- The stack depth from which a call is expensive, because the interpreter then goes through all frames.
-  local DEEP = 256
 
   -- The built-in functions that do not look inside their arguments. All others pay for them.
   local is_shallow = {
@@ -32,12 +30,17 @@ local function start_meter(host)
   local largest = host.largest_input
   local allocated = collectgarbage("count")
 
+  local function stop()
+    is_stopped = true
+    debug.sethook()
+    host.stop(largest > max_value)
+  end
+
   local function charge(instructions)
     surcharge = surcharge + instructions
     host.surcharge = surcharge
     if not is_stopped and (surcharge > limit or largest > max_value) then
-      is_stopped = true
-      host.stop(largest > max_value)
+      stop()
     end
   end
 
@@ -67,6 +70,11 @@ local function start_meter(host)
 
   -- Charges for the call that is about to start, two levels up the stack.
   local function charge_call()
+    -- An error in a hook corrupts the interpreter, so the hook must be gone before it could overflow the stack. That
+    -- also happens when a message handler fails again and again, as it does once the sandbox has tripped.
+    if getinfo(host.max_nesting + 3, "") or host.has_tripped() then
+      return stop()
+    end
     local call = getinfo(3, "fS")
     local func = call.func
     -- Variable arguments take stack space, which is not counted as allocated.
@@ -74,9 +82,6 @@ local function start_meter(host)
       largest = 2 * largest + SLOT
     end
     charge(16 + (largest > SMALL and largest / 64 or 0))
-    if getinfo(DEEP, "") then
-      charge(1000)
-    end
     if call.what ~= "C" or is_shallow[func] or is_append(func) then
       return
     end
@@ -120,7 +125,6 @@ local function start_meter(host)
   end, "c", host.check_interval)
 
   return function(result)
-    debug.sethook()
     traverse(result, max_depth)
   end
 end

@@ -9,7 +9,7 @@ mod memo;
 mod pattern;
 mod run;
 
-pub use engine::{MAX_SCRIPT_VALUE, ScriptBudget};
+pub use engine::{MAX_SCRIPT_NESTING, MAX_SCRIPT_VALUE, ScriptBudget};
 pub use failure::ScriptFailure;
 pub use run::{MAX_SCRIPT_COMMANDS, MAX_SCRIPT_DATA};
 

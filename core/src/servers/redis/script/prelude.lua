@@ -19,7 +19,7 @@ local globals = {
   _VERSION = _VERSION, KEYS = host.keys, ARGV = host.arguments,
   assert = assert, error = error, gcinfo = gcinfo, getmetatable = getmetatable,
   ipairs = ipairs, next = next, pairs = pairs, rawequal = rawequal, rawget = rawget, rawset = rawset, select = select,
-  setmetatable = setmetatable, type = type, unpack = unpack, xpcall = xpcall,
+  setmetatable = setmetatable, type = type, unpack = unpack,
   math = read_only(math), string = read_only(string), table = read_only(table),
 }
 for name, library in pairs(host.libraries) do
@@ -42,6 +42,13 @@ local function unwrap_error(succeeded, ...)
 end
 globals.pcall = function(...)
   return unwrap_error(pcall(...))
+end
+
+-- The interpreter calls a failing message handler until the stack overflows, which the meter's hook must not see.
+globals.xpcall = function(body, handler)
+  return xpcall(body, function(failure)
+    return (select(2, pcall(handler, failure)))
+  end)
 end
 
 -- Nothing is collected, so the memory limit also stops a script that spends its time building large strings.
