@@ -86,8 +86,7 @@ pub fn measure() -> anyhow::Result<Vec<Cell>> {
 }
 
 fn cell(clients: u32, faults: &'static str, nodes: u32, time_limit: f64) -> anyhow::Result<Cell> {
-    let lock = if nodes == 1 { "token-lua" } else { "redlock" };
-    let case = Case::new(scenario(lock, clients, nodes)?, lock, faults, Property::NoForeignRelease)?;
+    let case = case(clients, faults, nodes)?;
     let stopwatch = Stopwatch::start();
     let mut search = case.search()?;
     let mut bytes = search.bytes();
@@ -100,8 +99,9 @@ fn cell(clients: u32, faults: &'static str, nodes: u32, time_limit: f64) -> anyh
     Ok(Cell { clients, faults, nodes, states, seconds, bytes, is_complete, reached })
 }
 
-/// Returns a scenario whose clients start one second apart and retry once a second.
-fn scenario(lock: &str, clients: u32, nodes: u32) -> anyhow::Result<Scenario> {
+/// Returns a search whose clients start one second apart and retry once a second.
+pub fn case(clients: u32, faults: &str, nodes: u32) -> anyhow::Result<Case> {
+    let lock = if nodes == 1 { "token-lua" } else { "redlock" };
     let mut scenario = Scenario::new("bench/growth", locks::find(lock).ok().context("unknown lock")?);
     let nodes = u8::try_from(nodes)?;
     scenario.servers.topology = Some(if nodes == 1 { Topology::Single } else { Topology::Independent { nodes } });
@@ -110,7 +110,7 @@ fn scenario(lock: &str, clients: u32, nodes: u32) -> anyhow::Result<Scenario> {
         let client = ClientSettings::new(&format!("C{index}"), Span::from_secs(3));
         scenario.add_client(client.starting_at(Span::from_secs(index.into())));
     }
-    Ok(scenario)
+    Case::new(scenario, lock, faults, Property::NoForeignRelease)
 }
 
 #[cfg(test)]

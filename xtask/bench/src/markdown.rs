@@ -62,6 +62,7 @@ fn search_blocks(results: &SearchResults, language: Language) -> Vec<Block> {
     vec![
         ("machine", format!("{}\n", results.machine)),
         ("search", search_table(results, &localize)),
+        ("redlock", redlock_table(results, &localize)),
         ("counterexamples", counterexamples(results, &localize)),
         ("sample", sample(results, &localize)),
         ("growth", growth(&results.growth, &localize)),
@@ -96,6 +97,22 @@ fn search_table(results: &SearchResults, localize: &impl Fn(Text) -> String) -> 
         peak = format_size(search.peak_bytes)
     );
     format!("{}\n{}\n\n{}", throughput_table(&rows, localize), localize(memory), throughput_table(&larger, localize))
+}
+
+fn redlock_table(results: &SearchResults, localize: &impl Fn(Text) -> String) -> String {
+    let names = [
+        tr!("Locklab, 1 thread"),
+        tr!("Locklab, 2 threads"),
+        tr!("Locklab's model in stateright, 1 thread"),
+        tr!("Locklab's model in stateright, 2 threads"),
+        tr!("5 nodes, 2 threads"),
+        tr!("5 nodes, 2 clients that arrive at any time, 2 threads"),
+    ];
+    let searches = results.search.three_nodes.iter().chain(&results.search.five_nodes);
+    let rows = names.into_iter().zip(searches).map(|(name, Throughput { states, per_second })| {
+        vec![localize(name), format_count(*states as f64), format!("{:.1} s", *states as f64 / per_second)]
+    });
+    table(&[String::new(), localize(tr!("distinct states")), localize(tr!("complete in"))], rows)
 }
 
 /// Renders throughputs with their ratios to the first.

@@ -16,6 +16,7 @@ use locklab_core::sim::{FaultBudget, Plan};
 use rayon::prelude::{IndexedParallelIterator, IntoParallelRefMutIterator, ParallelIterator};
 use serde::Serialize;
 
+use crate::growth;
 use crate::stopwatch::Stopwatch;
 use adapter::Adapter;
 use handwritten::TokenLua;
@@ -57,6 +58,10 @@ pub struct Results {
     pub handwritten: Throughput,
     /// The larger search: undivided, and in lanes on one and on two threads.
     pub larger: [Throughput; 3],
+    /// Redlock on three nodes: Locklab with its reductions, then stateright without, each on one and on two threads.
+    pub three_nodes: [Throughput; 4],
+    /// Redlock on five nodes and two threads: three clients, then two clients that arrive freely.
+    pub five_nodes: [Throughput; 2],
 }
 
 impl Case {
@@ -69,16 +74,16 @@ impl Case {
 
     /// Starts Locklab's search with the default settings.
     pub fn search(&self) -> anyhow::Result<Search> {
-        Search::new(&self.scenario, &self.lock, self.fault_budget, &[self.property])
-            .map_err(|error| anyhow!(error.reason.english().to_owned()))
+        self.search_with(Arrivals::Scripted, Reductions::On)
     }
 
     /// Starts the search without reductions, for comparison with stateright.
     fn unreduced_search(&self) -> anyhow::Result<Search> {
-        let options = SearchOptions {
-            reductions: Reductions::Off,
-            ..SearchOptions::with_budget(self.fault_budget, Arrivals::Scripted)
-        };
+        self.search_with(Arrivals::Scripted, Reductions::Off)
+    }
+
+    fn search_with(&self, arrivals: Arrivals, reductions: Reductions) -> anyhow::Result<Search> {
+        let options = SearchOptions { reductions, ..SearchOptions::with_budget(self.fault_budget, arrivals) };
         Search::with_options(&self.scenario, &self.lock, options, &[self.property])
             .map_err(|error| anyhow!(error.reason.english().to_owned()))
     }
@@ -103,7 +108,15 @@ pub fn measure() -> anyhow::Result<Results> {
     ensure!(counts.iter().all(|count| *count == search.states() as u64), "state counts differ: {counts:?}");
     let larger = Case { fault_budget: parse_budget("pause=2,crash=1")?, ..case };
     let divided = |threads| measure_throughput(|| in_lanes(larger.search()?, threads));
+    let redlock = |nodes, clients, arrivals, threads| {
+        let case = growth::case(clients, "pause=1", nodes)?;
+        measure_throughput(|| in_lanes(case.search_with(arrivals, Reductions::On)?, threads))
+    };
+    let unreduced = |threads| measure_throughput(|| Ok(Adapter::new(growth::case(3, "pause=1", 3)?)?.search(threads)));
+    let reduced = |threads| redlock(3, 3, Arrivals::Scripted, threads);
     Ok(Results {
+        three_nodes: [reduced(1)?, reduced(2)?, unreduced(1)?, unreduced(2)?],
+        five_nodes: [redlock(5, 3, Arrivals::Scripted, 2)?, redlock(5, 2, Arrivals::Free, 2)?],
         bytes_per_state: search.bytes() as f64 / search.states() as f64,
         peak_bytes,
         locklab,
