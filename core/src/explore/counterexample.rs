@@ -80,7 +80,7 @@ impl Counterexample {
             faults.push(Fault { kind: with_duration(fault), at });
         }
         // Prefer a run that terminates, then one that stops at a whole second, then one that stops at the violation.
-        let time_limits = [None, Some(rounded_up), Some(detected_at)];
+        let time_limits = [None, Some(rounded_up), Some(detected_at.max(Time(1)))];
         let confirm = |time_limit| Ok((time_limit, violation_start(plan, &faults, choices, time_limit, property)?));
         let confirmed =
             time_limits.into_iter().map(confirm).find(|confirmed| *confirmed != Err(Unconfirmed::NotReproduced));

@@ -14,11 +14,13 @@ pub(super) struct CheckerSink {
     pub checker: Checker,
     /// The time of the last event that was not routine, such as a retry or renewal.
     pub last_activity: Time,
+    /// The number of such events.
+    pub activity_count: u32,
 }
 
 impl CheckerSink {
     pub fn new(checker: Checker) -> CheckerSink {
-        CheckerSink { checker, last_activity: Time::START }
+        CheckerSink { checker, last_activity: Time::START, activity_count: 0 }
     }
 }
 
@@ -28,6 +30,7 @@ impl Sink for CheckerSink {
     fn on_event(&mut self, event: Event) {
         if is_significant(&event.kind) {
             self.last_activity = event.at;
+            self.activity_count += 1;
         }
         self.checker.step(&event);
     }

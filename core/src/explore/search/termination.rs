@@ -18,28 +18,39 @@ impl Lane {
         }
     }
 
-    /// Returns whether the run continues forever under default choices, or `None` if the lookahead limit is reached.
+    /// Returns whether the run only repeats itself from here on, under default choices, or `None` if the lookahead
+    /// limit is reached. Only such a run can be judged as if it had ended.
     ///
-    /// A run is endless if it returns to `start`, reaches another endless state or becomes idle.
+    /// That is the case if it returns to `start`, or if it does nothing but routine steps until it becomes idle or
+    /// reaches another such state.
     pub(super) fn is_endless(&mut self, world: &CheckedWorld, start: u64) -> Option<bool> {
         let mut ahead = world.clone();
         let mut idle = IdleDetector::new(&ahead, self.plan.header.liveness_timeout);
         let mut path = vec![start];
+        // The number of states at the start of the path that still have activity ahead of them.
+        let mut unsettled = 0;
         let mut endless = self.endless_cache.get(&start).copied();
         while endless.is_none() && path.len() < MAX_LOOKAHEAD_STEPS {
-            if self.replayer.step(&mut ahead, &[]) != Progress::Running {
+            let activity_count = ahead.sink().activity_count;
+            let progress = self.replayer.step(&mut ahead, &[]);
+            if ahead.sink().activity_count > activity_count {
+                unsettled = path.len();
+            }
+            if progress != Progress::Running {
                 endless = Some(false);
             } else if idle.is_idle(&ahead) {
                 endless = Some(true);
             } else {
                 let current = StateHash::new(&mut ahead, false).fingerprint(&ahead);
-                endless = if current == start { Some(true) } else { self.endless_cache.get(&current).copied() };
+                endless = self.endless_cache.get(&current).copied();
+                if current == start {
+                    (endless, unsettled) = (Some(true), 0);
+                }
                 path.push(current);
             }
         }
-        if let Some(endless) = endless {
-            self.endless_cache.extend(path.into_iter().map(|state| (state, endless)));
-        }
-        endless
+        let endless = endless?;
+        self.endless_cache.extend((0..).zip(path).map(|(index, state)| (state, endless && index >= unsettled)));
+        Some(endless && unsettled == 0)
     }
 }

@@ -71,6 +71,15 @@ fn finds_a_deadlock_with_a_very_long_cycle() {
 }
 
 #[test]
+fn a_run_that_will_be_endless_is_not_judged_before_it_has_done_its_work() {
+    // The winner does the job and then renews forever. The orders of the first instant merge before that.
+    let text = "title = 'T'\nlock = { kind = 'watchdog', wait = '0s' }\nresource.kind = 'job'\n\
+        client = [{ name = 'A', steps = ['lock', 'read', '1s', 'write'] }, { name = 'B', steps = ['1us'] }]";
+    let search = search_in(text, "watchdog", "none", &[Property::ExactlyOnce]);
+    assert!(matches!(search.answers().next(), Some((_, Answer::Holds))), "{}", summary(&search));
+}
+
+#[test]
 fn cutting_off_an_endless_run_is_reported() {
     let caps = |text| search_in(text, "watchdog", "none", &[Property::MutualExclusion]).summary().caps;
     assert_eq!(caps(SMALL), []);
