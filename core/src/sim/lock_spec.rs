@@ -95,6 +95,9 @@ events = ["A.acquired"]
             ("local s = string.rep('a', 1e6) for i = 1, 1e6 do s:upper() collectgarbage() end", "size of its values"),
             ("local s = string.rep('a', 3e3) for i = 1, 1e6 do local copy = s .. i collectgarbage() end", "64 MiB"),
             ("local s = string.rep('a', 1e6) for i = 1, 900 do redis.call('SET', i, s) end", "16 MiB"),
+            ("load(function() return (' '):rep(1000) end)", "exceeds the limit"),
+            ("load(math.random)", "exceeds the limit"),
+            ("string.gsub(('a'):rep(2e4), 'a', { a = ('x'):rep(5e5) })", "exceeds the limit"),
         ] {
             let error = custom_lock(body).expect_err(body).message;
             let error = error.english();

@@ -91,6 +91,9 @@ local function start_meter(host)
       local size = traverse(value, func == encode and max_depth or 1)
       if index == 1 then
         first = size
+      elseif func == string.gsub and index == 3 and type(value) ~= "string" then
+        -- A table or a function can supply any value for each match.
+        charge(first * largest / 32)
       elseif is_quadratic[func] then
         -- The matcher counts its own steps, except within a balanced match.
         charge(first * (type(value) == "string" and find(value, "%b", 1, true) and first + size or size) / 32)

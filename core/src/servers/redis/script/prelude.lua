@@ -66,8 +66,23 @@ end
 globals.loadstring = function(...)
   return sandboxed(loadstring(...))
 end
-globals.load = function(...)
-  return sandboxed(load(...))
+-- The built-in function would call the reader from within the parser, where it cannot be stopped.
+globals.load = function(reader, name)
+  if type(reader) ~= "function" then
+    return sandboxed(load(reader, name))
+  end
+  local pieces = {}
+  while true do
+    local succeeded, piece = pcall(reader)
+    if not succeeded then
+      return nil, piece
+    elseif piece == nil or piece == "" then
+      return sandboxed(loadstring(table.concat(pieces), name or "=(load)"))
+    elseif type(piece) ~= "string" and type(piece) ~= "number" then
+      return nil, "reader function must return a string"
+    end
+    pieces[#pieces + 1] = piece
+  end
 end
 
 environment = setmetatable({}, {
