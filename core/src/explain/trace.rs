@@ -7,8 +7,8 @@ use std::ops::{Range, RangeInclusive};
 
 use super::names;
 use crate::history::{
-    ClientEvent, CodeLocation, EventKind, FaultEvent, GrantEvent, Header, History, Lease, LeaseIndex, LockEvent,
-    LossReason, Mode, NEVER, Phase, Term, Token,
+    ClientEvent, CodeLocation, Event, EventKind, FaultEvent, GrantEvent, Header, History, Lease, LeaseIndex, LockEvent,
+    LossReason, Mode, NEVER, Phase, Step, Term, Token,
 };
 use crate::i18n::Text;
 use crate::time::{Span, Time};
@@ -57,13 +57,26 @@ pub struct Trace<'a> {
     pub holds: Vec<Hold<'a>>,
     /// The index of the call behind each execution, record change and grant event.
     origins: BTreeMap<usize, usize>,
+    /// The position, the client and the requested TTL of each step that locks or sets a TTL.
+    ttl_requests: Vec<(usize, ClientId, Option<Span>)>,
 }
 
 impl<'a> Trace<'a> {
     pub fn new(history: &'a History) -> Trace<'a> {
         let (calls, origins) = index_calls(history);
         let (leases, holds) = (LeaseIndex::new(history), index_holds(history));
-        Trace { history, header: &history.header, calls, leases, holds, origins }
+        let ttl_request = |(position, event): (usize, &Event)| {
+            let EventKind::Client { client, event: ClientEvent::Step { step } } = &event.kind else { return None };
+            (step.ttl().is_some() || matches!(step, Step::Lock { .. })).then(|| (position, *client, step.ttl()))
+        };
+        let ttl_requests = history.events.iter().enumerate().filter_map(ttl_request).collect();
+        Trace { history, header: &history.header, calls, leases, holds, origins, ttl_requests }
+    }
+
+    /// Returns the TTL that a client last asked for before `position`.
+    pub fn requested_ttl(&self, of: ClientId, position: usize) -> Option<Span> {
+        let earlier = &self.ttl_requests[..self.ttl_requests.partition_point(|(at, ..)| *at < position)];
+        earlier.iter().rfind(|(_, client, _)| *client == of).and_then(|(.., ttl)| *ttl).or(self.header.ttl)
     }
 
     /// Returns the time of an event, or the end of the run for a later position.

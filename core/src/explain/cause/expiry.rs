@@ -21,7 +21,8 @@ pub fn expired<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> {
     let hold = holds.find(|hold| hold.requested < lease.end && hold.left >= lease.end);
     let section = hold.map_or(NEVER..NEVER, |hold| hold.entered..hold.left);
     let own_term = lease.terms.iter().rfind(|term| term.by == Some(lease.holder))?;
-    let is_short = requested_ttl(trace, lease.holder, own_term.position)
+    let is_short = trace
+        .requested_ttl(lease.holder, own_term.position)
         .is_some_and(|ttl| trace.span(own_term.position..lease.end) < ttl);
     let finding = wrong_unit(trace, lease)
         .filter(|_| is_short)
@@ -73,7 +74,7 @@ pub fn slow_acquire<'a>(trace: &Trace<'a>, write: Call<'a>, end: usize) -> Optio
 
 /// Detects a lease whose length is the requested TTL in another unit.
 pub fn wrong_unit<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> {
-    let intended = requested_ttl(trace, lease.holder, lease.start)?;
+    let intended = trace.requested_ttl(lease.holder, lease.start)?;
     let (longer, seconds) = (Span(intended.0.saturating_mul(1_000)), intended.0.div_ceil(1_000_000));
     lease.terms.iter().find_map(|term| {
         let (length, call) = (trace.length(term)?, trace.origin(term.position));
@@ -140,7 +141,7 @@ fn cut_short<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> {
     let (name, at) = (trace.name(lease.holder), trace.time(lease.end));
     let was_moved = at + TOLERANCE < own.expires_at.unwrap_or(Time::NEVER);
     let shortfall =
-        requested_ttl(trace, lease.holder, own.position).unwrap_or(Span::ZERO) - trace.span(own.position..lease.end);
+        trace.requested_ttl(lease.holder, own.position).unwrap_or(Span::ZERO) - trace.span(own.position..lease.end);
     if was_moved && last.by.is_some_and(|by| by != lease.holder) {
         return command::interference(trace, lease, last.position);
     }
@@ -218,8 +219,8 @@ pub fn state_before(trace: &Trace, position: usize) -> RunState {
 fn shortened<'a>(trace: &Trace<'a>, lease: &Lease, left: usize) -> Option<Finding<'a>> {
     let index = lease.terms.iter().rposition(|term| term.expires_at.is_some_and(|at| at > trace.time(left)))?;
     let (before, term) = (&lease.terms[index], lease.terms.get(index + 1)?);
-    let ttl = requested_ttl(trace, lease.holder, term.position)?;
-    let is_shorter = term.by == Some(lease.holder) && ttl < requested_ttl(trace, lease.holder, before.position)?;
+    let ttl = trace.requested_ttl(lease.holder, term.position)?;
+    let is_shorter = term.by == Some(lease.holder) && ttl < trace.requested_ttl(lease.holder, before.position)?;
     let claim = tr!(
         "{name} replaced its own lease with a shorter one of {ttl}, so the lock expired at {at}.",
         name = trace.name(lease.holder),
@@ -243,17 +244,6 @@ fn renewal_starved<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> 
         at = trace.time(lease.end)
     );
     active.then(|| CauseKind::RenewalStarved.at(lease.end, claim))
-}
-
-/// Returns the TTL that a client asked for in its last `lock` or `extend` step before `position`.
-fn requested_ttl(trace: &Trace, of: ClientId, position: usize) -> Option<Span> {
-    let last = trace.events(0..position).rev().find_map(|(_, kind)| match kind {
-        EventKind::Client { client, event: ClientEvent::Step { step } } if *client == of => {
-            (step.ttl().is_some() || matches!(step, Step::Lock { .. })).then_some(step)
-        }
-        _ => None,
-    });
-    last.and_then(|step| step.ttl()).or(trace.header.ttl)
 }
 
 /// Detects a holder that saw a renewal fail, and then neither tried again nor reported the loss although it could have.
@@ -331,7 +321,7 @@ fn used_up<'a>(trace: &Trace<'a>, lease: &Lease, since: usize, section: Range<us
     // The lease of a session or a quorum starts before the grant.
     let has_head_start = since == lease.start && (trace.header.uses_quorum() || trace.creator(lease).is_none());
     let head_start =
-        requested_ttl(trace, holder, since).filter(|_| has_head_start).map_or(Span::ZERO, |ttl| ttl - length);
+        trace.requested_ttl(holder, since).filter(|_| has_head_start).map_or(Span::ZERO, |ttl| ttl - length);
     let acquiring = trace.span(since..section.start) - paused_time(trace, holder, since..section.start);
     let delayed = head_start + acquiring + delay_time(trace, holder, section.start.max(since)..section.end);
     let is_enough = |lost: Span| lost + TOLERANCE >= overrun || lost.0 > length.0 / 2;
