@@ -75,6 +75,12 @@ impl Property {
     pub const DATA: [Property; 4] =
         [Property::NoStaleWrite, Property::NoLostUpdate, Property::NoOversell, Property::ExactlyOnce];
 
+    /// Returns [`Property::DEFAULT`] and the data properties of this run's resource.
+    pub fn defaults_for(header: &Header) -> Vec<Property> {
+        let extra = Property::DATA.into_iter().filter(|data| !Property::DEFAULT.contains(data));
+        Property::DEFAULT.into_iter().chain(extra.filter(|data| data.applies_to(header))).collect()
+    }
+
     /// Returns whether this is a data property.
     ///
     /// A violation does not always corrupt data: see

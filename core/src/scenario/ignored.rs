@@ -77,7 +77,7 @@ impl IgnoreReason {
         match self {
             IgnoreReason::ServersReplaced => tr!("this lock runs on its default servers"),
             IgnoreReason::NotUsedByLock => tr!("not used by this lock"),
-            IgnoreReason::NoPolling => tr!("this lock retries only after an error"),
+            IgnoreReason::NoPolling => tr!("this lock does not poll: it blocks in the server or fails at once"),
             IgnoreReason::NotUsedBySteps => tr!("not used by any step"),
             IgnoreReason::FeatureOff => tr!("part of a feature that is off"),
             IgnoreReason::NoSeed => tr!("nothing is random without a seed"),
@@ -151,13 +151,11 @@ impl Rules<'_> {
 
     fn server_key(&self, key: &str) -> Option<IgnoreReason> {
         let is_replaced = self.scenario.servers.topology.as_ref().is_some_and(|stated| *stated != self.topology);
-        let uses_one_node = !matches!(Topology::default_for(self.lock), Topology::Independent { .. });
         match key {
             _ if self.uses_no_server() => Some(IgnoreReason::NotUsedByLock),
             "delayed_restart" => None,
             "persistence" | "memory" | "version" => (!self.topology.is_redis()).then_some(IgnoreReason::NotUsedByLock),
             _ if is_replaced => Some(IgnoreReason::ServersReplaced),
-            "nodes" => (uses_one_node && self.topology.names().len() > 1).then_some(IgnoreReason::NotUsedByLock),
             "min_replicas_max_lag" => {
                 (self.topology.replication().min_replicas_to_write == 0).then_some(IgnoreReason::FeatureOff)
             }
@@ -174,6 +172,8 @@ impl Rules<'_> {
                 return self.uses_no_server().then_some(IgnoreReason::NotUsedByLock);
             }
             "kind" | "definition" => false,
+            // The writer states the TTL even if the user did not.
+            "ttl" if settings.spec().is_some_and(|own| own.defaults.ttl == settings.ttl) => return None,
             // Without a lock, the TTL is only the time scale of the liveness timeout and of injected faults.
             "ttl" => !lock.has_lease && !lock.is_no_op(),
             _ if lock.is_no_op() => true,

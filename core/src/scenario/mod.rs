@@ -89,11 +89,18 @@ pub struct Scenario {
 
 impl Scenario {
     /// Returns the servers on which `lock` runs: the scenario's if they suit it, and otherwise the lock's default.
+    /// A single-server lock gets the first of several independent nodes.
     pub fn topology_for(&self, lock: &LockSpec) -> Topology {
         let default = Topology::default_for(lock);
         let Some(configured) = &self.servers.topology else { return default };
-        let needs_more_nodes = matches!((configured, &default), (Topology::Single, Topology::Independent { .. }));
-        if lock.is_no_op() || configured.can_host(lock) && !needs_more_nodes { configured.clone() } else { default }
+        match (configured, &default) {
+            _ if lock.is_no_op() => configured.clone(),
+            (Topology::Single, Topology::Independent { .. }) => default,
+            // The other nodes would look like a quorum, and a fault on them like one that the lock survived.
+            (Topology::Independent { .. }, Topology::Single) => Topology::Independent { nodes: 1 },
+            _ if configured.can_host(lock) => configured.clone(),
+            _ => default,
+        }
     }
 
     /// Returns the name and the client indices of each `[[client]]` table.

@@ -26,7 +26,7 @@ pub struct RiskArgs {
     /// Random seed; the same seed gives the same estimate.
     #[arg(long, allow_hyphen_values = true, value_name = "N", default_value_t = 1)]
     pub seed: u64,
-    /// A property to check (repeatable) [default: mutual-exclusion, no-overrun, no-stale-write, no-lost-update].
+    /// A property to check (repeatable) [default: mutual-exclusion, no-overrun and the data properties].
     #[arg(long = "property", value_name = "NAME")]
     pub properties: Vec<String>,
     /// Override a scenario value, such as ttl=5s or A.work=12s (repeatable).

@@ -43,7 +43,7 @@ fn assert_result(command: &str, input: &str, headline: &str, code: i32) {
 
 #[test]
 fn a_run_passes_only_if_it_tested_something_and_was_clean_or_as_expected() {
-    let cases: [(&str, &[&str], &str, i32); 19] = [
+    let cases: [(&str, &[&str], &str, i32); 21] = [
         ("-", &[], "No violations", 0),
         ("- --set B.starts=5s", &[], "No violations (clients never contended)", 0),
         ("- --set time_limit=2s", &[], "No violations (a client is still waiting)", 0),
@@ -61,6 +61,8 @@ fn a_run_passes_only_if_it_tested_something_and_was_clean_or_as_expected() {
         ("expiry/gc-pause --lock token-lua", &[], "Data corrupted: 1 stale write accepted, 1 update lost (as", 0),
         ("expiry/gc-pause --lock redis-py", &[], "Data corrupted", 1),
         ("expiry/gc-pause --lock redis-py --set ttl=60s", &[], "No violations", 0),
+        ("- --lock redisson --set resource.guard=fencing", &[], "Lock property violated: non-increasing token", 1),
+        ("- --set servers.redis=independent", &["[[fault]]\ncrash = 'node-2'\nat = '0s'"], "Not applicable", 2),
         ("-", &[NO_SUCH_COMMAND], "Not applicable", 2),
         ("-", &[NO_SUCH_COMMAND, ACQUIRES], "Not applicable (not as expected)", 1),
     ];
@@ -116,6 +118,7 @@ fn a_sweep_or_an_estimate_fails_if_it_tested_nothing() {
         ("envelope - --vary pause --property no-overrun".into(), alone.into(), "no-overrun: holds from", 0),
         ("envelope - --vary pause --property mutual-exclusion".into(), alone.into(), "exclusion: not tested from", 1),
         ("envelope - --vary pause --scripted-faults".into(), [PLAIN, NEVER_FIRES].concat(), "overrun: not tested", 1),
+        ("envelope - --vary pause --set resource.kind=job".into(), PLAIN.into(), "exactly-once: violated", 0),
         (format!("risk - {model} --property no-overrun"), alone.into(), "per acquisition", 0),
         (format!("risk - {model} --property mutual-exclusion"), alone.into(), "Not tested: no sampled run", 1),
     ] {

@@ -39,7 +39,7 @@ pub struct EnvelopeRequest {
     /// When the clients start. Scripted faults keep the scenario's start times.
     #[serde(default)]
     pub arrivals: Arrivals,
-    /// The properties to check, or [`Property::DEFAULT`] if empty.
+    /// The properties to check, or [`Property::defaults_for`] if empty.
     pub properties: Vec<Property>,
 }
 
@@ -121,7 +121,7 @@ impl Sweep {
             (EnvelopeFaults::Budget(budget), _) => searched(budget),
         };
         let plan = Plan::new(&loaded.scenario, &lock)?;
-        let properties = properties::select(&request.properties, &Property::DEFAULT);
+        let properties = properties::select(&request.properties, &Property::defaults_for(&plan.header));
         plan.check_decidable(&properties)?;
         let (axis, arrivals, requested) = (request.axis, request.arrivals, request.properties.clone());
         Ok(Sweep { loaded, lock, axis, properties, requested, plan, faults, arrivals })

@@ -90,8 +90,10 @@ impl ExploreReport {
             let (verdict, stored) = match answer {
                 Answer::Violated(stored) => (SearchVerdict::Violated, Some(stored)),
                 Answer::Holds => (SearchVerdict::Holds, None),
-                Answer::NotTested if property.applies_to(header) => (SearchVerdict::NotTested, None),
-                Answer::NotTested => (SearchVerdict::NotApplicable, None),
+                Answer::NotTested | Answer::Unknown if !property.applies_to(header) => {
+                    (SearchVerdict::NotApplicable, None)
+                }
+                Answer::NotTested => (SearchVerdict::NotTested, None),
                 Answer::Unknown => (SearchVerdict::Unknown, None),
             };
             let counterexample = stored.map(|stored| stored.report(property)).transpose()?;

@@ -19,6 +19,7 @@ use crate::check::Property;
 use crate::explore::risk::{RiskModel, Sampler, Tally};
 use crate::locks::LockSpec;
 use crate::scenario::Scenario;
+use crate::sim::Plan;
 use crate::time::Span;
 
 /// The number of stages of the main sample. They end after 1/16, 1/8, 1/4, 1/2 and all of its runs.
@@ -36,7 +37,7 @@ pub struct RiskRequest {
     pub model: String,
     /// The contents of the log of measured pauses, if the model refers to one.
     pub log: Option<String>,
-    /// The properties to check, or [`Property::DEFAULT`] if empty.
+    /// The properties to check, or [`Property::defaults_for`] if empty.
     pub properties: Vec<Property>,
     /// The size of the main sample. Each of up to four alternative TTLs adds a quarter as many runs.
     pub runs: u64,
@@ -91,9 +92,10 @@ impl RiskJob {
     pub fn new(request: &RiskRequest) -> Result<RiskJob, Error> {
         let RiskRequest { runs, seed, .. } = *request;
         let (loaded, lock) = request.spec.load()?;
-        let properties = properties::select(&request.properties, &Property::DEFAULT);
         let model =
             RiskModel::parse("model.toml", &request.model, |_| request.log.clone().ok_or_else(messages::missing_log))?;
+        let defaults = Property::defaults_for(&Plan::new(&loaded.scenario, &lock)?.header);
+        let properties = properties::select(&request.properties, &defaults);
         let sampler = |scenario: &Scenario| Sampler::new(scenario, &lock, model.clone(), &properties, seed);
         let main = sampler(&loaded.scenario).map_err(|error| Error::new(error.reason))?;
         // Skips TTLs that the lock does not support, such as fractions of a second.

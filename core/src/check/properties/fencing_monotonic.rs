@@ -12,12 +12,14 @@ use crate::wire::{ClientId, LockId};
 /// Violated if a grant's token is not greater than the token of an earlier grant of the same lock.
 ///
 /// Grants are ordered at the lock service, not by when clients receive replies. An unordered token, such as a UUID, is
-/// never greater. Only each client's latest token is kept for comparison.
+/// never greater, and neither is a missing one. Only each client's latest token is kept for comparison.
 ///
 /// Exercised once two grants have tokens, if the lock guarantees fencing or the resource checks tokens.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Monitor {
     applies: bool,
+    /// The token of a grant without one, if the lock issues no fencing tokens at all.
+    if_missing: Option<Token>,
     issued: Vec<IssuedToken>,
     exercised: bool,
     violated: bool,
@@ -35,7 +37,9 @@ struct IssuedToken {
 impl Monitor {
     pub fn new(header: &Header) -> Monitor {
         let applies = Property::FencingMonotonic.applies_to(header);
-        Monitor { applies, issued: Vec::new(), exercised: false, violated: false, evidence: Evidence::default() }
+        let if_missing = (!header.guarantees.fencing).then(|| Token::Opaque("".into()));
+        let (issued, evidence) = Default::default();
+        Monitor { applies, if_missing, issued, exercised: false, violated: false, evidence }
     }
 }
 
@@ -46,7 +50,7 @@ impl PropertyMonitor for Monitor {
         else {
             return;
         };
-        let Some(token) = token.clone().filter(|_| self.applies) else { return };
+        let Some(token) = token.clone().or_else(|| self.if_missing.clone()).filter(|_| self.applies) else { return };
         let latest = || before.latest_grant(*client, *lock);
         let Some(grant) = before.valid_lease(*client, *lock).map(|lease| lease.grant).or_else(latest) else { return };
         let new = IssuedToken { lock: *lock, client: *client, grant, token };

@@ -13,7 +13,8 @@ use crate::history::{CellId, Event, EventKind, Header, Operation, Outcome, Resou
 /// Each accepted write or atomic update sells one item, even if it overwrites another sale and leaves a plausible
 /// count. A duplicated write stores the same count again and sells once.
 ///
-/// Exercised once a client attempts a sale. Applies with or without a lock.
+/// Exercised once a request finds a cell sold out, because demand must exceed the stock.
+/// Applies with or without a lock.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Monitor {
     /// The initial stock of each cell, or `None` if the resource is not a stock.
@@ -21,13 +22,20 @@ pub struct Monitor {
     sold: Vec<(CellId, i64)>,
     /// The accepted writes, for detecting duplicates.
     accepted_writes: Vec<WriteId>,
+    exercised: bool,
     evidence: Evidence,
 }
 
 impl Monitor {
     pub fn new(header: &Header) -> Monitor {
         let stock = (header.resource.kind == ResourceKind::Stock).then_some(header.resource.initial);
-        Monitor { stock, sold: Vec::new(), accepted_writes: Vec::new(), evidence: Evidence::default() }
+        Monitor {
+            stock,
+            sold: Vec::new(),
+            accepted_writes: Vec::new(),
+            exercised: false,
+            evidence: Evidence::default(),
+        }
     }
 
     /// Returns the number of items sold beyond the initial stock.
@@ -40,6 +48,7 @@ impl Monitor {
 impl PropertyMonitor for Monitor {
     fn step(&mut self, before: &RunState, event: &Event) {
         let (EventKind::Effect(effect), Some(stock)) = (&event.kind, self.stock) else { return };
+        self.exercised |= self.sold.iter().find(|(cell, _)| *cell == effect.cell).map_or(0, |(_, sold)| *sold) >= stock;
         if !matches!(effect.operation, Operation::Write | Operation::Atomic) {
             return;
         }
@@ -63,7 +72,7 @@ impl PropertyMonitor for Monitor {
     }
 
     fn status(&self) -> Status {
-        status(self.oversold() > 0, !self.sold.is_empty())
+        status(self.oversold() > 0, self.exercised)
     }
 
     fn violations(&self) -> Vec<Violation> {

@@ -191,15 +191,18 @@ pub fn gap<'a>(trace: &Trace<'a>, lease: &Lease, violation: &Violation) -> Optio
 pub fn token_order<'a>(trace: &Trace<'a>, violation: &Violation) -> Option<Finding<'a>> {
     let tokens = |client, end| {
         trace.lock_events(client, 0..end).rev().find_map(|(position, event)| match event {
-            LockEvent::Acquired { token, .. } => Some((position, token.as_ref()?)),
+            LockEvent::Acquired { token, .. } => Some((position, token.as_ref())),
             _ => None,
         })
     };
     let [later, earlier] = violation.clients[..] else { return None };
     let (to, new) = tokens(later, violation.event + 1)?;
     let (from, old) = tokens(earlier, if later == earlier { to } else { violation.event + 1 })?;
-    let (Token::Fencing(new), Token::Fencing(old)) = (new, old) else {
-        let claim = tr!("The resource compares tokens, but this lock's tokens are identifiers that have no order.");
+    let (Some(Token::Fencing(new)), Some(Token::Fencing(old))) = (new, old) else {
+        let claim = match new {
+            Some(_) => tr!("The resource compares tokens, but this lock's tokens are identifiers that have no order."),
+            None => tr!("The resource compares tokens, but this lock issues none."),
+        };
         return Some(CauseKind::OpaqueToken.at(to, claim));
     };
     let attempt = trace.last_attempt(later, Phase::Acquire, 0..to);

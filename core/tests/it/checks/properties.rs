@@ -358,7 +358,8 @@ fn overwritten_sale_counts_toward_overselling() {
     run.header.resource.initial = 1;
     without_lock(&mut run);
     run.at(0).reads(A).reads(B).writes(A);
-    assert_verdict(&run.clone().finish(), Property::NoOversell, Verdict::Holds);
+    assert_verdict(&run.clone().finish(), Property::NoOversell, Verdict::NotTested);
+    assert_verdict(&run.clone().reads(A).finish(), Property::NoOversell, Verdict::Holds);
     run.writes(B);
     assert_violated(&run.finish(), Property::NoOversell, 1);
     assert_eq!(check(&run.finish()).metrics.oversold, 1);
