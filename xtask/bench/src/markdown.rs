@@ -233,8 +233,8 @@ mod tests {
     #[test]
     fn the_pages_have_every_block() {
         let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs");
-        let blocks =
-            ["machine", "search", "counterexamples", "sample", "growth", "simulator"].map(|name| (name, String::new()));
+        let blocks = ["machine", "search", "redlock", "counterexamples", "sample", "growth", "simulator"]
+            .map(|name| (name, String::new()));
         for page in ["performance.md", "zh/performance.md"] {
             let text = fs::read_to_string(docs.join(page)).expect("the page is there");
             assert!(replace_blocks(&text, &blocks).is_ok(), "{page}");

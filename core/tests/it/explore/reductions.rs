@@ -201,7 +201,7 @@ fn node_symmetry_hides_no_planted_mistake() {
         ("rollback = \"granted-nodes\"", "drop-reply=2"),
         ("quorum = \"responding\"", "drop-request=2"),
         ("renew = \"recreate\"", "evict=2"),
-        ("", "crash-data-loss=1"),
+        ("", "evict=1"),
     ] {
         let text = THREE_NODES.replace("@sends", mistake).replace("@clocks", "").replace("@starts", "0ms");
         let text = text.replace("work = \"", "wait = \"3ms\"\nwork = \"");
