@@ -81,6 +81,7 @@ messages! {
     open_file: msg!("Open a file…"),
     open_hint: msg!("Open or drop a scenario (.toml), a lock definition (.lock), a history or a review report (JSON), \
         or a MONITOR log."),
+    stale_run: msg!("The editor has errors. This is the last valid run."),
     importing: msg!("Reading"),
     imported_from: msg!("Opened from"),
     environment: msg!("Environment"),
@@ -135,13 +136,13 @@ messages! {
     solved: msg!("solved"),
     goal: msg!("Property to violate:"),
     inject_fault: msg!("Inject a fault"),
-    inject_hint: msg!("Move the cursor to the right moment, then choose a target. The fault is injected immediately \
+    inject_hint: msg!("Move the cursor back to the right moment, then choose a target. The fault is injected immediately \
         after this step:"),
     start_again: msg!("Start again"),
     hint: msg!("Hint"),
     cannot_be_broken: msg!("It cannot be broken"),
-    you_broke_it: msg!("✕ You broke it"),
-    not_broken_yet: msg!("✓ The property still holds"),
+    you_broke_it: msg!("✓ You broke it"),
+    not_broken_yet: msg!("Not broken yet: the property still holds"),
     over_budget: msg!("Fault budget exceeded"),
     unbreakable_correct: msg!("✓ Correct: no attack exists within this budget"),
     unbreakable_incorrect: msg!("It can be broken: keep trying"),
@@ -200,6 +201,9 @@ messages! {
     audit_hint: msg!("To audit the locks of a running application, drop a log of its commands. It stays in your browser. \
         MONITOR slows a busy server, so stop it after a minute:"),
     auditing: msg!("Looking for locks…"),
+    examples: msg!("Examples:"),
+    syntax_help: msg!("How to write a definition"),
+    apply_patch: msg!("Apply this fix and review again"),
     own_definition: msg!("your definition"),
     paste_definition: msg!("Paste a lock definition here."),
     lease: msg!("Lease"),

@@ -1,7 +1,7 @@
 //! `cargo xtask install` and `cargo xtask dist`. Both build the page first, because the binary embeds it.
 
 use std::env::consts::{ARCH, EXE_SUFFIX, OS};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use xshell::{Shell, cmd};
 
@@ -27,7 +27,9 @@ pub fn build(shell: &Shell) -> anyhow::Result<()> {
     let (program, site) = (format!("locklab-{version}-{ARCH}-{OS}"), format!("locklab-{version}-site"));
     copy_program(shell, &shell.create_dir(output.join(&program))?)?;
     let site_directory = shell.create_dir(output.join(&site))?;
-    for file in shell.read_dir("web/dist")?.iter().filter(|file| !file.ends_with(".gitignore")) {
+    let is_published =
+        |file: &&PathBuf| file.extension().is_some_and(|extension| extension != web::COMPRESSED_EXTENSION);
+    for file in shell.read_dir("web/dist")?.iter().filter(is_published) {
         shell.copy_file(file, &site_directory)?;
     }
     let third_party = third_party_licenses(shell)?;

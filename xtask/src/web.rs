@@ -14,6 +14,9 @@ use crate::{setup, workspace};
 /// A loose limit on the compressed WebAssembly module, to catch an accidental large dependency.
 const MAX_COMPRESSED_BYTES: usize = 2_500_000;
 
+/// Marks the zlib copy of a file, which `locklab serve` sends with `Content-Encoding: deflate`.
+pub const COMPRESSED_EXTENSION: &str = "zz";
+
 const SERVICE_WORKER: &str = "sw.js";
 
 /// The text in the service worker that the build replaces with the list of files to cache.
@@ -36,10 +39,11 @@ pub fn build(shell: &Shell) -> anyhow::Result<()> {
     cmd!(shell, "cargo run --package locklab-web-build -- {module} {staging}").run()?;
     copy_assets(shell, staging)?;
     write_precache_list(staging)?;
-    let size = miniz_oxide::deflate::compress_to_vec(&fs::read(staging.join("locklab_bg.wasm"))?, 6).len();
-    ensure!(size <= MAX_COMPRESSED_BYTES, "the module is {size} bytes gzipped; the limit is {MAX_COMPRESSED_BYTES}");
+    add_compressed_copies(staging)?;
+    let size = fs::read(staging.join(format!("locklab_bg.wasm.{COMPRESSED_EXTENSION}")))?.len();
+    ensure!(size <= MAX_COMPRESSED_BYTES, "the module is {size} bytes compressed; the limit is {MAX_COMPRESSED_BYTES}");
     sync(shell, staging, &workspace::root().join("web/dist"))?;
-    println!("Built web/dist (WebAssembly module: {size} bytes gzipped)");
+    println!("Built web/dist (WebAssembly module: {size} bytes compressed)");
     Ok(())
 }
 
@@ -67,6 +71,14 @@ fn write_precache_list(staging: &Path) -> anyhow::Result<()> {
     let script = fs::read_to_string(staging.join(SERVICE_WORKER))?;
     ensure!(script.contains(PRECACHE_PLACEHOLDER), "{SERVICE_WORKER} does not contain {PRECACHE_PLACEHOLDER}");
     Ok(fs::write(staging.join(SERVICE_WORKER), script.replace(PRECACHE_PLACEHOLDER, &format!("{urls:?}")))?)
+}
+
+fn add_compressed_copies(staging: &Path) -> anyhow::Result<()> {
+    for name in file_names(staging)? {
+        let compressed = miniz_oxide::deflate::compress_to_vec_zlib(&fs::read(staging.join(&name))?, 6);
+        fs::write(staging.join(format!("{name}.{COMPRESSED_EXTENSION}")), compressed)?;
+    }
+    Ok(())
 }
 
 /// Makes `dist` match `staging`. Unchanged files keep their modification time, so Cargo does not rebuild the CLI.

@@ -30,6 +30,13 @@ pub fn replace_route(route: &str) {
     let _ = history().replace_state_with_url(&JsValue::TRUE, "", Some(&format!("#{route}")));
 }
 
+/// Adds a history entry, unless the current one already has this fragment.
+pub fn push_route(new: &str) {
+    if route().as_deref() != Some(new) {
+        let _ = history().push_state_with_url(&JsValue::TRUE, "", Some(&format!("#{new}")));
+    }
+}
+
 /// Calls `handler` with the new fragment when the user navigates.
 pub fn on_navigate(handler: impl Fn(String) + 'static) -> EventListener {
     listen(&window(), "hashchange", move |event: &HashChangeEvent| {

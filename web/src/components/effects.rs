@@ -77,6 +77,12 @@ fn use_scrolling(state: &State) {
 
 #[hook]
 fn use_routing(state: &State, dispatch: &Callback<Action>) {
+    let route = state.route();
+    use_effect_with(state.visits, move |visits| {
+        if let Some(route) = route.filter(|_| *visits > 0) {
+            location::push_route(&route);
+        }
+    });
     // URL updates are slow and rate-limited. Write a new view or run at once, but debounce cursor and slider moves.
     let route = state.route();
     use_effect_with((state.view, state.undo_tree.current()), move |_| {

@@ -5,6 +5,7 @@
 
 mod app;
 mod chip;
+mod code_field;
 mod effects;
 mod embed;
 mod game;

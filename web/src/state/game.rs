@@ -114,7 +114,8 @@ impl State {
         self.game.declared_unbreakable = false;
         self.compared.clear();
         let state = self.load(Ok(RunSource::from_text(level.name, &level.scenario().to_toml())));
-        State { cursor: state.cursor.apply(&state.loaded, Move::First), ..state }
+        // No fault does harm at the end, so the player has to choose a moment.
+        State { cursor: state.cursor.apply(&state.loaded, Move::Last), ..state }
     }
 
     fn inject_at_cursor(self, class: FaultClass, target: &str) -> State {

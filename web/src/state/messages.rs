@@ -45,6 +45,11 @@ pub fn invalid_duration(value: &str) -> Error {
     Error::new(tr!("\"{value}\" is not a duration", value)).hint(tr!("write a number and a unit, such as 10s or 500ms"))
 }
 
+pub fn not_a_definition() -> Error {
+    Error::new(tr!("this is a scenario, not a lock definition"))
+        .hint(tr!("paste it into the editor of the timeline view, or paste only its `definition` here"))
+}
+
 pub fn draft_has_errors() -> Error {
     Error::new(tr!("the change was not applied because the scenario text has errors"))
         .hint(tr!("fix the errors in the editor, or reset the scenario"))

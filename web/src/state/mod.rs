@@ -111,6 +111,8 @@ pub struct State {
     pub picker_open: bool,
     /// The editor's contents, or `None` if it shows the run's scenario unedited.
     pub draft: Option<Draft>,
+    /// How often the user has opened something other than by a link. Each time gets an entry in the browser's history.
+    pub visits: u32,
     /// The error or warning to display.
     pub error: Option<Error>,
 }
@@ -275,13 +277,14 @@ impl State {
             speed: Speed::default(),
             picker_open: false,
             draft: None,
+            visits: 0,
             error: None,
         }
     }
 
     /// Returns the state after `action`. Has no side effects.
     pub fn apply(&self, action: Action) -> State {
-        let state = self.clone();
+        let state = State { visits: self.visits + u32::from(action.opens_page()), ..self.clone() };
         match action {
             Action::SetLanguage(language) => State { language, ..state },
             Action::SetTheme(theme) => State { theme, ..state },

@@ -5,10 +5,18 @@ use std::rc::Rc;
 use locklab_core::api::Error;
 use locklab_core::api::review::{ReviewReport, ReviewRequest, Subject};
 use locklab_core::locks::{self, Implementation};
+use locklab_core::scenario::Scenario;
 use locklab_core::time::Span;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
-use super::{JobStatus, LoadedRun, RunSource, State, messages};
+use super::{JobStatus, LoadedRun, RunSource, State, View, messages};
 use crate::worker::{Job, Message, Progress};
+
+/// A longer definition is left out of the URL.
+const MAX_LINKED_BYTES: usize = 16 << 10;
+
+/// The characters that are escaped in the URL.
+const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.');
 
 /// The form and the result of a review.
 #[derive(Clone, Debug, PartialEq)]
@@ -38,6 +46,8 @@ pub enum ReviewAction {
     Start,
     /// Cancels the review.
     Cancel,
+    /// Applies the verified fix of the finding with this index, and reviews the result.
+    ApplyFix(usize),
     /// Loads the run of the finding with this index.
     LoadFinding(usize),
     /// Handles a message from the worker.
@@ -74,6 +84,59 @@ impl ReviewState {
         self.status.is_running().then(|| self.request().ok().map(Job::Review))?
     }
 
+    /// Returns the part of the URL fragment after `review`: the fields that are filled in, and `start`.
+    pub(super) fn route(&self) -> String {
+        let (field, text) = match &self.subject {
+            Subject::BuiltIn(name) => ("lock", name.as_str()),
+            Subject::Definition { text, .. } if (1..=MAX_LINKED_BYTES).contains(&text.len()) => ("definition", &**text),
+            Subject::Definition { .. } | Subject::Program(_) => return String::new(),
+        };
+        let fields = [(field, text), ("ttl", &self.ttl), ("work", &self.work)];
+        let fields = fields.into_iter().filter(|(_, value)| !value.is_empty());
+        let mut fields: Vec<String> =
+            fields.map(|(field, value)| format!("{field}={}", utf8_percent_encode(value, ESCAPED))).collect();
+        fields.extend((self.status != JobStatus::Idle).then(|| "start".to_owned()));
+        format!("/{}", fields.join("&"))
+    }
+
+    /// Reads what [`route`](Self::route) wrote. Unknown fields are ignored.
+    fn from_route(path: &str) -> ReviewState {
+        let mut review = ReviewState::default();
+        for (field, value) in path.split('&').filter_map(|field| field.split_once('=')) {
+            let value = percent_decode_str(value).decode_utf8_lossy().into_owned();
+            match field {
+                "lock" => review.subject = Subject::BuiltIn(value),
+                "definition" => review.subject = pasted(value),
+                "ttl" => review.ttl = value,
+                "work" => review.work = value,
+                _ => {}
+            }
+        }
+        if path.split('&').any(|field| field == "start") {
+            review.start();
+        }
+        review
+    }
+
+    fn start(&mut self) {
+        self.status = match self.request() {
+            _ if Scenario::parse("pasted", self.definition()).is_ok() => {
+                JobStatus::Failed(messages::not_a_definition())
+            }
+            Ok(_) => JobStatus::Running(Progress::default()),
+            Err(error) => JobStatus::Failed(error),
+        };
+    }
+
+    fn apply_fix(&mut self, index: usize) {
+        let JobStatus::Done(report) = &self.status else { return };
+        let Some(text) = report.findings.get(index).and_then(|finding| finding.patched.clone()) else { return };
+        // The fix was verified with these times, which a built-in lock or an imported report may have chosen.
+        (self.ttl, self.work) = (report.settings.ttl.to_string(), report.settings.work.to_string());
+        self.subject = pasted(text);
+        self.start();
+    }
+
     fn request(&self) -> Result<ReviewRequest, Error> {
         let duration = |text: &str| match text.trim() {
             "" => Ok(None),
@@ -90,7 +153,7 @@ impl ReviewState {
 impl State {
     pub(super) fn apply_review_action(mut self, action: ReviewAction) -> State {
         let review = Rc::make_mut(&mut self.review);
-        if !matches!(action, ReviewAction::LoadFinding(_) | ReviewAction::Worker(_)) {
+        if !matches!(action, ReviewAction::ApplyFix(_) | ReviewAction::LoadFinding(_) | ReviewAction::Worker(_)) {
             review.status = JobStatus::Idle;
         }
         match action {
@@ -98,10 +161,8 @@ impl State {
             ReviewAction::EditDefinition(text) => review.subject = pasted(text),
             ReviewAction::SetTtl(ttl) => review.ttl = ttl,
             ReviewAction::SetWork(work) => review.work = work,
-            ReviewAction::Start => {
-                review.status =
-                    review.request().map_or_else(JobStatus::Failed, |_| JobStatus::Running(Progress::default()))
-            }
+            ReviewAction::Start => review.start(),
+            ReviewAction::ApplyFix(index) => review.apply_fix(index),
             ReviewAction::Cancel => {}
             ReviewAction::LoadFinding(index) => return self.load_finding(index),
             ReviewAction::Worker(message) => review.status.update(message, |message| match message {
@@ -110,6 +171,14 @@ impl State {
             }),
         }
         self
+    }
+
+    /// Opens the route `review/{path}`. Without a path, or with the current one, the form and its report stay.
+    pub(super) fn navigate_to_review(mut self, path: &str) -> State {
+        if !path.is_empty() && self.review.route().strip_prefix('/') != Some(path) {
+            self.review = Rc::new(ReviewState::from_route(path));
+        }
+        State { view: View::Review, playing: false, ..self }
     }
 
     /// Loads an editable run if the finding's replay code reproduces it, or else its recorded history.

@@ -28,11 +28,12 @@ impl State {
         })
     }
 
-    /// Switches to the fixed lock and shows the write that it rejects, if any.
+    /// Switches to the fixed lock and shows the write that it rejects, or else the end of the run.
     pub(super) fn apply_fix(self, fix: &Fix) -> State {
         self.apply(Action::SelectLock(fix.lock.to_owned())).open_at(|run| {
-            let rejected = run.scene.exchanges.iter().find(|exchange| exchange.tone == Tone::Rejected)?;
-            Some(Move::Event(rejected.anchor().event as usize))
+            let rejected = run.scene.exchanges.iter().find(|exchange| exchange.tone == Tone::Rejected);
+            let end = run.scene.highlights.is_empty().then_some(Move::Last);
+            rejected.map(|rejected| Move::Event(rejected.anchor().event as usize)).or(end)
         })
     }
 

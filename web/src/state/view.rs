@@ -8,7 +8,7 @@ use std::rc::Rc;
 use locklab_core::time::{Span, Time};
 use locklab_core::view::AxisMode;
 
-use super::{Cursor, MAX_COMPARED, Move, State};
+use super::{Action, AuditAction, Cursor, ImportAction, MAX_COMPARED, Move, ReviewAction, State};
 use crate::messages::view_name;
 
 /// A top-level view.
@@ -63,12 +63,28 @@ impl View {
     }
 }
 
+impl Action {
+    /// Returns whether Back should return to the state before this action. Smaller changes are left to undo.
+    pub(super) fn opens_page(&self) -> bool {
+        matches!(
+            self,
+            Action::SelectScenario(_)
+                | Action::SelectStop(_)
+                | Action::ApplyFix(_)
+                | Action::SelectLock(_)
+                | Action::Import(ImportAction::File { .. } | ImportAction::Worker(_))
+                | Action::Review(ReviewAction::SelectLock(_) | ReviewAction::ApplyFix(_))
+                | Action::Audit(AuditAction::ReviewDraft(_))
+        )
+    }
+}
+
 impl State {
     /// Returns the URL fragment for the current state, or `None` if there is no run to link to.
     pub fn route(&self) -> Option<String> {
         match self.view {
             View::Run | View::Embed => self.run_route(),
-            View::Review => Some("review".to_owned()),
+            View::Review => Some(format!("review{}", self.review.route())),
             View::Game => Some(format!("game{}", self.game.route())),
             View::Lessons => Some(format!("lessons{}", self.lessons.route())),
             View::Search => Some(format!("search/{}", self.search().replay_code)),
@@ -124,6 +140,7 @@ impl State {
             Some(View::Lessons) => self.navigate_to_lessons(rest),
             Some(View::Search) => self.navigate_to_search(rest),
             Some(View::Matrix) => self.navigate_to_matrix(rest == "all"),
+            Some(View::Review) => self.navigate_to_review(rest),
             Some(view) => State { view, playing: false, ..self },
             None if self.view == View::Embed => self.open_permalink(route),
             None => State { view: View::Run, ..self }.open_permalink(route),

@@ -46,6 +46,20 @@ fn a_well_timed_fault_solves_a_level() {
 }
 
 #[test]
+fn no_level_is_won_without_choosing_a_moment() {
+    for name in LEVELS.iter().map(|level| level.name) {
+        let (_, level, state) = level(name);
+        assert!(!render(state.clone()).contains("class=\"muted small summary"), "{name} gives its answer away");
+        for (class, _) in state.budget_left(level) {
+            for target in state.fault_targets(class) {
+                let state = state.apply(Action::Game(GameAction::Inject(class, target)));
+                assert_eq!((&state.error, state.game.solved.len()), (&None, 0), "{name}");
+            }
+        }
+    }
+}
+
+#[test]
 fn attempts_over_budget_do_not_count() {
     let (_, level, state) = level("token");
     let twice = [FaultClass::Pause, FaultClass::Pause]

@@ -15,7 +15,10 @@ fn update(state: State, action: ReviewAction) -> State {
 /// Changes the form and runs the review.
 fn review(change: ReviewAction) -> State {
     let state = State::new(Language::English).apply(Action::Navigate("review".into()));
-    let state = update(update(state, change), ReviewAction::Start);
+    finish(update(update(state, change), ReviewAction::Start))
+}
+
+fn finish(state: State) -> State {
     let messages = state.review.job().map(|job| run_job(&job)).unwrap_or_default();
     messages.into_iter().map(ReviewAction::Worker).fold(state, update)
 }
@@ -52,6 +55,10 @@ fn invalid_input_is_reported() {
     assert!(render(review(ReviewAction::SetTtl("soon".into()))).contains("is not a duration"));
     let html = render(review(ReviewAction::EditDefinition(NO_TTL.replace("{token}", "{tokn}"))));
     assert!(html.contains("my-lock.lock:2"), "{html}");
+    let scenario = locklab_core::scenario::library::find("expiry/gc-pause").expect("built-in scenario").text;
+    assert!(render(review(ReviewAction::EditDefinition(scenario.into()))).contains("this is a scenario"));
+    let link = State::new(Language::English).apply(Action::Navigate("review/lock=%ff%3Cb%3E&x&=&start".into()));
+    assert!(matches!(finish(link).review.status, JobStatus::Failed(_)));
 }
 
 fn audit(name: &str, log: &str) -> State {
@@ -74,4 +81,23 @@ fn a_log_is_audited_and_its_draft_goes_to_the_review() {
     assert_eq!([&review.ttl, &review.work], ["30s", "2.5s"]);
     assert!(!render(state.apply(Action::Audit(AuditAction::Close))).contains("no-owner-check"));
     assert!(render(audit("notes", "hello")).contains("the log has no commands"));
+}
+
+#[test]
+fn a_fix_is_applied_and_the_link_restores_the_review() {
+    let state = review(ReviewAction::SelectLock("get-then-del".into()));
+    assert!(render(state.clone()).contains("has-error"));
+    let fixed = finish(update(state.clone(), ReviewAction::ApplyFix(0)));
+    let JobStatus::Done(report) = &fixed.review.status else { panic!("{:?}", fixed.review.status) };
+    assert!(
+        !report.findings.iter().any(|finding| report.fails(finding)) && !render(fixed.clone()).contains("has-error")
+    );
+
+    for state in [state, fixed] {
+        let link = Action::Navigate(state.route().expect("a review has a route"));
+        assert_eq!(state.apply(link.clone()).review, state.review, "the report stays");
+        let opened = State::new(Language::English).apply(link);
+        assert!(opened.review.job().is_some());
+        assert_eq!((opened.route(), opened.review.definition()), (state.route(), state.review.definition()));
+    }
 }

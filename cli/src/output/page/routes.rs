@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 
 use axum::Router;
 use axum::extract::{Request, State};
-use axum::http::{StatusCode, Uri, header};
+use axum::http::{HeaderMap, StatusCode, Uri, header};
 use axum::middleware::{self, Next};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
@@ -47,15 +47,26 @@ async fn check_host(State(address): State<SocketAddr>, request: Request, next: N
     }
 }
 
-async fn static_file(State(files): State<FileLookup>, uri: Uri) -> Response {
+async fn static_file(State(files): State<FileLookup>, uri: Uri, headers: HeaderMap) -> Response {
     let path = match uri.path().trim_start_matches('/') {
         "" => "index.html",
         path => path,
     };
+    let description = [(header::CONTENT_TYPE, content_type(path)), (header::VARY, "accept-encoding")];
+    // The page's build writes a zlib copy of each file.
+    if let Some(body) = accepts_deflate(&headers).then(|| files(&format!("{path}.zz"))).flatten() {
+        return (description, [(header::CONTENT_ENCODING, "deflate")], body).into_response();
+    }
     match files(path) {
-        Some(body) => ([(header::CONTENT_TYPE, content_type(path))], body).into_response(),
+        Some(body) => (description, body).into_response(),
         None => (StatusCode::NOT_FOUND, "not found\n").into_response(),
     }
+}
+
+/// Returns whether the client lists `deflate` without a weight, as browsers do. Any other client gets the plain file.
+fn accepts_deflate(headers: &HeaderMap) -> bool {
+    let codings = headers.get(header::ACCEPT_ENCODING).and_then(|codings| codings.to_str().ok());
+    codings.is_some_and(|codings| codings.split(',').any(|coding| coding.trim() == "deflate"))
 }
 
 fn content_type(path: &str) -> &'static str {

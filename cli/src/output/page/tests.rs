@@ -12,6 +12,7 @@ fn send(request: &str) -> String {
     let files: FileLookup = |path| match path {
         "index.html" => Some(b"<!doctype html>".into()),
         "locklab_bg.wasm" => Some(b"\0asm".into()),
+        "locklab_bg.wasm.zz" => Some(b"compressed".into()),
         _ => None,
     };
     let server = PageServer::with_files(PageServer::FREE_LOCAL_PORT, files).unwrap();
@@ -47,6 +48,16 @@ fn root_serves_the_index_page() {
     let response = expect_status(200, "GET /?v=1", "localhost:PORT");
     assert!(response.contains("content-type: text/html; charset=utf-8\r\n"), "{response}");
     assert!(response.ends_with("\r\n\r\n<!doctype html>"), "{response}");
+}
+
+#[test]
+fn a_client_that_accepts_deflate_gets_the_compressed_copy() {
+    for (codings, is_compressed) in [("gzip, deflate, br", true), ("gzip", false), ("deflate;q=0", false)] {
+        let response =
+            expect_status(200, "GET /locklab_bg.wasm", &format!("localhost:PORT\r\nAccept-Encoding: {codings}"));
+        let found = [response.contains("content-encoding: deflate"), response.ends_with("compressed")];
+        assert!(found == [is_compressed; 2] && response.contains("application/wasm"), "{codings}: {response}");
+    }
 }
 
 #[test]

@@ -185,6 +185,7 @@ impl ReviewJob {
             evidence: cause.evidence.clone(),
             fix: cause.fix.clone(),
             patch: None,
+            patched: None,
             properties: cause.properties.clone(),
             corrupts_data: all.iter().any(|other| other.corrupts_data()),
             trial: entry.trial.id.clone(),

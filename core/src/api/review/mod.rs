@@ -388,7 +388,10 @@ impl Job for ReviewJob {
         for (index, fixed) in &self.fixes {
             let failing = fixed.report.findings.iter().filter(|finding| fixed.report.fails(finding));
             match index {
-                Some(index) => report.findings[*index].patch = Some(fix::diff(&text, &fixed.text)),
+                Some(index) => {
+                    let finding = &mut report.findings[*index];
+                    (finding.patch, finding.patched) = (Some(fix::diff(&text, &fixed.text)), Some(fixed.text.clone()));
+                }
                 None => {
                     report.patched =
                         Some(Patched { definition: fixed.text.clone(), remaining: failing.map(Finding::key).collect() })

@@ -145,6 +145,9 @@ pub struct Finding {
     pub fix: Text,
     /// A unified diff of the definition. The review of the result lacks this finding, and has no new defect or warning.
     pub patch: Option<String>,
+    /// The definition after that diff.
+    #[serde(default)]
+    pub patched: Option<String>,
     /// The properties that the cause violated in the trial.
     pub properties: Vec<Property>,
     /// Whether the cause corrupted the data in any trial.

@@ -4,9 +4,11 @@ use std::time::Duration;
 
 use anyhow::bail;
 use locklab_e2e::{Appearance, By, ElementQueryable, Page, Size, visit};
+use thirtyfour::Key;
 
-/// Steps forward until the current step's description contains `text`.
+/// Steps forward from the start until the current step's description contains `text`.
 async fn step_until(page: &Page<'_>, text: &str) -> anyhow::Result<()> {
+    page.action_chain().send_keys(Key::Home).perform().await?;
     for _ in 0..100 {
         if page.text_of(".step-description").await?.contains(text) {
             return Ok(());
@@ -80,8 +82,7 @@ fn levels_fit_every_appearance() -> anyhow::Result<()> {
             page.save_screenshot(&format!("game-{}", appearance.name())).await?;
             page.goto("about:blank").await?;
             page.open(&format!("?lang={}#game/token", appearance.language.tag())).await?;
-            page.click(".control.next").await?;
-            page.click(".control.next").await?;
+            step_until(page, "SET").await?;
             page.click(".fault-panel .inject").await?;
             page.query(By::Css(".fault-panel .fault-list li")).first().await?;
             page.ensure_no_overflow().await?;

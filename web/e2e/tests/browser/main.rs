@@ -6,6 +6,7 @@ mod game;
 mod import;
 mod lessons;
 mod matrix;
+mod navigation;
 mod performance;
 mod review;
 mod run;

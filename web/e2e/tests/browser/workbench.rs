@@ -20,8 +20,7 @@ const OVERLAPS: &str = "const texts = [...document.querySelectorAll('.timeline [
         texts.slice(0, index).filter(([, b]) => overlap(a, b)).map(([other]) => `${text} / ${other}`))";
 
 const ON_EVERY_SCREEN: [&str; 5] = [".story", ".outcome", ".timeline svg", ".control.play", ".step-description"];
-const ON_WIDE_SCREENS: [&str; 7] =
-    ["body", ".narration .primary", ".parameters", ".tabs", ".diagram", ".lock-source", ".share-button"];
+const ON_WIDE_SCREENS: [&str; 6] = ["body", ".parameters", ".tabs", ".diagram", ".lock-source", ".share-button"];
 
 /// Fails unless the elements are entirely visible without scrolling.
 pub async fn ensure_in_viewport(page: &Page<'_>, selectors: &[&str], context: &str) -> anyhow::Result<()> {
@@ -34,6 +33,7 @@ async fn ensure_one_screen(page: &Page<'_>, size: Size, context: &str) -> anyhow
     let excess = "scrollTo(0, 0); return document.documentElement.scrollHeight - innerHeight";
     let excess: i64 = page.execute(excess, vec![]).await?.convert()?;
     ensure_in_viewport(page, &ON_EVERY_SCREEN, context).await?;
+    ensure_in_viewport(page, &[".narration .question", ".narration .primary"], context).await?;
     if size != Size::Phone {
         ensure!(excess <= 0, "{context}: the page scrolls by {excess} pixels");
         ensure_in_viewport(page, &ON_WIDE_SCREENS, context).await?;

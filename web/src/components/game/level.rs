@@ -34,7 +34,7 @@ pub fn LevelView(properties: &LevelProperties) -> Html {
             browser::dom::reveal_bottom(".fault-panel .verdict");
         }
     });
-    let faults = loaded.scenario.faults.len();
+    let (faults, is_solved) = (loaded.scenario.faults.len(), state.game.solved.contains_key(level.name));
     let step = loaded.run().ok().and_then(|run| run.steps.get(cursor.step));
     html! {
         <>
@@ -53,49 +53,50 @@ pub fn LevelView(properties: &LevelProperties) -> Html {
             <section class="card timeline-card" aria-label={messages.timeline}>
                 <Playback state={state.clone()} dispatch={dispatch.clone()} />
             </section>
-            <section class="card fault-panel">
-                <h3>{ messages.inject_fault }</h3>
-                <p class="muted">{ messages.inject_hint }</p>
-                <p class="trigger">
-                    <strong>{ cursor.at.localize(language) }</strong>
-                    { " " }{ step.map(|step| step.description.in_language(language).to_owned()) }
-                    { " " }<code class="muted">{ state.trigger_at_cursor() }</code>
-                </p>
-                <div class="inject-buttons">
-                    { for state.budget_left(level).into_iter()
-                        .map(|(class, remaining)| fault_buttons(properties, class, remaining)) }
-                </div>
-                { score(properties, &attempt) }
-                if faults > 0 {
-                    <ol class="fault-list">
-                        { for (1..=faults).map(|number| html! {
-                            <li>
-                                { fault_description(number, &loaded, language) }
-                                <button type="button" onclick={dispatch.reform(move |_| Action::RemoveFault(number))}
-                                    aria-label={format!("{} {number}", messages.delete)}>
-                                    { "×" }
-                                </button>
-                            </li>
-                        }) }
-                    </ol>
-                }
-                <p class="level-actions">
-                    <button type="button" class="restart"
-                        onclick={dispatch.reform(|_| Action::Game(GameAction::Restart))}>
-                        { messages.start_again }
-                    </button>
-                    { hint_button(properties) }
-                    <button type="button" class="declare-unbreakable" disabled={state.game.declared_unbreakable}
-                        onclick={dispatch.reform(|_| Action::Game(GameAction::DeclareUnbreakable))}>
-                        { messages.cannot_be_broken }
-                    </button>
-                </p>
-                { hints(properties) }
-            </section>
             <div class="state-panels">
-                <Code {language} loaded={loaded.clone()} {cursor} />
-                <Explanation {language} {loaded} dispatch={dispatch.clone()} />
+                <section class="card fault-panel">
+                    <h3>{ messages.inject_fault }</h3>
+                    <p class="muted">{ messages.inject_hint }</p>
+                    <p class="trigger">
+                        <strong>{ cursor.at.localize(language) }</strong>
+                        { " " }{ step.map(|step| step.description.in_language(language).to_owned()) }
+                        { " " }<code class="muted">{ state.trigger_at_cursor() }</code>
+                    </p>
+                    <div class="inject-buttons">
+                        { for state.budget_left(level).into_iter()
+                            .map(|(class, remaining)| fault_buttons(properties, class, remaining)) }
+                    </div>
+                    { score(properties, &attempt) }
+                    if faults > 0 {
+                        <ol class="fault-list">
+                            { for (1..=faults).map(|number| html! {
+                                <li>
+                                    { fault_description(number, &loaded, language) }
+                                    <button type="button" onclick={dispatch.reform(move |_| Action::RemoveFault(number))}
+                                        aria-label={format!("{} {number}", messages.delete)}>
+                                        { "×" }
+                                    </button>
+                                </li>
+                            }) }
+                        </ol>
+                    }
+                    <p class="level-actions">
+                        <button type="button" class="restart"
+                            onclick={dispatch.reform(|_| Action::Game(GameAction::Restart))}>
+                            { messages.start_again }
+                        </button>
+                        { hint_button(properties) }
+                        <button type="button" class="declare-unbreakable" disabled={state.game.declared_unbreakable}
+                            onclick={dispatch.reform(|_| Action::Game(GameAction::DeclareUnbreakable))}>
+                            { messages.cannot_be_broken }
+                        </button>
+                    </p>
+                    { hints(properties) }
+                </section>
+                // The summary of a lock names its weakness.
+                <Code {language} loaded={loaded.clone()} {cursor} hides_summary={!is_solved} />
             </div>
+            <Explanation {language} {loaded} dispatch={dispatch.clone()} />
         </>
     }
 }
@@ -113,6 +114,9 @@ fn score(properties: &LevelProperties, attempt: &Result<Attempt, AttemptError>) 
         (Ok(attempt), ..) if attempt.violates_goal => messages.you_broke_it,
         _ => messages.not_broken_yet,
     };
+    let is_unbreakable =
+        matches!(state.game.solution().map(|solution| &**solution), Some(Solution::Unbreakable { .. }));
+    let is_won = violates_goal || (is_unbreakable && state.game.declared_unbreakable);
     let minimum = match state.game.solution().map(|solution| &**solution) {
         None => messages.still_searching.to_owned(),
         Some(Solution::Breakable { faults, .. }) => format!("{}: {faults}", messages.minimum_faults),
@@ -125,7 +129,7 @@ fn score(properties: &LevelProperties, attempt: &Result<Attempt, AttemptError>) 
     let next = LEVELS.iter().position(|other| other.name == level.name).and_then(|index| LEVELS.get(index + 1));
     let is_solved = state.game.solved.contains_key(level.name);
     html! {
-        <div class={classes!("verdict", violates_goal.then_some("is-solved"))}>
+        <div class={classes!("verdict", is_won.then_some("is-solved verdict-ok"))}>
             <p class="outcome" role="status">{ status }</p>
             <p class="score">
                 <span class="muted">

@@ -8,6 +8,7 @@ use locklab_core::i18n::Language;
 use yew::{Callback, Html, Properties, component, html, use_effect_with};
 
 use crate::browser;
+use crate::components::prose::with_code;
 use crate::messages::messages;
 use crate::state::{Action, MatrixAction};
 use crate::worker::CellKey;
@@ -35,12 +36,12 @@ pub fn Detail(properties: &DetailProperties) -> Html {
                 { "×" }
             </button>
             <h3>{ title.in_language(*language) }{ " · " }{ failure_mode.title().in_language(*language) }</h3>
-            <p class="cell-result"><strong>{ entry.result.summary().in_language(*language) }</strong></p>
+            <p class="cell-result"><strong>{ with_code(entry.result.summary().in_language(*language)) }</strong></p>
             if !coverage.is_empty() {
-                <p class="muted small">{ messages.coverage }{ " " }{ coverage }</p>
+                <p class="muted small">{ messages.coverage }{ " " }{ with_code(coverage) }</p>
             }
             if let Some(threshold) = entry.result.threshold {
-                <p class="cell-threshold">{ threshold.describe(*failure_mode).in_language(*language) }</p>
+                <p class="cell-threshold">{ with_code(threshold.describe(*failure_mode).in_language(*language)) }</p>
             }
             if let Some(code) = &entry.replay_code {
                 <p><a class="open-run" href={format!("#{code}")}>{ messages.open_run }</a></p>
@@ -48,7 +49,7 @@ pub fn Detail(properties: &DetailProperties) -> Html {
             if !entry.explanation.is_empty() {
                 <ol class="cause">
                     { for entry.explanation.iter().map(|sentence| html! {
-                        <li>{ sentence.in_language(*language) }</li>
+                        <li>{ with_code(sentence.in_language(*language)) }</li>
                     }) }
                 </ol>
             }

@@ -1,6 +1,7 @@
 //! The review view: a form for the lock, the report of `locklab review`, and the audit of a log.
 
 mod audit;
+mod editor;
 mod report;
 
 use locklab_core::api::review::Subject;
@@ -86,13 +87,13 @@ fn form(state: &State, dispatch: &Callback<Action>) -> Html {
                 { duration(messages.lease, &review.ttl, ReviewAction::SetTtl) }
                 { duration(messages.work_time, &review.work, ReviewAction::SetWork) }
             </div>
-            <textarea class="model-text mono" aria-label={messages.code} placeholder={messages.paste_definition}
-                rows="16" spellcheck="false" value={review.definition().to_owned()}
-                oninput={on_input(ReviewAction::EditDefinition)} />
+            { editor::examples(selected, language, &update) }
+            { editor::editor(review, language, &update) }
             <p class="buttons">
                 <button type="button" {class} onclick={update.reform(move |_| action.clone())}>{ label }</button>
                 { open_file(language, state.import.as_ref().map(|import| &*import.name), dispatch) }
             </p>
+            { editor::syntax_help(language) }
         </section>
     }
 }

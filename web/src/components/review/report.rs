@@ -71,6 +71,12 @@ fn finding(report: &ReviewReport, index: usize, language: Language, dispatch: &C
                 <p>{ with_code(finding.cause.in_language(language)) }</p>
                 { definitions(fields, language, |text| with_code(text.in_language(language))) }
                 { for finding.patch.clone().map(code) }
+                if finding.patched.is_some() {
+                    <button type="button" class="primary apply-patch"
+                        onclick={dispatch.reform(move |_| Action::Review(ReviewAction::ApplyFix(index)))}>
+                        { messages(language).apply_patch }
+                    </button>
+                }
                 <pre>{ &finding.reproduce }</pre>
             </details>
             <a href={format!("#{LOADED_RUN_ROUTE}")}

@@ -6,9 +6,9 @@ use locklab_core::history::EventKind;
 use locklab_core::i18n::Language;
 use yew::{Html, Properties, classes, component, html, use_effect_with, use_node_ref};
 
-use super::editor::highlight_token;
 use crate::browser;
 use crate::components::chip::chip;
+use crate::components::code_field::highlight_token;
 use crate::messages::messages;
 use crate::state::{Cursor, LoadedRun, TokenKind, tokenize_lock};
 
@@ -17,11 +17,13 @@ pub struct CodeProperties {
     pub language: Language,
     pub loaded: Rc<LoadedRun>,
     pub cursor: Cursor,
+    #[prop_or_default]
+    pub hides_summary: bool,
 }
 
 #[component]
 pub fn Code(properties: &CodeProperties) -> Html {
-    let CodeProperties { language, loaded, cursor } = properties;
+    let CodeProperties { language, loaded, cursor, hides_summary } = properties;
     let list = use_node_ref();
     use_effect_with((list.clone(), last_line(loaded, cursor)), |(list, line)| {
         if let Some((list, line)) = list.cast().zip(*line) {
@@ -55,7 +57,9 @@ pub fn Code(properties: &CodeProperties) -> Html {
                     }
                 }) }
             </ol>
-            <p class="muted small summary">{ loaded.summary.in_language(*language) }</p>
+            if !hides_summary {
+                <p class="muted small summary">{ loaded.summary.in_language(*language) }</p>
+            }
         </section>
     }
 }

@@ -12,8 +12,9 @@ use yew::{
 
 use super::autocomplete::{LIST_ID, SuggestionList, Suggestions, option_id};
 use crate::browser;
+use crate::components::code_field::{code_field, error_marks};
 use crate::messages::messages;
-use crate::state::{Action, Draft, LoadedRun, TokenKind, tokenize};
+use crate::state::{Action, Draft, LoadedRun, tokenize};
 
 #[derive(PartialEq, Properties)]
 pub struct EditorProperties {
@@ -93,30 +94,22 @@ pub fn Editor(properties: &EditorProperties) -> Html {
         let suggestions = suggestions.setter();
         Callback::from(move |_: FocusEvent| suggestions.set(None))
     };
+    let input = html! {
+        <>
+            <textarea ref={field} class="code-input toml" aria-label={messages.editor}
+                aria-invalid={error.is_some().to_string()} wrap="off"
+                aria-autocomplete="list" aria-controls={suggestions.as_ref().map(|_| LIST_ID)}
+                aria-activedescendant={suggestions.as_ref().map(|suggestions| option_id(suggestions.selected))}
+                spellcheck="false" autocapitalize="off" rows={lines.to_string()} value={text.clone()}
+                oninput={on_input} onkeydown={on_keydown} onblur={on_blur} />
+            if let Some(suggestions) = &*suggestions {
+                <SuggestionList label={messages.suggestions} suggestions={suggestions.clone()} {on_accept} />
+            }
+        </>
+    };
     html! {
         <div class="editor">
-            <div class="field">
-                <ol class="line-numbers" aria-hidden="true">
-                    { for (1..=lines).map(|line| html! {
-                        <li class={classes!(has_error(error, line).then_some("has-error"))}>{ line }</li>
-                    }) }
-                </ol>
-                <div class="editor-body">
-                <pre class="highlighted" aria-hidden="true">
-                    { for tokenize(text).into_iter().map(highlight_token) }{ "\n" }
-                </pre>
-                <textarea ref={field} class="toml" aria-label={messages.editor}
-                    aria-invalid={error.is_some().to_string()} wrap="off"
-                    aria-autocomplete="list" aria-controls={suggestions.as_ref().map(|_| LIST_ID)}
-                    aria-activedescendant={suggestions.as_ref().map(|suggestions| option_id(suggestions.selected))}
-                    spellcheck="false" autocapitalize="off" rows={lines.to_string()} value={text.clone()}
-                    oninput={on_input}
-                    onkeydown={on_keydown} onblur={on_blur} />
-                if let Some(suggestions) = &*suggestions {
-                    <SuggestionList label={messages.suggestions} suggestions={suggestions.clone()} {on_accept} />
-                }
-                </div>
-            </div>
+            { code_field(text, tokenize, &error.map(error_marks).unwrap_or_default(), input) }
             <p class="muted small">{ messages.editor_keys }</p>
             <div class="errors" role="status">
                 { match error {
@@ -137,26 +130,9 @@ pub fn Editor(properties: &EditorProperties) -> Html {
     }
 }
 
-/// Renders a highlighted token. In the editor, the highlighted copy is displayed behind the transparent textarea.
-pub fn highlight_token((kind, token): (TokenKind, &str)) -> Html {
-    let class = match kind {
-        TokenKind::Plain => return html! { { token.to_owned() } },
-        TokenKind::Comment => "comment",
-        TokenKind::Header => "table",
-        TokenKind::Key => "key",
-        TokenKind::Quoted => "quoted",
-        TokenKind::Value => "value",
-    };
-    html! { <span {class}>{ token.to_owned() }</span> }
-}
-
 /// Renders one line of a diagnostic, emphasizing lines that are not part of the source snippet.
 fn diagnostic_line(line: &str) -> Html {
     let is_detail =
         line.starts_with(' ') || line.trim_start_matches(|char: char| char.is_ascii_digit()).starts_with(" |");
     html! { <span class={classes!((!is_detail).then_some("message-text"))}>{ line.to_owned() }</span> }
-}
-
-fn has_error(error: Option<&Error>, line: usize) -> bool {
-    matches!(error, Some(Error::File(errors)) if errors.diagnostics.iter().any(|diagnostic| diagnostic.line == line))
 }

@@ -83,6 +83,9 @@ fn stage(state: &State, dispatch: &Callback<Action>) -> Html {
                 </div>
             } else {
                 { verdict_line(loaded, language, dispatch) }
+                if state.invalid_draft().is_some() {
+                    <p class="stale-run"><span>{ messages(language).stale_run }</span></p>
+                }
                 <Playback state={state.clone()} dispatch={dispatch.clone()} />
             }
             // Stays mounted when the lock is not applicable: a slider may be passing through an invalid value.

@@ -85,12 +85,13 @@ pub fn ScenarioPicker(properties: &ScenarioPickerProperties) -> Html {
                     if entries.is_empty() {
                         <p class="muted">{ messages(*language).no_scenario }</p>
                     }
-                    { for entries.chunk_by(|one, next| one.topic == next.topic).map(|group| html! {
+                    // Yew matches siblings from the end, so a list of varying length would replace the input.
+                    <>{ for entries.chunk_by(|one, next| one.topic == next.topic).map(|group| html! {
                         <section>
                             <h2>{ topic(group[0].topic, *language) }</h2>
                             { for group.iter().map(|entry| scenario_button(entry, selected == entry.name, properties)) }
                         </section>
-                    }) }
+                    }) }</>
                 </div>
             }
         </nav>

@@ -2,7 +2,7 @@
 
 use locklab_core::i18n::Language;
 use locklab_core::teach::story::{STORY, Stop};
-use yew::{Callback, Html, html};
+use yew::{Callback, Html, classes, html};
 
 use super::changes_banner;
 use crate::components::prose::typeset;
@@ -34,17 +34,16 @@ pub fn narration(loaded: &LoadedRun, language: Language, dispatch: &Callback<Act
     };
     html! {
         <div class="narration">
-            // The text describes the original scenario, and may be false after a change.
-            if loaded.is_changed() {
-                { changes_banner(loaded, language, dispatch) }
-            } else {
-                <p class="question">
+            // The text may be false after a change. It then stays as a hidden spacer, so that no slider moves.
+            <div class="sentence-box">
+                <p class={classes!("question", loaded.is_changed().then_some("is-stale"))}>
                     { typeset(text.in_language(language)) }
                     if let Some(stop) = stop {
                         { " " }<a href={format!("#lessons/{}", stop.lesson)}>{ messages(language).lesson }</a>
                     }
                 </p>
-            }
+                { changes_banner(loaded, language, dispatch) }
+            </div>
             { stop.map(|stop| onward_button(stop, loaded, language, dispatch)) }
         </div>
     }

@@ -1,0 +1,93 @@
+//! The page behaves like any other: typing key by key, Back, Forward and reload.
+
+use std::time::Duration;
+
+use locklab_e2e::{Appearance, By, ElementQueryable, Page, visit};
+
+/// Types into whichever element has the focus at each key, and waits for the page to react to it.
+async fn type_keys(page: &Page<'_>, text: &str) -> anyhow::Result<()> {
+    for key in text.chars() {
+        page.action_chain().send_keys(key.to_string()).perform().await?;
+        page.execute("return new Promise(requestAnimationFrame)", vec![]).await?;
+    }
+    Ok(())
+}
+
+async fn value_of(page: &Page<'_>, selector: &str) -> anyhow::Result<String> {
+    Ok(page.element(selector).await?.prop("value").await?.unwrap_or_default())
+}
+
+#[test]
+fn the_scenario_filter_keeps_the_focus() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
+        page.click("button.browse-button").await?;
+        page.element(".topics input:focus").await?;
+        type_keys(page, "split brain").await?;
+        assert_eq!(value_of(page, ".topics input:focus").await?, "split brain");
+        Ok(())
+    })
+}
+
+#[test]
+fn back_forward_and_reload_work_in_every_view() -> anyhow::Result<()> {
+    // What to click, and an element that only the resulting page has among its neighbors.
+    const PATH: [(&str, &str); 12] = [
+        ("[data-stop=v1]", "[data-stop=v1][aria-current]"),
+        ("[data-stop=v2]", "main:has([data-stop=v2][aria-current]) .apply-fix"),
+        (".apply-fix", ".next-stop"),
+        (".views a[href='#review']", ".examples [data-lock=set-nx-ex][aria-pressed=true]"),
+        (".examples [data-lock=watchdog]", ".examples [data-lock=watchdog][aria-pressed=true]"),
+        (".views a[href='#search']", ".fault-budget"),
+        (".views a[href='#lessons']", ".lessons .course"),
+        (".course a", ".quiz"),
+        (".views a[href='#game']", ".game .course"),
+        (".course a", ".fault-panel"),
+        (".views a[href='#matrix']", ".matrix-card"),
+        (".views a", ".workbench"),
+    ];
+    visit(Appearance::default(), async |page| {
+        for (control, result) in PATH {
+            page.click(control).await?;
+            page.element(result).await?;
+        }
+        for (_, result) in PATH.iter().rev().skip(1) {
+            page.back().await?;
+            page.element(result).await?;
+        }
+        for (_, result) in PATH.iter().skip(1) {
+            page.forward().await?;
+            page.element(result).await?;
+            page.refresh().await?;
+            page.element(result).await?;
+        }
+        page.ensure_clean_console().await
+    })
+}
+
+#[test]
+fn a_typed_definition_survives_a_reload_and_gets_its_fix() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
+        page.open("#review/definition=acquire%3A").await?;
+        page.click(".review-form textarea").await?;
+        let rest = "\n SET {key} {token} NX PX {ttl_ms} -> OK: next, nil: retry\nrelease:\n DEL {key}";
+        type_keys(page, rest).await?;
+        page.click("button.start").await?;
+        let started = "const poll = () => location.hash.endsWith('&start') || new Promise(requestAnimationFrame).then(poll); \
+            return poll()";
+        page.execute(started, vec![]).await?;
+        page.refresh().await?;
+        assert_eq!(value_of(page, ".review-form textarea").await?, format!("acquire:{rest}"));
+
+        let reviewed = async |selector: &str| {
+            page.query(By::Css(selector)).wait(Duration::from_secs(120), Duration::from_millis(200)).first().await
+        };
+        reviewed(".line-numbers li:nth-child(4).has-error").await?;
+        page.save_screenshot("review-editor").await?;
+        page.click(".apply-patch").await?;
+        reviewed(".review-result .verdict-ok").await?;
+        assert!(value_of(page, ".review-form textarea").await?.contains("script "));
+        page.click(".syntax-help summary").await?;
+        page.save_screenshot("review-editor-fixed").await?;
+        page.ensure_clean_console().await
+    })
+}
