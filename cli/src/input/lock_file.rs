@@ -21,7 +21,7 @@ const TRIAL_WORK: Span = Span::from_millis(5_500);
 /// Returns whether a lock argument is a file path. Built-in lock names take precedence.
 pub fn is_file(name: &str) -> bool {
     let path = Path::new(name);
-    locks::find(name).is_err()
+    locks::lookup(name).is_none()
         && (path.is_file() || name.contains('/') || path.extension().is_some_and(|extension| extension == "lock"))
 }
 

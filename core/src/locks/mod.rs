@@ -48,6 +48,6 @@ pub use holder::{
 };
 pub use parameter::{ParamError, ParamErrorKind, Parameter, Range};
 pub use params::{Identity, Params, TokenFormat, Value};
-pub use registry::{Preset, PresetOverride, UNCHECKED_MODELS, UnknownLock, all_specs, find, preset};
+pub use registry::{Preset, PresetOverride, UNCHECKED_MODELS, UnknownLock, all_specs, find, lookup, preset};
 pub use spec::{Defaults, Implementation, LockCategory, LockSpec, MAX_TTL, ServerRequirement};
 pub use tables::tables;

@@ -126,7 +126,7 @@ impl LockSettings {
     pub fn new(lock: &LockSpec) -> LockSettings {
         LockSettings {
             kind: lock.name.clone(),
-            definition: locks::find(&lock.name).is_err().then(|| lock.source.clone()),
+            definition: locks::lookup(&lock.name).is_none().then(|| lock.source.clone()),
             keys: vec![Arc::from(LockSettings::DEFAULT_KEY)],
             ttl: lock.defaults.ttl,
             retry: lock.defaults.retry,

@@ -39,7 +39,7 @@ pub fn with_custom_lock(text: &str, lock: &LockSpec) -> Result<String, TomlError
 fn lock_name(stem: &str) -> String {
     let sanitize = |letter: char| if letter.is_ascii_alphanumeric() || letter == '_' { letter } else { '-' };
     let name: String = stem.chars().map(sanitize).take(MAX_NAME_CHARS).collect();
-    let is_usable = is_valid_name(&name) && locks::find(&name).is_err();
+    let is_usable = is_valid_name(&name) && locks::lookup(&name).is_none();
     if is_usable { name } else { format!("my-{name}").chars().take(MAX_NAME_CHARS).collect() }
 }
 

@@ -195,7 +195,7 @@ impl LockSettings {
     pub fn spec(&self) -> Option<LockSpec> {
         match &self.definition {
             Some(definition) => LockSpec::from_definition(&self.kind, definition).ok(),
-            None => locks::find(&self.kind).ok().cloned(),
+            None => locks::lookup(&self.kind).cloned(),
         }
     }
 

@@ -34,3 +34,7 @@ mod scenario_values;
 mod support;
 mod topology;
 mod unsupported;
+
+/// The CLI's allocator. The searches in these tests spend a fifth of their time in the system's.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

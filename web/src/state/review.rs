@@ -72,7 +72,7 @@ impl ReviewState {
             Subject::Definition { text, .. } => text,
             Subject::BuiltIn(name) => {
                 let spec =
-                    locks::find(name).ok().filter(|spec| matches!(spec.implementation, Implementation::Interpreted(_)));
+                    locks::lookup(name).filter(|spec| matches!(spec.implementation, Implementation::Interpreted(_)));
                 spec.map_or("", |spec| &*spec.source)
             }
             Subject::Program(_) => "",

@@ -172,6 +172,8 @@ impl RedisServer {
         command.args(&self.extra_args);
         if let Some(clock) = &self.clock {
             command.envs(clock.environment());
+            // jemalloc's thread sleeps until a time on the wall clock. If the shim holds that back, the thread spins.
+            command.args(["--jemalloc-bg-thread", "no"]);
         }
         // `make_expiry_exact` needs `DEBUG`. Redis 6, which has no model, lacks this option and needs no adjustment.
         let is_frozen = self.clock.as_ref().is_some_and(ServerClock::is_frozen);

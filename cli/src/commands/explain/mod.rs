@@ -80,7 +80,7 @@ fn describe_name(doc: &mut Document, name: &str, language: Language) -> Result<(
 /// Parses a combination as `locklab compare` writes it, such as `fenced+fencing`.
 fn find_lock_and_guard(name: &str) -> Option<(&'static LockSpec, &'static GuardInfo)> {
     let (lock, guard) = name.split_once('+')?;
-    Some((locks::find(lock).ok()?, catalog::guard(guard)?))
+    Some((locks::lookup(lock)?, catalog::guard(guard)?))
 }
 
 /// Finds a property by its id, its display name or the name of its violation.

@@ -241,7 +241,7 @@ fn parse_with_overrides(
 /// Rejects an override of a lock parameter that none of the selected locks has, since it would be silently ignored.
 fn reject_unused_parameter(key: &str, scenario: &Scenario, lock_names: &[&str]) -> Result<(), Error> {
     let name = key.strip_prefix("lock.").unwrap_or(key);
-    let errors: Option<Vec<_>> = lock_names.iter().map(|lock| locks::find(lock).ok()?.parameter(name).err()).collect();
+    let errors: Option<Vec<_>> = lock_names.iter().map(|lock| locks::lookup(lock)?.parameter(name).err()).collect();
     match errors.as_deref() {
         Some([first, ..]) if scenario.lock.extra.contains_key(name) => {
             Err(Error::Invalid { message: first.message(), hint: first.hint() })

@@ -188,7 +188,7 @@ impl ScenarioSource {
     /// # Errors
     /// Fails if the scenario is not valid TOML.
     pub fn with_lock(self, lock: &LockSpec) -> Result<ScenarioSource, Error> {
-        if locks::find(&lock.name).is_ok() {
+        if locks::lookup(&lock.name).is_some() {
             return Ok(self);
         }
         let text =

@@ -75,7 +75,7 @@ fn lock_free(situation: &Situation) -> Vec<Mechanism<'static>> {
 /// Returns the locks that run on the available servers, in order of preference.
 fn available_locks(situation: &Situation) -> Vec<&'static LockSpec> {
     let is_available = |lock: &&LockSpec| situation.servers.iter().any(|server| server.satisfies(lock.requires));
-    let redis_locks = REDIS_LOCKS.iter().filter_map(|name| locks::find(name).ok());
+    let redis_locks = REDIS_LOCKS.iter().filter_map(|name| locks::lookup(name));
     let other_locks = locks::all_specs().iter().filter(|lock| {
         lock.category == LockCategory::Algorithm
             && lock.guarantees.exclusion
@@ -105,5 +105,5 @@ fn with_guard(lock: &'static LockSpec, check: Check) -> Option<Mechanism<'static
 }
 
 fn mechanism(lock: &str, protection: Protection) -> Option<Mechanism<'static>> {
-    locks::find(lock).ok().map(|lock| Mechanism { lock, protection })
+    locks::lookup(lock).map(|lock| Mechanism { lock, protection })
 }

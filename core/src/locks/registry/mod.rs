@@ -58,12 +58,15 @@ pub fn all_specs() -> &'static [LockSpec] {
 /// # Errors
 /// Fails if no lock has that name.
 pub fn find(name: &str) -> Result<&'static LockSpec, UnknownLock> {
-    let wanted = name.trim().to_ascii_lowercase();
-    let matches = |spec: &&LockSpec| names(spec).any(|name| name.eq_ignore_ascii_case(&wanted));
-    all_specs().iter().find(matches).ok_or_else(|| UnknownLock {
+    lookup(name).ok_or_else(|| UnknownLock {
         name: name.to_owned(),
-        nearest: nearest(&wanted, all_specs().iter().flat_map(names)),
+        nearest: nearest(name.trim(), all_specs().iter().flat_map(names)),
     })
+}
+
+/// Like [`find`], but without the costly search for a similar name.
+pub fn lookup(name: &str) -> Option<&'static LockSpec> {
+    all_specs().iter().find(|spec| names(spec).any(|known| known.eq_ignore_ascii_case(name.trim())))
 }
 
 /// Returns the preset with this canonical name, if there is one.

@@ -17,7 +17,7 @@ pub(super) fn resolve(
 ) -> Option<LockSpec> {
     let Some(definition) = definition else { return built_in(kind, diagnostics) };
     let given = excerpt(kind.text);
-    if locks::find(kind.text).is_ok() {
+    if locks::lookup(kind.text).is_some() {
         diagnostics
             .add(kind.at.clone(), tr!("\"{given}\" is the name of a built-in lock", given))
             .hint(tr!("choose a different name for a custom lock"));
@@ -58,7 +58,7 @@ pub(super) fn validate_parameters(
     diagnostics: &mut Diagnostics,
 ) {
     let named = || [&lock.spec].into_iter().chain(others.iter().filter(|spec| spec.name != lock.spec.name));
-    let lookup = |name: &&str| if **name == *lock.spec.name { Some(&lock.spec) } else { locks::find(name).ok() };
+    let lookup = |name: &&str| if **name == *lock.spec.name { Some(&lock.spec) } else { locks::lookup(name) };
     let mut specs: Vec<&LockSpec> = selected.iter().filter_map(lookup).collect();
     if selected.is_empty() {
         specs.extend(named());

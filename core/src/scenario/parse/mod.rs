@@ -208,7 +208,7 @@ fn scenario(name: &str, document: &DeTable, selected: &[&str], diagnostics: &mut
     let (expectations, named_locks) = expect::expectations(&root, lock.as_ref(), &names, faults.len(), diagnostics);
     if let Some(lock) = &lock {
         kind::validate_parameters(lock, &named_locks, selected, diagnostics);
-        let selected = selected.iter().filter_map(|name| locks::find(name).ok());
+        let selected = selected.iter().filter_map(|name| locks::lookup(name));
         let mut specs: Vec<&LockSpec> = selected.collect();
         specs.extend([&lock.spec].into_iter().chain(&named_locks));
         ignored::keys(&root, servers.topology.as_ref(), &specs, diagnostics);
