@@ -1,7 +1,7 @@
 //! The wasm entry point. It mounts the app on the UI thread, or waits for a job in a web worker.
 
 use locklab_web::browser::{location, storage, worker};
-use locklab_web::{Action, App, AppProperties, State, UndoTree, View};
+use locklab_web::{Action, App, AppProperties, State, TOUR_ROUTE, UndoTree, View};
 
 fn main() {
     if worker::serve() {
@@ -13,7 +13,8 @@ fn main() {
         ..State::new(storage::preferred_language())
     };
     state.game.restore_scores(storage::load_scores());
-    if let Some(route) = location::route() {
+    let is_new = state.view == View::Run && storage::record_visit();
+    if let Some(route) = location::route().or(is_new.then(|| TOUR_ROUTE.to_owned())) {
         state = state.apply(Action::Navigate(route));
         // Undo must not lead from a linked run to the default scenario.
         state.undo_tree = UndoTree::new(state.loaded.source.clone());

@@ -32,9 +32,7 @@ messages! {
     theme: msg!("Theme"),
 
     // Scenario and lock selection
-    story: msg!("From SETNX to fencing"),
-    lesson: msg!("Lesson"),
-    next_stop: msg!("Next:"),
+    tour: msg!("Tour"),
     scenarios: msg!("All scenarios"),
     lock: msg!("Lock"),
     other_lock: msg!("other…"),
@@ -156,23 +154,30 @@ messages! {
     course: msg!("Lessons"),
     course_intro: msg!("From a single Redis command to whether you need a lock at all. Predict each outcome, then \
         watch the run."),
-    loading: msg!("Loading…"),
+    start_tour: msg!("Take the tour: the ten main lessons"),
+    skip_tour: msg!("Skip to the workbench →"),
+    last_stop: msg!("Do you need a lock at all? →"),
+    key_points: msg!("Key points"),
+    table_intro: msg!("Each row is a lock and each column a fault, tried at many moments with a lease of 3 s. The last \
+        two rows add fencing tokens, from Redis or from etcd, a store that loses nothing in a failover."),
+    narration: msg!("Narration"),
+    previous_slide: msg!("Back"),
+    you_were_right: msg!("You were right:"),
+    your_answer: msg!("Your answer:"),
+    the_answer: msg!("The answer:"),
     all_lessons: msg!("← All lessons"),
     lesson_keys: msg!("Page Down: next · Page Up: previous"),
     enlarge: msg!("Large text"),
     teachers_notes: msg!("Teacher's notes"),
     teacher_only: msg!("These notes contain the answers. Keep them on your own screen."),
-    question: msg!("Question"),
     predict: msg!("What do you think?"),
     answers: msg!("Answers"),
     reveal: msg!("Reveal"),
-    original_run: msg!("Original run"),
     change_one_thing: msg!("Change one thing"),
     correct: msg!("correct"),
     incorrect: msg!("incorrect"),
     for_the_teacher: msg!("For the teacher"),
     to_the_lesson: msg!("Back to the lesson"),
-    next_lesson: msg!("Next lesson →"),
     open_timeline: msg!("Open and edit this run"),
 
     // Search
@@ -351,6 +356,7 @@ pub fn fault_name(class: FaultClass, language: Language) -> &'static str {
 /// Returns the title of a scenario topic, falling back to its directory name.
 pub fn topic(name: &str, language: Language) -> &str {
     let message = match name {
+        "tour" => msg!("The tour"),
         "basics" => msg!("The basics"),
         "crash" => msg!("Holder crashes"),
         "release" => msg!("Releasing another client's lock"),

@@ -6,7 +6,7 @@ use anyhow::{bail, ensure};
 use xshell::{Shell, cmd};
 
 use crate::flags::{Bench, Fuzz};
-use crate::test;
+use crate::{setup, test};
 
 /// Runs the quick and slow suites, rewriting golden files instead of comparing against them.
 pub fn bless(shell: &Shell) -> anyhow::Result<()> {
@@ -17,8 +17,9 @@ pub fn bless(shell: &Shell) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Retakes the screenshots that the documentation uses.
+/// Retakes the screenshots and the animation that the documentation uses.
 pub fn screenshots(shell: &Shell) -> anyhow::Result<()> {
+    setup::ensure_installed(shell, setup::ANIMATION_ENCODER)?;
     test::browser(shell, &["--ignored", "--nocapture", "screenshots::"])
 }
 

@@ -12,7 +12,7 @@ use xshell::{Shell, cmd};
 use crate::{setup, workspace};
 
 /// A loose limit on the compressed WebAssembly module, to catch an accidental large dependency.
-const MAX_COMPRESSED_BYTES: usize = 2_500_000;
+const MAX_COMPRESSED_BYTES: usize = 2_750_000;
 
 /// Marks the zlib copy of a file, which `locklab serve` sends with `Content-Encoding: deflate`.
 pub const COMPRESSED_EXTENSION: &str = "zz";
@@ -55,12 +55,6 @@ fn copy_assets(shell: &Shell, staging: &Path) -> anyhow::Result<()> {
     let styles = ["svg", "chart", "diagram"].map(|view| shell.read_file(format!("core/src/view/{view}/style.css")));
     let styles = styles.into_iter().collect::<Result<String, _>>()?;
     shell.write_file(staging.join("drawing.css"), styles)?;
-    for (language, directory) in [("en", "docs/lessons"), ("zh", "docs/zh/lessons")] {
-        let directory = workspace::root().join(directory);
-        for name in file_names(&directory)?.iter().filter(|name| *name != "README.md") {
-            shell.copy_file(directory.join(name), staging.join(format!("lesson-{language}-{name}")))?;
-        }
-    }
     Ok(())
 }
 

@@ -79,7 +79,7 @@ impl Diagnostic {
     fn render(&self, renderer: &Renderer, path: &str, language: Language) -> String {
         let [error, allowed, hint] =
             [msg!("error"), msg!("allowed"), msg!("hint")].map(|label| label.in_language(language));
-        let notes = [(allowed, &self.allowed), (hint, &self.hint)].into_iter().filter_map(|(label, text)| {
+        let notes = [(hint, &self.hint), (allowed, &self.allowed)].into_iter().filter_map(|(label, text)| {
             Some(Level::HELP.with_name(label).message(text.as_ref()?.in_language(language)))
         });
         let snippet = Snippet::source(&self.excerpt)

@@ -93,6 +93,18 @@ impl Localize for Short {
     }
 }
 
+/// Like [`Short`], but rounded to three significant digits, for a label that is read at a glance: `7s` for 6.999 s.
+#[derive(Clone, Copy, Debug)]
+pub struct Rounded(pub Span);
+
+impl Localize for Rounded {
+    fn localize(&self, language: Language) -> String {
+        let micros = self.0.micros();
+        let unit = 10_u64.pow(micros.checked_ilog10().unwrap_or(0).saturating_sub(2));
+        Short(Span(micros.saturating_add(unit / 2) / unit * unit)).localize(language)
+    }
+}
+
 /// Formats as seconds since the start of the run: `10.001s`, `10.001 秒`.
 impl Localize for Time {
     fn localize(&self, language: Language) -> String {

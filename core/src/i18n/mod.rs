@@ -13,7 +13,7 @@ mod text;
 
 pub use catalog::Catalog;
 pub use language::Language;
-pub use localize::{Localize, Short};
+pub use localize::{Localize, Rounded, Short};
 pub use message::Message;
 pub use nearest::{did_you_mean, nearest, sort_by_similarity, suggest_or_list};
 pub use text::Text;

@@ -41,6 +41,14 @@ macro_rules! library {
 }
 
 const SCENARIOS: &[BuiltIn] = library! {
+    "tour/lost-update"
+    "tour/holder-crash"
+    "tour/crash-before-expire"
+    "tour/late-release"
+    "tour/slow-sale"
+    "tour/paused-seller"
+    "tour/failover"
+    "tour/redlock"
     "basics/uncontended"
     "basics/contended"
     "crash/holder-crash"

@@ -1,5 +1,4 @@
-//! Teaching material: the main story, the lessons and the "Break this lock" game.
+//! Teaching material: the lessons and the "Break this lock" game.
 
 pub mod game;
 pub mod lesson;
-pub mod story;

@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::{BarKind, Element, Point, Prominence, Scene};
+use super::{BarKind, Element, MarkKind, Point, Prominence, Scene};
 use crate::time::Time;
 
 /// The scale of the time axis.
@@ -18,6 +18,22 @@ pub enum AxisMode {
     Linear,
     /// Expands bursts and compresses gaps. The legend says that it is not to scale.
     Adaptive,
+}
+
+impl AxisMode {
+    /// Returns the linear scale, unless it would draw a fault on top of an earlier or later start or end of a lease.
+    pub fn suited_to(scene: &Scene) -> AxisMode {
+        let leases = scene.bars.iter().filter(|bar| bar.kind == BarKind::Lease);
+        let changes: BTreeSet<Time> = leases.flat_map(|bar| [bar.from.time, bar.until.time]).collect();
+        let resolution = scene.end.0 / 500;
+        let is_crowded = |at: Time| {
+            let mut near = changes.range(Time(at.0.saturating_sub(resolution))..=Time(at.0.saturating_add(resolution)));
+            // A key outlives its TTL by a millisecond, which is of no interest.
+            near.any(|change| change.0.abs_diff(at.0) > 1_000)
+        };
+        let mut faults = scene.marks.iter().filter(|mark| mark.kind == MarkKind::Fault);
+        if faults.any(|fault| is_crowded(fault.at.time)) { AxisMode::Adaptive } else { AxisMode::Linear }
+    }
 }
 
 /// A monotonic mapping between run time and pixels in `0..=width`. Cheap to clone and resize.

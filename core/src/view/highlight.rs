@@ -4,7 +4,7 @@ use super::{BarKind, ExchangeTarget, Highlight, Point, Scene};
 use crate::check::{Manner, Property, Report, Violation};
 use crate::explain::names;
 use crate::history::Header;
-use crate::i18n::{Short, Text};
+use crate::i18n::{Rounded, Short, Text};
 use crate::time::Time;
 use crate::tr;
 
@@ -19,6 +19,17 @@ impl Highlight {
         let at = self.from;
         let event = self.event.unwrap_or_else(|| scene.times.partition_point(|time| *time < at) as u32);
         Point { time: at, event }
+    }
+
+    /// Returns the point at which an observer can tell that there is a violation.
+    ///
+    /// That is its start, except for a wait: only its end shows that it was too long.
+    pub fn evident_at(&self, scene: &Scene) -> Point {
+        if is_overlap(self.property) || self.from == self.until {
+            return self.start(scene);
+        }
+        let time = self.until_in(scene);
+        Point { time, event: scene.times.partition_point(|at| *at <= time).saturating_sub(1) as u32 }
     }
 
     /// Returns the end time, clamped to the end of the scene.
@@ -46,14 +57,20 @@ pub(super) fn anchor_to_events(scene: &mut Scene) {
     }
 }
 
+/// Returns whether a violation of `property` is a time spent in the critical section.
+fn is_overlap(property: Property) -> bool {
+    matches!(property, Property::MutualExclusion | Property::NoOverrun)
+}
+
 fn highlight(violation: &Violation, header: &Header) -> Highlight {
-    let is_interval = matches!(violation.property, Property::MutualExclusion | Property::NoOverrun);
     let name = violation.property.violation();
-    let duration = match violation.duration() {
-        Some(span) if violation.until > violation.from => tr!(" for {span}", span = Short(span)),
-        Some(_) => Text::default(),
-        None if violation.open => tr!(", still open at the end"),
-        None => tr!(" forever"),
+    let [duration, rounded] = match violation.duration() {
+        Some(span) if violation.until > violation.from => {
+            [tr!(" for {span}", span = Short(span)), tr!(" for {span}", span = Rounded(span))]
+        }
+        Some(_) => Default::default(),
+        None if violation.open => [tr!(", still open at the end"), Text::default()],
+        None => [tr!(" forever"), tr!(" forever")],
     };
     let clients = names::clients(header, &violation.clients);
     let involved = if clients.is_empty() { Text::default() } else { tr!(" ({clients})", clients) };
@@ -62,10 +79,10 @@ fn highlight(violation: &Violation, header: &Header) -> Highlight {
         property: violation.property,
         from: violation.from,
         until: violation.until,
-        event: (!is_interval).then_some(violation.event as u32),
+        event: (!is_overlap(violation.property)).then_some(violation.event as u32),
         clients: violation.clients.clone(),
         involves_resource: violation.cell.is_some(),
-        label: tr!("{name}{involved}{duration}", name, involved, duration),
+        label: tr!("{name}{involved}{duration}", name, involved, duration = rounded),
         description: tr!("{name}: {detail}", name, detail),
         detail,
     }

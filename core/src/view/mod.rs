@@ -19,6 +19,7 @@ pub mod document;
 mod highlight;
 mod markup;
 pub mod mermaid;
+mod moment;
 mod scene;
 mod snapshot;
 mod state;
@@ -33,9 +34,10 @@ pub use axis::{Axis, AxisMode};
 pub use diagram::Diagram;
 pub use difference::{Difference, differences};
 pub use markup::escape;
+pub use moment::{Moment, key_moments};
 pub use scene::{
     Bar, BarKind, Element, Exchange, ExchangeTarget, Fan, Fold, Highlight, Lane, LaneId, LaneOwner, Mark, MarkKind,
-    ParseElementError, Point, Prominence, Scene, Tone, scene,
+    ParseElementError, Point, Prominence, Replication, Scene, Tone, scene,
 };
 pub use snapshot::{Belief, CellSnapshot, ClientSnapshot, NodeSnapshot, Snapshot, Snapshots};
 pub use state::StateLine;

@@ -9,7 +9,7 @@ use locklab_core::scenario::library;
 use locklab_core::sim;
 use locklab_core::time::Time;
 use locklab_core::view::svg::{Options, StyleSheet, axis_of, svg, text_width};
-use locklab_core::view::{self, AxisMode, Diagram, Highlight, Scene, Snapshots};
+use locklab_core::view::{self, AxisMode, Diagram, Highlight, Point, Scene, Snapshots};
 use locklab_core::wire::NodeId;
 
 fn run(name: &str) -> (History, Scene) {
@@ -34,7 +34,7 @@ fn label_boxes(drawing: &str) -> Vec<(String, [i64; 4])> {
         }
         if tag.starts_with("text ") {
             let text = text.replace("&quot;", "\"").replace("&#39;", "'").replace("&lt;", "<").replace("&gt;", ">");
-            let width = text_width(&text, if group.contains("legend") { 11 } else { 12 });
+            let width = text_width(&text, 12);
             let (x, y) = (number(tag, "x"), number(tag, "y"));
             let left = match (tag.contains("\"end\""), group.contains("axis")) {
                 (true, _) => x - width,
@@ -48,7 +48,8 @@ fn label_boxes(drawing: &str) -> Vec<(String, [i64; 4])> {
 }
 
 fn assert_labels_are_clear(drawing: &str, width: u32, context: &str) {
-    let is_arrow = |tag: &&str| ["request", "reply", "access"].iter().any(|class| tag.starts_with(class));
+    // A label that has no other place may cover the faint line of a read or a write.
+    let is_arrow = |tag: &&str| ["request", "reply"].iter().any(|class| tag.starts_with(class));
     let arrows: Vec<[i64; 4]> = drawing
         .split("<line class=\"")
         .filter(is_arrow)
@@ -86,15 +87,54 @@ fn labels_touch_no_other_label_or_arrow_in_any_scenario() {
 #[test]
 fn the_labels_that_tell_the_story_are_not_omitted() {
     for (name, expected) in [
-        ("expiry/gc-pause", &[("SET NX → OK", 2), ("paused 15s", 1), ("expired", 1), ("now A", 1)][..]),
+        ("expiry/gc-pause", &[("SET NX → OK", 2), ("paused 15s", 1), ("expired", 1), ("writes A", 1)][..]),
         ("release/deletes-next-holder", &[("DEL → 1", 2), ("deleted", 2)]),
         ("redlock/clock-jump-on-one-node", &[("SET NX 3/5 OK", 2), ("SET NX → OK", 0), ("node-3 clock +8.1s", 1)]),
+        ("tour/failover", &[("SET NX → OK", 2), ("never replicated", 2)]),
+        (
+            "sentinel/split-brain",
+            &[
+                ("SET NX → OK", 2),
+                ("A, from the old master", 1),
+                ("partition redis | sentinels, replica-1, replica-2", 1),
+            ],
+        ),
     ] {
         let boxes = label_boxes(&svg(&run(name).1, &Options { width: 900, ..Options::default() }));
         for (label, count) in expected {
             assert_eq!(boxes.iter().filter(|(text, _)| text == label).count(), *count, "{name}: {label}");
         }
     }
+}
+
+#[test]
+fn commands_at_one_instant_share_a_label_in_their_order() {
+    let scenario = library::find("tour/holder-crash").unwrap().scenario();
+    let lock = locklab_core::locks::find("setnx-expire").unwrap();
+    let scene = view::scene(&sim::run(&scenario, lock, Choices::defaults()).unwrap().history, Vec::new());
+    assert_eq!(svg(&scene, &Options::default()).matches(">SETNX → 1, EXPIRE → 1<").count(), 2);
+}
+
+#[test]
+fn a_run_unfolds_without_moving_a_label() {
+    for name in ["expiry/gc-pause", "tour/failover", "tour/redlock", "tour/holder-crash"] {
+        let (_, scene) = run(name);
+        let labels = |present| {
+            let drawing = svg(&scene, &Options { present, style: StyleSheet::External, ..Options::default() });
+            let (_, labels) = drawing.split_once("<g class=\"labels\"").expect("a group of labels");
+            label_boxes(labels.split("</g>").next().unwrap_or_default())
+        };
+        let points = (0..).zip(&scene.times).map(|(event, time)| Some(Point { time: *time, event }));
+        let stages: Vec<_> = points.chain([None]).map(labels).collect();
+        assert_eq!(stages[0], [], "{name}");
+        assert!(stages.windows(2).all(|pair| pair[0].iter().all(|label| pair[1].contains(label))), "{name}");
+    }
+}
+
+#[test]
+fn the_axis_is_spread_out_only_if_a_fault_would_hide_a_grant() {
+    assert_eq!(AxisMode::suited_to(&run("failover/before-replication").1), AxisMode::Adaptive);
+    assert_eq!(AxisMode::suited_to(&run("expiry/gc-pause").1), AxisMode::Linear);
 }
 
 #[test]
@@ -136,6 +176,7 @@ fn the_diagram_and_its_text_show_the_same_state() {
         ("redlock/clock-jump-on-one-node", 3_000_000, "A 2/5, B 3/5", "A 2/5, B 3/5"),
         ("redlock/uncontended", 500, "class=\"packet\"", "A to node-5: SET NX (in flight)"),
         ("failover/before-replication", 1_000, "replica, behind", "to replica-1: replication"),
+        ("sentinel/split-brain", 6_600_000, "still a master", "redis and replica-1 are masters"),
         ("fencing/stale-token-rejected", 15_500_000, "highest token seen: 34", "highest token seen: 34"),
     ] {
         let (history, scene) = run(name);

@@ -77,8 +77,8 @@ fn all_errors_are_reported_with_locations() {
         10 | tll  = "10s"
            | ^^^
            |
-           = allowed: kind, definition, key, keys, ttl, retry, backoff, jitter, timeout, wait, token, read_timeout, reconnects, resends, reconnect_delay
            = hint: did you mean "ttl"?
+           = allowed: kind, definition, key, keys, ttl, retry, backoff, jitter, timeout, wait, token, read_timeout, reconnects, resends, reconnect_delay
 
         error: invalid duration "3"
           --> wrong.toml:17:8
@@ -86,8 +86,8 @@ fn all_errors_are_reported_with_locations() {
         17 | work = "3"
            |        ^^^
            |
-           = allowed: a number with a unit: us, ms, s, m, h or d, such as "250ms"
            = hint: add a unit, as in "3s" or "3ms"
+           = allowed: a number with a unit: us, ms, s, m, h or d, such as "250ms"
 
         error: unknown milestone "aquired"
           --> wrong.toml:26:12
@@ -95,8 +95,8 @@ fn all_errors_are_reported_with_locations() {
         26 | at    = "A.aquired + 2s"
            |            ^^^^^^^
            |
-           = allowed: started, acquire-sent, acquire-executed, validity-checked, acquired, acquire-failed, renew-sent, renew-executed, renewed, renew-failed, lost, ownership-checked, before-read, read, before-write, write-sent, wrote, before-unlock, release-sent, release-executed, released, finished, sent, received
-           = hint: did you mean "acquired"?"#]].assert_eq(&errors.to_string());
+           = hint: did you mean "acquired"?
+           = allowed: started, acquire-sent, acquire-executed, validity-checked, acquired, acquire-failed, renew-sent, renew-executed, renewed, renew-failed, lost, ownership-checked, before-read, read, before-write, write-sent, wrote, before-unlock, release-sent, release-executed, released, finished, sent, received"#]].assert_eq(&errors.to_string());
 }
 
 #[test]

@@ -1,5 +1,6 @@
-//! A headless Chromium session.
+//! A headless browser session.
 
+use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::time::Duration;
@@ -32,7 +33,7 @@ const FLAGS: [&str; 11] = [
     "--hide-scrollbars",
 ];
 
-/// A browser with a fresh profile and a dedicated chromedriver process.
+/// A browser with a fresh profile and a dedicated driver process.
 ///
 /// Field order is drop order: the session must close before the driver exits, and the profile is deleted last.
 #[derive(Debug)]
@@ -42,17 +43,23 @@ pub struct Browser {
     _profile: TempDir,
 }
 
-/// Runs `test` in a new browser and then closes the browser.
-///
-/// If the test panics, closing the session blocks on a connection owned by the runtime. The runtime therefore needs a
-/// worker thread in addition to the test thread.
+/// Runs `test` in a new Chromium and then closes it.
 pub fn with_browser(
     appearance: Appearance,
     test: impl AsyncFnOnce(&Browser) -> anyhow::Result<()>,
 ) -> anyhow::Result<()> {
+    run_test(Browser::start(appearance), test)
+}
+
+/// If the test panics, closing the session blocks on a connection owned by the runtime. The runtime therefore needs a
+/// worker thread in addition to the test thread.
+pub(crate) fn run_test(
+    start: impl Future<Output = anyhow::Result<Browser>>,
+    test: impl AsyncFnOnce(&Browser) -> anyhow::Result<()>,
+) -> anyhow::Result<()> {
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
     runtime.block_on(async {
-        let browser = Browser::start(appearance).await?;
+        let browser = start.await?;
         let outcome = test(&browser).await;
         browser.driver.clone().quit().await?;
         outcome
@@ -63,12 +70,31 @@ impl Browser {
     async fn start(appearance: Appearance) -> anyhow::Result<Browser> {
         let profile = tempfile::Builder::new().prefix("locklab-browser-").tempdir()?;
         let (process, port) = start_driver()?;
-        let driver = WebDriver::builder(format!("http://127.0.0.1:{port}"), capabilities(appearance, &profile)?)
-            .poller(Arc::new(ElementPollerWithTimeout::new(WAIT_TIMEOUT, POLL_INTERVAL)))
-            .await?;
+        let driver = connect(port, capabilities(appearance, &profile)?).await?;
         let browser = Browser { driver, _driver_process: process, _profile: profile };
         browser.emulate(appearance).await?;
         Ok(browser)
+    }
+
+    /// Starts Firefox, which lacks the emulation and the console log that the other methods need.
+    pub(crate) async fn start_firefox() -> anyhow::Result<Browser> {
+        let profile = tempfile::Builder::new().prefix("locklab-browser-").tempdir()?;
+        let mut command = Command::new(target_directory()?.join("servers/geckodriver/bin/geckodriver"));
+        command.args(["--port=0", "--websocket-port=0", "--profile-root"]).arg(profile.path()).stderr(Stdio::null());
+        let (process, port) =
+            Process::start(command, |line| line.split_once("Listening on 127.0.0.1:")?.1.parse().ok())?;
+        let mut capabilities = DesiredCapabilities::firefox();
+        capabilities.set_headless()?;
+        let driver = connect(port, capabilities).await?;
+        driver.set_window_rect(0, 0, 1_366, 900).await?;
+        Ok(Browser { driver, _driver_process: process, _profile: profile })
+    }
+
+    /// Makes the page believe that the user's system asks for reduced motion.
+    pub async fn reduce_motion(&self) -> anyhow::Result<()> {
+        let features = json!({ "features": [{ "name": "prefers-reduced-motion", "value": "reduce" }] });
+        self.driver.cdp().send_raw("Emulation.setEmulatedMedia", features).await?;
+        Ok(())
     }
 
     /// Returns the WebDriver session.
@@ -122,6 +148,17 @@ impl Browser {
         let console_errors = entries.into_iter().filter(|entry| ["SEVERE", "WARNING"].contains(&entry.level.as_str()));
         Ok(console_errors.map(|entry| format!("{}: {}", entry.level, entry.message)).collect())
     }
+}
+
+async fn connect(port: u16, capabilities: impl Into<thirtyfour::Capabilities>) -> anyhow::Result<WebDriver> {
+    let poller = Arc::new(ElementPollerWithTimeout::new(WAIT_TIMEOUT, POLL_INTERVAL));
+    Ok(WebDriver::builder(format!("http://127.0.0.1:{port}"), capabilities).poller(poller).await?)
+}
+
+/// Returns Cargo's target directory, which contains the running test.
+pub(crate) fn target_directory() -> anyhow::Result<PathBuf> {
+    let test = std::env::current_exe()?;
+    Ok(test.ancestors().nth(3).context("the test binary is not in the target directory")?.to_owned())
 }
 
 /// Starts chromedriver and returns its port.

@@ -1,4 +1,4 @@
-//! A harness for testing the web UI in headless Chromium against `locklab serve`.
+//! A harness for testing the web UI in headless Chromium and Firefox against `locklab serve`.
 //!
 //! [`visit`] gives each test a separate browser, profile and server on free ports, and stops them when the test ends.
 
@@ -11,6 +11,6 @@ mod server;
 pub use appearance::{Appearance, Scheme, Size};
 pub use browser::{Browser, with_browser};
 pub use locklab_core::i18n::Language;
-pub use page::{Page, visit};
+pub use page::{Page, visit, visit_in_firefox};
 pub use server::{PageServer, StaticServer};
 pub use thirtyfour::{By, WebElement, extensions::query::ElementQueryable};

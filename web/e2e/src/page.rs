@@ -5,12 +5,13 @@ use std::ops::Deref;
 use std::path::PathBuf;
 
 use anyhow::{Context, ensure};
+use serde_json::json;
 use thirtyfour::error::{WebDriverErrorInner, WebDriverResult};
 use thirtyfour::extensions::query::ElementQueryable;
 use thirtyfour::{By, WebDriver, WebElement};
 
 use crate::appearance::Appearance;
-use crate::browser::{Browser, with_browser};
+use crate::browser::{Browser, run_test, target_directory, with_browser};
 use crate::server::PageServer;
 
 /// The page open in a browser. Dereferences to the [`WebDriver`].
@@ -20,10 +21,25 @@ pub struct Page<'a> {
     server: &'a PageServer,
 }
 
-/// Starts a server and a browser, opens the page and runs `test`.
+/// Marks the visitor as a returning one, until [`Page::forget_visits`] gives the tab a name.
+const RETURNING_VISITOR: &str =
+    "if (location.protocol === 'http:' && !window.name) localStorage.setItem('locklab.visited', 'true')";
+
+/// Starts a server and Chromium, opens the workbench as a returning visitor and runs `test`.
 pub fn visit(appearance: Appearance, test: impl AsyncFnOnce(&Page) -> anyhow::Result<()>) -> anyhow::Result<()> {
     let server = PageServer::start()?;
     with_browser(appearance, async |browser| {
+        let page = Page { server: &server, browser };
+        page.cdp().send_raw("Page.addScriptToEvaluateOnNewDocument", json!({ "source": RETURNING_VISITOR })).await?;
+        page.open("").await?;
+        test(&page).await
+    })
+}
+
+/// Starts a server and Firefox, opens the page for the first time and runs `test`.
+pub fn visit_in_firefox(test: impl AsyncFnOnce(&Page) -> anyhow::Result<()>) -> anyhow::Result<()> {
+    let server = PageServer::start()?;
+    run_test(Browser::start_firefox(), async |browser| {
         let page = Page { server: &server, browser };
         page.open("").await?;
         test(&page).await
@@ -31,6 +47,12 @@ pub fn visit(appearance: Appearance, test: impl AsyncFnOnce(&Page) -> anyhow::Re
 }
 
 impl Page<'_> {
+    /// Leaves the page, and makes the next visit a first one.
+    pub async fn forget_visits(&self) -> anyhow::Result<()> {
+        self.execute("window.name = 'new visitor'; localStorage.clear()", vec![]).await?;
+        Ok(self.goto(format!("{}icon.svg", self.server.url())).await?)
+    }
+
     /// Opens the page with `suffix` appended to its URL and waits for the first render.
     pub async fn open(&self, suffix: &str) -> anyhow::Result<()> {
         self.goto(format!("{}{suffix}", self.server.url())).await?;
@@ -92,12 +114,7 @@ impl Page<'_> {
 
     /// Saves a screenshot to `target/screenshots/NAME.png` for manual review.
     pub async fn save_screenshot(&self, name: &str) -> anyhow::Result<PathBuf> {
-        let test_binary = std::env::current_exe()?;
-        let directory = test_binary
-            .ancestors()
-            .nth(3)
-            .context("the test binary is not in the target directory")?
-            .join("screenshots");
+        let directory = target_directory()?.join("screenshots");
         fs::create_dir_all(&directory)?;
         let file = directory.join(format!("{name}.png"));
         fs::write(&file, self.screenshot_as_png().await?)?;

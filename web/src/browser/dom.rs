@@ -5,7 +5,7 @@ use gloo::utils::{document, document_element, window};
 use locklab_core::i18n::Language;
 use locklab_core::view::svg::Theme;
 use wasm_bindgen::JsCast;
-use web_sys::{Element, Event, HtmlElement, ScrollIntoViewOptions, ScrollLogicalPosition};
+use web_sys::{Element, HtmlElement, ScrollIntoViewOptions, ScrollLogicalPosition};
 
 /// Sets the document's language and title.
 pub fn set_title(language: Language, title: &str) {
@@ -30,13 +30,6 @@ pub fn prefers_reduced_motion() -> bool {
 /// Calls `handler` when the window is resized.
 pub fn on_resize(handler: impl Fn() + 'static) -> EventListener {
     EventListener::new(&window(), "resize", move |_| handler())
-}
-
-/// Notifies resize listeners of a layout change that did not resize the window.
-pub fn dispatch_resize() {
-    if let Ok(event) = Event::new("resize") {
-        let _ = window().dispatch_event(&event);
-    }
 }
 
 /// Scrolls to the first match of `selector`, or to the top of the page if there is none.
@@ -76,10 +69,10 @@ pub fn focus(id: &str) -> bool {
     by_id(id).is_some_and(|element| element.focus().is_ok())
 }
 
-/// Removes the focus from the active element.
-pub fn blur() {
-    if let Some(active) = document().active_element().and_then(|active| active.dyn_into::<HtmlElement>().ok()) {
-        let _ = active.blur();
+/// Focuses the first match of `selector`.
+pub fn focus_first(selector: &str) {
+    if let Some(element) = select(selector).and_then(|element| element.dyn_into::<HtmlElement>().ok()) {
+        let _ = element.focus();
     }
 }
 

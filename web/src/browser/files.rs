@@ -2,7 +2,6 @@
 
 use gloo::events::EventListener;
 use gloo::file::{Blob, File, ObjectUrl};
-use gloo::net::http::Request;
 use gloo::utils::{document, document_element, window};
 use js_sys::{Array, Reflect};
 use wasm_bindgen::JsCast;
@@ -10,12 +9,6 @@ use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{DragEvent, Event, FileList, HtmlAnchorElement, HtmlInputElement};
 
 use super::{event_target, listen};
-
-/// Fetches a text file. Returns `None` on a network or HTTP error.
-pub async fn fetch_text(url: &str) -> Option<String> {
-    let response = Request::get(url).send().await.ok().filter(|response| response.ok())?;
-    response.text().await.ok()
-}
 
 /// Copies text to the clipboard.
 pub fn copy_to_clipboard(text: &str) {

@@ -28,6 +28,7 @@ pub fn on_shortcut(handler: impl Fn(&str) -> bool + 'static) -> EventListener {
 
 fn uses_key(element: &Element, key: &str) -> bool {
     match element.tag_name().as_str() {
+        _ if key.starts_with("Page") && matches!(element.closest(".panel, .topics"), Ok(Some(_))) => true,
         "TEXTAREA" | "SELECT" => true,
         // Shortcuts move the time slider by whole steps, and Escape closes the enclosing panel.
         "INPUT" => key != "Escape" && !element.class_list().contains("time-slider"),

@@ -18,6 +18,14 @@ const LANGUAGE_KEY: &str = "locklab.language";
 const THEME_KEY: &str = "locklab.theme";
 const SCORES_KEY: &str = "locklab.scores";
 const LESSON_KEY: &str = "locklab.lesson";
+const VISITED_KEY: &str = "locklab.visited";
+
+/// Remembers this visit, and returns whether it is the first.
+pub fn record_visit() -> bool {
+    let is_first = load::<bool>(VISITED_KEY).is_none();
+    save(VISITED_KEY, true);
+    is_first
+}
 
 /// Returns the initial language. In order of precedence: `?lang=`, the saved choice, the browser's languages, English.
 pub fn preferred_language() -> Language {
@@ -64,12 +72,12 @@ pub fn save_scores(scores: &BTreeMap<String, usize>) {
 }
 
 /// Publishes the current lesson and stage to the browser's other windows.
-pub fn publish_lesson_position(position: (usize, Stage)) {
+pub fn publish_lesson_position(position: (&str, Stage)) {
     save(LESSON_KEY, position);
 }
 
 /// Calls `handler` when another window publishes its lesson and stage.
-pub fn on_lesson_position(handler: impl Fn(usize, Stage) + 'static) -> EventListener {
+pub fn on_lesson_position(handler: impl Fn(String, Stage) + 'static) -> EventListener {
     listen(&window(), "storage", move |event: &StorageEvent| {
         if event.key().as_deref() == Some(LESSON_KEY)
             && let Some((lesson, stage)) = load(LESSON_KEY)

@@ -3,15 +3,13 @@
 use gloo::file::File;
 use gloo::file::futures::read_as_text;
 use gloo::timers::callback::{Interval, Timeout};
-use locklab_core::i18n::Language;
-use locklab_core::teach::lesson::COURSE;
 use wasm_bindgen_futures::spawn_local;
 use yew::{Callback, hook, use_effect_with};
 
 use crate::browser::{dom, files, input, location, storage, worker};
 use crate::state::{
     Action, AnalysisAction, AnalysisKind, AuditAction, GameAction, ImportAction, LessonAction, MAX_FILE_BYTES,
-    MatrixAction, Move, ReviewAction, SearchAction, Stage, State, View, ViewportAction,
+    MatrixAction, Move, ReviewAction, SearchAction, SlideAction, Stage, State, View, ViewportAction,
 };
 use crate::worker::{Job, Message};
 
@@ -35,12 +33,18 @@ pub fn use_effects(state: &State, dispatch: &Callback<Action>) {
     use_lessons(state, dispatch);
     use_jobs(state, dispatch);
     use_import(state, dispatch);
-    use_subscription(state.playing, dispatch, |playing, dispatch| {
-        let millis = if dom::prefers_reduced_motion() { REDUCED_MOTION_FRAME_MILLIS } else { FRAME_MILLIS };
-        playing.then(|| Interval::new(millis, move || dispatch.emit(Action::Tick(millis))))
+    use_subscription((state.playing, state.presentation.is_some()), dispatch, |&(playing, has_slides), dispatch| {
+        let (interval, millis) = match (dom::prefers_reduced_motion(), has_slides) {
+            (false, _) => (FRAME_MILLIS, FRAME_MILLIS),
+            // Jump to the next slide.
+            (true, true) => (FRAME_MILLIS, u32::MAX),
+            (true, false) => (REDUCED_MOTION_FRAME_MILLIS, REDUCED_MOTION_FRAME_MILLIS),
+        };
+        playing.then(|| Interval::new(interval, move || dispatch.emit(Action::Tick(millis))))
     });
-    use_subscription(state.view, dispatch, |&view, dispatch| {
-        input::on_shortcut(move |key| handle_key(key, view, &dispatch))
+    let is_lesson = state.open_stem().is_some() && state.lessons.notes.is_none();
+    use_subscription((state.view, is_lesson), dispatch, |&(view, is_lesson), dispatch| {
+        input::on_shortcut(move |key| shortcut(key, view, is_lesson).map(|action| dispatch.emit(action)).is_some())
     });
 }
 
@@ -61,16 +65,15 @@ where
 
 #[hook]
 fn use_scrolling(state: &State) {
-    use_effect_with(state.lessons.uses_large_text, |_| dom::dispatch_resize());
     // Scenarios and lessons open at the top. The lesson list opens at the previous lesson.
-    let previous = state.lessons.previous.and_then(|index| COURSE.get(index));
-    use_effect_with((state.picker_open, state.lessons.lesson), move |(_, lesson)| match (previous, lesson) {
+    let previous = state.lessons.previous.map(|chapter| chapter.stem);
+    use_effect_with((state.picker_open, state.open_stem()), move |(_, open)| match (previous, open) {
         (Some(stem), None) => dom::scroll_to(&format!(".course a[href$='{stem}']")),
         _ => dom::scroll_to("html"),
     });
-    use_effect_with((state.lessons.lesson, state.lessons.stage, state.lessons.shows_notes), |(_, stage, notes)| {
-        if let Some(selector) = scroll_target(*stage) {
-            dom::scroll_to(if *notes { CURRENT_NOTES_SECTION } else { selector });
+    use_effect_with((state.open_stem(), state.lessons.notes), |(_, notes)| {
+        if notes.is_some_and(|stage| stage != Stage::Question) {
+            dom::scroll_to(CURRENT_NOTES_SECTION);
         }
     });
 }
@@ -100,7 +103,7 @@ fn use_routing(state: &State, dispatch: &Callback<Action>) {
 
 #[hook]
 fn use_lessons(state: &State, dispatch: &Callback<Action>) {
-    use_effect_with(state.lessons.position(), |position| {
+    use_effect_with(state.presented_stage(), |position| {
         if let Some(position) = position {
             storage::publish_lesson_position(*position);
         }
@@ -109,18 +112,6 @@ fn use_lessons(state: &State, dispatch: &Callback<Action>) {
         storage::on_lesson_position(move |lesson, stage| {
             dispatch.emit(Action::Lesson(LessonAction::Follow(lesson, stage)))
         })
-    });
-    let missing = if state.view == View::Lessons { state.lessons.missing(state.language) } else { Vec::new() };
-    use_subscription((missing, state.language), dispatch, |(missing, language), dispatch| {
-        for &lesson in missing {
-            let (dispatch, language) = (dispatch.clone(), *language);
-            spawn_local(async move {
-                dispatch.emit(Action::Lesson(match files::fetch_text(&lesson_url(lesson, language)).await {
-                    Some(text) => LessonAction::Fetched { lesson, language, text },
-                    None => LessonAction::FetchFailed { lesson, language },
-                }));
-            });
-        }
     });
 }
 
@@ -183,51 +174,19 @@ pub fn import_file(file: File, dispatch: &Callback<Action>) {
     });
 }
 
-fn lesson_url(lesson: usize, language: Language) -> String {
-    format!("./lesson-{}-{}.md", language.tag(), COURSE[lesson])
-}
-
-/// Selects a question whose answer has not been revealed.
-const OPEN_QUESTION: &str = ".quiz:has(input:enabled)";
-
 /// Selects the current section of the teacher's notes.
 const CURRENT_NOTES_SECTION: &str = "[aria-current=step]";
 
-/// Returns the selector to scroll to at a lesson stage, if any.
-fn scroll_target(stage: Stage) -> Option<&'static str> {
-    match stage {
-        Stage::Question => None,
-        Stage::Answer => Some(".quiz"),
-        Stage::Run | Stage::Variation => Some(".stages"),
-        Stage::Explanation => Some(".commentary"),
-        Stage::KeyPoints => Some(".key-points"),
-    }
-}
-
-/// Dispatches the action bound to `key`. Returns whether the key was handled.
-fn handle_key(key: &str, view: View, dispatch: &Callback<Action>) -> bool {
-    if view == View::Lessons && key.starts_with("Page") {
-        // A following Space should start playback, not press the previously focused button.
-        dom::blur();
-        // Show the whole question before revealing the answer.
-        if key == "PageDown" && dom::reveal_bottom(OPEN_QUESTION) {
-            return true;
-        }
-    }
-    let action = match view {
-        View::Run | View::Embed | View::Game => timeline_shortcut(key),
-        View::Search | View::Matrix | View::Review => None,
-        View::Lessons => lesson_shortcut(key).or_else(|| timeline_shortcut(key)),
-    };
-    action.map(|action| dispatch.emit(action)).is_some()
-}
-
-/// Maps the keys sent by a presentation remote.
-fn lesson_shortcut(key: &str) -> Option<Action> {
-    match key {
-        "PageDown" => Some(Action::Lesson(LessonAction::Next)),
-        "PageUp" => Some(Action::Lesson(LessonAction::Previous)),
-        _ => None,
+/// Returns the action bound to `key`. A presenter's remote sends the page keys or the arrow keys.
+fn shortcut(key: &str, view: View, is_lesson: bool) -> Option<Action> {
+    let has_slides = is_lesson || matches!(view, View::Run | View::Embed);
+    match (key, view) {
+        ("PageDown", _) if has_slides => Some(Action::Slide(SlideAction::Next)),
+        ("PageUp", _) if has_slides => Some(Action::Slide(SlideAction::Previous)),
+        ("ArrowRight" | " ", View::Lessons) if is_lesson => Some(Action::Slide(SlideAction::Next)),
+        ("ArrowLeft", View::Lessons) if is_lesson => Some(Action::Slide(SlideAction::Previous)),
+        (_, View::Run | View::Embed | View::Game) => timeline_shortcut(key),
+        (_, View::Lessons | View::Search | View::Matrix | View::Review) => None,
     }
 }
 

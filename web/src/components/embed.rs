@@ -2,6 +2,7 @@
 
 use yew::{Callback, Html, classes, html};
 
+use super::narrator::narrator;
 use super::playback::Playback;
 use super::run::{changes_banner, headline, verdict_class};
 use crate::messages::messages;
@@ -10,7 +11,7 @@ use crate::state::{Action, State};
 pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
     let (language, loaded) = (state.language, state.loaded.clone());
     let messages = messages(language);
-    let title = loaded.title().in_language(language);
+    let title = loaded.scenario.title.in_language(language);
     let full_page_url = format!("./#{}", state.permalink().unwrap_or_default());
     html! {
         <main class="embed">
@@ -18,11 +19,14 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
             { changes_banner(&loaded, language, dispatch) }
             <p class={classes!("embed-links", verdict_class(&loaded))}>
                 <span class="verdict-text">
-                    { headline(&loaded, language) }
+                    if state.presentation.is_none() {
+                        { headline(&loaded, language) }
+                    }
                 </span>
                 <a href={full_page_url} target="_blank" rel="noopener">{ messages.open_full_page }</a>
             </p>
             <Playback state={state.clone()} dispatch={dispatch.clone()} />
+            { narrator(state, dispatch) }
         </main>
     }
 }

@@ -12,7 +12,9 @@ mod game;
 mod header;
 mod icon;
 mod lessons;
+mod machine_state;
 mod matrix;
+mod narrator;
 mod playback;
 mod player;
 mod prose;
@@ -21,5 +23,6 @@ mod run;
 mod search;
 mod size;
 mod timeline;
+mod tour;
 
 pub use app::{App, AppProperties};

@@ -2,26 +2,30 @@
 
 use std::rc::Rc;
 
-use locklab_core::view::svg::{Options, Symbols, height_of};
+use locklab_core::view::svg::{Options, Spacing, Symbols, height_of};
 use locklab_core::view::{AxisMode, Scene};
-use yew::{Callback, Html, Properties, component, html, use_effect_with, use_memo, use_node_ref};
+use yew::{Callback, Html, Properties, classes, component, html, use_effect_with, use_memo, use_node_ref};
 
 use super::player::player;
 use super::run::Outcome;
 use super::size::use_size;
-use super::timeline::Timeline;
+use super::timeline::{Compared, Timeline};
 use crate::browser;
 use crate::messages::messages;
 use crate::state::{Action, Comparison, LoadedRun, State, View};
 
-/// A timeline that does not fit at this zoom, in percent, scrolls instead of becoming illegible.
-const MIN_ZOOM: u32 = 70;
-
 /// A timeline is enlarged only while this many pixels remain for its layout.
-const MIN_ENLARGED_WIDTH: u32 = 820;
+const MIN_ENLARGED_WIDTH: u32 = 700;
 
-/// The approximate height of the heading of a compared run, in pixels.
-const HEADING_HEIGHT: u32 = 48;
+/// Below this width in pixels, the page scrolls and the timelines have no frame of fixed height.
+const MIN_FRAMED_WIDTH: u32 = 600;
+
+/// The approximate heights, in pixels, of a compared run's heading and of the axis and legend that all runs share.
+const HEADING_HEIGHT: u32 = 40;
+const FOOTER_HEIGHT: u32 = 64;
+
+/// A timeline with more lanes than this needs most of a small screen.
+const MAX_SHORT_LANES: usize = 6;
 
 #[derive(PartialEq, Properties)]
 pub struct PlaybackProperties {
@@ -37,16 +41,25 @@ pub fn Playback(properties: &PlaybackProperties) -> Html {
     let comparison = use_memo(runs.clone(), |runs| Comparison::new(runs));
     let (language, until, is_comparison) = (state.language, state.linear_end(), runs.len() > 1);
     let frame = use_node_ref();
-    let size = use_size(&frame, (runs.clone(), language));
-    // Only the run view has a frame of fixed height, which compared runs share.
-    let heading = if is_comparison { HEADING_HEIGHT } else { 0 };
-    let space = size
-        .filter(|_| state.view == View::Run)
-        .map(|(width, height)| (width, (height / runs.len() as u32).saturating_sub(heading)));
+    // The text of a slide, and its size, determine how much room is left.
+    let slide = state.presentation.as_ref().map(|shown| (shown.index, state.lessons.uses_large_text));
+    let size = use_size(&frame, (runs.clone(), language, slide));
+    let is_tall = state.loaded.run().is_ok_and(|run| run.scene.lanes.len() > MAX_SHORT_LANES);
+    // Only these views have a frame of fixed height, which compared runs share.
+    let space = size.filter(|_| matches!(state.view, View::Run | View::Lessons)).map(|(width, height)| {
+        let share = (height.saturating_sub(FOOTER_HEIGHT) / runs.len() as u32).saturating_sub(HEADING_HEIGHT);
+        (width, if is_comparison { share } else { height })
+    });
     let axis = if until.is_some() { AxisMode::Linear } else { AxisMode::Adaptive };
-    let zoom = *use_memo((state.loaded.clone(), space, language, axis), |(loaded, ..)| {
-        let options = Options { language, axis, captions: !is_comparison, ..Options::default() };
-        loaded.run().ok().zip(space).map_or(100, |(run, space)| fitting_zoom(&run.scene, &options, space))
+    let (zoom, spacing) = *use_memo((state.loaded.clone(), space, language, axis, is_comparison), |(loaded, ..)| {
+        let (is_alone, legend) = (!is_comparison, is_comparison.then(Symbols::default));
+        let options =
+            Options { language, axis, legend, captions: is_alone, tick_labels: is_alone, ..Options::default() };
+        match (loaded.run(), space) {
+            (Ok(run), Some(space)) if space.0 >= MIN_FRAMED_WIDTH => fit(&run.scene, &options, space),
+            (_, Some(_)) if is_tall => (100, Spacing::Compact),
+            _ => (100, Spacing::Roomy),
+        }
     });
     use_effect_with((frame.clone(), zoom), |(frame, zoom)| {
         frame.cast().into_iter().for_each(|frame| browser::timeline::set_zoom(&frame, *zoom));
@@ -54,7 +67,12 @@ pub fn Playback(properties: &PlaybackProperties) -> Html {
     let width = size.map_or(Options::default().width, |(width, _)| width * 100 / zoom);
     let (selection, is_pinned) = state.tooltip();
     let timelines = runs.iter().zip(&comparison.runs).enumerate().map(|(index, (loaded, diff))| {
-        let symbols = if index + 1 == runs.len() { comparison.symbols } else { Symbols::default() };
+        let is_last = index + 1 == runs.len();
+        let compared = is_comparison.then(|| Compared {
+            differing: diff.differing.clone(),
+            first_difference: comparison.first_difference(),
+            legend: is_last.then_some(comparison.symbols),
+        });
         html! {
             <>
                 if is_comparison {
@@ -62,14 +80,15 @@ pub fn Playback(properties: &PlaybackProperties) -> Html {
                         primary={(index > 0).then(|| runs[0].lock.clone())} dispatch={dispatch.clone()} />
                 }
                 <Timeline {language} theme={state.theme} {width} loaded={loaded.clone()} cursor={state.cursor.clone()}
-                    {until} {index} differing={diff.differing.clone()} legend={is_comparison.then_some(symbols)}
+                    {until} {index} {compared} {spacing} hides_future={state.hides_future()}
                     viewport={state.viewport} {selection} {is_pinned} dispatch={dispatch.clone()} />
             </>
         }
     });
+    let class = classes!("timelines", is_tall.then_some("is-tall"), state.hides_future().then_some("hides-future"));
     html! {
         <>
-            <div class="timelines" ref={frame} tabindex="0" role="group" aria-label={messages(language).timeline}>
+            <div {class} ref={frame} tabindex="0" role="group" aria-label={messages(language).timeline}>
                 { for timelines }
             </div>
             { player(state, dispatch) }
@@ -77,12 +96,17 @@ pub fn Playback(properties: &PlaybackProperties) -> Html {
     }
 }
 
-/// Returns the largest zoom, in percent, at which the timeline fits in a space of this many pixels.
-fn fitting_zoom(scene: &Scene, options: &Options, (width, height): (u32, u32)) -> u32 {
-    let mut zooms = (MIN_ZOOM..=(width * 100 / MIN_ENLARGED_WIDTH).max(100)).rev().step_by(3);
-    let fits = |zoom: &u32| {
-        let options = Options { width: width * 100 / zoom, ..options.clone() };
-        (height_of(scene, &options) + 2) * i64::from(*zoom) <= i64::from(height) * 100
+/// Returns the largest zoom, in percent, and the spacing at which the timeline fits in a space of this many pixels.
+///
+/// Text never shrinks: a timeline that is too high even when compact scrolls.
+fn fit(scene: &Scene, options: &Options, (width, height): (u32, u32)) -> (u32, Spacing) {
+    let largest_zoom = |spacing| {
+        let fits = |zoom: &u32| {
+            let options = Options { width: width * 100 / zoom, spacing, ..options.clone() };
+            (height_of(scene, &options) + 2) * i64::from(*zoom) <= i64::from(height) * 100
+        };
+        let zooms = (100..=(width * 100 / MIN_ENLARGED_WIDTH).max(100)).step_by(3);
+        Some((zooms.take_while(fits).last()?, spacing))
     };
-    zooms.find(fits).unwrap_or(MIN_ZOOM)
+    largest_zoom(Spacing::Roomy).or_else(|| largest_zoom(Spacing::Compact)).unwrap_or((100, Spacing::Compact))
 }

@@ -1,6 +1,7 @@
 //! Playback controls: the time slider, buttons and a caption for the current step.
 
-use locklab_core::i18n::Localize;
+use locklab_core::i18n::{Localize, Rounded};
+use locklab_core::time::Span;
 use locklab_core::view::AxisMode;
 use yew::{Callback, Event, Html, InputEvent, classes, html};
 
@@ -13,10 +14,15 @@ pub fn player(state: &State, dispatch: &Callback<Action>) -> Html {
     let State { language, playing, cursor, .. } = state;
     let Ok(run) = state.loaded.run() else { return Html::default() };
     let messages = messages(*language);
-    let step = run.steps.get(cursor.step);
+    // A slide has its own sentence.
+    let step = run.steps.get(cursor.step).filter(|_| state.presentation.is_none());
     let description = step.map(|step| step.description.in_language(*language)).unwrap_or_default();
     let violated = step.is_some_and(|step| step.is_violation).then_some("is-violated");
-    let (at, until) = (cursor.at.localize(*language), state.linear_end());
+    let until = state.linear_end();
+    let at = match state.presentation {
+        Some(_) if until.is_some() => Rounded(Span(cursor.at.0)).localize(*language),
+        _ => cursor.at.localize(*language),
+    };
     let on_scrub = dispatch.reform(move |event: InputEvent| {
         let position = browser::input::value(&event).and_then(|value| value.parse().ok()).unwrap_or(0);
         Action::MoveCursor(Move::to_position(position, until, Viewport::default()))

@@ -32,6 +32,11 @@ pub struct RunDiff {
 }
 
 impl Comparison {
+    /// Returns the earliest time at which any run differs from the primary run.
+    pub fn first_difference(&self) -> Option<Time> {
+        self.runs.iter().filter_map(|diff| diff.times.first().copied()).min()
+    }
+
     /// Compares the first run with each of the others.
     pub fn new(runs: &[Rc<LoadedRun>]) -> Comparison {
         let [primary, others @ ..] = runs else { return Comparison::default() };

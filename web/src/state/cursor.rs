@@ -1,5 +1,6 @@
 //! The playback cursor and its movements.
 
+use locklab_core::check::Property;
 use locklab_core::time::{Span, Time};
 use locklab_core::view::Step;
 
@@ -110,10 +111,12 @@ impl Speed {
 }
 
 impl Cursor {
-    /// Returns the position of the first violation, or the start of a run without violations.
+    /// Returns the position of the first overlap of two holders, or else of the first violation, or else the start.
     pub fn at_first_violation(loaded: &LoadedRun) -> Cursor {
         let Ok(run) = loaded.run() else { return Cursor::default() };
-        at_step(run, run.steps.iter().position(|step| step.is_violation).unwrap_or(0))
+        let overlap = run.scene.highlights.iter().find(|highlight| highlight.property == Property::MutualExclusion);
+        let from = overlap.map_or(Time::START, |overlap| overlap.from);
+        at_step(run, run.steps.iter().position(|step| step.is_violation && step.at.time >= from).unwrap_or(0))
     }
 
     /// Returns the cursor after a movement, clamped to the run.
@@ -133,6 +136,11 @@ impl Cursor {
             Move::At(at) => at_time(run, at),
             Move::Advance { millis } => at_position(run, self.x + playback_distance(run, millis)),
         }
+    }
+
+    /// Returns the position in track units on the displayed axis, which is linear up to `until` if that is given.
+    pub fn position(&self, until: Option<Time>) -> i64 {
+        until.map_or(self.x, |until| self.linear_position(until))
     }
 
     /// Returns whether the cursor has reached the last step.

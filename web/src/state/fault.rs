@@ -88,7 +88,7 @@ impl LaneFault {
 impl LoadedRun {
     /// Returns each fault's timing, with the index of the event that injected it or reported it as ineffective.
     pub fn fault_timings(&self) -> Vec<(u32, FaultTiming)> {
-        let Ok(run) = self.run() else { return Vec::new() };
+        let (Ok(run), false) = (self.run(), self.is_lesson) else { return Vec::new() };
         let faults = &self.scenario.faults;
         let mut unmatched: Vec<bool> = vec![true; faults.len()];
         let mut timings = Vec::new();

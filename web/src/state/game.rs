@@ -10,6 +10,7 @@ use locklab_core::scenario::{self, Fault, FaultKind, FaultTime};
 use locklab_core::sim::{self, FaultClass};
 use locklab_core::teach::game::{LEVELS, Level};
 use locklab_core::time::Span;
+use locklab_core::view::AxisMode;
 use locklab_core::wire::{ClientId, NodeId};
 
 use super::fault::clock_jump;
@@ -113,6 +114,7 @@ impl State {
         self.game.hints_shown = 0;
         self.game.declared_unbreakable = false;
         self.compared.clear();
+        self.axis = AxisMode::Linear;
         let state = self.load(Ok(RunSource::from_text(level.name, &level.scenario().to_toml())));
         // No fault does harm at the end, so the player has to choose a moment.
         State { cursor: state.cursor.apply(&state.loaded, Move::Last), ..state }

@@ -64,14 +64,6 @@ pub fn nothing_to_search() -> Error {
     Error::new(tr!("an imported history cannot be searched; select a scenario"))
 }
 
-pub fn lesson_unavailable() -> Error {
-    Error::new(tr!("failed to download the lesson")).hint(tr!("check your connection and reload the page"))
-}
-
-pub fn invalid_lesson(reason: &str) -> Error {
-    Error::new(tr!("failed to parse the lesson: {reason}", reason))
-}
-
 pub fn import_failed(name: &str, cause: Error) -> Error {
     let Error::Invalid { message, .. } = cause else { return cause };
     Error::new(tr!("cannot open {name}: {message}", name, message))

@@ -3,6 +3,7 @@
 mod analysis;
 mod audit;
 mod comparison;
+mod course;
 mod cursor;
 mod fault;
 mod game;
@@ -14,11 +15,12 @@ mod lessons;
 mod matrix;
 mod messages;
 mod parameter;
+mod playback;
 mod review;
 mod run;
 mod search;
+mod slides;
 mod source;
-mod story;
 mod undo;
 mod view;
 mod viewport;
@@ -26,6 +28,7 @@ mod viewport;
 pub use analysis::{AnalysisAction, AnalysisKind, AnalysisState, MODELS};
 pub use audit::{AuditAction, AuditState};
 pub use comparison::{Comparison, RunDiff};
+pub use course::{COURSE, Chapter, Stop, TABLE, TOUR};
 pub use cursor::{Cursor, Move, Speed, TRACK_LENGTH};
 pub use fault::{DragHandle, FaultEdit, FaultTiming, LaneFault};
 pub use game::{Game, GameAction};
@@ -33,15 +36,17 @@ pub use highlight::{TokenKind, tokenize};
 pub use highlight_lock::tokenize_lock;
 pub use import::{ImportAction, MAX_FILE_BYTES, PendingImport};
 pub use job::JobStatus;
-pub use lessons::{LessonAction, LessonContent, LessonsState, Stage};
+pub use lessons::{LessonAction, LessonsState, Stage};
 pub use matrix::{MatrixAction, MatrixState};
 pub use parameter::{Parameter, ParameterValue};
+pub use playback::{Presentation, SlideAction};
 pub use review::{ReviewAction, ReviewState};
 pub use run::{LoadedRun, MAX_STEPS, Run};
 pub use search::{SearchAction, SearchState};
+pub use slides::{Deck, Position, Slide, SlideKind};
 pub use source::RunSource;
 pub use undo::UndoTree;
-pub use view::{LOADED_RUN_ROUTE, Panel, View};
+pub use view::{LOADED_RUN_ROUTE, Panel, TOUR_ROUTE, View};
 pub use viewport::{Viewport, ViewportAction};
 
 use std::rc::Rc;
@@ -49,7 +54,6 @@ use std::rc::Rc;
 use locklab_core::api::{Error, ReplayWarning};
 use locklab_core::i18n::Language;
 use locklab_core::replay::Override;
-use locklab_core::teach::story::{Fix, Stop};
 use locklab_core::time::Time;
 use locklab_core::view::svg::Theme;
 use locklab_core::view::{AxisMode, Element, LaneOwner};
@@ -101,6 +105,8 @@ pub struct State {
     pub lessons: LessonsState,
     /// The history or report being validated.
     pub import: Option<Rc<PendingImport>>,
+    /// The slides of the lesson or run that is unfolding.
+    pub presentation: Option<Presentation>,
     /// Whether playback is running.
     pub playing: bool,
     /// Whether the cursor has been moved since the run was opened.
@@ -176,10 +182,6 @@ pub enum Action {
     TogglePicker,
     /// Runs a built-in scenario with its default lock.
     SelectScenario(&'static str),
-    /// Runs a stop of the main story, without its fix.
-    SelectStop(&'static Stop),
-    /// Runs the current scenario with the fix of its stop.
-    ApplyFix(&'static Fix),
     /// Shows a side panel.
     ShowPanel(Panel),
     /// Sets the scale of the time axis.
@@ -216,10 +218,12 @@ pub enum Action {
     Hover(Option<Selection>),
     /// Pins a tooltip. `None` or the currently pinned target unpins it.
     Pin(Option<Selection>),
-    /// Closes the scenario picker if it is open, otherwise the pinned tooltip.
+    /// Closes the scenario picker, or else the pinned tooltip, or else the slides of a run.
     Escape,
     /// Starts or pauses playback.
     TogglePlayback,
+    /// Moves through the slides.
+    Slide(SlideAction),
     /// Advances playback by this many milliseconds of real time.
     Tick(u32),
     /// Sets the playback speed.
@@ -272,6 +276,7 @@ impl State {
             game: Game::default(),
             lessons: LessonsState::default(),
             import: None,
+            presentation: None,
             playing: false,
             cursor_moved: false,
             speed: Speed::default(),
@@ -289,10 +294,9 @@ impl State {
             Action::SetLanguage(language) => State { language, ..state },
             Action::SetTheme(theme) => State { theme, ..state },
             Action::TogglePicker => State { picker_open: !self.picker_open, ..state },
-            Action::SelectScenario(name) => State { picker_open: false, ..state }.load(RunSource::built_in(name)),
-            Action::SelectStop(stop) => state.select_stop(stop),
-            Action::ApplyFix(fix) => state.apply_fix(fix),
-            Action::ShowPanel(panel) => State { panel, ..state },
+            Action::SelectScenario(name) => state.select_scenario(name),
+            Action::ShowPanel(Panel::State) => State { panel: Panel::State, ..state },
+            Action::ShowPanel(panel) => State { panel, presentation: None, playing: false, ..state },
             Action::SetAxis(axis) => State { axis, viewport: Viewport::default(), ..state }.close_tooltips(),
             Action::SelectLock(lock) => {
                 State { draft: self.draft.clone(), ..state.load(Ok(self.loaded.source.with_lock(&lock))) }
@@ -318,9 +322,11 @@ impl State {
             Action::Hover(hovered) => State { hovered, ..state },
             Action::Pin(selection) => state.toggle_pin(selection),
             Action::Escape if self.picker_open => State { picker_open: false, ..state },
+            Action::Escape if self.pinned.is_none() && self.view != View::Lessons => state.end_presentation(),
             Action::Escape => state.toggle_pin(None),
-            Action::TogglePlayback => self.toggle_playback(),
-            Action::Tick(millis) => self.advance_playback(self.speed.scale(millis)),
+            Action::TogglePlayback => state.toggle_playback(),
+            Action::Slide(action) => state.apply_slide_action(action),
+            Action::Tick(millis) => state.advance_playback(self.speed.scale(millis)),
             Action::SetSpeed(speed) => State { speed, ..state },
             Action::Search(action) => state.apply_search_action(action),
             Action::Analysis(action) => state.apply_analysis_action(action),
@@ -333,6 +339,11 @@ impl State {
             Action::PinStep => state.pin_current_step(),
             Action::DismissError => State { error: None, ..state },
         }
+    }
+
+    fn select_scenario(self, name: &str) -> State {
+        let state = State { picker_open: false, ..self }.load(RunSource::built_in(name));
+        State { axis: state.loaded.run().map_or(state.axis, |run| AxisMode::suited_to(&run.scene)), ..state }
     }
 
     /// Loads a run and records it for undo. On failure, keeps the current run and shows the error.
@@ -393,7 +404,8 @@ impl State {
     /// Replaces the primary run and moves the cursor to its first violation.
     fn set_run(self, loaded: LoadedRun) -> State {
         let (cursor, compared) = (Cursor::at_first_violation(&loaded), self.rerun_compared(&loaded));
-        State { loaded: Rc::new(loaded), compared, cursor, playing: false, cursor_moved: false, error: None, ..self }
+        State { loaded: Rc::new(loaded), compared, cursor, cursor_moved: false, error: None, ..self }
+            .end_presentation()
             .close_tooltips()
             .scroll_to_cursor()
     }
@@ -432,7 +444,7 @@ impl State {
         }
         // Starting or ending a comparison changes the axis scale, which invalidates the viewport.
         let viewport = if (count == 0) == self.compared.is_empty() { self.viewport } else { Viewport::default() };
-        State { viewport, ..self }.close_tooltips()
+        State { viewport, ..self }.close_tooltips().end_presentation()
     }
 
     /// Returns the end time of the longest run in the comparison, or `None` if there is only one run.
@@ -464,6 +476,7 @@ impl State {
 
     fn move_cursor(self, to: Move) -> State {
         State { cursor: self.cursor.apply(&self.loaded, to), playing: false, cursor_moved: true, ..self }
+            .follow_cursor()
             .scroll_to_cursor()
     }
 
@@ -493,26 +506,11 @@ impl State {
 
     /// Returns the cursor's position on the displayed axis, in track units.
     pub fn cursor_on_axis(&self) -> i64 {
-        self.linear_end().map_or(self.cursor.x, |until| self.cursor.linear_position(until))
+        self.cursor.position(self.linear_end())
     }
 
     fn scroll_to_cursor(self) -> State {
         State { viewport: self.viewport.scroll_to(self.cursor_on_axis()), ..self }
-    }
-
-    /// Playback starts from the first step if the cursor is at the end or the user has not moved it yet.
-    fn toggle_playback(&self) -> State {
-        let restart = !self.playing && (!self.cursor_moved || self.cursor.is_at_end(&self.loaded));
-        let cursor = if restart { self.cursor.apply(&self.loaded, Move::First) } else { self.cursor.clone() };
-        State { playing: !self.playing, cursor_moved: true, cursor, ..self.clone() }.scroll_to_cursor()
-    }
-
-    fn advance_playback(&self, millis: u32) -> State {
-        if !self.playing {
-            return self.clone();
-        }
-        let cursor = self.cursor.apply(&self.loaded, Move::Advance { millis });
-        State { playing: !cursor.is_at_end(&self.loaded), cursor, ..self.clone() }.scroll_to_cursor()
     }
 }
 

@@ -5,14 +5,14 @@
 use std::rc::Rc;
 
 use locklab_core::api::{CheckedRun, CoverageReport, Error, Outcome, PreparedRun, RunResult, Timing};
-use locklab_core::check::Report;
+use locklab_core::check::{Property, Report};
 use locklab_core::explain::Explanation;
 use locklab_core::history::{EndReason, EventKind, History};
 use locklab_core::i18n::{Language, Text};
 use locklab_core::locks;
 use locklab_core::replay::Checksum;
 use locklab_core::scenario::Scenario;
-use locklab_core::view::{self, Axis, AxisMode, Element, Lane, Scene, Snapshots, Step};
+use locklab_core::view::{self, Axis, AxisMode, BarKind, Element, Lane, Scene, Snapshots, Step};
 
 use super::{RunSource, TRACK_LENGTH, messages};
 
@@ -34,6 +34,8 @@ pub struct LoadedRun {
     pub changes: Option<Text>,
     /// A one-sentence description of the lock.
     pub summary: Text,
+    /// Whether a lesson shows this run. It is then read-only, and marks only the violations that the lesson is about.
+    pub is_lesson: bool,
     pub(super) run: Result<Rc<Run>, Text>,
 }
 
@@ -88,6 +90,7 @@ impl LoadedRun {
             changes: (source.reset() != *source).then(|| messages::changes(spec, &loaded.scenario)),
             scenario: loaded.scenario,
             summary: lock.summary,
+            is_lesson: false,
             run: match result.outcome {
                 Outcome::Checked(run) => Ok(Rc::new(Run::new(*run))),
                 Outcome::NotApplicable { reason, .. } => Err(reason),
@@ -109,8 +112,31 @@ impl LoadedRun {
             scenario: placeholder_scenario(history),
             changes: None,
             summary: Text::default(),
+            is_lesson: false,
             run: Ok(Rc::new(Run::new(CheckedRun::new(history.clone())))),
         }
+    }
+
+    /// Prepares the run for a lesson about the properties in `focus`. If it violates none of them, all are marked.
+    pub(super) fn for_lesson(mut self, focus: &[Property]) -> LoadedRun {
+        if let Ok(run) = self.run.as_mut().map(Rc::make_mut) {
+            if run.report.violated().any(|property| focus.contains(&property)) {
+                run.scene.highlights.retain(|highlight| focus.contains(&highlight.property));
+                run.steps = view::steps(&run.scene);
+            }
+            // The narration says what a client is doing.
+            run.scene
+                .bars
+                .iter_mut()
+                .filter(|bar| bar.kind == BarKind::Work)
+                .for_each(|bar| bar.label = Text::default());
+        }
+        LoadedRun { is_lesson: true, ..self }
+    }
+
+    /// Returns whether faults can be added or changed.
+    pub fn is_editable(&self) -> bool {
+        !self.is_imported() && !self.is_lesson
     }
 
     /// Returns whether this is an imported history, which cannot be edited.
@@ -147,7 +173,7 @@ impl LoadedRun {
 /// Runs are deterministic, so comparing their sources is sufficient.
 impl PartialEq for LoadedRun {
     fn eq(&self, other: &LoadedRun) -> bool {
-        std::ptr::eq(self, other) || self.source == other.source
+        std::ptr::eq(self, other) || (self.source == other.source && self.is_lesson == other.is_lesson)
     }
 }
 

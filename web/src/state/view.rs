@@ -46,6 +46,9 @@ pub enum Panel {
 /// The route that shows whichever run is loaded. An imported history has no other.
 pub const LOADED_RUN_ROUTE: &str = "file";
 
+/// The route of the tour's first stop, where a first visit starts.
+pub const TOUR_ROUTE: &str = "tour";
+
 impl View {
     /// The views in the navigation bar, in order.
     pub const NAVIGATION: [View; 6] = [View::Run, View::Review, View::Search, View::Matrix, View::Lessons, View::Game];
@@ -69,8 +72,6 @@ impl Action {
         matches!(
             self,
             Action::SelectScenario(_)
-                | Action::SelectStop(_)
-                | Action::ApplyFix(_)
                 | Action::SelectLock(_)
                 | Action::Import(ImportAction::File { .. } | ImportAction::Worker(_))
                 | Action::Review(ReviewAction::SelectLock(_) | ReviewAction::ApplyFix(_))
@@ -86,7 +87,8 @@ impl State {
             View::Run | View::Embed => self.run_route(),
             View::Review => Some(format!("review{}", self.review.route())),
             View::Game => Some(format!("game{}", self.game.route())),
-            View::Lessons => Some(format!("lessons{}", self.lessons.route())),
+            View::Lessons => Some(self.lessons_route()),
+            View::Matrix if self.lessons.is_tour => Some(self.lessons_route()),
             View::Search => Some(format!("search/{}", self.search().replay_code)),
             View::Matrix => Some(if self.matrix.is_full { "matrix/all" } else { "matrix" }.to_owned()),
         }
@@ -96,8 +98,8 @@ impl State {
     pub fn title(&self) -> String {
         let language = self.language;
         let subject = match self.view {
-            View::Run | View::Embed => Some(self.loaded.title().in_language(language).to_owned()),
-            View::Lessons => self.lessons.current(language).map(|content| content.lesson.title.clone()),
+            View::Run | View::Embed => Some(self.loaded.scenario.title.in_language(language).to_owned()),
+            View::Lessons => self.lessons.chapter.map(|chapter| chapter.lesson(language).title.clone()),
             View::Game => self.game.level().map(|level| level.title().in_language(language).to_owned()),
             View::Search | View::Matrix | View::Review => None,
         };
@@ -112,7 +114,7 @@ impl State {
     /// Returns the replay code, followed by the cursor position and the compared locks.
     pub fn permalink(&self) -> Option<String> {
         let mut link = self.loaded.replay_code()?;
-        if self.cursor != Cursor::at_first_violation(&self.loaded) {
+        if !self.loaded.is_lesson && self.cursor != Cursor::at_first_violation(&self.loaded) {
             let is_at_step = self.cursor == self.cursor.apply(&self.loaded, Move::To(self.cursor.step));
             link.push_str(&match is_at_step {
                 true => format!("&step={}", self.cursor.step + 1),
@@ -130,18 +132,26 @@ impl State {
     }
 
     /// Opens a URL fragment.
-    pub(super) fn navigate(self, route: &str) -> State {
+    pub(super) fn navigate(mut self, route: &str) -> State {
+        if self.loaded.is_lesson {
+            // The other views show the whole run.
+            let source = self.loaded.source.clone();
+            self = self.load_without_undo(Ok(source));
+        }
+        self = self.end_presentation();
+        self.lessons.is_tour = false;
         if route == LOADED_RUN_ROUTE {
             return State { view: View::Run, playing: false, ..self };
         }
         let (slug, rest) = route.split_once('/').unwrap_or((route, ""));
         match View::NAVIGATION.into_iter().find(|view| view.slug() == Some(slug)) {
             Some(View::Game) => self.navigate_to_game(rest),
-            Some(View::Lessons) => self.navigate_to_lessons(rest),
+            Some(View::Lessons) => self.navigate_to_lessons(rest, false),
             Some(View::Search) => self.navigate_to_search(rest),
             Some(View::Matrix) => self.navigate_to_matrix(rest == "all"),
             Some(View::Review) => self.navigate_to_review(rest),
             Some(view) => State { view, playing: false, ..self },
+            None if slug == TOUR_ROUTE => self.navigate_to_lessons(rest, true),
             None if self.view == View::Embed => self.open_permalink(route),
             None => State { view: View::Run, ..self }.open_permalink(route),
         }

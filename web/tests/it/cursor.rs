@@ -1,6 +1,6 @@
 use locklab_core::i18n::Language;
 use locklab_core::time::Time;
-use locklab_web::{Action, Move, State, TRACK_LENGTH};
+use locklab_web::{Action, Move, SlideAction, State, TRACK_LENGTH};
 use proptest::prelude::*;
 
 use crate::{render, with_run};
@@ -10,11 +10,11 @@ fn move_cursor(state: &State, to: Move) -> State {
 }
 
 #[test]
-fn runs_open_at_the_first_violation_or_the_start() {
+fn runs_open_at_the_first_overlap_or_the_start() {
     let violating = with_run("expiry/gc-pause", "token-lua");
     let run = violating.loaded.run().expect("the lock is applicable");
     assert!(run.steps[violating.cursor.step].is_violation);
-    assert_eq!(violating.cursor.at, run.report.violations[0].from);
+    assert_eq!(violating.cursor.at, Time(10_100_000));
     assert_eq!(with_run("basics/uncontended", "token-lua").cursor.step, 0);
 }
 
@@ -54,37 +54,6 @@ fn leases_count_down_between_steps() {
 }
 
 #[test]
-fn playback_stops_at_the_end() {
-    let mut state = move_cursor(&with_run("basics/contended", "token-lua"), Move::First).apply(Action::TogglePlayback);
-    assert!(state.playing);
-    let mut ticks = 0;
-    while state.playing {
-        state = state.apply(Action::Tick(40));
-        ticks += 1;
-        assert!(ticks < 10_000, "playback did not finish");
-    }
-    assert_eq!(state.cursor.step + 1, state.loaded.run().expect("the lock is applicable").steps.len());
-    // Playback restarts from the end, and ticks are ignored while it is paused.
-    let again = state.apply(Action::TogglePlayback);
-    assert_eq!((again.cursor.step, again.playing), (0, true));
-    let stopped = again.apply(Action::TogglePlayback);
-    assert_eq!(stopped.apply(Action::Tick(1_000)), stopped);
-}
-
-#[test]
-fn playback_starts_from_the_beginning_unless_the_cursor_was_moved() {
-    let opened = with_run("expiry/gc-pause", "token-lua");
-    assert_ne!(opened.cursor.step, 0);
-    let playing = opened.apply(Action::TogglePlayback);
-    assert_eq!((playing.cursor.step, playing.playing), (0, true));
-    let advanced = playing.apply(Action::Tick(3_000));
-    assert_eq!(advanced.apply(Action::TogglePlayback).apply(Action::TogglePlayback).cursor, advanced.cursor);
-    // Once the user has moved the cursor, playback starts there, even at the initial position.
-    let moved = move_cursor(&move_cursor(&opened, Move::Next), Move::To(opened.cursor.step));
-    assert_eq!(moved.apply(Action::TogglePlayback).cursor, opened.cursor);
-}
-
-#[test]
 fn the_lock_definition_marks_each_clients_line() {
     let state = with_run("expiry/gc-pause", "token-lua");
     let html = render(move_cursor(&state, Move::Last));
@@ -109,6 +78,8 @@ fn moves() -> impl Strategy<Value = Action> {
         any::<i32>().prop_map(|x| Action::MoveCursor(Move::Scrub(i64::from(x) % 20_000))),
         (0..200_000_000_u64).prop_map(|at| Action::MoveCursor(Move::At(Time(at)))),
         Just(Action::TogglePlayback),
+        Just(Action::Slide(SlideAction::Next)),
+        Just(Action::Slide(SlideAction::Previous)),
         any::<u32>().prop_map(Action::Tick),
         Just(Action::SetLanguage(Language::Chinese)),
         (0..1_000_usize).prop_map(|event| Action::MoveCursor(Move::Event(event))),

@@ -1,101 +1,73 @@
 use locklab_core::i18n::Language;
-use locklab_core::teach::lesson::COURSE;
-use locklab_web::{Action, LessonAction, Stage, State, View};
+use locklab_web::{Action, COURSE, LessonAction, SlideAction, SlideKind, Stage, State, TOUR, View};
 
-use crate::render;
+use crate::{next_slide, render};
 
-const FIRST: &str = include_str!("../../../docs/lessons/01-setnx.md");
-const FIRST_IN_CHINESE: &str = include_str!("../../../docs/zh/lessons/01-setnx.md");
-
-/// Opens the first lesson and delivers its text.
-fn first_lesson(language: Language) -> State {
-    let text = match language {
-        Language::English => FIRST,
-        Language::Chinese => FIRST_IN_CHINESE,
-    };
-    let state = State::new(language).apply(Action::Navigate(format!("lessons/{}", COURSE[0])));
-    assert_eq!(state.lessons.missing(language), [0]);
-    state.apply(Action::Lesson(LessonAction::Fetched { lesson: 0, language, text: text.to_owned() }))
+fn open(route: &str) -> State {
+    State::new(Language::English).apply(Action::Navigate(route.to_owned()))
 }
 
-#[test]
-fn the_answer_is_hidden_before_the_reveal() {
-    for language in Language::ALL {
-        let html = render(first_lesson(language));
-        assert!(html.contains("type=\"radio\"") && !html.contains("is-correct") && !html.contains("class=\"timeline"));
+fn question(mut state: State) -> State {
+    while state.presentation.as_ref().unwrap().slide().kind != SlideKind::Question {
+        state = next_slide(&state);
     }
+    state
 }
 
 #[test]
-fn the_reveal_loads_the_run_and_marks_the_answers() {
-    let state = first_lesson(Language::English)
-        .apply(Action::Lesson(LessonAction::SelectAnswer(0)))
-        .apply(Action::Lesson(LessonAction::Next));
-    assert_eq!((state.lessons.stage, state.error.clone()), (Stage::Answer, None));
-    assert_eq!((state.loaded.source.name(), &*state.loaded.lock), ("crash/holder-crash", "setnx-del"));
-    let html = render(state.clone());
-    assert_eq!((html.matches("answer is-correct").count(), html.matches("answer is-incorrect").count()), (1, 2));
+fn the_answer_is_hidden_until_the_prediction() {
+    let asked = question(open("lessons/01-setnx"));
+    let html = render(asked.clone());
+    assert!(html.contains("A crashes") && !html.contains("is-correct") && !html.contains("deadlock"));
 
-    let changed = state.apply(Action::Lesson(LessonAction::GoTo(Stage::Variation)));
-    assert_eq!((changed.lessons.stage, &*changed.loaded.lock), (Stage::Variation, "token-lua"));
-    assert!(render(changed.clone()).contains("key-points"));
-    let back = changed.apply(Action::Lesson(LessonAction::GoTo(Stage::Run)));
-    assert_eq!((back.lessons.stage, &*back.loaded.lock), (Stage::Run, "setnx-del"));
+    let answered = asked.apply(Action::Slide(SlideAction::Predict(0))).apply(Action::Tick(u32::MAX));
+    let html = render(answered.clone());
+    assert!(html.contains("is-incorrect") && html.contains("The answer: Never.") && html.contains("deadlock (A)"));
+    assert_eq!(answered.apply(Action::Slide(SlideAction::Predict(2))), answered, "it is too late to change");
 }
 
 #[test]
-fn next_and_previous_visit_every_stage() {
-    use Stage::{Answer, Explanation, KeyPoints, Question, Run, Variation};
-    let (forward, back) = (Action::Lesson(LessonAction::Next), Action::Lesson(LessonAction::Previous));
-    let mut states = vec![first_lesson(Language::English)];
-    for (lesson, stage) in [(0, Answer), (0, Run), (0, Explanation), (0, Variation), (0, KeyPoints), (1, Question)] {
-        let next = states.last().expect("the list is not empty").apply(forward.clone());
-        assert_eq!((next.lessons.lesson, next.lessons.stage), (Some(lesson), stage));
-        states.push(next);
+fn next_visits_every_stop_and_previous_retraces_it() {
+    let mut states = vec![open("tour")];
+    while let Some(last) = states.last().filter(|state| state.open_stem().is_some()) {
+        states.push(next_slide(last));
     }
-    let mut state = states.pop().expect("the list is not empty");
-    for before in states.iter().rev() {
-        state = state.apply(back.clone());
-        assert_eq!((state.lessons.lesson, state.lessons.stage), (before.lessons.lesson, before.lessons.stage));
+    let mut stems: Vec<_> = states.iter().filter_map(State::open_stem).collect();
+    stems.dedup();
+    assert_eq!(stems, TOUR.iter().map(|stop| stop.stem).collect::<Vec<_>>());
+    assert_eq!(states.pop().unwrap().route().as_deref(), Some("lessons"));
+    for pair in states.windows(2) {
+        let back = pair[1].apply(Action::Slide(SlideAction::Previous));
+        assert_eq!(back.route(), pair[0].route());
+        assert!(back.view == View::Matrix || back.cursor == pair[0].cursor);
     }
-    assert_eq!(state.apply(back).lessons.lesson, Some(0), "nothing comes before the first");
+    assert_eq!(states[0].apply(Action::Slide(SlideAction::Previous)), states[0]);
 }
 
 #[test]
-fn an_answer_cannot_be_changed_after_the_reveal() {
-    let state = first_lesson(Language::English)
-        .apply(Action::Lesson(LessonAction::SelectAnswer(2)))
-        .apply(Action::Lesson(LessonAction::Next));
-    assert_eq!(state.apply(Action::Lesson(LessonAction::SelectAnswer(0))).lessons.selected_answer, Some(2));
+fn a_link_restores_the_slide() {
+    let state = open("tour/08-watchdog-limits/10");
+    assert_eq!(state.route().as_deref(), Some("tour/08-watchdog-limits/10"));
+    assert!(render(state).contains("1\u{a0}s to go"));
+    assert_eq!(open("lessons/01-setnx/999").route().as_deref(), Some("lessons/01-setnx/11"));
+    assert_eq!(open("lessons/99-nothing").route().as_deref(), Some("lessons"));
 }
 
 #[test]
-fn teachers_notes_have_a_route_and_show_the_answers() {
-    let state = first_lesson(Language::English);
-    let notes = state.apply(Action::Navigate(format!("lessons/{}/notes", COURSE[0])));
-    assert_eq!((notes.view, notes.lessons.shows_notes), (View::Lessons, true));
-    let html = render(notes.clone());
-    assert!(html.contains("is-correct") && html.contains("finally"));
-    assert_eq!(notes.route(), Some(format!("lessons/{}/notes", COURSE[0])));
+fn the_workbench_shows_all_of_a_lessons_run() {
+    let lesson = question(open("tour/07-the-watchdog"));
+    assert!(!lesson.loaded.is_editable());
+    let workbench = lesson.apply(Action::Navigate(lesson.run_route().unwrap()));
+    assert!(workbench.view == View::Run && workbench.loaded.is_editable() && !workbench.hides_future());
+    assert!(render(workbench).contains("lease overrun"));
 }
 
 #[test]
-fn an_unknown_lesson_opens_the_list() {
-    let state = State::new(Language::English).apply(Action::Navigate("lessons/99-nothing".to_owned()));
-    assert_eq!((state.view, state.lessons.lesson), (View::Lessons, None));
-    assert_eq!(state.lessons.missing(Language::English).len(), COURSE.len());
-    assert!(render(state).contains(COURSE[3]));
-}
-
-#[test]
-fn a_lesson_that_fails_to_load_shows_the_error() {
-    let (lesson, language) = (0, Language::English);
-    let state = State::new(language).apply(Action::Navigate(format!("lessons/{}", COURSE[lesson])));
-    for (action, expected) in [
-        (LessonAction::FetchFailed { lesson, language }, "failed to download"),
-        (LessonAction::Fetched { lesson, language, text: "<html>".into() }, "failed to parse"),
-    ] {
-        let html = render(state.apply(Action::Lesson(action)));
-        assert!(html.contains(expected) && !html.contains("Loading…"), "{html}");
-    }
+fn teachers_notes_show_the_answers_and_follow_the_lesson() {
+    let notes = open("lessons/01-setnx/notes");
+    assert!(render(notes.clone()).contains("is-correct"));
+    let (stem, stage) = next_slide(&question(open("tour/02-setnx-and-expire"))).presented_stage().unwrap();
+    let followed = notes.apply(Action::Lesson(LessonAction::Follow(stem.to_owned(), stage)));
+    assert_eq!(followed.route(), Some(format!("lessons/{}/notes", COURSE[2].stem)));
+    assert_eq!((followed.lessons.notes, followed.presented_stage()), (Some(Stage::Reveal), None));
 }

@@ -1,6 +1,7 @@
 //! Native tests of the reducer, the worker and the server-rendered HTML.
 
 mod compare;
+mod course;
 mod cursor;
 mod editing;
 mod fault;
@@ -9,16 +10,16 @@ mod header;
 mod import;
 mod lessons;
 mod matrix;
+mod playback;
 mod replay_code;
 mod review;
 mod run;
 mod search;
-mod story;
 mod view;
 mod viewport;
 mod worker;
 
-use locklab_web::{App, AppProperties, State};
+use locklab_web::{Action, App, AppProperties, SlideAction, State};
 
 /// Renders the whole page.
 fn render(state: State) -> String {
@@ -28,10 +29,15 @@ fn render(state: State) -> String {
 
 /// Returns a state with a built-in scenario and lock selected.
 fn with_run(scenario: &'static str, lock: &str) -> State {
-    let state = State::new(locklab_core::i18n::Language::English).apply(locklab_web::Action::SelectScenario(scenario));
-    let state = state.apply(locklab_web::Action::SelectLock(lock.to_owned()));
+    let state = State::new(locklab_core::i18n::Language::English).apply(Action::SelectScenario(scenario));
+    let state = state.apply(Action::SelectLock(lock.to_owned()));
     assert_eq!(state.error, None);
     state
+}
+
+/// Goes to the next slide and lets its animation finish.
+fn next_slide(state: &State) -> State {
+    state.apply(Action::Slide(SlideAction::Next)).apply(Action::Tick(u32::MAX))
 }
 
 /// Removes the tags from HTML.

@@ -1,4 +1,4 @@
-//! Installs servers that are newer than Debian's from conda-forge.
+//! Installs programs from conda-forge that Debian lacks, or has in an older version.
 
 use std::path::PathBuf;
 

@@ -127,6 +127,16 @@ pub const BROWSER: &[Requirement] = &[
         is_installed: |shell| succeeds(cmd!(shell, "chromedriver --version")),
     },
     Requirement {
+        name: "Firefox",
+        source: Source::Debian(&["firefox-esr"]),
+        is_installed: |shell| succeeds(cmd!(shell, "firefox --version")),
+    },
+    Requirement {
+        name: "geckodriver",
+        source: Source::Conda { package: "geckodriver", version: "0.37" },
+        is_installed: |_| conda::is_installed("geckodriver"),
+    },
+    Requirement {
         name: "a Chinese font",
         source: Source::Debian(&["fontconfig", "fonts-wqy-microhei"]),
         // Other operating systems include one.
@@ -135,6 +145,13 @@ pub const BROWSER: &[Requirement] = &[
         },
     },
 ];
+
+/// Required to record the README's animation.
+pub const ANIMATION_ENCODER: &[Requirement] = &[Requirement {
+    name: "img2webp",
+    source: Source::Debian(&["webp"]),
+    is_installed: |shell| succeeds(cmd!(shell, "img2webp -version")),
+}];
 
 /// Returns whether the command can be started and exits with status 0.
 pub fn succeeds(command: Cmd) -> bool {

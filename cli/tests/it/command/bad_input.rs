@@ -47,8 +47,8 @@ fn unknown_lock_kind_lists_allowed_values_and_a_suggestion() {
     assert_eq!((result.code, result.stdout.as_str()), (Some(2), ""));
     let lines: Vec<&str> = result.stderr.lines().collect();
     assert_eq!(lines[0], "error: unknown lock \"tokn-lua\"");
-    assert!(lines[6].starts_with("  = allowed: token-lua, "), "{}", result.stderr);
-    assert_eq!(lines[7], "  = hint: did you mean \"token-lua\"?");
+    assert!(lines[7].starts_with("  = allowed: token-lua, "), "{}", result.stderr);
+    assert_eq!(lines[6], "  = hint: did you mean \"token-lua\"?");
     let result = run_edited("kind = \"token-lua\"", "kind = \"our-own-way\"");
     assert!(result.stderr.contains("= hint: to define a custom lock"), "{}", result.stderr);
 }
@@ -57,7 +57,7 @@ fn unknown_lock_kind_lists_allowed_values_and_a_suggestion() {
 fn unknown_key_gets_a_suggestion() {
     let result = run_edited("ttl  = ", "tll  = ");
     assert_eq!((result.code, result.stdout.as_str()), (Some(2), ""));
-    assert!(result.stderr.ends_with("= hint: did you mean \"ttl\"?\n"), "{}", result.stderr);
+    assert!(result.stderr.contains("= hint: did you mean \"ttl\"?\n"), "{}", result.stderr);
 }
 
 #[test]

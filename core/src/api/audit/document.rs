@@ -24,9 +24,7 @@ impl AuditReport {
         let totals = Text::join_clauses([totals].into_iter().chain(counts([(unexamined, tr!("not examined"))])));
         doc.title(match (defects, unexamined) {
             (0, 0) => Tone::Warning.text(tr!("No defect in this log ({totals})", totals)),
-            (0, _) => {
-                Tone::Warning.text(tr!("Incomplete: no defect happened, but one may be possible ({totals})", totals))
-            }
+            (0, _) => Tone::Warning.text(tr!("Incomplete: no defect seen, but one may be possible ({totals})", totals)),
             _ => Tone::Error.text(tr!("Defects: {defects} ({totals})", defects, totals)),
         });
         doc.paragraph(self.log.description());

@@ -345,8 +345,8 @@ contended_percent = 50
             6 | percentiles = { p50 = "9ms", p99 = "120ms", p999 = "1.1s", maxx = "14s" }
               |                                                            ^^^^
               |
-              = allowed: min, max, p01 to p99; from p90, extra digits are decimals (p999 is 99.9%)
               = hint: did you mean "max"?
+              = allowed: min, max, p01 to p99; from p90, extra digits are decimals (p999 is 99.9%)
 
             error: "400d" is out of range
              --> our.toml:6:66
@@ -370,8 +370,8 @@ contended_percent = 50
             6 | percentiles = { p5 = "9ms", p99 = "120ms", p999 = "1.1s", max = "14s" }
               |                 ^^
               |
-              = allowed: min, max, p01 to p99; from p90, extra digits are decimals (p999 is 99.9%)
               = hint: did you mean "p50"?
+              = allowed: min, max, p01 to p99; from p90, extra digits are decimals (p999 is 99.9%)
 
             error: invalid percentile `p100`
              --> our.toml:6:17
@@ -407,8 +407,8 @@ contended_percent = 50
             10 | per_mouth = 0.5
                | ^^^^^^^^^
                |
-               = allowed: per_month, takes
                = hint: did you mean "per_month"?
+               = allowed: per_month, takes
 
             error: unknown key `puase`
              --> our.toml:4:2
@@ -416,8 +416,8 @@ contended_percent = 50
             4 | [puase]
               |  ^^^^^
               |
-              = allowed: title, source, pause, network, failover, restart, load
               = hint: did you mean "pause"?
+              = allowed: title, source, pause, network, failover, restart, load
 
             error: `log` conflicts with `percentiles`
              --> our.toml:7:1

@@ -42,6 +42,14 @@ impl Claim {
         Ok(Claim { statements: statements.collect::<Result<_, _>>()? })
     }
 
+    /// Returns the properties that the statements name.
+    pub fn properties(&self) -> impl Iterator<Item = Property> {
+        self.statements.iter().filter_map(|statement| match statement {
+            Statement::Violated(property) | Statement::Holds(property) => Some(*property),
+            Statement::Happens(_) | Statement::Never(_) => None,
+        })
+    }
+
     /// Returns whether every statement is true of a run.
     ///
     /// # Errors

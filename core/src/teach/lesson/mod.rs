@@ -1,45 +1,25 @@
 //! Lessons: a multiple-choice question, two runs and the key points.
 //!
-//! Each lesson is a Markdown file in `docs/lessons` or `docs/zh/lessons`, and its console blocks specify the runs. Each
-//! answer has a [`Claim`] in an HTML comment; checking the claims against the first run determines the correct answer.
+//! A lesson is a Markdown file whose console blocks specify the runs. A list item with a [`Cue`] in an HTML comment
+//! narrates one moment of a run. Each answer has a [`Claim`] in such a comment; checking the claims against the first
+//! run determines the correct answer.
 
 mod claim;
+mod cue;
 mod parse;
 
 pub use claim::{Claim, ClaimError};
+pub use cue::Cue;
 pub use parse::{LessonError, LessonErrorKind};
 
-/// The file stems of the lessons, in course order.
-pub const COURSE: &[&str] = &[
-    "01-setnx",
-    "02-setnx-and-expire",
-    "03-foreign-release",
-    "04-get-then-del",
-    "05-a-lease-is-not-a-mutex",
-    "06-check-then-act",
-    "07-the-watchdog",
-    "08-watchdog-limits",
-    "09-fencing",
-    "10-token-requirements",
-    "11-failover",
-    "12-redlock",
-    "13-redlock-pauses",
-    "14-redlock-clocks",
-    "15-zookeeper",
-    "16-database-locks",
-    "17-deadlock",
-    "18-do-you-need-a-lock",
-    "19-sentinel-and-cluster",
-];
-
-/// A lesson in one language.
+/// A lesson in one language. All texts are Markdown.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Lesson {
     /// The title.
     pub title: String,
-    /// The introduction, in Markdown.
-    pub introduction: String,
-    /// The question, in Markdown.
+    /// The narration of the first run up to the question.
+    pub lead_up: Vec<Narration>,
+    /// The question.
     pub question: String,
     /// The possible answers; at least two.
     pub answers: Vec<Answer>,
@@ -47,10 +27,19 @@ pub struct Lesson {
     pub reveal: Demo,
     /// A second run with one change, usually the fix.
     pub variation: Demo,
-    /// The key points, each in Markdown.
-    pub key_points: Vec<String>,
+    /// The key points, as a list.
+    pub key_points: String,
     /// Notes that are shown only to the teacher.
     pub teacher_notes: String,
+}
+
+/// A sentence about one moment of a run.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Narration {
+    /// The moment.
+    pub cue: Cue,
+    /// The sentence.
+    pub text: String,
 }
 
 /// One option of a multiple-choice question.
@@ -69,6 +58,14 @@ pub struct Demo {
     pub scenario: String,
     /// The name of a built-in lock.
     pub lock: String,
-    /// The commentary, in Markdown.
-    pub text: String,
+    /// Changes to the scenario, each as `KEY=VALUE`.
+    pub settings: Vec<String>,
+    /// The name of the change that this run makes, such as "Fix: add a lock".
+    pub action: Option<String>,
+    /// The paragraphs to read before the run starts.
+    pub introduction: Vec<String>,
+    /// The moments to stop at, in order.
+    pub narration: Vec<Narration>,
+    /// The commentary on the finished run.
+    pub conclusion: String,
 }

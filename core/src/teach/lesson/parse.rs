@@ -2,7 +2,7 @@
 
 use pulldown_cmark::{Event, HeadingLevel, Parser, Tag};
 
-use super::{Answer, Claim, ClaimError, Demo, Lesson};
+use super::{Answer, Claim, ClaimError, Cue, Demo, Lesson, Narration};
 use crate::i18n::Language;
 use crate::msg;
 
@@ -34,6 +34,9 @@ pub enum LessonErrorKind {
     /// There are fewer than two answers.
     #[error("expected at least two answers")]
     TooFewAnswers,
+    /// An item of a narration has no cue.
+    #[error("expected a moment after the sentence, such as `<!-- at A.read -->`")]
+    MissingCue,
     /// A run is missing.
     #[error("expected a console block with `locklab run SCENARIO --lock LOCK`")]
     MissingRun,
@@ -56,7 +59,7 @@ impl Lesson {
     /// Parses a lesson whose headings are in `language`.
     ///
     /// # Errors
-    /// Fails at the first missing heading, invalid answer or missing `locklab run` command.
+    /// Fails at the first missing heading, invalid list item or missing `locklab run` command.
     pub fn parse(text: &str, language: Language) -> Result<Lesson, LessonError> {
         let blocks = blocks(text);
         let [title @ Block { tag: Tag::Heading { level: HeadingLevel::H1, .. }, .. }, body @ ..] = &blocks[..] else {
@@ -72,14 +75,15 @@ impl Lesson {
             rest = &rest[end + 1..];
             Ok(section)
         });
+        let (introduction, question, answers) = (introduction?, question?, answers?.answers()?);
         Ok(Lesson {
             title: title.content().to_owned(),
-            introduction: prose(introduction?.blocks),
-            question: prose(question?.blocks),
-            answers: answers?.answers()?,
-            reveal: reveal?.demo()?,
+            lead_up: introduction.narration()?,
+            question: prose(question.blocks),
+            answers,
+            reveal: Demo { introduction: paragraphs(introduction.blocks), ..reveal?.demo()? },
             variation: variation?.demo()?,
-            key_points: key_points?.items().map(|item| item.content().to_owned()).collect(),
+            key_points: key_points?.items().map(|item| item.source).collect::<Vec<_>>().join("\n"),
             teacher_notes: prose(rest),
         })
     }
@@ -96,6 +100,12 @@ impl Block<'_> {
     /// Returns the source of a heading or list item without its marker.
     fn content(&self) -> &str {
         self.source.split_once(' ').map_or("", |(_, content)| content.trim())
+    }
+
+    /// Splits the content into its text and the HTML comment that ends it.
+    fn commented(&self) -> Option<(String, &str)> {
+        let (text, comment) = self.content().strip_suffix("-->")?.split_once("<!--")?;
+        Some((text.trim().to_owned(), comment))
     }
 }
 
@@ -114,10 +124,12 @@ fn blocks(text: &str) -> Vec<Block<'_>> {
     blocks
 }
 
-/// Returns the Markdown source of all blocks except code blocks.
+fn paragraphs(blocks: &[Block]) -> Vec<String> {
+    blocks.iter().filter(|block| block.tag == Tag::Paragraph).map(|block| block.source.to_owned()).collect()
+}
+
 fn prose(blocks: &[Block]) -> String {
-    let blocks = blocks.iter().filter(|block| !matches!(block.tag, Tag::CodeBlock(_)));
-    blocks.map(|block| block.source).collect::<Vec<_>>().join("\n\n")
+    paragraphs(blocks).join("\n\n")
 }
 
 /// The blocks between two headings.
@@ -135,10 +147,9 @@ impl Section<'_> {
     fn answers(&self) -> Result<Vec<Answer>, LessonError> {
         let answers = self.items().map(|item| {
             let error = |kind| LessonError { line: item.line, kind };
-            let parts = item.content().strip_suffix("-->").and_then(|content| content.split_once("<!--"));
-            let (text, claim) = parts.ok_or_else(|| error(LessonErrorKind::MissingClaim))?;
+            let (text, claim) = item.commented().ok_or_else(|| error(LessonErrorKind::MissingClaim))?;
             let claim = Claim::parse(claim).map_err(|cause| error(cause.into()))?;
-            Ok(Answer { text: text.trim().to_owned(), claim })
+            Ok(Answer { text, claim })
         });
         let answers: Vec<Answer> = answers.collect::<Result<_, _>>()?;
         if answers.len() < 2 {
@@ -147,10 +158,31 @@ impl Section<'_> {
         Ok(answers)
     }
 
+    fn narration(&self) -> Result<Vec<Narration>, LessonError> {
+        let narrate = |item: &Block| {
+            let narration = item.commented().and_then(|(text, cue)| Some(Narration { cue: Cue::parse(cue)?, text }));
+            narration.ok_or(LessonError { line: item.line, kind: LessonErrorKind::MissingCue })
+        };
+        self.items().map(narrate).collect()
+    }
+
     fn demo(&self) -> Result<Demo, LessonError> {
-        let mut lines = self.blocks.iter().flat_map(|block| block.source.lines());
-        let run = lines.find_map(|line| line.strip_prefix("locklab run ")?.split_once(" --lock "));
-        let (scenario, lock) = run.ok_or(LessonError { line: self.end_line, kind: LessonErrorKind::MissingRun })?;
-        Ok(Demo { scenario: scenario.trim().to_owned(), lock: lock.trim().to_owned(), text: prose(self.blocks) })
+        let run = self.blocks.iter().enumerate().find_map(|(index, block)| {
+            let arguments = block.source.lines().find_map(|line| line.strip_prefix("locklab run "))?;
+            Some((index, arguments.split_once(" --lock ")?))
+        });
+        let (index, (scenario, rest)) =
+            run.ok_or(LessonError { line: self.end_line, kind: LessonErrorKind::MissingRun })?;
+        let mut values = rest.split(" --set ").map(|value| value.trim().to_owned());
+        let heading = self.blocks.iter().find(|block| matches!(block.tag, Tag::Heading { .. }));
+        Ok(Demo {
+            scenario: scenario.trim().to_owned(),
+            lock: values.next().unwrap_or_default(),
+            settings: values.collect(),
+            action: heading.map(|heading| heading.content().to_owned()),
+            introduction: paragraphs(&self.blocks[..index]),
+            narration: self.narration()?,
+            conclusion: prose(&self.blocks[index..]),
+        })
     }
 }

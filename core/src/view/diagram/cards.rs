@@ -2,7 +2,7 @@
 
 use super::Diagram;
 use crate::explain::names::{self, clock_offset};
-use crate::history::{CellId, Machine, NodeRole};
+use crate::history::{CellId, Guard, Machine, NodeRole, ResourceKind};
 use crate::i18n::{Short, Text};
 use crate::time::Span;
 use crate::tr;
@@ -28,6 +28,8 @@ pub(super) enum Row {
     Blank,
     /// Alternative texts, longest first. The first that fits is drawn.
     Note(Tone, Vec<Text>),
+    /// The contents of a resource cell, with alternatives as in a note.
+    Value(Vec<Text>),
     /// A key, with a bar that drains with its TTL. `names` are alternatives, as in a note.
     Key {
         tone: Tone,
@@ -59,10 +61,9 @@ impl Diagram<'_> {
             rows[0] = Row::Note(Tone::Plain, vec![tr!("no keys")]);
         }
         rows.push(self.node_status(id, node));
-        let name = Text::same(names::node(self.header, id));
         Card {
             machine: Machine::Node(id),
-            name,
+            name: self.lane_name(LaneOwner::Node(id)),
             condition: if self.snapshot.is_down(id) { "stopped" } else { "running" },
             rows,
         }
@@ -74,6 +75,9 @@ impl Diagram<'_> {
         }
         if node.clock_offset != 0 {
             return clock_row(node.clock_offset);
+        }
+        if self.is_replaced_master(id) {
+            return Row::Note(Tone::Violation, vec![tr!("still a master"), tr!("old master")]);
         }
         let has_replicas = self.header.has_role(NodeRole::Replica);
         let contents = |node: &NodeSnapshot| -> Vec<_> {
@@ -87,16 +91,9 @@ impl Diagram<'_> {
                 }
                 Some(_) => vec![tr!("replica")],
                 None if self.snapshot.is_master(id) && has_replicas => vec![tr!("master")],
-                None if has_replicas && !self.is_sentinel(id) => {
-                    vec![tr!("former master"), tr!("replaced")]
-                }
                 None => Vec::new(),
             },
         )
-    }
-
-    fn is_sentinel(&self, id: NodeId) -> bool {
-        self.header.nodes[usize::from(id.0)].role == NodeRole::Sentinel
     }
 
     fn is_lock_key(&self, key: &str) -> bool {
@@ -125,7 +122,7 @@ impl Diagram<'_> {
                 (u128::from(left.0) * 100 / u128::from(full.0.max(1))).min(100) as i64,
             ),
             None if is_counter => (Text::default(), 0),
-            None => (tr!("state" => "no TTL"), 100),
+            None => (tr!("no expiry"), 100),
         };
         Row::Key {
             tone: owner.map_or(Tone::Plain, Tone::Client),
@@ -154,7 +151,10 @@ impl Diagram<'_> {
                 Row::Note(Tone::Violation, vec![tr!("no lease")])
             }
             _ if client.clock_offset != 0 => clock_row(client.clock_offset),
-            (_, true) => Row::Note(Tone::Plain, vec![tr!("has the lease"), tr!("holder")]),
+            (_, true) if client.belief == Belief::Waiting => {
+                Row::Note(Tone::Plain, vec![tr!("granted, not confirmed"), tr!("granted")])
+            }
+            (_, true) => Row::Note(Tone::Plain, vec![tr!("holds the lock"), tr!("holder")]),
             (_, false) => Row::Blank,
         };
         let name = names::client(self.header, id);
@@ -172,21 +172,31 @@ impl Diagram<'_> {
     }
 
     fn resource_card(&self) -> Card {
-        let cells = &self.header.resource.cells;
-        let rows = cells.iter().enumerate().map(|(index, name)| {
-            let Some(cell) = self.snapshot.cells.get(&CellId(index as u8)) else {
-                return Row::Note(Tone::Plain, vec![tr!("{name}: not accessed yet", name)]);
+        let resource = &self.header.resource;
+        let rows = resource.cells.iter().enumerate().map(|(index, name)| {
+            let cell = self.snapshot.cells.get(&CellId(index as u8));
+            let initial =
+                if resource.kind == ResourceKind::Register { String::new() } else { resource.initial.to_string() };
+            let value = value(cell.map_or(&initial, |cell| &cell.value));
+            let value = if resource.cells.len() > 1 { tr!("{name} = {value}", name, value) } else { value };
+            let checked = match resource.guard {
+                Guard::Fencing => cell.and_then(highest_token),
+                Guard::Version => Some(tr!("version {version}", version = cell.map_or(0, |cell| cell.version))),
+                Guard::None | Guard::Timestamp | Guard::UniqueKey | Guard::StateMachine => None,
             };
-            let value = value(&cell.value);
-            let detail = highest_token(cell).unwrap_or_else(|| tr!("version {version}", version = cell.version));
-            Row::Note(Tone::Plain, vec![tr!("{name} = {value} · {detail}", name, value, detail), detail])
+            let detailed = checked.map(|checked| tr!("{value} · {checked}", value, checked));
+            Row::Value(detailed.into_iter().chain([value]).collect())
         });
         Card {
             machine: Machine::Resource,
-            name: tr!("resource"),
+            name: self.lane_name(LaneOwner::Resource),
             condition: "running",
-            rows: fixed_rows(rows.collect(), cells.len()),
+            rows: fixed_rows(rows.collect(), resource.cells.len()),
         }
+    }
+
+    fn lane_name(&self, owner: LaneOwner) -> Text {
+        self.scene.lane_of(owner).map(|lane| self.scene.lanes[usize::from(lane.0)].name.clone()).unwrap_or_default()
     }
 }
 

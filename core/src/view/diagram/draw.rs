@@ -112,6 +112,9 @@ impl Painter {
                     let class = format!("note {}", tone_class(*tone));
                     self.text(&class, center, frame.y + 12, &self.choose(texts, frame.width + 4));
                 }
+                Row::Value(texts) => {
+                    self.text("note value", center, frame.y + 13, &self.choose(texts, frame.width * 3 / 4))
+                }
                 Row::Key { tone, names, ttl, percent_left } => {
                     let ttl = ttl.in_language(self.language);
                     self.out.open("g", &[("class", &format!("stored-key {}", tone_class(*tone)))]);

@@ -11,10 +11,10 @@ use std::collections::BTreeMap;
 
 use super::{Scene, Snapshot, Step};
 use crate::explain::names;
-use crate::history::Header;
+use crate::history::{Header, NodeRole};
 use crate::i18n::Text;
 use crate::tr;
-use crate::wire::ClientId;
+use crate::wire::{ClientId, NodeId};
 
 /// The machines of a run and the messages between them, at one instant.
 #[derive(Clone, Copy, Debug)]
@@ -48,6 +48,10 @@ impl Diagram<'_> {
         if self.header.untracked().is_some() {
             return tr!("The holder is unknown");
         }
+        let masters = self.rival_masters();
+        if !masters.is_empty() {
+            return tr!("Split brain: {masters} are masters", masters);
+        }
         let votes = self.votes();
         if !votes.is_empty() {
             let total = self.header.nodes.len() as u64;
@@ -65,9 +69,30 @@ impl Diagram<'_> {
         holders.sort_unstable();
         holders.dedup();
         match holders.is_empty() {
-            true => tr!("No client has a lease"),
-            false => tr!("Lease held by {holders}", holders),
+            true if !self.header.guarantees.exclusion => tr!("No lock"),
+            true => tr!("No client holds the lock"),
+            false => tr!("Lock held by {holders}", holders),
         }
+    }
+
+    /// Returns the names of the old and the new master if both are running, and nothing otherwise.
+    fn rival_masters(&self) -> Vec<String> {
+        let nodes = (0..=u8::MAX).map(NodeId).take(self.header.nodes.len());
+        let pair = nodes.filter(|id| self.is_replaced_master(*id)).find_map(|old| {
+            let new = self.snapshot.faults.master(old).filter(|new| !self.snapshot.is_down(*new))?;
+            Some([old, new].map(|id| names::node(self.header, id)))
+        });
+        pair.map(Vec::from).unwrap_or_default()
+    }
+
+    /// Returns whether a server still acts as the master after a failover.
+    fn is_replaced_master(&self, id: NodeId) -> bool {
+        let is_master = !self.snapshot.nodes[usize::from(id.0)].is_replica && !self.is_sentinel(id);
+        is_master && !self.snapshot.is_down(id) && self.snapshot.faults.master(id).is_some_and(|master| master != id)
+    }
+
+    fn is_sentinel(&self, id: NodeId) -> bool {
+        self.header.nodes[usize::from(id.0)].role == NodeRole::Sentinel
     }
 
     /// Counts the nodes that store each client's key, if the run has one lock and a quorum decides its holder.

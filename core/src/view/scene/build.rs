@@ -7,7 +7,7 @@ use super::lanes::{lane_of, lanes};
 use super::messages;
 use super::{
     Bar, BarKind, Element, Highlight, LaneId, LaneOwner, Mark, MarkKind, Point, Prominence, Scene, Tone, fan, fault,
-    fold,
+    fold, replication,
 };
 use crate::check::IneffectiveFault;
 use crate::history::{
@@ -74,6 +74,7 @@ impl<'h> Builder<'h> {
             marks: Vec::new(),
             exchanges: Vec::new(),
             fans: Vec::new(),
+            replications: Vec::new(),
             folds: Vec::new(),
             highlights,
             times: history.events.iter().map(|event| event.at).collect(),
@@ -102,6 +103,7 @@ impl<'h> Builder<'h> {
             bar.open = true;
         }
         fault::assign_rows(&mut self.scene);
+        self.scene.replications = replication::find(&self.scene, self.header);
         fan::group(&mut self.scene, self.history);
         fold::fold(&mut self.scene, self.history);
         highlight::anchor_to_events(&mut self.scene);

@@ -5,7 +5,7 @@ use super::messages;
 use super::{BarKind, Element, LaneOwner, MarkKind, Point, Prominence, Tone};
 use crate::explain::names;
 use crate::history::{ClientEvent, LeaveReason, LockEvent, LockFailure, Phase, Step};
-use crate::i18n::{Short, Text};
+use crate::i18n::{Rounded, Short, Text};
 use crate::time::Span;
 use crate::tr;
 use crate::wire::{ClientId, LockId};
@@ -31,7 +31,7 @@ impl Builder<'_> {
                         BarKind::Work,
                         tone,
                         point,
-                        tr!("work {duration}", duration),
+                        tr!("work {duration}", duration = Rounded(span)),
                         description,
                     );
                 }

@@ -171,7 +171,7 @@ impl Builder<'_> {
             return self.add_duplicate(LaneOwner::Resource, point, description);
         }
         (exchange.executed, exchange.outcome) = (Some(point), Some(effect.outcome.clone()));
-        if let (Some(token), false) = (token, effect.operation == Operation::Call) {
+        if let (Some(token), false) = (&token, effect.operation == Operation::Call) {
             exchange.request = tr!("{request_text} with token {token}", request_text = exchange.request, token);
         }
         if let ExchangeTarget::Write(outcome) = &mut exchange.target {
@@ -181,7 +181,11 @@ impl Builder<'_> {
             exchange.tone = Tone::Rejected;
         }
         exchange.reply = Some(reply_text);
-        exchange.label = messages::effect_label(effect.operation, &effect.outcome);
+        let label = messages::effect_label(effect.operation, &effect.outcome);
+        exchange.label = match token.filter(|_| effect.operation != Operation::Read) {
+            Some(token) => tr!("{label} (token {token})", label, token),
+            None => label,
+        };
         self.describe(index);
         Element::Exchange(index)
     }

@@ -103,8 +103,15 @@ impl Builder<'_> {
             if !matches!(change, KeyChange::Created | KeyChange::Changed) {
                 self.close(bar_key, point);
             } else if !self.open.contains_key(&bar_key) {
-                let label = Text::same(creator.map_or_else(String::new, |client| names::client(self.header, client)));
-                self.open(bar_key, owner, lock as u8, BarKind::Record, tone, point, label, description.clone());
+                let name = creator.map_or_else(String::new, |client| names::client(self.header, client));
+                // Only a master lets a client create a key, so this one does not know that it has been replaced.
+                let (kind, label) = match causing_exchange {
+                    Some(_) if self.faults.master(node).is_some_and(|master| master != node) => {
+                        (BarKind::Lease, tr!("{name}, from the old master", name))
+                    }
+                    _ => (BarKind::Record, Text::same(name)),
+                };
+                self.open(bar_key, owner, lock as u8, kind, tone, point, label, description.clone());
             }
         }
         match causing_exchange {

@@ -26,7 +26,7 @@ pub(super) fn lanes(history: &History) -> Vec<Lane> {
             let key = &lock.key;
             lanes.push(lane(
                 LaneOwner::Lock(LockId(index as u8)),
-                Text::same(key),
+                if header.locks.len() == 1 { tr!("lane" => "lock") } else { Text::same(key) },
                 tr!("The holder of {key}, according to a quorum of the nodes.", key),
             ));
         }
@@ -47,7 +47,8 @@ pub(super) fn lanes(history: &History) -> Vec<Lane> {
                 tr!("Server {name}, an independent node.", name)
             }
         };
-        lanes.push(lane(LaneOwner::Node(NodeId(index as u8)), Text::same(name), description));
+        let label = if node.role == NodeRole::Sentinel { tr!("lane" => "sentinels") } else { Text::same(name) };
+        lanes.push(lane(LaneOwner::Node(NodeId(index as u8)), label, description));
     }
     lanes.push(lane(LaneOwner::Resource, resource_name(header.resource.kind), describe_guard(header.resource.guard)));
     lanes

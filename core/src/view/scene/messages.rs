@@ -79,7 +79,7 @@ pub(super) fn effect_label(operation: Operation, outcome: &Outcome) -> Text {
         (Outcome::Accepted(result), Operation::Read) => {
             tr!("reads {value}", value = value(&result.value))
         }
-        (Outcome::Accepted(result), _) => tr!("now {value}", value = value(&result.value)),
+        (Outcome::Accepted(result), _) => tr!("writes {value}", value = value(&result.value)),
         (Outcome::Rejected { .. }, _) => tr!("rejected"),
         (Outcome::SoldOut, _) => tr!("sold out"),
     }

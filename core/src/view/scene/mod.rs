@@ -12,11 +12,13 @@ mod fold;
 mod grant;
 mod lanes;
 mod messages;
+mod replication;
 mod signature;
 
 pub use build::scene;
 pub use fan::Fan;
 pub(super) use messages::{loss, value};
+pub use replication::Replication;
 
 use crate::check::Property;
 use crate::history::{LossReason, Outcome, Phase};
@@ -43,6 +45,8 @@ pub struct Scene {
     pub exchanges: Vec<Exchange>,
     /// Requests that were sent to several nodes of a quorum.
     pub fans: Vec<Fan>,
+    /// Lock keys on their way from a master to its replicas.
+    pub replications: Vec<Replication>,
     /// Collapsed repetitions.
     pub folds: Vec<Fold>,
     /// Violations.
@@ -64,6 +68,7 @@ impl Scene {
         self.bars.iter().any(|bar| bar.lane == lane)
             || self.marks.iter().any(|mark| mark.lane == lane && mark.prominence > Prominence::Low)
             || self.exchanges.iter().any(|exchange| exchange.client == lane || exchange.server == lane)
+            || self.replications.iter().any(|replication| replication.target == lane)
             || self.folds.iter().any(|fold| fold.client == lane)
     }
 

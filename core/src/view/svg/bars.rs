@@ -6,7 +6,7 @@ use super::geometry::Rect;
 use super::labels::Priority;
 use super::layout::{LABEL_HEIGHT, LaneBounds};
 use super::{Renderer, tone_class};
-use crate::i18n::Short;
+use crate::i18n::Rounded;
 use crate::tr;
 use crate::view::{Bar, BarKind, Element, LaneId, Point};
 
@@ -46,9 +46,13 @@ impl Renderer<'_> {
         if bar.kind == BarKind::Work && !in_section {
             classes.push_str(" outside");
         }
+        self.show_from(bar.from);
         self.group(element, &classes, bar.from, bar.until);
-        self.bar_shape(bar, bounds, from, until);
+        self.bar_shape(bar, bounds, from, until.min(self.present_x()));
         self.out.close();
+        if matches!(bar.kind, BarKind::Paused | BarKind::Down) {
+            self.hatching.push(Rect { left: from, top: bounds.bars - 1, right: until, bottom: bounds.bars_end + 1 });
+        }
         self.bar_labels(bar, bounds, (from, until), in_section);
     }
 
@@ -67,7 +71,6 @@ impl Renderer<'_> {
                     "rect",
                     &[("x", &from), ("y", &top), ("width", &width), ("height", &height), ("rx", &4), ("fill", &hatch)],
                 );
-                self.hatching.push(Rect { left: from, top, right: until, bottom: top + height });
             }
             BarKind::Crashed => {
                 self.rect(from, bounds.middle - 6, width, 12, 0);
@@ -91,7 +94,8 @@ impl Renderer<'_> {
         rows.push(bounds.bar_top(bar.row) + (bounds.bar_height - LABEL_HEIGHT) / 2);
         self.label_within(priority, class, self.localize(&bar.label), range, &rows);
         if bar.kind == BarKind::Lease && !bar.open && !self.dense {
-            let held = tr!("held {span}", span = Short(bar.until.time.since(bar.from.time)));
+            self.show_from(bar.until);
+            let held = tr!("held {span}", span = Rounded(bar.until.time.since(bar.from.time)));
             self.label_within(Priority::Low, class, self.localize(&held), range, &rows);
         }
     }

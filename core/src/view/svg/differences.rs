@@ -2,6 +2,8 @@
 
 use super::Renderer;
 use super::geometry::Rect;
+use super::labels::Priority;
+use crate::tr;
 use crate::view::{Difference, Element, Exchange, LaneId};
 
 /// The marker's radius in pixels.
@@ -13,6 +15,9 @@ impl Renderer<'_> {
         let options = self.options;
         for difference in &options.differences {
             let Some((lane, x, y)) = self.marker_position(*difference) else { continue };
+            if self.options.present.is_some_and(|present| present.time < difference.at) {
+                continue;
+            }
             let right = self.layout.left + self.layout.width + RADIUS;
             if !self.is_visible(x, x) || self.is_merged("differs", (lane, lane), x, 2 * RADIUS + 2) {
                 continue;
@@ -21,6 +26,18 @@ impl Renderer<'_> {
             self.obstacles.add(Rect::around(x, y, RADIUS));
             self.difference_markers.push((x, y));
         }
+    }
+
+    /// Draws a labelled line across all lanes where the runs begin to differ.
+    pub(super) fn first_difference(&mut self) {
+        let has_come = |at: &_| self.options.present.is_none_or(|present| present.time >= *at);
+        let Some(at) = self.options.first_difference.filter(has_come) else { return };
+        let (x, top) = (self.x_at(at), self.layout.lanes.first().map_or(0, |bounds| bounds.top));
+        self.segment("first-difference", (x, top), (x, self.layout.axis));
+        let rows: Vec<i64> = self.layout.lanes.iter().flat_map(|bounds| bounds.label_rows()).collect();
+        let label = tr!("first difference");
+        self.is_future = false;
+        self.label_beside(Priority::Normal, "in-ink", self.localize(&label), x, &rows);
     }
 
     /// Draws the markers on top of everything else.

@@ -1,6 +1,6 @@
 //! Draws requests and replies as arrows. The arrows of a fan start at one point and share a label.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::Renderer;
 use super::geometry::Rect;
@@ -12,18 +12,31 @@ use crate::view::{Element, Exchange, ExchangeTarget, Tone};
 /// The distance in pixels from a server to a lost-message marker. Keeps the marker off other clients' lanes.
 const LOST_MARKER_OFFSET: i64 = 10;
 
+/// The number of simultaneous requests that one label names.
+const MAX_STACKED: usize = 3;
+
 impl Renderer<'_> {
     pub(super) fn exchanges(&mut self) {
         self.out.open("g", &[("class", &if self.dense { "exchanges dense" } else { "exchanges" })]);
         let scene = self.scene;
         let mut labelled_fans = BTreeSet::new();
+        // Requests that are drawn on top of each other share a label, which lists them in order.
+        let mut stacks: BTreeMap<_, Vec<&Exchange>> = BTreeMap::new();
         for (index, exchange) in scene.exchanges.iter().enumerate() {
             if self.may_be_visible(exchange.sent, exchange.last())
-                && let Some(ends) = self.exchange(Element::Exchange(index as u32), exchange)
+                && let Some((sent, executed)) = self.exchange(Element::Exchange(index as u32), exchange)
                 && exchange.fan.is_none_or(|fan| labelled_fans.insert(fan))
             {
-                self.exchange_label(exchange, ends);
+                let is_command = outcome(exchange).is_none();
+                let x = if is_command { sent } else { executed };
+                stacks.entry((exchange.client, is_command, x)).or_default().push(exchange);
             }
+        }
+        for (&(client, is_command, x), stack) in &stacks {
+            let key = |x| (client, is_command, x);
+            let previous = stacks.range(key(i64::MIN)..key(x)).next_back().map_or(i64::MIN, |((.., x), _)| *x);
+            let next = stacks.range(key(x + 1)..key(i64::MAX)).next().map_or(i64::MAX, |((.., x), _)| *x);
+            self.stack_label(stack, [previous, x, next]);
         }
         self.out.close();
     }
@@ -59,6 +72,7 @@ impl Renderer<'_> {
         }
         let unchanged = if exchange.fan.is_some() && !exchange.changed_key { " unchanged" } else { "" };
         let class = format!("exchange {}{unchanged}", self.lane_class(exchange.client));
+        self.show_from(exchange.anchor());
         self.group(element, &class, exchange.sent, exchange.last());
         match (exchange.executed, outcome(exchange)) {
             (None, _) if exchange.fan.is_some() => self.lost_request(sent, start, server.middle),
@@ -67,7 +81,14 @@ impl Renderer<'_> {
             (Some(_), Some(symbol)) => self.effect(symbol, (sent, start), (executed, end)),
         }
         if exchange.executed.is_some() {
+            let is_awaited = !self.has_happened(exchange.last());
+            if is_awaited {
+                self.out.open("g", &[("class", &"future")]);
+            }
             self.reply(exchange, executed, last, (start, end));
+            if is_awaited {
+                self.out.close();
+            }
         }
         self.out.close();
         Some((sent, executed))
@@ -94,37 +115,59 @@ impl Renderer<'_> {
     /// Draws a resource request and its result. Dense timelines omit the line.
     fn effect(&mut self, symbol: Symbol, from: (i64, i64), to: (i64, i64)) {
         if !self.dense {
-            self.line("access", from, to);
+            self.obstacles.add_faint_line((from, to));
+            self.segment("access", from, to);
         }
         self.obstacles.add(Rect::around(to.0, to.1, 8));
         self.effect_marker(symbol, to.0, to.1);
     }
 
-    /// Labels a command where it leaves the client, and a resource request where it arrives.
-    fn exchange_label(&mut self, exchange: &Exchange, (sent, executed): (i64, i64)) {
-        let (Some(client), Some(server)) = (self.layout.bounds(exchange.client), self.layout.bounds(exchange.server))
-        else {
+    /// Labels one client's commands where they leave it, or its resource requests where they arrive.
+    fn stack_label(&mut self, stack: &[&Exchange], positions: [i64; 3]) {
+        let (first, last) = (stack[0], stack[stack.len() - 1]);
+        let (Some(client), Some(server)) = (self.layout.bounds(first.client), self.layout.bounds(first.server)) else {
             return;
         };
-        let (class, label) = (self.lane_class(exchange.client), self.localize(&exchange.label));
-        if let Some(symbol) = outcome(exchange) {
-            let priority = if symbol == Symbol::Read { Priority::Normal } else { Priority::High };
-            let rows = [vec![server.middle_row()], server.label_rows()].concat();
-            return self.label_beside(priority, &class, label, executed, &rows);
+        let list = |mut parts: Vec<String>| {
+            parts.dedup();
+            if parts.len() > MAX_STACKED {
+                parts.splice(MAX_STACKED - 1..parts.len() - 1, ["…".to_owned()]);
+            }
+            parts.join(", ")
+        };
+        let mut texts = vec![list(stack.iter().map(|exchange| self.exchange_label(exchange)).collect())];
+        if stack.len() > 1 {
+            texts.push(list(stack.iter().map(|exchange| self.localize(&exchange.label).to_owned()).collect()));
+            texts.push(format!("…, {}", self.localize(&last.label)));
         }
-        let text = match (exchange.fan, &exchange.reply) {
+        let priority = stack.iter().map(|exchange| label_priority(exchange)).min().unwrap_or(Priority::Normal);
+        let rows = if outcome(first).is_some() {
+            [vec![server.middle_row()], server.label_rows()].concat()
+        } else {
+            let mut rows = client.label_rows();
+            rows.splice(1..1, self.layout.requests);
+            rows
+        };
+        self.show_from(last.anchor());
+        self.label_in_order(priority, &self.lane_class(first.client), &texts, positions, &rows);
+    }
+
+    fn exchange_label(&self, exchange: &Exchange) -> String {
+        let label = self.localize(&exchange.label);
+        match (exchange.fan, exchange.reply.as_ref().filter(|_| outcome(exchange).is_none())) {
             (Some(fan), _) => self.localize(&self.scene.fans[fan as usize].label).to_owned(),
             (None, Some(reply)) => format!("{label} → {}", truncate(self.localize(reply), 16)),
             (None, None) => label.to_owned(),
-        };
-        let priority = if exchange.changed_key || exchange.fan.is_some() { Priority::High } else { Priority::Normal };
-        let mut rows = client.label_rows();
-        rows.splice(1..1, self.layout.requests);
-        self.label_beside(priority, &class, &text, sent, &rows);
+        }
     }
 
+    /// Draws a line and keeps labels off it.
     fn line(&mut self, class: &str, from: (i64, i64), to: (i64, i64)) {
         self.obstacles.add_line((from, to));
+        self.segment(class, from, to);
+    }
+
+    pub(super) fn segment(&mut self, class: &str, from: (i64, i64), to: (i64, i64)) {
         self.out.leaf("line", &[("class", &class), ("x1", &from.0), ("y1", &from.1), ("x2", &to.0), ("y2", &to.1)]);
     }
 
@@ -137,9 +180,18 @@ impl Renderer<'_> {
     }
 
     /// Draws a lost-message marker and keeps labels off it.
-    fn lost(&mut self, x: i64, y: i64) {
+    pub(super) fn lost(&mut self, x: i64, y: i64) {
         self.obstacles.add(Rect::around(x, y, 5));
         self.lost_marker(x, y);
+    }
+}
+
+fn label_priority(exchange: &Exchange) -> Priority {
+    match outcome(exchange) {
+        Some(Symbol::Rejection) => Priority::Highest,
+        Some(Symbol::Write) => Priority::High,
+        None if exchange.changed_key || exchange.fan.is_some() => Priority::High,
+        _ => Priority::Normal,
     }
 }
 

@@ -66,8 +66,8 @@ impl Renderer<'_> {
 
     /// Returns a summary of the run and its violations for screen readers.
     fn summary(&self) -> String {
-        let violations: Vec<&str> =
-            self.scene.highlights.iter().map(|highlight| self.localize(&highlight.description)).collect();
+        let shown = self.scene.highlights.iter().filter(|_| self.options.present.is_none());
+        let violations: Vec<&str> = shown.map(|highlight| self.localize(&highlight.description)).collect();
         let end = self.scene.end;
         let count = self.scene.times.len() as u64;
         let overview =
@@ -149,7 +149,9 @@ impl Renderer<'_> {
                 continue;
             }
             self.out.leaf("line", &[("x1", &x), ("x2", &x), ("y1", &top), ("y2", &(bottom + 4))]);
-            self.out.text("text", &[("x", &x), ("y", &(bottom + 17))], &label);
+            if self.options.tick_labels {
+                self.out.text("text", &[("x", &x), ("y", &(bottom + 17))], &label);
+            }
             free_from = x + half + 8;
         }
         self.out.close();

@@ -46,6 +46,8 @@ pub(super) struct Obstacles {
     /// Bucketed by x coordinate.
     rects: BTreeMap<i64, Vec<Rect>>,
     lines: Vec<Line>,
+    /// Lines that a label may cover if it has no other place.
+    faint_lines: Vec<Line>,
 }
 
 impl Obstacles {
@@ -58,12 +60,20 @@ impl Obstacles {
         self.lines.push(line);
     }
 
-    /// Adds and returns the first candidate that touches no obstacle.
+    /// Like [`Obstacles::add_line`], for a line that matters less than a label.
+    pub fn add_faint_line(&mut self, line: Line) {
+        self.faint_lines.push(line);
+    }
+
+    /// Adds and returns the first candidate that touches no obstacle, or else the first that touches only faint lines.
     pub fn reserve_first(&mut self, candidates: impl IntoIterator<Item = Rect>) -> Option<Rect> {
-        let rect = candidates.into_iter().find(|rect| {
+        let mut free = candidates.into_iter().filter(|rect| {
             let mut nearby = self.rects.range(rect.buckets()).flat_map(|(_, rects)| rects);
             !nearby.any(|other| other.overlaps(rect)) && !self.lines.iter().any(|line| rect.is_crossed_by(*line))
-        })?;
+        });
+        let is_clear = |rect: &Rect| !self.faint_lines.iter().any(|line| rect.is_crossed_by(*line));
+        let first = free.next()?;
+        let rect = [first].into_iter().chain(free).find(is_clear).unwrap_or(first);
         self.add(rect);
         Some(rect)
     }

@@ -28,9 +28,11 @@ impl Renderer<'_> {
     fn highlight(&mut self, index: usize, highlight: &Highlight, caption: Option<&Caption>) {
         let start = highlight.start(self.scene);
         let (from, until) = self.extent(highlight);
-        if !self.is_visible(from, until) {
+        if !self.is_visible(from, until) || !self.has_happened(highlight.evident_at(self.scene)) {
             return;
         }
+        let is_over = self.options.present.is_none_or(|present| present.time >= highlight.until_in(self.scene));
+        let until = until.min(self.present_x()).max(from);
         let is_involved = |owner: LaneOwner| match owner {
             LaneOwner::Client(client) => highlight.clients.contains(&client),
             LaneOwner::Resource => highlight.involves_resource,
@@ -67,8 +69,17 @@ impl Renderer<'_> {
                 &[("class", &"shade"), ("x", &from), ("y", &bounds.top), ("width", &width), ("height", &height)],
             );
         }
-        if let Some(caption) = caption {
-            self.caption(caption, from, until);
+        match caption {
+            Some(caption) if is_over => self.caption(caption, from, until),
+            // The full caption would give away how long the violation lasts.
+            Some(caption) => {
+                let mut lines = vec![String::new(); caption.lines.len()];
+                lines[0] = self.localize(&highlight.property.violation()).to_owned();
+                self.caption(&Caption { lines, ..*caption }, from, until);
+            }
+            // A repetition has no room for a caption, and the shade of an instant is easy to miss.
+            None if until == from => lanes.iter().for_each(|bounds| self.pointer(from, bounds.top + 9)),
+            None => {}
         }
         self.out.close();
     }
@@ -82,8 +93,13 @@ impl Renderer<'_> {
             y += ROW_HEIGHT;
         }
         match until - from < 4 {
-            true => self.out.leaf("path", &[("class", &"pointer"), ("d", &format!("M{from},{} l-5,-9 h10 Z", y - 5))]),
+            true => self.pointer(from, y - 5),
             false => self.out.leaf("path", &[("d", &format!("M{from},{y} v-3 H{until} v3"))]),
         }
+    }
+
+    /// Draws a triangle that points down to `(x, y)`.
+    fn pointer(&mut self, x: i64, y: i64) {
+        self.out.leaf("path", &[("class", &"pointer"), ("d", &format!("M{x},{y} l-5,-9 h10 Z"))]);
     }
 }

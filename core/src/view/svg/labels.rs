@@ -1,4 +1,4 @@
-//! Places labels after all shapes are drawn, so that no label touches an arrow or another label.
+//! Places labels after all shapes are drawn, so that no label touches a command's arrow or another label.
 //!
 //! A label without a free position is omitted, leaving only the tooltip.
 
@@ -11,6 +11,8 @@ use super::layout::{LABEL_FONT_SIZE, LABEL_HEIGHT};
 pub(super) enum Priority {
     /// The label of a fault's bar. It has a background, so only it may be placed on hatching.
     Pill,
+    /// A rejection, which is often the point of the picture.
+    Highest,
     High,
     Normal,
     Low,
@@ -23,10 +25,16 @@ pub(super) struct Label {
     text: String,
     /// The possible positions, best first.
     candidates: Vec<Rect>,
+    /// Whether its element has not happened yet. It then only takes up space.
+    is_future: bool,
+    /// Whether it is inside an interval, and so has to wait until that has grown around it.
+    is_inside: bool,
+    /// Whether it is a shorter form of the previous label, for use if that has no place.
+    is_fallback: bool,
 }
 
 /// The distances at which a label is tried beside its anchor, in pixels. The larger ones clear a neighboring arrow.
-const GAPS: [i64; 4] = [7, 10, 14, 20];
+const GAPS: [i64; 6] = [7, 10, 14, 20, 28, 36];
 
 /// The padding on each side of a label with a background, in pixels.
 const PILL_PADDING: i64 = 6;
@@ -42,7 +50,25 @@ impl Renderer<'_> {
         let lefts = GAPS.map(|gap| x + gap).into_iter().chain(GAPS.map(|gap| x - gap - width));
         let lefts = lefts.filter(|left| *left >= first && left + width <= last);
         let positions = rows.iter().flat_map(|top| lefts.clone().map(move |left| (left, *top)));
-        self.request_label(priority, class, text, width, positions);
+        self.request_label(priority, class, text, (width, false), positions);
+    }
+
+    /// Like [`Self::label_beside`], for the first of several texts that fits. The label stays on its own side of the
+    /// `previous` and the `next` anchor, so that labels read in order.
+    pub(super) fn label_in_order(
+        &mut self,
+        priority: Priority,
+        class: &str,
+        texts: &[String],
+        [previous, x, next]: [i64; 3],
+        rows: &[i64],
+    ) {
+        let first = self.labels.len();
+        texts.iter().for_each(|text| self.label_beside(priority, class, text, x, rows));
+        for (index, label) in self.labels[first..].iter_mut().enumerate() {
+            label.is_fallback = index > 0;
+            label.candidates.retain(|rect| previous < rect.right && rect.left < next);
+        }
     }
 
     /// Requests a label anywhere within a horizontal range, as far left as possible.
@@ -58,7 +84,7 @@ impl Renderer<'_> {
         let (from, until) = self.clamp_to_viewport(range.0, range.1);
         let lefts = (from + 7..until - width).step_by(8);
         let positions = rows.iter().flat_map(|top| lefts.clone().map(move |left| (left, *top)));
-        self.request_label(priority, class, text, width, positions);
+        self.request_label(priority, class, text, (width, true), positions);
     }
 
     fn request_label(
@@ -66,14 +92,15 @@ impl Renderer<'_> {
         priority: Priority,
         class: &str,
         text: &str,
-        width: i64,
+        (width, is_inside): (i64, bool),
         positions: impl Iterator<Item = (i64, i64)>,
     ) {
         if !text.is_empty() {
             let candidates = positions
                 .map(|(left, top)| Rect { left, top, right: left + width, bottom: top + LABEL_HEIGHT })
                 .collect();
-            self.labels.push(Label { priority, class: class.to_owned(), text: text.to_owned(), candidates });
+            let (class, text, is_future) = (class.to_owned(), text.to_owned(), self.is_future);
+            self.labels.push(Label { priority, class, text, candidates, is_future, is_inside, is_fallback: false });
         }
     }
 
@@ -82,13 +109,22 @@ impl Renderer<'_> {
         let mut labels = std::mem::take(&mut self.labels);
         labels.sort_by_key(|label| label.priority);
         self.out.open("g", &[("class", &"labels")]);
-        for Label { priority, class, text, candidates } in labels {
+        let mut is_placed = false;
+        for Label { priority, class, text, candidates, is_future, is_inside, is_fallback } in labels {
+            if is_fallback && is_placed {
+                continue;
+            }
             if priority > Priority::Pill {
                 self.hatching.drain(..).for_each(|rect| self.obstacles.add(rect));
             }
-            let Some(rect) = self.obstacles.reserve_first(candidates) else { continue };
+            let place = self.obstacles.reserve_first(candidates);
+            is_placed = place.is_some();
+            let Some(rect) = place else { continue };
             // Keep a space between neighbors on a row.
             self.obstacles.add(Rect { left: rect.left - 4, right: rect.right + 4, ..rect });
+            if is_future || is_inside && rect.right > self.present_x() {
+                continue;
+            }
             let mut x = rect.left;
             if priority == Priority::Pill {
                 let (y, width, height) = (rect.top - 1, rect.right - x, LABEL_HEIGHT + 2);

@@ -22,6 +22,16 @@ const LANE_GAP: i64 = 3;
 /// With more lanes than this, there are fewer rows for labels.
 const MAX_ROOMY_LANES: usize = 6;
 
+/// The height of the lanes. Text has the same size in both.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub enum Spacing {
+    /// With room for every label.
+    #[default]
+    Roomy,
+    /// Low enough for two runs on five servers to share a small screen. More labels are left to the tooltips.
+    Compact,
+}
+
 /// The vertical extent of a lane.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct LaneBounds {
@@ -94,22 +104,27 @@ pub(super) fn layout(scene: &Scene, options: &Options, axis: &Axis) -> Layout {
     let mut y = captions_top + caption_rows * captions::ROW_HEIGHT + 2;
     let (mut lanes, mut requests) = (Vec::new(), None);
     for lane in &shown {
-        if requests.is_none() && matches!(owner(*lane), LaneOwner::Lock(_) | LaneOwner::Node(_)) {
+        let is_compact = options.spacing == Spacing::Compact;
+        if !is_compact && requests.is_none() && matches!(owner(*lane), LaneOwner::Lock(_) | LaneOwner::Node(_)) {
             requests = Some(y - LANE_GAP);
             y += ROW_HEIGHT - LANE_GAP;
         }
-        let bounds = lane_bounds(scene, *lane, y, shown.len() <= MAX_ROOMY_LANES);
-        y = bounds.bottom + LANE_GAP;
+        let bounds = lane_bounds(scene, *lane, y, options.spacing, shown.len() <= MAX_ROOMY_LANES);
+        y = bounds.bottom + if is_compact { BAR_GAP } else { LANE_GAP };
         lanes.push(bounds);
     }
     Layout { lanes, captions_top, caption_rows, requests, left, width, axis: y, legend: y + 25 }
 }
 
-fn lane_bounds(scene: &Scene, id: LaneId, top: i64, is_roomy: bool) -> LaneBounds {
+fn lane_bounds(scene: &Scene, id: LaneId, top: i64, spacing: Spacing, is_roomy: bool) -> LaneBounds {
     let lane = &scene.lanes[usize::from(id.0)];
     let labelled = scene.marks.iter().filter(|mark| mark.lane == id && mark.prominence == Prominence::High);
     let labels = labelled.filter(|mark| mark.kind != MarkKind::Recovery).take(3).count() as i64;
     let (above, bar_height, below) = match lane.owner {
+        LaneOwner::Faults if spacing == Spacing::Compact => (18, 3, 0),
+        LaneOwner::Client(_) if spacing == Spacing::Compact => (3, 17, 18),
+        LaneOwner::Lock(_) | LaneOwner::Node(_) if spacing == Spacing::Compact => (0, 15, 0),
+        LaneOwner::Resource if spacing == Spacing::Compact => (2, 12, 18),
         LaneOwner::Faults => (20 + (labels - 1).max(0) * ROW_HEIGHT, 3, 1),
         LaneOwner::Client(_) if is_roomy => (17, 22, 19),
         LaneOwner::Client(_) => (6, 20, 19),

@@ -5,7 +5,7 @@ use super::layout::{LABEL_FONT_SIZE, ROW_HEIGHT};
 use super::{Renderer, cross};
 use crate::i18n::Text;
 use crate::tr;
-use crate::view::{AxisMode, BarKind, Exchange, ExchangeTarget, Scene};
+use crate::view::{AxisMode, BarKind, ExchangeTarget, Point, Scene};
 
 /// The set of symbols that a legend lists.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -19,7 +19,7 @@ impl Symbols {
 
     /// Returns the symbols that `scene` uses.
     pub fn used_by(scene: &Scene) -> Symbols {
-        let used = (0..SYMBOLS.len()).filter(|index| is_used(SYMBOLS[*index], scene));
+        let used = (0..SYMBOLS.len()).filter(|index| is_used(SYMBOLS[*index], scene, |_| true));
         Symbols(used.fold(0, |symbols, index| symbols | 1 << index))
     }
 
@@ -70,18 +70,22 @@ const SYMBOLS: [Symbol; 15] = [
     Symbol::Difference,
 ];
 
-fn is_used(symbol: Symbol, scene: &Scene) -> bool {
-    let has_request = |target: ExchangeTarget| scene.exchanges.iter().any(|exchange| exchange.target == target);
+/// Returns whether the scene uses `symbol` at a point that has happened.
+fn is_used(symbol: Symbol, scene: &Scene, has_happened: impl Fn(Point) -> bool) -> bool {
+    let mut exchanges = scene.exchanges.iter().filter(|exchange| has_happened(exchange.anchor()));
+    let mut bars = scene.bars.iter().filter(|bar| has_happened(bar.from));
     match symbol {
-        Symbol::Bar(kind) => scene
-            .bars
-            .iter()
-            .any(|bar| bar.kind == kind && (bar.from.time < bar.until.time || kind == BarKind::Section)),
-        Symbol::Read => has_request(ExchangeTarget::Read),
-        Symbol::Write => has_request(ExchangeTarget::Write(Some(true))),
-        Symbol::Rejection => has_request(ExchangeTarget::Write(Some(false))),
-        Symbol::Lost => scene.exchanges.iter().any(Exchange::is_lost),
-        Symbol::Violation => !scene.highlights.is_empty(),
+        Symbol::Bar(kind) => {
+            bars.any(|bar| bar.kind == kind && (bar.from.time < bar.until.time || kind == BarKind::Section))
+        }
+        Symbol::Read => exchanges.any(|exchange| exchange.target == ExchangeTarget::Read),
+        Symbol::Write => exchanges.any(|exchange| exchange.target == ExchangeTarget::Write(Some(true))),
+        Symbol::Rejection => exchanges.any(|exchange| exchange.target == ExchangeTarget::Write(Some(false))),
+        Symbol::Lost => {
+            exchanges.any(|exchange| exchange.is_lost() && has_happened(exchange.last()))
+                || scene.replications.iter().any(|replication| replication.is_lost && has_happened(replication.until))
+        }
+        Symbol::Violation => scene.highlights.iter().any(|highlight| has_happened(highlight.evident_at(scene))),
         Symbol::Stretched | Symbol::Difference => false,
     }
 }
@@ -89,8 +93,8 @@ fn is_used(symbol: Symbol, scene: &Scene) -> bool {
 fn legend_label(symbol: Symbol) -> Text {
     match symbol {
         Symbol::Bar(BarKind::Section) => tr!("critical section"),
-        Symbol::Bar(BarKind::Lease) => tr!("lease (server's view)"),
-        Symbol::Bar(BarKind::Record) => tr!("copy of the lock key"),
+        Symbol::Bar(BarKind::Lease) => tr!("lock (server's view)"),
+        Symbol::Bar(BarKind::Record) => tr!("lock key on one server"),
         Symbol::Bar(BarKind::Waiting) => tr!("waiting"),
         Symbol::Bar(BarKind::Paused) => tr!("paused"),
         Symbol::Bar(BarKind::Down) => tr!("down"),
@@ -118,9 +122,14 @@ impl Renderer<'_> {
     }
 
     pub(super) fn legend(&mut self) {
-        let symbols = self.symbols();
+        // A symbol is explained when it first appears.
+        let is_awaited = |symbol| {
+            is_used(symbol, self.scene, |_| true) && !is_used(symbol, self.scene, |point| self.has_happened(point))
+        };
+        let symbols = self.symbols().iter().filter(|symbol| !is_awaited(*symbol));
+        let entries = self.legend_layout(symbols);
         self.out.open("g", &[("class", &"legend"), ("aria-hidden", &"true")]);
-        for (symbol, label, (x, y)) in self.legend_layout(symbols) {
+        for (symbol, label, (x, y)) in entries {
             self.symbol(symbol, x, y);
             self.out.text("text", &[("x", &(x + 26)), ("y", &(y + 11))], &label);
         }
@@ -128,12 +137,12 @@ impl Renderer<'_> {
     }
 
     /// Returns each symbol with its label and position, wrapping onto new rows as needed.
-    fn legend_layout(&self, symbols: Symbols) -> Vec<(Symbol, String, (i64, i64))> {
+    fn legend_layout(&self, symbols: impl Iterator<Item = Symbol>) -> Vec<(Symbol, String, (i64, i64))> {
         const LEFT: i64 = 12;
         let (mut x, mut y) = (LEFT, self.layout.legend);
         let position = |symbol: Symbol| {
             let label = self.localize(&legend_label(symbol)).to_owned();
-            let width = 26 + text_width(&label, LABEL_FONT_SIZE - 1);
+            let width = 26 + text_width(&label, LABEL_FONT_SIZE);
             if x + width > i64::from(self.options.width) && x > LEFT {
                 (x, y) = (LEFT, y + ROW_HEIGHT + 1);
             }
@@ -141,15 +150,15 @@ impl Renderer<'_> {
             x += width + 8;
             (symbol, label, position)
         };
-        symbols.iter().map(position).collect()
+        symbols.map(position).collect()
     }
 
     /// Returns the image height, including the legend.
     pub(super) fn height(&self) -> i64 {
-        match self.legend_layout(self.symbols()).last() {
+        match self.legend_layout(self.symbols().iter()).last() {
             Some((_, _, (_, y))) => y + ROW_HEIGHT + 2,
-            // Leave space for the tick labels.
-            None => self.layout.axis + 26,
+            None if self.options.tick_labels => self.layout.axis + 26,
+            None => self.layout.axis,
         }
     }
 

@@ -1,8 +1,11 @@
 //! Draws instantaneous events and folds.
 
+use std::collections::BTreeMap;
+
 use super::geometry::Rect;
 use super::labels::Priority;
-use super::{Renderer, cross, tone_class};
+use super::{Renderer, Spacing, cross, tone_class};
+use crate::time::Time;
 use crate::view::{Element, LaneId, Mark, MarkKind, Prominence};
 
 impl Renderer<'_> {
@@ -10,18 +13,42 @@ impl Renderer<'_> {
         self.out.open("g", &[("class", &"marks")]);
         let scene = self.scene;
 
+        let mut labels = self.fault_labels();
         for prominent in [true, false] {
             for (index, mark) in scene.marks.iter().enumerate() {
                 let is_drawn = mark.prominence > Prominence::Low && self.may_be_visible(mark.at, mark.at);
                 if is_drawn && (mark.prominence == Prominence::High) == prominent {
-                    self.mark(Element::Mark(index as u32), mark);
+                    let label = match mark.kind {
+                        MarkKind::Fault => labels.remove(&(mark.lane, mark.at.time)).unwrap_or_default(),
+                        _ => self.localize(&mark.label).to_owned(),
+                    };
+                    self.mark(Element::Mark(index as u32), mark, &label);
                 }
             }
         }
         self.out.close();
     }
 
-    fn mark(&mut self, element: Element, mark: &Mark) {
+    /// Returns one label for the faults of each instant. It does not repeat the words that they all start with.
+    fn fault_labels(&self) -> BTreeMap<(LaneId, Time), String> {
+        let mut labels: BTreeMap<_, Vec<&str>> = BTreeMap::new();
+        for mark in self.scene.marks.iter().filter(|mark| mark.kind == MarkKind::Fault) {
+            labels.entry((mark.lane, mark.at.time)).or_default().push(self.localize(&mark.label));
+        }
+        let join = |labels: Vec<&str>| {
+            let mut prefixes = labels[0].rmatch_indices(' ').map(|(end, _)| &labels[0][..=end]);
+            let shared =
+                prefixes.find(|prefix| labels.iter().all(|label| label.starts_with(prefix))).unwrap_or_default();
+            shared.to_owned() + &labels.iter().map(|label| &label[shared.len()..]).collect::<Vec<_>>().join(", ")
+        };
+        labels.into_iter().map(|(instant, labels)| (instant, join(labels))).collect()
+    }
+
+    fn mark(&mut self, element: Element, mark: &Mark, label: &str) {
+        // The end of its bar shows the end of a fault, which leaves the one row of labels to its start.
+        if self.options.spacing == Spacing::Compact && mark.kind == MarkKind::Recovery {
+            return;
+        }
         // In a dense timeline, the bar already shows the entry and exit.
         if self.dense && matches!(mark.kind, MarkKind::Entered | MarkKind::Left) {
             return;
@@ -33,6 +60,7 @@ impl Renderer<'_> {
             return;
         }
         let class = tone_class(mark.tone);
+        self.show_from(mark.at);
         self.group(element, &format!("mark {class}"), mark.at, mark.at);
         let top = bounds.bar_top(mark.row);
         let y = bounds.middle + top - bounds.bars;
@@ -49,9 +77,12 @@ impl Renderer<'_> {
             // Leave the row below a client's bar to its requests.
             _ => rows.reverse(),
         }
+        if rows.is_empty() {
+            rows.push(bounds.middle_row());
+        }
         let is_important = mark.prominence == Prominence::High && mark.kind != MarkKind::Recovery;
         let priority = if is_important { Priority::Normal } else { Priority::Low };
-        self.label_beside(priority, &class, self.localize(&mark.label), x, &rows);
+        self.label_beside(priority, &class, label, x, &rows);
     }
 
     fn marker(&mut self, kind: MarkKind, x: i64, y: i64, top: i64, bottom: i64) {
@@ -86,8 +117,10 @@ impl Renderer<'_> {
             }
             let (from, until) = self.clamp_to_rendered(from, until);
             let tone = self.lane_class(fold.client);
+            self.show_from(fold.from);
             self.group(Element::Fold(index as u32), &format!("fold {tone}"), fold.from, fold.until);
-            self.rule(from, until, bounds.bars_end + 2);
+            self.rule(from, until.min(self.present_x()), bounds.bars_end + 2);
+            self.show_from(fold.until);
             self.label_within(Priority::Low, &tone, self.localize(&fold.label), (from, until), &bounds.label_rows());
             self.out.close();
         }

@@ -16,6 +16,7 @@
 //! - With [`Hover::Title`], it also has `data-x` (pixels from the plot's left edge) and the event indices `data-first`
 //!   and `data-last`.
 //! - The last group, of class `cursor-group`, contains a hidden `cursor` line at the plot's left edge.
+//! - With [`Options::present`], what has not happened yet has the class `future`, which hides it.
 //! - With a [`Zoom`], content that scrolls is in groups of class `moving`, clipped to the plot.
 
 mod bars;
@@ -29,6 +30,8 @@ mod labels;
 mod layout;
 mod legend;
 mod marks;
+mod present;
+mod replications;
 #[cfg(test)]
 mod tests;
 mod zoom;
@@ -41,6 +44,7 @@ pub use self::geometry::text_width;
 use self::geometry::{Obstacles, Rect};
 use self::labels::Label;
 use self::layout::Layout;
+pub use self::layout::Spacing;
 pub use self::legend::Symbols;
 pub use self::zoom::Zoom;
 use crate::i18n::{Language, Text};
@@ -78,6 +82,14 @@ pub struct Options {
     pub legend: Option<Symbols>,
     /// The differences from another run to mark.
     pub differences: Vec<Difference>,
+    /// The earliest time at which the compared runs differ.
+    pub first_difference: Option<Time>,
+    /// Whether to label the time axis. Stacked timelines need that only once.
+    pub tick_labels: bool,
+    /// The height of the lanes.
+    pub spacing: Spacing,
+    /// The first point that has not happened yet, or `None` to show the whole run. It does not affect the layout.
+    pub present: Option<Point>,
 }
 
 impl Default for Options {
@@ -95,6 +107,10 @@ impl Default for Options {
             captions: true,
             legend: None,
             differences: Vec::new(),
+            first_difference: None,
+            tick_labels: true,
+            spacing: Spacing::Roomy,
+            present: None,
         }
     }
 }
@@ -173,6 +189,8 @@ struct Renderer<'s> {
     hatching: Vec<Rect>,
     /// The centers of the difference markers.
     difference_markers: Vec<(i64, i64)>,
+    /// Whether the shapes and labels being drawn belong to the future, which is laid out but not shown.
+    is_future: bool,
     /// Whether to omit details because the timeline is crowded.
     dense: bool,
     /// The rightmost pixel drawn for each kind of shape and pair of lanes.
@@ -193,6 +211,7 @@ impl<'s> Renderer<'s> {
             obstacles: Obstacles::default(),
             hatching: Vec::new(),
             difference_markers: Vec::new(),
+            is_future: false,
             dense: false,
             last_drawn: BTreeMap::new(),
         }
@@ -218,7 +237,9 @@ impl Renderer<'_> {
         if !self.dense {
             self.exchanges();
         }
+        self.replications();
         self.marks();
+        self.first_difference();
         self.close_plot();
         self.lane_names();
         self.open_plot();
@@ -267,7 +288,7 @@ impl Renderer<'_> {
     /// Opens an element's group and adds its tooltip.
     fn group(&mut self, element: Element, class: &str, first: Point, last: Point) {
         let id = format!("{}{element}", self.options.prefix);
-        let class = format!("element {class}");
+        let class = format!("element {class}{}", self.future_class());
         if self.options.hover == Hover::Page {
             return self.out.open_collapsible(&[("id", &id), ("class", &class), ("data-at", &first.time.0)]);
         }

@@ -3,6 +3,8 @@
 use anyhow::ensure;
 use locklab_e2e::{Appearance, By, ElementQueryable, Language, Page, Scheme, Size, visit};
 
+use crate::lessons::advance_to;
+
 const AXE: &str = include_str!("../../axe/axe.min.js");
 
 /// Runs all axe-core rules and returns one line per violation.
@@ -10,7 +12,9 @@ const RUN_AXE: &str = "return axe.run(document, { resultTypes: ['violations'] })
     result.violations.map((rule) => `${rule.id}: ${rule.nodes.map((node) => node.html.slice(0, 120)).join(' | ')}`))";
 
 pub async fn ensure_accessible(page: &Page<'_>, context: &str) -> anyhow::Result<()> {
-    page.execute(AXE, vec![]).await?;
+    if !page.execute("return 'axe' in window", vec![]).await?.convert::<bool>()? {
+        page.execute(AXE, vec![]).await?;
+    }
     let violations: Vec<String> = page.execute(RUN_AXE, vec![]).await?.convert()?;
     ensure!(violations.is_empty(), "{context}:\n{}", violations.join("\n"));
     Ok(())
@@ -37,6 +41,9 @@ fn run_view_passes_axe() -> anyhow::Result<()> {
             page.query(By::Css(".line-numbers .has-error")).first().await?;
             ensure_accessible(page, &format!("{}, everything open", appearance.name())).await?;
         }
+        page.open("").await?;
+        advance_to(page, ".answers").await?;
+        ensure_accessible(page, "a prediction").await?;
         page.open("#L1-broken").await?;
         page.query(By::Css(".notice")).first().await?;
         ensure_accessible(page, "a notice").await
@@ -55,18 +62,17 @@ fn lessons_and_game_pass_axe() -> anyhow::Result<()> {
             for (route, selector) in [
                 ("lessons", ".course li:last-child .muted:not(:empty)"),
                 ("lessons/01-setnx/notes", ".answer-key"),
-                ("lessons/01-setnx", ".quiz"),
+                ("tour/01-setnx/4", ".answers"),
                 ("game", ".game .course"),
                 ("game/token", ".fault-panel"),
             ] {
-                page.goto("about:blank").await?;
                 page.open(&format!("?lang={}#{route}", appearance.language.tag())).await?;
                 page.query(By::Css(selector)).first().await?;
                 ensure_accessible(page, &format!("{route}, {}", appearance.name())).await?;
-                if route == "lessons/01-setnx" {
-                    page.click(".answer input").await?;
-                    page.click("button.reveal").await?;
-                    page.query(By::Css(".timeline svg")).first().await?;
+                if route == "tour/01-setnx/4" {
+                    page.click(".answer").await?;
+                    page.click(".continue").await?;
+                    page.element(".findings .is-incorrect").await?;
                     ensure_accessible(page, &format!("{route} revealed, {}", appearance.name())).await?;
                 }
             }

@@ -31,15 +31,16 @@ fn the_scenario_filter_keeps_the_focus() -> anyhow::Result<()> {
 #[test]
 fn back_forward_and_reload_work_in_every_view() -> anyhow::Result<()> {
     // What to click, and an element that only the resulting page has among its neighbors.
-    const PATH: [(&str, &str); 12] = [
+    const PATH: [(&str, &str); 13] = [
         ("[data-stop=v1]", "[data-stop=v1][aria-current]"),
-        ("[data-stop=v2]", "main:has([data-stop=v2][aria-current]) .apply-fix"),
-        (".apply-fix", ".next-stop"),
+        ("[data-stop=v2]", "[data-stop=v2][aria-current]"),
+        (".to-workbench", ".workbench [data-lock=setnx-expire][aria-pressed=true]"),
+        ("[data-lock=set-nx-ex]", ".workbench [data-lock=set-nx-ex][aria-pressed=true]"),
         (".views a[href='#review']", ".examples [data-lock=set-nx-ex][aria-pressed=true]"),
         (".examples [data-lock=watchdog]", ".examples [data-lock=watchdog][aria-pressed=true]"),
         (".views a[href='#search']", ".fault-budget"),
         (".views a[href='#lessons']", ".lessons .course"),
-        (".course a", ".quiz"),
+        (".course a", ".narrator"),
         (".views a[href='#game']", ".game .course"),
         (".course a", ".fault-panel"),
         (".views a[href='#matrix']", ".matrix-card"),

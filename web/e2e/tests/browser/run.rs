@@ -1,11 +1,11 @@
 //! Selecting a scenario and a lock, and playing back the run.
 
-use std::time::Duration;
-
 use locklab_core::choices::Choices;
 use locklab_core::scenario::{Scenario, library};
 use locklab_core::{locks, sim};
 use locklab_e2e::{Appearance, By, ElementQueryable, Language, Page, Scheme, Size, visit};
+
+use crate::lessons::advance_to;
 
 /// Computes a run's digest natively.
 fn digest(scenario: &str, lock: &str) -> String {
@@ -25,18 +25,6 @@ const LEFT: &str = "\u{e012}";
 const RIGHT: &str = "\u{e014}";
 const HOME: &str = "\u{e011}";
 const END: &str = "\u{e010}";
-
-#[test]
-fn initial_playback_starts_at_the_first_step() -> anyhow::Result<()> {
-    visit(Appearance::default(), async |page| {
-        assert!(!page.text_of(".count").await?.starts_with("1 /"));
-        page.click(".control.play").await?;
-        let count = page.text_of(".count").await?;
-        let step: usize = count.split(' ').next().unwrap_or_default().parse()?;
-        assert!(step <= 4, "{count}");
-        page.ensure_clean_console().await
-    })
-}
 
 #[test]
 fn browser_digests_match_native_digests() -> anyhow::Result<()> {
@@ -135,33 +123,23 @@ fn the_slider_and_timeline_move_the_cursor() -> anyhow::Result<()> {
 }
 
 #[test]
-fn playback_continues_until_paused() -> anyhow::Result<()> {
-    visit(Appearance::default(), async |page| {
-        page.click(".control.first").await?;
-        page.click(".control.play").await?;
-        page.query(By::Css(".count")).with_text("3 / 24").first().await?;
-        page.click(".control.play").await?;
-        let stopped = page.element(".timeline .cursor").await?.attr("style").await?;
-        page.click("button.language").await?;
-        page.click("button.language").await?;
-        assert_eq!(page.element(".timeline .cursor").await?.attr("style").await?, stopped);
-        Ok(())
-    })
-}
-
-#[test]
-fn playback_speed_is_adjustable() -> anyhow::Result<()> {
+fn play_unfolds_the_run_from_the_start_and_asks_for_a_prediction() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
         page.click("select.speed option[value='4×']").await?;
-        page.click(".control.first").await?;
         page.click(".control.play").await?;
-        // Playback takes about half a minute at normal speed.
-        page.query(By::Css(".count"))
-            .with_text("24 / 24")
-            .wait(Duration::from_secs(15), Duration::from_millis(50))
-            .first()
-            .await?;
-        Ok(())
+        for sentence in ["A enters the critical section.", "A is paused for 15s.", "A's lease expires."] {
+            page.query(By::Css(".narrator:not(.is-moving) .prose")).with_text(sentence).first().await?;
+            let stage = page.text_of(".stage").await?;
+            assert!(!stage.contains("corrupted") && !stage.contains("writes"), "{stage}");
+            press(page, " ").await?;
+        }
+        advance_to(page, ".answers").await?;
+        page.click(".answer:last-child").await?;
+        advance_to(page, ".outcome").await?;
+        assert!(page.text_of(".findings").await?.contains("You were right"));
+        page.click(".continue").await?;
+        page.element(".stage .verdict-error").await?;
+        page.ensure_clean_console().await
     })
 }
 
@@ -191,7 +169,7 @@ fn switching_language_keeps_the_cursor() -> anyhow::Result<()> {
         page.query(By::Css("html[lang=zh]")).first().await?;
         assert_eq!(page.text_of(".intro h2").await?, "GC 暂停超过租约");
         assert!(page.text_of(".outcome").await?.contains("数据已损坏"));
-        assert!(page.text_of(".timeline svg").await?.contains("租约（服务端视角）"));
+        assert!(page.text_of(".timeline svg").await?.contains("锁（服务端视角）"));
         assert!(page.text_of(".diagram").await?.contains("在临界区内"));
         assert_eq!(page.text_of(".count").await?, count);
         page.wait_for_digest(digest("expiry/gc-pause", "token-lua")).await
@@ -202,7 +180,7 @@ fn switching_language_keeps_the_cursor() -> anyhow::Result<()> {
 fn the_chinese_timeline_uses_chinese_time_units() -> anyhow::Result<()> {
     visit(Appearance { language: Language::Chinese, ..Appearance::default() }, async |page| {
         let labels = page.text_of(".timeline svg").await?;
-        assert!(labels.contains("6.999 秒") && labels.contains("16 秒"), "{labels}");
+        assert!(labels.contains("持续 7 秒") && labels.contains("16 秒"), "{labels}");
         let is_latin = |word: &str| word.strip_suffix('s').is_some_and(|digits| digits.parse::<f64>().is_ok());
         assert!(!labels.split_whitespace().any(is_latin), "{labels}");
         let state = page.text_of(".diagram").await?;

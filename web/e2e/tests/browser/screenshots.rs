@@ -1,9 +1,10 @@
 //! Generates the screenshots for the README and docs. Run with `cargo xtask screenshots`.
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::process::Command;
 
-use anyhow::Context;
+use anyhow::{Context, ensure};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use locklab_e2e::{Appearance, By, ElementQueryable, Language, Page, Scheme, Size, visit};
 use serde_json::{Value, json};
@@ -13,7 +14,15 @@ struct Screenshot(&'static str, Size, Scheme, &'static str, &'static [&'static s
 
 const SCREENSHOTS: [Screenshot; 11] = [
     Screenshot("page", Size::Desktop, Scheme::Light, "", &[], ".timeline svg", "body"),
-    Screenshot("dark", Size::Desktop, Scheme::Dark, "", &["[data-stop=Redlock]"], ".timeline svg", "body"),
+    Screenshot(
+        "dark",
+        Size::Desktop,
+        Scheme::Dark,
+        "",
+        &[".browse-button", "[data-name='tour/redlock']"],
+        ".timeline svg",
+        "body",
+    ),
     Screenshot("phone", Size::Phone, Scheme::Light, "", &[], ".timeline svg", "body"),
     Screenshot(
         "compare",
@@ -35,27 +44,30 @@ const SCREENSHOTS: [Screenshot; 11] = [
         "body",
     ),
     Screenshot("review", Size::Desktop, Scheme::Light, "#review", &["button.start"], ".finding", "body"),
-    Screenshot("lesson", Size::Desktop, Scheme::Light, "#lessons/01-setnx", &[], ".quiz", "body"),
+    Screenshot("lesson", Size::Desktop, Scheme::Light, "#tour/03-foreign-release/5", &[], ".answers", "body"),
     Screenshot(
         "teacher",
         Size::Projector,
         Scheme::Light,
-        "#lessons/05-a-lease-is-not-a-mutex",
-        &[".answer input", "button.reveal", "button.enlarge"],
+        "#tour/09-fencing/7",
+        &["button.enlarge"],
         ".timeline svg",
-        ".timeline-card",
+        "body",
     ),
     Screenshot("game", Size::Desktop, Scheme::Light, "#game/token", &[], ".fault-panel", "body"),
     Screenshot("embed", Size::Phone, Scheme::Dark, "?embed", &[], "main.embed .timeline svg", "body"),
 ];
 
+fn picture(name: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../../docs/pictures/{name}.webp"))
+}
+
 /// Saves the viewport as WebP, which is about a third of the size of PNG.
 async fn save(page: &Page<'_>, name: &str) -> anyhow::Result<()> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/pictures");
     let options = json!({ "format": "webp", "quality": 88 });
     let response = page.browser().driver().cdp().send_raw("Page.captureScreenshot", options).await?;
     let encoded = response.get("data").and_then(Value::as_str).context("the browser returned no image")?;
-    Ok(fs::write(folder.join(format!("{name}.webp")), BASE64_STANDARD.decode(encoded)?)?)
+    Ok(fs::write(picture(name), BASE64_STANDARD.decode(encoded)?)?)
 }
 
 #[test]
@@ -82,6 +94,43 @@ fn capture() -> anyhow::Result<()> {
                 page.execute(show, vec![top.into()]).await?;
                 save(page, &name).await?;
             }
+        }
+        Ok(())
+    })
+}
+
+/// Moves the time slider of a lesson to this many thousandths of the run.
+const SEEK: &str = "const slider = document.querySelector('.time-slider');
+    slider.value = Math.floor(slider.max * arguments[0] / 1000);
+    slider.dispatchEvent(new Event('input', { bubbles: true }));";
+
+/// Records the first run of the lesson on the GC pause. It lingers wherever the sentence changes.
+#[test]
+#[ignore = "overwrites docs/pictures; run with cargo xtask screenshots"]
+fn animate() -> anyhow::Result<()> {
+    let frames = tempfile::tempdir()?;
+    visit(Appearance::default(), async |page| {
+        page.browser().resize(1_100, 660).await?;
+        for language in Language::ALL {
+            page.open(&format!("?lang={}#lessons/05-a-lease-is-not-a-mutex", language.tag())).await?;
+            let mut encoder = Command::new("img2webp");
+            encoder.args(["-min_size", "-loop", "0"]);
+            let mut previous = String::new();
+            for position in (60..=1_000).step_by(20) {
+                page.execute(SEEK, vec![position.into()]).await?;
+                let sentence = page.text_of(".slide").await?;
+                let millis = match (position, sentence == previous) {
+                    (1_000, _) => "5000",
+                    (_, false) => "2200",
+                    (_, true) => "80",
+                };
+                let frame = frames.path().join(format!("{position}.png"));
+                fs::write(&frame, page.element("main").await?.screenshot_as_png().await?)?;
+                encoder.args(["-d", millis]).arg(frame);
+                previous = sentence;
+            }
+            let status = encoder.arg("-o").arg(picture(&format!("gc-pause-{}", language.tag()))).status()?;
+            ensure!(status.success(), "img2webp failed");
         }
         Ok(())
     })

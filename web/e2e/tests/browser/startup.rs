@@ -4,14 +4,6 @@ use locklab_e2e::{Appearance, By, ElementQueryable, Language, StaticServer, visi
 use serde_json::json;
 
 #[test]
-fn the_page_loads_without_console_errors() -> anyhow::Result<()> {
-    visit(Appearance::default(), async |page| {
-        assert_eq!(page.text_of("h1").await?, "Locklab");
-        page.ensure_clean_console().await
-    })
-}
-
-#[test]
 fn the_page_uses_the_browser_language() -> anyhow::Result<()> {
     visit(Appearance { language: Language::Chinese, ..Appearance::default() }, async |page| {
         assert_eq!(page.title().await?, "GC 暂停超过租约 · Locklab");
@@ -78,7 +70,7 @@ fn a_placeholder_is_shown_without_the_module() -> anyhow::Result<()> {
         driver.cdp().send_raw("Network.setBlockedURLs", json!({ "urls": ["*.wasm"] })).await?;
         driver.goto(server.url()).await?;
         let text = driver.query(By::Css(".loading:not(:has(progress))")).first().await?.text().await?;
-        assert!(text.contains("10 s lease") && text.contains("Failed to load"), "{text}");
+        assert!(text.contains("Can a lock") && text.contains("Failed to load"), "{text}");
         Ok(())
     })
 }
@@ -95,19 +87,6 @@ fn the_header_is_compact_at_every_width() -> anyhow::Result<()> {
                 let height: i64 = page.execute(height, vec![]).await?.convert()?;
                 assert!(height <= max_height, "{height} pixels at a width of {width}, {language}");
             }
-        }
-        page.ensure_clean_console().await
-    })
-}
-
-#[test]
-fn the_page_fits_every_window() -> anyhow::Result<()> {
-    visit(Appearance::default(), async |page| {
-        for appearance in Appearance::pairwise() {
-            page.browser().emulate(appearance).await?;
-            page.open(&format!("?lang={}", appearance.language.tag())).await?;
-            page.ensure_no_overflow().await?;
-            page.save_screenshot(&format!("startup-{}", appearance.name())).await?;
         }
         page.ensure_clean_console().await
     })

@@ -1,7 +1,6 @@
-//! The one-screen layout and the main story.
+//! The one-screen layout, alone and side by side.
 
 use anyhow::ensure;
-use locklab_core::teach::story::STORY;
 use locklab_e2e::{Appearance, By, ElementQueryable, Language, Page, Scheme, Size, visit};
 use serde_json::json;
 
@@ -19,7 +18,12 @@ const OVERLAPS: &str = "const texts = [...document.querySelectorAll('.timeline [
     return texts.flatMap(([text, a], index) =>
         texts.slice(0, index).filter(([, b]) => overlap(a, b)).map(([other]) => `${text} / ${other}`))";
 
-const ON_EVERY_SCREEN: [&str; 5] = [".story", ".outcome", ".timeline svg", ".control.play", ".step-description"];
+/// Returns the texts of the timelines that are less than 12 pixels high on the screen.
+const SMALL: &str = "return [...document.querySelectorAll('.timeline [role=img] text')]
+    .filter((text) => parseFloat(getComputedStyle(text).fontSize) * text.getScreenCTM().a < 11.95)
+    .map((text) => text.textContent)";
+
+const ON_EVERY_SCREEN: [&str; 5] = [".tour", ".outcome", ".timeline svg", ".control.play", ".step-description"];
 const ON_WIDE_SCREENS: [&str; 6] = ["body", ".parameters", ".tabs", ".diagram", ".lock-source", ".share-button"];
 
 /// Fails unless the elements are entirely visible without scrolling.
@@ -33,32 +37,42 @@ async fn ensure_one_screen(page: &Page<'_>, size: Size, context: &str) -> anyhow
     let excess = "scrollTo(0, 0); return document.documentElement.scrollHeight - innerHeight";
     let excess: i64 = page.execute(excess, vec![]).await?.convert()?;
     ensure_in_viewport(page, &ON_EVERY_SCREEN, context).await?;
-    ensure_in_viewport(page, &[".narration .question", ".narration .primary"], context).await?;
     if size != Size::Phone {
         ensure!(excess <= 0, "{context}: the page scrolls by {excess} pixels");
         ensure_in_viewport(page, &ON_WIDE_SCREENS, context).await?;
     }
-    let overlaps: Vec<String> = page.execute(OVERLAPS, vec![]).await?.convert()?;
-    ensure!(overlaps.is_empty(), "{context}: {overlaps:?}");
+    ensure_legible(page, context).await
+}
+
+/// Fails if a text of the pictures overlaps another or is too small, or if the page is wider than its window.
+pub async fn ensure_legible(page: &Page<'_>, context: &str) -> anyhow::Result<()> {
+    for script in [OVERLAPS, SMALL] {
+        let texts: Vec<String> = page.execute(script, vec![]).await?.convert()?;
+        ensure!(texts.is_empty(), "{context}: {texts:?}");
+    }
     page.ensure_no_overflow().await
 }
 
+async fn select_scenario(page: &Page<'_>, name: &str) -> anyhow::Result<()> {
+    page.click(".browse-button").await?;
+    page.click(&format!("button[data-name='{name}']")).await
+}
+
 #[test]
-fn every_stop_and_its_fix_fit_one_screen() -> anyhow::Result<()> {
+fn the_workbench_fits_one_screen() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
-        for size in [Size::Desktop, Size::Projector, Size::Phone] {
-            for (language, scheme) in [(Language::English, Scheme::Light), (Language::Chinese, Scheme::Dark)] {
-                let appearance = Appearance { size, scheme, language };
-                page.browser().emulate(appearance).await?;
-                page.open(&format!("?lang={}", language.tag())).await?;
-                for stop in STORY.iter() {
-                    let context = format!("{}, {}", stop.name.english(), appearance.name());
-                    page.click(&format!("[data-stop='{}']", stop.name.english())).await?;
-                    ensure_one_screen(page, size, &context).await?;
-                    if let Some(fix) = &stop.fix {
-                        page.click(".apply-fix").await?;
-                        page.element(&format!("[data-lock={}][aria-pressed=true]", fix.lock)).await?;
-                        ensure_one_screen(page, size, &format!("{context}, fixed")).await?;
+        for (size, language) in
+            [(Size::Desktop, Language::English), (Size::Projector, Language::Chinese), (Size::Phone, Language::English)]
+        {
+            page.browser().emulate(Appearance { size, scheme: Scheme::Light, language }).await?;
+            page.open(&format!("?lang={}", language.tag())).await?;
+            ensure_one_screen(page, size, &format!("{size:?}")).await?;
+            for name in ["tour/late-release", "tour/redlock", "sentinel/split-brain"] {
+                select_scenario(page, name).await?;
+                match size {
+                    Size::Phone => ensure_legible(page, name).await?,
+                    Size::Desktop | Size::Projector => {
+                        ensure_one_screen(page, size, &format!("{name}, {size:?}")).await?
                     }
                 }
             }
@@ -68,9 +82,27 @@ fn every_stop_and_its_fix_fit_one_screen() -> anyhow::Result<()> {
 }
 
 #[test]
+fn two_locks_side_by_side_fit_a_projector() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
+        for language in Language::ALL {
+            page.open(&format!("?lang={}", language.tag())).await?;
+            for (name, lock) in [("expiry/gc-pause", "fenced"), ("tour/redlock", "redsync")] {
+                select_scenario(page, name).await?;
+                page.click(&format!("select.compare option[value={lock}]")).await?;
+                page.element(".timeline ~ .timeline .first-difference").await?;
+                ensure_in_viewport(page, &[".compared", ".timeline ~ .timeline svg", ".control.play"], name).await?;
+                ensure_legible(page, name).await?;
+                assert!(page.find_all(By::Css(".timeline:has(~ .timeline) .axis text")).await?.is_empty());
+            }
+        }
+        page.ensure_clean_console().await
+    })
+}
+
+#[test]
 fn the_timeline_stays_in_view_beside_every_panel() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
-        page.click("[data-stop=Redlock]").await?;
+        select_scenario(page, "redlock/clock-jump-on-one-node").await?;
         for panel in ["explanation", "editor", "state"] {
             page.show_panel(panel).await?;
             let selectors = [".timeline svg", ".panel:not([hidden])", "[data-key='fault.2.step']"];

@@ -6,6 +6,7 @@ use locklab_core::teach::game::{Attempt, AttemptError, LEVELS, Level};
 use yew::{Callback, Html, Properties, classes, component, html, use_effect_with, use_memo};
 
 use crate::browser;
+use crate::components::machine_state::MachineState;
 use crate::components::playback::Playback;
 use crate::components::prose::typeset;
 use crate::components::run::{Code, Explanation, fault_description};
@@ -51,7 +52,8 @@ pub fn LevelView(properties: &LevelProperties) -> Html {
                 </p>
             </section>
             <section class="card timeline-card" aria-label={messages.timeline}>
-                <Playback state={state.clone()} dispatch={dispatch.clone()} />
+                <div><Playback state={state.clone()} dispatch={dispatch.clone()} /></div>
+                <MachineState {language} loaded={loaded.clone()} cursor={cursor.clone()} />
             </section>
             <div class="state-panels">
                 <section class="card fault-panel">

@@ -1,36 +1,65 @@
 //! The lessons view: the list, a lesson or the teacher's notes.
 
-mod lesson;
 mod list;
 mod notes;
 
 use yew::{Callback, Html, classes, html};
 
-use self::lesson::LessonView;
 use self::list::list;
 use self::notes::notes;
-use super::run::error_message;
+use super::machine_state::MachineState;
+use super::narrator::narrator;
+use super::playback::Playback;
+use super::tour;
 use crate::messages::messages;
-use crate::state::{Action, State};
+use crate::state::{Action, Chapter, LessonAction, State};
 
 pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
-    let lessons = &state.lessons;
-    let messages = messages(state.language);
-    let Some(lesson) = lessons.lesson else {
-        return html! { <main key="lessons" class="lessons">{ list(state.language, lessons) }</main> };
-    };
+    let language = state.language;
+    match (state.lessons.chapter.zip(state.presentation.as_ref()), state.lessons.notes) {
+        (None, _) => html! { <main key="lessons" class="lessons">{ list(language) }</main> },
+        (Some((chapter, shown)), Some(stage)) => {
+            html! { <main key="notes" class="lessons">{ notes(language, chapter, &shown.deck, stage) }</main> }
+        }
+        (Some((chapter, _)), None) => lesson(state, chapter, dispatch),
+    }
+}
+
+/// Renders a lesson on one screen: the slide's text above the timeline and the state diagram.
+fn lesson(state: &State, chapter: &Chapter, dispatch: &Callback<Action>) -> Html {
+    let (language, lessons) = (state.language, &state.lessons);
+    let messages = messages(language);
     html! {
-        <main key="lesson" class={classes!("lessons", lessons.uses_large_text.then_some("large"))}>
-            { match lessons.current(state.language) {
-                None => match lessons.error(state.language) {
-                    Some(error) => html! { <div role="alert">{ error_message(error, state.language) }</div> },
-                    None => html! { <p class="muted" role="status">{ messages.loading }</p> },
-                },
-                Some(content) if lessons.shows_notes => notes(state.language, lesson, content, lessons.stage),
-                Some(content) => html! {
-                    <LessonView state={state.clone()} {lesson} content={content.clone()} dispatch={dispatch.clone()} />
-                },
-            } }
+        <main key="lesson" class={classes!("lesson", lessons.uses_large_text.then_some("large"))}>
+            <div class="lesson-nav">
+                if lessons.is_tour {
+                    { tour::stops(Some(chapter.stem), language) }
+                } else {
+                    <a class="all-lessons" href="#lessons">{ messages.all_lessons }</a>
+                }
+                <a class="to-workbench" href={format!("#{}", state.run_route().unwrap_or_default())}>
+                    { if lessons.is_tour { messages.skip_tour } else { messages.open_timeline } }
+                </a>
+            </div>
+            <div class="card lesson-text">
+                <div class="lesson-title">
+                    <h2>{ &chapter.lesson(language).title }</h2>
+                    <button type="button" class="enlarge" aria-pressed={lessons.uses_large_text.to_string()}
+                        onclick={dispatch.reform(|_| Action::Lesson(LessonAction::ToggleLargeText))}>
+                        { messages.enlarge }
+                    </button>
+                    <a class="notes-link" href={format!("#lessons/{}/notes", chapter.stem)} target="_blank" rel="noopener">
+                        { messages.teachers_notes }
+                    </a>
+                </div>
+                { narrator(state, dispatch) }
+            </div>
+            <section class="card stage" aria-label={messages.timeline}>
+                <Playback state={state.clone()} dispatch={dispatch.clone()} />
+            </section>
+            <div class="card lesson-diagram">
+                <MachineState {language} loaded={state.loaded.clone()} cursor={state.cursor.clone()} />
+            </div>
         </main>
     }
 }

@@ -10,9 +10,10 @@ use yew::{Callback, Html, InputEvent, KeyboardEvent, html};
 
 use self::row::{Row, cell_id};
 use super::run::error_message;
+use super::tour;
 use crate::browser;
 use crate::messages::messages;
-use crate::state::{Action, MatrixAction, State};
+use crate::state::{Action, MatrixAction, State, TABLE};
 
 pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
     let (language, matrix) = (state.language, &state.matrix);
@@ -35,9 +36,15 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
     let notes = matrix.trade_offs().into_iter().chain(counter).chain([workload_note(Timing::default())]);
     html! {
         <main key="matrix" class="matrix">
+            if let Some(next) = state.neighbor_route(true) {
+                <div class="lesson-nav">
+                    { tour::stops(Some(TABLE), language) }
+                    <a class="primary continue" href={format!("#{next}")}>{ messages.last_stop }</a>
+                </div>
+            }
             <section class="intro">
                 <h2>{ messages.matrix_title }</h2>
-                <p class="question">{ messages.matrix_intro }</p>
+                <p class="question">{ if state.lessons.is_tour { messages.table_intro } else { messages.matrix_intro } }</p>
                 <p class="matrix-toolbar">
                     <span class="segmented">
                         <a href="#matrix" aria-current={(!matrix.is_full).then_some("true")}>{ messages.main_locks }</a>

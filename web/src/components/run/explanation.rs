@@ -15,19 +15,15 @@ use crate::state::{Action, LoadedRun, Move};
 pub struct ExplanationProperties {
     pub language: Language,
     pub loaded: Rc<LoadedRun>,
-    /// Whether to show the key point. Lessons show their own at a later stage.
-    #[prop_or(true)]
-    pub show_key_point: bool,
     pub dispatch: Callback<Action>,
 }
 
 #[component]
 pub fn Explanation(properties: &ExplanationProperties) -> Html {
-    let ExplanationProperties { language, loaded, show_key_point, dispatch } = properties;
+    let ExplanationProperties { language, loaded, dispatch } = properties;
     let Ok(run) = loaded.run() else { return Html::default() };
     let messages = messages(*language);
-    let key_point =
-        Some(loaded.scenario.takeaway.in_language(*language)).filter(|text| *show_key_point && !text.is_empty());
+    let key_point = Some(loaded.scenario.takeaway.in_language(*language)).filter(|text| !text.is_empty());
     let sentence = |text: &Text, event: usize| {
         let onclick = dispatch.reform(move |_| {
             browser::dom::reveal(".timelines");

@@ -27,12 +27,7 @@ pub fn LockPicker(properties: &LockPickerProperties) -> Html {
     let LockPickerProperties { language, loaded, compared, dispatch } = properties;
     let messages = messages(*language);
     let selected = &loaded.lock;
-    let mut featured = match loaded.stop() {
-        Some(stop) if loaded.scenario.lock.definition.is_none() => {
-            [stop.lock].into_iter().chain(stop.fix.as_ref().map(|fix| fix.lock)).collect()
-        }
-        _ => loaded.featured_locks(),
-    };
+    let mut featured = loaded.featured_locks();
     featured.truncate(MAX_BUTTONS);
     let others = locks::all_specs().iter().filter(|spec| !featured.contains(&&*spec.name));
     let is_featured = featured.contains(&selected.as_str());

@@ -8,7 +8,6 @@ mod explanation;
 mod faults;
 mod imported;
 mod lock_picker;
-mod machine_state;
 mod metrics;
 mod notice;
 mod open_file;
@@ -18,10 +17,9 @@ mod parameters;
 mod scenario_picker;
 mod share;
 mod steps;
-mod story;
 mod verdict;
 
-use yew::{Callback, Html, html};
+use yew::{Callback, Html, classes, html};
 
 pub use self::changed::changes_banner;
 pub use self::code::Code;
@@ -37,15 +35,23 @@ use self::parameters::Parameters;
 use self::scenario_picker::ScenarioPicker;
 use self::share::Share;
 use self::verdict::verdict_line;
+use super::narrator::narrator;
 use super::playback::Playback;
+use super::prose::typeset;
+use super::tour;
 use crate::messages::messages;
 use crate::state::{Action, State};
 
 pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
     let (language, loaded) = (state.language, &state.loaded);
+    let mode = match (&state.presentation, state.compared.is_empty()) {
+        (Some(_), _) => Some("is-presenting"),
+        (None, false) => Some("is-comparing"),
+        (None, true) => None,
+    };
     html! {
-        <main key="run" class="workbench">
-            { story::path(loaded, language, dispatch) }
+        <main key="run" class={classes!("workbench", mode)}>
+            { tour::stops(None, language) }
             <div class="tools">
                 <ScenarioPicker {language} open={state.picker_open} selected={loaded.source.name().to_owned()}
                     dispatch={dispatch.clone()} />
@@ -67,13 +73,19 @@ fn stage(state: &State, dispatch: &Callback<Action>) -> Html {
     html! {
         <section class="card stage">
             <div class="intro">
-                <h2>{ loaded.title().in_language(language) }</h2>
+                <h2>{ loaded.scenario.title.in_language(language) }</h2>
                 if loaded.is_imported() {
                     { import_info(language, loaded, state.undo_tree.undo_options().0, dispatch) }
                 } else {
                     <LockPicker {language} loaded={loaded.clone()} compared={state.compared.clone()}
                         dispatch={dispatch.clone()} />
-                    { story::narration(loaded, language, dispatch) }
+                    // A change may make the question false. It then stays as a spacer, so that no slider moves.
+                    <div class="narration">
+                        <p class={classes!("question", loaded.is_changed().then_some("is-stale"))}>
+                            { typeset(loaded.scenario.question.in_language(language)) }
+                        </p>
+                        { changes_banner(loaded, language, dispatch) }
+                    </div>
                 }
             </div>
             if let Err(reason) = loaded.run() {
@@ -82,7 +94,11 @@ fn stage(state: &State, dispatch: &Callback<Action>) -> Html {
                     <p>{ reason.in_language(language) }</p>
                 </div>
             } else {
-                { verdict_line(loaded, language, dispatch) }
+                if state.presentation.is_some() {
+                    { narrator(state, dispatch) }
+                } else {
+                    { verdict_line(loaded, language, dispatch) }
+                }
                 if state.invalid_draft().is_some() {
                     <p class="stale-run"><span>{ messages(language).stale_run }</span></p>
                 }

@@ -44,7 +44,10 @@ pub fn Outcome(properties: &OutcomeProperties) -> Html {
             if let Some(data_summary) = data_summary {
                 <span class="data-summary">{ data_summary.in_language(*language).to_owned() }</span>
             }
-            <span class="muted small">{ details }</span>
+            // The other runs list how their violations differ.
+            if primary.is_none() || loaded.run().is_err() {
+                <span class="muted small details">{ details }</span>
+            }
             if let Some(primary) = primary {
                 <button type="button" class="remove" aria-label={format!("{}: {lock}", messages.close)}
                     onclick={dispatch.reform(move |_| Action::ToggleComparison(lock.clone()))}>

@@ -4,11 +4,11 @@ use yew::{Callback, Html, html};
 
 use super::editor::Editor;
 use super::faults::Faults;
-use super::machine_state::MachineState;
 use super::metrics::Metrics;
 use super::steps::Steps;
 use super::verdict::PropertyList;
 use super::{Code, Explanation};
+use crate::components::machine_state::MachineState;
 use crate::messages::messages;
 use crate::state::{Action, Panel, State};
 
@@ -17,7 +17,12 @@ pub fn side_panel(state: &State, dispatch: &Callback<Action>) -> Html {
     let (language, loaded, cursor) = (state.language, &state.loaded, &state.cursor);
     let messages = messages(language);
     let is_editable = !loaded.is_imported();
-    let shown = if state.panel == Panel::Editor && !is_editable { Panel::State } else { state.panel };
+    let shown = match state.panel {
+        Panel::Editor if !is_editable => Panel::State,
+        // The explanation would give away the end.
+        _ if state.presentation.is_some() => Panel::State,
+        panel => panel,
+    };
     // These are toggle buttons, not ARIA tabs, so that the arrow keys keep moving the cursor.
     let tab = |panel: Panel, name: &'static str, label: &'static str| {
         html! {

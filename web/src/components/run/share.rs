@@ -77,7 +77,7 @@ pub fn Share(properties: &ShareProperties) -> Html {
         let (language, is_embed_copied, loaded) = (*language, is_embed_copied.clone(), loaded.clone());
         Callback::from(move |_| {
             let Ok(run) = loaded.run() else { return };
-            let title = loaded.title().in_language(language);
+            let title = loaded.scenario.title.in_language(language);
             let heights = EMBED_LAYOUTS.map(|(width, controls_height)| {
                 controls_height + height_of(&run.scene, &Options { language, width, ..Options::default() })
             });

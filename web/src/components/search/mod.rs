@@ -97,7 +97,7 @@ fn scenario_and_lock(properties: &SearchViewProperties) -> Html {
         <p class="subject">
             <span class="muted label">{ messages.scenario }</span>
             <a href={format!("#{}", state.permalink().unwrap_or_default())}>
-                { state.loaded.title().in_language(state.language) }
+                { state.loaded.scenario.title.in_language(state.language) }
             </a>
             <label>
                 <span class="muted label">{ messages.lock }</span>

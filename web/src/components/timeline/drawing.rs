@@ -3,11 +3,11 @@
 use locklab_core::i18n::Language;
 use locklab_core::time::{Span, Time};
 use locklab_core::view::Axis;
-use locklab_core::view::svg::{Hover, Options, StyleSheet, Symbols, Theme, plot_of, svg_with_axis};
+use locklab_core::view::svg::{Hover, Options, Spacing, StyleSheet, Symbols, Theme, plot_of, svg_with_axis};
 use locklab_core::view::{AxisMode, Difference, Element, LaneOwner, Point};
 use yew::AttrValue;
 
-use crate::state::{Cursor, LoadedRun, Move, Run, TRACK_LENGTH, Target, Viewport};
+use crate::state::{LoadedRun, Move, Run, TRACK_LENGTH, Target, Viewport};
 
 /// The inputs of a rendering, used as its memoization key.
 #[derive(Clone, PartialEq)]
@@ -19,12 +19,22 @@ pub struct DrawingInput {
     /// The end of the time axis if it is drawn to scale.
     pub until: Option<Time>,
     pub index: usize,
-    /// Elements to mark as different from the compared run.
-    pub differing: std::rc::Rc<[Difference]>,
-    /// The symbols to list in the legend.
-    pub legend: Option<Symbols>,
+    pub compared: Option<Compared>,
+    pub spacing: Spacing,
+    /// The first point to hide.
+    pub present: Option<Point>,
     /// The range to render.
     pub viewport: Viewport,
+}
+
+/// The part that a timeline plays in a comparison.
+#[derive(Clone, PartialEq)]
+pub struct Compared {
+    /// Elements to mark as different from the other run.
+    pub differing: std::rc::Rc<[Difference]>,
+    pub first_difference: Option<Time>,
+    /// The symbols of all runs, if this is the last timeline, which has the shared axis labels and legend.
+    pub legend: Option<Symbols>,
 }
 
 /// A rendered timeline and its geometry.
@@ -41,7 +51,8 @@ pub struct Drawing {
 
 impl Drawing {
     pub fn render(input: &DrawingInput) -> Option<Drawing> {
-        let DrawingInput { language, theme, width, loaded, until, index, differing, legend, viewport } = input;
+        let DrawingInput { language, theme, width, loaded, until, index, compared, spacing, present, viewport } = input;
+        let compared = compared.as_ref();
         let run = loaded.run().ok()?;
         let prefix = if *index == 0 { String::new() } else { format!("compared-{index}-") };
         let options = Options {
@@ -55,9 +66,13 @@ impl Drawing {
             zoom: None,
             headline: None,
             // Compared runs share a legend, and list their violations in their headings.
-            captions: legend.is_none(),
-            legend: *legend,
-            differences: differing.to_vec(),
+            captions: compared.is_none(),
+            legend: compared.map(|compared| compared.legend.unwrap_or_default()),
+            differences: compared.map_or_else(Vec::new, |compared| compared.differing.to_vec()),
+            first_difference: compared.and_then(|compared| compared.first_difference),
+            tick_labels: compared.is_none_or(|compared| compared.legend.is_some()),
+            spacing: *spacing,
+            present: *present,
         };
         let (left, plot_width) = plot_of(&run.scene, &options);
         let axis = until.map_or_else(|| run.track.clone(), |until| Axis::linear(&run.scene, until, TRACK_LENGTH));
@@ -150,11 +165,6 @@ impl Scale {
     pub fn move_to(&self, x: i64) -> Move {
         Move::to_position(self.position_at(x), self.until, self.viewport)
     }
-}
-
-/// Returns the cursor's track position on the displayed axis.
-pub fn cursor_position(cursor: &Cursor, until: Option<Time>) -> i64 {
-    until.map_or(cursor.x, |until| cursor.linear_position(until))
 }
 
 /// Converts a track position to a time on the displayed axis, which is linear up to `until` if that is given.

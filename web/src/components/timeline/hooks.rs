@@ -73,7 +73,7 @@ pub fn use_pointers(
         let selection = || {
             let target = drawing.resolve_id(&browser::timeline::id_under(&event)?)?;
             let accepts_faults =
-                |owner| timeline_index == 0 && !loaded.is_imported() && !LaneFault::for_lane(owner).is_empty();
+                |owner| timeline_index == 0 && loaded.is_editable() && !LaneFault::for_lane(owner).is_empty();
             let has_tooltip =
                 matches!(target, Target::Element(_)) || matches!(target, Target::Lane(owner) if accepts_faults(owner));
             has_tooltip.then(|| Selection { timeline_index, target, x: scale.position_at(x), y })

@@ -11,11 +11,12 @@ use std::rc::Rc;
 
 use locklab_core::i18n::Language;
 use locklab_core::time::Time;
-use locklab_core::view::Difference;
-use locklab_core::view::svg::{Symbols, Theme};
+use locklab_core::view::Point;
+use locklab_core::view::svg::{Spacing, Theme};
 use yew::{Callback, Html, Properties, component, html, use_memo, use_node_ref};
 
-use self::drawing::{Drawing, DrawingInput, Scale, cursor_position};
+pub use self::drawing::Compared;
+use self::drawing::{Drawing, DrawingInput, Scale};
 pub use self::fault::fault_controls;
 use self::hooks::{use_pointers, use_render_range, use_wheel};
 use self::tooltip::Tooltip;
@@ -33,10 +34,10 @@ pub struct TimelineProperties {
     pub until: Option<Time>,
     /// The position among the compared timelines. The primary run is 0.
     pub index: usize,
-    /// Elements to mark as different from the compared run.
-    pub differing: Rc<[Difference]>,
-    /// The symbols to list in the legend. Defaults to those that this timeline uses.
-    pub legend: Option<Symbols>,
+    pub compared: Option<Compared>,
+    pub spacing: Spacing,
+    /// Whether to show only what has happened up to the cursor.
+    pub hides_future: bool,
     pub viewport: Viewport,
     /// The tooltip's target, which may be on another timeline.
     pub selection: Option<Selection>,
@@ -57,8 +58,9 @@ pub fn Timeline(properties: &TimelineProperties) -> Html {
         loaded: loaded.clone(),
         until: *until,
         index: *index,
-        differing: properties.differing.clone(),
-        legend: properties.legend,
+        compared: properties.compared.clone(),
+        spacing: properties.spacing,
+        present: properties.hides_future.then(|| present(properties)),
         viewport: rendered,
     };
     let drawing = use_memo(input, Drawing::render);
@@ -89,8 +91,17 @@ pub fn Timeline(properties: &TimelineProperties) -> Html {
     }
 }
 
+/// Returns the first point after the cursor, whose event count refers to the primary run.
+fn present(TimelineProperties { loaded, cursor, index, .. }: &TimelineProperties) -> Point {
+    let events = match loaded.run() {
+        Ok(run) if *index > 0 => run.scene.times.partition_point(|time| *time <= cursor.at),
+        _ => cursor.events,
+    };
+    Point { time: cursor.at, event: events as u32 }
+}
+
 /// Compared by pointer, because the SVG text can be very large.
-#[derive(Properties)]
+#[derive(Clone, Properties)]
 struct MarkupProperties {
     drawing: Rc<Option<Drawing>>,
 }
@@ -114,9 +125,9 @@ fn use_dom_updates(container: &yew::NodeRef, drawing: &Rc<Option<Drawing>>, prop
     let (container, drawing, loaded, until, index) =
         (container.clone(), drawing.clone(), loaded.clone(), *until, properties.index);
     let width = properties.width;
-    let drawing_id = Rc::as_ptr(&drawing);
+    let drawing_id = MarkupProperties { drawing: drawing.clone() };
     let pinned = properties.selection.filter(|_| properties.is_pinned);
-    yew::use_effect_with((drawing_id, pinned), {
+    yew::use_effect_with((drawing_id.clone(), pinned), {
         let (container, drawing) = (container.clone(), drawing.clone());
         move |(_, pinned)| {
             let (Some(container), Some(drawing)) = (container.cast::<web_sys::Element>(), &*drawing) else { return };
@@ -126,7 +137,7 @@ fn use_dom_updates(container: &yew::NodeRef, drawing: &Rc<Option<Drawing>>, prop
             );
         }
     });
-    yew::use_effect_with((drawing_id, *viewport), {
+    yew::use_effect_with((drawing_id.clone(), *viewport), {
         let (container, drawing) = (container.clone(), drawing.clone());
         move |(_, viewport)| {
             let (Some(container), Some(drawing)) = (container.cast::<web_sys::Element>(), &*drawing) else { return };
@@ -141,7 +152,7 @@ fn use_dom_updates(container: &yew::NodeRef, drawing: &Rc<Option<Drawing>>, prop
         let element = step.and_then(|step| step.element).filter(|_| index == 0).map(|element| drawing.id(element));
         browser::timeline::show_cursor(
             &container,
-            drawing.x(cursor_position(cursor, until)) - drawing.left,
+            drawing.x(cursor.position(until)) - drawing.left,
             element.as_deref(),
         );
     });

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use locklab_core::i18n::Language;
-use locklab_core::view::Diagram;
+use locklab_core::view::{Diagram, Element};
 use yew::{Html, Properties, component, html};
 
 use crate::messages::messages;
@@ -22,11 +22,14 @@ pub fn MachineState(properties: &MachineStateProperties) -> Html {
     let Ok(run) = loaded.run() else { return Html::default() };
     let mut snapshot = run.snapshots.after(cursor.events);
     snapshot.at = cursor.at;
+    // Of several steps at one instant, show the request that caused the others.
+    let current = run.steps.iter().take(cursor.step + 1).rev().filter(|step| (step.at.event as usize) < cursor.events);
+    let mut current = current.take_while(|step| step.at.time == cursor.at);
     let diagram = Diagram {
         header: &run.history.header,
         scene: &run.scene,
         snapshot: &snapshot,
-        step: run.steps.get(cursor.step),
+        step: current.find(|step| matches!(step.element, Some(Element::Exchange(_)))),
         max_records: run.snapshots.max_records(),
     };
     let sentences = diagram.describe();

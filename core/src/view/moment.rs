@@ -1,0 +1,82 @@
+//! The key moments of a run, at which playback stops.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::{ExchangeTarget, Highlight, LaneId, MarkKind, Point, Prominence, Scene};
+use crate::i18n::Text;
+use crate::time::Time;
+use crate::tr;
+
+/// The number of simultaneous events that one sentence names.
+const MAX_CLAUSES: usize = 3;
+
+/// An instant at which something important happens.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Moment {
+    /// The time.
+    pub at: Time,
+    /// What happens, without a word about later events.
+    pub sentence: Text,
+    /// Whether this moment settles the result. Exactly one does.
+    pub is_decisive: bool,
+}
+
+/// Returns the faults, entries, lost leases, writes and violations in order.
+///
+/// Only the first event of a kind on each lane counts, so a long run has no more moments than a short one.
+pub fn key_moments(scene: &Scene) -> Vec<Moment> {
+    let mut clauses: BTreeMap<Time, Vec<Text>> = BTreeMap::new();
+    let mut events: Vec<(Point, Text)> = marks(scene).chain(writes(scene)).collect();
+    events.sort_by_key(|(point, _)| *point);
+    for (point, clause) in events {
+        clauses.entry(point.time).or_default().push(clause);
+    }
+    let mut violated = BTreeSet::new();
+    let violations: Vec<_> = scene.highlights.iter().filter(|highlight| violated.insert(highlight.property)).collect();
+    let evident = |violation: &&Highlight| violation.evident_at(scene).time;
+    for violation in &violations {
+        let name = violation.property.violation();
+        clauses.entry(evident(violation)).or_insert_with(|| vec![tr!("a violation: {name}", name)]);
+    }
+    let rejected = scene.exchanges.iter().find(|exchange| exchange.target == ExchangeTarget::Write(Some(false)));
+    let decisive = (violations.iter().find(|violation| violation.involves_resource).map(evident))
+        .or(rejected.map(|exchange| exchange.anchor().time))
+        .or(violations.iter().map(evident).min())
+        .or(clauses.keys().next_back().copied());
+    let moment = |(at, clauses): (Time, Vec<Text>)| Moment {
+        at,
+        sentence: tr!("{clauses}.", clauses = Text::join_clauses(clauses.into_iter().take(MAX_CLAUSES))),
+        is_decisive: Some(at) == decisive,
+    };
+    clauses.into_iter().map(moment).collect()
+}
+
+fn marks(scene: &Scene) -> impl Iterator<Item = (Point, Text)> {
+    let mut seen = BTreeSet::new();
+    let prominent = scene.marks.iter().filter(|mark| mark.prominence == Prominence::High);
+    // All faults share one lane, so their labels tell them apart.
+    let first = prominent.filter(move |mark| seen.insert((mark.lane, mark.kind, mark.label.english())));
+    first.map(|mark| match mark.kind {
+        MarkKind::Entered => (mark.at, tr!("{name} enters the critical section", name = name(scene, mark.lane))),
+        _ => (mark.at, mark.description.clone()),
+    })
+}
+
+fn writes(scene: &Scene) -> impl Iterator<Item = (Point, Text)> {
+    let mut seen = BTreeSet::new();
+    scene.exchanges.iter().filter_map(move |exchange| {
+        let ExchangeTarget::Write(Some(is_accepted)) = exchange.target else { return None };
+        seen.insert((exchange.client, is_accepted)).then(|| {
+            let name = name(scene, exchange.client);
+            let clause = match is_accepted {
+                true => tr!("{name}'s write is accepted", name),
+                false => tr!("{name}'s write is rejected", name),
+            };
+            (exchange.anchor(), clause)
+        })
+    })
+}
+
+fn name(scene: &Scene, lane: LaneId) -> &Text {
+    &scene.lanes[usize::from(lane.0)].name
+}

@@ -1,0 +1,94 @@
+//! The text of the current slide, with the question's answers and the buttons that move on.
+
+use locklab_core::i18n::{Language, Text};
+use locklab_core::tr;
+use yew::{Callback, Html, classes, html};
+
+use super::icon::Icon;
+use super::player::control;
+use super::prose::{inline, prose};
+use super::run::{headline, verdict_class};
+use crate::messages::messages;
+use crate::state::{Action, Presentation, SlideAction, SlideKind, State, View};
+
+pub fn narrator(state: &State, dispatch: &Callback<Action>) -> Html {
+    let Some(shown) = &state.presentation else { return Html::default() };
+    let (language, slide) = (state.language, shown.slide());
+    let messages = messages(language);
+    let (class, label) = match (shown.next(), slide.kind) {
+        (Some(_), SlideKind::Question) => ("skip", tr!("Show me")),
+        (Some(next), _) => next.action.clone().map_or(("primary", tr!("Continue")), |action| ("primary fix", action)),
+        (None, _) if state.view != View::Lessons => ("primary", tr!("Done")),
+        (None, _) if state.neighbor_route(true).is_some() => ("primary", tr!("Next lesson →")),
+        (None, _) => ("primary", tr!("All lessons →")),
+    };
+    let previous = (shown.index > 0).then_some(Action::Slide(SlideAction::Previous));
+    html! {
+        <section class={classes!("narrator", state.playing.then_some("is-moving"))} aria-label={messages.narration}>
+            <div class="slide" aria-live="polite">
+                if slide.kind == SlideKind::KeyPoints {
+                    <h3>{ messages.key_points }</h3>
+                }
+                <p class="findings">
+                    if slide.kind == SlideKind::Verdict {
+                        <strong class={classes!("outcome", verdict_class(&slide.loaded))}>
+                            { headline(&slide.loaded, language) }
+                        </strong>
+                    }
+                    if slide.gives_answer {
+                        { feedback(shown, language) }
+                    }
+                </p>
+                { prose(slide.text.in_language(language)) }
+                if slide.kind == SlideKind::Question {
+                    { answers(shown, language, dispatch) }
+                }
+            </div>
+            <div class="slide-controls">
+                { control(messages.previous_slide, Icon::Back, "previous-slide", previous, dispatch) }
+                <span class="muted slide-number">{ format!("{} / {}", shown.index + 1, shown.deck.slides.len()) }</span>
+                <button type="button" class={classes!("continue", class)} title={messages.lesson_keys}
+                    onclick={dispatch.reform(|_| Action::Slide(SlideAction::Next))}>
+                    { label.in_language(language).to_owned() }
+                </button>
+            </div>
+        </section>
+    }
+}
+
+fn answers(shown: &Presentation, language: Language, dispatch: &Callback<Action>) -> Html {
+    let answer = |(index, (text, _)): (usize, &(Text, bool))| {
+        // The button disappears, so hand the focus to one that stays.
+        let onclick = dispatch.reform(move |_| {
+            crate::browser::dom::focus_first(".continue");
+            Action::Slide(SlideAction::Predict(index))
+        });
+        html! {
+            <button type="button" class="answer" aria-pressed={(shown.prediction == Some(index)).to_string()} {onclick}>
+                { inline(text.in_language(language)) }
+            </button>
+        }
+    };
+    html! {
+        <div class="answers" role="group" aria-label={messages(language).predict}>
+            { for shown.deck.answers.iter().enumerate().map(answer) }
+        </div>
+    }
+}
+
+/// Renders the correct answer, after the user's prediction if that was wrong.
+fn feedback(shown: &Presentation, language: Language) -> Html {
+    let messages = messages(language);
+    let answers = shown.deck.answers.iter().enumerate();
+    let wrong = answers.clone().filter(|(index, (_, is_correct))| !is_correct && shown.prediction == Some(*index));
+    let right = answers.filter(|(_, (_, is_correct))| *is_correct);
+    let mark = |(index, (text, is_correct)): (usize, &(Text, bool))| {
+        let (class, symbol, label) = match (is_correct, shown.prediction == Some(index)) {
+            (false, _) => ("is-incorrect", "✕ ", messages.your_answer),
+            (true, true) => ("is-correct", "✓ ", messages.you_were_right),
+            (true, false) => ("is-correct", "✓ ", messages.the_answer),
+        };
+        html! { <span {class}>{ symbol }{ label }{ " " }{ inline(text.in_language(language)) }</span> }
+    };
+    wrong.chain(right).map(mark).collect()
+}

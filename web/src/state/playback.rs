@@ -1,0 +1,170 @@
+//! Playback. It unfolds a run from slide to slide; in the game and in a comparison, it plays straight through.
+
+use std::rc::Rc;
+
+use locklab_core::view::AxisMode;
+
+use super::{Cursor, Deck, Move, Position, Slide, SlideKind, State, TRACK_LENGTH, View, Viewport};
+
+/// The time that the cursor takes to cross the whole axis between slides, at normal speed.
+const CROSSING_MILLIS: i64 = 10_000;
+
+/// A deck that is being presented. During playback, the cursor is on its way to the next slide.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Presentation {
+    /// The slides.
+    pub deck: Rc<Deck>,
+    /// The index of the last slide that the cursor has reached.
+    pub index: usize,
+    /// The index of the answer that the user predicted.
+    pub prediction: Option<usize>,
+}
+
+/// An action that moves through the slides.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SlideAction {
+    /// Plays to the next slide, or skips there if already playing. After the last slide, leaves the deck.
+    Next,
+    /// Returns to the previous slide.
+    Previous,
+    /// Answers the question and goes on.
+    Predict(usize),
+}
+
+impl Presentation {
+    /// Returns the current slide.
+    pub fn slide(&self) -> &Slide {
+        &self.deck.slides[self.index]
+    }
+
+    /// Returns the next slide, unless this is the last.
+    pub fn next(&self) -> Option<&Slide> {
+        self.deck.slides.get(self.index + 1)
+    }
+}
+
+impl Slide {
+    fn cursor(&self) -> Cursor {
+        match (self.position, self.loaded.run()) {
+            (Position::At(at), _) => Cursor::default().apply(&self.loaded, Move::At(at)),
+            (Position::End, Ok(run)) => Cursor::default().apply(&self.loaded, Move::At(run.scene.end)),
+            (Position::Start, _) | (Position::End, Err(_)) => Cursor::default(),
+        }
+    }
+}
+
+impl State {
+    /// Returns whether the events after the cursor, and the verdict, are hidden.
+    pub fn hides_future(&self) -> bool {
+        self.presentation.as_ref().map_or(self.playing, |shown| shown.slide().position != Position::End)
+    }
+
+    pub(super) fn apply_slide_action(mut self, action: SlideAction) -> State {
+        let Some(shown) = &mut self.presentation else {
+            return match (self.view, action) {
+                (View::Matrix | View::Lessons, _) => self.turn_lesson(action != SlideAction::Previous),
+                (_, SlideAction::Next) => self.toggle_playback(),
+                (_, SlideAction::Previous | SlideAction::Predict(_)) => self,
+            };
+        };
+        let (index, is_last) = (shown.index, shown.next().is_none());
+        match action {
+            SlideAction::Predict(answer) if shown.slide().kind == SlideKind::Question && !self.playing => {
+                shown.prediction = Some(answer);
+                self.apply_slide_action(SlideAction::Next)
+            }
+            SlideAction::Predict(_) => self,
+            SlideAction::Next if is_last && self.view == View::Lessons => self.turn_lesson(true),
+            SlideAction::Next if is_last => self.end_presentation(),
+            SlideAction::Next if self.playing => self.show_slide(index + 1),
+            SlideAction::Next => State { playing: true, ..self }.advance_playback(0),
+            SlideAction::Previous if self.playing => self.show_slide(index),
+            SlideAction::Previous if index > 0 => self.show_slide(index - 1),
+            SlideAction::Previous if self.view == View::Lessons => self.turn_lesson(false),
+            SlideAction::Previous => self,
+        }
+    }
+
+    /// Starts to present `deck` at the slide with this index, or at its last.
+    pub(super) fn present(self, deck: Deck, index: usize) -> State {
+        let index = index.min(deck.slides.len().saturating_sub(1));
+        State { presentation: Some(Presentation { deck: Rc::new(deck), index, prediction: None }), ..self }
+            .show_slide(index)
+    }
+
+    pub(super) fn end_presentation(self) -> State {
+        State { presentation: None, playing: false, ..self }
+    }
+
+    fn show_slide(mut self, index: usize) -> State {
+        let Some(shown) = self.presentation.take().map(|shown| Presentation { index, ..shown }) else { return self };
+        let slide = shown.slide();
+        if !Rc::ptr_eq(&slide.loaded, &self.loaded) {
+            // Also record the run for undo, which keeps any draft in the editor.
+            self = State { compared: Vec::new(), ..self }.load(Ok(slide.loaded.source.clone()));
+            self.axis = slide.loaded.run().map_or(AxisMode::Linear, |run| AxisMode::suited_to(&run.scene));
+            self.loaded = slide.loaded.clone();
+        }
+        State { cursor: slide.cursor(), presentation: Some(shown), playing: false, cursor_moved: true, ..self }
+            .close_tooltips()
+            .scroll_to_cursor()
+    }
+
+    /// Playback starts from the beginning if the cursor is at the end or the user has not moved it yet.
+    pub(super) fn toggle_playback(self) -> State {
+        if self.playing {
+            return State { playing: false, ..self };
+        }
+        if self.presentation.as_ref().is_some_and(|shown| shown.next().is_some()) || self.view == View::Lessons {
+            return self.apply_slide_action(SlideAction::Next);
+        }
+        let restart = !self.cursor_moved || self.cursor.is_at_end(&self.loaded);
+        let cursor = if restart { Cursor::default() } else { self.cursor.clone() };
+        let has_slides = self.view != View::Game && self.compared.is_empty();
+        let state = match Deck::of_run(&self.loaded).filter(|_| has_slides) {
+            Some(deck) => State { cursor, ..self.present(deck, 0) }.follow_cursor(),
+            None => State { cursor: if restart { cursor.apply(&self.loaded, Move::First) } else { cursor }, ..self },
+        };
+        State { playing: true, cursor_moved: true, ..state }.scroll_to_cursor()
+    }
+
+    pub(super) fn advance_playback(self, millis: u32) -> State {
+        if !self.playing {
+            return self;
+        }
+        let Some((index, next)) = self.presentation.as_ref().and_then(|shown| Some((shown.index, shown.next()?)))
+        else {
+            let cursor = self.cursor.apply(&self.loaded, Move::Advance { millis });
+            return State { playing: !cursor.is_at_end(&self.loaded), cursor, ..self }.scroll_to_cursor();
+        };
+        let until = self.linear_end();
+        let position = self.cursor_on_axis() + i64::from(millis) * i64::from(TRACK_LENGTH) / CROSSING_MILLIS;
+        let cursor = match millis {
+            0 => self.cursor.clone(),
+            _ => self.cursor.apply(&self.loaded, Move::to_position(position, until, Viewport::default())),
+        };
+        let has_arrived = cursor.position(until) >= next.cursor().position(until);
+        if has_arrived || !Rc::ptr_eq(&next.loaded, &self.loaded) {
+            return self.show_slide(index + 1);
+        }
+        State { cursor, ..self }.scroll_to_cursor()
+    }
+
+    /// Selects the slide that the cursor has reached, after the user has moved it.
+    pub(super) fn follow_cursor(mut self) -> State {
+        let position = match self.cursor.events {
+            0 => Position::Start,
+            _ if self.cursor.is_at_end(&self.loaded) => Position::End,
+            _ => Position::At(self.cursor.at),
+        };
+        if let Some(shown) = &mut self.presentation {
+            let slides = shown.deck.slides.iter().enumerate();
+            let reached =
+                slides.filter(|(_, slide)| Rc::ptr_eq(&slide.loaded, &self.loaded) && slide.position <= position);
+            // Several slides can share a position. Stay at the current one, or else take the first.
+            let best = reached.max_by_key(|(index, slide)| (slide.position, *index == shown.index, usize::MAX - index));
+            shown.index = best.map_or(shown.index, |(index, _)| index);
+        }
+        self
+    }
+}

@@ -1,0 +1,195 @@
+//! Turns a run or a lesson into slides: the moments at which playback stops, each with its sentence.
+
+use std::rc::Rc;
+
+use locklab_core::api::{Error, parse_overrides};
+use locklab_core::check::{Property, RunVerdict};
+use locklab_core::i18n::{Language, Text};
+use locklab_core::teach::lesson::{Demo, Lesson, Narration};
+use locklab_core::time::Time;
+use locklab_core::tr;
+use locklab_core::view::key_moments;
+
+use super::{Chapter, LoadedRun, Run, RunSource};
+
+/// The slides of one run or one lesson, with the answers to its question.
+#[derive(Debug, Default, PartialEq)]
+pub struct Deck {
+    /// The slides in order.
+    pub slides: Vec<Slide>,
+    /// Each answer, and whether it is correct.
+    pub answers: Vec<(Text, bool)>,
+}
+
+/// A stop of the playback.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Slide {
+    /// The run to show.
+    pub loaded: Rc<LoadedRun>,
+    /// How much of the run has happened.
+    pub position: Position,
+    /// The text, in Markdown.
+    pub text: Text,
+    /// What else the slide shows.
+    pub kind: SlideKind,
+    /// Whether the slide says if the prediction was right.
+    pub gives_answer: bool,
+    /// The label of the button that leads to this slide, if it starts a changed run.
+    pub action: Option<Text>,
+}
+
+/// A position in a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Position {
+    /// Before the first event.
+    Start,
+    /// After all events up to this time.
+    At(Time),
+    /// After the last event.
+    End,
+}
+
+/// The role of a slide.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SlideKind {
+    /// Only text.
+    Sentence,
+    /// The question, with its answers to choose from.
+    Question,
+    /// The verdict of a finished run.
+    Verdict,
+    /// The key points of a lesson.
+    KeyPoints,
+}
+
+impl Slide {
+    fn new(loaded: &Rc<LoadedRun>, position: Position, text: Text) -> Slide {
+        let kind = if position == Position::End { SlideKind::Verdict } else { SlideKind::Sentence };
+        Slide { loaded: loaded.clone(), position, text, kind, gives_answer: false, action: None }
+    }
+}
+
+impl Deck {
+    /// Narrates the key moments of any run, and asks for its verdict before the decisive one.
+    pub(super) fn of_run(loaded: &Rc<LoadedRun>) -> Option<Deck> {
+        let run = loaded.run().ok()?;
+        let mut deck = Deck { slides: Vec::new(), answers: verdict_answers(run) };
+        deck.slides.push(Slide::new(loaded, Position::Start, tr!("The run begins.")));
+        for moment in key_moments(&run.scene) {
+            if moment.is_decisive && !deck.answers.is_empty() {
+                deck.ask(tr!("How will this run end?"));
+            }
+            deck.slides.push(Slide::new(loaded, Position::At(moment.at), moment.sentence));
+        }
+        let summary = run.report.data_summary(&run.history).unwrap_or_default();
+        deck.slides.push(Slide { gives_answer: true, ..Slide::new(loaded, Position::End, summary) });
+        Some(deck)
+    }
+
+    /// Runs both parts of a lesson, and checks its answers against the first.
+    ///
+    /// # Errors
+    /// Fails if the lesson names an unknown scenario, lock, setting or event.
+    pub fn of_lesson(chapter: &Chapter) -> Result<Deck, Error> {
+        let lesson = chapter.lesson(Language::English);
+        let focus: Vec<Property> = lesson.answers.iter().flat_map(|answer| answer.claim.properties()).collect();
+        let (first, second) = (run_demo(&lesson.reveal, &focus)?, run_demo(&lesson.variation, &focus)?);
+        let mut deck = Deck::default();
+        for (index, answer) in lesson.answers.iter().enumerate() {
+            let run = checked(&first)?;
+            let is_correct = answer.claim.is_true(&run.history, &run.report).map_err(unknown_name)?;
+            deck.answers.push((chapter.text(|lesson| &lesson.answers[index].text), is_correct));
+        }
+
+        deck.introduce(chapter, &first, |lesson| &lesson.reveal);
+        deck.narrate(chapter, &first, |lesson| &lesson.lead_up)?;
+        deck.ask(chapter.text(|lesson| &lesson.question));
+        let after_question = deck.slides.len();
+        deck.play_out(chapter, &first, |lesson| &lesson.reveal)?;
+        // Only a sentence that was written for it is sure to be the answer.
+        let answer = if lesson.reveal.narration.is_empty() { deck.slides.len() - 1 } else { after_question };
+        deck.slides[answer].gives_answer = true;
+
+        let change = deck.slides.len();
+        deck.introduce(chapter, &second, |lesson| &lesson.variation);
+        if deck.slides.len() == change {
+            let is_other_lock = second.lock != first.lock;
+            let text = if is_other_lock { &second.summary } else { &second.scenario.question };
+            deck.slides.push(Slide::new(&second, Position::Start, text.clone()));
+        }
+        deck.slides[change].action = Some(match lesson.variation.action {
+            Some(_) => chapter.text(|lesson| lesson.variation.action.as_deref().unwrap_or_default()),
+            None => tr!("Change one thing"),
+        });
+        deck.play_out(chapter, &second, |lesson| &lesson.variation)?;
+        let key_points = chapter.text(|lesson| &lesson.key_points);
+        deck.slides.push(Slide { kind: SlideKind::KeyPoints, ..Slide::new(&second, Position::End, key_points) });
+        Ok(deck)
+    }
+
+    /// Adds the question, at the position of the last slide.
+    fn ask(&mut self, text: Text) {
+        let question = |last: &Slide| Slide { kind: SlideKind::Question, text, ..last.clone() };
+        self.slides.extend(self.slides.last().map(question));
+    }
+
+    fn introduce(&mut self, chapter: &Chapter, loaded: &Rc<LoadedRun>, demo: fn(&Lesson) -> &Demo) {
+        for index in 0..demo(chapter.lesson(Language::English)).introduction.len() {
+            let text = chapter.text(|lesson| &demo(lesson).introduction[index]);
+            self.slides.push(Slide::new(loaded, Position::Start, text));
+        }
+    }
+
+    fn narrate(
+        &mut self,
+        chapter: &Chapter,
+        loaded: &Rc<LoadedRun>,
+        part: impl Fn(&Lesson) -> &Vec<Narration>,
+    ) -> Result<(), Error> {
+        for (index, narration) in part(chapter.lesson(Language::English)).iter().enumerate() {
+            let at = narration.cue.time(&checked(loaded)?.history).map_err(unknown_name)?;
+            let at = at.ok_or_else(|| unknown_name(&narration.text))?;
+            self.slides.push(Slide::new(loaded, Position::At(at), chapter.text(|lesson| &part(lesson)[index].text)));
+        }
+        Ok(())
+    }
+
+    /// Adds the rest of a run and its conclusion. A lesson without narration gets that of the key moments.
+    fn play_out(&mut self, chapter: &Chapter, loaded: &Rc<LoadedRun>, demo: fn(&Lesson) -> &Demo) -> Result<(), Error> {
+        let lesson = chapter.lesson(Language::English);
+        if lesson.lead_up.is_empty() && demo(lesson).narration.is_empty() {
+            let moments = key_moments(&checked(loaded)?.scene).into_iter();
+            self.slides.extend(moments.map(|moment| Slide::new(loaded, Position::At(moment.at), moment.sentence)));
+        }
+        self.narrate(chapter, loaded, |lesson| &demo(lesson).narration)?;
+        self.slides.push(Slide::new(loaded, Position::End, chapter.text(|lesson| &demo(lesson).conclusion)));
+        Ok(())
+    }
+}
+
+/// Returns the possible results of a run, or nothing if it has no verdict to predict.
+fn verdict_answers(run: &Run) -> Vec<(Text, bool)> {
+    let correct = match run.report.run_verdict {
+        RunVerdict::NoViolations => 0,
+        RunVerdict::DataSafe | RunVerdict::LockViolated => 1,
+        RunVerdict::DataCorrupted => 2,
+        RunVerdict::Unknown | RunVerdict::NotTested => return Vec::new(),
+    };
+    let answers =
+        [tr!("Nothing goes wrong."), tr!("The lock fails, but no data is corrupted."), tr!("The data is corrupted.")];
+    answers.into_iter().enumerate().map(|(index, answer)| (answer, index == correct)).collect()
+}
+
+fn run_demo(demo: &Demo, focus: &[Property]) -> Result<Rc<LoadedRun>, Error> {
+    let source = RunSource::built_in(&demo.scenario)?.with_lock(&demo.lock);
+    let source = parse_overrides(&demo.settings)?.into_iter().fold(source, |source, each| source.with_override(each));
+    Ok(Rc::new(LoadedRun::new(&source)?.for_lesson(focus)))
+}
+
+fn checked(loaded: &LoadedRun) -> Result<&Rc<Run>, Error> {
+    loaded.run().map_err(|reason| Error::new(reason.clone()))
+}
+
+fn unknown_name(error: impl ToString) -> Error {
+    Error::new(tr!("the lesson refers to an event that its run does not have: {error}", error = error.to_string()))
+}

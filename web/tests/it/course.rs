@@ -1,0 +1,119 @@
+//! The contents of the lessons.
+
+use std::collections::BTreeSet;
+use std::fs;
+
+use locklab_core::i18n::Language;
+use locklab_core::teach::lesson::{Demo, Lesson};
+use locklab_core::view::Diagram;
+use locklab_core::view::Point;
+use locklab_core::view::svg::{Hover, Options, StyleSheet, svg};
+use locklab_web::{Action, COURSE, Chapter, Deck, Position, SlideAction, State, TOUR};
+
+use crate::text_of;
+
+#[test]
+fn the_course_lists_every_lesson_file() {
+    for folder in ["lessons", "zh/lessons"] {
+        let files = fs::read_dir(format!("{}/../docs/{folder}", env!("CARGO_MANIFEST_DIR"))).unwrap();
+        let mut names: BTreeSet<String> = files.map(|file| file.unwrap().file_name().into_string().unwrap()).collect();
+        names.remove("README.md");
+        assert_eq!(names, COURSE.iter().map(|chapter| format!("{}.md", chapter.stem)).collect());
+    }
+}
+
+#[test]
+fn every_lesson_has_one_right_answer_two_outcomes_and_moments_in_order() {
+    for chapter in COURSE.iter() {
+        let stem = chapter.stem;
+        let deck = Deck::of_lesson(chapter).unwrap_or_else(|error| panic!("{stem}: {error:?}"));
+        assert_eq!(deck.answers.iter().filter(|(_, is_correct)| *is_correct).count(), 1, "{stem}");
+        let runs: Vec<_> = deck.slides.chunk_by(|slide, next| slide.loaded == next.loaded).collect();
+        assert!(runs.iter().all(|slides| slides.is_sorted_by_key(|slide| slide.position)), "{stem}");
+        let verdicts: Vec<_> = runs.iter().map(|slides| &slides[0].loaded.run().unwrap().report.verdicts).collect();
+        assert!(matches!(verdicts[..], [first, second] if first != second), "{stem}");
+    }
+}
+
+#[test]
+fn a_lesson_has_the_same_structure_in_both_languages() {
+    let structure = |lesson: &Lesson| {
+        let demo = |demo: &Demo| {
+            let cues: Vec<_> = demo.narration.iter().map(|narration| narration.cue.clone()).collect();
+            let run = (demo.scenario.clone(), demo.lock.clone(), demo.settings.clone());
+            assert!(!demo.conclusion.is_empty(), "{}", lesson.title);
+            (run, cues, demo.introduction.len(), demo.action.is_some())
+        };
+        assert!(!lesson.reveal.introduction.is_empty() && !lesson.teacher_notes.is_empty(), "{}", lesson.title);
+        let claims: Vec<_> = lesson.answers.iter().map(|answer| answer.claim.clone()).collect();
+        let cues: Vec<_> = lesson.lead_up.iter().map(|narration| narration.cue.clone()).collect();
+        (cues, claims, demo(&lesson.reveal), demo(&lesson.variation), lesson.key_points.matches("\n- ").count())
+    };
+    for chapter in COURSE.iter() {
+        let [english, chinese] = Language::ALL.map(|language| structure(chapter.lesson(language)));
+        assert_eq!(english, chinese, "{}", chapter.stem);
+    }
+}
+
+/// Returns the slide's Markdown, and the visible text of its timeline and diagram.
+fn screen(state: &State, language: Language) -> (String, String) {
+    let (slide, run) = (state.presentation.as_ref().unwrap().slide(), state.loaded.run().unwrap());
+    let present = Point { time: state.cursor.at, event: state.cursor.events as u32 };
+    let present = (slide.position != Position::End).then_some(present);
+    let options = Options { language, present, style: StyleSheet::External, hover: Hover::Page, ..Options::default() };
+    let (header, snapshot) = (&run.history.header, &run.snapshots.after(state.cursor.events));
+    let diagram = Diagram { header, scene: &run.scene, snapshot, step: None, max_records: 2 };
+    let pictures = svg(&run.scene, &options) + &diagram.svg(language);
+    let texts = pictures.lines().filter(|line| line.contains("<text")).map(text_of);
+    (slide.text.in_language(language).replace("\n  ", " ").replace('\n', " "), texts.collect::<Vec<_>>().join("\n"))
+}
+
+/// Returns every slide of the tour's lessons in order.
+fn tour() -> Vec<State> {
+    let lessons = TOUR.iter().filter(|stop| Chapter::find(stop.stem).is_some());
+    let slides = lessons.flat_map(|stop| {
+        let first = State::new(Language::English).apply(Action::Navigate(format!("tour/{}", stop.stem)));
+        std::iter::successors(Some(first), |state| {
+            state.presentation.as_ref()?.next()?;
+            Some(state.apply(Action::Slide(SlideAction::Next)).apply(Action::Tick(u32::MAX)))
+        })
+    });
+    slides.collect()
+}
+
+#[test]
+fn the_tour_introduces_each_term_before_it_shows_it_and_uses_round_numbers() {
+    const TERMS: [[&str; 2]; 14] = [
+        ["critical section", "临界区"],
+        ["lost update", "丢失更新"],
+        ["deadlock", "死锁"],
+        ["lease", "租约"],
+        ["atomic", "原子"],
+        ["concurrent holders", "同时持锁"],
+        ["foreign release", "误删他人的锁"],
+        ["owner token", "持有者令牌"],
+        ["watchdog", "看门狗"],
+        ["fencing token", "防护令牌"],
+        ["resource", "资源"],
+        ["master", "主节点"],
+        ["failover", "故障转移"],
+        ["version", "版本号"],
+    ];
+    let slides = tour();
+    for (column, language) in Language::ALL.into_iter().enumerate() {
+        let screens: Vec<_> = slides.iter().map(|state| screen(state, language)).collect();
+        for term in TERMS.map(|term| term[column]) {
+            // "Release" contains "lease", and the lock has versions too.
+            let shows = |text: &str| {
+                let text = text.replace("version 1 (v1)", "");
+                text.match_indices(term).any(|(start, _)| !text[..start].ends_with(|c: char| c.is_ascii_alphabetic()))
+            };
+            let (text, _) = screens.iter().find(|(text, pictures)| shows(text) || shows(pictures)).expect(term);
+            assert!(text.contains(&format!("*{term}*")), "`{term}` is first shown at: {text}");
+        }
+        for (text, pictures) in &screens {
+            let is_exact = |text: &str| text.contains(".001") || text.contains(".999");
+            assert!(!is_exact(text) && !is_exact(pictures) && !pictures.contains("overrun"), "{text}\n{pictures}");
+        }
+    }
+}
