@@ -72,6 +72,11 @@ impl ActiveFaults {
         self.masters.iter().rfind(|(first, _)| *first <= node).map(|(_, master)| *master)
     }
 
+    /// Returns whether another server is the master of the shard of `node`.
+    pub fn has_other_master(&self, node: NodeId) -> bool {
+        self.master(node).is_some_and(|master| master != node)
+    }
+
     /// Returns the active faults that excuse a lock from making progress.
     ///
     /// A lock must outlive a crashed holder and a starved renewal. After a failover, clients use the new master, so an

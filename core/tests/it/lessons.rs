@@ -22,7 +22,7 @@ fn lesson_errors_include_the_line_number() {
         line 15: expected a claim after the answer, such as `<!-- violated no-stale-write -->`
         line 15: expected violated, holds, happens or never, found "perhaps"
         line 17: unknown property "no-deadlok"; did you mean "no-deadlock"?
-        line 27: expected a console block with `locklab run SCENARIO --lock LOCK`
+        line 28: expected a console block with `locklab run SCENARIO --lock LOCK`
         line 6: expected a moment after the sentence, such as `<!-- at A.read -->`"###]]
     .assert_eq(&errors.join("\n"));
 }

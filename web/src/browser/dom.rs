@@ -69,13 +69,6 @@ pub fn focus(id: &str) -> bool {
     by_id(id).is_some_and(|element| element.focus().is_ok())
 }
 
-/// Focuses the first match of `selector`.
-pub fn focus_first(selector: &str) {
-    if let Some(element) = select(selector).and_then(|element| element.dyn_into::<HtmlElement>().ok()) {
-        let _ = element.focus();
-    }
-}
-
 fn select(selector: &str) -> Option<Element> {
     document().query_selector(selector).ok()?
 }

@@ -8,20 +8,25 @@ use super::icon::Icon;
 use super::player::control;
 use super::prose::{inline, prose};
 use super::run::{headline, verdict_class};
+use crate::browser::dom;
 use crate::messages::messages;
 use crate::state::{Action, Presentation, SlideAction, SlideKind, State, View};
+
+const CONTINUE_ID: &str = "continue";
 
 pub fn narrator(state: &State, dispatch: &Callback<Action>) -> Html {
     let Some(shown) = &state.presentation else { return Html::default() };
     let (language, slide) = (state.language, shown.slide());
     let messages = messages(language);
-    let (class, label) = match (shown.next(), slide.kind) {
-        (Some(_), SlideKind::Question) => ("skip", tr!("Show me")),
-        (Some(next), _) => next.action.clone().map_or(("primary", tr!("Continue")), |action| ("primary fix", action)),
-        (None, _) if state.view != View::Lessons => ("primary", tr!("Done")),
-        (None, _) if state.neighbor_route(true).is_some() => ("primary", tr!("Next lesson →")),
-        (None, _) => ("primary", tr!("All lessons →")),
+    let is_question = slide.kind == SlideKind::Question;
+    let label = match shown.next() {
+        Some(_) if is_question => tr!("Show me"),
+        Some(next) => next.action.clone().unwrap_or_else(|| tr!("Continue")),
+        None if state.view != View::Lessons => tr!("Done"),
+        None if state.neighbor_route(true).is_some() => tr!("Next lesson →"),
+        None => tr!("All lessons →"),
     };
+    let class = (!is_question).then_some("primary");
     let previous = (shown.index > 0).then_some(Action::Slide(SlideAction::Previous));
     html! {
         <section class={classes!("narrator", state.playing.then_some("is-moving"))} aria-label={messages.narration}>
@@ -40,14 +45,14 @@ pub fn narrator(state: &State, dispatch: &Callback<Action>) -> Html {
                     }
                 </p>
                 { prose(slide.text.in_language(language)) }
-                if slide.kind == SlideKind::Question {
+                if is_question {
                     { answers(shown, language, dispatch) }
                 }
             </div>
             <div class="slide-controls">
                 { control(messages.previous_slide, Icon::Back, "previous-slide", previous, dispatch) }
                 <span class="muted slide-number">{ format!("{} / {}", shown.index + 1, shown.deck.slides.len()) }</span>
-                <button type="button" class={classes!("continue", class)} title={messages.lesson_keys}
+                <button type="button" id={CONTINUE_ID} class={classes!("continue", class)} title={messages.lesson_keys}
                     onclick={dispatch.reform(|_| Action::Slide(SlideAction::Next))}>
                     { label.in_language(language).to_owned() }
                 </button>
@@ -60,7 +65,7 @@ fn answers(shown: &Presentation, language: Language, dispatch: &Callback<Action>
     let answer = |(index, (text, _)): (usize, &(Text, bool))| {
         // The button disappears, so hand the focus to one that stays.
         let onclick = dispatch.reform(move |_| {
-            crate::browser::dom::focus_first(".continue");
+            dom::focus(CONTINUE_ID);
             Action::Slide(SlideAction::Predict(index))
         });
         html! {

@@ -110,7 +110,6 @@ impl State {
             (Some(route), true) => route,
             (Some(route), false) => format!("{route}/{}", usize::MAX),
             (None, true) if self.open_stem().is_some() => "lessons".to_owned(),
-            (None, true) if self.view == View::Lessons => format!("lessons/{}", COURSE[0].stem),
             (None, _) => return self,
         };
         State { visits: self.visits + 1, ..self }.navigate(&route)

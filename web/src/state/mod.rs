@@ -296,7 +296,7 @@ impl State {
             Action::TogglePicker => State { picker_open: !self.picker_open, ..state },
             Action::SelectScenario(name) => state.select_scenario(name),
             Action::ShowPanel(Panel::State) => State { panel: Panel::State, ..state },
-            Action::ShowPanel(panel) => State { panel, presentation: None, playing: false, ..state },
+            Action::ShowPanel(panel) => State { panel, ..state }.end_presentation(),
             Action::SetAxis(axis) => State { axis, viewport: Viewport::default(), ..state }.close_tooltips(),
             Action::SelectLock(lock) => {
                 State { draft: self.draft.clone(), ..state.load(Ok(self.loaded.source.with_lock(&lock))) }

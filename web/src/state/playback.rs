@@ -121,7 +121,7 @@ impl State {
         let restart = !self.cursor_moved || self.cursor.is_at_end(&self.loaded);
         let cursor = if restart { Cursor::default() } else { self.cursor.clone() };
         let has_slides = self.view != View::Game && self.compared.is_empty();
-        let state = match Deck::of_run(&self.loaded).filter(|_| has_slides) {
+        let state = match has_slides.then(|| Deck::of_run(&self.loaded)).flatten() {
             Some(deck) => State { cursor, ..self.present(deck, 0) }.follow_cursor(),
             None => State { cursor: if restart { cursor.apply(&self.loaded, Move::First) } else { cursor }, ..self },
         };

@@ -95,8 +95,8 @@ impl Deck {
         let focus: Vec<Property> = lesson.answers.iter().flat_map(|answer| answer.claim.properties()).collect();
         let (first, second) = (run_demo(&lesson.reveal, &focus)?, run_demo(&lesson.variation, &focus)?);
         let mut deck = Deck::default();
+        let run = checked(&first)?;
         for (index, answer) in lesson.answers.iter().enumerate() {
-            let run = checked(&first)?;
             let is_correct = answer.claim.is_true(&run.history, &run.report).map_err(unknown_name)?;
             deck.answers.push((chapter.text(|lesson| &lesson.answers[index].text), is_correct));
         }

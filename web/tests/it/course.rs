@@ -5,12 +5,11 @@ use std::fs;
 
 use locklab_core::i18n::Language;
 use locklab_core::teach::lesson::{Demo, Lesson};
-use locklab_core::view::Diagram;
-use locklab_core::view::Point;
 use locklab_core::view::svg::{Hover, Options, StyleSheet, svg};
-use locklab_web::{Action, COURSE, Chapter, Deck, Position, SlideAction, State, TOUR};
+use locklab_core::view::{Diagram, Point};
+use locklab_web::{Action, COURSE, Chapter, Deck, Position, State, TOUR};
 
-use crate::text_of;
+use crate::{next_slide, text_of};
 
 #[test]
 fn the_course_lists_every_lesson_file() {
@@ -75,7 +74,7 @@ fn tour() -> Vec<State> {
         let first = State::new(Language::English).apply(Action::Navigate(format!("tour/{}", stop.stem)));
         std::iter::successors(Some(first), |state| {
             state.presentation.as_ref()?.next()?;
-            Some(state.apply(Action::Slide(SlideAction::Next)).apply(Action::Tick(u32::MAX)))
+            Some(next_slide(state))
         })
     });
     slides.collect()

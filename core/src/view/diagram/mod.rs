@@ -88,7 +88,7 @@ impl Diagram<'_> {
     /// Returns whether a server still acts as the master after a failover.
     fn is_replaced_master(&self, id: NodeId) -> bool {
         let is_master = !self.snapshot.nodes[usize::from(id.0)].is_replica && !self.is_sentinel(id);
-        is_master && !self.snapshot.is_down(id) && self.snapshot.faults.master(id).is_some_and(|master| master != id)
+        is_master && !self.snapshot.is_down(id) && self.snapshot.faults.has_other_master(id)
     }
 
     fn is_sentinel(&self, id: NodeId) -> bool {

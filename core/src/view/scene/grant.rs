@@ -106,7 +106,7 @@ impl Builder<'_> {
                 let name = creator.map_or_else(String::new, |client| names::client(self.header, client));
                 // Only a master lets a client create a key, so this one does not know that it has been replaced.
                 let (kind, label) = match causing_exchange {
-                    Some(_) if self.faults.master(node).is_some_and(|master| master != node) => {
+                    Some(_) if self.faults.has_other_master(node) => {
                         (BarKind::Lease, tr!("{name}, from the old master", name))
                     }
                     _ => (BarKind::Record, Text::same(name)),

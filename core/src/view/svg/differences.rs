@@ -15,7 +15,7 @@ impl Renderer<'_> {
         let options = self.options;
         for difference in &options.differences {
             let Some((lane, x, y)) = self.marker_position(*difference) else { continue };
-            if self.options.present.is_some_and(|present| present.time < difference.at) {
+            if !self.has_reached(difference.at) {
                 continue;
             }
             let right = self.layout.left + self.layout.width + RADIUS;
@@ -30,8 +30,7 @@ impl Renderer<'_> {
 
     /// Draws a labelled line across all lanes where the runs begin to differ.
     pub(super) fn first_difference(&mut self) {
-        let has_come = |at: &_| self.options.present.is_none_or(|present| present.time >= *at);
-        let Some(at) = self.options.first_difference.filter(has_come) else { return };
+        let Some(at) = self.options.first_difference.filter(|at| self.has_reached(*at)) else { return };
         let (x, top) = (self.x_at(at), self.layout.lanes.first().map_or(0, |bounds| bounds.top));
         self.segment("first-difference", (x, top), (x, self.layout.axis));
         let rows: Vec<i64> = self.layout.lanes.iter().flat_map(|bounds| bounds.label_rows()).collect();

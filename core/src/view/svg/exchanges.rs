@@ -142,7 +142,7 @@ impl Renderer<'_> {
         }
         let priority = stack.iter().map(|exchange| label_priority(exchange)).min().unwrap_or(Priority::Normal);
         let rows = if outcome(first).is_some() {
-            [vec![server.middle_row()], server.label_rows()].concat()
+            server.marker_rows()
         } else {
             let mut rows = client.label_rows();
             rows.splice(1..1, self.layout.requests);

@@ -31,7 +31,7 @@ impl Renderer<'_> {
         if !self.is_visible(from, until) || !self.has_happened(highlight.evident_at(self.scene)) {
             return;
         }
-        let is_over = self.options.present.is_none_or(|present| present.time >= highlight.until_in(self.scene));
+        let is_over = self.has_reached(highlight.until_in(self.scene));
         let until = until.min(self.present_x()).max(from);
         let is_involved = |owner: LaneOwner| match owner {
             LaneOwner::Client(client) => highlight.clients.contains(&client),

@@ -65,6 +65,11 @@ impl LaneBounds {
         let above = (self.top..=self.bars.min(self.middle_row()) - ROW_HEIGHT - 1).rev().step_by(ROW_HEIGHT as usize);
         below.chain(above).collect()
     }
+
+    /// Returns the rows for the label of a marker on the lifeline, nearest first.
+    pub fn marker_rows(&self) -> Vec<i64> {
+        [vec![self.middle_row()], self.label_rows()].concat()
+    }
 }
 
 /// The lanes from top to bottom, and the label rows between them.

@@ -124,7 +124,7 @@ impl Renderer<'_> {
     pub(super) fn legend(&mut self) {
         // A symbol is explained when it first appears.
         let is_awaited = |symbol| {
-            is_used(symbol, self.scene, |_| true) && !is_used(symbol, self.scene, |point| self.has_happened(point))
+            !is_used(symbol, self.scene, |point| self.has_happened(point)) && is_used(symbol, self.scene, |_| true)
         };
         let symbols = self.symbols().iter().filter(|symbol| !is_awaited(*symbol));
         let entries = self.legend_layout(symbols);

@@ -71,12 +71,11 @@ impl Renderer<'_> {
             return self.obstacles.add(Rect::around(x, top - 4, 4));
         }
         self.obstacles.add(Rect { left: x - 9, right: x + 9, ..Rect::around(x, y, 7) });
-        let mut rows = bounds.label_rows();
-        match mark.lane {
-            LaneId(0) => rows.insert(0, bounds.middle_row()),
+        let mut rows = match mark.lane {
+            LaneId(0) => bounds.marker_rows(),
             // Leave the row below a client's bar to its requests.
-            _ => rows.reverse(),
-        }
+            _ => bounds.label_rows().into_iter().rev().collect(),
+        };
         if rows.is_empty() {
             rows.push(bounds.middle_row());
         }

@@ -1,11 +1,16 @@
 //! Hides what has not happened yet, so that a run can unfold without its picture shifting.
 
 use super::Renderer;
+use crate::time::Time;
 use crate::view::Point;
 
 impl Renderer<'_> {
     pub(super) fn has_happened(&self, point: Point) -> bool {
         self.options.present.is_none_or(|present| point.event < present.event)
+    }
+
+    pub(super) fn has_reached(&self, time: Time) -> bool {
+        self.options.present.is_none_or(|present| present.time >= time)
     }
 
     /// Makes the following shapes and labels appear once `point` has happened.

@@ -30,7 +30,7 @@ impl Renderer<'_> {
         let tone = tone_class(replication.tone);
         self.obstacles.add_line((start, end));
         self.show_from(replication.sent);
-        self.out.open("g", &[("class", &format!("exchange replication {tone}{}", self.future_class()))]);
+        self.out.open("g", &[("class", &format!("exchange {tone}{}", self.future_class()))]);
         self.show_from(replication.until);
         if self.is_future {
             let (length, travelled) = ((end.0 - start.0).max(1), self.present_x().clamp(start.0, end.0) - start.0);
@@ -43,8 +43,7 @@ impl Renderer<'_> {
         if replication.is_lost {
             self.lost(end.0, end.1);
             let label = tr!("never replicated");
-            let rows = [vec![target.middle_row()], target.label_rows()].concat();
-            self.label_beside(Priority::High, &tone, self.localize(&label), x, &rows);
+            self.label_beside(Priority::High, &tone, self.localize(&label), x, &target.marker_rows());
         } else {
             self.out.leaf("path", &[("class", &"head"), ("d", &super::arrowhead(start, end))]);
         }

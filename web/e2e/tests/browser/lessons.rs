@@ -47,7 +47,7 @@ fn only_the_first_visit_starts_with_the_tour() -> anyhow::Result<()> {
         first_visit(page).await?;
         let link = page.current_url().await?;
         page.forget_visits().await?;
-        page.goto(link).await?;
+        page.goto(link.as_str()).await?;
         page.element(".workbench").await?;
         page.ensure_clean_console().await
     })

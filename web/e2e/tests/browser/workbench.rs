@@ -37,6 +37,7 @@ async fn ensure_one_screen(page: &Page<'_>, size: Size, context: &str) -> anyhow
     let excess = "scrollTo(0, 0); return document.documentElement.scrollHeight - innerHeight";
     let excess: i64 = page.execute(excess, vec![]).await?.convert()?;
     ensure_in_viewport(page, &ON_EVERY_SCREEN, context).await?;
+    ensure_in_viewport(page, &[".narration .question"], context).await?;
     if size != Size::Phone {
         ensure!(excess <= 0, "{context}: the page scrolls by {excess} pixels");
         ensure_in_viewport(page, &ON_WIDE_SCREENS, context).await?;

@@ -19,10 +19,8 @@ pub struct OutcomeProperties {
     pub language: Language,
     pub loaded: Rc<LoadedRun>,
     /// The differences from the primary run.
-    #[prop_or_default]
     pub diff: RunDiff,
     /// The primary run's lock, or `None` if this is the primary run.
-    #[prop_or_default]
     pub primary: Option<String>,
     pub dispatch: Callback<Action>,
 }
@@ -46,7 +44,7 @@ pub fn Outcome(properties: &OutcomeProperties) -> Html {
             }
             // The other runs list how their violations differ.
             if primary.is_none() || loaded.run().is_err() {
-                <span class="muted small details">{ details }</span>
+                <span class="muted small">{ details }</span>
             }
             if let Some(primary) = primary {
                 <button type="button" class="remove" aria-label={format!("{}: {lock}", messages.close)}

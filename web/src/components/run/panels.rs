@@ -16,7 +16,7 @@ use crate::state::{Action, Panel, State};
 pub fn side_panel(state: &State, dispatch: &Callback<Action>) -> Html {
     let (language, loaded, cursor) = (state.language, &state.loaded, &state.cursor);
     let messages = messages(language);
-    let is_editable = !loaded.is_imported();
+    let is_editable = loaded.is_editable();
     let shown = match state.panel {
         Panel::Editor if !is_editable => Panel::State,
         // The explanation would give away the end.
