@@ -158,8 +158,9 @@ messages! {
     skip_tour: msg!("Skip to the workbench →"),
     last_stop: msg!("Do you need a lock at all? →"),
     key_points: msg!("Key points"),
-    table_intro: msg!("Each row is a lock and each column a fault, tried at many moments with a lease of 3 s. The last \
-        two rows add fencing tokens, from Redis or from etcd, a store that loses nothing in a failover."),
+    table_intro: msg!("Each row is a lock and each column a fault, tried at many moments with a lease of 3 s. A reset \
+        connection loses the reply that was on its way. The last two rows add fencing tokens, from Redis or from etcd, a store that loses nothing in a failover."),
+    stale_report: msg!("The definition has changed since this report. Review it again to check your edit."),
     narration: msg!("Narration"),
     previous_slide: msg!("Back"),
     you_were_right: msg!("You were right:"),

@@ -14,6 +14,7 @@ mod workspace;
 use crate::flags::{Xtask, XtaskCmd};
 
 fn main() -> anyhow::Result<()> {
+    workspace::restart_without_package_variables()?;
     let shell = &workspace::shell()?;
     match Xtask::from_env_or_exit().subcommand {
         XtaskCmd::Test(flags) => test::run(shell, &flags),

@@ -17,6 +17,9 @@ pub mod compare;
 pub mod envelope;
 pub mod explore;
 pub use explore::explore;
+mod fault_clause;
+pub(crate) use fault_clause::fault_clause;
+
 pub mod review;
 pub mod risk;
 pub mod shrink;

@@ -2,7 +2,7 @@
 
 use super::names;
 use crate::history::{FaultEvent, Header, MessageFault, NodeRole};
-use crate::i18n::{Short, Text};
+use crate::i18n::{Rounded, Short, Text};
 use crate::time::Span;
 use crate::tr;
 
@@ -206,7 +206,7 @@ fn forms(header: &Header, fault: &FaultEvent) -> [Text; 3] {
 /// Returns the label of a pause without its client: "paused 15s".
 pub fn pause_label(duration: Option<Span>) -> Text {
     match duration {
-        Some(duration) => tr!("paused {duration}", duration = Short(duration)),
+        Some(duration) => tr!("paused {duration}", duration = Rounded(duration)),
         None => tr!("paused"),
     }
 }
@@ -220,7 +220,7 @@ pub fn pause_duration(duration: Option<Span>) -> Text {
 }
 
 /// Returns what happens to the message, in the present and the past tense.
-fn message_fault(fault: MessageFault) -> [Text; 2] {
+pub fn message_fault(fault: MessageFault) -> [Text; 2] {
     match fault {
         MessageFault::Lost => [tr!("is lost"), tr!("was lost")],
         MessageFault::Delayed(by) => [tr!("is delayed by {by}", by = Short(by)), tr!("was delayed by {by}", by)],

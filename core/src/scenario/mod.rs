@@ -38,7 +38,7 @@ pub use settings::{
 pub use validate::InvalidScenario;
 pub(crate) use variants::Variants;
 pub use verify::ExpectationDiff;
-pub use write::{Setting, format_fault, format_fault_time, format_faults, format_steps};
+pub use write::{Setting, format_fault_time, format_faults, format_steps};
 
 use std::ops::Range;
 use std::sync::Arc;

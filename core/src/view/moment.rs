@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{ExchangeTarget, Highlight, LaneId, MarkKind, Point, Prominence, Scene};
+use super::{ExchangeTarget, Highlight, LaneId, MarkKind, Point, Prominence, Scene, Tone};
 use crate::i18n::Text;
 use crate::time::Time;
 use crate::tr;
@@ -21,12 +21,12 @@ pub struct Moment {
     pub is_decisive: bool,
 }
 
-/// Returns the faults, entries, lost leases, writes and violations in order.
+/// Returns the faults, entries, lost leases, writes, rejections and violations in order.
 ///
-/// Only the first event of a kind on each lane counts, so a long run has no more moments than a short one.
+/// An event that repeats an earlier one on its lane does not count, so retries and renewals add no moments.
 pub fn key_moments(scene: &Scene) -> Vec<Moment> {
     let mut clauses: BTreeMap<Time, Vec<Text>> = BTreeMap::new();
-    let mut events: Vec<(Point, Text)> = marks(scene).chain(writes(scene)).collect();
+    let mut events: Vec<(Point, Text)> = marks(scene).chain(accesses(scene)).collect();
     events.sort_by_key(|(point, _)| *point);
     for (point, clause) in events {
         clauses.entry(point.time).or_default().push(clause);
@@ -36,7 +36,7 @@ pub fn key_moments(scene: &Scene) -> Vec<Moment> {
     let evident = |violation: &&Highlight| violation.evident_at(scene).time;
     for violation in &violations {
         let name = violation.property.violation();
-        clauses.entry(evident(violation)).or_insert_with(|| vec![tr!("a violation: {name}", name)]);
+        clauses.entry(evident(violation)).or_insert_with(|| vec![tr!("the run shows a violation: {name}", name)]);
     }
     let rejected = scene.exchanges.iter().find(|exchange| exchange.target == ExchangeTarget::Write(Some(false)));
     let decisive = (violations.iter().find(|violation| violation.involves_resource).map(evident))
@@ -45,10 +45,16 @@ pub fn key_moments(scene: &Scene) -> Vec<Moment> {
         .or(clauses.keys().next_back().copied());
     let moment = |(at, clauses): (Time, Vec<Text>)| Moment {
         at,
-        sentence: tr!("{clauses}.", clauses = Text::join_clauses(clauses.into_iter().take(MAX_CLAUSES))),
+        sentence: sentence(&Text::join_clauses(clauses.into_iter().take(MAX_CLAUSES))),
         is_decisive: Some(at) == decisive,
     };
     clauses.into_iter().map(moment).collect()
+}
+
+fn sentence(clauses: &Text) -> Text {
+    let (mut english, chinese) = (clauses.english().to_owned(), clauses.chinese());
+    english.get_mut(..1).into_iter().for_each(str::make_ascii_uppercase);
+    tr!("{clauses}.", clauses = Text::new(english, chinese))
 }
 
 fn marks(scene: &Scene) -> impl Iterator<Item = (Point, Text)> {
@@ -62,18 +68,17 @@ fn marks(scene: &Scene) -> impl Iterator<Item = (Point, Text)> {
     })
 }
 
-fn writes(scene: &Scene) -> impl Iterator<Item = (Point, Text)> {
+fn accesses(scene: &Scene) -> impl Iterator<Item = (Point, Text)> {
     let mut seen = BTreeSet::new();
     scene.exchanges.iter().filter_map(move |exchange| {
-        let ExchangeTarget::Write(Some(is_accepted)) = exchange.target else { return None };
-        seen.insert((exchange.client, is_accepted)).then(|| {
-            let name = name(scene, exchange.client);
-            let clause = match is_accepted {
-                true => tr!("{name}'s write is accepted", name),
-                false => tr!("{name}'s write is rejected", name),
-            };
-            (exchange.anchor(), clause)
-        })
+        let name = name(scene, exchange.client);
+        let clause = match exchange.target {
+            ExchangeTarget::Write(Some(true)) => tr!("{name}'s write is accepted", name),
+            ExchangeTarget::Write(Some(false)) => tr!("{name}'s write is rejected", name),
+            ExchangeTarget::Read if exchange.tone == Tone::Rejected => tr!("{name}'s read is rejected", name),
+            ExchangeTarget::Read | ExchangeTarget::Write(None) | ExchangeTarget::Service(_) => return None,
+        };
+        seen.insert(clause.english().to_owned()).then(|| (exchange.anchor(), clause))
     })
 }
 

@@ -11,7 +11,7 @@ use crate::history::{
     History, LockEvent, Machine, NodeRole, Outcome, Step, Token,
 };
 use crate::time::{Span, Time};
-use crate::wire::{ClientId, NodeId, Record, Records};
+use crate::wire::{ClientId, LockId, NodeId, Record, Records};
 
 /// The number of events between checkpoints.
 const CHECKPOINT_INTERVAL: usize = 128;
@@ -42,6 +42,8 @@ pub struct ClientSnapshot {
     pub belief: Belief,
     /// The number of critical sections that it is in. A writer downgrading to a reader is in two.
     pub sections: u32,
+    /// The lock that it is acquiring, possibly while it holds another.
+    pub awaited: Option<LockId>,
     /// The last line of the lock definition that it executed, if known.
     pub location: Option<CodeLocation>,
     /// The current step, as written in the scenario.
@@ -199,6 +201,13 @@ impl Snapshot {
 
     fn client_event(&mut self, at: Time, client: ClientId, event: &ClientEvent) {
         let Some(client) = self.client(client) else { return };
+        client.awaited = match event {
+            ClientEvent::Lock { lock, event: LockEvent::Acquiring, .. } => Some(*lock),
+            ClientEvent::Lock { event: LockEvent::AcquireFailed { .. } | LockEvent::Reentered { .. }, .. }
+            | ClientEvent::Entered { .. }
+            | ClientEvent::Step { .. } => None,
+            _ => client.awaited,
+        };
         match event {
             ClientEvent::Started { .. } => (client.belief, client.step, client.location) = (Belief::Idle, None, None),
             ClientEvent::Step { step } => client.step = Some(*step),

@@ -93,11 +93,7 @@ fn the_labels_that_tell_the_story_are_not_omitted() {
         ("tour/failover", &[("SET NX → OK", 2), ("never replicated", 2)]),
         (
             "sentinel/split-brain",
-            &[
-                ("SET NX → OK", 2),
-                ("A, from the old master", 1),
-                ("partition redis | sentinels, replica-1, replica-2", 1),
-            ],
+            &[("SET NX → OK", 2), ("from the old master", 1), ("partition redis | sentinels, replica-1, replica-2", 1)],
         ),
     ] {
         let boxes = label_boxes(&svg(&run(name).1, &Options { width: 900, ..Options::default() }));
@@ -178,6 +174,7 @@ fn the_diagram_and_its_text_show_the_same_state() {
         ("failover/before-replication", 1_000, "replica, behind", "to replica-1: replication"),
         ("sentinel/split-brain", 6_600_000, "still a master", "redis and replica-1 are masters"),
         ("fencing/stale-token-rejected", 15_500_000, "highest token seen: 34", "highest token seen: 34"),
+        ("pitfalls/lock-order-deadlock", 2_000_000, "waiting for order", "A holds stock, B holds order"),
     ] {
         let (history, scene) = run(name);
         let snapshot = Snapshots::new(&history).at(Time(micros));

@@ -42,9 +42,9 @@ fn all_levels_but_the_last_are_solvable_within_the_budget() {
         let Answer::Violated(counterexample) = result else { panic!("{}: {result:?}", level.name) };
         assert!(!counterexample.faults.is_empty(), "{}", level.name);
         let hints = level.hints(&counterexample, &plan);
-        assert_eq!(hints.len(), 3, "{}: {hints:?}", level.name);
+        assert_eq!(hints.len(), 3 * counterexample.faults.len(), "{}: {hints:?}", level.name);
 
-        // The faults in the last hint must parse and solve the level.
+        // The faults that the hints describe must parse and solve the level.
         let faults = format_faults(&counterexample.faults, &plan.header);
         let text = format!("fault = {faults}\n{}", level.scenario().to_toml());
         let attempt =

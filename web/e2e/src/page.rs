@@ -47,10 +47,10 @@ pub fn visit_in_firefox(test: impl AsyncFnOnce(&Page) -> anyhow::Result<()>) -> 
 }
 
 impl Page<'_> {
-    /// Leaves the page, and makes the next visit a first one.
+    /// Makes the next page load a first visit.
     pub async fn forget_visits(&self) -> anyhow::Result<()> {
         self.execute("window.name = 'new visitor'; localStorage.clear()", vec![]).await?;
-        Ok(self.goto(format!("{}icon.svg", self.server.url())).await?)
+        Ok(())
     }
 
     /// Opens the page with `suffix` appended to its URL and waits for the first render.

@@ -30,6 +30,16 @@ pub fn replace_route(route: &str) {
     let _ = history().replace_state_with_url(&JsValue::TRUE, "", Some(&format!("#{route}")));
 }
 
+/// Updates the language in the query string, if that has one, because it overrides the saved choice.
+pub fn replace_language(language: Language) {
+    let Some(old) = requested_language().filter(|old| *old != language) else { return };
+    let mut parameters = query_parameters();
+    parameters.retain(|parameter| parameter.strip_prefix("lang=").and_then(Language::from_tag) != Some(old));
+    parameters.insert(0, format!("lang={}", language.tag()));
+    let url = format!("?{}#{}", parameters.join("&"), route().unwrap_or_default());
+    let _ = history().replace_state_with_url(&JsValue::TRUE, "", Some(&url));
+}
+
 /// Adds a history entry, unless the current one already has this fragment.
 pub fn push_route(new: &str) {
     if route().as_deref() != Some(new) {
@@ -40,7 +50,6 @@ pub fn push_route(new: &str) {
 /// Calls `handler` with the new fragment when the user navigates.
 pub fn on_navigate(handler: impl Fn(String) + 'static) -> EventListener {
     listen(&window(), "hashchange", move |event: &HashChangeEvent| {
-        // Use the event's URL: a debounced `replace_route` may have overwritten the location.
         let Some(route) = fragment(&event.new_url()) else { return };
         handler(route);
         // The browser restores the scroll position of visited entries. New ones start at the top.

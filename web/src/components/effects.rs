@@ -22,7 +22,10 @@ const URL_DEBOUNCE_MILLIS: u32 = 250;
 #[hook]
 pub fn use_effects(state: &State, dispatch: &Callback<Action>) {
     use_effect_with((state.language, state.title()), |(language, title)| dom::set_title(*language, title));
-    use_effect_with(state.language, |language| storage::save_language(*language));
+    use_effect_with(state.language, |language| {
+        storage::save_language(*language);
+        location::replace_language(*language);
+    });
     use_effect_with(state.theme, |theme| {
         dom::set_theme(*theme);
         storage::save_theme(*theme);
@@ -94,7 +97,13 @@ fn use_routing(state: &State, dispatch: &Callback<Action>) {
         }
     });
     use_subscription(state.route(), dispatch, |route, _| {
-        route.clone().map(|route| Timeout::new(URL_DEBOUNCE_MILLIS, move || location::replace_route(&route)))
+        let (route, before) = (route.clone()?, location::route());
+        Some(Timeout::new(URL_DEBOUNCE_MILLIS, move || {
+            // The user may have followed a link whose event is still in the queue.
+            if location::route() == before {
+                location::replace_route(&route);
+            }
+        }))
     });
     use_subscription((), dispatch, |(), dispatch| {
         location::on_navigate(move |route| dispatch.emit(Action::Navigate(route)))

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use locklab_core::view::svg::{Options, Spacing, Symbols, height_of};
+use locklab_core::view::svg::{Options, Spacing, Symbols, height_of, plot_of};
 use locklab_core::view::{AxisMode, Scene};
 use yew::{Callback, Html, Properties, classes, component, html, use_effect_with, use_memo, use_node_ref};
 
@@ -66,12 +66,15 @@ pub fn Playback(properties: &PlaybackProperties) -> Html {
     });
     let width = size.map_or(Options::default().width, |(width, _)| width * 100 / zoom);
     let (selection, is_pinned) = state.tooltip();
+    let options = Options { language, width, ..Options::default() };
+    let left = runs.iter().filter_map(|loaded| Some(plot_of(&loaded.run().ok()?.scene, &options).0)).max().unwrap_or(0);
     let timelines = runs.iter().zip(&comparison.runs).enumerate().map(|(index, (loaded, diff))| {
         let is_last = index + 1 == runs.len();
         let compared = is_comparison.then(|| Compared {
             differing: diff.differing.clone(),
             first_difference: comparison.first_difference(),
             legend: is_last.then_some(comparison.symbols),
+            left,
         });
         html! {
             <>

@@ -111,12 +111,13 @@ impl Speed {
 }
 
 impl Cursor {
-    /// Returns the position of the first overlap of two holders, or else of the first violation, or else the start.
+    /// Returns the position of the first overlap of two holders, or else of the first violation, or else the end.
     pub fn at_first_violation(loaded: &LoadedRun) -> Cursor {
         let Ok(run) = loaded.run() else { return Cursor::default() };
         let overlap = run.scene.highlights.iter().find(|highlight| highlight.property == Property::MutualExclusion);
         let from = overlap.map_or(Time::START, |overlap| overlap.from);
-        at_step(run, run.steps.iter().position(|step| step.is_violation && step.at.time >= from).unwrap_or(0))
+        let violation = run.steps.iter().position(|step| step.is_violation && step.at.time >= from);
+        at_step(run, violation.unwrap_or(run.steps.len().saturating_sub(1)))
     }
 
     /// Returns the cursor after a movement, clamped to the run.

@@ -14,7 +14,8 @@ use locklab_core::view::AxisMode;
 use locklab_core::wire::{ClientId, NodeId};
 
 use super::fault::clock_jump;
-use super::{Cursor, Move, RunSource, State, View};
+use super::view::{escape, unescape};
+use super::{Move, RunSource, State, View};
 use crate::worker::{Message, Solution};
 
 /// The player's progress.
@@ -63,11 +64,6 @@ impl Game {
         self.level.filter(|level| !self.solutions.contains_key(level))
     }
 
-    /// Returns the part of the URL fragment after `game`.
-    pub(super) fn route(&self) -> String {
-        self.level().map_or(String::new(), |level| format!("/{}", level.name))
-    }
-
     /// Restores saved scores, ignoring unknown levels.
     pub fn restore_scores(&mut self, scores: BTreeMap<String, usize>) {
         self.solved.extend(scores.into_iter().filter(|(name, _)| Level::find(name).is_some()));
@@ -79,7 +75,7 @@ impl State {
         let Some(level) = self.game.level() else { return self };
         match action {
             GameAction::Inject(class, target) => self.inject_at_cursor(class, &target),
-            GameAction::Restart => self.start_level(level),
+            GameAction::Restart => self.start_level(level, None),
             GameAction::Hint => {
                 self.game.hints_shown += 1;
                 self
@@ -97,27 +93,43 @@ impl State {
         }
     }
 
+    /// Returns the route of the open level, with the faults injected so far.
+    pub(super) fn game_route(&self) -> String {
+        let Some(level) = self.game.level() else { return "game".to_owned() };
+        match (self.loaded.run(), &self.loaded.scenario.faults[..]) {
+            (Ok(run), faults @ [_, ..]) => {
+                format!("game/{}/{}", level.name, escape(&scenario::format_faults(faults, &run.history.header)))
+            }
+            _ => format!("game/{}", level.name),
+        }
+    }
+
     /// Opens the route `game/{path}`.
     pub(super) fn navigate_to_game(mut self, path: &str) -> State {
-        let level = LEVELS.iter().position(|level| level.name == path);
+        let (name, faults) = path.split_once('/').map_or((path, None), |(name, faults)| (name, Some(unescape(faults))));
+        let level = LEVELS.iter().position(|level| level.name == name);
         let is_open = self.view == View::Game && level == self.game.level;
         self.view = View::Game;
         self.playing = false;
         self.game.level = level;
         match self.game.level() {
-            Some(level) if !is_open => self.start_level(level),
+            Some(level) if !is_open => self.start_level(level, faults),
             _ => self,
         }
     }
 
-    fn start_level(mut self, level: &Level) -> State {
+    /// `faults` is a TOML array from a link. If it is invalid, the level starts without faults, with an error.
+    fn start_level(mut self, level: &Level, faults: Option<String>) -> State {
         self.game.hints_shown = 0;
         self.game.declared_unbreakable = false;
         self.compared.clear();
         self.axis = AxisMode::Linear;
         let state = self.load(Ok(RunSource::from_text(level.name, &level.scenario().to_toml())));
         // No fault does harm at the end, so the player has to choose a moment.
-        State { cursor: state.cursor.apply(&state.loaded, Move::Last), ..state }
+        let state = State { cursor: state.cursor.apply(&state.loaded, Move::Last), ..state };
+        let Some(faults) = faults else { return state };
+        let text = format!("fault = {}\n{}", faults.replace('\n', " "), level.scenario().to_toml());
+        state.load(Ok(RunSource::from_text(level.name, &text)))
     }
 
     fn inject_at_cursor(self, class: FaultClass, target: &str) -> State {
@@ -126,9 +138,10 @@ impl State {
         let before = self.cursor.clone();
         let source = self.loaded.with_added_fault(&Fault { kind, at: self.time_at_cursor() });
         let state = self.load(source);
-        let cursor = Cursor::at_first_violation(&state.loaded);
-        let cursor = if cursor.step == 0 { before.apply(&state.loaded, Move::At(before.at)) } else { cursor };
-        State { cursor, ..state }
+        match state.loaded.run().is_ok_and(|run| run.scene.highlights.is_empty()) {
+            true => State { cursor: before.apply(&state.loaded, Move::At(before.at)), ..state },
+            false => state,
+        }
     }
 
     /// Returns a fault trigger for the cursor position, in scenario syntax.

@@ -7,16 +7,10 @@ use locklab_core::api::review::{ReviewReport, ReviewRequest, Subject};
 use locklab_core::locks::{self, Implementation};
 use locklab_core::scenario::Scenario;
 use locklab_core::time::Span;
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
+use super::view::{MAX_LINKED_BYTES, escape, unescape};
 use super::{JobStatus, LoadedRun, RunSource, State, View, messages};
 use crate::worker::{Job, Message, Progress};
-
-/// A longer definition is left out of the URL.
-const MAX_LINKED_BYTES: usize = 16 << 10;
-
-/// The characters that are escaped in the URL.
-const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.');
 
 /// The form and the result of a review.
 #[derive(Clone, Debug, PartialEq)]
@@ -31,7 +25,7 @@ pub struct ReviewState {
     pub status: JobStatus<ReviewReport>,
 }
 
-/// An action in the review view. Changing the form cancels the review and clears its report.
+/// An action in the review view. Changing the form cancels the review. Only an edit of the definition keeps the report.
 #[derive(Clone, Debug, PartialEq)]
 pub enum ReviewAction {
     /// Selects a built-in lock.
@@ -79,6 +73,14 @@ impl ReviewState {
         }
     }
 
+    /// Returns whether the user has written a definition other than the one that the report is about.
+    pub fn is_stale(&self) -> bool {
+        let (JobStatus::Done(report), Subject::Definition { text, .. }) = (&self.status, &self.subject) else {
+            return false;
+        };
+        report.definition.trim_end() != text.trim_end()
+    }
+
     /// Returns the job that should be running, if any.
     pub fn job(&self) -> Option<Job> {
         self.status.is_running().then(|| self.request().ok().map(Job::Review))?
@@ -93,9 +95,8 @@ impl ReviewState {
         };
         let fields = [(field, text), ("ttl", &self.ttl), ("work", &self.work)];
         let fields = fields.into_iter().filter(|(_, value)| !value.is_empty());
-        let mut fields: Vec<String> =
-            fields.map(|(field, value)| format!("{field}={}", utf8_percent_encode(value, ESCAPED))).collect();
-        fields.extend((self.status != JobStatus::Idle).then(|| "start".to_owned()));
+        let mut fields: Vec<String> = fields.map(|(field, value)| format!("{field}={}", escape(value))).collect();
+        fields.extend((self.status != JobStatus::Idle && !self.is_stale()).then(|| "start".to_owned()));
         format!("/{}", fields.join("&"))
     }
 
@@ -103,7 +104,7 @@ impl ReviewState {
     fn from_route(path: &str) -> ReviewState {
         let mut review = ReviewState::default();
         for (field, value) in path.split('&').filter_map(|field| field.split_once('=')) {
-            let value = percent_decode_str(value).decode_utf8_lossy().into_owned();
+            let value = unescape(value);
             match field {
                 "lock" => review.subject = Subject::BuiltIn(value),
                 "definition" => review.subject = pasted(value),
@@ -153,8 +154,10 @@ impl ReviewState {
 impl State {
     pub(super) fn apply_review_action(mut self, action: ReviewAction) -> State {
         let review = Rc::make_mut(&mut self.review);
-        if !matches!(action, ReviewAction::ApplyFix(_) | ReviewAction::LoadFinding(_) | ReviewAction::Worker(_)) {
-            review.status = JobStatus::Idle;
+        match (&action, &review.status) {
+            (ReviewAction::ApplyFix(_) | ReviewAction::LoadFinding(_) | ReviewAction::Worker(_), _)
+            | (ReviewAction::EditDefinition(_), JobStatus::Done(_)) => {}
+            _ => review.status = JobStatus::Idle,
         }
         match action {
             ReviewAction::SelectLock(name) => review.subject = Subject::BuiltIn(name),

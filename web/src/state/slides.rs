@@ -74,7 +74,10 @@ impl Deck {
     pub(super) fn of_run(loaded: &Rc<LoadedRun>) -> Option<Deck> {
         let run = loaded.run().ok()?;
         let mut deck = Deck { slides: Vec::new(), answers: verdict_answers(run) };
-        deck.slides.push(Slide::new(loaded, Position::Start, tr!("The run begins.")));
+        // A change may make the question false.
+        let question = Some(loaded.scenario.question.clone());
+        let question = question.filter(|question| !question.english().is_empty() && !loaded.is_changed());
+        deck.slides.push(Slide::new(loaded, Position::Start, question.unwrap_or_else(|| tr!("The run begins."))));
         for moment in key_moments(&run.scene) {
             if moment.is_decisive && !deck.answers.is_empty() {
                 deck.ask(tr!("How will this run end?"));
@@ -112,16 +115,9 @@ impl Deck {
 
         let change = deck.slides.len();
         deck.introduce(chapter, &second, |lesson| &lesson.variation);
-        if deck.slides.len() == change {
-            let is_other_lock = second.lock != first.lock;
-            let text = if is_other_lock { &second.summary } else { &second.scenario.question };
-            deck.slides.push(Slide::new(&second, Position::Start, text.clone()));
-        }
-        deck.slides[change].action = Some(match lesson.variation.action {
-            Some(_) => chapter.text(|lesson| lesson.variation.action.as_deref().unwrap_or_default()),
-            None => tr!("Change one thing"),
-        });
         deck.play_out(chapter, &second, |lesson| &lesson.variation)?;
+        deck.slides[change].action =
+            Some(chapter.text(|lesson| lesson.variation.action.as_deref().unwrap_or_default()));
         let key_points = chapter.text(|lesson| &lesson.key_points);
         deck.slides.push(Slide { kind: SlideKind::KeyPoints, ..Slide::new(&second, Position::End, key_points) });
         Ok(deck)
@@ -154,13 +150,8 @@ impl Deck {
         Ok(())
     }
 
-    /// Adds the rest of a run and its conclusion. A lesson without narration gets that of the key moments.
+    /// Adds the rest of a run and its conclusion.
     fn play_out(&mut self, chapter: &Chapter, loaded: &Rc<LoadedRun>, demo: fn(&Lesson) -> &Demo) -> Result<(), Error> {
-        let lesson = chapter.lesson(Language::English);
-        if lesson.lead_up.is_empty() && demo(lesson).narration.is_empty() {
-            let moments = key_moments(&checked(loaded)?.scene).into_iter();
-            self.slides.extend(moments.map(|moment| Slide::new(loaded, Position::At(moment.at), moment.sentence)));
-        }
         self.narrate(chapter, loaded, |lesson| &demo(lesson).narration)?;
         self.slides.push(Slide::new(loaded, Position::End, chapter.text(|lesson| &demo(lesson).conclusion)));
         Ok(())
@@ -175,8 +166,11 @@ fn verdict_answers(run: &Run) -> Vec<(Text, bool)> {
         RunVerdict::DataCorrupted => 2,
         RunVerdict::Unknown | RunVerdict::NotTested => return Vec::new(),
     };
-    let answers =
-        [tr!("Nothing goes wrong."), tr!("The lock fails, but no data is corrupted."), tr!("The data is corrupted.")];
+    let answers = [
+        tr!("No property is violated."),
+        tr!("The lock fails, but no data is corrupted."),
+        tr!("The data is corrupted."),
+    ];
     answers.into_iter().enumerate().map(|(index, answer)| (answer, index == correct)).collect()
 }
 

@@ -1,15 +1,19 @@
 //! Views and URL routing.
 //!
-//! The URL fragment is either a replay code (`L1-…`, optionally followed by `&step=…` or `&at=…`, `&with=…` and
-//! `&axis=events`) or the name of a view with an optional path, such as `lessons/01-setnx`.
+//! The URL fragment is either a replay code (`L1-…`, optionally followed by `&step=…` or `&at=…`, `&with=…`,
+//! `&axis=events` and `&draft=…`) or the name of a view with an optional path, such as `lessons/01-setnx`.
 
 use std::rc::Rc;
 
 use locklab_core::time::{Span, Time};
 use locklab_core::view::AxisMode;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
 use super::{Action, AuditAction, Cursor, ImportAction, MAX_COMPARED, Move, ReviewAction, State};
 use crate::messages::view_name;
+
+/// A longer text is left out of the URL.
+pub(super) const MAX_LINKED_BYTES: usize = 16 << 10;
 
 /// A top-level view.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -86,7 +90,7 @@ impl State {
         match self.view {
             View::Run | View::Embed => self.run_route(),
             View::Review => Some(format!("review{}", self.review.route())),
-            View::Game => Some(format!("game{}", self.game.route())),
+            View::Game => Some(self.game_route()),
             View::Lessons => Some(self.lessons_route()),
             View::Matrix if self.lessons.is_tour => Some(self.lessons_route()),
             View::Search => Some(format!("search/{}", self.search().replay_code)),
@@ -108,7 +112,12 @@ impl State {
 
     /// Returns the route of the timeline view for the current run.
     pub fn run_route(&self) -> Option<String> {
-        if self.loaded.is_imported() { Some(LOADED_RUN_ROUTE.to_owned()) } else { self.permalink() }
+        if self.loaded.is_imported() {
+            return Some(LOADED_RUN_ROUTE.to_owned());
+        }
+        // A replay code has only valid text, so Back and reload would lose an unfinished edit.
+        let draft = self.invalid_draft().filter(|draft| draft.text.len() <= MAX_LINKED_BYTES);
+        Some(self.permalink()? + &draft.map_or_else(String::new, |draft| format!("&draft={}", escape(&draft.text))))
     }
 
     /// Returns the replay code, followed by the cursor position and the compared locks.
@@ -183,6 +192,7 @@ impl State {
                 Ok(at) => state.move_cursor(Move::At(Time(at.0))),
                 Err(_) => state,
             },
+            Some(("draft", text)) => State { panel: Panel::Editor, ..state }.edit_text(unescape(text)),
             Some(("axis", "events")) => State { axis: AxisMode::Adaptive, ..state },
             Some(("with", locks)) => {
                 locks.split(',').take(MAX_COMPARED).fold(state, |state, lock| state.toggle_comparison(lock))
@@ -190,4 +200,14 @@ impl State {
             _ => state,
         })
     }
+}
+
+/// Encodes text for a route.
+pub(super) fn escape(text: &str) -> String {
+    const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.');
+    utf8_percent_encode(text, ESCAPED).to_string()
+}
+
+pub(super) fn unescape(text: &str) -> String {
+    percent_decode_str(text).decode_utf8_lossy().into_owned()
 }

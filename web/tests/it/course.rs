@@ -43,6 +43,8 @@ fn a_lesson_has_the_same_structure_in_both_languages() {
             assert!(!demo.conclusion.is_empty(), "{}", lesson.title);
             (run, cues, demo.introduction.len(), demo.action.is_some())
         };
+        let is_narrated = !lesson.variation.introduction.is_empty() && !lesson.variation.narration.is_empty();
+        assert!(is_narrated && lesson.variation.action.is_some(), "{}", lesson.title);
         assert!(!lesson.reveal.introduction.is_empty() && !lesson.teacher_notes.is_empty(), "{}", lesson.title);
         let claims: Vec<_> = lesson.answers.iter().map(|answer| answer.claim.clone()).collect();
         let cues: Vec<_> = lesson.lead_up.iter().map(|narration| narration.cue.clone()).collect();

@@ -10,12 +10,13 @@ fn move_cursor(state: &State, to: Move) -> State {
 }
 
 #[test]
-fn runs_open_at_the_first_overlap_or_the_start() {
+fn runs_open_at_the_first_overlap_or_the_end() {
     let violating = with_run("expiry/gc-pause", "token-lua");
     let run = violating.loaded.run().expect("the lock is applicable");
     assert!(run.steps[violating.cursor.step].is_violation);
     assert_eq!(violating.cursor.at, Time(10_100_000));
-    assert_eq!(with_run("basics/uncontended", "token-lua").cursor.step, 0);
+    let safe = with_run("basics/uncontended", "token-lua");
+    assert_eq!(safe.cursor, move_cursor(&safe, Move::Last).cursor);
 }
 
 #[test]

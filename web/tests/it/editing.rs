@@ -224,3 +224,15 @@ fn a_fault_after_a_partition_from_several_nodes_is_editable() {
         assert_eq!(violation_count(&state.apply(action.clone())), 0, "{action:?}");
     }
 }
+
+#[test]
+fn the_route_keeps_an_unfinished_edit() {
+    let state = State::new(Language::English).apply(Action::EditText("[[fault]]\npause = \"&A".into()));
+    let (route, elsewhere) = (state.route().expect("a run has a route"), state.apply(Action::Navigate("tour".into())));
+    for from in [State::new(Language::English), elsewhere] {
+        assert_eq!(
+            from.apply(Action::Navigate(route.clone())).invalid_draft(),
+            Some(state.draft.as_ref().expect("a draft"))
+        );
+    }
+}

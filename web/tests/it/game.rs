@@ -1,4 +1,4 @@
-use locklab_core::i18n::Language;
+use locklab_core::i18n::{Language, Localize, Text};
 use locklab_core::sim::FaultClass;
 use locklab_core::teach::game::{LEVELS, Level};
 use locklab_web::worker::{Job, Solution};
@@ -111,4 +111,50 @@ fn every_level_opens_in_both_languages() {
             assert!(render(state).contains(level.title().in_language(language)));
         }
     }
+}
+
+#[test]
+fn the_route_keeps_the_injected_faults() {
+    let (_, _, state) = level("setnx");
+    let state = at_step(&state, "enters").apply(Action::Game(GameAction::Inject(FaultClass::Crash, "A".into())));
+    let open = |route: String| State::new(Language::English).apply(Action::Navigate(route));
+    let reloaded = open(state.route().expect("a level has a route"));
+    assert!(!state.loaded.scenario.faults.is_empty() && reloaded.loaded.scenario == state.loaded.scenario);
+    let broken = open("game/setnx/nonsense".into());
+    assert!(broken.error.is_some() && broken.game.level().is_some() && broken.loaded.scenario.faults.is_empty());
+}
+
+/// Moves the cursor to the step that three hints name, and returns the result of each button for their target.
+fn follow(state: &State, level: &Level, hints: &[Text]) -> Vec<State> {
+    let steps = &state.loaded.run().expect("the lock is applicable").steps;
+    let step = steps.iter().position(|step| {
+        let time = step.at.time.localize(Language::English);
+        hints[2].english().ends_with(&format!(" {time}: {}", step.description.english()))
+    });
+    let Some(state) = step.map(|step| state.apply(Action::MoveCursor(Move::To(step)))) else { return Vec::new() };
+    let mut results = Vec::new();
+    for (class, _) in state.budget_left(level) {
+        let targets = state.fault_targets(class).into_iter().filter(|name| hints[0].english().contains(&**name));
+        results.extend(targets.map(|target| state.apply(Action::Game(GameAction::Inject(class, target)))));
+    }
+    results
+}
+
+#[test]
+fn following_the_hints_with_the_buttons_solves_every_breakable_level() {
+    let mut unsolved = Vec::new();
+    for name in LEVELS.iter().map(|level| level.name) {
+        let (index, level, state) = level(name);
+        let state = with_solution(index, &state);
+        let Some(Solution::Breakable { hints, .. }) = state.game.solution().map(|solution| &**solution) else {
+            continue;
+        };
+        let results = hints.chunks(3).fold(vec![state.clone()], |states, hints| {
+            states.iter().flat_map(|state| follow(state, level, hints)).collect()
+        });
+        if results.iter().all(|state| state.game.solved.is_empty()) {
+            unsolved.push((name, hints.iter().map(|hint| hint.english().to_owned()).collect::<Vec<_>>()));
+        }
+    }
+    assert!(unsolved.is_empty(), "{unsolved:#?}");
 }

@@ -101,3 +101,13 @@ fn a_fix_is_applied_and_the_link_restores_the_review() {
         assert_eq!((opened.route(), opened.review.definition()), (state.route(), state.review.definition()));
     }
 }
+
+#[test]
+fn an_edit_keeps_the_report_and_the_marks_of_unchanged_lines() {
+    let state = review(ReviewAction::EditDefinition(NO_TTL.into()));
+    let marks = |state: &State| render(state.clone()).matches("has-error").count();
+    let edited = update(state.clone(), ReviewAction::EditDefinition(format!("{NO_TTL}check:")));
+    assert!(marks(&state) > 0 && marks(&edited) == marks(&state));
+    assert!(render(edited).contains("has changed since") && !render(state.clone()).contains("has changed since"));
+    assert_eq!(marks(&update(state, ReviewAction::EditDefinition(format!("\n{NO_TTL}")))), 0);
+}

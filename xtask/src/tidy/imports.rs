@@ -38,8 +38,8 @@ const CORE: Layers = &[
     ("explore", &["sim"]),
     ("planner", &["sim"]),
     ("compare", &["explore", "explain", "planner"]),
-    ("teach", &["explore"]),
     ("api", &["compare", "replay", "view"]),
+    ("teach", &["api"]),
 ];
 
 const LIVE: Layers = &[

@@ -3,12 +3,13 @@
 use std::sync::Arc;
 
 use super::CheckedRun;
+use crate::api::fault_clause;
 use crate::check::{Report, RunVerdict, check};
 use crate::explain::{CauseKind, RootCause, root_causes};
 use crate::history::{EndReason, Environment, Header};
 use crate::i18n::Text;
 use crate::replay::ChoiceSpec;
-use crate::scenario::{Scenario, format_fault};
+use crate::scenario::Scenario;
 use crate::sim::{self, Plan};
 use crate::time::Time;
 use crate::tr;
@@ -20,8 +21,8 @@ const MAX_EVENTS: u64 = 400_000;
 
 /// The scenario without one fault or setting.
 struct Variant {
-    /// The fault or setting in scenario syntax, for messages.
-    removed: String,
+    /// The fault in words, or the setting in scenario syntax.
+    removed: Text,
     removal: Removal,
     /// Whether the setting is one of the lock's own.
     changes_lock: bool,
@@ -109,9 +110,9 @@ impl Rerun {
 
 impl Experiment {
     /// Lists the faults or the settings whose removal gave a re-run that satisfies `predicate`.
-    fn removed(&self, removal: Removal, predicate: impl Fn(&Rerun) -> bool) -> Vec<&str> {
+    fn removed(&self, removal: Removal, predicate: impl Fn(&Rerun) -> bool) -> Vec<&Text> {
         let matching = self.variants.iter().filter(|(variant, rerun)| variant.removal == removal && predicate(rerun));
-        matching.map(|(variant, _)| variant.removed.as_str()).collect()
+        matching.map(|(variant, _)| &variant.removed).collect()
     }
 
     /// Sets the trigger of `cause`, and adds to its fix the lock settings whose removal cures it.
@@ -149,7 +150,7 @@ impl Experiment {
         let join = |left: Text, right: Text| tr!("{left} {right}", left, right);
         cause.trigger = [needs, damage, others, caveat].into_iter().flatten().reduce(join);
         let options = self.variants.iter().filter(|(variant, rerun)| variant.changes_lock && rerun.is_cured_of(cause));
-        let options: Vec<&str> = options.map(|(variant, _)| variant.removed.as_str()).collect();
+        let options: Vec<&Text> = options.map(|(variant, _)| &variant.removed).collect();
         if !options.is_empty() {
             cause.fix = join(tr!("Reconsider {options}.", options), cause.fix.clone());
         }
@@ -178,14 +179,15 @@ impl Experiment {
 fn without_each_fault(scenario: &Scenario, header: &Header) -> impl Iterator<Item = Variant> {
     (0..scenario.faults.len()).map(|index| {
         let mut scenario = scenario.clone();
-        let removed = format!("`{}`", format_fault(&scenario.faults.remove(index), header));
+        let clause = fault_clause(&scenario.faults.remove(index).kind, header);
+        let removed = tr!("fault {number} ({clause})", number = index as u64 + 1, clause);
         Variant { removed, removal: Removal::Fault, changes_lock: false, scenario }
     })
 }
 
 fn without_each_setting(base: &Scenario) -> impl Iterator<Item = Variant> {
     base.without_each_setting().into_iter().filter_map(|scenario| {
-        let removed = format!("`{}`", base.setting_missing_from(&scenario)?);
+        let removed = Text::same(format!("`{}`", base.setting_missing_from(&scenario)?));
         Some(Variant { removed, removal: Removal::Setting, changes_lock: scenario.lock != base.lock, scenario })
     })
 }

@@ -13,11 +13,6 @@ pub fn format_faults(faults: &[Fault], header: &Header) -> String {
     faults.iter().map(|each| fault(each, &names)).collect::<Vec<_>>().to_toml().to_string()
 }
 
-/// Formats the keys of a fault on one line, such as `crash = "A", at = "5s"`.
-pub fn format_fault(one: &Fault, header: &Header) -> String {
-    fault_entries(one, header).iter().map(|(key, value)| format!("{key} = {value}")).collect::<Vec<_>>().join(", ")
-}
-
 /// Returns the keys and values of a fault's table.
 pub(in crate::scenario) fn fault_entries(one: &Fault, header: &Header) -> Vec<(String, toml_edit::Value)> {
     let table = fault(one, &Names::from_header(header));

@@ -10,7 +10,7 @@ mod table;
 
 pub use client::format_steps;
 pub(super) use fault::fault_entries;
-pub use fault::{format_fault, format_fault_time, format_faults};
+pub use fault::{format_fault_time, format_faults};
 
 use std::fmt;
 

@@ -1,62 +1,51 @@
 //! Derives a level's hints from its minimal counterexample.
 
 use super::Level;
-use crate::explore::{Counterexample, fault_class};
-use crate::history::Machine;
+use crate::api::fault_clause;
+use crate::explain::names;
+use crate::explore::Counterexample;
+use crate::history::History;
 use crate::i18n::Text;
-use crate::scenario::{Fault, FaultKind, format_faults};
+use crate::scenario::FaultKind;
 use crate::sim::Plan;
+use crate::time::Span;
 use crate::tr;
+use crate::view::{self, Element, Step};
 
 /// One hint.
 pub type Hint = Text;
 
 impl Level {
-    /// Returns hints in increasing detail, ending with the solution. `plan` must be the plan that was searched.
+    /// Returns three hints for each fault: whom it hits, what it does, and when. `plan` is the plan that was searched.
     pub fn hints(&self, counterexample: &Counterexample, plan: &Plan) -> Vec<Hint> {
-        let mut hints = Vec::new();
-        let classes: Vec<String> = counterexample
-            .faults
-            .iter()
-            .filter_map(|fault| fault_class(fault, false))
-            .map(|class| class.name())
-            .collect();
-        if classes.is_empty() {
-            hints.push(tr!("No fault is needed."));
-        } else {
-            let count = classes.len() as u64;
-            hints.push(tr!(
-                "The minimal counterexample needs {count} fault: {classes}."
-                    | "The minimal counterexample needs {count} faults: {classes}.",
-                count,
-                classes = Text::list(&classes)
-            ));
+        let (header, mut hints) = (&plan.header, Vec::new());
+        let replay = |count: usize| {
+            Counterexample { faults: counterexample.faults[..count].to_vec(), ..counterexample.clone() }.replay(plan)
+        };
+        for (index, fault) in counterexample.faults.iter().enumerate() {
+            let targets: Vec<Text> = fault.kind.machines().into_iter().map(|id| names::machine(header, id)).collect();
+            // The search finds a duration to the microsecond, which the player cannot choose.
+            let mut kind = fault.kind.clone();
+            kind.duration_mut().into_iter().for_each(|span| *span = Span::from_secs(span.micros().div_ceil(1_000_000)));
+            hints.push(tr!("Target {targets}.", targets));
+            hints.push(tr!("A fault like this one works: {fault}.", fault = fault_clause(&kind, header)));
+            hints.extend(step_before(&kind, &replay(index), &replay(index + 1)).map(|step| {
+                tr!("Inject it after this step at {time}: {step}", time = step.at.time, step = step.description)
+            }));
         }
-        let targets: Vec<&str> = counterexample.faults.iter().filter_map(|fault| target(fault, plan)).collect();
-        if !targets.is_empty() {
-            hints.push(tr!("Target {targets}.", targets = Text::list(&targets)));
-        }
-        let toml = format_faults(&counterexample.faults, &plan.header);
-        hints.push(tr!("For example: fault = {toml}", toml));
         hints
     }
 }
 
-/// Returns the name of the client or server that a fault targets.
-fn target<'p>(fault: &Fault, plan: &'p Plan) -> Option<&'p str> {
-    let machine = match &fault.kind {
-        FaultKind::Pause { client, .. } | FaultKind::Crash { client, .. } | FaultKind::Message { client, .. } => {
-            Machine::Client(*client)
-        }
-        FaultKind::Down { node, .. } | FaultKind::Slow { node, .. } => Machine::Node(*node),
-        FaultKind::Failover { .. } => Machine::Node(crate::wire::NodeId(0)),
-        FaultKind::Partition { from, .. } => *from,
-        FaultKind::ClockJump { machine, .. } | FaultKind::ClockDrift { machine, .. } => *machine,
-        _ => return None,
+/// Returns the last step of `history` that starts before `fault` makes `other` differ from it.
+fn step_before(fault: &FaultKind, history: &History, other: &History) -> Option<Step> {
+    let common = history.events.iter().zip(&other.events).take_while(|(one, other)| one == other).count();
+    let scene = view::scene(history, Vec::new());
+    // A request that has been sent is executed, unless the fault hits that message.
+    let start = |step: &Step| match (step.element, fault) {
+        (_, FaultKind::Message { .. }) => step.at,
+        (Some(Element::Exchange(index)), _) => scene.exchanges[index as usize].sent,
+        _ => step.at,
     };
-    match machine {
-        Machine::Client(client) => plan.header.clients.get(usize::from(client.0)).map(|client| client.name.as_str()),
-        Machine::Node(node) => plan.header.nodes.get(usize::from(node.0)).map(|node| node.name.as_str()),
-        Machine::Resource => Some("resource"),
-    }
+    view::steps(&scene).into_iter().take_while(|step| (start(step).event as usize) < common).last()
 }

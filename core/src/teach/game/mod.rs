@@ -29,8 +29,8 @@ pub struct Level {
     description: Message,
     lock: &'static str,
     servers: Servers,
-    /// How long A works; B works for 2 s.
-    work: Span,
+    /// How long A and B work. To lose its lock to A, B must still hold it when the player's pause ends.
+    work: [Span; 2],
     /// The fault budget, in `--faults` syntax.
     budget: &'static str,
     goal: Property,
@@ -93,8 +93,8 @@ impl Level {
         });
         scenario.lock.ttl = Span::from_secs(10);
         scenario.lock.retry = Span::from_secs(2);
-        scenario.add_client(ClientSettings::new("A", self.work));
-        scenario.add_client(ClientSettings::new("B", Span::from_secs(2)).starting_at(Span::from_secs(1)));
+        scenario.add_client(ClientSettings::new("A", self.work[0]));
+        scenario.add_client(ClientSettings::new("B", self.work[1]).starting_at(Span::from_secs(1)));
         let (lock, events) = (scenario.lock.kind.clone(), vec!["A.wrote".into(), "B.wrote".into()]);
         scenario.expectations.push(Expectation { lock, events, ..Expectation::default() });
         scenario

@@ -142,7 +142,10 @@ impl Diagram<'_> {
             _ if is_paused => vec![tr!("paused")],
             Belief::Idle => vec![tr!("idle")],
             Belief::Waiting => vec![tr!("waiting for the lock"), tr!("waiting")],
-            Belief::Holding => vec![tr!("in critical section"), tr!("working")],
+            Belief::Holding => match client.awaited.and_then(|lock| self.header.locks.get(usize::from(lock.0))) {
+                Some(lock) => vec![tr!("waiting for {key}", key = lock.key), tr!("waiting")],
+                None => vec![tr!("in critical section"), tr!("working")],
+            },
             Belief::Lost => vec![tr!("knows it lost the lock"), tr!("lock lost")],
         };
         let has_lease = self.snapshot.leases.held_by(id).next().is_some();
@@ -153,6 +156,9 @@ impl Diagram<'_> {
             _ if client.clock_offset != 0 => clock_row(client.clock_offset),
             (_, true) if client.belief == Belief::Waiting => {
                 Row::Note(Tone::Plain, vec![tr!("granted, not confirmed"), tr!("granted")])
+            }
+            (_, true) if self.header.locks.len() > 1 => {
+                Row::Note(Tone::Plain, vec![tr!("holds {keys}", keys = self.keys_held_by(id)), tr!("holder")])
             }
             (_, true) => Row::Note(Tone::Plain, vec![tr!("holds the lock"), tr!("holder")]),
             (_, false) => Row::Blank,

@@ -46,19 +46,19 @@ impl Diagram<'_> {
             &[("class", &"diagram"), ("viewBox", &format!("0 0 {WIDTH} {height}")), ("aria-hidden", &"true")],
         );
         painter.title(&self.heading(), WIDTH / 2, 13, WIDTH);
-        let mut last_message = None;
+        let mut last_messages = BTreeMap::new();
         for link in self.links() {
             let (Some(from), Some(to)) = (frames.get(&link.from), frames.get(&link.to)) else { continue };
             let center = painter.link(&link, *from, *to);
             if let LinkKind::Message { tone, label, .. } = link.kind {
-                last_message = Some((tone, label, center));
+                last_messages.insert([link.from, link.to].contains(&Machine::Resource), (tone, label, center));
             }
         }
         for card in tiers.iter().flatten() {
             painter.card(card, frames[&card.machine]);
         }
-        // Several labels would overlap.
-        if let Some((tone, label, center)) = last_message {
+        // Several labels between the same two tiers would overlap.
+        for (tone, label, center) in last_messages.into_values() {
             painter.message_label(tone, &label, center);
         }
         painter.out.finish()

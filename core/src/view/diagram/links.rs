@@ -70,7 +70,7 @@ impl Diagram<'_> {
             }
         }
         links.extend(self.scene.exchanges.iter().filter_map(|exchange| self.in_flight(exchange)));
-        links.extend(self.current_message());
+        links.extend(self.current_exchanges().into_iter().filter_map(|exchange| self.arrived(exchange)));
         links
     }
 
@@ -97,16 +97,21 @@ impl Diagram<'_> {
         self.message((exchange.server, exchange.client), exchange.tone, exchange.reply.clone()?, progress)
     }
 
-    /// Returns the request that the current step describes, unless it is still in flight.
-    fn current_message(&self) -> Option<Link> {
-        let step = self.step.filter(|step| step.at.time == self.snapshot.at)?;
-        let exchange = match step.element? {
-            Element::Exchange(index) => self.scene.exchanges.get(index as usize)?,
-            Element::Bar(_) | Element::Mark(_) | Element::Fold(_) => return None,
-        };
+    /// Returns the request that the current step describes, after the resource request that led up to it in no time.
+    fn current_exchanges(&self) -> Vec<&Exchange> {
+        let step = self.step.filter(|step| step.at.time == self.snapshot.at);
+        let Some(Element::Exchange(index)) = step.and_then(|step| step.element) else { return Vec::new() };
+        let Some((current, earlier)) = self.scene.exchanges[..=index as usize].split_last() else { return Vec::new() };
+        let is_access = |exchange: &&Exchange| !matches!(exchange.target, ExchangeTarget::Service(_));
+        let same_instant = earlier.iter().rev().take_while(|other| other.sent.time == self.snapshot.at);
+        same_instant.filter(is_access).take(usize::from(!is_access(&current))).chain([current]).collect()
+    }
+
+    /// Returns the request of `exchange` if it has just arrived or is lost.
+    fn arrived(&self, exchange: &Exchange) -> Option<Link> {
         let (label, progress) = match (exchange.executed, exchange.target, &exchange.reply) {
             (None, ..) => (exchange.label.clone(), Progress::Lost),
-            (Some(executed), ..) if executed.time != step.at.time => return None,
+            (Some(executed), ..) if executed.time != self.snapshot.at => return None,
             (_, ExchangeTarget::Service(_), Some(reply)) if exchange.blocked_description.is_none() => {
                 (tr!("{label} → {reply}", label = exchange.label, reply), Progress::Arrived)
             }

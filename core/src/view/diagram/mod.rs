@@ -7,7 +7,7 @@ mod cards;
 mod draw;
 mod links;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Scene, Snapshot, Step};
 use crate::explain::names;
@@ -64,15 +64,21 @@ impl Diagram<'_> {
                 majority = total / 2 + 1
             );
         }
-        let mut holders: Vec<String> =
-            self.snapshot.leases.iter().map(|lease| names::client(self.header, lease.holder)).collect();
-        holders.sort_unstable();
-        holders.dedup();
+        let holders: BTreeSet<ClientId> = self.snapshot.leases.iter().map(|lease| lease.holder).collect();
+        let name = |id: &ClientId| names::client(self.header, *id);
         match holders.is_empty() {
             true if !self.header.guarantees.exclusion => tr!("No lock"),
             true => tr!("No client holds the lock"),
-            false => tr!("Lock held by {holders}", holders),
+            false if self.header.locks.len() > 1 => Text::join_clauses(
+                holders.iter().map(|id| tr!("{name} holds {keys}", name = name(id), keys = self.keys_held_by(*id))),
+            ),
+            false => tr!("Lock held by {holders}", holders = holders.iter().map(name).collect::<Vec<_>>()),
         }
+    }
+
+    fn keys_held_by(&self, client: ClientId) -> Vec<&str> {
+        let leases = self.snapshot.leases.iter().filter(|lease| lease.holder == client);
+        leases.filter_map(|lease| Some(&*self.header.locks.get(usize::from(lease.lock.0))?.key)).collect()
     }
 
     /// Returns the names of the old and the new master if both are running, and nothing otherwise.

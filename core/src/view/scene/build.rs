@@ -206,8 +206,8 @@ impl<'h> Builder<'h> {
         let lane = self.lane(owner);
         let rows = &mut self.scene.lanes[usize::from(lane.0)].rows;
         *rows = (*rows).max(row.saturating_add(1));
-        let index = self.scene.bars.len() as u32;
-        self.scene.bars.push(Bar { lane, row, kind, tone, from, until: from, open: false, label, description });
+        let (index, note) = (self.scene.bars.len() as u32, Text::default());
+        self.scene.bars.push(Bar { lane, row, kind, tone, from, until: from, open: false, label, note, description });
         self.open.insert(key, index);
         Element::Bar(index)
     }

@@ -105,13 +105,12 @@ impl Builder<'_> {
             } else if !self.open.contains_key(&bar_key) {
                 let name = creator.map_or_else(String::new, |client| names::client(self.header, client));
                 // Only a master lets a client create a key, so this one does not know that it has been replaced.
-                let (kind, label) = match causing_exchange {
-                    Some(_) if self.faults.has_other_master(node) => {
-                        (BarKind::Lease, tr!("{name}, from the old master", name))
-                    }
-                    _ => (BarKind::Record, Text::same(name)),
-                };
-                self.open(bar_key, owner, lock as u8, kind, tone, point, label, description.clone());
+                let is_old_master = causing_exchange.is_some() && self.faults.has_other_master(node);
+                let kind = if is_old_master { BarKind::Lease } else { BarKind::Record };
+                self.open(bar_key, owner, lock as u8, kind, tone, point, Text::same(name), description.clone());
+                if let Some(bar) = self.scene.bars.last_mut().filter(|_| is_old_master) {
+                    bar.note = tr!("from the old master");
+                }
             }
         }
         match causing_exchange {

@@ -213,6 +213,8 @@ pub struct Bar {
     pub open: bool,
     /// A short label, which may be empty.
     pub label: Text,
+    /// A remark to show after the label if there is room. It may be empty.
+    pub note: Text,
     /// A one-sentence description.
     pub description: Text,
 }

@@ -93,6 +93,7 @@ impl Renderer<'_> {
         let mut rows = if bar.kind == BarKind::ClockOffset { bounds.label_rows() } else { Vec::new() };
         rows.push(bounds.bar_top(bar.row) + (bounds.bar_height - LABEL_HEIGHT) / 2);
         self.label_within(priority, class, self.localize(&bar.label), range, &rows);
+        self.label_within(priority, class, self.localize(&bar.note), range, &rows);
         if bar.kind == BarKind::Lease && !bar.open && !self.dense {
             self.show_from(bar.until);
             let held = tr!("held {span}", span = Rounded(bar.until.time.since(bar.from.time)));

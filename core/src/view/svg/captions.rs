@@ -17,7 +17,7 @@ const MAX_ROWS: i64 = 6;
 const MIN_COLUMNS: usize = 12;
 
 /// The distance between a caption's text and the end of its bracket, in pixels.
-const GAP: i64 = 8;
+pub(super) const GAP: i64 = 8;
 
 /// The text shown above the lanes for one violation.
 pub(super) struct Caption {

@@ -21,7 +21,7 @@ impl Rect {
         Rect { left: x - radius, top: y - radius, right: x + radius, bottom: y + radius }
     }
 
-    fn overlaps(&self, other: &Rect) -> bool {
+    pub fn overlaps(&self, other: &Rect) -> bool {
         self.left < other.right && other.left < self.right && self.top < other.bottom && other.top < self.bottom
     }
 

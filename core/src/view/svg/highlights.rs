@@ -1,7 +1,9 @@
 //! Draws each violation as a shaded region with a bracket and a caption.
 
 use super::Renderer;
-use super::captions::{Caption, ROW_HEIGHT, arrange};
+use super::captions::{Caption, GAP, ROW_HEIGHT, arrange};
+use super::geometry::text_width;
+use super::layout::LABEL_FONT_SIZE;
 use crate::view::{Highlight, LaneOwner};
 
 impl Renderer<'_> {
@@ -75,7 +77,13 @@ impl Renderer<'_> {
             Some(caption) => {
                 let mut lines = vec![String::new(); caption.lines.len()];
                 lines[0] = self.localize(&highlight.property.violation()).to_owned();
-                self.caption(&Caption { lines, ..*caption }, from, until);
+                let width = text_width(&lines[0], LABEL_FONT_SIZE);
+                // Keep it off the pointer, which the full caption may have had no room to avoid.
+                let fits = from + GAP + width <= i64::from(self.options.width);
+                let anchor = if fits { (from + GAP, "start") } else { ((from - GAP).max(width), "end") };
+                let is_in_the_way = caption.anchor.1 == "end" && caption.anchor.0 > from;
+                let anchor = if is_in_the_way { anchor } else { caption.anchor };
+                self.caption(&Caption { lines, anchor, ..*caption }, from, until);
             }
             // A repetition has no room for a caption, and the shade of an instant is easy to miss.
             None if until == from => lanes.iter().for_each(|bounds| self.pointer(from, bounds.top + 9)),

@@ -67,7 +67,17 @@ impl Renderer<'_> {
         texts.iter().for_each(|text| self.label_beside(priority, class, text, x, rows));
         for (index, label) in self.labels[first..].iter_mut().enumerate() {
             label.is_fallback = index > 0;
-            label.candidates.retain(|rect| previous < rect.right && rect.left < next);
+            // A label that starts just after the previous anchor would seem to be that one's.
+            let is_misleading =
+                |rect: &Rect| (previous..previous.saturating_add(GAPS[3])).contains(&rect.left) && rect.right < x;
+            label.candidates.retain(|rect| previous < rect.right && rect.left < next && !is_misleading(rect));
+        }
+    }
+
+    /// Drops the positions that touch one of `rects` from the labels that have this index or a later one.
+    pub(super) fn keep_labels_off(&mut self, first: usize, rects: &[Rect]) {
+        for label in &mut self.labels[first..] {
+            label.candidates.retain(|candidate| !rects.iter().any(|rect| rect.overlaps(candidate)));
         }
     }
 

@@ -6,7 +6,7 @@ use super::geometry::Rect;
 use super::labels::Priority;
 use super::{Renderer, Spacing, cross, tone_class};
 use crate::time::Time;
-use crate::view::{Element, LaneId, Mark, MarkKind, Prominence};
+use crate::view::{BarKind, Element, LaneId, Mark, MarkKind, Prominence};
 
 impl Renderer<'_> {
     pub(super) fn marks(&mut self) {
@@ -71,6 +71,7 @@ impl Renderer<'_> {
             return self.obstacles.add(Rect::around(x, top - 4, 4));
         }
         self.obstacles.add(Rect { left: x - 9, right: x + 9, ..Rect::around(x, y, 7) });
+        let first_label = self.labels.len();
         let mut rows = match mark.lane {
             LaneId(0) => bounds.marker_rows(),
             // Leave the row below a client's bar to its requests.
@@ -81,7 +82,22 @@ impl Renderer<'_> {
         }
         let is_important = mark.prominence == Prominence::High && mark.kind != MarkKind::Recovery;
         let priority = if is_important { Priority::Normal } else { Priority::Low };
+        if self.dense {
+            return self.label_beside(priority, &class, label, x, &rows);
+        }
+        // On another client's bar, the label would be read as being about that client.
+        let others = self.scene.bars.iter().filter(|bar| bar.lane == mark.lane && bar.tone != mark.tone);
+        let others = others.filter(|bar| matches!(bar.kind, BarKind::Lease | BarKind::Record));
+        let others: Vec<Rect> = others
+            .map(|bar| Rect {
+                left: self.x(bar.from),
+                right: self.x(bar.until),
+                top: bounds.bars,
+                bottom: bounds.bars_end,
+            })
+            .collect();
         self.label_beside(priority, &class, label, x, &rows);
+        self.keep_labels_off(first_label, &others);
     }
 
     fn marker(&mut self, kind: MarkKind, x: i64, y: i64, top: i64, bottom: i64) {

@@ -90,6 +90,8 @@ pub struct Options {
     pub spacing: Spacing,
     /// The first point that has not happened yet, or `None` to show the whole run. It does not affect the layout.
     pub present: Option<Point>,
+    /// The least left edge of the plot in pixels, which aligns runs whose lanes have names of different lengths.
+    pub min_left: i64,
 }
 
 impl Default for Options {
@@ -111,6 +113,7 @@ impl Default for Options {
             tick_labels: true,
             spacing: Spacing::Roomy,
             present: None,
+            min_left: 0,
         }
     }
 }

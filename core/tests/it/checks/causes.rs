@@ -71,7 +71,11 @@ fn a_search_without_faults_finds_leaks() {
 #[test]
 fn a_resent_acquire_meets_its_own_key() {
     let run = field(include_str!("../../field/resent-set-meets-own-key.toml"));
-    assert_cause(&run, CauseKind::OwnKey, &["its own key", "→ nil (line 3)", "Requires `drop = \"reply\""]);
+    assert_cause(
+        &run,
+        CauseKind::OwnKey,
+        &["its own key", "→ nil (line 3)", "Requires fault 1 (a reply to A is lost)"],
+    );
 }
 
 #[test]
@@ -79,7 +83,7 @@ fn a_clock_is_blamed_only_if_it_matters() {
     let run = field(include_str!("../../field/why-omits-the-fast-clock.toml"));
     assert_cause(&run, CauseKind::ClientClock, &["B's clock was 9 s ahead", "Requires `clocks.B"]);
     let run = built_in("expiry/gc-pause", &["clocks.B=+9s"]);
-    assert_cause(&run, CauseKind::Pause, &["Requires `pause", "the problem disappears"]);
+    assert_cause(&run, CauseKind::Pause, &["Requires fault 1 (A is paused for 15s)", "the problem disappears"]);
 }
 
 #[test]

@@ -33,13 +33,14 @@ fn run_view_passes_axe() -> anyhow::Result<()> {
                 page.active_element().await?.send_keys("\u{e00c}").await?;
             }
             page.show_panel("editor").await?;
-            page.click("select.compare option[value=fenced]").await?;
-            page.query(By::Css("[data-compared=fenced]")).first().await?;
             page.execute("document.querySelectorAll('details').forEach((details) => details.open = true)", vec![])
                 .await?;
             page.element("textarea.toml").await?.send_keys("nonsense").await?;
             page.query(By::Css(".line-numbers .has-error")).first().await?;
             ensure_accessible(page, &format!("{}, everything open", appearance.name())).await?;
+            page.click("select.compare option[value=fenced]").await?;
+            page.query(By::Css("[data-compared=fenced]")).first().await?;
+            ensure_accessible(page, &format!("{}, a comparison", appearance.name())).await?;
         }
         page.open("").await?;
         advance_to(page, ".answers").await?;

@@ -7,7 +7,6 @@ use locklab_core::{choices::Choices, locks, sim};
 use locklab_e2e::{Appearance, By, ElementQueryable, Page, Scheme, Size, visit};
 
 const HOME: &str = "\u{e011}";
-const RIGHT: &str = "\u{e014}";
 
 async fn count(page: &Page<'_>, selector: &str) -> anyhow::Result<usize> {
     Ok(page.find_all(By::Css(selector)).await?.len())
@@ -27,12 +26,13 @@ fn compared_timelines_share_an_axis_and_cursor() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
         page.click("select.compare option[value=fenced]").await?;
         page.query(By::Css("[data-compared=fenced]")).first().await?;
-        page.click("select.compare option[value=watchdog]").await?;
-        page.query(By::Css("[data-compared=watchdog]")).first().await?;
+        // The name of its lane is longer than the others.
+        page.click("select.compare option[value=zookeeper]").await?;
+        page.query(By::Css("[data-compared=zookeeper]")).first().await?;
         assert_eq!(count(page, ".timeline svg[role=img]").await?, 3);
         let before = cursors(page).await?;
         assert!(before.len() == 3 && before.iter().all(|position| *position == before[0]), "{before:?}");
-        page.element("input.time-slider").await?.send_keys(RIGHT).await?;
+        page.element("input.time-slider").await?.send_keys(HOME).await?;
         let after = cursors(page).await?;
         assert!(after[0] != before[0] && after.iter().all(|position| *position == after[0]), "{after:?}");
         for appearance in
@@ -45,7 +45,7 @@ fn compared_timelines_share_an_axis_and_cursor() -> anyhow::Result<()> {
         }
         page.browser().emulate(Appearance::default()).await?;
         page.click("[data-compared=fenced] .remove").await?;
-        page.click("[data-compared=watchdog] .remove").await?;
+        page.click("[data-compared=zookeeper] .remove").await?;
         assert_eq!(count(page, "[data-compared]").await?, 0);
         page.ensure_clean_console().await
     })
@@ -122,10 +122,11 @@ fn the_verdict_stays_visible_and_a_slider_stays_in_place() -> anyhow::Result<()>
             page.open("").await?;
             let slider = page.element("input[data-key='fault.1.for']").await?;
             slider.scroll_into_view().await?;
-            let before = slider.rect().await?.y;
+            let top = "return document.querySelector(\"input[data-key='fault.1.for']\").getBoundingClientRect().top";
+            let before: f64 = page.execute(top, vec![]).await?.convert()?;
             slider.send_keys(HOME).await?;
             assert!(page.text_of(".outcome").await?.contains("No violations"));
-            assert_eq!(slider.rect().await?.y, before);
+            assert_eq!(page.execute(top, vec![]).await?.convert::<f64>()?, before);
             crate::workbench::ensure_in_viewport(page, &[".outcome"], "after a change").await?;
         }
         page.ensure_clean_console().await

@@ -45,9 +45,9 @@ fn only_the_first_visit_starts_with_the_tour() -> anyhow::Result<()> {
         page.forget_visits().await?;
         page.open("").await?;
         first_visit(page).await?;
-        let link = page.current_url().await?;
+        assert!(page.current_url().await?.fragment().is_some_and(|link| link.starts_with("L1-")));
         page.forget_visits().await?;
-        page.goto(link.as_str()).await?;
+        page.refresh().await?;
         page.element(".workbench").await?;
         page.ensure_clean_console().await
     })

@@ -24,6 +24,20 @@ fn the_scenario_filter_keeps_the_focus() -> anyhow::Result<()> {
         page.element(".topics input:focus").await?;
         type_keys(page, "split brain").await?;
         assert_eq!(value_of(page, ".topics input:focus").await?, "split brain");
+        type_keys(page, "\n").await?;
+        page.query(By::XPath("//h2[contains(., 'Split brain')]")).first().await?;
+        Ok(())
+    })
+}
+
+#[test]
+fn a_change_of_language_replaces_that_of_the_link() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
+        page.open("?lang=en#game").await?;
+        page.click("button.language").await?;
+        page.element("html[lang^=zh]").await?;
+        page.refresh().await?;
+        page.element("html[lang^=zh] .game .course").await?;
         Ok(())
     })
 }

@@ -104,6 +104,10 @@ const SEEK: &str = "const slider = document.querySelector('.time-slider');
     slider.value = Math.floor(slider.max * arguments[0] / 1000);
     slider.dispatchEvent(new Event('input', { bubbles: true }));";
 
+const HIDE_CONTROLS: &str =
+    "document.querySelectorAll('.lesson-nav > *, .enlarge, .notes-link, .slide-controls, .player')
+    .forEach((control) => control.style.display = 'none')";
+
 /// Records the first run of the lesson on the GC pause. It lingers wherever the sentence changes.
 #[test]
 #[ignore = "overwrites docs/pictures; run with cargo xtask screenshots"]
@@ -113,6 +117,7 @@ fn animate() -> anyhow::Result<()> {
         page.browser().resize(1_100, 660).await?;
         for language in Language::ALL {
             page.open(&format!("?lang={}#lessons/05-a-lease-is-not-a-mutex", language.tag())).await?;
+            page.execute(HIDE_CONTROLS, vec![]).await?;
             let mut encoder = Command::new("img2webp");
             encoder.args(["-min_size", "-loop", "0"]);
             let mut previous = String::new();

@@ -31,10 +31,16 @@ fn marks(review: &ReviewState, language: Language) -> Vec<Mark> {
     match &review.status {
         JobStatus::Failed(error) => error_marks(error),
         // An imported report can be about another lock.
-        JobStatus::Done(report) if report.definition.trim_end() == review.definition().trim_end() => {
+        JobStatus::Done(report)
+            if review.is_stale() || report.definition.trim_end() == review.definition().trim_end() =>
+        {
+            let is_unchanged = |number: &&u16| {
+                let index = usize::from(**number).saturating_sub(1);
+                report.definition.lines().nth(index) == review.definition().lines().nth(index)
+            };
             let findings = report.findings.iter().filter(|finding| finding.class != FindingClass::Inherent);
             let marks = findings.flat_map(|finding| {
-                finding.lines.iter().map(move |line| Mark {
+                finding.lines.iter().filter(is_unchanged).map(move |line| Mark {
                     line: usize::from(*line),
                     is_error: finding.class == FindingClass::Defect,
                     title: Some(finding.heading().in_language(language).to_owned()),

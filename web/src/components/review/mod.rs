@@ -43,7 +43,12 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
                 { audit::audit(log, language, dispatch) }
             }
             { form(state, dispatch) }
-            <div class="review-result">{ result }</div>
+            <div class="review-result">
+                if state.review.is_stale() {
+                    <p class="card stale-report" role="status">{ messages.stale_report }</p>
+                }
+                <>{ result }</>
+            </div>
         </main>
     }
 }

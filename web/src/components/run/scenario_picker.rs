@@ -4,7 +4,7 @@ use std::sync::LazyLock;
 
 use locklab_core::i18n::{Language, Text};
 use locklab_core::scenario::{Scenario, library};
-use yew::{Callback, Html, InputEvent, Properties, component, html, use_effect_with, use_state_eq};
+use yew::{Callback, Html, InputEvent, KeyboardEvent, Properties, component, html, use_effect_with, use_state_eq};
 
 use crate::browser;
 use crate::components::icon::{Icon, icon};
@@ -67,6 +67,11 @@ pub fn ScenarioPicker(properties: &ScenarioPickerProperties) -> Html {
         true => ENTRIES.iter().filter(|entry| entry.matches(&query)).collect(),
         false => Vec::new(),
     };
+    let first = entries.first().map(|entry| entry.name).filter(|_| !query.is_empty());
+    let onkeydown = dispatch.filter_reform(move |event: KeyboardEvent| {
+        first.filter(|_| event.key() == "Enter" && !event.is_composing()).map(Action::SelectScenario)
+    });
+    let onkeydown = Callback::from(move |event| _ = onkeydown.emit(event));
     html! {
         <nav class="browse" aria-label={messages(*language).scenarios}>
             <button type="button" class="browse-button" aria-expanded={open.to_string()}
@@ -80,7 +85,7 @@ pub fn ScenarioPicker(properties: &ScenarioPickerProperties) -> Html {
                         <span class="muted label">{ messages(*language).filter }</span>
                         <input id={SEARCH_INPUT_ID} type="search" class="filter" value={(*filter).clone()}
                             placeholder={messages(*language).scenario_hint}
-                            oninput={on_input} />
+                            oninput={on_input} {onkeydown} />
                     </label>
                     if entries.is_empty() {
                         <p class="muted">{ messages(*language).no_scenario }</p>

@@ -35,6 +35,8 @@ pub struct Compared {
     pub first_difference: Option<Time>,
     /// The symbols of all runs, if this is the last timeline, which has the shared axis labels and legend.
     pub legend: Option<Symbols>,
+    /// The left edge that all plots share, in pixels.
+    pub left: i64,
 }
 
 /// A rendered timeline and its geometry.
@@ -73,6 +75,7 @@ impl Drawing {
             tick_labels: compared.is_none_or(|compared| compared.legend.is_some()),
             spacing: *spacing,
             present: *present,
+            min_left: compared.map_or(0, |compared| compared.left),
         };
         let (left, plot_width) = plot_of(&run.scene, &options);
         let axis = until.map_or_else(|| run.track.clone(), |until| Axis::linear(&run.scene, until, TRACK_LENGTH));
