@@ -224,6 +224,7 @@ fn data_that_is_written_with_nx_is_not_a_lock() {
     for lines in [
         "0 a GET user; 1 a SET user serialized NX EX 60; 2 a GET user; 3 a DEL user",
         "0 a GET user; 1 a SET user serialized NX EX 90; 60000 b DEL user",
+        "0 a HGETALL user; 1 a SET user serialized NX EX 90; 60000 b DEL user",
         "0 a SET state 9f86d081 NX EX 60; 900 b GETDEL state",
         "0 a SET seen 1 NX EX 9; 1 b SET seen 1 NX EX 9; 2 c DEL seen",
         "0 a SET seen 1 NX EX 2; 1000 a SET seen 1 NX EX 2; 2000 a SET seen 1 NX EX 2; 3000 b DEL seen",

@@ -44,6 +44,13 @@ pub(super) struct Step {
     pub reply: Option<Reply>,
 }
 
+impl Step {
+    /// Returns whether a read asks for the value. Waiters ask whether the key exists, and for how long.
+    pub fn returns_value(&self) -> bool {
+        !matches!(self.reply, Some(Reply::Integer(_)))
+    }
+}
+
 /// What a request did to the current lease, whoever held it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Change {

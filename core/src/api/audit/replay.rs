@@ -11,6 +11,7 @@ use super::line::Line;
 use super::names::Names;
 use super::request::{Access, Assembler, Request};
 use super::tracker::{Gaps, Tracker};
+use crate::history::Phase;
 use crate::servers::redis::{command_names, glob};
 use crate::time::{Span, Time};
 use crate::wire::{Bytes, script_digest};
@@ -173,11 +174,17 @@ impl Replay {
         }
     }
 
-    fn note_read(&mut self, key: Name<Bytes>, request: &Request) {
+    fn note_read(&mut self, key: Name<Bytes>, request: &Arc<Request>) {
         if self.reads[0].len() == MAX_READS {
             self.reads[1] = std::mem::take(&mut self.reads[0]);
         }
-        self.reads[0].extend((key.1.len() <= MAX_KEY_BYTES && request.command.name().ends_with("GET")).then_some(key));
+        let is_plain_read = !request.is_script && Access::of(&request.commands_on(&key.1)) == Access::Read;
+        if key.1.len() <= MAX_KEY_BYTES
+            && is_plain_read
+            && Hold::observe(None, &key.1, request, Phase::Release).returns_value()
+        {
+            self.reads[0].insert(key);
+        }
     }
 
     /// Forgets half of the keys: idle ones first, then those of families without a release, then the oldest.

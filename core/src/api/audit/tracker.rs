@@ -207,8 +207,7 @@ impl Tracker {
 
     fn plain_read(&mut self, request: &Arc<Request>, family: &mut Family) {
         let step = Hold::observe(self.holder.as_ref(), &self.key, request, Phase::Release);
-        // Waiters ask whether the key exists, and for how long.
-        if !matches!(step.reply, Some(Reply::Integer(_))) {
+        if step.returns_value() {
             self.settle_read(family);
             self.read = Some(step);
         }
