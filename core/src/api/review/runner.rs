@@ -1,6 +1,6 @@
 //! Runs one trial: in the simulator, as a search, or on a real program.
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use super::evidence::{TrialRun, Witness};
 use super::trial::Trial;
@@ -11,7 +11,8 @@ use crate::i18n::Text;
 use crate::locks::{self, Capability, Identity, LockClient, LockSpec, ServerRequirement};
 use crate::replay::{ChoiceSpec, Override};
 use crate::scenario::{FaultTime, Scenario};
-use crate::sim::{self, Plan};
+use crate::servers::redis::Scripting;
+use crate::sim::{self, NotApplicable, Plan};
 use crate::time::Span;
 use crate::wire::NodeId;
 
@@ -93,11 +94,19 @@ pub(super) struct Runner {
     overrides: Vec<Override>,
     /// Whether the lock gets a read timeout that it does not have by itself.
     pub assumes_timeout: bool,
+    /// Lua runtimes that have memoized the scripts of earlier trials. Each trial in progress takes one for itself.
+    runtimes: Mutex<Vec<Scripting>>,
 }
 
 impl Runner {
     pub fn simulator(lock: LockSpec, overrides: &[Override]) -> Runner {
-        Runner { lock, program: None, overrides: overrides.to_vec(), assumes_timeout: false }
+        Runner {
+            lock,
+            program: None,
+            overrides: overrides.to_vec(),
+            assumes_timeout: false,
+            runtimes: Mutex::default(),
+        }
     }
 
     pub fn program(program: Arc<dyn Program>, nodes: u8) -> Runner {
@@ -161,7 +170,7 @@ impl Runner {
                 let run = PreparedRun::new(&loaded, &self.lock, ChoiceSpec::Defaults);
                 let run = run.map_err(|error| TrialError::NotTried(error.reason))?;
                 // A script that fails only after a fault must not hide what the other trials find.
-                let history = run.simulate(sim::MAX_STEPS).map_err(|error| match trial.faults.is_empty() {
+                let history = self.simulate(run).map_err(|error| match trial.faults.is_empty() {
                     true => TrialError::Fatal(error.into()),
                     false => TrialError::Inconclusive(messages::first_error(error.into())),
                 })?;
@@ -174,6 +183,15 @@ impl Runner {
         }
         let witness = Witness { log, ..Witness::new(loaded.scenario, ChoiceSpec::Defaults, history) };
         Ok(TrialRun { witnesses: vec![witness], note: None })
+    }
+
+    /// The trials of a review have the same server version, so they can share memoized results.
+    fn simulate(&self, run: PreparedRun<'_>) -> Result<History, NotApplicable> {
+        let runtimes = || self.runtimes.lock().unwrap_or_else(PoisonError::into_inner);
+        let runtime = runtimes().pop().unwrap_or_default();
+        let history = run.with_scripting(runtime.clone()).simulate(sim::MAX_STEPS);
+        runtimes().push(runtime);
+        history
     }
 
     fn load(&self, trial: &Trial) -> Result<LoadedScenario, Error> {

@@ -9,6 +9,7 @@ use crate::i18n::Text;
 use crate::locks::LockSpec;
 use crate::replay::{Checksum, ChoiceSpec, ReplayCode};
 use crate::scenario::Execution;
+use crate::servers::redis::Scripting;
 use crate::sim::{self, NotApplicable, Plan};
 
 /// A run that is ready to execute in the simulator or against real servers.
@@ -30,6 +31,12 @@ impl<'a> PreparedRun<'a> {
         // see the same choice points. All other runs order such events as in the scenario file.
         plan.reorders_events = matches!(choices, ChoiceSpec::Recorded(_));
         Ok(PreparedRun { loaded, lock, choices, plan: Arc::new(plan) })
+    }
+
+    /// Uses a Lua runtime from earlier runs, which must have had the same server version.
+    pub(crate) fn with_scripting(mut self, scripting: Scripting) -> Self {
+        Arc::make_mut(&mut self.plan).scripting = scripting;
+        self
     }
 
     /// Returns the execution plan.
