@@ -81,7 +81,7 @@ impl<B: Backend, S: Sink> World<B, S> {
 
     /// Passes an input to a running client and processes all of its outputs.
     pub(super) fn feed_input(&mut self, client: ClientId, input: Input) -> Result<(), B::Error> {
-        debug_assert!(self.is_running(client), "only a running client receives input");
+        assert!(self.is_running(client), "only a running client receives input");
         self.drain(client, Some(input))
     }
 
