@@ -94,3 +94,19 @@ fn finished_run_cleans_up() {
     assert!(run.wait().unwrap().success());
     assert_nothing_left(dir.path(), id);
 }
+
+#[test]
+fn no_server_on_the_virtual_clock_has_the_allocator_thread_that_would_spin() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut command = command(&["run", "sentinel/lock-lost", "--live"]);
+    let mut run = command.env("TMPDIR", dir.path()).process_group(0).stdout(Stdio::null()).spawn().unwrap();
+    wait_for_log(dir.path(), "sentinel-2.log", "+slave");
+    let read = |path: &Path| String::from_utf8_lossy(&fs::read(path).unwrap_or_default()).into_owned();
+    let threads = glob::glob("/proc/[0-9]*/task/*").unwrap().flatten();
+    let shimmed = threads.filter(|thread| read(&thread.join("maps")).contains(dir.path().to_str().unwrap()));
+    let names: Vec<String> = shimmed.map(|thread| read(&thread.join("comm"))).collect();
+    run.kill().unwrap();
+    run.wait().unwrap();
+    assert_nothing_left(dir.path(), Pid::from_child(&run));
+    assert!(names.len() >= 5 && !names.iter().any(|name| name.starts_with("jemalloc")), "{names:?}");
+}

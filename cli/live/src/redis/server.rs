@@ -170,11 +170,7 @@ impl RedisServer {
         command.args(["--repl-timeout", "2147483", "--repl-ping-replica-period", "86400"]);
         command.args(["--appendonly", if self.persistence == Persistence::AppendOnly { "yes" } else { "no" }]);
         command.args(&self.extra_args);
-        if let Some(clock) = &self.clock {
-            command.envs(clock.environment());
-            // jemalloc's thread sleeps until a time on the wall clock. If the shim holds that back, the thread spins.
-            command.args(["--jemalloc-bg-thread", "no"]);
-        }
+        use_clock(&mut command, self.clock.as_ref());
         // `make_expiry_exact` needs `DEBUG`. Redis 6, which has no model, lacks this option and needs no adjustment.
         let is_frozen = self.clock.as_ref().is_some_and(ServerClock::is_frozen);
         let version = if is_frozen { self.program.model() } else { None };
@@ -215,6 +211,14 @@ pub fn start_replication(replica: &RedisServer, address: SocketAddr, master: &Re
     let (replicas, timeout_ms) = ("1", "1000");
     master_connection.command(&["WAIT", replicas, timeout_ms])?;
     Ok(())
+}
+
+/// Makes the server or Sentinel that `command` starts read its time from `clock`, if there is one.
+pub(super) fn use_clock(command: &mut ProcessCommand, clock: Option<&ServerClock>) {
+    let Some(clock) = clock else { return };
+    command.envs(clock.environment());
+    // jemalloc's thread sleeps until a time on the wall clock. If the shim holds that back, the thread spins.
+    command.args(["--jemalloc-bg-thread", "no"]);
 }
 
 /// Returns whether the port is served by this process and the server has finished loading its data.

@@ -13,7 +13,7 @@ use crate::process::ports::free_port;
 use crate::process::server::ServerProcess;
 use crate::redis::connection::{Info, RedisConnection, items};
 use crate::redis::endpoint::RedisEndpoint;
-use crate::redis::server::{RedisProgram, is_ready};
+use crate::redis::server::{RedisProgram, is_ready, use_clock};
 
 /// The name under which the master is monitored. It is the one in Redis's own `sentinel.conf`.
 pub const MASTER_NAME: &str = "mymaster";
@@ -85,7 +85,7 @@ impl Sentinels {
     pub fn launch(&mut self) -> Result<(), LiveError> {
         for ((process, file), port) in self.processes.iter_mut().zip(self.ports) {
             let mut command = self.program.command();
-            command.arg(&*file).arg("--sentinel").envs(self.clock.iter().flat_map(ServerClock::environment));
+            use_clock(command.arg(&*file).arg("--sentinel"), self.clock.as_ref());
             process.launch(&mut command, |pid| is_ready(port, pid))?;
             let mut connection = RedisEndpoint::local(SocketAddr::from((Ipv4Addr::LOCALHOST, port))).connect()?;
             connection.query(&["SENTINEL", "DEBUG", "INFO-PERIOD", INFO_PERIOD_MS])?;
