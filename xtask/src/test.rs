@@ -3,8 +3,9 @@
 //! Every Cargo command selects the whole workspace, so that features resolve the same way and each dependency is
 //! compiled once. Targets outside the quick suite have `test = false` in their manifest and are selected by name.
 
-use std::thread;
+use std::path::Path;
 use std::time::Instant;
+use std::{env, thread};
 
 use anyhow::{bail, ensure};
 use xshell::{Shell, cmd};
@@ -93,6 +94,11 @@ fn peers(shell: &Shell) -> anyhow::Result<()> {
 
 fn live(shell: &Shell) -> anyhow::Result<()> {
     setup::ensure_installed(shell, setup::SERVERS)?;
+    // The reviews start Python hundreds of times, and a version manager's wrapper takes longer than Python itself.
+    let python = cmd!(shell, "python3 -c 'import sys; print(sys.executable)'").quiet().read()?;
+    let path = env::var_os("PATH").unwrap_or_default();
+    let folders = Path::new(&python).parent().map(Path::to_owned).into_iter().chain(env::split_paths(&path));
+    let _path = shell.push_env("PATH", env::join_paths(folders)?);
     // Unit tests that need a server are marked `#[ignore]`.
     cmd!(shell, "cargo test --workspace --lib -- --ignored").run()?;
     // These tests spend about half of their time waiting for real timers.

@@ -1,6 +1,8 @@
 //! On the virtual clock, a live run must match the simulation event for event.
 
+use std::collections::BTreeMap;
 use std::fs;
+use std::sync::{Arc, Mutex};
 
 use locklab_core::scenario::Scenario;
 use serde_json::Value;
@@ -16,6 +18,12 @@ fn events(arguments: &[&str]) -> Vec<String> {
     let output = locklab(&[arguments, &["--format", "history"]].concat());
     assert!(output.code.is_some_and(|code| code < 2), "{arguments:?}: {}", output.stderr);
     output.stdout.lines().skip(1).map(|line| normalize(line.parse().unwrap()).to_string()).collect()
+}
+
+/// Like [`events`], but simulates each run only once for all the servers that are compared with it.
+fn simulated_events(arguments: &[&str]) -> Arc<[String]> {
+    static SIMULATED: Mutex<BTreeMap<String, Arc<[String]>>> = Mutex::new(BTreeMap::new());
+    SIMULATED.lock().unwrap().entry(arguments.join(" ")).or_insert_with(|| events(arguments).into()).clone()
 }
 
 /// Removes the details that may differ:
@@ -73,7 +81,7 @@ pub fn compare_all(binary: &str, unsupported: &[&str]) -> usize {
                 assert_eq!(locklab(&live_run).code, Some(2), "{file} with {lock} on {binary}");
                 continue;
             }
-            let (simulated, live) = (events(&run), events(&live_run));
+            let (simulated, live) = (simulated_events(&run), events(&live_run));
             let first = simulated.iter().zip(&live).position(|(simulated, live)| simulated != live);
             if let Some(first) = first.or((simulated.len() != live.len()).then(|| simulated.len().min(live.len()))) {
                 let at = |events: &[String]| events.get(first).cloned().unwrap_or_else(|| "end of history".into());

@@ -1,6 +1,6 @@
 //! A headless browser session.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,7 +9,7 @@ use anyhow::Context;
 use serde_json::json;
 use tempfile::TempDir;
 use thirtyfour::extensions::query::ElementPollerWithTimeout;
-use thirtyfour::{ChromiumLikeCapabilities, DesiredCapabilities, LoggingPrefsLogLevel, WebDriver};
+use thirtyfour::{CapabilitiesHelper, ChromiumLikeCapabilities, DesiredCapabilities, LoggingPrefsLogLevel, WebDriver};
 
 use crate::appearance::{Appearance, locale};
 use crate::process::Process;
@@ -17,6 +17,9 @@ use crate::process::Process;
 /// How long a test waits for an element, and how often it looks. The library's default interval is half a second.
 const WAIT_TIMEOUT: Duration = Duration::from_secs(20);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
+
+/// Debian's Chromium without the browser's own windows, which starts much faster. Elsewhere the driver finds Chrome.
+const HEADLESS_SHELL: &str = "/usr/lib/chromium/chromium-headless-shell";
 
 /// Flags for running without a display, as root and without background network traffic.
 const FLAGS: [&str; 11] = [
@@ -186,6 +189,10 @@ fn capabilities(
     profile: &TempDir,
 ) -> anyhow::Result<impl Into<thirtyfour::Capabilities> + use<>> {
     let mut capabilities = DesiredCapabilities::chrome();
+    if Path::new(HEADLESS_SHELL).exists() {
+        capabilities.set_binary(HEADLESS_SHELL)?;
+        capabilities.set("browserName", "chrome-headless-shell")?;
+    }
     for flag in FLAGS {
         capabilities.add_arg(flag)?;
     }

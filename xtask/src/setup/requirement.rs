@@ -118,7 +118,7 @@ pub const SERVERS: &[Requirement] = &[
 pub const BROWSER: &[Requirement] = &[
     Requirement {
         name: "chromium",
-        source: Source::Debian(&["chromium"]),
+        source: Source::Debian(&["chromium", "chromium-headless-shell"]),
         is_installed: |shell| succeeds(cmd!(shell, "chromium --version")),
     },
     Requirement {
