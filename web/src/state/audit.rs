@@ -46,7 +46,7 @@ impl State {
                     subject: pasted(draft.definition.in_language(self.language).to_owned()),
                     ttl: ttl.unwrap_or_default(),
                     work: work.unwrap_or_default(),
-                    status: JobStatus::Idle,
+                    ..ReviewState::default()
                 });
                 return self.apply_review_action(ReviewAction::Start);
             }

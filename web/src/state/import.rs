@@ -87,7 +87,8 @@ impl State {
                 Err(error) => self.fail_import(&import.name, Error::new(error.message())),
             },
             Message::Review(report) => {
-                let mut review = ReviewState { status: JobStatus::Done(report), ..ReviewState::clone(&self.review) };
+                let status = JobStatus::Done(report);
+                let mut review = ReviewState { status, is_edited: false, ..ReviewState::clone(&self.review) };
                 // A built-in lock beside the report would look like its subject.
                 if let Subject::BuiltIn(_) = review.subject {
                     review.subject = pasted(String::new());

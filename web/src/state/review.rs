@@ -23,6 +23,8 @@ pub struct ReviewState {
     pub work: String,
     /// The progress, or a computed or imported report.
     pub status: JobStatus<ReviewReport>,
+    /// Whether the definition is an edit of the one in the report. An imported report can be about another lock.
+    pub is_edited: bool,
 }
 
 /// An action in the review view. Changing the form cancels the review. Only an edit of the definition keeps the report.
@@ -55,6 +57,7 @@ impl Default for ReviewState {
             ttl: String::new(),
             work: String::new(),
             status: JobStatus::Idle,
+            is_edited: false,
         }
     }
 }
@@ -73,12 +76,19 @@ impl ReviewState {
         }
     }
 
-    /// Returns whether the user has written a definition other than the one that the report is about.
+    /// Returns the report if it is about this definition, as it is now or before the user's edits.
+    pub fn own_report(&self) -> Option<&ReviewReport> {
+        let JobStatus::Done(report) = &self.status else { return None };
+        (self.is_edited || self.is_subject_of(report)).then_some(report)
+    }
+
+    /// Returns whether the user has changed the definition since its report.
     pub fn is_stale(&self) -> bool {
-        let (JobStatus::Done(report), Subject::Definition { text, .. }) = (&self.status, &self.subject) else {
-            return false;
-        };
-        report.definition.trim_end() != text.trim_end()
+        self.own_report().is_some_and(|report| !self.is_subject_of(report))
+    }
+
+    fn is_subject_of(&self, report: &ReviewReport) -> bool {
+        report.definition.trim_end() == self.definition().trim_end()
     }
 
     /// Returns the job that should be running, if any.
@@ -120,6 +130,7 @@ impl ReviewState {
     }
 
     fn start(&mut self) {
+        self.is_edited = false;
         self.status = match self.request() {
             _ if Scenario::parse("pasted", self.definition()).is_ok() => {
                 JobStatus::Failed(messages::not_a_definition())
@@ -130,7 +141,7 @@ impl ReviewState {
     }
 
     fn apply_fix(&mut self, index: usize) {
-        let JobStatus::Done(report) = &self.status else { return };
+        let (JobStatus::Done(report), false) = (&self.status, self.is_stale()) else { return };
         let Some(text) = report.findings.get(index).and_then(|finding| finding.patched.clone()) else { return };
         // The fix was verified with these times, which a built-in lock or an imported report may have chosen.
         (self.ttl, self.work) = (report.settings.ttl.to_string(), report.settings.work.to_string());
@@ -161,7 +172,10 @@ impl State {
         }
         match action {
             ReviewAction::SelectLock(name) => review.subject = Subject::BuiltIn(name),
-            ReviewAction::EditDefinition(text) => review.subject = pasted(text),
+            ReviewAction::EditDefinition(text) => {
+                review.is_edited = review.own_report().is_some();
+                review.subject = pasted(text);
+            }
             ReviewAction::SetTtl(ttl) => review.ttl = ttl,
             ReviewAction::SetWork(work) => review.work = work,
             ReviewAction::Start => review.start(),

@@ -109,5 +109,15 @@ fn an_edit_keeps_the_report_and_the_marks_of_unchanged_lines() {
     let edited = update(state.clone(), ReviewAction::EditDefinition(format!("{NO_TTL}check:")));
     assert!(marks(&state) > 0 && marks(&edited) == marks(&state));
     assert!(render(edited).contains("has changed since") && !render(state.clone()).contains("has changed since"));
-    assert_eq!(marks(&update(state, ReviewAction::EditDefinition(format!("\n{NO_TTL}")))), 0);
+    let moved = update(state.clone(), ReviewAction::EditDefinition(format!("\n{NO_TTL}")));
+    assert_eq!(marks(&moved), 0);
+
+    let JobStatus::Done(report) = &state.review.status else { panic!("{:?}", state.review.status) };
+    let fix = report.findings.iter().position(|finding| finding.patched.is_some()).expect("a finding has a fix");
+    assert_eq!(update(moved.clone(), ReviewAction::ApplyFix(fix)).review, moved.review, "the edit is not replaced");
+
+    // An imported report is not about the edited definition, even where their lines are equal.
+    let other = update(state.clone(), ReviewAction::EditDefinition(format!("{NO_TTL}# Another lock.")));
+    let imported = import_file(&other, "review.json", report.to_json());
+    assert!(marks(&imported) == 0 && !imported.review.is_stale());
 }

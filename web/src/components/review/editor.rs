@@ -28,28 +28,23 @@ pub fn editor(review: &ReviewState, language: Language, update: &Callback<Review
 }
 
 fn marks(review: &ReviewState, language: Language) -> Vec<Mark> {
-    match &review.status {
-        JobStatus::Failed(error) => error_marks(error),
-        // An imported report can be about another lock.
-        JobStatus::Done(report)
-            if review.is_stale() || report.definition.trim_end() == review.definition().trim_end() =>
-        {
-            let is_unchanged = |number: &&u16| {
-                let index = usize::from(**number).saturating_sub(1);
-                report.definition.lines().nth(index) == review.definition().lines().nth(index)
-            };
-            let findings = report.findings.iter().filter(|finding| finding.class != FindingClass::Inherent);
-            let marks = findings.flat_map(|finding| {
-                finding.lines.iter().filter(is_unchanged).map(move |line| Mark {
-                    line: usize::from(*line),
-                    is_error: finding.class == FindingClass::Defect,
-                    title: Some(finding.heading().in_language(language).to_owned()),
-                })
-            });
-            marks.collect()
-        }
-        JobStatus::Done(_) | JobStatus::Idle | JobStatus::Running(_) => Vec::new(),
+    if let JobStatus::Failed(error) = &review.status {
+        return error_marks(error);
     }
+    let Some(report) = review.own_report() else { return Vec::new() };
+    let is_unchanged = |number: &&u16| {
+        let index = usize::from(**number).saturating_sub(1);
+        report.definition.lines().nth(index) == review.definition().lines().nth(index)
+    };
+    let findings = report.findings.iter().filter(|finding| finding.class != FindingClass::Inherent);
+    let marks = findings.flat_map(|finding| {
+        finding.lines.iter().filter(is_unchanged).map(move |line| Mark {
+            line: usize::from(*line),
+            is_error: finding.class == FindingClass::Defect,
+            title: Some(finding.heading().in_language(language).to_owned()),
+        })
+    });
+    marks.collect()
 }
 
 pub fn examples(selected: &str, language: Language, update: &Callback<ReviewAction>) -> Html {

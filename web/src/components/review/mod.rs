@@ -32,7 +32,7 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
             <p class="card memory"><label><progress />{ messages.reviewing }{ " " }{ progress.work }</label></p>
         },
         JobStatus::Failed(error) => html! { <div class="card" role="alert">{ error_message(error, language) }</div> },
-        JobStatus::Done(report) => report::report(report, language, dispatch),
+        JobStatus::Done(report) => report::report(report, state.review.is_stale(), language, dispatch),
     };
     html! {
         <main key="review" class="review">

@@ -12,7 +12,8 @@ use crate::components::prose::{definitions, with_code};
 use crate::messages::messages;
 use crate::state::{Action, LOADED_RUN_ROUTE, ReviewAction};
 
-pub fn report(report: &Rc<ReviewReport>, language: Language, dispatch: &Callback<Action>) -> Html {
+/// Renders the report. The fixes of a stale one are disabled, because they would replace the user's edits.
+pub fn report(report: &Rc<ReviewReport>, is_stale: bool, language: Language, dispatch: &Callback<Action>) -> Html {
     let color = match report.verdict {
         ReviewVerdict::NoDefects => "verdict-ok",
         ReviewVerdict::Defects | ReviewVerdict::Warnings => "verdict-error",
@@ -27,7 +28,8 @@ pub fn report(report: &Rc<ReviewReport>, language: Language, dispatch: &Callback
     let numbered: Vec<(usize, &Finding)> = report.findings.iter().enumerate().collect();
     let groups = numbered.chunk_by(|left, right| left.1.class == right.1.class).map(|group| {
         let heading = group[0].1.class.heading();
-        let items: Vec<Html> = group.iter().map(|(index, _)| finding(report, *index, language, dispatch)).collect();
+        let items: Vec<Html> =
+            group.iter().map(|(index, _)| finding(report, *index, is_stale, language, dispatch)).collect();
         html! { <section class="card"><h3>{ heading.in_language(language) }</h3>{ for items }</section> }
     });
     html! {
@@ -58,7 +60,13 @@ pub fn report(report: &Rc<ReviewReport>, language: Language, dispatch: &Callback
 }
 
 /// Renders a finding. Only new defects start expanded, so that nothing buries them.
-fn finding(report: &ReviewReport, index: usize, language: Language, dispatch: &Callback<Action>) -> Html {
+fn finding(
+    report: &ReviewReport,
+    index: usize,
+    is_stale: bool,
+    language: Language,
+    dispatch: &Callback<Action>,
+) -> Html {
     let finding = &report.findings[index];
     let is_defect = report.fails(finding);
     let code = |text: String| html! { <pre tabindex="0">{ text }</pre> };
@@ -72,7 +80,7 @@ fn finding(report: &ReviewReport, index: usize, language: Language, dispatch: &C
                 { definitions(fields, language, |text| with_code(text.in_language(language))) }
                 { for finding.patch.clone().map(code) }
                 if finding.patched.is_some() {
-                    <button type="button" class="primary apply-patch"
+                    <button type="button" class="primary apply-patch" disabled={is_stale}
                         onclick={dispatch.reform(move |_| Action::Review(ReviewAction::ApplyFix(index)))}>
                         { messages(language).apply_patch }
                     </button>
