@@ -128,7 +128,8 @@ impl CompareReport {
 
     /// Explains the cells in which one of the Redis locks `v1` to `v5` does worse than its predecessor.
     pub fn trade_offs(&self) -> Vec<Text> {
-        compare::trade_offs(&self.faults, |mechanism, fault| {
+        let heading = |fault: FailureMode| Text::same(fault.name());
+        compare::trade_offs(&self.faults, heading, |mechanism, fault| {
             let (_, cell) = self.cells().find(|(row, cell)| row.mechanism == mechanism && cell.fault == fault)?;
             Some(&cell.result.verdict)
         })

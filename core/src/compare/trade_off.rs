@@ -3,14 +3,16 @@
 //! The built-in locks with the aliases `v1` to `v5` are successive versions, each of which fixes a flaw of the last.
 
 use super::{CellVerdict, FailureMode};
-use crate::i18n::Text;
+use crate::i18n::{Localize, Text};
 use crate::tr;
 
 /// Returns a note for each version that does worse than its predecessor under one of `failure_modes`.
 ///
 /// `verdict` looks up a cell by the name of its mechanism, and returns `None` if the table has no such cell.
+/// `heading` gives the name under which the table shows a failure mode.
 pub fn trade_offs<'a>(
     failure_modes: &[FailureMode],
+    heading: fn(FailureMode) -> Text,
     verdict: impl Fn(&str, FailureMode) -> Option<&'a CellVerdict>,
 ) -> Vec<Text> {
     let regressions = |lock, predecessor| {
@@ -18,8 +20,10 @@ pub fn trade_offs<'a>(
             let rank = |name| verdict(name, **mode)?.rank();
             rank(lock).zip(rank(predecessor)).is_some_and(|(new, old)| new > old)
         };
-        let names: Vec<String> = failure_modes.iter().filter(is_worse).map(|mode| mode.name()).collect();
-        (!names.is_empty()).then(|| Text::list(names))
+        let names: Vec<Text> = failure_modes.iter().filter(is_worse).copied().map(heading).collect();
+        (!names.is_empty()).then(|| {
+            Text::from_fn(|language| Text::list(names.iter().map(|name| name.in_language(language))).localize(language))
+        })
     };
     let expiry = regressions("setnx-expire", "setnx-del").map(|cells| {
         tr!(

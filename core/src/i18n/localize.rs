@@ -97,11 +97,18 @@ impl Localize for Short {
 #[derive(Clone, Copy, Debug)]
 pub struct Rounded(pub Span);
 
-impl Localize for Rounded {
-    fn localize(&self, language: Language) -> String {
+impl Rounded {
+    /// Returns the duration that is shown.
+    pub fn span(self) -> Span {
         let micros = self.0.micros();
         let unit = 10_u64.pow(micros.checked_ilog10().unwrap_or(0).saturating_sub(2));
-        Short(Span(micros.saturating_add(unit / 2) / unit * unit)).localize(language)
+        Span(micros.saturating_add(unit / 2) / unit * unit)
+    }
+}
+
+impl Localize for Rounded {
+    fn localize(&self, language: Language) -> String {
+        Short(self.span()).localize(language)
     }
 }
 

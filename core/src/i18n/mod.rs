@@ -5,6 +5,7 @@
 //! rejects a missing, unused or mismatched translation.
 
 mod catalog;
+mod code;
 mod language;
 mod localize;
 mod message;
@@ -12,6 +13,7 @@ mod nearest;
 mod text;
 
 pub use catalog::Catalog;
+pub use code::translate_code;
 pub use language::Language;
 pub use localize::{Localize, Rounded, Short};
 pub use message::Message;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{ExchangeTarget, Highlight, LaneId, MarkKind, Point, Prominence, Scene, Tone};
+use super::{ExchangeTarget, Highlight, LaneId, MarkKind, Point, Prominence, Scene};
 use crate::i18n::Text;
 use crate::time::Time;
 use crate::tr;
@@ -75,10 +75,11 @@ fn accesses(scene: &Scene) -> impl Iterator<Item = (Point, Text)> {
         let clause = match exchange.target {
             ExchangeTarget::Write(Some(true)) => tr!("{name}'s write is accepted", name),
             ExchangeTarget::Write(Some(false)) => tr!("{name}'s write is rejected", name),
-            ExchangeTarget::Read if exchange.tone == Tone::Rejected => tr!("{name}'s read is rejected", name),
+            ExchangeTarget::Read if exchange.is_rejected() => tr!("{name}'s read is rejected", name),
             ExchangeTarget::Read | ExchangeTarget::Write(None) | ExchangeTarget::Service(_) => return None,
         };
-        seen.insert(clause.english().to_owned()).then(|| (exchange.anchor(), clause))
+        let is_read = exchange.target == ExchangeTarget::Read;
+        seen.insert((exchange.client, is_read, exchange.is_rejected())).then(|| (exchange.anchor(), clause))
     })
 }
 

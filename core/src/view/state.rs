@@ -5,7 +5,7 @@ use super::scene::value;
 use super::snapshot::{Belief, CellSnapshot, ClientSnapshot, NodeSnapshot, Snapshot};
 use crate::explain::names::{self, clock_offset};
 use crate::history::{CellId, Header, Step};
-use crate::i18n::{Short, Text};
+use crate::i18n::{Short, Text, translate_code};
 use crate::tr;
 use crate::wire::{ClientId, NodeId, Record, RecordValue};
 
@@ -125,8 +125,9 @@ impl Snapshot {
 fn code(client: &ClientSnapshot, header: &Header) -> Option<Text> {
     let code = client.location?;
     let line = header.definition.lines().nth(usize::from(code.line).checked_sub(1)?)?;
+    let line = Text::from_fn(|language| translate_code(line, language).trim().to_owned());
     let number = code.line.to_string();
-    Some(tr!("line {number}: {line}", number, line = line.trim()))
+    Some(tr!("line {number}: {line}", number, line))
 }
 
 fn clock(offset: i64) -> Option<Text> {

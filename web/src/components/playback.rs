@@ -44,20 +44,21 @@ pub fn Playback(properties: &PlaybackProperties) -> Html {
     // The text of a slide, and its size, determine how much room is left.
     let slide = state.presentation.as_ref().map(|shown| (shown.index, state.lessons.uses_large_text));
     let size = use_size(&frame, (runs.clone(), language, slide));
-    let is_tall = state.loaded.run().is_ok_and(|run| run.scene.lanes.len() > MAX_SHORT_LANES);
+    let scenes: Vec<&Scene> = runs.iter().filter_map(|loaded| Some(&loaded.run().ok()?.scene)).collect();
+    let is_tall = scenes.iter().any(|scene| scene.lanes.len() > MAX_SHORT_LANES);
     // Only these views have a frame of fixed height, which compared runs share.
     let space = size.filter(|_| matches!(state.view, View::Run | View::Lessons)).map(|(width, height)| {
-        let share = (height.saturating_sub(FOOTER_HEIGHT) / runs.len() as u32).saturating_sub(HEADING_HEIGHT);
-        (width, if is_comparison { share } else { height })
+        let shared = height.saturating_sub(FOOTER_HEIGHT + HEADING_HEIGHT * runs.len() as u32);
+        (width, if is_comparison { shared } else { height })
     });
     let axis = if until.is_some() { AxisMode::Linear } else { AxisMode::Adaptive };
-    let (zoom, spacing) = *use_memo((state.loaded.clone(), space, language, axis, is_comparison), |(loaded, ..)| {
+    let (zoom, spacing) = *use_memo((runs.clone(), space, language, axis), |_| {
         let (is_alone, legend) = (!is_comparison, is_comparison.then(Symbols::default));
         let options =
             Options { language, axis, legend, captions: is_alone, tick_labels: is_alone, ..Options::default() };
-        match (loaded.run(), space) {
-            (Ok(run), Some(space)) if space.0 >= MIN_FRAMED_WIDTH => fit(&run.scene, &options, space),
-            (_, Some(_)) if is_tall => (100, Spacing::Compact),
+        match space {
+            Some(space) if space.0 >= MIN_FRAMED_WIDTH => fit(&scenes, &options, space),
+            Some(_) if is_tall => (100, Spacing::Compact),
             _ => (100, Spacing::Roomy),
         }
     });
@@ -67,7 +68,7 @@ pub fn Playback(properties: &PlaybackProperties) -> Html {
     let width = size.map_or(Options::default().width, |(width, _)| width * 100 / zoom);
     let (selection, is_pinned) = state.tooltip();
     let options = Options { language, width, ..Options::default() };
-    let left = runs.iter().filter_map(|loaded| Some(plot_of(&loaded.run().ok()?.scene, &options).0)).max().unwrap_or(0);
+    let left = scenes.iter().filter(|_| is_comparison).map(|scene| plot_of(scene, &options).0).max().unwrap_or(0);
     let timelines = runs.iter().zip(&comparison.runs).enumerate().map(|(index, (loaded, diff))| {
         let is_last = index + 1 == runs.len();
         let compared = is_comparison.then(|| Compared {
@@ -99,14 +100,15 @@ pub fn Playback(properties: &PlaybackProperties) -> Html {
     }
 }
 
-/// Returns the largest zoom, in percent, and the spacing at which the timeline fits in a space of this many pixels.
+/// Returns the largest zoom, in percent, and the spacing at which the timelines fit in a space of this many pixels.
 ///
 /// Text never shrinks: a timeline that is too high even when compact scrolls.
-fn fit(scene: &Scene, options: &Options, (width, height): (u32, u32)) -> (u32, Spacing) {
+fn fit(scenes: &[&Scene], options: &Options, (width, height): (u32, u32)) -> (u32, Spacing) {
     let largest_zoom = |spacing| {
         let fits = |zoom: &u32| {
             let options = Options { width: width * 100 / zoom, spacing, ..options.clone() };
-            (height_of(scene, &options) + 2) * i64::from(*zoom) <= i64::from(height) * 100
+            let needed: i64 = scenes.iter().map(|scene| height_of(scene, &options) + 2).sum();
+            needed * i64::from(*zoom) <= i64::from(height) * 100
         };
         let zooms = (100..=(width * 100 / MIN_ENLARGED_WIDTH).max(100)).step_by(3);
         Some((zooms.take_while(fits).last()?, spacing))

@@ -20,7 +20,7 @@ pub fn player(state: &State, dispatch: &Callback<Action>) -> Html {
     let violated = step.is_some_and(|step| step.is_violation).then_some("is-violated");
     let until = state.linear_end();
     let at = match state.presentation {
-        Some(_) if until.is_some() => Rounded(Span(cursor.at.0)).localize(*language),
+        Some(_) if until.is_some() || run.scene.has_round_times => Rounded(Span(cursor.at.0)).localize(*language),
         _ => cursor.at.localize(*language),
     };
     let on_scrub = dispatch.reform(move |event: InputEvent| {

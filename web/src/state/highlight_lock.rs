@@ -29,7 +29,8 @@ fn tokenize_command<'t>(line: &'t str, tokens: &mut Vec<(TokenKind, &'t str)>) {
         {
             Some(0)
         }
-        _ => line.find("->"),
+        // Only pseudocode has a comment after a command.
+        _ => line.find("->").or_else(|| Some(line.find(" # ")? + 1)),
     };
     let (command, outcomes) = line.split_at(outcomes_at.unwrap_or(line.len()));
     let mut rest = command;

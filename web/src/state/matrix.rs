@@ -6,13 +6,23 @@ use std::rc::Rc;
 use locklab_core::api::Error;
 use locklab_core::api::compare::CompareCell;
 use locklab_core::compare::{FailureMode, Mechanism, find_mechanisms, mechanisms, trade_offs};
-use locklab_core::i18n::{Language, Text};
+use locklab_core::i18n::{Language, Message as Label, Text};
+use locklab_core::msg;
 
 use super::{State, View};
 use crate::worker::{CellKey, Job, Message};
 
-/// The rows of the small table: the locks of the main story.
-const MAIN_MECHANISMS: [&str; 8] = ["v1", "v2", "v3", "v4", "v5", "redlock", "fenced+fencing", "etcd+fencing"];
+/// The rows of the small table: the locks of the main story, each with its description in the words of the tour.
+const MAIN_MECHANISMS: [(&str, Label); 8] = [
+    ("v1", msg!("no expiry")),
+    ("v2", msg!("a TTL in a second command")),
+    ("v3", msg!("a TTL in the same command")),
+    ("v4", msg!("release checks the owner")),
+    ("v5", msg!("watchdog")),
+    ("redlock", msg!("Redlock")),
+    ("fenced+fencing", msg!("fencing tokens from Redis")),
+    ("etcd+fencing", msg!("fencing tokens from etcd")),
+];
 
 /// The columns of the small table, in the order in which the main story meets them. Each of v2 to v5 fails fewer
 /// of them than the version before it, as in the summary of `locklab compare`.
@@ -66,7 +76,7 @@ impl MatrixState {
         match self.is_full {
             true => mechanisms(),
             false => {
-                MAIN_MECHANISMS.into_iter().flat_map(|name| find_mechanisms(name).expect("built-in locks")).collect()
+                MAIN_MECHANISMS.iter().flat_map(|(name, _)| find_mechanisms(name).expect("built-in locks")).collect()
             }
         }
     }
@@ -85,7 +95,7 @@ impl MatrixState {
     /// Explains the visible cells in which a version of the Redis lock does worse than the one before it.
     pub fn trade_offs(&self) -> Vec<Text> {
         let visible: Vec<String> = self.rows().iter().map(Mechanism::name).collect();
-        trade_offs(self.columns(), |name, failure_mode| {
+        trade_offs(self.columns(), FailureMode::title, |name, failure_mode| {
             let name = visible.iter().find(|row| *row == name)?;
             Some(&self.entry(&(name.clone(), failure_mode))?.result.verdict)
         })
@@ -121,6 +131,11 @@ impl MatrixState {
 }
 
 impl State {
+    /// Returns the description that replaces the name of a row during the tour, which does not introduce the names.
+    pub fn tour_label(&self, row: usize) -> Option<Label> {
+        Some(MAIN_MECHANISMS.get(row).filter(|_| self.lessons.is_tour)?.1)
+    }
+
     /// Returns the table's size and filter if a job should be running. A change restarts the job with new priorities.
     pub fn matrix_job_key(&self) -> Option<(bool, String)> {
         let is_needed = self.view == View::Matrix && self.matrix.error.is_none() && !self.matrix.missing().is_empty();

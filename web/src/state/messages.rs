@@ -12,10 +12,12 @@ use super::MAX_FILE_BYTES;
 
 /// Describes how `spec`, which produced `scenario`, differs from the original scenario.
 pub fn changes(spec: &RunSpec, scenario: &Scenario) -> Text {
-    let edited = library::find(&spec.scenario.name).filter(|_| !spec.scenario.is_built_in());
+    // A new list of faults is too long to quote, so it is described like an edit of the text.
+    let (faults, settings): (Vec<_>, Vec<_>) = spec.overrides.iter().partition(|change| change.key == "fault");
+    let edited = library::find(&spec.scenario.name).filter(|_| !spec.scenario.is_built_in() || !faults.is_empty());
     let original = edited.map(|built_in| built_in.scenario());
     let mut clauses = original.map(|original| text_edits(&original, scenario)).unwrap_or_default();
-    clauses.extend(spec.overrides.iter().map(|change| Text::same(change.to_string())));
+    clauses.extend(settings.iter().map(|change| Text::same(change.to_string())));
     if clauses.is_empty() && matches!(spec.choices, Some(ChoiceSpec::Recorded(_))) {
         clauses.push(tr!("the order of simultaneous events"));
     }

@@ -124,6 +124,7 @@ impl LoadedRun {
                 run.scene.highlights.retain(|highlight| focus.contains(&highlight.property));
                 run.steps = view::steps(&run.scene);
             }
+            run.scene.has_round_times = true;
             // The narration says what a client is doing.
             run.scene
                 .bars

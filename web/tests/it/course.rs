@@ -3,13 +3,16 @@
 use std::collections::BTreeSet;
 use std::fs;
 
+use locklab_core::compare::FailureMode;
 use locklab_core::i18n::Language;
+use locklab_core::locks;
 use locklab_core::teach::lesson::{Demo, Lesson};
 use locklab_core::view::svg::{Hover, Options, StyleSheet, svg};
-use locklab_core::view::{Diagram, Point};
-use locklab_web::{Action, COURSE, Chapter, Deck, Position, State, TOUR};
+use locklab_core::view::{AxisMode, Diagram, Point};
+use locklab_web::{Action, COURSE, Chapter, Deck, MatrixAction, Position, State, TOUR};
 
-use crate::{next_slide, text_of};
+use crate::worker::run_job;
+use crate::{next_slide, render, text_of};
 
 #[test]
 fn the_course_lists_every_lesson_file() {
@@ -61,7 +64,9 @@ fn screen(state: &State, language: Language) -> (String, String) {
     let (slide, run) = (state.presentation.as_ref().unwrap().slide(), state.loaded.run().unwrap());
     let present = Point { time: state.cursor.at, event: state.cursor.events as u32 };
     let present = (slide.position != Position::End).then_some(present);
-    let options = Options { language, present, style: StyleSheet::External, hover: Hover::Page, ..Options::default() };
+    let axis = if state.linear_end().is_some() { AxisMode::Linear } else { AxisMode::Adaptive };
+    let (style, hover) = (StyleSheet::External, Hover::Page);
+    let options = Options { language, present, axis, style, hover, ..Options::default() };
     let (header, snapshot) = (&run.history.header, &run.snapshots.after(state.cursor.events));
     let diagram = Diagram { header, scene: &run.scene, snapshot, step: None, max_records: 2 };
     let pictures = svg(&run.scene, &options) + &diagram.svg(language);
@@ -69,21 +74,17 @@ fn screen(state: &State, language: Language) -> (String, String) {
     (slide.text.in_language(language).replace("\n  ", " ").replace('\n', " "), texts.collect::<Vec<_>>().join("\n"))
 }
 
-/// Returns every slide of the tour's lessons in order.
-fn tour() -> Vec<State> {
-    let lessons = TOUR.iter().filter(|stop| Chapter::find(stop.stem).is_some());
-    let slides = lessons.flat_map(|stop| {
-        let first = State::new(Language::English).apply(Action::Navigate(format!("tour/{}", stop.stem)));
-        std::iter::successors(Some(first), |state| {
-            state.presentation.as_ref()?.next()?;
-            Some(next_slide(state))
-        })
-    });
-    slides.collect()
+/// Returns every slide of a lesson in order.
+fn slides(chapter: &Chapter) -> impl Iterator<Item = State> + use<> {
+    let first = State::new(Language::English).apply(Action::Navigate(format!("lessons/{}", chapter.stem)));
+    std::iter::successors(Some(first), |state| {
+        state.presentation.as_ref()?.next()?;
+        Some(next_slide(state))
+    })
 }
 
 #[test]
-fn the_tour_introduces_each_term_before_it_shows_it_and_uses_round_numbers() {
+fn the_tour_introduces_each_term_before_it_shows_it() {
     const TERMS: [[&str; 2]; 14] = [
         ["critical section", "临界区"],
         ["lost update", "丢失更新"],
@@ -100,7 +101,7 @@ fn the_tour_introduces_each_term_before_it_shows_it_and_uses_round_numbers() {
         ["failover", "故障转移"],
         ["version", "版本号"],
     ];
-    let slides = tour();
+    let slides: Vec<State> = TOUR.iter().filter_map(|stop| Chapter::find(stop.stem)).flat_map(slides).collect();
     for (column, language) in Language::ALL.into_iter().enumerate() {
         let screens: Vec<_> = slides.iter().map(|state| screen(state, language)).collect();
         for term in TERMS.map(|term| term[column]) {
@@ -112,9 +113,39 @@ fn the_tour_introduces_each_term_before_it_shows_it_and_uses_round_numbers() {
             let (text, _) = screens.iter().find(|(text, pictures)| shows(text) || shows(pictures)).expect(term);
             assert!(text.contains(&format!("*{term}*")), "`{term}` is first shown at: {text}");
         }
-        for (text, pictures) in &screens {
-            let is_exact = |text: &str| text.contains(".001") || text.contains(".999");
-            assert!(!is_exact(text) && !is_exact(pictures) && !pictures.contains("overrun"), "{text}\n{pictures}");
+        assert!(screens.iter().all(|(_, pictures)| !pictures.contains("overrun")));
+    }
+}
+
+#[test]
+fn the_table_of_the_tour_has_no_ids() {
+    let table = |route: &str| {
+        let state = State::new(Language::English).apply(Action::Navigate(route.to_owned()));
+        let cells = run_job(&state.matrix.job()).into_iter().map(MatrixAction::Worker);
+        text_of(&render(cells.fold(state, |state, cells| state.apply(Action::Matrix(cells)))))
+    };
+    let tour = table("tour/table");
+    assert!(tour.contains("worse than v1 in: release is delayed"), "{tour}");
+    let names = locks::all_specs().iter().map(|spec| spec.name.to_string());
+    for id in names.chain(FailureMode::ALL.map(FailureMode::name)).filter(|id| id.contains('-')) {
+        assert!(!tour.contains(&id), "{id}");
+    }
+}
+
+#[test]
+fn lessons_use_round_numbers() {
+    // `1.25s` and `299.9s` are read at a glance, but `15.01s` is not.
+    let is_exact = |number: &str| {
+        let digits = number.trim_matches(['0', '.']).bytes().filter(u8::is_ascii_digit).count();
+        digits > 3 && number.trim_matches('.').split_once('.').is_some_and(|(_, decimals)| decimals.len() > 1)
+    };
+    let mut exact = BTreeSet::new();
+    for state in COURSE.iter().flat_map(slides) {
+        for (text, pictures) in Language::ALL.map(|language| screen(&state, language)) {
+            let lines = pictures.lines().chain([text.as_str()]);
+            let numbers = |line: &&str| line.split(|c: char| !c.is_ascii_digit() && c != '.').any(is_exact);
+            exact.extend(lines.filter(numbers).map(|line| (state.open_stem(), line.to_owned())));
         }
     }
+    assert!(exact.is_empty(), "{exact:#?}");
 }

@@ -150,6 +150,8 @@ fn a_modified_run_lists_its_changes() {
     let change = |key: &str, value: &str| Action::Override(Override { key: key.to_owned(), value: value.to_owned() });
     let overridden = original.apply(change("A.work", "7s")).apply(change("ttl", "20s"));
     assert_eq!(changes(&overridden).english(), "Modified: A.work = 7s, ttl = 20s");
+    let crash = original.apply(change("fault", r#"[{ crash = "A", at = "1s" }]"#));
+    assert!(changes(&crash).english().contains("client pauses 1 → 0") && !changes(&crash).english().contains('{'));
     let without_pause = original.apply(Action::RemoveFault(1));
     assert_eq!(changes(&without_pause).english(), "Modified: client pauses 1 → 0");
     assert_eq!(changes(&without_pause).chinese(), "已修改：客户端暂停 1 → 0");

@@ -1,4 +1,4 @@
-//! Finds the `tr!` and `msg!` calls in Rust source.
+//! Finds the messages: the `tr!` and `msg!` calls in Rust source, and the prose in the code of built-in locks.
 
 use std::collections::BTreeSet;
 
@@ -36,6 +36,21 @@ impl Source {
         let mut source = Source::default();
         source.scan(code.parse()?);
         Ok(source)
+    }
+
+    /// Lists the comments of a lock definition or, for pseudocode, every line but scripts and bare section names.
+    pub fn of_lock_code(text: &str, is_pseudocode: bool) -> Source {
+        let mut source = Source::default();
+        let mut is_script = false;
+        for (line, text) in (1..).zip(text.lines()) {
+            is_script = if text.starts_with(' ') { is_script } else { text.starts_with("script ") };
+            let english = text.split_whitespace().collect::<Vec<_>>().join(" ");
+            if english.starts_with('#') || (is_pseudocode && !is_script && english.contains(' ')) {
+                let key = Key { context: Some("lock code".to_owned()), english, plural: None };
+                source.calls.push(Call { key, line, arguments: None });
+            }
+        }
+        source
     }
 
     fn scan(&mut self, stream: TokenStream) {

@@ -15,6 +15,9 @@ pub use self::lint::check;
 use crate::tidy::Tree;
 use crate::workspace;
 
+/// The folder with the pseudocode (`.txt`) and the definitions (`.lock`) of the built-in locks.
+const LOCKS: &str = "core/src/locks/";
+
 /// `cargo xtask messages`: rewrites the catalogs in source order, with an empty translation for each new message.
 pub fn update() -> anyhow::Result<()> {
     let tree = Tree::read(&workspace::root())?;
@@ -36,13 +39,17 @@ pub fn update() -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Parses every Rust file, and groups the files by the path of their crate's catalog, which need not exist.
+/// Parses every file with messages, and groups the files by their crate's catalog, which need not exist.
 fn sources_by_catalog(tree: &Tree) -> anyhow::Result<BTreeMap<String, Vec<(&str, Source)>>> {
     let mut groups: BTreeMap<_, Vec<_>> = BTreeMap::new();
-    for (file, text) in tree.with_suffix(".rs") {
+    for (file, text) in tree.files() {
+        let source = match file.rsplit_once('.') {
+            Some((_, "rs")) => Source::parse(text).map_err(|error| anyhow!("failed to parse {file}: {error}"))?,
+            Some((_, kind @ ("txt" | "lock"))) if file.starts_with(LOCKS) => Source::of_lock_code(text, kind == "txt"),
+            _ => continue,
+        };
         let mut folders = file.rmatch_indices('/').map(|(at, _)| &file[..at]);
         let Some(root) = folders.find(|folder| tree.has(&format!("{folder}/Cargo.toml"))) else { continue };
-        let source = Source::parse(text).map_err(|error| anyhow!("failed to parse {file}: {error}"))?;
         groups.entry(format!("{root}/locales/zh.po")).or_default().push((file, source));
     }
     Ok(groups)

@@ -7,7 +7,7 @@ use locklab_core::catalog::{Entry, GuardInfo, Topic};
 use locklab_core::check::Property;
 use locklab_core::compare::FailureMode;
 use locklab_core::explain::{CauseKind, Rule};
-use locklab_core::i18n::{Language, Text};
+use locklab_core::i18n::{Language, Text, translate_code};
 use locklab_core::locks::{self, LockSpec, Preset, PresetOverride};
 use locklab_core::scenario::{FaultType, Scenario, library};
 use locklab_core::sim::FaultClass;
@@ -24,7 +24,7 @@ pub fn lock(doc: &mut Document, lock: &LockSpec, language: Language) {
         preset_differences(doc, preset);
     }
     markdown::append(doc, lock.explanation.in_language(language));
-    code_section(doc, tr!("Code"), &lock.source);
+    code_section(doc, tr!("Code"), &translate_code(&lock.source, language));
     if !lock.parameters.is_empty() {
         doc.heading(tr!("Parameters"));
     }

@@ -276,8 +276,13 @@ impl Config {
     pub fn source_line(&self, operation: Operation) -> CodeLocation {
         match operation {
             Operation::Acquire if self.acquires_with_script => CodeLocation { section: Section::Acquire, line: 39 },
+            Operation::Renew if self.recreates_missing_keys() => CodeLocation { section: Section::Renew, line: 45 },
             _ => operation.source_line(),
         }
+    }
+
+    fn recreates_missing_keys(&self) -> bool {
+        self.renewal.is_some_and(|renewal| renewal.recreates_missing_keys)
     }
 
     fn lease_token(&self, lease: &Lease) -> String {
@@ -286,11 +291,7 @@ impl Config {
 
     pub fn command(&self, operation: Operation, lease: &Lease) -> Arc<Command> {
         let (key, token, ttl) = (&*self.params.key, &*self.lease_token(lease), &*lease.ttl.as_millis().to_string());
-        let extend = if self.renewal.is_some_and(|renewal| renewal.recreates_missing_keys) {
-            RECREATE_SCRIPT
-        } else {
-            EXTEND_SCRIPT
-        };
+        let extend = if self.recreates_missing_keys() { RECREATE_SCRIPT } else { EXTEND_SCRIPT };
         Arc::new(match operation {
             Operation::Acquire if self.acquires_with_script => {
                 Command::new(["EVAL", ACQUIRE_SCRIPT, "1", key, token, ttl])

@@ -69,7 +69,7 @@ impl Preset {
             .filter(|(name, _)| is_lock_specific(name))
             .map(|(name, value)| format!("{name} = {value}"))
             .collect();
-        let line = format!("    {} defaults, except {}", self.base, settings.join(", "));
+        let line = format!("    {}", settings.join(", "));
         let lines = base.source.lines().enumerate().map(|(index, text)| if index == 1 { line.as_str() } else { text });
         lines.flat_map(|line| [line, "\n"]).collect::<String>().into()
     }

@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 
 use super::*;
-use crate::locks::{ParamError, TokenFormat, Value};
+use crate::i18n::{Language, translate_code};
+use crate::locks::{Implementation, ParamError, TokenFormat, Value};
 use crate::time::Span;
 use crate::wire::NodeId;
 
@@ -112,11 +113,24 @@ fn presets_have_no_redundant_overrides() {
 }
 
 #[test]
+fn pseudocode_and_comments_are_translated_line_by_line() {
+    for spec in all_specs() {
+        let chinese = translate_code(&spec.source, Language::Chinese);
+        assert_eq!(chinese.lines().count(), spec.source.lines().count(), "{}", spec.name);
+        let is_pseudocode = matches!(spec.implementation, Implementation::Native { .. });
+        assert!(!is_pseudocode || !chinese.is_ascii(), "{}", spec.name);
+        for (english, chinese) in spec.source.lines().zip(chinese.lines()).filter(|_| !is_pseudocode) {
+            assert_eq!(english != chinese, english.trim_start().starts_with('#'), "{}: {english}", spec.name);
+        }
+    }
+}
+
+#[test]
 fn preset_pseudocode_lists_overrides_and_preserves_line_numbers() {
     let (preset, base) =
         (find("redsync").expect("the preset is built in"), find("redlock").expect("the lock is built in"));
     let line = |spec: &LockSpec, number: usize| spec.source.lines().nth(number).expect("the line exists").to_owned();
-    assert_eq!(line(preset, 1), "    redlock defaults, except drift_base = 0ms");
+    assert_eq!(line(preset, 1), "    drift_base = 0ms");
     assert!((0..base.source.lines().count()).all(|number| number == 1 || line(preset, number) == line(base, number)));
 }
 

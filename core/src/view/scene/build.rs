@@ -79,6 +79,7 @@ impl<'h> Builder<'h> {
             highlights,
             times: history.events.iter().map(|event| event.at).collect(),
             owners: Vec::with_capacity(history.events.len()),
+            has_round_times: false,
         };
         Builder {
             history,

@@ -55,6 +55,8 @@ pub struct Scene {
     pub times: Vec<Time>,
     /// The element that each event belongs to, by its index.
     pub owners: Vec<Element>,
+    /// Whether the axis shows only round times, as in a lesson, even where it is not to scale.
+    pub has_round_times: bool,
 }
 
 impl Scene {
@@ -340,6 +342,12 @@ pub struct Exchange {
 }
 
 impl Exchange {
+    /// Returns whether the resource rejected this read or write.
+    pub fn is_rejected(&self) -> bool {
+        self.target == ExchangeTarget::Write(Some(false))
+            || (self.target == ExchangeTarget::Read && self.tone == Tone::Rejected)
+    }
+
     /// Returns the exchange's last known point.
     pub fn last(&self) -> Point {
         [self.executed, self.received, self.failure.map(|(point, _)| point)]

@@ -7,7 +7,7 @@ use super::geometry::Rect;
 use super::labels::Priority;
 use super::legend::Symbol;
 use crate::view::wrap::truncate;
-use crate::view::{Element, Exchange, ExchangeTarget, Tone};
+use crate::view::{Element, Exchange, ExchangeTarget};
 
 /// The distance in pixels from a server to a lost-message marker. Keeps the marker off other clients' lanes.
 const LOST_MARKER_OFFSET: i64 = 10;
@@ -199,8 +199,7 @@ fn label_priority(exchange: &Exchange) -> Priority {
 fn outcome(exchange: &Exchange) -> Option<Symbol> {
     match exchange.target {
         ExchangeTarget::Service(_) => None,
-        ExchangeTarget::Read if exchange.tone == Tone::Rejected => Some(Symbol::Rejection),
-        ExchangeTarget::Write(Some(false)) => Some(Symbol::Rejection),
+        _ if exchange.is_rejected() => Some(Symbol::Rejection),
         ExchangeTarget::Read => Some(Symbol::Read),
         ExchangeTarget::Write(_) => Some(Symbol::Write),
     }

@@ -3,8 +3,8 @@
 use super::geometry::{fit_text, text_width};
 use super::layout::{BOLD_FONT_SIZE, LABEL_FONT_SIZE, NAME_GAP};
 use super::{Renderer, STYLE, StyleSheet, Theme, tone_class};
-use crate::i18n::Localize;
-use crate::time::Time;
+use crate::i18n::{Localize, Rounded};
+use crate::time::{Span, Time};
 use crate::tr;
 use crate::view::{AxisMode, LaneOwner, Prominence, Tone};
 
@@ -142,7 +142,11 @@ impl Renderer<'_> {
             if x < free_from || x > end || !self.is_visible(x, x) {
                 continue;
             }
-            let label = at.localize(self.options.language);
+            let label = match self.scene.has_round_times && self.options.axis == AxisMode::Adaptive && at.0 < 1_000_000
+            {
+                true => Rounded(Span(at.0)).localize(self.options.language),
+                false => at.localize(self.options.language),
+            };
             let half = (text_width(&label, LABEL_FONT_SIZE) + 1) / 2;
             let is_clipped = self.options.zoom.is_none() && (x - half < 0 || x + half > edge);
             if x - half < free_from || is_clipped {
@@ -178,7 +182,8 @@ impl Renderer<'_> {
         let exchanges = self.scene.exchanges.iter().map(|exchange| exchange.anchor().time);
         let marks = self.scene.marks.iter().filter(|mark| mark.prominence > Prominence::Low).map(|mark| mark.at.time);
         let candidates = exchanges.chain(marks).chain([Time::START, end]);
-        let mut times: Vec<Time> = candidates.filter(|time| (first..=last).contains(time)).collect();
+        let round = |at: Time| if self.scene.has_round_times { Time(Rounded(Span(at.0)).span().0) } else { at };
+        let mut times: Vec<Time> = candidates.map(round).filter(|time| (first..=last).contains(time)).collect();
         times.sort_unstable();
         times.dedup();
         times

@@ -22,8 +22,8 @@ fn the_scenario_filter_keeps_the_focus() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
         page.click("button.browse-button").await?;
         page.element(".topics input:focus").await?;
-        type_keys(page, "split brain").await?;
-        assert_eq!(value_of(page, ".topics input:focus").await?, "split brain");
+        type_keys(page, "split masters").await?;
+        assert_eq!(value_of(page, ".topics input:focus").await?, "split masters");
         type_keys(page, "\n").await?;
         page.query(By::XPath("//h2[contains(., 'Split brain')]")).first().await?;
         Ok(())

@@ -86,11 +86,15 @@ fn the_workbench_fits_one_screen() -> anyhow::Result<()> {
 fn two_locks_side_by_side_fit_a_projector() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
         for language in Language::ALL {
-            page.open(&format!("?lang={}", language.tag())).await?;
-            for (name, lock) in [("expiry/gc-pause", "fenced"), ("tour/redlock", "redsync")] {
+            for (name, lock) in
+                [("expiry/gc-pause", "fenced"), ("expiry/gc-pause", "redlock"), ("tour/redlock", "redsync")]
+            {
+                page.open(&format!("?lang={}", language.tag())).await?;
                 select_scenario(page, name).await?;
                 page.click(&format!("select.compare option[value={lock}]")).await?;
-                page.element(".timeline ~ .timeline .first-difference").await?;
+                // Redlock fails in the same way as one Redis.
+                let mark = if lock == "redlock" { "svg" } else { ".first-difference" };
+                page.element(&format!(".timeline ~ .timeline {mark}")).await?;
                 ensure_in_viewport(page, &[".compared", ".timeline ~ .timeline svg", ".control.play"], name).await?;
                 ensure_legible(page, name).await?;
                 assert!(page.find_all(By::Css(".timeline:has(~ .timeline) .axis text")).await?.is_empty());

@@ -3,7 +3,6 @@
 use std::rc::Rc;
 
 use locklab_core::api::compare::CompareCell;
-use locklab_core::compare::mechanisms;
 use locklab_core::i18n::Language;
 use yew::{Callback, Html, Properties, component, html, use_effect_with};
 
@@ -16,6 +15,8 @@ use crate::worker::CellKey;
 #[derive(PartialEq, Properties)]
 pub struct DetailProperties {
     pub language: Language,
+    /// The title of the row.
+    pub title: String,
     pub open: CellKey,
     pub entry: Rc<CompareCell>,
     pub dispatch: Callback<Action>,
@@ -23,11 +24,10 @@ pub struct DetailProperties {
 
 #[component]
 pub fn Detail(properties: &DetailProperties) -> Html {
-    let DetailProperties { language, open, entry, dispatch } = properties;
+    let DetailProperties { language, title, open, entry, dispatch } = properties;
     use_effect_with(open.clone(), |_| browser::dom::reveal(".detail"));
     let messages = messages(*language);
-    let (name, failure_mode) = open;
-    let title = mechanisms().into_iter().find(|row| row.name() == *name).map(|row| row.title()).unwrap_or_default();
+    let (_, failure_mode) = open;
     let coverage = entry.result.coverage.in_language(*language);
     html! {
         <section class="detail" role="status">
@@ -35,7 +35,7 @@ pub fn Detail(properties: &DetailProperties) -> Html {
                 onclick={dispatch.reform(|_| Action::Matrix(MatrixAction::ToggleDetails(None)))}>
                 { "×" }
             </button>
-            <h3>{ title.in_language(*language) }{ " · " }{ failure_mode.title().in_language(*language) }</h3>
+            <h3>{ title }{ " · " }{ failure_mode.title().in_language(*language) }</h3>
             <p class="cell-result"><strong>{ with_code(entry.result.summary().in_language(*language)) }</strong></p>
             if !coverage.is_empty() {
                 <p class="muted small">{ messages.coverage }{ " " }{ with_code(coverage) }</p>

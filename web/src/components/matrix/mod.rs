@@ -32,7 +32,9 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
         })
     };
     let rows = matrix.rows();
-    let counter = rows.iter().any(|row| row.fencing_counter().is_some()).then(counter_note);
+    // The tour's introduction says the same in simpler words.
+    let has_counter = !state.lessons.is_tour && rows.iter().any(|row| row.fencing_counter().is_some());
+    let counter = has_counter.then(counter_note);
     let notes = matrix.trade_offs().into_iter().chain(counter).chain([workload_note(Timing::default())]);
     html! {
         <main key="matrix" class="matrix">
@@ -83,6 +85,7 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
                                     html! {
                                         <Row key={name} {language} mechanism={*mechanism} {index} columns={matrix.columns()}
                                             entries={matrix.entries(mechanism)}
+                                            label={state.tour_label(index).map(|label| label.in_language(language))}
                                             open={open.cloned()} dispatch={dispatch.clone()} />
                                     }
                                 }) }

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use locklab_core::api::compare::CompareCell;
 use locklab_core::compare::{CellResult, CellVerdict, FailureMode, Mechanism};
-use locklab_core::i18n::Language;
+use locklab_core::i18n::{Language, Localize};
 use locklab_core::tr;
 use yew::{Callback, Html, Properties, component, html};
 
@@ -18,6 +18,8 @@ use crate::worker::CellKey;
 pub struct RowProperties {
     pub language: Language,
     pub mechanism: Mechanism<'static>,
+    /// Shown in place of the mechanism's title.
+    pub label: Option<&'static str>,
     /// Index among the visible rows.
     pub index: usize,
     pub columns: &'static [FailureMode],
@@ -40,8 +42,8 @@ pub fn Row(properties: &RowProperties) -> Html {
         <tr>
             <th scope="row">
                 { lock_version(&mechanism.lock.name) }
-                { mechanism.title().in_language(*language) }
-                if let Some(service) = mechanism.fencing_counter() {
+                { title(properties) }
+                if let Some(service) = mechanism.fencing_counter().filter(|_| properties.label.is_none()) {
                     <small>{ tr!("counter kept in {service}", service).in_language(*language) }</small>
                 }
             </th>
@@ -55,7 +57,7 @@ pub fn Row(properties: &RowProperties) -> Html {
         if let Some((open, entry)) = expanded {
             <tr>
                 <td class="detail-row" colspan={(columns.len() + 1).to_string()}>
-                    <Detail language={*language} open={open.clone()} entry={entry.clone()}
+                    <Detail language={*language} title={title(properties)} open={open.clone()} entry={entry.clone()}
                         dispatch={dispatch.clone()} />
                 </td>
             </tr>
@@ -69,6 +71,10 @@ pub fn cell_id(row: usize, column: usize) -> String {
     format!("cell-{row}-{column}")
 }
 
+fn title(RowProperties { language, mechanism, label, .. }: &RowProperties) -> String {
+    label.map_or_else(|| mechanism.title().localize(*language), str::to_owned)
+}
+
 fn cell(properties: &RowProperties, column: usize, failure_mode: FailureMode, entry: &CompareCell) -> Html {
     let RowProperties { language, mechanism, index, open, dispatch, .. } = properties;
     let result = &entry.result;
@@ -79,15 +85,14 @@ fn cell(properties: &RowProperties, column: usize, failure_mode: FailureMode, en
         }
         None => result.summary(),
     };
-    let (title, column_title) = (mechanism.title(), failure_mode.title());
-    let labels = [&title, &column_title, &summary].map(|text| text.in_language(*language));
+    let (column_title, summary) = (failure_mode.title().localize(*language), summary.localize(*language));
     let key = (name.clone(), failure_mode);
     html! {
         <td class={format!("cell-{}", result.verdict.name())}>
             <button type="button" id={cell_id(*index, column)} data-cell={format!("{name}-{failure_mode}")}
                 // One tab stop per row. The arrow keys reach the other cells.
                 tabindex={if column == 0 { "0" } else { "-1" }}
-                title={labels[2].to_owned()}
+                title={summary.clone()}
                 aria-pressed={open.as_ref().is_some_and(|open| open.1 == failure_mode).to_string()}
                 onclick={dispatch.reform(move |_| Action::Matrix(MatrixAction::ToggleDetails(Some(key.clone()))))}>
                 <span aria-hidden="true">
@@ -101,7 +106,7 @@ fn cell(properties: &RowProperties, column: usize, failure_mode: FailureMode, en
                         </small>
                     }
                 </span>
-                <span class="visually-hidden">{ format!("{}, {}: {}", labels[0], labels[1], labels[2]) }</span>
+                <span class="visually-hidden">{ format!("{}, {column_title}: {summary}", title(properties)) }</span>
             </button>
         </td>
     }

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use locklab_core::history::EventKind;
-use locklab_core::i18n::Language;
+use locklab_core::i18n::{Language, translate_code};
 use yew::{Html, Properties, classes, component, html, use_effect_with, use_node_ref};
 
 use crate::browser;
@@ -38,13 +38,13 @@ pub fn Code(properties: &CodeProperties) -> Html {
         let clients = snapshot.clients.iter().zip(&header.clients).enumerate();
         clients.filter(move |(_, (client, _))| client.location.is_some_and(|code| usize::from(code.line) == number))
     };
-    let definition: String = header.definition.lines().map(compact).collect();
+    let definition: String = translate_code(&header.definition, *language).lines().map(compact).collect();
     let tokens = tokenize_lock(&definition);
     let lines = tokens.split_inclusive(|(_, token)| token.ends_with('\n'));
     html! {
         <section class="card code">
             <h3>{ messages.code }{ " " }<span class="muted mono">{ &header.lock }</span></h3>
-            <ol class="lock-source" ref={list} lang="en" tabindex="0" title={messages.code_hint}>
+            <ol class="lock-source" ref={list} tabindex="0" title={messages.code_hint}>
                 { for (1..).zip(lines).map(|(number, line)| {
                     let markers: Vec<Html> =
                         clients_at_line(number).map(|(index, (_, info))| chip(index, &info.name)).collect();
@@ -64,19 +64,20 @@ pub fn Code(properties: &CodeProperties) -> Html {
     }
 }
 
-/// Fits a line to a narrow panel: halves its indentation and removes the padding before its replies.
+/// Fits a line to a narrow panel: halves its indentation and removes the padding before its replies or comment.
 fn compact(line: &str) -> String {
     let indent = line.len() - line.trim_start_matches(' ').len();
     let line = &line[indent / 2..];
-    match line.split_once(" -> ") {
-        Some((command, replies)) => format!("{} -> {replies}\n", command.trim_end()),
+    let padded = [" -> ", "  # "].into_iter().find_map(|start| line.find(start));
+    match padded.map(|at| line.split_at(at)).filter(|(command, _)| !command.trim().is_empty()) {
+        Some((command, rest)) => format!("{} {}\n", command.trim_end(), rest.trim_start()),
         None => format!("{line}\n"),
     }
 }
 
-/// Renders a token. The replies of a command wrap as one piece.
+/// Renders a token. The replies of a command, and a comment after it, wrap as one piece.
 fn token((kind, text): (TokenKind, &str)) -> Html {
-    match text.starts_with("->") {
+    match text.starts_with("->") || (kind == TokenKind::Plain && text.starts_with("# ")) {
         true => html! { <span class="replies">{ text.trim_end() }</span> },
         false => highlight_token((kind, text)),
     }

@@ -37,13 +37,15 @@ fn entry(scenario: &'static library::BuiltIn) -> Option<Entry> {
 }
 
 impl Entry {
-    /// Returns whether the name, topic, title or question contains the lowercase `query` in either language.
+    /// Returns whether the name, topic, title or question contains each word of the lowercase `query`, in either
+    /// language.
     fn matches(&self, query: &str) -> bool {
         let title = [Language::English, Language::Chinese].map(|language| topic(self.topic, language));
         let texts = [&self.title, &self.question]
             .into_iter()
             .flat_map(|text| Language::ALL.map(|language| text.in_language(language)));
-        texts.chain(title).chain([self.name]).any(|text| text.to_lowercase().contains(query))
+        let texts: Vec<String> = texts.chain(title).chain([self.name]).map(str::to_lowercase).collect();
+        query.split_whitespace().all(|word| texts.iter().any(|text| text.contains(word)))
     }
 }
 
