@@ -84,7 +84,7 @@ fn slides(chapter: &Chapter) -> impl Iterator<Item = State> + use<> {
 }
 
 #[test]
-fn the_tour_introduces_each_term_before_it_shows_it() {
+fn the_tour_introduces_each_term_before_it_shows_it_and_uses_round_numbers() {
     const TERMS: [[&str; 2]; 14] = [
         ["critical section", "临界区"],
         ["lost update", "丢失更新"],
@@ -113,18 +113,18 @@ fn the_tour_introduces_each_term_before_it_shows_it() {
             let (text, _) = screens.iter().find(|(text, pictures)| shows(text) || shows(pictures)).expect(term);
             assert!(text.contains(&format!("*{term}*")), "`{term}` is first shown at: {text}");
         }
-        assert!(screens.iter().all(|(_, pictures)| !pictures.contains("overrun")));
+        for (text, pictures) in &screens {
+            let is_exact = |text: &str| text.contains(".001") || text.contains(".999");
+            assert!(!is_exact(text) && !is_exact(pictures) && !pictures.contains("overrun"), "{text}\n{pictures}");
+        }
     }
 }
 
 #[test]
 fn the_table_of_the_tour_has_no_ids() {
-    let table = |route: &str| {
-        let state = State::new(Language::English).apply(Action::Navigate(route.to_owned()));
-        let cells = run_job(&state.matrix.job()).into_iter().map(MatrixAction::Worker);
-        text_of(&render(cells.fold(state, |state, cells| state.apply(Action::Matrix(cells)))))
-    };
-    let tour = table("tour/table");
+    let state = State::new(Language::English).apply(Action::Navigate("tour/table".to_owned()));
+    let cells = run_job(&state.matrix.job()).into_iter().map(MatrixAction::Worker);
+    let tour = text_of(&render(cells.fold(state, |state, cells| state.apply(Action::Matrix(cells)))));
     assert!(tour.contains("worse than v1 in: release is delayed"), "{tour}");
     let names = locks::all_specs().iter().map(|spec| spec.name.to_string());
     for id in names.chain(FailureMode::ALL.map(FailureMode::name)).filter(|id| id.contains('-')) {
