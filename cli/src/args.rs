@@ -6,19 +6,18 @@ use locklab_core::tr;
 
 use crate::commands::{
     advise, audit, check_history, compare, completions, envelope, explain, explore, init, list, merge, replay, review,
-    risk, run, schema, serve, shrink,
+    run, schema, serve,
 };
 use crate::error::{CliError, Exit};
 use crate::input::external::ExternalArgs;
 use crate::input::options::InvalidValue;
 use crate::live;
 
-const EXAMPLES: &str = "Examples:
+const EXAMPLES: &str = "Start here:
   locklab run expiry/gc-pause                   See how a GC pause causes a lost update
-  locklab list scenarios                        List the built-in scenarios
-  locklab explain token-lua                     Learn how a lock works and when it fails
-  locklab review --exec 'python3 adapter.py'    Find the defects of your own lock code
-  locklab explore expiry/gc-pause --lock FILE   Model-check your own lock";
+  locklab compare                               See which lock survives which fault
+  locklab init python                           Write an adapter to review your own lock code
+  locklab audit --exec 'pytest tests/'          Check the locks that your application takes";
 
 /// Simulate and model-check distributed locks.
 #[derive(Debug, Parser)]
@@ -31,46 +30,45 @@ pub struct Cli {
     pub lang: Option<Language>,
 }
 
-/// A subcommand and its arguments.
+/// A subcommand and its arguments. The help lists them in the groups of `output::help::groups`.
 #[derive(Debug, Subcommand)]
 pub enum Command {
     /// Run scenarios and report safety violations.
     Run(run::RunArgs),
+    /// Compare how locks and their alternatives tolerate each fault.
+    Compare(compare::CompareArgs),
+    /// Serve the web UI on localhost.
+    Serve(serve::ServeArgs),
+    /// Describe a lock, scenario, fault, property or other name.
+    Explain(explain::ExplainArgs),
+
     /// Find the defects of a lock: a built-in one, a lock definition or your own code.
     Review(review::ReviewArgs),
     /// Find, measure and check the locks in real Redis traffic, with nothing to write.
     Audit(audit::AuditArgs),
     /// Write a starter adapter or lock definition for review.
     Init(init::InitArgs),
-    /// Reproduce a run from its replay code.
-    Replay(replay::ReplayArgs),
-    /// Compare how locks and their alternatives tolerate each fault.
-    Compare(compare::CompareArgs),
-    /// Recommend a lock, or an alternative, for your use case.
-    Advise(advise::AdviseArgs),
+
     /// Search event orders and fault timings for a counterexample (bounded model checking).
     ///
     /// The verdict applies only within the printed bounds: the clients, the fault budget, and a finite set of fault
     /// start and end times.
     Explore(explore::ExploreArgs),
-    /// Combine the shards of an explore, risk or compare job.
-    Merge(merge::MergeArgs),
     /// Find the threshold at which a parameter, such as pause duration, causes a violation.
     Envelope(envelope::EnvelopeArgs),
-    /// Estimate the probability of a violation from your fault rates.
-    Risk(risk::RiskArgs),
-    /// Reduce a run with a violation to a minimal counterexample.
-    Shrink(shrink::ShrinkArgs),
+    /// Recommend a lock, or an alternative, for your use case.
+    Advise(advise::AdviseArgs),
     /// Check a recorded history for violations.
     CheckHistory(check_history::CheckHistoryArgs),
+
     /// List the built-in locks, scenarios, faults, properties and other names.
     List(list::ListArgs),
-    /// Describe a lock, scenario, fault, property or other name.
-    Explain(explain::ExplainArgs),
-    /// Serve the web UI on localhost.
-    Serve(serve::ServeArgs),
-    /// Check which servers are installed for live runs, or inspect your Redis with --redis (read-only).
+    /// Reproduce a run from its replay code.
+    Replay(replay::ReplayArgs),
+    /// Check the servers installed for live runs, or inspect your Redis (read-only).
     Doctor(ExternalArgs),
+    /// Combine the shards of an explore or compare job.
+    Merge(merge::MergeArgs),
     /// Print the JSON Schema of scenario files, for completion and validation in editors.
     Schema,
     /// Generate a shell completion script.
@@ -91,8 +89,6 @@ impl Command {
             Command::Explore(args) => explore::explore(args, language),
             Command::Merge(args) => merge::merge(args, language),
             Command::Envelope(args) => envelope::envelope(args, language),
-            Command::Risk(args) => risk::risk(args, language),
-            Command::Shrink(args) => shrink::shrink(args, language),
             Command::CheckHistory(args) => check_history::check_history(args, language),
             Command::List(args) => list::list(args, language),
             Command::Explain(args) => explain::explain(args, language),

@@ -46,7 +46,7 @@ pub enum CliError {
         /// A suggested fix.
         hint: Option<Text>,
     },
-    /// Errors in a scenario, lock definition or risk model. Exit code 2.
+    /// Errors in a scenario or lock definition. Exit code 2.
     File(FileErrors),
     /// A server could not be reached or started. Exit code 3.
     Server {

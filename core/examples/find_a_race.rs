@@ -6,7 +6,7 @@ use std::error::Error;
 
 use locklab_core::api::explore::ExploreRequest;
 use locklab_core::api::{self, RunSpec};
-use locklab_core::check::Property;
+use locklab_core::checker::Property;
 use locklab_core::scenario::{ClientSettings, Scenario, parse_custom_lock};
 use locklab_core::time::Span;
 use locklab_core::{FaultBudget, FaultClass};

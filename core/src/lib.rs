@@ -2,7 +2,7 @@
 //!
 //! You describe a lock, its clients and some faults as a [`Scenario`](scenario::Scenario). The simulator turns it into
 //! a [`History`](history::History) of events, and the checker tests that history for each
-//! [`Property`](check::Property), such as mutual exclusion. The crate does no I/O, and gives the same result on every
+//! [`Property`](checker::Property), such as mutual exclusion. The crate does no I/O, and gives the same result on every
 //! platform, including WebAssembly.
 //!
 //! # Run a scenario
@@ -11,7 +11,7 @@
 //!
 //! ```
 //! use locklab_core::api::{self, RunSpec};
-//! use locklab_core::check::{Property, RunVerdict};
+//! use locklab_core::checker::{Property, RunVerdict};
 //! use locklab_core::scenario::{ClientSettings, FaultKind, FaultTime, Milestone, Scenario};
 //! use locklab_core::time::Span;
 //!
@@ -41,7 +41,7 @@
 //! ```
 //! use locklab_core::api::explore::{ExploreRequest, SearchVerdict};
 //! use locklab_core::api::{self, RunSpec, ScenarioSource};
-//! use locklab_core::check::Property;
+//! use locklab_core::checker::Property;
 //! use locklab_core::{FaultBudget, FaultClass};
 //!
 //! let report = api::explore(&ExploreRequest {
@@ -57,66 +57,50 @@
 //!
 //! | To | Use |
 //! | --- | --- |
-//! | Test your own lock | [`scenario::parse_custom_lock`], as in `examples/find_a_race.rs`; [`api::review`] |
+//! | Test your own lock | [`scenario::parse_custom_lock`], as in `examples/find_a_race.rs`; [`review`] |
 //! | Read or write a scenario file | [`scenario::Scenario::parse`], [`scenario::Scenario::to_toml`] |
-//! | Check events that you recorded | [`History::from_jsonl`](history::History::from_jsonl), [`check::check`] |
+//! | Check events that you recorded | [`History::from_jsonl`](history::History::from_jsonl), [`checker::check`] |
 //! | Use threads, a time limit or cancellation | [`api::Job`] |
 //! | Show a message in Chinese | [`Text::in_language`] |
 //!
-//! The library consists of the items on this page. The crate's other modules are public only for Locklab's own front
+//! The library consists of the items on this page. The crate's other re-exports are public only for Locklab's own front
 //! ends, and can change in any release; `ARCHITECTURE.md` describes them.
 
-pub mod api;
-pub mod check;
-pub mod history;
-pub mod scenario;
-pub mod time;
+#[doc(inline)]
+pub use {
+    locklab_api as api, locklab_audit as audit, locklab_checker as checker, locklab_history as history,
+    locklab_history::time, locklab_review as review, locklab_scenario as scenario,
+};
 
 #[doc(inline)]
 pub use self::{
     explain::{CauseClass, CauseKind, Explanation, RootCause, Rule},
-    explore::{Bound, Cost},
     i18n::{Language, Text},
     locks::{
         LockSpec, TokenFormat, UnknownLock, Value as LockParameter, all_specs as built_in_locks, find as find_lock,
     },
     replay::{ChoiceSpec, Override, ReplayCode},
-    sim::{FaultBudget, FaultClass},
+    search::{Bound, Cost},
+    simulator::{FaultBudget, FaultClass},
     wire::{ClientId, Command, LockId, NodeId, Reply},
     worker::Reaction,
 };
 
+// The rest is for Locklab's own front ends.
 #[doc(hidden)]
 pub mod catalog;
 #[doc(hidden)]
-pub mod choices;
-#[doc(hidden)]
-pub mod compare;
-mod config;
-#[doc(hidden)]
-pub mod explain;
-#[doc(hidden)]
-pub mod explore;
-#[doc(hidden)]
-pub mod i18n;
-#[doc(hidden)]
-pub mod locks;
-mod planner;
-#[doc(hidden)]
-pub mod replay;
-#[doc(hidden)]
-pub mod resource;
-#[doc(hidden)]
-pub mod servers;
-#[doc(hidden)]
-pub mod sim;
-#[doc(hidden)]
 pub mod teach;
-#[doc(hidden)]
-pub mod view;
-#[doc(hidden)]
-pub mod wire;
-#[doc(hidden)]
-pub mod worker;
 
-translations!();
+#[doc(hidden)]
+pub use {
+    locklab_api::replay,
+    locklab_compare as compare, locklab_explain as explain,
+    locklab_history::{choices, wire},
+    locklab_i18n as i18n,
+    locklab_i18n::{msg, tr, translations},
+    locklab_locks as locks, locklab_resource as resource, locklab_search as search, locklab_servers as servers,
+    locklab_simulator as simulator, locklab_view as view, locklab_worker as worker,
+};
+
+locklab_i18n::translations!();

@@ -9,13 +9,13 @@ use std::path::Path;
 
 use expect_test::expect_file;
 use libtest_mimic::{Arguments, Trial};
-use locklab_core::check::{METRICS, Report, check};
+use locklab_core::checker::{METRICS, Report, check};
 use locklab_core::choices::Choices;
 use locklab_core::history::EndReason;
 use locklab_core::i18n::{Language, Localize as _};
 use locklab_core::locks::{self, LockSpec};
 use locklab_core::scenario::{Expectation, Scenario, library};
-use locklab_core::sim::{self, Run};
+use locklab_core::simulator::{self, Run};
 use locklab_core::view::{self, Highlight};
 
 /// The width of the golden timelines, in columns.
@@ -72,7 +72,7 @@ fn resolve_lock(scenario: &Scenario, lock: &str) -> LockSpec {
 fn run_and_check(scenario: &Scenario, expectation: &Expectation) -> (Run, Report) {
     let choices = scenario.seed.map_or_else(Choices::defaults, Choices::seeded);
     let lock = resolve_lock(scenario, &expectation.lock);
-    let run = sim::run(scenario, &lock, choices)
+    let run = simulator::run(scenario, &lock, choices)
         .unwrap_or_else(|error| panic!("{} with {}: {}", scenario.name, expectation.lock, error.reason.english()));
     assert!(run.end != EndReason::EventLimit, "{} with {} does not end", scenario.name, expectation.lock);
     let report = check(&run.history);
@@ -94,7 +94,6 @@ fn render(lock: &str, run: &Run, report: &Report) -> String {
     }
     writeln!(output, "metrics: {}\n", metrics.collect::<Vec<_>>().join("; ")).expect("writing to a String cannot fail");
     let scene = view::scene(&run.history, Highlight::from_report(report, &run.history.header));
-    writeln!(output, "{}", view::timeline(&scene, Language::English, WIDTH, view::Extent::Full))
-        .expect("writing to a String cannot fail");
+    writeln!(output, "{}", view::timeline(&scene, Language::English, WIDTH)).expect("writing to a String cannot fail");
     output
 }

@@ -1,4 +1,4 @@
-# Runs explore, risk or compare as an Indexed Job. Each pod writes one shard file, atomically, to the shared volume.
+# Runs explore or compare as an Indexed Job. Each pod writes one shard file, atomically, to the shared volume.
 # A pod that is killed or evicted restarts its shard from the beginning.
 #
 # Requires a Locklab image (see docs/deploy/Dockerfile) and a ReadWriteMany storage class.
@@ -33,9 +33,8 @@ spec:
             - name: SHARDS
               value: "8"
           command: [sh, -c]
-          # Job indexes start at 0 and shards at 1. To run another command, replace explore with:
-          #   exec locklab risk expiry/gc-pause --model /model/model.toml --runs 100000000 --threads 2
-          #   exec locklab compare --all
+          # Job indexes start at 0 and shards at 1. To compare locks instead, replace the exec command with:
+          #   exec locklab compare --all --shard "$shard/$SHARDS" --output "/shards/$shard.json"
           args:
             - >-
               shard=$((JOB_COMPLETION_INDEX + 1));
@@ -48,10 +47,6 @@ spec:
             limits: {memory: 4Gi}
           volumeMounts:
             - {name: shards, mountPath: /shards}
-            - {name: model, mountPath: /model}
       volumes:
         - name: shards
           persistentVolumeClaim: {claimName: locklab-shards}
-        # The model file for risk.
-        - name: model
-          configMap: {name: locklab-model, optional: true}

@@ -1,8 +1,7 @@
 #!/bin/sh
-# Runs explore, risk or compare as a Slurm array job. Each task writes one shard file to FOLDER.
+# Runs explore or compare as a Slurm array job. Each task writes one shard file to FOLDER.
 #
 #   sbatch docs/deploy/slurm.sh FOLDER explore SCENARIO [OPTION]...
-#   sbatch docs/deploy/slurm.sh FOLDER risk SCENARIO --model FILE [OPTION]...
 #   sbatch docs/deploy/slurm.sh FOLDER compare [OPTION]...
 #
 #SBATCH --job-name=locklab
@@ -24,9 +23,8 @@ mkdir -p "$folder"
 # Match the limits to the allocation above. compare uses all CPUs of the task by default.
 case $command in
     explore) set -- "$@" --timeout 80000s --memory 3GB --threads "${SLURM_CPUS_PER_TASK:-1}" ;;
-    risk) set -- "$@" --threads "${SLURM_CPUS_PER_TASK:-1}" ;;
     compare) ;;
-    *) echo "slurm.sh: expected explore, risk or compare, got $command" >&2; exit 2 ;;
+    *) echo "slurm.sh: expected explore or compare, got $command" >&2; exit 2 ;;
 esac
 
 exec locklab "$command" "$@" --shard "$SLURM_ARRAY_TASK_ID/$shards" --output "$folder/$SLURM_ARRAY_TASK_ID.json"

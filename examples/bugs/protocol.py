@@ -1,4 +1,4 @@
-"""The request loop of the Python adapters in this folder. See docs/adapters.md."""
+"""The request loop of the Python adapters in this folder. See docs/review.md."""
 
 import json
 import sys

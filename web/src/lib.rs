@@ -13,12 +13,12 @@ pub use components::{App, AppProperties};
 pub use locklab_core::view::svg::Theme;
 pub use messages::{Messages, messages, theme, topic};
 pub use state::{
-    Action, AnalysisAction, AnalysisKind, AnalysisState, AuditAction, AuditState, COURSE, Chapter, Comparison, Cursor,
-    Deck, Draft, DragHandle, FaultEdit, FaultTiming, Game, GameAction, ImportAction, JobStatus, LaneFault,
-    LessonAction, LessonsState, LoadedRun, MAX_COMPARED, MAX_FILE_BYTES, MAX_STEPS, MODELS, MatrixAction, MatrixState,
-    Move, Panel, Parameter, ParameterValue, PendingImport, Position, Presentation, ReviewAction, ReviewState, Run,
-    RunDiff, RunSource, SearchAction, SearchState, Selection, Slide, SlideAction, SlideKind, Speed, Stage, State, Stop,
-    TABLE, TOUR, TOUR_ROUTE, TRACK_LENGTH, Target, UndoTree, View, Viewport, ViewportAction,
+    Action, AnalysisAction, AnalysisState, AuditAction, AuditState, COURSE, Chapter, Comparison, Cursor, Deck, Draft,
+    DragHandle, FaultEdit, FaultTiming, Game, GameAction, ImportAction, JobStatus, LaneFault, LessonAction,
+    LessonsState, LoadedRun, MAX_COMPARED, MAX_FILE_BYTES, MAX_STEPS, MatrixAction, MatrixState, Move, Panel,
+    Parameter, ParameterValue, PendingImport, Position, Presentation, ReviewAction, ReviewState, Run, RunDiff,
+    RunSource, SearchAction, SearchState, Selection, Slide, SlideAction, SlideKind, Speed, Stage, State, Stop, TABLE,
+    TOUR, TOUR_ROUTE, TRACK_LENGTH, Target, UndoTree, View, Viewport, ViewportAction,
 };
 
 locklab_core::translations!();

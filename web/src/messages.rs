@@ -2,10 +2,10 @@
 
 use std::sync::LazyLock;
 
-use locklab_core::explore::envelope::Axis;
 use locklab_core::i18n::Language;
 use locklab_core::msg;
-use locklab_core::sim::FaultClass;
+use locklab_core::search::envelope::Axis;
+use locklab_core::simulator::FaultClass;
 use locklab_core::view::svg::Theme;
 
 use crate::state::View;
@@ -228,22 +228,6 @@ messages! {
     find_threshold: msg!("Find threshold"),
     map_as_text: msg!("Show as text"),
     threshold_counterexamples: msg!("Minimal counterexamples at the thresholds"),
-
-    // Risk
-    risk_title: msg!("Risk estimate"),
-    risk_intro: msg!("Sample runs from a model of your service's pauses, network latency and server failures. The \
-        scenario's scripted faults are ignored."),
-    model: msg!("Model"),
-    custom_model: msg!("custom"),
-    model_text: msg!("Edit the model"),
-    estimate: msg!("Estimate"),
-    per_acquisition: msg!("per acquisition:"),
-    per_year: msg!("per year:"),
-    open_example: msg!("Open a counterexample"),
-    risk_sources: msg!("Sources of risk"),
-    faults_in_run: msg!("Faults in a run"),
-    probability: msg!("Probability"),
-    risk_share: msg!("Share of the risk"),
     bounds: msg!("Search bounds"),
 
     // Comparison matrix

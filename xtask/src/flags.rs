@@ -40,9 +40,12 @@ xflags::xflags! {
         }
 
         /// Retake the screenshots in `docs/pictures`.
-        cmd screenshots {}
+        cmd screenshots {
+            /// Retake only this picture, such as `review` or `gc-pause`, in both languages.
+            optional name: String
+        }
 
-        /// Review the lock libraries in `examples` and update their pages in `docs`. Needs Python, Node, Maven and Go.
+        /// Review the lock libraries in `examples` and update the results there. Needs Python, Node, Maven and Go.
         cmd libraries {
             /// Review only these libraries or bugs (examples/bugs/bugs.json), and keep the results of the others.
             repeated name: String
@@ -63,9 +66,9 @@ xflags::xflags! {
 
         /// Run a benchmark on the ordinary release build.
         cmd bench {
-            /// `simulator`, `search`, `web`, or `docs` to run the first two and update docs/performance.md.
+            /// `search`, `web`, or `docs` to run `search` and update docs/performance.md.
             required name: String
-            /// Also write the results of `simulator` or `search` to this file as JSON.
+            /// Also write the results of `search` to this file as JSON.
             optional --json file: PathBuf
         }
     }

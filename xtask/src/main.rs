@@ -25,7 +25,7 @@ fn main() -> anyhow::Result<()> {
         XtaskCmd::Install(_) => dist::install(shell),
         XtaskCmd::Dist(_) => dist::build(shell),
         XtaskCmd::Serve(flags) => web::serve(shell, flags.port),
-        XtaskCmd::Screenshots(_) => tasks::screenshots(shell),
+        XtaskCmd::Screenshots(flags) => tasks::screenshots(shell, &flags),
         XtaskCmd::Libraries(flags) => libraries::run(shell, &flags),
         XtaskCmd::Corpus(_) => tasks::corpus(shell),
         XtaskCmd::Fuzz(flags) => tasks::fuzz(shell, &flags),

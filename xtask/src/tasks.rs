@@ -5,7 +5,7 @@ use std::path::absolute;
 use anyhow::{bail, ensure};
 use xshell::{Shell, cmd};
 
-use crate::flags::{Bench, Fuzz};
+use crate::flags::{Bench, Fuzz, Screenshots};
 use crate::{setup, test};
 
 /// Runs the quick and slow suites, rewriting golden files instead of comparing against them.
@@ -17,10 +17,13 @@ pub fn bless(shell: &Shell) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Retakes the screenshots and the animation that the documentation uses.
-pub fn screenshots(shell: &Shell) -> anyhow::Result<()> {
+/// Retakes the screenshots and the animation that the documentation uses, or one of them.
+pub fn screenshots(shell: &Shell, flags: &Screenshots) -> anyhow::Result<()> {
+    let name = flags.name.as_deref().unwrap_or_default();
+    let exists = name.is_empty() || shell.path_exists(format!("docs/pictures/{name}-en.webp"));
+    ensure!(exists, "unknown picture `{name}`; expected a name from docs/pictures, such as `review`");
     setup::ensure_installed(shell, setup::ANIMATION_ENCODER)?;
-    test::browser(shell, &["--ignored", "--nocapture", "screenshots::"])
+    test::browser(shell, &["--ignored", "--nocapture", &format!("screenshots::{}", name.replace('-', "_"))])
 }
 
 /// Reviews the corpus, and prints how many locks get their expected findings.
@@ -45,9 +48,9 @@ pub fn bench(shell: &Shell, flags: &Bench) -> anyhow::Result<()> {
         command = command.arg("--json").arg(absolute(file)?);
     }
     match flags.name.as_str() {
-        "simulator" | "search" => Ok(command.arg(&flags.name).run()?),
+        "search" => Ok(command.run()?),
         "docs" => Ok(command.args(["--docs", "docs"]).run()?),
         "web" => test::browser(shell, &["--ignored", "--nocapture", "performance::"]),
-        other => bail!("unknown benchmark `{other}`; expected simulator, search, web or docs"),
+        other => bail!("unknown benchmark `{other}`; expected search, web or docs"),
     }
 }

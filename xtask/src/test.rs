@@ -23,7 +23,7 @@ const SUITES: [Suite; 7] = [
     Suite { name: "quick", description: "unit, scenario, CLI and fuzz tests", run: quick },
     Suite { name: "slow", description: "long searches and comparisons", run: slow },
     Suite { name: "lint", description: "rustfmt, clippy and rustdoc", run: lint },
-    Suite { name: "peers", description: "cross-checks against stateright and turmoil", run: peers },
+    Suite { name: "peers", description: "cross-checks against stateright", run: peers },
     Suite { name: "live", description: "real Redis, etcd, ZooKeeper and PostgreSQL servers", run: live },
     Suite { name: "browser", description: "the web page in Chromium and Firefox", run: |shell| browser(shell, &[]) },
     Suite { name: "windows", description: "the CLI and its tests compile for Windows", run: windows },

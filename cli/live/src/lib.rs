@@ -60,11 +60,10 @@ use std::io;
 use std::process::ExitCode;
 
 pub use clock::source::Clock;
-pub use driver::{Adapter, External, ExternalServers, Lateness, LiveOptions, LiveRequest, LiveRun, run};
+pub use driver::{Adapter, External, Lateness, LiveOptions, LiveRequest, LiveRun, run};
 pub use error::{LiveError, LiveErrorKind};
 pub use monitor::{CaptureEnd, Sink, capture, capture_program};
 pub use net::tls::TlsOptions;
-pub use postgres::endpoint::PostgresEndpoint;
 pub use probe::{Capabilities, probe};
 use process::tree;
 pub use redis::external::diagnosis::{Diagnosis, Risk};

@@ -18,7 +18,6 @@ use locklab_core::time::{Span, Time};
 use locklab_core::wire::{ClientId, Command, Records};
 
 use crate::error::LiveError;
-use crate::net::heartbeat::Heartbeat;
 
 /// The polling interval while a lease or session still exists after its expiry time.
 const EXPIRY_POLL_INTERVAL: Span = Span::from_millis(10);
@@ -36,11 +35,6 @@ pub trait LiveService: fmt::Debug {
 
     /// Returns the ids of the running server processes.
     fn process_ids(&self) -> Vec<u32>;
-
-    /// Returns the heartbeat of an external server.
-    fn heartbeat(&self) -> Option<&Heartbeat> {
-        None
-    }
 
     /// Runs a command that arrives at `now`. Returns once the server has replied or the command is known to be blocked.
     /// A blocked command has no timeout, because the server's own timers end it. `client` is `None` for a command

@@ -1,6 +1,6 @@
 //! A helper process that cleans up after a run, even if the run is killed.
 //!
-//! The driver registers each process, directory, key prefix and schema through a pipe. When the pipe closes, the
+//! The driver registers each process, directory and key prefix through a pipe. When the pipe closes, the
 //! supervisor removes them and exits. It has its own process group, so Ctrl-C does not reach it.
 //!
 //! It reports each [`Leftover`] that it cannot remove to the driver, or prints it if the driver has exited.
@@ -17,7 +17,6 @@ use locklab_core::tr;
 use serde::{Deserialize, Serialize};
 
 use crate::error::LiveError;
-use crate::postgres::schema::Schema;
 use crate::process::table::{self, ProcessIdentity};
 use crate::process::{helper_command, tree};
 use crate::redis::endpoint::RedisEndpoint;
@@ -29,7 +28,7 @@ pub const SUBCOMMAND: &str = "live-supervisor";
 /// The leftovers of all runs of this process. It is global because `Supervisor::drop` cannot return them.
 static LEFTOVERS: Mutex<Vec<Leftover>> = Mutex::new(Vec::new());
 
-/// Keys or a schema that may remain on an external server.
+/// Keys that may remain on an external server.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Leftover {
     server: String,
@@ -61,8 +60,6 @@ pub enum CleanupItem {
     Directory(PathBuf),
     /// The keys on external Redis servers.
     Keys(RunKeys),
-    /// A schema on an external PostgreSQL server.
-    Schema(Schema),
     Process(ProcessIdentity),
     /// An adapter's processes, identified by the [reaper](tree) that is their ancestor.
     Tree(ProcessIdentity),
@@ -78,11 +75,6 @@ impl CleanupItem {
                 let leftover =
                     |master: RedisEndpoint| Leftover { server: master.to_string(), command: keys.command(&master) };
                 return keys.remove().into_iter().map(leftover).collect();
-            }
-            CleanupItem::Schema(schema) => {
-                let leftover =
-                    |_| Leftover { server: schema.endpoint().to_string(), command: schema.cleanup_command() };
-                return schema.remove().err().map(leftover).into_iter().collect();
             }
             CleanupItem::Process(process) if process.is_running() => table::kill(process.id),
             CleanupItem::Tree(reaper) if reaper.is_running() => tree::kill_tree(reaper.id),

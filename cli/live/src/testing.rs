@@ -2,19 +2,13 @@
 
 use std::io::{self, Read};
 use std::net::{TcpListener, TcpStream};
-use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
 use std::path::Path;
-use std::time::Duration;
-use std::{fs, thread};
+use std::thread;
 
-use locklab_core::servers::database::Settings;
 use locklab_core::time::Span;
 use tempfile::TempDir;
 
 use crate::deadline::{IO_TIMEOUT, wait_for};
-pub use crate::postgres::connection::Connection as PostgresConnection;
-use crate::postgres::endpoint::PostgresEndpoint;
-use crate::postgres::server::PostgresServer;
 pub use crate::process::ports::free_port;
 use crate::redis::deployment::cluster::{self, Ports};
 use crate::redis::deployment::sentinel::{self, Sentinels};
@@ -140,58 +134,6 @@ impl TestCluster {
 fn start_redis(dir: &TempDir, port: u16, args: &str) -> RedisServer {
     let (dir, args) = (dir.path().join(port.to_string()), args.split(' ').map(String::from).collect());
     RedisServer::start_on(port, &RedisProgram::find().unwrap(), dir, Persistence::Disabled, args, None).unwrap()
-}
-
-/// A PostgreSQL server with an empty database. Stopped on drop.
-pub struct TestPostgres {
-    server: PostgresServer,
-    dir: TempDir,
-}
-
-impl TestPostgres {
-    /// Starts a server that trusts all loopback connections.
-    pub fn start(deadlock_timeout: Duration) -> TestPostgres {
-        let dir = tempfile::tempdir().unwrap();
-        let settings = Settings { deadlock_timeout: Span(deadlock_timeout.as_micros() as u64), ..Settings::default() };
-        TestPostgres { server: PostgresServer::start(dir.path(), settings, None).unwrap(), dir }
-    }
-
-    /// Returns the loopback port.
-    pub fn port(&self) -> u16 {
-        self.server.endpoint().port()
-    }
-
-    /// Configures TLS with these PEM files. It takes effect with the next [`set_hba`](Self::set_hba).
-    pub fn enable_tls(&self, certificate: &str, key: &str) {
-        let data = self.dir.path().join("data");
-        for (source, name) in [(certificate, "server.crt"), (key, "server.key")] {
-            let target = data.join(name);
-            fs::copy(source, &target).unwrap();
-            fs::set_permissions(&target, fs::Permissions::from_mode(0o600)).unwrap();
-            chown(&target, Some(fs::metadata(&data).unwrap().uid()), None).unwrap();
-        }
-        self.connect("postgres").query("ALTER SYSTEM SET ssl = on", IO_TIMEOUT).unwrap();
-    }
-
-    /// Replaces `pg_hba.conf` and reloads it.
-    pub fn set_hba(&self, rules: &str) {
-        fs::write(self.dir.path().join("data/pg_hba.conf"), rules).unwrap();
-        self.connect("postgres").query("SELECT pg_reload_conf()", IO_TIMEOUT).unwrap();
-        // The reload is asynchronous.
-        thread::sleep(Duration::from_millis(300));
-    }
-
-    /// Connects to `database` as the superuser.
-    pub fn connect(&self, database: &str) -> PostgresConnection {
-        PostgresConnection::open(&PostgresEndpoint { database: database.into(), ..self.server.endpoint().clone() })
-            .unwrap()
-    }
-}
-
-impl Drop for TestPostgres {
-    fn drop(&mut self) {
-        self.server.crash();
-    }
 }
 
 /// A SplitMix64 random number generator, created from its seed. The constants are those of the reference algorithm.

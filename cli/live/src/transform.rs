@@ -1,7 +1,5 @@
 //! Adapts a scenario to a live run by scaling its durations and fitting it to external servers.
 
-use std::sync::Arc;
-
 use locklab_core::history::Step;
 use locklab_core::locks::Value;
 use locklab_core::scenario::{LinkSettings, Scenario, Topology};
@@ -13,15 +11,13 @@ use serde::{Deserialize, Serialize};
 pub struct Transform {
     /// The factor by which all durations are divided.
     pub scale: u32,
-    /// The prefix of lock names on an external database. For Redis, the proxy adds the prefix instead.
-    pub prefix: Option<String>,
     /// Whether to replace the scenario's masters and replicas with one server, which stands for an external Redis.
     pub merges_nodes: bool,
 }
 
 impl Transform {
     /// The transform that changes nothing.
-    pub const NONE: Transform = Transform { scale: 1, prefix: None, merges_nodes: false };
+    pub const NONE: Transform = Transform { scale: 1, merges_nodes: false };
 
     pub fn apply(&self, scenario: &mut Scenario) {
         if self.scale > 1 {
@@ -29,9 +25,6 @@ impl Transform {
         }
         if self.merges_nodes {
             scenario.servers.topology = Some(Topology::Single);
-        }
-        if let Some(prefix) = &self.prefix {
-            scenario.lock.keys.iter_mut().for_each(|name| *name = Arc::from(format!("{prefix}{name}")));
         }
     }
 }

@@ -5,11 +5,12 @@ use clap::builder::{PossibleValuesParser, TypedValueParser};
 use locklab_core::catalog::{Entry, Topic};
 use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
-use locklab_core::view::document::{Document, Table};
+use locklab_core::view::document::{Document, Extent, Inline, Priority, Table, Tone};
 use serde_json::{Value, json};
 
 use crate::error::{CliError, Exit};
-use crate::input::options::PlainFormat;
+use crate::input::options::{ExtentArg, PlainFormat};
+use crate::output::analysis::group_by_key;
 use crate::output::{Output, data, terminal};
 
 /// Arguments of `locklab list`.
@@ -21,13 +22,15 @@ pub struct ListArgs {
     /// Output format.
     #[arg(long, value_enum, default_value_t)]
     format: PlainFormat,
+    #[command(flatten)]
+    verbose: ExtentArg,
 }
 
 /// Lists the selected topic, or all topics.
 pub fn list(args: &ListArgs, language: Language) -> Result<Exit, CliError> {
     let topics = if args.topic.is_some() { args.topic.as_slice() } else { &Topic::ALL };
     Output::stdout().finish(&match args.format {
-        PlainFormat::Text => terminal::render(&document(topics), language),
+        PlainFormat::Text => terminal::render(&document(topics, args.verbose.extent()), language),
         PlainFormat::Json => {
             data::json(&topics.iter().map(|topic| (topic.name(), json!(topic.entries()))).collect::<Value>())
         }
@@ -40,18 +43,62 @@ fn topic_parser() -> impl TypedValueParser<Value = Topic> {
         .map(|name| Topic::ALL.into_iter().find(|topic| topic.name() == name).expect("clap validated the name"))
 }
 
-fn document(topics: &[Topic]) -> Document {
-    let mut doc = Document::default();
-    for topic in topics {
-        let mut table = Table::listing();
-        for Entry { name, aliases, mut summary } in topic.entries() {
-            if !aliases.is_empty() {
-                let names = Text::list(aliases);
-                summary = tr!("{summary} (aliases: {names})", summary, names);
-            }
-            table.row(name, [summary]);
-        }
-        doc.section(topic.heading(), |doc| doc.table(table));
-    }
+fn document(topics: &[Topic], extent: Extent) -> Document {
+    let mut doc = Document::new(extent);
+    doc.shortenable(
+        Priority::High,
+        |doc| match topics {
+            [topic] => names(doc, *topic),
+            _ => index(doc, topics),
+        },
+        |doc| topics.iter().for_each(|topic| entries(doc, *topic)),
+    );
     doc
+}
+
+/// Adds every entry of a topic with its summary.
+fn entries(doc: &mut Document, topic: Topic) {
+    let mut table = Table::listing();
+    for Entry { name, aliases, mut summary } in topic.entries() {
+        if !aliases.is_empty() {
+            let names = Text::list(aliases);
+            summary = tr!("{summary} (aliases: {names})", summary, names);
+        }
+        table.row(name, [summary]);
+    }
+    doc.section(topic.heading(), |doc| doc.table(table));
+}
+
+/// Adds the names of a topic. Those in a folder, such as `expiry/gc-pause`, get one line for the folder.
+fn names(doc: &mut Document, topic: Topic) {
+    let entries = topic.entries();
+    let mut table = Table::listing();
+    for (folder, names) in group_by_key(entries.iter().filter_map(|entry| entry.name.split_once('/'))) {
+        table.row(format!("{folder}/"), sample(&names));
+    }
+    let others = entries.iter().map(|entry| &entry.name).filter(|name| !name.contains('/'));
+    doc.section(topic.heading(), |doc| {
+        doc.table(table);
+        doc.paragraph(Text::list(others));
+    });
+    doc.gap();
+    doc.paragraph(Tone::Hint.text(tr!("To read about one: locklab explain NAME")));
+}
+
+/// Adds a line for each topic.
+fn index(doc: &mut Document, topics: &[Topic]) {
+    let mut table = Table::listing();
+    for topic in topics {
+        let entries = topic.entries();
+        let names: Vec<&str> = entries.iter().map(|entry| entry.name.as_str()).collect();
+        table.row(topic.name(), sample(&names));
+    }
+    doc.table(table);
+    doc.gap();
+    doc.paragraph(Tone::Hint.text(tr!("To list one topic: locklab list TOPIC")));
+}
+
+/// Returns the number of `names`, and the first of them.
+fn sample(names: &[&str]) -> [Inline; 2] {
+    [Tone::Muted.text(names.len().to_string()), terminal::first_names(names.iter().copied()).into()]
 }

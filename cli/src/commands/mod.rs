@@ -13,8 +13,6 @@ pub mod list;
 pub mod merge;
 pub mod replay;
 pub mod review;
-pub mod risk;
 pub mod run;
 pub mod schema;
 pub mod serve;
-pub mod shrink;

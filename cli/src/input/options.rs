@@ -10,6 +10,7 @@ use clap::{Args, ValueEnum};
 use locklab_core::api::Shard;
 use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
+use locklab_core::view::document::Extent;
 
 use super::external::ExternalArgs;
 
@@ -22,9 +23,24 @@ pub struct OutputArgs {
     /// Write to this file instead of stdout.
     #[arg(short, long, value_name = "FILE")]
     pub output: Option<PathBuf>,
-    /// Show the full report of every run, with property and metric definitions.
+    /// Show every run in full: each step and event, the metrics and the coverage.
     #[arg(short, long)]
     pub verbose: bool,
+}
+
+/// The choice between a screenful of output and all of it.
+#[derive(Clone, Copy, Debug, Args)]
+pub struct ExtentArg {
+    /// Show everything, instead of what fits on a screen.
+    #[arg(short, long)]
+    verbose: bool,
+}
+
+impl ExtentArg {
+    /// Returns the selected extent.
+    pub fn extent(self) -> Extent {
+        Extent::from_verbose(self.verbose)
+    }
 }
 
 /// The output format of a run report.
@@ -66,13 +82,13 @@ pub enum PlainFormat {
 
 /// Options for running against real servers.
 #[derive(Debug, Args)]
-#[command(group = clap::ArgGroup::new("live_run").args(["live", "redis", "postgres", "server_binary"]).multiple(true))]
+#[command(group = clap::ArgGroup::new("live_run").args(["live", "redis", "server_binary"]).multiple(true))]
 pub struct LiveArgs {
     /// Run against real servers, with real client processes and faults.
     #[arg(long)]
     pub live: bool,
     /// The redis-server or valkey-server to start. Implies --live.
-    #[arg(long, value_name = "PATH", conflicts_with_all = ["redis", "postgres"])]
+    #[arg(long, value_name = "PATH", conflicts_with = "redis")]
     pub server_binary: Option<PathBuf>,
     /// The clock for live runs.
     #[arg(long, value_enum, requires = "live_run", value_name = "CLOCK")]
@@ -83,18 +99,12 @@ pub struct LiveArgs {
     pub time_scale: Option<u32>,
     #[command(flatten)]
     pub external: ExternalArgs,
-    /// Use an external PostgreSQL: `postgres://USER[:PASSWORD]@HOST[:PORT][/DATABASE]`.
-    ///
-    /// Implies the wall clock. Locklab uses only a temporary schema and drops it afterwards. For TLS, append
-    /// `?sslmode=require` or `?sslmode=verify-full`.
-    #[arg(long, value_name = "URL")]
-    pub postgres: Option<String>,
 }
 
 impl LiveArgs {
     /// Returns whether the options ask for real servers.
     pub fn is_live(&self) -> bool {
-        self.live || self.server_binary.is_some() || self.external.is_given() || self.postgres.is_some()
+        self.live || self.server_binary.is_some() || self.external.is_given()
     }
 }
 

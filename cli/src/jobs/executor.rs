@@ -3,8 +3,7 @@
 use std::sync::Mutex;
 use std::time::Duration;
 
-use locklab_core::api::shrink::{ShrinkReport, ShrinkRequest, shrink};
-use locklab_core::api::{self, Job, Step, StopReason};
+use locklab_core::api::{Job, Step, StopReason};
 use locklab_core::i18n::{Language, Text};
 use locklab_core::time::Span;
 use rayon::prelude::{IndexedParallelIterator, IntoParallelIterator, ParallelIterator};
@@ -59,11 +58,6 @@ impl Executor {
         Executor { logs_progress: true, ..self }
     }
 
-    /// Returns whether the user has canceled the command.
-    pub fn is_interrupted(&self) -> bool {
-        self.interrupt.is_requested()
-    }
-
     /// Runs a job until it finishes or is stopped. `unit` names its unit of work in the progress line.
     pub fn run(&self, job: &mut impl Job, unit: &Text) {
         let mut usage = Mutex::new(Usage { progress: ProgressLine::new(self.language), work: 0, task_bytes: 0 });
@@ -80,17 +74,6 @@ impl Executor {
             let outputs: Vec<_> = self.pool.install(|| batch.into_par_iter().with_max_len(1).map(execute).collect());
             outputs.into_iter().for_each(|output| job.record(output));
         }
-    }
-
-    /// Shrinks a run on the current thread, using at most `1/time_divisor` of the time limit.
-    pub fn shrink(&self, request: &ShrinkRequest, time_divisor: u32) -> Result<ShrinkReport, api::Error> {
-        let mut progress = ProgressLine::new(self.language);
-        let mut attempts = 0;
-        shrink(request, &mut |step| {
-            attempts += step.work;
-            progress.set_message(|| messages::shrink_progress(attempts));
-            self.stop_reason(progress.elapsed(), self.time_limit / time_divisor)
-        })
     }
 
     fn execute<J: Job>(
@@ -128,7 +111,7 @@ impl Executor {
     }
 
     fn stop_reason(&self, elapsed: Duration, deadline: Duration) -> Option<StopReason> {
-        if self.is_interrupted() {
+        if self.interrupt.is_requested() {
             Some(StopReason::Interrupted)
         } else {
             (elapsed >= deadline).then_some(StopReason::Time)

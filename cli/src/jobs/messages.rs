@@ -17,7 +17,3 @@ pub fn progress(work: u64, unit: &Text, elapsed: Duration, limit: Duration) -> T
         seconds = limit.saturating_sub(elapsed).as_secs()
     )
 }
-
-pub fn shrink_progress(attempts: u64) -> Text {
-    tr!("Shrinking: {attempts} candidate tried" | "Shrinking: {attempts} candidates tried", attempts)
-}

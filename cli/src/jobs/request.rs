@@ -3,8 +3,8 @@
 use std::path::Path;
 
 use locklab_core::api::{self, RunSpec};
-use locklab_core::explore::{Arrivals, parse_budget};
-use locklab_core::sim::FaultBudget;
+use locklab_core::search::Arrivals;
+use locklab_core::simulator::{FaultBudget, parse_budget};
 
 use crate::error::CliError;
 use crate::input::{self, lock_file};

@@ -1,9 +1,8 @@
-//! The JSON file that `--shard` writes and `locklab merge` reads. See `docs/search.md` for the format.
+//! The JSON file that `--shard` writes and `locklab merge` reads. See `docs/deploy/README.md` for the format.
 
 use locklab_core::api::Shard;
 use locklab_core::api::compare::CompareShard;
 use locklab_core::api::explore::ExploreShard;
-use locklab_core::api::risk::RiskShard;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
@@ -74,7 +73,6 @@ impl<R: Serialize, T: Serialize + ShardResult> ShardFile<R, T> {
 #[serde(rename_all = "kebab-case")]
 pub enum JobKind {
     Explore,
-    Risk,
     Compare,
 }
 
@@ -83,7 +81,6 @@ impl JobKind {
     pub fn command(self) -> &'static str {
         match self {
             JobKind::Explore => "locklab explore",
-            JobKind::Risk => "locklab risk",
             JobKind::Compare => "locklab compare",
         }
     }
@@ -99,12 +96,6 @@ pub trait ShardResult {
 impl ShardResult for Vec<ExploreShard> {
     fn is_complete(&self) -> bool {
         self.iter().all(|result| result.stopped.is_none())
-    }
-}
-
-impl ShardResult for RiskShard {
-    fn is_complete(&self) -> bool {
-        self.stopped.is_none()
     }
 }
 

@@ -5,11 +5,11 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
 
-use locklab_core::api::review::Program;
 use locklab_core::api::{LoadedScenario, RunResult};
 use locklab_core::i18n::Language;
 use locklab_core::locks::LockSpec;
 use locklab_core::replay::ChoiceSpec;
+use locklab_core::review::Program;
 use locklab_core::time::Span;
 use locklab_core::tr;
 

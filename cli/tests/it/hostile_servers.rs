@@ -17,15 +17,10 @@ fn on_redis(port: u16) -> CommandOutput {
     locklab(&["run", GC_PAUSE, "--redis", &format!("redis://:secret@127.0.0.1:{port}")])
 }
 
-fn on_postgres(port: u16) -> CommandOutput {
-    let url = format!("postgres://me:secret@127.0.0.1:{port}");
-    locklab(&["run", "database/for-update", "--postgres", &url])
-}
-
 /// Runs against each server and checks the error message.
-fn assert_errors(run: fn(u16) -> CommandOutput, servers: Vec<(u16, &str)>) {
+fn assert_errors(servers: Vec<(u16, &str)>) {
     for (port, expected) in servers {
-        let CommandOutput { code, stdout, stderr } = run(port);
+        let CommandOutput { code, stdout, stderr } = on_redis(port);
         assert_eq!((code, stdout.as_str()), (Some(3), ""), "{expected}: {stderr}");
         assert!(stderr.contains(expected) && stderr.contains("\nhint: "), "{expected}: {stderr}");
         assert!(!stderr.contains("secret"), "a password is never shown: {stderr}");
@@ -47,26 +42,20 @@ fn hostile_redis_fails_with_one_error() {
             stream.write_all(":1\r\n".repeat(1024).as_bytes())?;
         }
     });
-    assert_errors(
-        on_redis,
-        vec![
-            (fixed_reply_server(b"+OK\r\n+OK\r\n".to_vec()), "unexpected reply to PING: \"OK\""),
-            (
-                fixed_reply_server(b"HTTP/1.1 400 Bad Request\r\n\r\n".to_vec()),
-                r#"invalid RESP message: "HTTP/1.1 400"#,
-            ),
-            (fixed_reply_server(b"\x15\x03\x01\0\x02\x02F".to_vec()), "the server requires TLS"),
-            (fake_server(|stream| stream.shutdown(std::net::Shutdown::Both)), "connection closed by peer"),
-            (fixed_reply_server(b"$99999999999\r\n".to_vec()), "bulk string too long"),
-            (fixed_reply_server(nested), "arrays nested too deeply"),
-            (endless, "line too long"),
-            (numbers, "reply exceeds 8 MB"),
-            (
-                fixed_reply_server([b"-WRONGPASS ", "x".repeat(60_000).as_bytes(), b"\r\n"].concat()),
-                "returned an error: WRONGPASS xxx",
-            ),
-        ],
-    );
+    assert_errors(vec![
+        (fixed_reply_server(b"+OK\r\n+OK\r\n".to_vec()), "unexpected reply to PING: \"OK\""),
+        (fixed_reply_server(b"HTTP/1.1 400 Bad Request\r\n\r\n".to_vec()), r#"invalid RESP message: "HTTP/1.1 400"#),
+        (fixed_reply_server(b"\x15\x03\x01\0\x02\x02F".to_vec()), "the server requires TLS"),
+        (fake_server(|stream| stream.shutdown(std::net::Shutdown::Both)), "connection closed by peer"),
+        (fixed_reply_server(b"$99999999999\r\n".to_vec()), "bulk string too long"),
+        (fixed_reply_server(nested), "arrays nested too deeply"),
+        (endless, "line too long"),
+        (numbers, "reply exceeds 8 MB"),
+        (
+            fixed_reply_server([b"-WRONGPASS ", "x".repeat(60_000).as_bytes(), b"\r\n"].concat()),
+            "returned an error: WRONGPASS xxx",
+        ),
+    ]);
 }
 
 #[test]
@@ -76,24 +65,4 @@ fn misplaced_url_is_quoted_without_its_password() {
             assert!(output.stderr.contains("PASSWORD") && !output.stderr.contains("secret"), "{}", output.stderr);
         }
     }
-}
-
-#[test]
-fn hostile_postgresql_fails_with_one_error() {
-    assert_errors(
-        on_postgres,
-        vec![
-            (
-                fixed_reply_server(b"HTTP/1.1 400 Bad Request\r\n\r\n".to_vec()),
-                r#"invalid PostgreSQL message: "HTTP/1.1 400"#,
-            ),
-            (
-                fixed_reply_server(b"-ERR unknown command\r\n".to_vec()),
-                r#"invalid PostgreSQL message: "-ERR unknown command"#,
-            ),
-            (fixed_reply_server(b"\x01\0\0\0\x05?".to_vec()), r#"invalid PostgreSQL message: "\x01"#),
-            (fixed_reply_server(b"R\0\x0f\xff\xff".to_vec()), r#"invalid PostgreSQL message: "R\x00\x0f"#),
-            (fake_server(|stream| stream.shutdown(std::net::Shutdown::Both)), "connection closed by peer"),
-        ],
-    );
 }

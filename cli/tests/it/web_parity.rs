@@ -3,13 +3,12 @@
 use locklab_core::api::compare::CompareReport;
 use locklab_core::api::envelope::{EnvelopeFaults, EnvelopeRequest, SecondAxis};
 use locklab_core::api::explore::ExploreRequest;
-use locklab_core::api::risk::RiskRequest;
 use locklab_core::api::{self, RunSpec, ScenarioSource};
-use locklab_core::check::Property;
+use locklab_core::checker::Property;
 use locklab_core::compare::FailureMode;
-use locklab_core::explore::envelope::Axis;
+use locklab_core::search::envelope::Axis;
 use locklab_web::worker::{self, Job, Message};
-use locklab_web::{LoadedRun, MODELS, RunSource};
+use locklab_web::{LoadedRun, RunSource};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
@@ -73,14 +72,6 @@ fn envelope_reports_match() {
     let expected =
         cli(&format!("envelope {SPEC} --vary pause --also-vary ttl --rows 2 --scripted-faults --property no-overrun"));
     assert_eq!(web(Job::Envelope(request)), Message::Envelope(expected));
-}
-
-#[test]
-fn risk_reports_match() {
-    let (name, model) = MODELS[0];
-    let request = RiskRequest { runs: 1_000, ..RiskRequest::new(spec(), model.to_owned()) };
-    let expected = cli(&format!("risk {SPEC} --model docs/models/{name}.toml --runs 1000"));
-    assert_eq!(web(Job::Risk(request)), Message::Risk(expected));
 }
 
 #[test]

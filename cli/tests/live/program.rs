@@ -2,8 +2,8 @@
 
 use std::fs;
 
-use locklab_core::api::review::{Finding, FindingClass, ReviewReport, ReviewVerdict, TrialStatus};
 use locklab_core::explain::CauseKind;
+use locklab_core::review::{Finding, FindingClass, ReviewReport, ReviewVerdict, TrialStatus};
 use locklab_live::testing::TestRedis;
 
 use crate::review::{patched, review};

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 use std::process::Stdio;
 
-use locklab_core::api::review::{Extent, Finding, FindingClass, ReviewReport, TrialStatus};
+use locklab_core::review::{Extent, Finding, FindingClass, ReviewReport, TrialStatus};
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::cleanup::wait_until;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::{Mutex, PoisonError};
 use std::thread;
 
-use locklab_core::check::{Property, check};
+use locklab_core::checker::{Property, check};
 use locklab_core::history::{ClientEvent, EventKind, FaultEvent, History};
 use locklab_core::scenario::{Scenario, library};
 use locklab_core::time::{Span, Time};

@@ -1,8 +1,7 @@
-//! Descriptions of resource guards. The long texts are in `core/content/guards`.
+//! Descriptions of resource guards. The long texts are in `content`.
 
-use crate::history::Guard;
-use crate::i18n::{Message, Text};
-use crate::msg;
+use locklab_history::Guard;
+use locklab_i18n::{Message, Text, msg};
 
 /// The documentation of a guard, or of a client step that accesses the resource without one.
 pub struct GuardInfo {
@@ -30,10 +29,7 @@ impl GuardInfo {
 
 macro_rules! explanation {
     ($name:literal) => {
-        [
-            include_str!(concat!("../../content/guards/", $name, ".en.md")),
-            include_str!(concat!("../../content/guards/", $name, ".zh.md")),
-        ]
+        [include_str!(concat!("content/", $name, ".en.md")), include_str!(concat!("content/", $name, ".zh.md"))]
     };
 }
 

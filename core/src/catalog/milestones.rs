@@ -1,8 +1,7 @@
 //! Descriptions of the milestones that can trigger a fault.
 
-use crate::i18n::Text;
-use crate::msg;
-use crate::scenario::Milestone;
+use locklab_i18n::{Text, msg};
+use locklab_scenario::Milestone;
 
 /// Returns the name and description of each milestone.
 pub fn all() -> impl Iterator<Item = (&'static str, Text)> {

@@ -5,14 +5,12 @@ pub use guards::{GuardInfo, guard};
 
 mod milestones;
 
+use locklab_checker::{METRICS, Property, event_names};
+use locklab_compare::FailureMode;
+use locklab_explain::{CauseKind, Rule};
+use locklab_i18n::{Language, Text, nearest, tr};
+use locklab_scenario::{FaultType, library};
 use serde::Serialize;
-
-use crate::check::{METRICS, Property, event_names};
-use crate::compare::FailureMode;
-use crate::explain::{CauseKind, Rule};
-use crate::i18n::{Language, Text, nearest};
-use crate::scenario::{FaultType, library};
-use crate::{locks, tr};
 
 /// A section of the catalog.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -95,7 +93,7 @@ impl Topic {
     /// Returns the entries in suggested reading order.
     pub fn entries(self) -> Vec<Entry> {
         match self {
-            Topic::Locks => locks::all_specs()
+            Topic::Locks => locklab_locks::all_specs()
                 .iter()
                 .map(|lock| Entry { aliases: lock.aliases, ..Entry::new(&lock.name, lock.summary.clone()) })
                 .collect(),

@@ -68,6 +68,7 @@ fn redlock_is_combined_with_a_guard() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn exactly_once_task_gets_a_unique_key() {
     for impact in [Impact::WastedWork, Impact::DataCorruption, Impact::FinancialLoss] {
         let advice = advice(Task::Once, impact, Check::ConditionalWrite, &[Server::Redis, Server::Database]);
@@ -79,6 +80,7 @@ fn exactly_once_task_gets_a_unique_key() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn counter_gets_an_atomic_update() {
     let script = advice(Task::Counter, Impact::DataCorruption, Check::None, &[Server::Redis]);
     assert_eq!(script.choice.name(), "none+script");

@@ -1,12 +1,12 @@
 //! Application behaviors, connection policies and the faults that exercise them. The scenarios in `application/` and
 //! `connection/` cover the basic cases.
 
-use locklab_core::check::{Property, check};
+use locklab_core::checker::{Property, check};
 use locklab_core::choices::Choices;
 use locklab_core::history::{ClientEvent, EventKind, History, LockEvent};
 use locklab_core::locks;
 use locklab_core::scenario::{Scenario, format_faults};
-use locklab_core::sim::{self, NotApplicable};
+use locklab_core::simulator::{self, NotApplicable};
 
 use crate::support;
 
@@ -19,8 +19,8 @@ fn source(lock: &str, clients: &str, faults: &str) -> String {
 
 fn try_run(lock: &str, clients: &str, faults: &str) -> Result<History, NotApplicable> {
     let scenario = support::scenario("test", &source(lock, clients, faults));
-    let lock = sim::resolve_lock(&scenario, &scenario.lock.kind).expect("a valid lock");
-    Ok(sim::run(&scenario, &lock, Choices::defaults())?.history)
+    let lock = simulator::resolve_lock(&scenario, &scenario.lock.kind).expect("a valid lock");
+    Ok(simulator::run(&scenario, &lock, Choices::defaults())?.history)
 }
 
 fn run(lock: &str, clients: &str, faults: &str) -> History {

@@ -3,11 +3,12 @@
 //! Each recorded log has two processes that use an adapter from `examples`, with a TTL of 1 s, and other traffic. They
 //! completed seven holds in time. Then, except with v1, one was stopped twice for 1.7 s while the other took the lock.
 
-use locklab_core::api::audit::{Audit, AuditFinding, AuditReport, FamilyReport, Status};
-use locklab_core::api::review::{Extent, FindingClass, ReviewRequest, Subject};
+use locklab_core::audit::{Audit, AuditFinding, AuditReport, FamilyReport, Status};
 use locklab_core::history::History;
 use locklab_core::i18n::Language;
+use locklab_core::review::{Extent, FindingClass, ReviewRequest, Subject};
 use locklab_core::time::Span;
+use locklab_core::view::document;
 use proptest::prelude::*;
 
 use crate::contract::{definition, keys, review};
@@ -79,6 +80,7 @@ fn holds_and_overruns_match_what_the_programs_did() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn healthy_runs_of_sound_locks_have_no_finding() {
     for (name, log) in SOUND {
         let family = reviewed(&healthy_part(log).join("\n")).families.remove(0);
@@ -105,7 +107,9 @@ fn no_report_has_a_value_or_a_token() {
     for (name, log) in SOUND.into_iter().chain(FAULTY) {
         let report = try_audit(log, &["*".to_owned()]).expect("the log has a lock");
         let draft = report.families[0].draft.definition.english();
-        let text = serde_json::to_string(&report).unwrap() + &report.document(true).html(Language::English) + draft;
+        let text = serde_json::to_string(&report).unwrap()
+            + &report.document(document::Extent::Full).html(Language::English)
+            + draft;
         let is_secret = |word: &&str| word.len() >= 12 && !word.contains([' ', ':']);
         let mut secrets = log.split('"').filter(is_secret);
         assert_eq!(secrets.find(|secret| text.contains(secret)), None, "{name}");
@@ -179,7 +183,7 @@ fn a_transaction_is_not_taken_for_separate_commands() {
 #[test]
 fn the_headline_says_if_a_lock_was_not_examined() {
     let lines = ["0 a SET job aaaaaaaa NX EX 9", "1 a EVALSHA 0f 1 job aaaaaaaa", "1 lua GET job", "1 lua DEL job"];
-    let text = reviewed(&log(&lines)).document(false).markdown(Language::English);
+    let text = reviewed(&log(&lines)).document(document::Extent::Screen).markdown(Language::English);
     assert!(text.starts_with("# Incomplete") && text.contains("not examined: 1)"), "{text}");
 }
 

@@ -2,7 +2,7 @@
 
 use locklab_core::api::compare::{CompareCell, CompareJob, CompareReport, CompareRequest, LockSelector};
 use locklab_core::api::{Job, StopReason, run_job};
-use locklab_core::check;
+use locklab_core::checker;
 use locklab_core::compare::{
     Cell, CellResult, CellVerdict, FailureMode, Inapplicable, Mechanism, Overhead, Timing, Untested, Witness,
     find_mechanisms, mechanisms,
@@ -106,6 +106,7 @@ fn cells_have_the_expected_verdicts() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn each_version_is_no_worse_than_its_predecessor_except_in_explained_cells() {
     let exceptions = [
         "long-work, pause, pause-after-check, delay-release, clock-server, clock-majority, long-work+crash-holding, \
@@ -131,6 +132,7 @@ fn each_version_is_no_worse_than_its_predecessor_except_in_explained_cells() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn counting_the_failures_of_the_summary_gives_the_right_order() {
     let report = report(&CompareRequest::summary());
     let failures: Vec<usize> = report.rows.iter().map(|row| row.failures()).collect();
@@ -173,17 +175,18 @@ fn fencing_keeps_data_safe_despite_overlap() {
     let result = cell("fenced+fencing", FailureMode::Pause);
     assert_eq!((result.corrupted, result.unavailable, result.completed), (0, 0, result.runs));
     assert!(result.overlapped > 0);
-    let report = check::check(&replay(result.witness.as_ref().expect("an overlap has a witness")));
+    let report = checker::check(&replay(result.witness.as_ref().expect("an overlap has a witness")));
     assert!(report.metrics.rejected_writes > 0 && report.metrics.overlap.0 > 0);
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn witnesses_reproduce_their_violations() {
     let mut checked = 0;
     for name in ["setnx-del", "token-lua", "fenced+fencing", "none+script"] {
         for failure_mode in FailureMode::ALL {
             let Some(witness) = cell(name, failure_mode).witness else { continue };
-            let report = check::check(&replay(&witness));
+            let report = checker::check(&replay(&witness));
             let violated: Vec<_> = report.violated().collect();
             assert!(
                 witness.violated.iter().all(|property| violated.contains(property)),
@@ -251,7 +254,7 @@ fn overhead_is_measured_without_faults() {
         ),
         (100, 100, 0)
     );
-    let messages = |overhead: &Overhead| check::Amount::from(overhead.messages).localize(Language::English);
+    let messages = |overhead: &Overhead| checker::Amount::from(overhead.messages).localize(Language::English);
     assert_eq!((messages(&single), messages(&redlock), messages(&optimistic)), ("4".into(), "20".into(), "0".into()));
     // A client that polls every 200 ms can wait almost that long for a free lock.
     assert!(single.handover.is_some_and(|span| span.0 > 150_000 && span.0 <= 204_000));
@@ -287,6 +290,7 @@ fn serialized_names_match_command_line_names() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn verdicts_do_not_depend_on_the_scale_of_the_ttl() {
     for failure_mode in FailureMode::ALL {
         let verdict = |ttl| timed_cell("constant-token", failure_mode, ttl, "").verdict;

@@ -9,8 +9,8 @@ mod stability;
 
 use std::collections::BTreeSet;
 
-use locklab_core::api::review::{Extent, Finding, FindingClass, ReviewJob, ReviewReport, ReviewRequest, Subject};
 use locklab_core::api::{Job, run_job};
+use locklab_core::review::{Extent, Finding, FindingClass, ReviewJob, ReviewReport, ReviewRequest, Subject};
 
 /// Returns a request for the review of a definition.
 pub fn definition(text: &str) -> ReviewRequest {

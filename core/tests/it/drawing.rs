@@ -1,12 +1,12 @@
 //! The SVG timeline and the state diagram of the built-in scenarios.
 
 use locklab_core::api::{RunSpec, ScenarioSource};
-use locklab_core::check::{Property, check};
+use locklab_core::checker::{Property, check};
 use locklab_core::choices::Choices;
 use locklab_core::history::History;
 use locklab_core::i18n::Language;
 use locklab_core::scenario::library;
-use locklab_core::sim;
+use locklab_core::simulator;
 use locklab_core::time::Time;
 use locklab_core::view::svg::{Options, StyleSheet, axis_of, svg, text_width};
 use locklab_core::view::{self, AxisMode, Diagram, Highlight, Point, Scene, Snapshots};
@@ -15,7 +15,7 @@ use locklab_core::wire::NodeId;
 fn run(name: &str) -> (History, Scene) {
     let spec = RunSpec::new(ScenarioSource::built_in(name).expect("a built-in scenario"));
     let (loaded, lock) = spec.load().expect("a valid scenario");
-    let history = sim::run(&loaded.scenario, &lock, Choices::defaults()).expect("the lock is applicable").history;
+    let history = simulator::run(&loaded.scenario, &lock, Choices::defaults()).expect("the lock is applicable").history;
     let scene = view::scene(&history, Highlight::from_report(&check(&history), &history.header));
     (history, scene)
 }
@@ -71,6 +71,7 @@ fn assert_labels_are_clear(drawing: &str, width: u32, context: &str) {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn labels_touch_no_other_label_or_arrow_in_any_scenario() {
     for built_in in library::all() {
         let (_, scene) = run(built_in.name);
@@ -107,7 +108,7 @@ fn the_labels_that_tell_the_story_are_not_omitted() {
 fn commands_at_one_instant_share_a_label_in_their_order() {
     let scenario = library::find("tour/holder-crash").unwrap().scenario();
     let lock = locklab_core::locks::find("setnx-expire").unwrap();
-    let scene = view::scene(&sim::run(&scenario, lock, Choices::defaults()).unwrap().history, Vec::new());
+    let scene = view::scene(&simulator::run(&scenario, lock, Choices::defaults()).unwrap().history, Vec::new());
     assert_eq!(svg(&scene, &Options::default()).matches(">SETNX → 1, EXPIRE → 1<").count(), 2);
 }
 

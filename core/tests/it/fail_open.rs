@@ -1,6 +1,6 @@
 //! A client that fails open enters the critical section without the lock and still unlocks.
 
-use locklab_core::check::{Property, Report, Verdict, check, happened};
+use locklab_core::checker::{Property, Report, Verdict, check, happened};
 use locklab_core::history::History;
 use locklab_core::time::Span;
 

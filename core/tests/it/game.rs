@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use locklab_core::check::check;
+use locklab_core::checker::check;
 use locklab_core::choices::Choices;
-use locklab_core::explore::{Answer, Progress};
 use locklab_core::scenario::{Scenario, format_faults, library};
-use locklab_core::sim::{self, FaultClass};
+use locklab_core::search::{Answer, Progress};
+use locklab_core::simulator::{self, FaultClass};
 use locklab_core::teach::game::{AttemptError, LEVELS, Level};
 
 /// Searches a level to completion.
@@ -23,7 +23,7 @@ fn solve(level: &Level) -> Answer {
 fn no_level_is_violated_without_faults() {
     for level in LEVELS {
         let scenario = level.scenario();
-        let run = sim::run(&scenario, level.lock(), Choices::defaults()).expect("the lock applies");
+        let run = simulator::run(&scenario, level.lock(), Choices::defaults()).expect("the lock applies");
         let report = check(&run.history);
         assert!(!report.verdict(level.goal()).is_violated(), "{}", level.name);
         let expectation = &scenario.expectations[0];

@@ -43,6 +43,7 @@ fn every_key_has_a_line() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn a_setting_is_rejected_or_changes_the_run_or_else_is_reported() {
     let mut wrong = Vec::new();
     for (settings, locks) in lines() {
@@ -61,14 +62,13 @@ fn a_setting_is_rejected_or_changes_the_run_or_else_is_reported() {
 
 #[test]
 fn built_in_scenarios_report_nothing_for_their_own_locks() {
-    let executions = [Execution::Search, Execution::Sampling { replaces_latency: true }];
     let mut reported = Vec::new();
     for built_in in library::all() {
         let source = ScenarioSource::built_in(built_in.name).unwrap();
         let loaded = LoadedScenario::new(&source, Vec::new(), &[] as &[&str]).unwrap();
         let own = if loaded.scenario.seed.is_some() { Execution::Seeded } else { Execution::Unseeded };
         for lock in loaded.locks(&[]).unwrap() {
-            let ignored = executions.into_iter().chain([own]).flat_map(|how| loaded.ignored_settings(&lock, how));
+            let ignored = [Execution::Search, own].into_iter().flat_map(|how| loaded.ignored_settings(&lock, how));
             reported.extend(ignored.map(|ignored| format!("{}, {}: {ignored:?}", built_in.name, lock.name)));
         }
     }

@@ -1,6 +1,6 @@
 //! Faults that have no effect must be reported, since the run does not show that the lock tolerates them.
 
-use locklab_core::check::{Report, check};
+use locklab_core::checker::{Report, check};
 use locklab_core::history::EventKind;
 use locklab_core::scenario::Scenario;
 

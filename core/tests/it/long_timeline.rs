@@ -1,9 +1,9 @@
 //! Timelines of very long runs.
 
-use locklab_core::check::check;
+use locklab_core::checker::check;
 use locklab_core::i18n::Language;
-use locklab_core::view::{Extent, Highlight};
-use locklab_core::{scenario, view};
+use locklab_core::scenario;
+use locklab_core::view::{self, Highlight};
 
 use crate::support;
 
@@ -16,14 +16,12 @@ fn long_timeline_keeps_its_start_end_faults_and_violations() {
     let history = support::run(&support::scenario("long", text), "token-lua").history;
     let highlights = Highlight::from_report(&check(&history), &history.header);
     let scene = view::scene(&history, highlights);
-    let [abridged, full] = [Extent::Abridged, Extent::Full]
-        .map(|extent| view::timeline(&scene, Language::English, 200, extent).to_string());
+    let abridged = view::abridged_timeline(&scene, Language::English, 200, 119).to_string();
+    let full = view::timeline(&scene, Language::English, 200).to_string();
     assert!(abridged.lines().count() < 120, "{abridged}");
     let is_important = |line: &&str| ["!!", " * ", "lock A-1 ", "lock A-400 "].iter().any(|text| line.contains(text));
     assert!(full.contains("!!") && full.lines().filter(is_important).eq(abridged.lines().filter(is_important)));
-    for note in ["rows omitted", "add -v"] {
-        assert!(abridged.contains(note) && !full.contains(note), "{note}");
-    }
+    assert!(abridged.contains("events omitted") && !full.contains("omitted"));
 }
 
 #[test]
@@ -33,7 +31,7 @@ fn repeated_events_without_requests_are_folded() {
     let steps = format!(r#"A.steps=["lock", {} "unlock"]"#, r#""lock", "unlock", "100ms","#.repeat(5));
     let text = scenario::set(built_in.text, &steps).expect("a valid override");
     let run = support::run(&support::scenario(built_in.name, &text), "zookeeper");
-    let timeline = view::timeline(&view::scene(&run.history, Vec::new()), Language::English, 200, Extent::Full).lines;
+    let timeline = view::timeline(&view::scene(&run.history, Vec::new()), Language::English, 200).lines;
     let rows = timeline.iter().filter(|line| line.to_string().contains("A re-enters")).count();
     assert_eq!(rows, 2, "one row for the first nested acquire and one for the repeats");
 }

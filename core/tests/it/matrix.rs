@@ -2,17 +2,17 @@
 
 use std::collections::BTreeMap;
 
-use locklab_core::check::{Property, Verdict, check};
+use locklab_core::checker::{Property, Verdict, check};
 use locklab_core::choices::Choices;
 use locklab_core::compare::{
     Cell, CellResult, CellVerdict, FailureMode, Mechanism, Protection, Timing, find_mechanisms,
 };
-use locklab_core::explore::{Answer, Search, parse_budget};
 use locklab_core::history::{EventKind, FaultEvent, Guard, History, Machine, MessageFault};
-use locklab_core::locks;
 use locklab_core::scenario::{Fault, FaultKind, MessageDirection, Scenario, library};
-use locklab_core::sim;
+use locklab_core::search::{Answer, Search};
+use locklab_core::simulator::parse_budget;
 use locklab_core::worker::Reaction;
+use locklab_core::{locks, simulator};
 
 use crate::support;
 
@@ -111,7 +111,7 @@ fn no_scenario_contradicts_the_matrix() {
         }
         let fault_free = Scenario { faults: Vec::new(), ..scenario.clone() };
         for lock in scenario.expectations.iter().filter_map(|expectation| locks::find(&expectation.lock).ok()) {
-            let run = |scenario| sim::run(scenario, lock, Choices::defaults()).expect("compatible lock").history;
+            let run = |scenario| simulator::run(scenario, lock, Choices::defaults()).expect("compatible lock").history;
             let history = run(&scenario);
             let protection = match history.header.resource.guard {
                 Guard::Fencing => Protection::Fencing,

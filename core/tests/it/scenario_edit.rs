@@ -2,7 +2,7 @@
 
 use locklab_core::history::{Header, Machine};
 use locklab_core::scenario::{Fault, FaultKind, FaultTime, Scenario, library, with_fault, without_fault};
-use locklab_core::sim::Plan;
+use locklab_core::simulator::Plan;
 use locklab_core::time::Span;
 use locklab_core::wire::ClientId;
 use toml_edit::{Array, ArrayOfTables, DocumentMut};

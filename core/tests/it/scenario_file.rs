@@ -1,7 +1,7 @@
 //! Parsing scenario files and applying overrides.
 
 use expect_test::expect;
-use locklab_core::check::{Amount, MetricInfo};
+use locklab_core::checker::{Amount, MetricInfo};
 use locklab_core::history::{Mode, Step};
 use locklab_core::scenario::{FaultKind, Milestone, Scenario, Trigger, fault_keys, file_keys, set};
 use locklab_core::time::{Span, Time};

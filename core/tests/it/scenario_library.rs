@@ -7,7 +7,7 @@ use locklab_core::choices::Choices;
 use locklab_core::history::EndReason;
 use locklab_core::scenario::{Scenario, library};
 use locklab_core::time::Span;
-use locklab_core::{locks, sim};
+use locklab_core::{locks, simulator};
 
 fn scenarios() -> impl Iterator<Item = Scenario> {
     library::all()
@@ -26,7 +26,7 @@ fn long_runs_stop_at_the_event_limit() {
         (client.runs, client.every) = (100_000, Span::from_secs(10));
     }
     let lock = locks::find("token-lua").expect("built-in lock");
-    let run = sim::run(&scenario, lock, Choices::defaults()).expect("the lock is applicable");
+    let run = simulator::run(&scenario, lock, Choices::defaults()).expect("the lock is applicable");
     assert_eq!(run.end, EndReason::EventLimit);
     assert!(run.history.events.len() < 700_000, "{}", run.history.events.len());
 }

@@ -6,7 +6,7 @@ use locklab_core::history::{CellId, Step};
 use locklab_core::locks::{self, LockSpec};
 use locklab_core::replay::{ChoiceSpec, ScenarioRef};
 use locklab_core::scenario::{ClientSettings, FaultKind, FaultTime, Milestone, Scenario, Topology, library};
-use locklab_core::sim::Plan;
+use locklab_core::simulator::Plan;
 use locklab_core::time::Span;
 use locklab_core::wire::{ClientId, LockId, NodeId};
 

@@ -3,7 +3,7 @@
 use locklab_core::choices::Choices;
 use locklab_core::locks;
 use locklab_core::scenario::Scenario;
-use locklab_core::sim::{self, Run};
+use locklab_core::simulator::{self, Run};
 
 pub fn scenario(name: &str, text: &str) -> Scenario {
     Scenario::parse(name, text).unwrap_or_else(|errors| panic!("{name}: {errors}\n{text}"))
@@ -12,6 +12,6 @@ pub fn scenario(name: &str, text: &str) -> Scenario {
 /// Runs a scenario with a built-in lock and default choices.
 pub fn run(scenario: &Scenario, lock: &str) -> Run {
     let lock = locks::find(lock).unwrap_or_else(|error| panic!("{error}"));
-    sim::run(scenario, lock, Choices::defaults())
+    simulator::run(scenario, lock, Choices::defaults())
         .unwrap_or_else(|refused| panic!("{} with {}: {}", scenario.name, lock.name, refused.reason.english()))
 }

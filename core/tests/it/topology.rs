@@ -1,6 +1,6 @@
 //! Sentinel and Cluster in the simulator. `cli/tests/live/topology.rs` compares it with real servers.
 
-use locklab_core::check::check;
+use locklab_core::checker::check;
 use locklab_core::history::{ClientEvent, EventKind, FaultEvent};
 use locklab_core::scenario::Scenario;
 use locklab_core::wire::{hash_slot, shard_slots};

@@ -1,18 +1,17 @@
 //! A run or search that reaches a command which is not modelled gets no verdict.
 
 use locklab_core::api::compare::{CompareJob, CompareRequest, LockSelector};
-use locklab_core::api::explore::ExploreRequest;
-use locklab_core::api::risk::{RiskJob, RiskRequest};
-use locklab_core::api::swarm::SwarmJob;
+use locklab_core::api::explore::{ExploreJob, ExploreRequest};
 use locklab_core::api::{Job, RunSpec, ScenarioSource, run_job};
-use locklab_core::check::Property;
+use locklab_core::checker::Property;
 use locklab_core::choices::Choices;
 use locklab_core::compare::FailureMode;
-use locklab_core::explore::{Answer, Progress, Search, parse_budget};
 use locklab_core::locks::{self, LockSpec};
 use locklab_core::scenario::Scenario;
+use locklab_core::search::{Answer, Progress, Search};
 use locklab_core::servers::redis::Version;
-use locklab_core::sim;
+use locklab_core::simulator;
+use locklab_core::simulator::parse_budget;
 
 use crate::support;
 
@@ -40,7 +39,7 @@ fn lock_with_script(script: &str) -> LockSpec {
 }
 
 fn assert_unsupported(scenario: &Scenario, lock: &LockSpec, expected: &str) {
-    let reason = sim::run(scenario, lock, Choices::defaults()).map(drop).expect_err(expected).reason;
+    let reason = simulator::run(scenario, lock, Choices::defaults()).map(drop).expect_err(expected).reason;
     assert!(reason.english().contains(expected), "{reason:?}");
 }
 
@@ -76,7 +75,7 @@ fn script_cannot_hide_an_unsupported_feature() {
 fn every_server_reports_an_unknown_injected_command() {
     for lock in locks::all_specs() {
         let scenario = scenario(&lock.name, r#"{ command = "FROBNICATE lock", at = "1ms" }"#);
-        if sim::Plan::new(&scenario, lock).is_ok() {
+        if simulator::Plan::new(&scenario, lock).is_ok() {
             assert_unsupported(&scenario, lock, "cannot execute FROBNICATE lock");
         }
     }
@@ -89,7 +88,7 @@ fn script_errors_and_huge_timeouts_are_supported() {
         lock_with_release("DEL {key}\n    BLPOP queue 1e15"),
         lock_with_release("DEL {key}\n    WAIT 1 9223372036854775807"),
     ] {
-        sim::run(&scenario("token-lua", ""), &lock, Choices::defaults()).expect("the command is modelled");
+        simulator::run(&scenario("token-lua", ""), &lock, Choices::defaults()).expect("the command is modelled");
     }
 }
 
@@ -115,7 +114,7 @@ fn the_server_version_determines_the_available_commands() {
         let (mut scenario, lock) = (scenario("token-lua", ""), lock_with_script(&format!("redis.pcall({command})")));
         for version in [Version::Unspecified, Version::parse(with).expect("a valid version")] {
             scenario.servers.version = version;
-            sim::run(&scenario, &lock, Choices::defaults()).expect("the server has the command");
+            simulator::run(&scenario, &lock, Choices::defaults()).expect("the server has the command");
         }
         for version in without {
             scenario.servers.version = Version::parse(version).expect("a valid version");
@@ -151,10 +150,8 @@ fn every_job_ends_at_a_command_that_only_a_fault_reaches() {
     let lock = lock_with_script("if redis.call('DEL', KEYS[1]) == 0 then redis.pcall('SCAN', 0) end");
     let source = ScenarioSource::built_in("compare/update").unwrap().with_lock(&lock).unwrap();
     let spec = RunSpec { lock: Some("mine".into()), ..RunSpec::new(source) };
-    let request = ExploreRequest { faults: parse_budget("pause=1").ok(), ..ExploreRequest::new(spec.clone()) };
-    assert_fails(SwarmJob::new(&request, 200, 1).unwrap());
-    let model = "pause = { per_minute = 6, percentiles.max = '20s' }\nload.acquisitions_per_second = 1";
-    assert_fails(RiskJob::new(&RiskRequest { runs: 200, ..RiskRequest::new(spec, model.into()) }).unwrap());
+    let request = ExploreRequest { faults: parse_budget("pause=1").ok(), ..ExploreRequest::new(spec) };
+    assert_fails(ExploreJob::new(&request).unwrap());
     let locks = vec![LockSelector::Custom { name: "mine".into(), definition: lock.source.to_string() }];
     let request = CompareRequest { locks, faults: vec![FailureMode::Pause], ..CompareRequest::default() };
     assert_fails(CompareJob::new(&request).unwrap());
@@ -164,7 +161,7 @@ fn every_job_ends_at_a_command_that_only_a_fault_reaches() {
 fn comments_and_names_are_not_taken_for_commands() {
     let lock = lock_with_release("DEL {key} -> timeout: next, *: next # no time for EXPIRE");
     assert!(lock.may_send("del") && !lock.may_send("EXPIRE"));
-    let reads_time = |lock| sim::Plan::new(&scenario("token-lua", ""), &lock).unwrap().wall_clocks_observable();
+    let reads_time = |lock| simulator::Plan::new(&scenario("token-lua", ""), &lock).unwrap().wall_clocks_observable();
     assert!(!reads_time(lock));
     for (script, expected) in [
         ("local time = 1 -- redis.call('TIME')", false),

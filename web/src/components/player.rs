@@ -1,7 +1,7 @@
 //! Playback controls: the time slider, buttons and a caption for the current step.
 
-use locklab_core::i18n::{Localize, Rounded};
-use locklab_core::time::Span;
+use locklab_core::i18n::Localize;
+use locklab_core::time::{Rounded, Span};
 use locklab_core::view::AxisMode;
 use yew::{Callback, Event, Html, InputEvent, classes, html};
 

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use locklab_core::check::{Property, Verdict};
+use locklab_core::checker::{Property, Verdict};
 use locklab_core::time::Time;
 use locklab_core::view::svg::Symbols;
 use locklab_core::view::{Difference, differences};

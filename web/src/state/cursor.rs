@@ -1,6 +1,6 @@
 //! The playback cursor and its movements.
 
-use locklab_core::check::Property;
+use locklab_core::checker::Property;
 use locklab_core::time::{Span, Time};
 use locklab_core::view::Step;
 

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use locklab_core::explore::scenario_budget;
 use locklab_core::history::{Machine, MessageFault};
 use locklab_core::scenario::MessageDirection::{Reply, Request};
 use locklab_core::scenario::{self, Fault, FaultKind, FaultTime};
-use locklab_core::sim::{self, FaultClass};
+use locklab_core::search::scenario_budget;
+use locklab_core::simulator::{self, FaultClass};
 use locklab_core::teach::game::{LEVELS, Level};
 use locklab_core::time::Span;
 use locklab_core::view::AxisMode;
@@ -154,7 +154,8 @@ impl State {
         let events = self.loaded.run().map_or(&[][..], |run| &run.history.events);
         let events = events.get(..self.cursor.events).unwrap_or(events);
         // Prefer a milestone to a time: it can place a fault between two simultaneous steps.
-        match sim::last_trigger(events).filter(|_| events.last().is_some_and(|event| event.at == self.cursor.at)) {
+        match simulator::last_trigger(events).filter(|_| events.last().is_some_and(|event| event.at == self.cursor.at))
+        {
             Some((trigger, occurrence)) => FaultTime::on(trigger).nth(occurrence),
             None => FaultTime::at(Span(self.cursor.at.0)),
         }

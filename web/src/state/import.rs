@@ -4,8 +4,8 @@
 use std::rc::Rc;
 
 use locklab_core::api::Error;
-use locklab_core::api::review::Subject;
 use locklab_core::history::History;
+use locklab_core::review::Subject;
 
 use super::review::pasted;
 use super::{AuditState, JobStatus, ReviewAction, ReviewState, RunSource, State, View, messages};

@@ -1,11 +1,11 @@
 //! Error messages of the reducer, and the summary of a scenario's modifications.
 
 use locklab_core::api::{Error, RunSpec};
-use locklab_core::explore::fault_class;
 use locklab_core::i18n::Text;
 use locklab_core::replay::ChoiceSpec;
 use locklab_core::scenario::{Scenario, library};
-use locklab_core::sim::FaultClass;
+use locklab_core::search::fault_class;
+use locklab_core::simulator::FaultClass;
 use locklab_core::tr;
 
 use super::MAX_FILE_BYTES;

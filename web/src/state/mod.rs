@@ -25,7 +25,7 @@ mod undo;
 mod view;
 mod viewport;
 
-pub use analysis::{AnalysisAction, AnalysisKind, AnalysisState, MODELS};
+pub use analysis::{AnalysisAction, AnalysisState};
 pub use audit::{AuditAction, AuditState};
 pub use comparison::{Comparison, RunDiff};
 pub use course::{COURSE, Chapter, Stop, TABLE, TOUR};
@@ -91,7 +91,7 @@ pub struct State {
     pub pinned: Option<Selection>,
     /// The most recently configured search.
     pub search: Option<Rc<SearchState>>,
-    /// The most recently configured envelope and risk analyses.
+    /// The most recently configured envelope analysis.
     pub analysis: Option<Rc<AnalysisState>>,
     /// State of the comparison matrix.
     pub matrix: MatrixState,
@@ -230,7 +230,7 @@ pub enum Action {
     SetSpeed(Speed),
     /// Updates the search.
     Search(SearchAction),
-    /// Updates the envelope or risk analysis.
+    /// Updates the envelope analysis.
     Analysis(AnalysisAction),
     /// Updates the comparison matrix.
     Matrix(MatrixAction),

@@ -5,7 +5,7 @@
 use std::rc::Rc;
 
 use locklab_core::api::{CheckedRun, CoverageReport, Error, Outcome, PreparedRun, RunResult, Timing};
-use locklab_core::check::{Property, Report};
+use locklab_core::checker::{Property, Report};
 use locklab_core::explain::Explanation;
 use locklab_core::history::{EndReason, EventKind, History};
 use locklab_core::i18n::{Language, Text};
@@ -210,7 +210,7 @@ impl Run {
             run.explanation = self.explanation.clone();
             run.ignored_settings = self.coverage.ignored_settings.clone();
         }
-        result.document(true, "").html(language)
+        result.html("", language)
     }
 
     /// Returns the lane of a step's timeline element.

@@ -4,12 +4,12 @@ use std::rc::Rc;
 
 use locklab_core::api::Error;
 use locklab_core::api::explore::{ExploreReport, ExploreRequest};
-use locklab_core::check::Property;
-use locklab_core::explore::{Arrivals, scenario_budget};
+use locklab_core::checker::Property;
 use locklab_core::scenario::Scenario;
-use locklab_core::sim::{FaultBudget, FaultClass};
+use locklab_core::search::{Arrivals, scenario_budget};
+use locklab_core::simulator::{FaultBudget, FaultClass};
 
-use super::{AnalysisAction, AnalysisKind, JobStatus, State, View, messages};
+use super::{AnalysisAction, JobStatus, State, View, messages};
 use crate::worker::{Job, Message, Progress};
 
 /// The settings and status of a search.
@@ -87,18 +87,16 @@ impl State {
             SearchAction::SetBudget(class, count) => {
                 search.faults = search.faults.with(class, count);
                 search.status = JobStatus::Idle;
-                // Risk takes its faults from the model, so its result is still valid.
-                self = self.apply_analysis_action(AnalysisAction::Cancel(AnalysisKind::Envelope));
+                self = self.apply_analysis_action(AnalysisAction::Cancel);
             }
             SearchAction::SetArrivals(arrivals) => {
                 (search.arrivals, search.status) = (arrivals, JobStatus::Idle);
-                self = self.apply_analysis_action(AnalysisAction::Cancel(AnalysisKind::Envelope));
+                self = self.apply_analysis_action(AnalysisAction::Cancel);
             }
             SearchAction::SetProperty(property) => {
                 search.property = property;
                 search.status = JobStatus::Idle;
-                self = self.apply_analysis_action(AnalysisAction::Cancel(AnalysisKind::Envelope));
-                self = self.apply_analysis_action(AnalysisAction::Cancel(AnalysisKind::Risk));
+                self = self.apply_analysis_action(AnalysisAction::Cancel);
             }
             SearchAction::Start => search.status = JobStatus::Running(Progress::default()),
             SearchAction::Cancel => search.status = JobStatus::Idle,

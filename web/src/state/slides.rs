@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use locklab_core::api::{Error, parse_overrides};
-use locklab_core::check::{Property, RunVerdict};
+use locklab_core::checker::{Property, RunVerdict};
 use locklab_core::i18n::{Language, Text};
 use locklab_core::teach::lesson::{Demo, Lesson, Narration};
 use locklab_core::time::Time;

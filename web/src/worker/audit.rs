@@ -1,9 +1,10 @@
 //! Audits a `MONITOR` log, and lays out its report.
 
 use locklab_core::api::Error;
-use locklab_core::api::audit::Audit;
+use locklab_core::audit::Audit;
 use locklab_core::i18n::Text;
 use locklab_core::time::Span;
+use locklab_core::view::document::Extent;
 use serde::{Deserialize, Serialize};
 
 /// The report of `locklab audit`, ready to be displayed.
@@ -34,7 +35,7 @@ pub fn audit(log: &str) -> Result<AuditPage, Error> {
     let mut audit = Audit::new(&[]);
     audit.push(0, log.as_bytes());
     let report = audit.finish()?;
-    let document = report.document(true);
+    let document = report.document(Extent::Full);
     let drafts = report.families.into_iter().map(|family| FamilyDraft {
         family: family.name,
         definition: family.draft.definition,

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use locklab_core::api::compare::CompareCell;
 use locklab_core::api::{self, Error, Step, StopReason};
 use locklab_core::compare::{self, Cell};
-use locklab_core::explore::Cost;
+use locklab_core::search::Cost;
 use serde::{Deserialize, Serialize};
 
 use super::{CellKey, Message};

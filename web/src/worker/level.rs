@@ -1,7 +1,7 @@
 //! Solves a game level by exhaustive search.
 
-use locklab_core::explore::{Answer, Progress};
 use locklab_core::i18n::Text;
+use locklab_core::search::{Answer, Progress};
 use locklab_core::teach::game::LEVELS;
 use serde::{Deserialize, Serialize};
 

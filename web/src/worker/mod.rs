@@ -21,9 +21,8 @@ use locklab_core::api::Error;
 use locklab_core::api::compare::CompareCell;
 use locklab_core::api::envelope::{EnvelopeJob, EnvelopeReport, EnvelopeRequest};
 use locklab_core::api::explore::{ExploreJob, ExploreReport, ExploreRequest};
-use locklab_core::api::review::{ReviewJob, ReviewReport, ReviewRequest};
-use locklab_core::api::risk::{RiskJob, RiskReport, RiskRequest};
 use locklab_core::compare::FailureMode;
+use locklab_core::review::{ReviewJob, ReviewReport, ReviewRequest};
 use serde::{Deserialize, Serialize};
 
 use self::driver::Driver;
@@ -38,8 +37,6 @@ pub enum Job {
     Explore(ExploreRequest),
     /// Finds the thresholds along a parameter.
     Envelope(EnvelopeRequest),
-    /// Estimates violation rates.
-    Risk(RiskRequest),
     /// Reviews a built-in lock or a definition.
     Review(ReviewRequest),
     /// Audits the output of `MONITOR`.
@@ -61,8 +58,6 @@ pub enum Message {
     Explore(Rc<ExploreReport>),
     /// The result of [`Job::Envelope`].
     Envelope(Rc<EnvelopeReport>),
-    /// The result of [`Job::Risk`].
-    Risk(Rc<RiskReport>),
     /// The result of [`Job::Review`], or the report that [`Job::ValidateFile`] found.
     Review(Rc<ReviewReport>),
     /// The result of [`Job::Audit`].
@@ -90,7 +85,6 @@ fn run(job: &str, driver: Driver<'_>) -> Result<Message, Error> {
     Ok(match serde_json::from_str(job).map_err(JobError::Protocol)? {
         Job::Explore(request) => Message::Explore(driver.run(ExploreJob::new(&request)?)?),
         Job::Envelope(request) => Message::Envelope(driver.run(EnvelopeJob::new(&request)?)?),
-        Job::Risk(request) => Message::Risk(driver.run(RiskJob::new(&request)?)?),
         Job::Review(request) => Message::Review(driver.run(ReviewJob::new(&request)?)?),
         Job::Audit(log) => Message::Audit(audit::audit(&log)?.into()),
         Job::Compare(keys) => driver.stream_cells(keys)?,

@@ -1,4 +1,4 @@
-use locklab_core::check::Property;
+use locklab_core::checker::Property;
 use locklab_core::i18n::Language;
 use locklab_core::time::Time;
 use locklab_web::{Action, Comparison, State};

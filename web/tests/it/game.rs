@@ -1,5 +1,5 @@
 use locklab_core::i18n::{Language, Localize, Text};
-use locklab_core::sim::FaultClass;
+use locklab_core::simulator::FaultClass;
 use locklab_core::teach::game::{LEVELS, Level};
 use locklab_web::worker::{Job, Solution};
 use locklab_web::{Action, GameAction, Move, State, View};

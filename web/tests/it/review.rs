@@ -1,5 +1,5 @@
-use locklab_core::api::review::ReviewReport;
 use locklab_core::i18n::Language;
+use locklab_core::review::ReviewReport;
 use locklab_web::{Action, AuditAction, ImportAction, JobStatus, ReviewAction, State, View};
 
 use crate::import::import_file;
@@ -24,6 +24,7 @@ fn finish(state: State) -> State {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn findings_of_computed_and_imported_reports_open_as_timelines() {
     let state = review(ReviewAction::EditDefinition(NO_TTL.into()));
     let JobStatus::Done(report) = &state.review.status else { panic!("{:?}", state.review.status) };
@@ -84,6 +85,7 @@ fn a_log_is_audited_and_its_draft_goes_to_the_review() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn a_fix_is_applied_and_the_link_restores_the_review() {
     let state = review(ReviewAction::SelectLock("get-then-del".into()));
     assert!(render(state.clone()).contains("has-error"));
@@ -103,6 +105,7 @@ fn a_fix_is_applied_and_the_link_restores_the_review() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn an_edit_keeps_the_report_and_the_marks_of_unchanged_lines() {
     let state = review(ReviewAction::EditDefinition(NO_TTL.into()));
     let marks = |state: &State| render(state.clone()).matches("has-error").count();

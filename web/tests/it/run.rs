@@ -1,9 +1,8 @@
 use locklab_core::api::Error;
 use locklab_core::choices::Choices;
 use locklab_core::i18n::Language;
-use locklab_core::locks;
 use locklab_core::scenario::{Scenario, library};
-use locklab_core::sim;
+use locklab_core::{locks, simulator};
 use locklab_web::{Action, LoadedRun, MAX_STEPS, RunSource, State};
 
 use crate::{render, with_run};
@@ -45,7 +44,7 @@ fn digests_match_the_simulator() {
                 _ => locks::find(lock).expect("built-in lock").clone(),
             };
             let choices = parsed.seed.map_or_else(Choices::defaults, Choices::seeded);
-            let run = sim::run(&parsed, &spec, choices).expect("the lock is applicable");
+            let run = simulator::run(&parsed, &spec, choices).expect("the lock is applicable");
             let shown = state.apply(Action::SelectLock(lock.to_owned()));
             let shown = shown.loaded.run().expect("the lock is applicable").digest.clone();
             assert_eq!(shown, run.history.digest().to_string(), "{} {lock}", scenario.name);

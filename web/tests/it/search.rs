@@ -1,10 +1,10 @@
 use locklab_core::api::explore::{ExploreJob, SearchVerdict};
 use locklab_core::api::{self, Job as _, StopReason};
-use locklab_core::check::Property;
+use locklab_core::checker::Property;
 use locklab_core::i18n::Language;
-use locklab_core::sim::FaultClass;
+use locklab_core::simulator::FaultClass;
 use locklab_web::worker::{Job, Message, Progress};
-use locklab_web::{Action, AnalysisAction, AnalysisKind, JobStatus, SearchAction, State, View};
+use locklab_web::{Action, AnalysisAction, JobStatus, SearchAction, State, View};
 
 use crate::worker::run_job;
 use crate::{render, with_run};
@@ -93,29 +93,25 @@ fn an_inapplicable_lock_is_not_searched() {
 }
 
 #[test]
-fn envelope_and_risk_are_independent() {
-    use AnalysisKind::{Envelope, Risk};
+#[ignore = "slow; run by cargo xtask test --all"]
+fn the_envelope_and_the_search_are_independent() {
     let analyze = |state: &State, action| state.apply(Action::Analysis(action));
-    let state = start_search("token-lua", Property::NoOverrun);
-    let state = analyze(&analyze(&state, AnalysisAction::Start(Envelope)), AnalysisAction::Start(Risk));
-    assert!(matches!(state.analysis_job(Risk), Some(Job::Risk(_))));
-    let job = state.analysis_job(Envelope).expect("both jobs run at once");
-    let state = analyze(&state, AnalysisAction::Worker(Envelope, run_job(&job).pop().expect("the job has a result")));
+    let state = analyze(&start_search("token-lua", Property::NoOverrun), AnalysisAction::Start);
+    assert!(matches!(state.search_job(), Some(Job::Explore(_))));
+    let job = state.analysis_job().expect("both jobs run at once");
     let progress = Progress { work: 7, total: Some(16), ..Progress::default() };
-    let state = analyze(&state, AnalysisAction::Worker(Risk, Message::Progress(progress)));
-    assert_eq!(state.analysis().risk, JobStatus::Running(progress));
+    let state = analyze(&state, AnalysisAction::Worker(Message::Progress(progress)));
+    assert_eq!(state.analysis().envelope, JobStatus::Running(progress));
+    let state = analyze(&state, AnalysisAction::Worker(run_job(&job).pop().expect("the job has a result")));
     assert!(render(state.clone()).contains("violated from 7.001s"));
-    let analysis = analyze(&state, AnalysisAction::SetModel("[load]".into())).analysis();
-    assert!(matches!((analysis.envelope, analysis.risk), (JobStatus::Done(_), JobStatus::Idle)));
+    assert!(matches!(update(&state, SearchAction::Cancel).analysis().envelope, JobStatus::Done(_)));
 }
 
 #[test]
-fn changing_a_setting_clears_the_analyses_that_use_it() {
-    let state = with_run("expiry/gc-pause", "token-lua")
-        .apply(Action::Analysis(AnalysisAction::Start(AnalysisKind::Envelope)))
-        .apply(Action::Analysis(AnalysisAction::Start(AnalysisKind::Risk)));
-    let analysis = update(&state, SearchAction::SetBudget(FaultClass::Pause, 2)).analysis();
-    assert!(matches!((analysis.envelope, analysis.risk), (JobStatus::Idle, JobStatus::Running(_))));
-    let analysis = update(&state, SearchAction::SetProperty(Some(Property::NoOverrun))).analysis();
-    assert_eq!((analysis.envelope, analysis.risk), (JobStatus::Idle, JobStatus::Idle));
+fn changing_a_search_setting_clears_the_envelope() {
+    let state = with_run("expiry/gc-pause", "token-lua").apply(Action::Analysis(AnalysisAction::Start));
+    for action in [SearchAction::SetBudget(FaultClass::Pause, 2), SearchAction::SetProperty(Some(Property::NoOverrun))]
+    {
+        assert_eq!(update(&state, action).analysis().envelope, JobStatus::Idle);
+    }
 }

@@ -2,13 +2,12 @@ use std::cell::Cell;
 
 use locklab_core::api::envelope::EnvelopeRequest;
 use locklab_core::api::explore::{ExploreRequest, SearchVerdict};
-use locklab_core::api::risk::RiskRequest;
 use locklab_core::api::{RunSpec, ScenarioSource};
-use locklab_core::check::Property;
+use locklab_core::checker::Property;
 use locklab_core::compare::{self, CellVerdict, FailureMode};
-use locklab_core::explore::envelope::{Axis, Outcome};
-use locklab_core::explore::parse_budget;
 use locklab_core::i18n::Language;
+use locklab_core::search::envelope::{Axis, Outcome};
+use locklab_core::simulator::parse_budget;
 use locklab_web::worker::{self, Job, Message};
 use locklab_web::{Action, State};
 
@@ -66,6 +65,7 @@ fn an_invalid_request_fails() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn an_envelope_finds_the_pause_threshold_to_the_millisecond() {
     let messages = run_job(&Job::Envelope(EnvelopeRequest {
         properties: vec![Property::NoOverrun],
@@ -78,24 +78,6 @@ fn an_envelope_finds_the_pause_threshold_to_the_millisecond() {
     assert_eq!(violated.map(|interval| interval.from), Some(7_001_000));
     assert_eq!((threshold.property, threshold.value), (Property::NoOverrun, 7_001_000));
     assert!(replay(&threshold.counterexample.replay_code).contains(&Property::NoOverrun));
-}
-
-#[test]
-fn a_risk_estimate_links_to_a_counterexample() {
-    // Long pauses are so frequent that a small sample contains one.
-    let model = "[pause]\nper_minute = 60\npercentiles = { p50 = \"9s\", max = \"20s\" }\n\
-                 [load]\nacquisitions_per_second = 1\n";
-    let request = RiskRequest {
-        properties: vec![Property::NoOverrun],
-        runs: 500,
-        ..RiskRequest::new(gc_pause("token-lua"), model.to_owned())
-    };
-    let messages = run_job(&Job::Risk(request.clone()));
-    let [Message::Progress(_), .., Message::Risk(report)] = &*messages else { panic!("{messages:?}") };
-    let [risk] = &*report.properties else { panic!("{report:?}") };
-    assert!(replay(risk.replay_code.as_ref().expect("a violation was sampled")).contains(&Property::NoOverrun));
-    let invalid = run_job(&Job::Risk(RiskRequest { model: "pause = 1".to_owned(), ..request }));
-    assert!(matches!(&*invalid, [Message::Failed(_)]), "{invalid:?}");
 }
 
 #[test]

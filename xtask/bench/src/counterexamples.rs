@@ -1,9 +1,9 @@
 //! Measures the time to find a minimal counterexample.
 
 use anyhow::{Context, bail};
-use locklab_core::check::Property;
-use locklab_core::explore::Answer;
+use locklab_core::checker::Property;
 use locklab_core::scenario::{Scenario, library};
+use locklab_core::search::Answer;
 use serde::Serialize;
 
 use crate::search::Case;

@@ -3,10 +3,10 @@
 //! Each configuration is searched exhaustively for a property that holds, within a time limit.
 
 use anyhow::Context;
-use locklab_core::check::Property;
-use locklab_core::explore::{Cost, Progress};
+use locklab_core::checker::Property;
 use locklab_core::locks;
 use locklab_core::scenario::{ClientSettings, Scenario, Topology};
+use locklab_core::search::{Cost, Progress};
 use locklab_core::time::Span;
 use serde::Serialize;
 

@@ -31,11 +31,6 @@ impl Machine {
             system: std::env::consts::OS,
         }
     }
-
-    /// Returns the number of available cores.
-    pub fn cores(&self) -> usize {
-        self.cores
-    }
 }
 
 impl fmt::Display for Machine {

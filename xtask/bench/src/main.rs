@@ -1,15 +1,13 @@
-//! Benchmarks the simulator against turmoil and the search against stateright.
+//! Benchmarks the search against stateright.
 //!
-//! Usage: `locklab-bench [simulator|search] [--json FILE] [--docs FOLDER]`. `--docs` runs both benchmarks and updates
-//! `performance.md` and `zh/performance.md` in that folder.
+//! Usage: `locklab-bench [--json FILE] [--docs FOLDER]`. `--docs` updates `performance.md` and `zh/performance.md` in
+//! that folder instead of printing the results.
 
 mod counterexamples;
 mod growth;
 mod machine;
 mod markdown;
-mod sample;
 mod search;
-mod simulator;
 mod stopwatch;
 
 use std::fs;
@@ -22,7 +20,7 @@ use machine::Machine;
 
 locklab_core::translations!();
 
-/// The allocator that the CLI uses. It applies to the peers too.
+/// The allocator that the CLI uses. It applies to stateright too.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
@@ -33,7 +31,6 @@ pub struct SearchResults {
     machine: Machine,
     search: search::Results,
     counterexamples: Vec<counterexamples::Measurement>,
-    sample: sample::Sample,
     growth: Vec<growth::Cell>,
 }
 
@@ -44,7 +41,6 @@ impl SearchResults {
             version: 1,
             search: search::measure()?,
             counterexamples: counterexamples::measure()?,
-            sample: sample::measure(machine.cores())?,
             growth: growth::measure()?,
             machine,
         })
@@ -54,30 +50,18 @@ impl SearchResults {
 /// The command-line arguments.
 #[derive(Default)]
 struct Arguments {
-    benchmark: Option<String>,
     json: Option<PathBuf>,
     docs: Option<PathBuf>,
 }
 
 fn main() -> anyhow::Result<()> {
-    let Arguments { benchmark, json, docs } = Arguments::parse()?;
-    if let Some(docs) = docs {
-        let (simulator, search) = (simulator::measure()?, SearchResults::measure()?);
-        return markdown::write(&docs, &simulator, &search);
+    let Arguments { json, docs } = Arguments::parse()?;
+    let results = SearchResults::measure()?;
+    match docs {
+        Some(docs) => markdown::write(&docs, &results)?,
+        None => print!("{}", markdown::text(&results)),
     }
-    match benchmark.as_deref() {
-        None | Some("simulator") => {
-            let results = simulator::measure()?;
-            print!("{results}");
-            save(json, &results)
-        }
-        Some("search") => {
-            let results = SearchResults::measure()?;
-            print!("{}", markdown::text(&results));
-            save(json, &results)
-        }
-        Some(other) => bail!("unknown benchmark `{other}`; expected simulator or search"),
-    }
+    save(json, &results)
 }
 
 impl Arguments {
@@ -88,15 +72,14 @@ impl Arguments {
             match argument.as_str() {
                 "--json" => parsed.json = Some(arguments.next().context("--json needs a file")?.into()),
                 "--docs" => parsed.docs = Some(arguments.next().context("--docs needs a folder")?.into()),
-                flag if flag.starts_with('-') => bail!("unknown flag {flag}; expected --json FILE or --docs FOLDER"),
-                _ => parsed.benchmark = Some(argument),
+                other => bail!("unknown argument {other}; expected --json FILE or --docs FOLDER"),
             }
         }
         Ok(parsed)
     }
 }
 
-fn save(file: Option<PathBuf>, results: &impl Serialize) -> anyhow::Result<()> {
+fn save(file: Option<PathBuf>, results: &SearchResults) -> anyhow::Result<()> {
     let Some(file) = file else { return Ok(()) };
     let text = serde_json::to_string_pretty(results)? + "\n";
     fs::write(&file, text).with_context(|| format!("cannot write {}", file.display()))

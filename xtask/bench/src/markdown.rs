@@ -10,9 +10,9 @@ use anyhow::{Context, ensure};
 use locklab_core::i18n::{Language, Localize, Text};
 use locklab_core::tr;
 
+use crate::SearchResults;
 use crate::growth::{CLIENTS, Cell, FAULTS, NODES};
 use crate::search::Throughput;
-use crate::{SearchResults, simulator};
 
 const OPEN: &str = "<!-- measured: ";
 const CLOSE: &str = "<!-- end -->";
@@ -27,12 +27,11 @@ pub fn text(results: &SearchResults) -> String {
 }
 
 /// Updates the English and Chinese performance pages under `docs`.
-pub fn write(docs: &Path, simulator: &simulator::Results, search: &SearchResults) -> anyhow::Result<()> {
+pub fn write(docs: &Path, search: &SearchResults) -> anyhow::Result<()> {
     for (page, language) in [("performance.md", Language::English), ("zh/performance.md", Language::Chinese)] {
         let path = docs.join(page);
         let text = fs::read_to_string(&path).with_context(|| format!("cannot read {}", path.display()))?;
-        let mut blocks = search_blocks(search, language);
-        blocks.push(("simulator", simulator_table(simulator, language)));
+        let blocks = search_blocks(search, language);
         let updated = replace_blocks(&text, &blocks).with_context(|| path.display().to_string())?;
         fs::write(&path, updated).with_context(|| format!("cannot write {}", path.display()))?;
     }
@@ -64,17 +63,8 @@ fn search_blocks(results: &SearchResults, language: Language) -> Vec<Block> {
         ("search", search_table(results, &localize)),
         ("redlock", redlock_table(results, &localize)),
         ("counterexamples", counterexamples(results, &localize)),
-        ("sample", sample(results, &localize)),
         ("growth", growth(&results.growth, &localize)),
     ]
-}
-
-fn simulator_table(results: &simulator::Results, language: Language) -> String {
-    let localize = |text: Text| text.in_language(language).to_owned();
-    let rows =
-        results.rows().map(|(name, rate, ratio)| vec![localize(name), format_count(rate), format!("{ratio:.1}")]);
-    let headings = ["".to_owned(), localize(tr!("commands/s")), localize(tr!("ratio"))];
-    table(&headings, rows)
 }
 
 fn search_table(results: &SearchResults, localize: &impl Fn(Text) -> String) -> String {
@@ -145,18 +135,6 @@ fn counterexamples(results: &SearchResults, localize: &impl Fn(Text) -> String) 
         localize(tr!("scheduling choices")),
     ];
     table(&headings, rows)
-}
-
-fn sample(results: &SearchResults, localize: &impl Fn(Text) -> String) -> String {
-    let sample = &results.sample;
-    let summary = tr!(
-        "{runs} seeded runs of `expiry/gc-pause` on {cores} cores: {seconds} s, {rate} runs/s.",
-        runs = format_count(sample.runs as f64),
-        cores = sample.cores as u64,
-        seconds = format!("{:.1}", sample.seconds),
-        rate = format_count(sample.runs as f64 / sample.seconds)
-    );
-    format!("{}\n", localize(summary))
 }
 
 /// Renders one table per node count, with client counts as rows and fault budgets as columns.
@@ -233,8 +211,7 @@ mod tests {
     #[test]
     fn the_pages_have_every_block() {
         let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs");
-        let blocks = ["machine", "search", "redlock", "counterexamples", "sample", "growth", "simulator"]
-            .map(|name| (name, String::new()));
+        let blocks = ["machine", "search", "redlock", "counterexamples", "growth"].map(|name| (name, String::new()));
         for page in ["performance.md", "zh/performance.md"] {
             let text = fs::read_to_string(docs.join(page)).expect("the page is there");
             assert!(replace_blocks(&text, &blocks).is_ok(), "{page}");

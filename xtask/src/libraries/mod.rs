@@ -187,3 +187,31 @@ fn key(finding: &Value) -> String {
 fn items(array: &Value) -> &[Value] {
     array.as_array().map_or(&[], Vec::as_slice)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The summary in `docs/libraries.md` is written by hand.
+    #[test]
+    fn the_summary_has_the_recorded_versions_and_defects() -> anyhow::Result<()> {
+        let shell = workspace::shell()?;
+        for path in ["docs/libraries.md", "docs/zh/libraries.md"] {
+            let page = shell.read_file(path)?;
+            for Library { name, .. } in LIBRARIES {
+                let record = shell.read_file(format!("{RECORDS}/{name}.txt"))?;
+                let mut lines = record.lines();
+                let version = lines.next().and_then(|versions| versions.split([' ', ',']).nth(1));
+                let start = format!("| {name} | {} |", version.context("a record starts with the versions")?);
+                let row = page.lines().find(|line| line.starts_with(&start));
+                let row = row.with_context(|| format!("{path} has no row `{start}`"))?;
+                let mut listed: Vec<&str> = row.split('`').skip(1).step_by(2).collect();
+                let mut recorded: Vec<&str> = lines.next().unwrap_or_default().split_whitespace().collect();
+                listed.sort_unstable();
+                recorded.sort_unstable();
+                assert_eq!(listed, recorded, "{path}: {name}");
+            }
+        }
+        Ok(())
+    }
+}

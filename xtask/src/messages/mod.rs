@@ -4,6 +4,8 @@ mod extract;
 mod lint;
 
 use std::collections::BTreeMap;
+use std::fs;
+use std::io::BufWriter;
 
 use anyhow::{Context, anyhow};
 use polib::catalog::Catalog;
@@ -16,7 +18,10 @@ use crate::tidy::Tree;
 use crate::workspace;
 
 /// The folder with the pseudocode (`.txt`) and the definitions (`.lock`) of the built-in locks.
-const LOCKS: &str = "core/src/locks/";
+const LOCKS: &str = "core/locks/src/";
+
+/// The crate that translates that code for display, and therefore has its lines in its catalog.
+const LOCK_CODE_TRANSLATOR: &str = "core/view";
 
 /// `cargo xtask messages`: rewrites the catalogs in source order, with an empty translation for each new message.
 pub fn update() -> anyhow::Result<()> {
@@ -32,7 +37,13 @@ pub fn update() -> anyhow::Result<()> {
                 }
             }
         }
-        po_file::write_to_file(&new, &workspace::root().join(&path))?;
+        let mut updated = BufWriter::new(Vec::new());
+        po_file::write(&new, &mut updated)?;
+        let updated = updated.into_inner()?;
+        // A crate embeds its catalog, so even an unchanged one would make Cargo rebuild all that depends on it.
+        if updated != text.as_bytes() {
+            fs::write(workspace::root().join(&path), updated).with_context(|| format!("failed to write {path}"))?;
+        }
         let untranslated = new.messages().filter(|message| translation(*message).is_none()).count();
         println!("{path}: {} messages, {untranslated} to translate", new.count());
     }
@@ -43,16 +54,25 @@ pub fn update() -> anyhow::Result<()> {
 fn sources_by_catalog(tree: &Tree) -> anyhow::Result<BTreeMap<String, Vec<(&str, Source)>>> {
     let mut groups: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for (file, text) in tree.files() {
-        let source = match file.rsplit_once('.') {
-            Some((_, "rs")) => Source::parse(text).map_err(|error| anyhow!("failed to parse {file}: {error}"))?,
-            Some((_, kind @ ("txt" | "lock"))) if file.starts_with(LOCKS) => Source::of_lock_code(text, kind == "txt"),
+        let (root, source) = match file.rsplit_once('.') {
+            Some((_, "rs")) => {
+                let Some(root) = crate_root(tree, file) else { continue };
+                (root, Source::parse(text).map_err(|error| anyhow!("failed to parse {file}: {error}"))?)
+            }
+            Some((_, kind @ ("txt" | "lock"))) if file.starts_with(LOCKS) => {
+                (LOCK_CODE_TRANSLATOR, Source::of_lock_code(text, kind == "txt"))
+            }
             _ => continue,
         };
-        let mut folders = file.rmatch_indices('/').map(|(at, _)| &file[..at]);
-        let Some(root) = folders.find(|folder| tree.has(&format!("{folder}/Cargo.toml"))) else { continue };
         groups.entry(format!("{root}/locales/zh.po")).or_default().push((file, source));
     }
     Ok(groups)
+}
+
+/// Returns the folder of the crate that a file belongs to.
+fn crate_root<'a>(tree: &Tree, file: &'a str) -> Option<&'a str> {
+    let mut folders = file.rmatch_indices('/').map(|(at, _)| &file[..at]);
+    folders.find(|folder| tree.has(&format!("{folder}/Cargo.toml")))
 }
 
 fn find<'a>(catalog: &'a Catalog, key: &Key) -> Option<&'a dyn MessageView> {

@@ -1,48 +1,18 @@
-//! Enforces the module layering described in ARCHITECTURE.md.
+//! Enforces the layers inside the live driver, the CLI and the page. Cargo enforces those of the core.
 //!
-//! A top-level module of the core or the live driver may import only its direct and transitive dependencies in
-//! [`CORE`] or [`LIVE`]. CLI commands must not import each other, only one part of the CLI may use the live driver, and
-//! the web worker must not import the page state.
+//! A top-level module of the live driver may import only its direct and transitive dependencies in [`LIVE`]. CLI
+//! commands must not import each other, only one part of the CLI may use the live driver, and the web worker must not
+//! import the page state.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use super::code::{line_number, strip_non_code};
 use super::{Tree, Violation};
 
 const RULE: &str = "imports";
 
-/// The top-level modules of a crate, each with its direct dependencies.
-type Layers = &'static [(&'static str, &'static [&'static str])];
-
-/// The source folder and the layers of each layered crate.
-const CRATES: [(&str, Layers); 2] = [("core/src/", CORE), ("cli/live/src/", LIVE)];
-
-const CORE: Layers = &[
-    ("time", &[]),
-    ("i18n", &["time"]),
-    ("config", &["i18n"]),
-    ("choices", &["time"]),
-    ("replay", &["choices", "i18n"]),
-    ("wire", &["choices", "i18n"]),
-    ("history", &["wire"]),
-    ("locks", &["history"]),
-    ("servers", &["history"]),
-    ("resource", &["history"]),
-    ("worker", &["locks", "servers", "resource"]),
-    ("check", &["history"]),
-    ("explain", &["check"]),
-    ("view", &["explain"]),
-    ("scenario", &["worker", "check", "config"]),
-    ("catalog", &["compare"]),
-    ("sim", &["scenario"]),
-    ("explore", &["sim"]),
-    ("planner", &["sim"]),
-    ("compare", &["explore", "explain", "planner"]),
-    ("api", &["compare", "replay", "view"]),
-    ("teach", &["api"]),
-];
-
-const LIVE: Layers = &[
+/// The top-level modules of the live driver, each with its direct dependencies.
+const LIVE: &[(&str, &[&str])] = &[
     ("error", &[]),
     ("transform", &[]),
     ("deadline", &["error"]),
@@ -50,20 +20,20 @@ const LIVE: Layers = &[
     ("process", &["deadline"]),
     ("net", &["deadline"]),
     ("resp", &["net"]),
-    ("service", &["net"]),
+    ("service", &["deadline"]),
     ("redis", &["resp", "process", "clock"]),
-    ("postgres", &["service", "process", "clock"]),
+    ("postgres", &["service", "net", "process", "clock"]),
     ("etcd", &["service", "process"]),
     ("zookeeper", &["service", "process"]),
     ("proxy", &["redis"]),
-    ("supervisor", &["redis", "postgres"]),
+    ("supervisor", &["redis"]),
     ("client", &["proxy", "supervisor", "transform"]),
     ("adapter", &["proxy", "supervisor"]),
-    ("backend", &["client", "adapter"]),
-    ("driver", &["backend", "etcd", "zookeeper"]),
+    ("backend", &["client", "adapter", "service"]),
+    ("driver", &["backend", "postgres", "etcd", "zookeeper"]),
     ("monitor", &["supervisor"]),
     ("probe", &["redis", "postgres", "etcd", "zookeeper"]),
-    (TEST_SUPPORT, &["redis", "postgres"]),
+    (TEST_SUPPORT, &["redis"]),
 ];
 
 /// The module with servers for tests, which the tests of every layer may import.
@@ -86,13 +56,12 @@ const FORBIDDEN: &[(&str, &str)] = &[
 
 pub fn check(tree: &Tree) -> Vec<Violation> {
     let mut violations = Vec::new();
-    let macros = macros(tree);
     for (path, text) in tree.with_suffix(".rs") {
         let code = strip_non_code(text);
-        for (folder, layers) in CRATES {
-            if let Some(relative_path) = path.strip_prefix(folder).filter(|relative_path| *relative_path != "lib.rs") {
-                check_layering(path, relative_path, &code, layers, &macros, &mut violations);
-            }
+        if let Some(relative_path) =
+            path.strip_prefix("cli/live/src/").filter(|relative_path| *relative_path != "lib.rs")
+        {
+            check_layering(path, relative_path, &code, &mut violations);
         }
         if let Some(relative_path) =
             path.strip_prefix("cli/src/commands/").filter(|relative_path| *relative_path != "mod.rs")
@@ -104,23 +73,15 @@ pub fn check(tree: &Tree) -> Vec<Violation> {
     violations
 }
 
-fn check_layering(
-    path: &str,
-    relative_path: &str,
-    code: &str,
-    layers: Layers,
-    macros: &Macros,
-    violations: &mut Vec<Violation>,
-) {
+fn check_layering(path: &str, relative_path: &str, code: &str, violations: &mut Vec<Violation>) {
     let mut report = |line, message| violations.push(Violation { file: path.to_owned(), line, rule: RULE, message });
     let module = top_level_module(relative_path);
-    let Some(allowed) = allowed(layers, module) else {
+    let Some(allowed) = allowed(module) else {
         report(1, format!("unknown module `{module}`; add it to the table in xtask/src/tidy/imports.rs"));
         return;
     };
     for (at, name) in crate_imports(code) {
-        let name = macros.get(name).map_or(name, String::as_str);
-        let known = layers.iter().any(|(module, _)| *module == name);
+        let known = LIVE.iter().any(|(module, _)| *module == name);
         if name != module && !known {
             report(
                 line_number(code, at),
@@ -155,34 +116,16 @@ fn check_forbidden(path: &str, code: &str, violations: &mut Vec<Violation>) {
     }
 }
 
-/// Maps each macro to the module that defines it. Exported macros are imported from the crate root.
-type Macros = BTreeMap<String, String>;
-
-fn macros(tree: &Tree) -> Macros {
-    let mut macros = Macros::new();
-    for (path, text) in tree.with_suffix(".rs") {
-        let Some(relative_path) = path.strip_prefix("core/src/") else { continue };
-        let code = strip_non_code(text);
-        for (at, keyword) in code.match_indices("macro_rules!") {
-            macros.extend(
-                name_at(&code, at + keyword.len())
-                    .map(|(_, name)| (name.to_owned(), top_level_module(relative_path).to_owned())),
-            );
-        }
-    }
-    macros
-}
-
 fn top_level_module(relative_path: &str) -> &str {
     relative_path.split('/').next().unwrap_or(relative_path).trim_end_matches(".rs")
 }
 
 /// Returns the transitive dependencies of a module.
-fn allowed(layers: Layers, module: &str) -> Option<BTreeSet<&'static str>> {
-    let (_, direct) = layers.iter().find(|(name, _)| *name == module)?;
+fn allowed(module: &str) -> Option<BTreeSet<&'static str>> {
+    let (_, direct) = LIVE.iter().find(|(name, _)| *name == module)?;
     let mut allowed: BTreeSet<&'static str> = direct.iter().copied().collect();
     for dependency in *direct {
-        allowed.extend(self::allowed(layers, dependency)?);
+        allowed.extend(self::allowed(dependency)?);
     }
     Some(allowed)
 }
@@ -263,29 +206,17 @@ mod tests {
 
     #[test]
     fn a_forbidden_import_is_reported_with_its_line() {
-        let found = messages([(
-            "core/src/locks/redlock.rs",
-            "//! Idea.\n\nuse crate::{\n    wire::Reply,\n    servers::redis,\n};\n",
-        )]);
+        let code = "//! Idea.\n\nuse crate::{\n    error::LiveError,\n    redis::Node,\n};\n";
         assert_eq!(
-            found,
-            [
-                "core/src/locks/redlock.rs:5: imports: `locks` may not import `servers`; it may import: choices, history, i18n, time, wire"
-            ]
+            messages([("cli/live/src/net/tls.rs", code)]),
+            ["cli/live/src/net/tls.rs:5: imports: `net` may not import `redis`; it may import: deadline, error"]
         );
     }
 
     #[test]
     fn a_path_in_the_middle_of_code_counts_like_a_use_line() {
-        assert_eq!(messages([("core/src/view/mod.rs", "fn f(s: &crate::scenario::Scenario) {}\n")]).len(), 1);
-        assert_eq!(messages([("core/src/sim/mod.rs", "fn f(s: &crate::scenario::Scenario) {}\n")]).len(), 0);
-    }
-
-    #[test]
-    fn a_macro_belongs_to_its_defining_module() {
-        let user = ("core/src/history/mod.rs", "use crate::tr;\n");
-        assert!(messages([user, ("core/src/i18n/tr.rs", "macro_rules! tr {\n}\n")]).is_empty());
-        assert_eq!(messages([user, ("core/src/view/tr.rs", "macro_rules! tr {\n}\n")]).len(), 1);
+        assert_eq!(messages([("cli/live/src/net/mod.rs", "fn f(s: &crate::redis::Node) {}\n")]).len(), 1);
+        assert_eq!(messages([("cli/live/src/proxy.rs", "fn f(s: &crate::redis::Node) {}\n")]).len(), 0);
     }
 
     #[test]
@@ -302,15 +233,15 @@ mod tests {
 
     #[test]
     fn comments_are_ignored() {
-        assert!(messages([("core/src/view/mod.rs", "//! Never [`crate::scenario`].\n")]).is_empty());
+        assert!(messages([("cli/live/src/net/mod.rs", "//! Never [`crate::redis`].\n")]).is_empty());
     }
 
     #[test]
     fn super_must_not_leave_the_top_level_module() {
-        assert_eq!(messages([("core/src/view/mod.rs", "use super::scenario::Scenario;\n")]).len(), 1);
-        assert_eq!(messages([("core/src/view/text.rs", "use super::super::scenario::Scenario;\n")]).len(), 1);
+        assert_eq!(messages([("cli/live/src/net/mod.rs", "use super::redis::Node;\n")]).len(), 1);
+        assert_eq!(messages([("cli/live/src/net/tls.rs", "use super::super::redis::Node;\n")]).len(), 1);
         assert_eq!(
-            messages([("core/src/view/text.rs", "use super::Timeline;\nmod tests {\n    use super::*;\n}\n")]).len(),
+            messages([("cli/live/src/net/tls.rs", "use super::Stream;\nmod tests {\n    use super::*;\n}\n")]).len(),
             0
         );
     }
@@ -318,8 +249,8 @@ mod tests {
     #[test]
     fn forbidden_cli_and_web_imports_are_reported() {
         assert_eq!(messages([("cli/src/main.rs", "use locklab_web::App;\n")]).len(), 1);
-        assert_eq!(messages([("cli/src/commands/merge.rs", "use crate::commands::risk;\n")]).len(), 1);
-        assert_eq!(messages([("cli/src/commands/merge.rs", "use super::risk;\n")]).len(), 1);
+        assert_eq!(messages([("cli/src/commands/merge.rs", "use crate::commands::explore;\n")]).len(), 1);
+        assert_eq!(messages([("cli/src/commands/merge.rs", "use super::explore;\n")]).len(), 1);
         assert_eq!(messages([("web/src/worker/job.rs", "use crate::state::State;\n")]).len(), 1);
         assert_eq!(messages([("web/src/lib.rs", "use locklab_core::i18n::Language;\n")]).len(), 0);
     }

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use locklab_core::history::LockFailure;
-use locklab_core::sim::Route;
+use locklab_core::simulator::Route;
 use locklab_core::time::LocalTime;
 use locklab_core::wire::{ClientId, NodeId, Reply};
 use locklab_core::worker::{Input, Output, Worker};

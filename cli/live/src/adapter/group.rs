@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use locklab_core::api::review::OptionalCalls;
-use locklab_core::sim::{Plan, ProgramView};
+use locklab_core::review::OptionalCalls;
+use locklab_core::simulator::{Plan, ProgramView};
 use locklab_core::time::Time;
 use locklab_core::tr;
 use locklab_core::wire::{ClientId, NodeId, Reply};

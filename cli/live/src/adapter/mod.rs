@@ -1,4 +1,4 @@
-//! Clients that run the user's own lock code, which an adapter exposes as JSON lines. See `docs/adapters.md`.
+//! Clients that run the user's own lock code, which an adapter exposes as JSON lines. See `docs/review.md`.
 //!
 //! ```text
 //! worker (in the driver) --acquire, release--> adapter process --any connections--> proxy --> redis-server

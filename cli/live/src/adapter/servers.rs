@@ -7,7 +7,7 @@ use std::ffi::OsString;
 use std::net::SocketAddr;
 
 use locklab_core::scenario::FailoverMode;
-use locklab_core::sim::{Plan, Route};
+use locklab_core::simulator::{Plan, Route};
 use locklab_core::wire::NodeId;
 
 use crate::error::LiveError;

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use locklab_core::history::{LossReason, Phase};
-use locklab_core::sim::Route;
+use locklab_core::simulator::Route;
 use locklab_core::wire::{Command, NodeId, RequestId, script_digest};
 use locklab_core::worker::Output;
 

@@ -5,7 +5,7 @@ use std::time::Instant;
 
 use locklab_core::history::Outcome;
 use locklab_core::resource::{Resource, ResourceRequest};
-use locklab_core::sim::Plan;
+use locklab_core::simulator::Plan;
 use locklab_core::time::{EPOCH, LocalTime};
 use locklab_core::wire::ClientId;
 use locklab_core::worker::{Input, Output};

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use locklab_core::history::{KeyChange, Outcome};
 use locklab_core::resource::ResourceRequest;
-use locklab_core::sim::{
+use locklab_core::simulator::{
     Backend, Call, Delivery, Executed, FailoverStep, NodeContext, ProgramView, RecordChange, Response,
 };
 use locklab_core::time::{LocalTime, Span, Time};

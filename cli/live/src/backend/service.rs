@@ -6,7 +6,7 @@ use std::time::Instant;
 use locklab_core::history::{KeyChange, Outcome};
 use locklab_core::resource::ResourceRequest;
 use locklab_core::servers;
-use locklab_core::sim::{Backend, Call, Executed, NodeContext, RecordChange, Response};
+use locklab_core::simulator::{Backend, Call, Executed, NodeContext, RecordChange, Response};
 use locklab_core::time::{LocalTime, Time};
 use locklab_core::wire::{ClientId, Command, NodeId, Records, Reply, RequestId};
 use locklab_core::worker::{Input, Output};
@@ -98,9 +98,6 @@ impl Backend for ServiceBackend {
     delegate_to_context!();
 
     fn advance_to(&mut self, now: Time) -> Result<Time, LiveError> {
-        if let Some(heartbeat) = self.service.heartbeat() {
-            heartbeat.sleep(self.context.clock.time_until(now))?;
-        }
         Ok(self.context.clock.wait_until(now))
     }
 

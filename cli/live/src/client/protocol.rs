@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use locklab_core::locks::{self, Client as LockClient, LockSpec};
 use locklab_core::scenario::Scenario;
-use locklab_core::sim::Plan;
+use locklab_core::simulator::Plan;
 use locklab_core::time::LocalTime;
 use locklab_core::wire::{ClientId, NodeId, RequestId};
 use locklab_core::worker::{Input, Output, Worker};

@@ -7,7 +7,7 @@ use std::path::Path;
 
 use locklab_core::history::Machine;
 use locklab_core::scenario::FaultKind;
-use locklab_core::sim::Plan;
+use locklab_core::simulator::Plan;
 use locklab_core::tr;
 
 use self::shim::{ServerClock, Shim};

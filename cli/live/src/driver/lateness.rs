@@ -61,14 +61,15 @@ pub fn repeat_while_late(mut attempt: impl FnMut() -> Result<LiveRun, LiveError>
 mod tests {
     use locklab_core::choices::Choices;
     use locklab_core::scenario::{Scenario, library};
-    use locklab_core::{locks, sim};
+    use locklab_core::{locks, simulator};
 
     use super::*;
 
     /// Returns the number of attempts and the reported lag, given the lag of each attempt in milliseconds.
     fn repeat(tolerance_ms: u64, lags_ms: &[u64]) -> (usize, Option<u128>) {
         let scenario = Scenario::parse("test", library::find("expiry/gc-pause").unwrap().text).unwrap();
-        let history = sim::run(&scenario, locks::find("token-lua").unwrap(), Choices::defaults()).unwrap().history;
+        let history =
+            simulator::run(&scenario, locks::find("token-lua").unwrap(), Choices::defaults()).unwrap().history;
         let mut attempts = 0;
         let run = repeat_while_late(|| {
             let lateness = Lateness::of(Duration::from_millis(lags_ms[attempts]), Duration::from_millis(tolerance_ms));

@@ -7,7 +7,7 @@ use std::time::Duration;
 use locklab_core::choices::Choices;
 use locklab_core::history::{Environment, History};
 use locklab_core::scenario::FailoverMode;
-use locklab_core::sim::{Plan, Run, run_with};
+use locklab_core::simulator::{Plan, Run, run_with};
 
 use super::lateness::{Lateness, repeat_while_late};
 use super::servers::Servers;
@@ -20,9 +20,7 @@ use crate::clock::source::{Clock, ClockSource};
 use crate::clock::{adjustable_clock, has_clock_faults};
 use crate::error::{FirstFailure, LiveError};
 use crate::etcd::Etcd;
-use crate::postgres::endpoint::PostgresEndpoint;
-use crate::postgres::schema::Schema;
-use crate::postgres::{Postgres, allow_list};
+use crate::postgres::Postgres;
 use crate::proxy::Proxy;
 use crate::redis::deployment::sentinel;
 use crate::redis::external::{ExternalRedis, versions};
@@ -145,9 +143,6 @@ impl Launch<'_> {
                 return self.connect_redis(&server.endpoint, original, supervisor);
             }
             Servers::Postgres => Box::new(self.start_postgres(&supervisor.create_temp_dir()?)?),
-            Servers::ExternalPostgres { server, prefix } => {
-                Box::new(self.connect_postgres(&server.endpoint, prefix, supervisor)?)
-            }
             Servers::Etcd => Box::new(Etcd::start(&supervisor.create_temp_dir()?)?),
             Servers::ZooKeeper => Box::new(ZooKeeper::start(&supervisor.create_temp_dir()?)?),
         };
@@ -188,19 +183,5 @@ impl Launch<'_> {
     fn start_postgres(&self, dir: &Path) -> Result<Postgres, LiveError> {
         let clock = has_clock_faults(&self.plan).then(|| adjustable_clock(dir)).transpose()?;
         Postgres::start(dir, self.plan.database_settings, clock, self.plan.clients.len())
-    }
-
-    /// Checks the run's statements, then creates its schema on the external PostgreSQL server.
-    fn connect_postgres(
-        &self,
-        endpoint: &PostgresEndpoint,
-        prefix: &str,
-        supervisor: &mut Supervisor,
-    ) -> Result<Postgres, LiveError> {
-        allow_list::check_statements(&self.plan, &simulate(&self.plan, self.choices).history, prefix)?;
-        let schema = Schema::new(endpoint, prefix);
-        schema.preflight()?;
-        supervisor.register(&CleanupItem::Schema(schema.clone()))?;
-        Postgres::external(schema, prefix, self.plan.database_settings, self.plan.clients.len())
     }
 }

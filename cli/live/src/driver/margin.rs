@@ -8,13 +8,13 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use locklab_core::check::{Property, check};
+use locklab_core::checker::{Property, check};
 use locklab_core::choices::Choices;
 use locklab_core::history::{EndReason, History};
 use locklab_core::i18n::Text;
 use locklab_core::locks::LockSpec;
 use locklab_core::scenario::{Expectation, Scenario};
-use locklab_core::sim::{Model, Plan, Recorder, World};
+use locklab_core::simulator::{Model, Plan, Recorder, World};
 use locklab_core::time::Span;
 use locklab_core::tr;
 

@@ -11,7 +11,7 @@ mod servers;
 mod start_limiter;
 mod unsupported;
 
-pub use external::{External, ExternalServers};
+pub use external::External;
 pub use lateness::Lateness;
 pub use launch::LiveRun;
 pub use program::Adapter;
@@ -25,7 +25,7 @@ use locklab_core::history::EndReason;
 use locklab_core::locks::dsl::RenewalInterval;
 use locklab_core::locks::{Implementation, LockSpec};
 use locklab_core::scenario::Scenario;
-use locklab_core::sim::{Model, NotApplicable, Plan, Run, run_with};
+use locklab_core::simulator::{Model, NotApplicable, Plan, Run, run_with};
 use locklab_core::time::{Span, Time};
 use locklab_core::tr;
 
@@ -64,7 +64,7 @@ pub struct LiveOptions {
     /// The requested clock. `None` selects the virtual clock for Redis and the wall clock otherwise.
     pub clock: Option<Clock>,
     /// External servers, which require the wall clock. If there are none, the run starts local servers.
-    pub external: ExternalServers,
+    pub external: Option<External>,
     /// The `redis-server` or `valkey-server` to start. `None` searches `PATH`.
     pub server_binary: Option<PathBuf>,
 }
@@ -88,11 +88,8 @@ impl LiveOptions {
             Some(Clock::Wall { scale: 1 }) => flags += " --clock wall",
             Some(Clock::Wall { scale }) => flags += &format!(" --time-scale {scale}"),
         }
-        if let Some(redis) = &self.external.redis {
+        if let Some(redis) = &self.external {
             flags += &redis.endpoint.cli_flags();
-        }
-        if let Some(postgres) = &self.external.postgres {
-            flags += &format!(" --postgres {}", shell_word(&postgres.endpoint.display));
         }
         flags
     }

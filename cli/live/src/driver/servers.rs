@@ -5,17 +5,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use locklab_core::scenario::Topology;
-use locklab_core::sim::Plan;
+use locklab_core::simulator::Plan;
 use locklab_core::tr;
 
-use super::{External, ExternalServers, LiveOptions};
+use super::{External, LiveOptions};
 use crate::clock::has_clock_faults;
 use crate::clock::source::Clock;
 use crate::error::{FirstFailure, LiveError};
-use crate::postgres::allow_list;
-use crate::postgres::endpoint::PostgresEndpoint;
-use crate::redis::external::ExternalRedis;
-use crate::redis::external::namespace::unique_prefix;
 use crate::transform::Transform;
 
 /// The servers of a run. Locklab starts all but the external ones.
@@ -28,14 +24,9 @@ pub enum Servers<'a> {
     Etcd,
     ZooKeeper,
     ExternalRedis {
-        server: &'a External<ExternalRedis>,
+        server: &'a External,
         /// The plan before [`Servers::transform`] merged its masters and replicas into one server.
         original: Arc<Plan>,
-    },
-    ExternalPostgres {
-        server: &'a External<PostgresEndpoint>,
-        /// The prefix of the run's lock names.
-        prefix: String,
     },
 }
 
@@ -54,16 +45,12 @@ impl<'a> Servers<'a> {
             }
         };
         match (local, &options.external) {
-            (local, ExternalServers { redis: None, postgres: None }) => Ok(local),
-            (Servers::Redis { .. }, ExternalServers { redis: Some(server), .. }) => {
+            (local, None) => Ok(local),
+            (Servers::Redis { .. }, Some(server)) => {
                 server.endpoint.check_plan(plan)?;
                 Ok(Servers::ExternalRedis { server, original: Arc::new(plan.clone()) })
             }
-            (Servers::Postgres, ExternalServers { postgres: Some(server), .. }) => {
-                allow_list::check_plan(plan)?;
-                Ok(Servers::ExternalPostgres { server, prefix: unique_prefix() })
-            }
-            (_, external) => Err(wrong_kind_of_server(external)),
+            (_, Some(_)) => Err(LiveError::not_applicable(tr!("--redis was given, but this lock does not use Redis"))),
         }
     }
 
@@ -102,7 +89,6 @@ impl<'a> Servers<'a> {
             Servers::ExternalRedis { original, .. } => {
                 Transform { merges_nodes: original.is_replicated, ..Transform::NONE }
             }
-            Servers::ExternalPostgres { prefix, .. } => Transform { prefix: Some(prefix.clone()), ..Transform::NONE },
         }
     }
 
@@ -111,19 +97,6 @@ impl<'a> Servers<'a> {
         match self {
             Servers::Redis { .. } | Servers::Postgres | Servers::Etcd | Servers::ZooKeeper => None,
             Servers::ExternalRedis { server, .. } => Some(&server.failure),
-            Servers::ExternalPostgres { server, .. } => Some(&server.failure),
         }
     }
-}
-
-fn wrong_kind_of_server(external: &ExternalServers) -> LiveError {
-    LiveError::not_applicable(match external {
-        ExternalServers { postgres: None, .. } => {
-            tr!("--redis was given, but this lock does not use Redis")
-        }
-        ExternalServers { redis: None, .. } => {
-            tr!("--postgres was given, but this lock does not use a database")
-        }
-        ExternalServers { .. } => tr!("--redis and --postgres were given, but this lock uses neither"),
-    })
 }

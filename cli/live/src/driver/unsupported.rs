@@ -6,7 +6,7 @@ use locklab_core::choices::Choices;
 use locklab_core::history::{Environment, EventKind, History};
 use locklab_core::servers::Unsupported;
 use locklab_core::servers::redis::Version;
-use locklab_core::sim::{self, Plan};
+use locklab_core::simulator::{self, Plan};
 use locklab_core::tr;
 use locklab_core::wire::{Command, Reply};
 
@@ -52,7 +52,7 @@ pub fn check_history(history: &History) -> Result<(), LiveError> {
 fn first_unsupported(plan: &Plan, choices: &Choices, version: Version) -> Option<Unsupported> {
     let mut plan = plan.clone();
     plan.redis_settings.version = version;
-    sim::first_unsupported(plan, choices.clone())
+    simulator::first_unsupported(plan, choices.clone())
 }
 
 fn rejection(command: &Command, reply: &Reply) -> Option<Unsupported> {

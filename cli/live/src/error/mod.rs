@@ -9,10 +9,9 @@ use std::fmt::{self, Display};
 use std::path::Path;
 use std::sync::OnceLock;
 
-use locklab_core::api;
 use locklab_core::i18n::Text;
-use locklab_core::sim::NotApplicable;
-use locklab_core::tr;
+use locklab_core::simulator::NotApplicable;
+use locklab_core::{api, tr};
 
 /// The number of characters of an error reply that a message shows.
 const MAX_REPLY_CHARS: usize = 300;

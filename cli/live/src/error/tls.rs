@@ -20,8 +20,7 @@ fn cause_and_hint(error: &Error) -> (Text, Text) {
         Error::InvalidCertificate(error) => certificate_cause_and_hint(error),
         Error::HandshakeNotComplete | Error::InvalidMessage(_) => (
             tr!("the server did not answer the TLS handshake"),
-            tr!("if this is a plaintext port, use redis:// or sslmode=disable; \
-                 otherwise check that the server is running"),
+            tr!("if this is a plaintext port, use redis://; otherwise check that the server is running"),
         ),
         Error::AlertReceived(alert) => (
             tr!("the server rejected the handshake ({alert})", alert = format!("{alert:?}")),
@@ -49,15 +48,13 @@ fn certificate_cause_and_hint(error: &CertificateError) -> (Text, Text) {
         }
         CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. } => (
             tr!("its certificate is not valid for this host name"),
-            tr!("use a name from the certificate's subjectAltName (its CN is ignored); --insecure (Redis) and \
-                 sslmode=verify-ca (PostgreSQL) skip this check"),
+            tr!("use a name from the certificate's subjectAltName (its CN is ignored); --insecure skips this check"),
         ),
         other => (
             unusable_certificate(other),
             tr!(
-                "the server needs an X.509 v3 certificate with a subjectAltName and CA:FALSE; --insecure (Redis) and \
-                 sslmode=require without a CA (PostgreSQL) skip verification. To make one that also works as \
-                 --cacert: {command}",
+                "the server needs an X.509 v3 certificate with a subjectAltName and CA:FALSE; --insecure skips \
+                 verification. To make one that also works as --cacert: {command}",
                 command = SELF_SIGN_COMMAND.to_owned()
             ),
         ),

@@ -1,4 +1,4 @@
-//! The transport that Redis and PostgreSQL connections share: addresses, TLS, sockets and health checks.
+//! The transport of connections to servers: addresses, TLS, sockets and health checks.
 
 pub mod endpoint;
 pub mod heartbeat;

@@ -82,7 +82,7 @@ impl Stream {
         loop {
             match tls.reader().read(buffer) {
                 Err(error) if error.kind() == ErrorKind::WouldBlock => {}
-                // A close without TLS's `close_notify` is safe, because Redis and PostgreSQL delimit their messages.
+                // A close without TLS's `close_notify` is safe, because Redis delimits its messages.
                 Err(error) if error.kind() == ErrorKind::UnexpectedEof => return Ok(Some(0)),
                 result => return result.map(Some),
             }

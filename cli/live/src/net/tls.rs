@@ -7,11 +7,9 @@ use std::sync::{Arc, OnceLock};
 use locklab_core::i18n::Text;
 use locklab_core::tr;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::client::verify_server_cert_signed_by_trust_anchor;
-use rustls::crypto::{self, WebPkiSupportedAlgorithms, ring};
+use rustls::crypto::{WebPkiSupportedAlgorithms, ring};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
-use rustls::server::ParsedCertificate;
 use rustls::{ClientConfig, DigitallySignedStruct, RootCertStore, SignatureScheme};
 use serde::{Deserialize, Serialize};
 
@@ -44,21 +42,10 @@ impl TlsOptions {
     }
 }
 
-/// What is checked in the server's certificate.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Verification {
-    Nothing,
-    /// The issuer and the validity period.
-    Chain,
-    /// The chain and the host name.
-    Full,
-}
-
 /// Validated settings. They include the files' contents, so that cleanup does not depend on the files.
 #[derive(Serialize, Deserialize)]
 pub struct Tls {
     pub options: TlsOptions,
-    pub verification: Verification,
     /// The trusted certificates, or `None` for the system's.
     pub roots: Option<Vec<u8>>,
     /// The client's certificate chain and private key.
@@ -69,13 +56,13 @@ pub struct Tls {
 
 impl Tls {
     /// Reads the files. Fails if one is unreadable or invalid, or if the key does not match the certificate.
-    pub fn load(options: TlsOptions, verification: Verification) -> Result<Arc<Tls>, LiveError> {
+    pub fn load(options: TlsOptions) -> Result<Arc<Tls>, LiveError> {
         let roots = options.cacert.as_deref().map(read_pem).transpose()?;
         let identity = match &options.cert {
             Some(cert) => Some((read_pem(cert)?, read_pem(options.key.as_ref().unwrap_or(cert))?)),
             None => None,
         };
-        let tls = Tls { options, verification, roots, identity, config: OnceLock::new() };
+        let tls = Tls { options, roots, identity, config: OnceLock::new() };
         tls.config()?;
         Ok(Arc::new(tls))
     }
@@ -91,13 +78,10 @@ impl Tls {
         let algorithms = provider.signature_verification_algorithms;
         let builder = ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
         let builder = builder.expect("ring supports the default TLS versions");
-        let builder = match self.verification {
-            Verification::Full => builder.with_root_certificates(roots),
-            Verification::Chain | Verification::Nothing => {
-                let roots = (self.verification == Verification::Chain).then_some(roots);
-                let verifier = Arc::new(AnyHostVerifier { roots, algorithms });
-                builder.dangerous().with_custom_certificate_verifier(verifier)
-            }
+        let builder = if self.options.insecure {
+            builder.dangerous().with_custom_certificate_verifier(Arc::new(InsecureVerifier { algorithms }))
+        } else {
+            builder.with_root_certificates(roots)
         };
         let config = match (&self.options.cert, &self.identity) {
             (Some(path), Some((chain, key))) => {
@@ -154,52 +138,41 @@ fn invalid_file(path: &str, cause: Text) -> LiveError {
     LiveError::unusable(path, cause, hint).with_kind(LiveErrorKind::InvalidInput)
 }
 
-/// A certificate verifier that accepts any host name. Without `roots`, it also skips the chain and the handshake
-/// signature: a signature by an unverified key proves nothing, and checking it would reject X.509 v1 certificates.
+/// A verifier that accepts any certificate. It also skips the handshake signature: a signature by an unverified key
+/// proves nothing, and checking it would reject X.509 v1 certificates.
 #[derive(Debug)]
-struct AnyHostVerifier {
-    roots: Option<RootCertStore>,
+struct InsecureVerifier {
     algorithms: WebPkiSupportedAlgorithms,
 }
 
-impl ServerCertVerifier for AnyHostVerifier {
+impl ServerCertVerifier for InsecureVerifier {
     fn verify_server_cert(
         &self,
-        certificate: &CertificateDer<'_>,
-        intermediates: &[CertificateDer<'_>],
+        _certificate: &CertificateDer<'_>,
+        _intermediates: &[CertificateDer<'_>],
         _name: &ServerName<'_>,
         _ocsp: &[u8],
-        now: UnixTime,
+        _now: UnixTime,
     ) -> Result<ServerCertVerified, rustls::Error> {
-        if let Some(roots) = &self.roots {
-            let certificate = ParsedCertificate::try_from(certificate)?;
-            verify_server_cert_signed_by_trust_anchor(&certificate, roots, intermediates, now, self.algorithms.all)?;
-        }
         Ok(ServerCertVerified::assertion())
     }
 
     fn verify_tls12_signature(
         &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signature: &DigitallySignedStruct,
+        _message: &[u8],
+        _certificate: &CertificateDer<'_>,
+        _signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        if self.roots.is_none() {
-            return Ok(HandshakeSignatureValid::assertion());
-        }
-        crypto::verify_tls12_signature(message, certificate, signature, &self.algorithms)
+        Ok(HandshakeSignatureValid::assertion())
     }
 
     fn verify_tls13_signature(
         &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signature: &DigitallySignedStruct,
+        _message: &[u8],
+        _certificate: &CertificateDer<'_>,
+        _signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        if self.roots.is_none() {
-            return Ok(HandshakeSignatureValid::assertion());
-        }
-        crypto::verify_tls13_signature(message, certificate, signature, &self.algorithms)
+        Ok(HandshakeSignatureValid::assertion())
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {

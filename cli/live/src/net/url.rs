@@ -15,10 +15,7 @@ pub enum UrlError {
     Unescaped,
     WrongScheme(String),
     MissingScheme,
-    MissingHost,
-    MissingUser,
     UnknownParameter(String),
-    InvalidSslMode,
 }
 
 impl UrlError {
@@ -29,12 +26,7 @@ impl UrlError {
             UrlError::Unescaped => tr!("unexpected text after the address"),
             UrlError::WrongScheme(scheme) => tr!("unsupported scheme {scheme}://", scheme),
             UrlError::MissingScheme => tr!("missing scheme"),
-            UrlError::MissingHost => tr!("missing host"),
-            UrlError::MissingUser => tr!("missing user"),
             UrlError::UnknownParameter(name) => tr!("unsupported parameter {name}", name),
-            UrlError::InvalidSslMode => {
-                tr!("sslmode must be disable, allow, prefer, require, verify-ca or verify-full")
-            }
         };
         let hint = matches!(self, UrlError::Syntax(_) | UrlError::Unescaped).then(|| {
             tr!("percent-encode special characters in a password, such as %2F for /, %23 for # and %40 for @")

@@ -1,28 +1,25 @@
 //! A PostgreSQL connection that uses the simple query protocol.
 //!
 //! The driver must send a statement, let it block on a lock and poll for the result later. A blocking client cannot
-//! do that, so this module does its own I/O and uses `postgres-protocol` for messages and SCRAM. The peer is
-//! untrusted: every read has a size limit and a deadline.
+//! do that, so this module does its own I/O and uses `postgres-protocol` for messages. Every read has a size limit
+//! and a deadline.
 
 use std::io::{self, ErrorKind};
+use std::net::TcpStream;
 use std::time::Duration;
 
 use bytes::BytesMut;
 use fallible_iterator::FallibleIterator;
 use locklab_core::wire::Reply;
 use postgres_protocol::Oid;
-use postgres_protocol::authentication::sasl::{ChannelBinding, SCRAM_SHA_256, ScramSha256};
 use postgres_protocol::message::backend::{DataRowBody, ErrorResponseBody, Header, Message};
 use postgres_protocol::message::frontend;
 
-use super::endpoint::PostgresEndpoint;
-use super::messages;
-use crate::deadline::Deadline;
+use super::endpoint::{DATABASE, PostgresEndpoint, USER};
+use crate::deadline::{Deadline, IO_TIMEOUT};
 use crate::error::{self, LiveError, login_timeout, too_large};
 use crate::net::stream::Stream;
 
-/// The most password-hashing rounds that `postgres-protocol` accepts. Checking it here gives a more helpful error.
-const MAX_SCRAM_ITERATIONS: u64 = 100_000;
 /// Extra time for a response that is still arriving at its deadline.
 const GRACE_PERIOD: Duration = Duration::from_secs(5);
 const MAX_RESPONSE_BYTES: usize = 16 << 20;
@@ -62,22 +59,18 @@ struct Response {
 }
 
 impl Connection {
-    /// Connects, authenticates and waits until the server is ready for a query.
+    /// Connects and waits until the server is ready for a query.
     pub fn open(endpoint: &PostgresEndpoint) -> Result<Connection, LiveError> {
-        // One deadline covers the whole handshake, so that a peer cannot prolong it by trickling bytes.
-        let deadline = Deadline::after(endpoint.server.timeout());
+        let socket = TcpStream::connect_timeout(&endpoint.address, IO_TIMEOUT);
         let mut connection = Connection {
             endpoint: endpoint.clone(),
-            stream: Stream::connect(&endpoint.server.address, deadline).map_err(LiveError::connection(endpoint))?,
+            stream: socket.and_then(Stream::from_tcp).map_err(LiveError::connection(endpoint))?,
             buffer: BytesMut::new(),
             response: Response::default(),
             backend_pid: 0,
             is_in_transaction: false,
         };
-        if endpoint.uses_tls() && !connection.negotiate_tls(deadline).map_err(LiveError::connection(endpoint))? {
-            return Err(messages::tls_disabled(endpoint));
-        }
-        connection.log_in(deadline)?;
+        connection.log_in(Deadline::after(IO_TIMEOUT))?;
         Ok(connection)
     }
 
@@ -92,18 +85,13 @@ impl Connection {
     }
 
     /// Runs a statement and returns its rows. Fails on an SQL error or a timeout.
-    pub fn query(&mut self, statement: &str, timeout: Duration) -> Result<Vec<Vec<Reply>>, LiveError> {
+    pub fn rows(&mut self, statement: &str) -> Result<Vec<Vec<Reply>>, LiveError> {
         self.send(statement)?;
-        match self.read_response(timeout).map_err(|error| self.failure(error))? {
+        match self.read_response(IO_TIMEOUT).map_err(|error| self.failure(error))? {
             None => Err(self.failure(ErrorKind::TimedOut.into())),
-            Some(Response { error: Some(error), .. }) => Err(messages::refused(&self.endpoint, &error)),
+            Some(Response { error: Some(error), .. }) => Err(LiveError::refused(&self.endpoint, &error)),
             Some(response) => Ok(response.rows),
         }
-    }
-
-    /// Like [`query`](Self::query), with the endpoint's timeout.
-    pub fn rows(&mut self, statement: &str) -> Result<Vec<Vec<Reply>>, LiveError> {
-        self.query(statement, self.endpoint.server.timeout())
     }
 
     /// Returns the process id that the server reported at login.
@@ -121,56 +109,18 @@ impl Connection {
         self.stream.is_readable()
     }
 
-    /// Asks for TLS and performs the handshake. Returns `false` if the server declines.
-    fn negotiate_tls(&mut self, deadline: Deadline) -> io::Result<bool> {
-        let mut request = BytesMut::new();
-        frontend::ssl_request(&mut request);
-        self.stream.write_all(&request)?;
-        // Read a single byte, so that injected plain text cannot pass as encrypted (CVE-2021-23222).
-        let mut answer = [0];
-        match (self.stream.read(&mut answer, deadline)?, &answer) {
-            (None, _) => Err(login_timeout(deadline.timeout())),
-            (Some(0), _) => Err(ErrorKind::UnexpectedEof.into()),
-            (_, b"S") => self.stream.start_tls(&self.endpoint.server, deadline).map(|()| true),
-            (_, b"N") => Ok(false),
-            _ => Err(invalid_message(&answer)),
-        }
-    }
-
     fn log_in(&mut self, deadline: Deadline) -> Result<(), LiveError> {
-        let PostgresEndpoint { user, database, application, .. } = self.endpoint.clone();
-        let parameters = [("user", &*user), ("database", &database), ("application_name", &application)];
+        let application = self.endpoint.application.clone();
+        let parameters = [("user", USER), ("database", DATABASE), ("application_name", &application)];
         self.write(|buffer| frontend::startup_message(parameters, buffer))?;
         loop {
             match self.login_message(deadline)? {
-                Message::AuthenticationSasl(body)
-                    if body.mechanisms().any(|name| Ok(name == SCRAM_SHA_256)).unwrap_or(false) =>
-                {
-                    self.authenticate(deadline)?;
-                }
                 Message::BackendKeyData(body) => self.backend_pid = body.process_id().cast_unsigned(),
                 Message::ReadyForQuery(_) => return Ok(()),
                 Message::AuthenticationOk | Message::ParameterStatus(_) | Message::NoticeResponse(_) => {}
-                _ => return Err(messages::unsupported_authentication(&self.endpoint)),
+                _ => return Err(self.failure(invalid_message(&[]))),
             }
         }
-    }
-
-    /// Performs the SCRAM-SHA-256 exchange (RFC 7677), which also verifies that the server knows the password.
-    fn authenticate(&mut self, deadline: Deadline) -> Result<(), LiveError> {
-        let password = self.endpoint.server.password.as_ref();
-        let password = password.ok_or_else(|| messages::password_required(&self.endpoint))?;
-        let mut scram = ScramSha256::new(password.as_bytes(), ChannelBinding::unsupported());
-        self.write(|buffer| frontend::sasl_initial_response(SCRAM_SHA_256, scram.message(), buffer))?;
-        let Message::AuthenticationSaslContinue(challenge) = self.login_message(deadline)? else {
-            return Err(invalid_scram(&self.endpoint, &[]));
-        };
-        accept_challenge(&self.endpoint, &mut scram, challenge.data())?;
-        self.write(|buffer| frontend::sasl_response(scram.message(), buffer))?;
-        let Message::AuthenticationSaslFinal(signature) = self.login_message(deadline)? else {
-            return Err(invalid_scram(&self.endpoint, &[]));
-        };
-        scram.finish(signature.data()).map_err(|_| invalid_scram(&self.endpoint, signature.data()))
     }
 
     /// Returns the next message of the login. Fails if it is an error.
@@ -178,7 +128,7 @@ impl Connection {
         let message = self.read_login_message(deadline).map_err(|error| self.failure(error))?;
         let Message::ErrorResponse(body) = &message else { return Ok(message) };
         let reply = format_error(body).map_err(|error| self.failure(error))?;
-        Err(messages::refused(&self.endpoint, &reply))
+        Err(LiveError::refused(&self.endpoint, &reply))
     }
 
     fn read_login_message(&mut self, deadline: Deadline) -> io::Result<Message> {
@@ -295,15 +245,6 @@ fn parse_message(buffer: &mut BytesMut, max_bytes: usize) -> io::Result<Option<M
     }
 }
 
-/// Passes the server's challenge to `scram`, after checking its iteration count (the `i=` attribute).
-fn accept_challenge(server: &PostgresEndpoint, scram: &mut ScramSha256, challenge: &[u8]) -> Result<(), LiveError> {
-    match String::from_utf8_lossy(challenge).split(',').find_map(|field| field.strip_prefix("i=")?.parse().ok()) {
-        None | Some(0) => Err(invalid_scram(server, challenge)),
-        Some(1..=MAX_SCRAM_ITERATIONS) => scram.update(challenge).map_err(|_| invalid_scram(server, challenge)),
-        Some(count) => Err(messages::too_many_iterations(server, count, MAX_SCRAM_ITERATIONS)),
-    }
-}
-
 /// Formats an error as `SQLSTATE message`, like the model.
 fn format_error(body: &ErrorResponseBody) -> io::Result<String> {
     let field = |tag| -> io::Result<String> {
@@ -317,19 +258,11 @@ fn invalid_message(received: &[u8]) -> io::Error {
     error::invalid_message("PostgreSQL", received)
 }
 
-fn invalid_scram(server: &PostgresEndpoint, received: &[u8]) -> LiveError {
-    LiveError::connection(server)(error::invalid_message("SCRAM", received))
-}
-
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::deadline::IO_TIMEOUT;
-    use crate::error::LiveErrorKind;
-    use crate::net::tls::TlsOptions;
-    use crate::testing::TestPostgres;
 
     fn feed(response: &mut Response, tag: u8, body: &[u8]) -> io::Result<()> {
         // The length field includes its own four bytes.
@@ -351,40 +284,6 @@ mod tests {
             assert!(feed(&mut response, b'D', &row[..end]).is_err(), "{end}");
         }
         assert!(feed(&mut response, b'T', &columns[..columns.len() - 1]).is_err());
-    }
-
-    #[test]
-    fn invalid_or_expensive_scram_challenges_are_rejected() {
-        let accept = |nonce_prefix: &str, iterations: &str| {
-            let mut scram = ScramSha256::new(b"pencil", ChannelBinding::unsupported());
-            let (_, nonce) = str::from_utf8(scram.message()).unwrap().split_once(",r=").unwrap();
-            let challenge = format!("r={nonce_prefix}{nonce}+,s=c2FsdA==,i={iterations}");
-            accept_challenge(&PostgresEndpoint::local(5432), &mut scram, challenge.as_bytes())
-                .map_err(|error| error.to_string())
-        };
-        assert!(accept("", "1").is_ok());
-        assert!(accept("wrong", "1").unwrap_err().contains("invalid SCRAM message"));
-        for excessive in ["100001", "4294967296"] {
-            assert!(accept("", excessive).unwrap_err().contains("SCRAM iterations"), "{excessive}");
-        }
-        for invalid in ["0", "-1", "", "99999999999999999999999"] {
-            assert!(accept("", invalid).unwrap_err().contains("invalid SCRAM message"), "{invalid}");
-        }
-    }
-
-    #[test]
-    #[ignore = "needs PostgreSQL; run by cargo xtask test --all"]
-    fn passwords_are_normalized_with_saslprep() {
-        let server = TestPostgres::start(Duration::from_secs(1));
-        // The server stores the hash of the normalized form, `pass1`.
-        server.connect("postgres").query("CREATE ROLE app LOGIN PASSWORD 'ｐａｓｓ１'", IO_TIMEOUT).unwrap();
-        server.set_hba("host all locklab 127.0.0.1/32 trust\nhost all all 127.0.0.1/32 scram-sha-256\n");
-        let log_in = |password: &str| {
-            let url = format!("postgres://app:{password}@127.0.0.1:{}/postgres", server.port());
-            Connection::open(&PostgresEndpoint::parse(&url, &TlsOptions::default())?)
-        };
-        log_in("ｐａｓｓ１").unwrap();
-        assert_eq!(log_in("ｐａｓｓ２").unwrap_err().kind, LiveErrorKind::Refused);
     }
 
     proptest! {

@@ -1,21 +1,18 @@
-//! Live runs against a local or external PostgreSQL server.
+//! Live runs against a local PostgreSQL server.
 //!
 //! Each client has its own connection, and the driver has another for observing rows and locks. The driver detects
 //! blocked statements through `pg_locks`. This is free of races, because a backend (the server process of a connection)
 //! grants a released lock to the next waiter before it sends its own reply.
 
-pub mod allow_list;
 #[cfg(test)]
 mod conformance;
-pub mod connection;
-pub mod endpoint;
+mod connection;
+mod endpoint;
 pub mod install;
-mod messages;
 mod observer;
 pub mod pooler;
 mod record_ids;
-pub mod schema;
-pub mod server;
+mod server;
 mod session;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -29,30 +26,21 @@ use locklab_core::servers::{Delivery, Outcome};
 use locklab_core::time::{Span, Time};
 use locklab_core::wire::{ClientId, Command, Records, Reply};
 
-use self::allow_list::AllowList;
 use self::connection::Connection;
 use self::endpoint::PostgresEndpoint;
 use self::observer::{Observer, SessionId, Sessions};
 use self::pooler::Pooler;
-use self::schema::Schema;
 use self::server::PostgresServer;
 use self::session::Session;
 use crate::clock::shim::ServerClock;
 use crate::deadline::{IO_TIMEOUT, POLL_INTERVAL};
 use crate::error::{LiveError, no_reply};
-use crate::net::heartbeat::Heartbeat;
 use crate::service::LiveService;
 
 /// The time to wait for a reply before checking whether the statement is blocked.
 const REPLY_WAIT: Duration = Duration::from_millis(2);
 /// The polling interval while a server-side timer is due.
 const TIMER_POLL_INTERVAL: Span = Span::from_millis(3);
-
-#[derive(Debug)]
-enum Deployment {
-    Local(PostgresServer),
-    External(Schema, AllowList, Heartbeat),
-}
 
 /// A partitioned connection, kept open until the server's keepalive would detect the failure.
 #[derive(Debug)]
@@ -66,7 +54,7 @@ struct PartitionedConnection {
 /// A PostgreSQL server with its clients' sessions.
 #[derive(Debug)]
 pub struct Postgres {
-    deployment: Deployment,
+    server: PostgresServer,
     pooler: Option<Pooler>,
     settings: Settings,
     /// The injected offset of the server's clock, in microseconds.
@@ -88,7 +76,7 @@ pub struct Postgres {
 }
 
 impl Postgres {
-    /// Starts a local server, and a pooler if the settings require one.
+    /// Starts a server, and a pooler if the settings require one.
     pub fn start(
         dir: &Path,
         settings: Settings,
@@ -100,29 +88,8 @@ impl Postgres {
             ConnectionMode::Direct => None,
             ConnectionMode::Pooled { lifetime } => Some(Pooler::start(dir, server.endpoint(), lifetime, client_count)?),
         };
-        Postgres::open(Deployment::Local(server), pooler, settings, client_count)
-    }
-
-    /// Creates the run's schema on an external server. Advisory lock names must start with `prefix`.
-    pub fn external(
-        schema: Schema,
-        prefix: &str,
-        settings: Settings,
-        client_count: usize,
-    ) -> Result<Postgres, LiveError> {
-        schema.create()?;
-        let heartbeat = Heartbeat::start(vec![schema.health_check()?]);
-        Postgres::open(Deployment::External(schema, AllowList::new(prefix), heartbeat), None, settings, client_count)
-    }
-
-    fn open(
-        deployment: Deployment,
-        pooler: Option<Pooler>,
-        settings: Settings,
-        client_count: usize,
-    ) -> Result<Postgres, LiveError> {
-        let mut server = Postgres {
-            deployment,
+        let mut postgres = Postgres {
+            server,
             pooler,
             settings,
             clock_offset: 0,
@@ -137,57 +104,30 @@ impl Postgres {
             observer: Observer::default(),
             deliveries: Vec::new(),
         };
-        server.connect()?;
-        Ok(server)
+        postgres.connect()?;
+        Ok(postgres)
     }
 
-    /// Opens the driver's and the clients' connections, and reads the server's settings.
+    /// Opens the driver's and the clients' connections, and reads the server's version.
     fn connect(&mut self) -> Result<(), LiveError> {
-        self.control = Some(self.open_connection(self.endpoint())?);
+        self.control = Some(open_connection(self.server.endpoint())?);
         let clients = (0..self.client_count).filter_map(|id| u16::try_from(id).ok()).map(|id| Some(ClientId(id)));
         let spare = clients.chain([None]).map(|client| Ok((client, self.connect_client(client)?)));
         self.spare_connections = spare.collect::<Result<_, LiveError>>()?;
-        let mut read_setting = |setting: &str| -> Result<String, LiveError> {
-            let rows = self.query(&format!("SELECT setting FROM pg_settings WHERE name = '{setting}'"))?;
-            Ok(rows.first().and_then(|row| row.first()).and_then(Reply::text).unwrap_or_default())
-        };
-        let (version, deadlock_timeout) = (read_setting("server_version")?, read_setting("deadlock_timeout")?);
+        let rows = self.query("SELECT setting FROM pg_settings WHERE name = 'server_version'")?;
+        let version = rows.first().and_then(|row| row.first()).and_then(Reply::text).unwrap_or_default();
         self.version = version.split(' ').next().unwrap_or_default().to_owned();
-        // An external server's `deadlock_timeout` may differ from the scenario's.
-        self.settings.deadlock_timeout =
-            deadlock_timeout.parse().map_or(self.settings.deadlock_timeout, Span::from_millis);
         // Warm the catalog caches before the clock starts.
         self.query("SELECT hashtext('')")?;
         self.records(Time::START).map(drop)
     }
 
-    /// Returns the endpoint of the server itself, bypassing any pooler.
-    fn endpoint(&self) -> &PostgresEndpoint {
-        match &self.deployment {
-            Deployment::Local(server) => server.endpoint(),
-            Deployment::External(schema, ..) => schema.endpoint(),
-        }
-    }
-
     /// Opens a connection for a client or operator, through the pooler if there is one.
     fn connect_client(&self, client: Option<ClientId>) -> Result<Connection, LiveError> {
         match &self.pooler {
-            Some(pooler) => self.open_connection(&pooler.endpoint(client)),
-            None => self.open_connection(self.endpoint()),
+            Some(pooler) => open_connection(&pooler.endpoint(client)),
+            None => open_connection(self.server.endpoint()),
         }
-    }
-
-    /// Opens a connection and runs a warm-up query, because a backend's first statement is slow.
-    fn open_connection(&self, endpoint: &PostgresEndpoint) -> Result<Connection, LiveError> {
-        let setup = match &self.deployment {
-            Deployment::Local(_) => None,
-            Deployment::External(schema, ..) => Some(schema.session_setup()),
-        };
-        let mut connection = Connection::open(endpoint)?;
-        for sql in setup.as_deref().into_iter().chain(["SELECT count(*) FROM pg_locks"]) {
-            connection.rows(sql)?;
-        }
-        Ok(connection)
     }
 
     /// Runs a query on the driver's connection.
@@ -251,8 +191,7 @@ impl Postgres {
             return Ok(Some(reply));
         }
         session.connection.send(text)?;
-        let limit = self.endpoint().server.timeout();
-        let deadline = Instant::now() + limit;
+        let deadline = Instant::now() + IO_TIMEOUT;
         while Instant::now() < deadline {
             let session = self.session(client)?;
             if let Some(reply) = session.connection.receive(REPLY_WAIT)? {
@@ -264,7 +203,7 @@ impl Postgres {
                 return Ok(None);
             }
         }
-        Err(LiveError::connection(self.endpoint())(no_reply(text, limit)))
+        Err(LiveError::connection(self.server.endpoint())(no_reply(text, IO_TIMEOUT)))
     }
 
     /// Collects the replies of statements that are no longer blocked, and detects terminated sessions.
@@ -322,25 +261,11 @@ impl LiveService for Postgres {
     }
 
     fn process_ids(&self) -> Vec<u32> {
-        let server = match &self.deployment {
-            Deployment::Local(server) => server.process_id(),
-            Deployment::External(..) => None,
-        };
-        server.into_iter().chain(self.pooler.as_ref().and_then(Pooler::process_id)).collect()
-    }
-
-    fn heartbeat(&self) -> Option<&Heartbeat> {
-        match &self.deployment {
-            Deployment::Local(_) => None,
-            Deployment::External(.., heartbeat) => Some(heartbeat),
-        }
+        self.server.process_id().into_iter().chain(self.pooler.as_ref().and_then(Pooler::process_id)).collect()
     }
 
     fn execute(&mut self, _now: Time, client: Option<ClientId>, command: &Command) -> Result<Outcome, LiveError> {
         let text = sql_text(command);
-        if let Deployment::External(_, allow_list, _) = &mut self.deployment {
-            allow_list.check(&text)?;
-        }
         if let Ok(statement) = Statement::parse(&text) {
             self.session(client)?.track_timeout(&statement);
             self.observer.track_table(&statement);
@@ -362,11 +287,9 @@ impl LiveService for Postgres {
     }
 
     fn set_clock_offset(&mut self, offset: i64) {
-        if let Deployment::Local(server) = &self.deployment
-            && offset != self.clock_offset
-        {
+        if offset != self.clock_offset {
             self.clock_offset = offset;
-            server.set_clock_offset(offset);
+            self.server.set_clock_offset(offset);
             self.observer.invalidate_expiries();
         }
     }
@@ -454,17 +377,12 @@ impl LiveService for Postgres {
         self.orphaned.clear();
         self.deliveries.clear();
         self.pooler.iter_mut().for_each(Pooler::crash);
-        if let Deployment::Local(server) = &mut self.deployment {
-            server.crash();
-        }
+        self.server.crash();
     }
 
     /// As in the simulator, a restart with data loss deletes all rows but keeps the tables.
     fn restart(&mut self, data_kept: bool) -> Result<(), LiveError> {
-        let Deployment::Local(server) = &mut self.deployment else {
-            return Err(LiveError::internal("cannot restart an external server"));
-        };
-        server.launch()?;
+        self.server.launch()?;
         self.pooler.iter_mut().try_for_each(Pooler::launch)?;
         self.connect()?;
         if !data_kept {
@@ -480,6 +398,13 @@ impl Drop for Postgres {
     fn drop(&mut self) {
         self.crash();
     }
+}
+
+/// Opens a connection and runs a warm-up query, because a backend's first statement is slow.
+fn open_connection(endpoint: &PostgresEndpoint) -> Result<Connection, LiveError> {
+    let mut connection = Connection::open(endpoint)?;
+    connection.rows("SELECT count(*) FROM pg_locks")?;
+    Ok(connection)
 }
 
 /// Joins a command's arguments back into SQL text.

@@ -183,7 +183,7 @@ impl Observer {
         self.has_advisory_locks = false;
         for row in connection.rows(query)? {
             let Some((key, pid)) = number(&row, 0).zip(number(&row, 1)) else { continue };
-            // Ignore other applications' locks on an external server.
+            // The name is unknown if the model cannot parse the statement that took the lock.
             let Some(name) = self.advisory_names.get(&key).map(|name| format!("advisory/{name}")) else { continue };
             self.has_advisory_locks = true;
             let generation = self.record_ids.id(&name, &pid.to_string());

@@ -15,7 +15,7 @@ use locklab_core::time::Span;
 use locklab_core::wire::{ClientId, Reply};
 
 use super::connection::Connection;
-use super::endpoint::PostgresEndpoint;
+use super::endpoint::{DATABASE, PostgresEndpoint, USER};
 use super::install::unprivileged_command;
 use super::observer::{SessionId, Sessions};
 use crate::error::LiveError;
@@ -148,14 +148,13 @@ pub fn active_backend_query(client: ClientId) -> String {
 /// Renders `pgbouncer.ini`: no authentication, LIFO reuse of sessions and, in effect, no health checks (one per day).
 /// The pool has a session for each client and the operator, and the limit on client connections is generous.
 fn render_config(server: &PostgresEndpoint, port: u16, lifetime: Duration, client_count: usize) -> String {
-    let PostgresEndpoint { user, database, .. } = server;
     format!(
-        "[databases]\n{database} = host={host} port={server_port} user={user}\n[pgbouncer]\nlisten_addr = 127.0.0.1\n\
+        "[databases]\n{DATABASE} = host={host} port={server_port} user={USER}\n[pgbouncer]\nlisten_addr = 127.0.0.1\n\
          listen_port = {port}\nunix_socket_dir =\nauth_type = any\npool_mode = transaction\nserver_round_robin = 0\n\
          default_pool_size = {pool}\nmax_client_conn = {max_clients}\nserver_lifetime = {lifetime}\n\
          server_idle_timeout = 0\nserver_check_delay = 86400\nlogfile =\npidfile =\n",
-        host = server.server.address.host(),
-        server_port = server.port(),
+        host = server.address.ip(),
+        server_port = server.address.port(),
         pool = client_count + 1,
         max_clients = 2 * client_count + 8,
         lifetime = lifetime.as_secs_f64(),

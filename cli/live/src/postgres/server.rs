@@ -8,7 +8,7 @@ use locklab_core::servers::database::Settings;
 use rustix::process::{Pid, Signal, kill_process};
 
 use super::connection::Connection;
-use super::endpoint::PostgresEndpoint;
+use super::endpoint::{PostgresEndpoint, USER};
 use super::install::{find_bin_dir, unprivileged_command, unprivileged_user};
 use crate::clock::shim::ServerClock;
 use crate::deadline::IO_TIMEOUT;
@@ -36,7 +36,7 @@ impl PostgresServer {
         let data = dir.join("data");
         create_data_dir(dir).map_err(LiveError::temp_file(dir))?;
         let output = unprivileged_command(&bin_dir.join("initdb"))
-            .args(["--auth=trust", "--username=locklab", "--no-sync", "--encoding=UTF8", "--locale=C", "--pgdata"])
+            .args(["--auth=trust", "--username", USER, "--no-sync", "--encoding=UTF8", "--locale=C", "--pgdata"])
             .arg(&data)
             .current_dir(dir)
             .output()

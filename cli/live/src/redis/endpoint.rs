@@ -16,7 +16,7 @@ use super::messages::{self, invalid_url};
 use crate::deadline::Deadline;
 use crate::error::LiveError;
 use crate::net::endpoint::{Address, Endpoint, shell_word};
-use crate::net::tls::{Tls, TlsOptions, Verification};
+use crate::net::tls::{Tls, TlsOptions};
 use crate::net::url::{UrlError, parse_url};
 use crate::resp::connection::Connection;
 
@@ -50,8 +50,7 @@ impl RedisEndpoint {
             ConnectionAddr::Tcp(host, port) => (Address::Tcp(host.clone(), *port), None),
             ConnectionAddr::TcpTls { host, port, insecure, .. } => {
                 let options = TlsOptions { insecure: tls.insecure || *insecure, ..tls.clone() };
-                let verification = if options.insecure { Verification::Nothing } else { Verification::Full };
-                (Address::Tcp(host.clone(), *port), Some(Tls::load(options, verification)?))
+                (Address::Tcp(host.clone(), *port), Some(Tls::load(options)?))
             }
             path => (Address::Unix(path.to_string()), None),
         };

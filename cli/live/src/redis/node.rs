@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use locklab_core::history::KeyChange;
-use locklab_core::sim::{NodeContext, RecordChange};
+use locklab_core::simulator::{NodeContext, RecordChange};
 use locklab_core::time::EPOCH;
 use locklab_core::wire::{ClientId, Command, NodeId, Records, Reply};
 

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use locklab_core::history::KeyChange;
-use locklab_core::sim::{NodeContext, RecordChange};
+use locklab_core::simulator::{NodeContext, RecordChange};
 use locklab_core::time::Time;
 use locklab_core::wire::{Bytes, ClientId, Command, Record, RecordValue, Records, Reply};
 

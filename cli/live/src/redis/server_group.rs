@@ -5,7 +5,7 @@ use std::path::Path;
 
 use locklab_core::scenario::FaultKind;
 use locklab_core::servers::redis::Memory;
-use locklab_core::sim::Plan;
+use locklab_core::simulator::Plan;
 use locklab_core::time::{EPOCH, Time};
 use locklab_core::wire::NodeId;
 

@@ -5,7 +5,7 @@ use locklab_core::compare::advice::{Check, Impact, Server, Task};
 use locklab_core::time::Span;
 use locklab_core::tr;
 
-use crate::input::options::{InvalidValue, PlainFormat};
+use crate::input::options::{ExtentArg, InvalidValue, PlainFormat};
 
 /// Options for a recommendation. The command prompts for missing ones.
 #[derive(Debug, Args)]
@@ -31,6 +31,8 @@ pub struct AdviseArgs {
     /// Output format.
     #[arg(long, value_enum, default_value_t)]
     pub format: PlainFormat,
+    #[command(flatten)]
+    pub verbose: ExtentArg,
 }
 
 impl AdviseArgs {

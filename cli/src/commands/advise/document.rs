@@ -4,23 +4,32 @@ use locklab_core::compare::advice::{Advice, Check, Evidence, Impact, Situation};
 use locklab_core::compare::{CellVerdict, FailureMode, Protection, workload_note};
 use locklab_core::i18n::Text;
 use locklab_core::tr;
-use locklab_core::view::document::{Document, Tone};
+use locklab_core::view::document::{Document, Extent, Priority, Tone};
 
 use crate::output::analysis::group_by_key;
 
 /// Builds the report.
-pub fn build(situation: &Situation, advice: &Advice) -> Document {
-    let mut doc = Document::default();
-    doc.title(if advice.is_sufficient() { Tone::Success } else { Tone::Error }.text(headline(advice)));
+pub fn build(situation: &Situation, advice: &Advice, extent: Extent) -> Document {
+    let mut doc = Document::new(extent);
+    let tone = if advice.is_sufficient() { Tone::Success } else { Tone::Error };
+    doc.title(tone.text(headline(advice)));
+    doc.conclude(tone.text(headline(advice)));
     if !advice.needs_no_lock() {
         doc.paragraph(&advice.choice.lock.summary);
     }
     doc.paragraph(rationale(situation));
-    doc.section(tr!("Evidence"), |doc| evidence(doc, advice));
-    doc.section(tr!("Rejected"), |doc| rejected(doc, advice));
+    doc.if_room(Priority::Low, |doc| doc.section(tr!("Evidence"), |doc| evidence(doc, advice)));
+    doc.if_room(Priority::Low, |doc| doc.section(tr!("Rejected"), |doc| rejected(doc, advice)));
     let alternatives = advice.alternatives.iter().map(|mechanism| mechanism.title());
-    doc.section(tr!("Equally good alternatives"), |doc| doc.bullets(alternatives));
-    doc.section(tr!("Remaining risks and mitigations"), |doc| remaining_risks(doc, advice, situation.check));
+    doc.if_room(Priority::Low, |doc| doc.section(tr!("Equally good alternatives"), |doc| doc.bullets(alternatives)));
+    doc.section(tr!("Remaining risks and mitigations"), |doc| {
+        let faults = Text::join_clauses(advice.remaining_risks.iter().map(|risk| risk.cell.failure_mode.title()));
+        doc.shortenable(
+            Priority::High,
+            |doc| doc.paragraph(faults),
+            |doc| remaining_risks(doc, advice, situation.check),
+        );
+    });
     doc.gap();
     doc.paragraph(workload_note(situation.timing_under(FailureMode::Pause)));
     let [with_faults, without] = [FailureMode::Pause, FailureMode::LongWork].map(|mode| situation.timing_under(mode));

@@ -19,7 +19,7 @@ pub fn advise(args: &AdviseArgs, language: Language) -> Result<Exit, CliError> {
     let situation = prompt::situation(args, language)?;
     let advice = advice::advise(&situation);
     Output::stdout().finish(&match args.format {
-        PlainFormat::Text => terminal::render(&document::build(&situation, &advice), language),
+        PlainFormat::Text => terminal::render(&document::build(&situation, &advice, args.verbose.extent()), language),
         PlainFormat::Json => json::render(&situation, &advice),
     })?;
     Ok(Exit::Success)

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
-use locklab_core::api::audit::{AuditReport, FamilyReport};
+use locklab_core::audit::{AuditReport, FamilyReport};
 use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
 

@@ -6,11 +6,12 @@ mod drafts;
 
 use std::time::Duration;
 
-use locklab_core::api::audit::Audit;
-use locklab_core::api::review::FindingClass;
+use locklab_core::audit::Audit;
 use locklab_core::i18n::Language;
+use locklab_core::review::FindingClass;
 use locklab_core::time::Span;
 use locklab_core::tr;
+use locklab_core::view::document::Extent;
 
 use self::args::AuditFormat;
 use crate::error::{CliError, Exit};
@@ -42,9 +43,9 @@ pub fn audit(args: &AuditArgs, language: Language) -> Result<Exit, CliError> {
 
     for (path, format) in outputs {
         Output::create(path)?.finish(&match format {
-            AuditFormat::Text => terminal::render(&report.document(args.verbose), language),
-            AuditFormat::Md => report.document(true).markdown(language),
-            AuditFormat::Html => report.document(true).html(language),
+            AuditFormat::Text => terminal::render(&report.document(Extent::from_verbose(args.verbose)), language),
+            AuditFormat::Md => report.document(Extent::Full).markdown(language),
+            AuditFormat::Html => report.document(Extent::Full).html(language),
             AuditFormat::Json => data::json(&report),
         })?;
     }

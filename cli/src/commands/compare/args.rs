@@ -6,7 +6,7 @@ use clap::Args;
 use locklab_core::api::Shard;
 use locklab_core::time::Span;
 
-use crate::input::options::parse_shard;
+use crate::input::options::{ExtentArg, parse_shard};
 use crate::output::compare::CompareFormat;
 
 /// Options for a comparison.
@@ -20,7 +20,7 @@ pub struct CompareArgs {
     pub all: bool,
     /// Lock names or .lock files to compare, such as token-lua,fenced+fencing.
     ///
-    /// A suffix after + selects the resource guard: nothing, fencing, version, unique-key, atomic or script.
+    /// A suffix after + selects the resource guard: none, fencing, version, unique-key, transaction, atomic or script.
     #[arg(long = "lock", value_name = "NAME,...", value_delimiter = ',')]
     pub locks: Vec<String>,
     /// Override a scenario value, such as ttl=5s or A.work=12s (repeatable).
@@ -45,4 +45,6 @@ pub struct CompareArgs {
     /// Write to this file instead of stdout.
     #[arg(short, long, value_name = "FILE")]
     pub output: Option<PathBuf>,
+    #[command(flatten)]
+    pub verbose: ExtentArg,
 }

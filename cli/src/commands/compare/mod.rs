@@ -31,7 +31,7 @@ pub fn compare(args: &CompareArgs, language: Language) -> Result<Exit, CliError>
     executor.run(&mut job, &tr!("cells"));
     match args.shard {
         Some(shard) => ShardFile::new(JobKind::Compare, shard, request, job.shard_result()?).write(output),
-        None => output::compare::write(&request, &job.report()?, format, output, language),
+        None => output::compare::write(&request, &job.report()?, format, args.verbose.extent(), output, language),
     }
 }
 

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use locklab_core::api::{self, LoadedScenario, Outcome, RunResult, ScenarioSource};
-use locklab_core::check::{Amount, METRICS, Property, Report, RunVerdict};
+use locklab_core::checker::{Amount, METRICS, Property, Report, RunVerdict};
 use locklab_core::i18n::{Language, Localize, Text};
 use locklab_core::replay::Override;
 use locklab_core::tr;
-use locklab_core::view::document::{Document, Inline, Table, Tone};
+use locklab_core::view::document::{Document, Extent, Inline, Priority, Table, Tone};
 use serde_json::{Value, json};
 
 use super::CompareArgs;
@@ -48,9 +48,9 @@ pub fn compare(
     let name = Text::list([first.scenario.clone()].into_iter().chain(assignments));
     let heading = tr!("lock name" => "{title} ({name})", title = first.title, name);
     output.finish(&match format {
-        CompareFormat::Text => terminal::render(&document(heading, &runs), language),
-        CompareFormat::Md => document(heading, &runs).markdown(language),
-        CompareFormat::Html => document(heading, &runs).html(language),
+        CompareFormat::Text => terminal::render(&document(heading, &runs, args.verbose.extent()), language),
+        CompareFormat::Md => document(heading, &runs, Extent::Full).markdown(language),
+        CompareFormat::Html => document(heading, &runs, Extent::Full).html(language),
         CompareFormat::Csv => data::csv(table(name, &runs).records(language)),
         CompareFormat::Json => {
             let overrides: BTreeMap<_, _> = overrides.iter().map(|Override { key, value }| (key, value)).collect();
@@ -58,23 +58,44 @@ pub fn compare(
             data::versioned_json(&json!({ "scenario": first.scenario, "overrides": overrides, "locks": locks }))
         }
     })?;
-    let mut counts = Counts::default();
-    runs.iter().for_each(|run| counts.add(run));
-    counts.exit()
+    count(&runs).exit()
 }
 
-fn document(title: Text, runs: &[RunResult]) -> Document {
-    let mut doc = Document::default();
+fn count(runs: &[RunResult]) -> Counts {
+    let mut counts = Counts::default();
+    runs.iter().for_each(|run| counts.add(run));
+    counts
+}
+
+fn document(title: Text, runs: &[RunResult], extent: Extent) -> Document {
+    let mut doc = Document::new(extent);
     doc.title(title);
     doc.gap();
-    doc.table(table(Text::default(), runs));
+    doc.shortenable(
+        Priority::High,
+        |doc| doc.table(verdict_listing(runs)),
+        |doc| doc.table(table(Text::default(), runs)),
+    );
+    doc.gap();
     for run in runs {
-        if let Some(reason) = skip_reason(run).cloned().or_else(|| run.ignored_note()) {
+        let ineffective_faults = run.checked().into_iter().flat_map(|run| &run.report.ineffective_faults);
+        let warnings = ineffective_faults.map(|fault| fault.reason.clone());
+        for reason in skip_reason(run).cloned().into_iter().chain(run.ignored_note()).chain(warnings) {
             doc.paragraph(tr!("{lock}: {reason}", lock = run.lock, reason));
         }
     }
     doc.paragraph(tr!("Each lock was run once with the scenario's faults. To try other faults, use locklab explore."));
+    doc.conclude(count(runs).data_conclusion(runs.len()));
     doc
+}
+
+/// Builds a line for each lock, for a screen that has no room for the table.
+fn verdict_listing(runs: &[RunResult]) -> Table {
+    let mut table = Table::listing();
+    for run in runs {
+        table.row(&run.lock, [run.conclusion()]);
+    }
+    table
 }
 
 /// Builds a table with a column per lock, and rows for the verdict, the violated properties and the metrics.

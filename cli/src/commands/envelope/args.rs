@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::Args;
 use locklab_core::time::Span;
 
-use crate::input::options::{ChartFormat, integer_in, parse_size};
+use crate::input::options::{ChartFormat, ExtentArg, integer_in, parse_size};
 
 /// Options for a parameter sweep.
 #[derive(Debug, Args)]
@@ -62,4 +62,6 @@ pub struct EnvelopeArgs {
     /// Write to this file instead of stdout.
     #[arg(short, long, value_name = "FILE")]
     pub output: Option<PathBuf>,
+    #[command(flatten)]
+    pub verbose: ExtentArg,
 }

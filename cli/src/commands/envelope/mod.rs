@@ -5,8 +5,8 @@ pub use args::EnvelopeArgs;
 
 use locklab_core::api::envelope::{EnvelopeFaults, EnvelopeJob, EnvelopeRequest, SecondAxis};
 use locklab_core::api::{self, Job, RunSpec};
-use locklab_core::explore::envelope::Axis;
 use locklab_core::i18n::Language;
+use locklab_core::search::envelope::Axis;
 use locklab_core::tr;
 
 use crate::error::{CliError, Exit};
@@ -23,7 +23,7 @@ pub fn envelope(args: &EnvelopeArgs, language: Language) -> Result<Exit, CliErro
     let spec = run_spec(&args.file, args.lock.as_ref(), &args.overrides)?;
     let mut job = EnvelopeJob::new(&request(args, spec)?)?;
     executor.run(&mut job, &tr!("points"));
-    analysis::envelope::write(&job.report()?, format, output, language)
+    analysis::envelope::write(&job.report()?, format, args.verbose.extent(), output, language)
 }
 
 fn request(args: &EnvelopeArgs, spec: RunSpec) -> Result<EnvelopeRequest, api::Error> {

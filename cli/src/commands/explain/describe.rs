@@ -2,21 +2,26 @@
 
 use std::path::Path;
 
-use locklab_core::api::review::REFERENCE_LOCK;
 use locklab_core::catalog::{Entry, GuardInfo, Topic};
-use locklab_core::check::Property;
+use locklab_core::checker::Property;
 use locklab_core::compare::FailureMode;
 use locklab_core::explain::{CauseKind, Rule};
-use locklab_core::i18n::{Language, Text, translate_code};
+use locklab_core::i18n::{Language, Text};
 use locklab_core::locks::{self, LockSpec, Preset, PresetOverride};
+use locklab_core::review::REFERENCE_LOCK;
 use locklab_core::scenario::{FaultType, Scenario, library};
-use locklab_core::sim::FaultClass;
+use locklab_core::simulator::FaultClass;
 use locklab_core::tr;
-use locklab_core::view::document::{Document, Tone};
+use locklab_core::view::document::{Document, Priority, Tone};
+use locklab_core::view::translate_code;
 
 use super::markdown;
 use crate::error::CliError;
 use crate::input::{self, lock_file};
+use crate::output::terminal::first_names;
+
+/// The number of lines that a screen shows of code that does not fit.
+const SHORT_CODE_LINES: usize = 24;
 
 pub fn lock(doc: &mut Document, lock: &LockSpec, language: Language) {
     title(doc, &lock.name, &lock.summary);
@@ -24,14 +29,9 @@ pub fn lock(doc: &mut Document, lock: &LockSpec, language: Language) {
         preset_differences(doc, preset);
     }
     markdown::append(doc, lock.explanation.in_language(language));
-    code_section(doc, tr!("Code"), &translate_code(&lock.source, language));
-    if !lock.parameters.is_empty() {
-        doc.heading(tr!("Parameters"));
-    }
-    for parameter in &lock.parameters {
-        let (summary, range) = (&parameter.summary, parameter.range.describe());
-        bullet(doc, &parameter.name, &tr!("{summary} ({range})", summary, range));
-    }
+    doc.if_room(Priority::High, |doc| code_section(doc, tr!("Code"), &translate_code(&lock.source, language)));
+    let names = Text::list(lock.parameters.iter().map(|parameter| &parameter.name));
+    doc.shortenable(Priority::High, |doc| short_list(doc, tr!("Parameters"), names), |doc| parameters(doc, lock));
     related_scenarios(doc, |scenario| scenario.expectations.iter().any(|expected| expected.lock == lock.name));
 }
 
@@ -108,7 +108,7 @@ pub fn built_in_scenario(doc: &mut Document, built_in: &library::BuiltIn) -> Res
     let scenario = built_in.scenario();
     title(doc, built_in.name, &scenario.title);
     doc.paragraph(&scenario.question);
-    code_section(doc, tr!("Source"), built_in.text);
+    long_code_section(doc, tr!("Source"), built_in.text);
     code_section(doc, tr!("Run it"), &format!("locklab run {}", built_in.name));
     Ok(())
 }
@@ -119,7 +119,7 @@ pub fn custom_scenario(doc: &mut Document, path: &str) -> Result<(), CliError> {
     title(doc, &scenario.name, &scenario.title);
     doc.paragraph(&scenario.question);
     if let Some(definition) = &scenario.lock.definition {
-        code_section(doc, tr!("Lock definition: {name}", name = &*scenario.lock.kind), definition);
+        long_code_section(doc, tr!("Lock definition: {name}", name = &*scenario.lock.kind), definition);
     }
     next_steps(doc, path);
     Ok(())
@@ -129,7 +129,7 @@ pub fn custom_scenario(doc: &mut Document, path: &str) -> Result<(), CliError> {
 pub fn custom_lock(doc: &mut Document, path: &str) -> Result<(), CliError> {
     let lock = lock_file::read(path)?;
     title(doc, &lock.name, &lock.summary);
-    code_section(doc, tr!("Code"), &lock.source);
+    doc.if_room(Priority::High, |doc| code_section(doc, tr!("Code"), &lock.source));
     let loaded = lock_file::trial_scenario(&lock);
     if let Some(run) = loaded.run(&lock, loaded.choices(None))?.checked() {
         doc.heading(tr!("Timeline with one client and no faults"));
@@ -162,15 +162,36 @@ fn preset_differences(doc: &mut Document, preset: &Preset) {
     }
 }
 
+fn parameters(doc: &mut Document, lock: &LockSpec) {
+    if !lock.parameters.is_empty() {
+        doc.heading(tr!("Parameters"));
+    }
+    for parameter in &lock.parameters {
+        let details = tr!("{summary} ({range})", summary = parameter.summary, range = parameter.range.describe());
+        bullet(doc, &parameter.name, &details);
+    }
+}
+
+fn short_list(doc: &mut Document, label: Text, names: Text) {
+    doc.gap();
+    doc.field(label, names);
+}
+
 fn related_scenarios(doc: &mut Document, is_related: impl Fn(&Scenario) -> bool) {
     let scenarios = library::all().iter().map(library::BuiltIn::scenario);
     let related: Vec<Scenario> = scenarios.filter(is_related).collect();
-    if !related.is_empty() {
-        doc.heading(tr!("Related scenarios (locklab run NAME)"));
+    if related.is_empty() {
+        return;
     }
-    for scenario in related {
-        bullet(doc, &scenario.name, &scenario.title);
-    }
+    let names = first_names(related.iter().map(|scenario| &*scenario.name));
+    doc.shortenable(
+        Priority::Low,
+        |doc| short_list(doc, tr!("Scenarios"), names),
+        |doc| {
+            doc.heading(tr!("Related scenarios (locklab run NAME)"));
+            related.iter().for_each(|scenario| bullet(doc, &scenario.name, &scenario.title));
+        },
+    );
 }
 
 fn next_steps(doc: &mut Document, args: &str) {
@@ -186,6 +207,16 @@ fn title(doc: &mut Document, name: &str, summary: &Text) {
 fn code_section(doc: &mut Document, heading: Text, code: &str) {
     doc.heading(heading);
     doc.code(code);
+}
+
+/// Adds code, or only its start on a screen that has no room for all of it.
+fn long_code_section(doc: &mut Document, heading: Text, code: &str) {
+    let start: Vec<&str> = code.lines().take(SHORT_CODE_LINES).chain(["..."]).collect();
+    doc.shortenable(
+        Priority::High,
+        |doc| code_section(doc, heading.clone(), &start.join("\n")),
+        |doc| code_section(doc, heading.clone(), code),
+    );
 }
 
 fn bullet(doc: &mut Document, term: &str, details: &Text) {

@@ -2,13 +2,22 @@
 
 use std::mem::take;
 
-use locklab_core::view::document::{Document, Inline, Tone};
+use locklab_core::view::document::{Document, Inline, Priority, Tone};
 use pulldown_cmark::{Event, Parser, Tag, TagEnd};
 use unicode_width::UnicodeWidthChar;
 
 /// Appends headings, paragraphs, lists and code. Emphasis becomes strong, and links keep only their text.
+///
+/// A screen gets the first section, and as many of the following ones as fit.
 pub fn append(doc: &mut Document, markdown: &str) {
-    append_blocks(doc, &mut Parser::new(markdown), false);
+    let events = Parser::new(markdown).into_offset_iter();
+    let headings = events.filter(|(event, _)| matches!(event, Event::Start(Tag::Heading { .. })));
+    let ends: Vec<usize> = headings.map(|(_, range)| range.start).skip(1).chain([markdown.len()]).collect();
+    append_blocks(doc, &mut Parser::new(&markdown[..ends[0]]), false);
+    for section in ends.windows(2) {
+        let section = &markdown[section[0]..section[1]];
+        doc.if_room(Priority::High, |doc| append_blocks(doc, &mut Parser::new(section), false));
+    }
 }
 
 /// Consumes events up to the end of the enclosing list or list item.

@@ -7,18 +7,19 @@ use std::path::Path;
 
 use clap::Args;
 use locklab_core::catalog::{self, GuardInfo, Topic};
-use locklab_core::check::Property;
+use locklab_core::checker::Property;
 use locklab_core::compare::FailureMode;
 use locklab_core::explain::{CauseKind, Rule};
 use locklab_core::i18n::{Language, did_you_mean};
 use locklab_core::locks::{self, LockSpec};
 use locklab_core::scenario::{FaultType, library};
-use locklab_core::sim::FaultClass;
+use locklab_core::simulator::FaultClass;
 use locklab_core::tr;
 use locklab_core::view::document::Document;
 
 use crate::error::{CliError, Exit};
 use crate::input::lock_file;
+use crate::input::options::ExtentArg;
 use crate::output::terminal;
 
 /// Arguments of `locklab explain`.
@@ -26,11 +27,13 @@ use crate::output::terminal;
 pub struct ExplainArgs {
     /// A name from `locklab list`, a lock definition (.lock) or a scenario file (.toml).
     name: String,
+    #[command(flatten)]
+    verbose: ExtentArg,
 }
 
 /// Looks up the name and prints its description.
 pub fn explain(args: &ExplainArgs, language: Language) -> Result<Exit, CliError> {
-    let mut doc = Document::default();
+    let mut doc = Document::new(args.verbose.extent());
     describe_name(&mut doc, &args.name, language)?;
     terminal::print(&doc, language)
 }

@@ -6,7 +6,7 @@ use clap::Args;
 use locklab_core::api::Shard;
 use locklab_core::time::Span;
 
-use crate::input::options::{PlainFormat, integer_in, parse_shard, parse_size};
+use crate::input::options::{ExtentArg, PlainFormat, integer_in, parse_shard, parse_size};
 
 /// Options for a search.
 #[derive(Debug, Args)]
@@ -32,18 +32,11 @@ pub struct ExploreArgs {
     /// A property to check (repeatable) [default: all].
     #[arg(long = "property", value_name = "NAME")]
     pub properties: Vec<String>,
-    /// Sample N random runs instead of searching exhaustively, and shrink any counterexample.
-    #[arg(long, allow_hyphen_values = true, value_name = "N", value_parser = integer_in::<u64>(1..=1_000_000_000))]
-    pub random_runs: Option<u64>,
-    /// Random seed for --random-runs.
-    #[arg(long, allow_hyphen_values = true, value_name = "N", default_value_t = 1, requires = "random_runs")]
-    pub seed: u64,
     /// Time limit per lock.
     #[arg(long, allow_hyphen_values = true, value_name = "TIME", default_value = "60s")]
     pub timeout: Span,
     /// Memory limit, such as 500MB or 2GB.
     #[arg(long, allow_hyphen_values = true, value_name = "SIZE", default_value = "1GB", value_parser = parse_size)]
-    #[arg(conflicts_with = "random_runs")]
     pub memory: usize,
     /// Number of threads; does not affect the result [default: one per CPU].
     #[arg(long, allow_hyphen_values = true, value_name = "N", value_parser = integer_in::<u16>(1..=1_024))]
@@ -53,8 +46,7 @@ pub struct ExploreArgs {
     #[arg(value_parser = integer_in::<u64>(1..=1_000_000_000))]
     pub split_after: u64,
     /// Run only shard I of N; combine the results with `locklab merge`.
-    #[arg(long, allow_hyphen_values = true, value_name = "I/N")]
-    #[arg(value_parser = parse_shard, conflicts_with = "random_runs")]
+    #[arg(long, allow_hyphen_values = true, value_name = "I/N", value_parser = parse_shard)]
     pub shard: Option<Shard>,
     /// Output format [default: from the extension of -o, or text].
     #[arg(long, value_enum)]
@@ -62,4 +54,6 @@ pub struct ExploreArgs {
     /// Write to this file instead of stdout.
     #[arg(short, long, value_name = "FILE")]
     pub output: Option<PathBuf>,
+    #[command(flatten)]
+    pub verbose: ExtentArg,
 }

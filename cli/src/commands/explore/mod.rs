@@ -3,8 +3,6 @@
 mod args;
 pub use args::ExploreArgs;
 
-mod swarm;
-
 use std::io::IsTerminal;
 use std::time::{Duration, Instant};
 
@@ -30,13 +28,10 @@ pub fn explore(args: &ExploreArgs, language: Language) -> Result<Exit, CliError>
     let executor = Executor::new(args.threads, Interrupt::install(), language).with_limits(args.timeout, args.memory);
     let requests = requests(args, language)?;
     let output = Output::create(args.output.as_deref())?;
-    if let Some(runs) = args.random_runs {
-        return swarm::run(&requests, runs, args.seed, &executor, format, output, language);
-    }
     if let Some(shard) = args.shard {
         return write_shard(requests, shard, &executor, output);
     }
-    let mut reporter = SearchReporter::new(format, output, language);
+    let mut reporter = SearchReporter::new(format, args.verbose.extent(), output, language);
     for request in &requests {
         let start = Instant::now();
         let report = search(request, Shard::WHOLE, &executor)?.report()?;

@@ -4,6 +4,8 @@ use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
 
+use crate::input::options::ExtentArg;
+
 /// Options for merging shards.
 #[derive(Debug, Args)]
 pub struct MergeArgs {
@@ -16,6 +18,8 @@ pub struct MergeArgs {
     /// Write to this file instead of stdout.
     #[arg(short, long, value_name = "FILE")]
     pub output: Option<PathBuf>,
+    #[command(flatten)]
+    pub verbose: ExtentArg,
 }
 
 /// The output format of a merged report.
@@ -23,8 +27,6 @@ pub struct MergeArgs {
 pub enum MergeFormat {
     Text,
     Json,
-    /// Only for risk.
-    Svg,
     /// Only for compare.
     Html,
     /// Only for compare.

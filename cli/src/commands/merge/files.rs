@@ -11,7 +11,7 @@ use crate::error::CliError;
 use crate::input;
 use crate::jobs::shard_file::{FORMAT_VERSION, JobKind, ShardFile, ShardResult};
 
-/// Large enough for a risk shard, which embeds its model and pause log.
+/// Far more than any shard needs.
 const MAX_FILE_BYTES: u64 = 256 << 20;
 
 /// A shard file with only its header parsed.

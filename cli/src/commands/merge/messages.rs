@@ -27,7 +27,7 @@ pub fn index_out_of_range(path: &str) -> CliError {
 
 fn not_a_shard(path: &str, reason: Text) -> CliError {
     CliError::input(tr!("{path} is not a valid shard file: {reason}", path, reason))
-        .hint(tr!("explore, risk and compare write shard files with --shard I/N -o FILE"))
+        .hint(tr!("explore and compare write shard files with --shard I/N -o FILE"))
 }
 
 pub fn checksum_mismatch(path: &str) -> CliError {
@@ -65,4 +65,10 @@ pub fn missing_shards(indices: &[u32], count: u32) -> CliError {
     let names: Vec<String> = indices.iter().map(|index| format!("{index}/{count}")).collect();
     CliError::input(tr!("missing shards: {names}", names = Text::list(&names)))
         .hint(tr!("run the same command with --shard {first}", first = names[0]))
+}
+
+pub fn stopped_too_early(index: u32, count: u32) -> CliError {
+    let shard = format!("{index}/{count}");
+    CliError::input(tr!("shard {shard} was stopped before it reached its own part of the search", shard))
+        .hint(tr!("run it again with --shard {shard}, and a higher --timeout if that stopped it", shard))
 }

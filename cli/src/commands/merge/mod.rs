@@ -1,4 +1,4 @@
-//! `locklab merge`: combines the shard files of `explore`, `risk` or `compare`.
+//! `locklab merge`: combines the shard files of `explore` or `compare`.
 
 mod args;
 pub use args::MergeArgs;
@@ -9,13 +9,12 @@ mod messages;
 use clap::ValueEnum;
 use locklab_core::api::compare::{CompareJob, CompareRequest, CompareShard};
 use locklab_core::api::explore::{ExploreJob, ExploreRequest, ExploreShard};
-use locklab_core::api::risk::{RiskJob, RiskReport, RiskRequest, RiskShard};
 use locklab_core::i18n::Language;
 
 use crate::error::{CliError, Exit};
 use crate::jobs::shard_file::{JobKind, ShardFile};
 use crate::output::analysis::explore::SearchReporter;
-use crate::output::{Output, analysis, compare, format};
+use crate::output::{Output, compare, format};
 use files::{RawShard, parse_shards};
 
 /// Writes the report that the unsharded command would have written.
@@ -26,19 +25,18 @@ pub fn merge(args: &MergeArgs, language: Language) -> Result<Exit, CliError> {
         return Err(messages::different_commands(first, other));
     }
     let output = || Output::create(args.output.as_deref());
+    let extent = args.verbose.extent();
     match first.header.kind {
-        JobKind::Explore => {
-            merge_searches(&parse_shards(&files)?, SearchReporter::new(report_format(args)?, output()?, language))
-        }
-        JobKind::Risk => {
-            analysis::risk::write(&merge_risk(&parse_shards(&files)?)?, report_format(args)?, output()?, language)
-        }
+        JobKind::Explore => merge_searches(
+            &parse_shards(&files)?,
+            SearchReporter::new(report_format(args)?, extent, output()?, language),
+        ),
         JobKind::Compare => {
             let shards: Vec<ShardFile<CompareRequest, CompareShard>> = parse_shards(&files)?;
             let request = &shards[0].request;
             let results: Vec<_> = shards.iter().map(|file| &file.result).collect();
             let report = CompareJob::new(request)?.merge(&results)?;
-            compare::write(request, &report, report_format(args)?, output()?, language)
+            compare::write(request, &report, report_format(args)?, extent, output()?, language)
         }
     }
 }
@@ -51,16 +49,11 @@ fn merge_searches(
         let mut results = Vec::new();
         for file in shards {
             let result = file.result.get(index).filter(|result| result.is_mergeable());
-            results.push(result.ok_or_else(|| messages::missing_shards(&[file.shard], file.shard_count))?);
+            results.push(result.ok_or_else(|| messages::stopped_too_early(file.shard, file.shard_count))?);
         }
         reporter.add(ExploreJob::new(request)?.merge(&results)?, &request.spec.scenario)?;
     }
     reporter.finish()
-}
-
-fn merge_risk(shards: &[ShardFile<RiskRequest, RiskShard>]) -> Result<RiskReport, CliError> {
-    let results: Vec<_> = shards.iter().map(|file| &file.result).collect();
-    Ok(RiskJob::new(&shards[0].request)?.merge(&results)?)
 }
 
 /// Selects one of the sharded command's formats from `--format` or the output file's extension.

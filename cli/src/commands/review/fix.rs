@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use locklab_core::api::review::ReviewReport;
 use locklab_core::i18n::{Language, Text};
+use locklab_core::review::ReviewReport;
 use locklab_core::tr;
 
 use super::ReviewArgs;

@@ -5,10 +5,11 @@ pub use args::ReviewArgs;
 mod fix;
 mod junit;
 
-use locklab_core::api::review::{Deployment, ReviewJob, ReviewReport, ReviewRequest, ReviewVerdict, Subject};
 use locklab_core::api::{self, Job};
 use locklab_core::i18n::Language;
+use locklab_core::review::{Deployment, ReviewJob, ReviewReport, ReviewRequest, ReviewVerdict, Subject};
 use locklab_core::tr;
+use locklab_core::view::document::Extent;
 
 use self::args::{ReviewFormat, Topology};
 use crate::error::{CliError, Exit};
@@ -29,9 +30,10 @@ pub fn review(args: &ReviewArgs, language: Language) -> Result<Exit, CliError> {
     let outputs = format::resolve_all(args.format, &args.output, fix_file.is_none())?;
 
     let report = execute(args, &request, language)?;
+    let extent = Extent::from_verbose(args.verbose || !args.only.is_empty());
     for (path, format) in outputs {
         Output::create(path)?.finish(&match format {
-            ReviewFormat::Text => terminal::render(&report.document(args.verbose || !args.only.is_empty()), language),
+            ReviewFormat::Text => terminal::render(&report.document(extent), language),
             ReviewFormat::Md => report.markdown(language),
             ReviewFormat::Html => report.html(language),
             ReviewFormat::Junit => junit::render(&report, language),

@@ -29,7 +29,7 @@ pub struct RunArgs {
     pub live: LiveArgs,
     /// Run real code in place of the scenario's lock: the shell command that starts your adapter (see locklab init).
     #[arg(long, value_name = "COMMAND", group = "live_run")]
-    #[arg(conflicts_with_all = ["locks", "redis", "postgres", "cacert", "cert", "open"])]
+    #[arg(conflicts_with_all = ["locks", "redis", "cacert", "cert", "open"])]
     pub exec: Option<String>,
     /// The number of independent Redis nodes for --exec [default: from the scenario].
     #[arg(long, allow_hyphen_values = true, value_name = "N", requires = "exec", value_parser = integer_in::<u8>(1..=15))]

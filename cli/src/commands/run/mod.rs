@@ -82,6 +82,7 @@ fn load_cases(args: &RunArgs) -> Result<(Vec<Case>, Batch), CliError> {
     let batch = Batch {
         scenarios,
         runs: locks.clone().count() * args.runs as usize,
+        is_selection: !args.locks.is_empty() || args.runs > 1,
         scenario_width: cases.iter().map(|case| case.loaded.scenario.name.width()).max().unwrap_or(0),
         lock_width: locks.map(|lock| lock.name.width()).max().unwrap_or(0),
     };

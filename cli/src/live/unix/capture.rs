@@ -8,7 +8,7 @@ use locklab_core::time::Span;
 use locklab_core::tr;
 use locklab_live::{CaptureEnd, Sink};
 
-use super::external::external_servers;
+use super::external::external_redis;
 use crate::error::CliError;
 use crate::input::external::ExternalArgs;
 use crate::jobs::interrupt::Interrupt;
@@ -25,7 +25,7 @@ pub fn capture(
         return Err(CliError::input(tr!("an audit reads one deployment, but --redis was given more than once"))
             .hint(tr!("for a quorum lock, audit one of its nodes")));
     }
-    let redis = external_servers(args, None)?.redis.expect("clap requires a source");
+    let redis = external_redis(args)?.expect("clap requires a source");
     let duration = Span::from_millis(limits.0.as_millis() as u64);
     note(
         &tr!(
@@ -35,7 +35,7 @@ pub fn capture(
         language,
     );
     let interrupt = Interrupt::install();
-    let reason = match locklab_live::capture(&redis.endpoint, limits, &|| interrupt.is_requested(), sink)? {
+    let reason = match locklab_live::capture(&redis, limits, &|| interrupt.is_requested(), sink)? {
         CaptureEnd::Done => return Ok(None),
         CaptureEnd::Failed(error) => return Ok(Some(error.into())),
         CaptureEnd::TooLarge => tr!("the capture ended early, at the limit of --max-mb"),

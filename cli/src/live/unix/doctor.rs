@@ -1,11 +1,13 @@
 //! `locklab doctor`: checks which servers are installed for live runs, or inspects external Redis deployments.
 
+use std::collections::BTreeSet;
+
 use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
 use locklab_core::view::document::{Document, Inline, Tone};
 use locklab_live::{Capabilities, Diagnosis, LiveError, LiveErrorKind, Risk, probe};
 
-use super::external::external_servers;
+use super::external::external_redis;
 use crate::error::{CliError, Exit};
 use crate::input::external::ExternalArgs;
 use crate::output::terminal;
@@ -13,11 +15,39 @@ use crate::output::terminal;
 /// Prints the report. Missing servers and risks are not errors, but an unreachable deployment is.
 pub fn doctor(args: &ExternalArgs, language: Language) -> Result<Exit, CliError> {
     let mut doc = Document::default();
-    match external_servers(args, None)?.redis {
-        Some(redis) => redis.endpoint.diagnose()?.iter().for_each(|diagnosis| deployment(&mut doc, diagnosis)),
+    match external_redis(args)? {
+        Some(redis) => deployments(&mut doc, &redis.diagnose()?),
         None => installed_servers(&mut doc),
     }
     terminal::print(&doc, language)
+}
+
+/// Adds each deployment. The nodes of a Redlock are usually alike, so one that repeats an earlier one gets a line.
+fn deployments(doc: &mut Document, diagnoses: &[Diagnosis]) {
+    for (index, diagnosis) in diagnoses.iter().enumerate() {
+        match diagnoses[..index].iter().find(|earlier| is_alike(earlier, diagnosis)) {
+            Some(first) => {
+                doc.paragraph(tr!("{server}: the same as {first}", server = diagnosis.server, first = first.server))
+            }
+            None => {
+                deployment(doc, diagnosis);
+                doc.gap();
+            }
+        }
+    }
+    let count = |risks: fn(&Diagnosis) -> &Vec<Risk>| {
+        diagnoses.iter().flat_map(risks).map(|risk| &risk.scenario).collect::<BTreeSet<_>>().len() as u64
+    };
+    let found = tr!("{n} risk found" | "{n} risks found", n = count(|diagnosis| &diagnosis.risks));
+    doc.conclude(Tone::Warning.text(match count(|diagnosis| &diagnosis.unchecked) {
+        0 => found,
+        unchecked => tr!("{found}, and {unchecked} could not be checked", found, unchecked),
+    }));
+}
+
+/// Returns whether two deployments have the same settings, from which the same risks follow.
+fn is_alike(first: &Diagnosis, second: &Diagnosis) -> bool {
+    first.facts == second.facts && first.risks == second.risks && first.unchecked == second.unchecked
 }
 
 fn deployment(doc: &mut Document, diagnosis: &Diagnosis) {
@@ -52,6 +82,12 @@ fn risks(doc: &mut Document, risks: &[Risk]) {
 /// Adds the status of each server, with an install command for missing ones.
 fn installed_servers(doc: &mut Document) {
     let Capabilities { redis, virtual_clock, etcd, zookeeper, postgresql, pgbouncer } = probe();
+
+    doc.conclude(match (&redis, &virtual_clock) {
+        (Ok(_), Ok(())) => Tone::Success.text(tr!("Ready for simulated runs and for live runs with Redis")),
+        (Ok(_), Err(_)) => Tone::Warning.text(tr!("Ready for simulated runs, and for live runs with --clock wall")),
+        (Err(_), _) => Tone::Warning.text(tr!("Ready for simulated runs. Live runs with Redis need redis-server")),
+    });
 
     doc.heading(tr!("Simulation"));
     status(doc, "locklab run", Ok(tr!("no server required")), None);

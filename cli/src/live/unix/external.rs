@@ -3,13 +3,13 @@
 use std::env;
 
 use locklab_core::tr;
-use locklab_live::{External, ExternalRedis, ExternalServers, PostgresEndpoint, RedisOptions, TlsOptions};
+use locklab_live::{ExternalRedis, RedisOptions, TlsOptions};
 
 use crate::error::CliError;
 use crate::input::external::ExternalArgs;
 
 /// Parses the URLs and reads the TLS files, without connecting.
-pub fn external_servers(args: &ExternalArgs, postgres: Option<&str>) -> Result<ExternalServers, CliError> {
+pub fn external_redis(args: &ExternalArgs) -> Result<Option<ExternalRedis>, CliError> {
     let ExternalArgs { redis, sentinel_master, cacert, cert, key, insecure } = args;
     let password = |variable| env::var(variable).ok().filter(|password| !password.is_empty());
     let options = RedisOptions {
@@ -19,12 +19,11 @@ pub fn external_servers(args: &ExternalArgs, postgres: Option<&str>) -> Result<E
         tls: TlsOptions { cacert: cacert.clone(), cert: cert.clone(), key: key.clone(), insecure: *insecure },
     };
     let redis = (!redis.is_empty()).then(|| ExternalRedis::parse(redis, &options)).transpose()?;
-    let postgres = postgres.map(|url| PostgresEndpoint::parse(url, &options.tls)).transpose()?;
-    let uses_tls = redis.iter().any(ExternalRedis::uses_tls) || postgres.iter().any(PostgresEndpoint::uses_tls);
+    let uses_tls = redis.iter().any(ExternalRedis::uses_tls);
     // Do not send a password in plain text if the user expects TLS.
     if options.tls != TlsOptions::default() && !uses_tls {
         return Err(CliError::input(tr!("TLS options were given, but no URL uses TLS"))
-            .hint(tr!("use rediss:// for Redis, or ?sslmode=verify-full for PostgreSQL")));
+            .hint(tr!("use rediss:// instead of redis://")));
     }
-    Ok(ExternalServers { redis: redis.map(External::new), postgres: postgres.map(External::new) })
+    Ok(redis)
 }

@@ -10,19 +10,19 @@ mod external;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use locklab_core::api::review::Program;
 use locklab_core::api::{LoadedScenario, PreparedRun, RunResult, Timing};
 use locklab_core::history::History;
 use locklab_core::i18n::Text;
 use locklab_core::locks::LockSpec;
 use locklab_core::replay::ChoiceSpec;
+use locklab_core::review::Program;
 use locklab_core::scenario::Topology;
 use locklab_core::time::Span;
 use locklab_core::tr;
 pub use locklab_live::run_helper_process;
-use locklab_live::{Adapter, Clock, LiveError, LiveErrorKind, LiveOptions, LiveRequest, LiveRun};
+use locklab_live::{Adapter, Clock, External, LiveError, LiveErrorKind, LiveOptions, LiveRequest, LiveRun};
 
-use self::external::external_servers;
+use self::external::external_redis;
 use crate::error::CliError;
 use crate::input::options::{ClockKind, LiveArgs};
 
@@ -38,14 +38,14 @@ pub enum LiveRunner {
 impl LiveRunner {
     /// Selects the servers and the clock. Fails on an invalid URL or on conflicting clock options.
     pub fn new(args: &LiveArgs) -> Result<LiveRunner, CliError> {
-        let external = external_servers(&args.external, args.postgres.as_deref())?;
-        let needs_wall_clock = external.any() || args.time_scale.is_some();
+        let external = external_redis(&args.external)?.map(External::new);
+        let needs_wall_clock = external.is_some() || args.time_scale.is_some();
         let clock = match (args.clock, needs_wall_clock) {
             (None, false) => None,
             (Some(ClockKind::Wall), _) | (None, true) => Some(Clock::Wall { scale: args.time_scale.unwrap_or(1) }),
             (Some(ClockKind::Virtual), false) => Some(Clock::Virtual),
             (Some(ClockKind::Virtual), true) => {
-                return Err(CliError::input(tr!("--redis, --postgres and --time-scale require the wall clock"))
+                return Err(CliError::input(tr!("--redis and --time-scale require the wall clock"))
                     .hint(tr!("remove --clock virtual")));
             }
         };

@@ -2,11 +2,11 @@
 
 use locklab_core::api::explore::{ExploreReport, SearchVerdict};
 use locklab_core::api::{ScenarioSource, Verdicts, subject};
-use locklab_core::check::Property;
-use locklab_core::explore::Bound;
+use locklab_core::checker::Property;
 use locklab_core::i18n::{Language, Text};
+use locklab_core::search::Bound;
 use locklab_core::tr;
-use locklab_core::view::document::{Document, Tone};
+use locklab_core::view::document::{Document, Extent, Inline, Tone};
 use serde_json::json;
 
 use super::{group_by_key, reproduction};
@@ -14,47 +14,69 @@ use crate::error::{CliError, Exit};
 use crate::input::options::PlainFormat;
 use crate::output::{Output, data, terminal};
 
-/// Writes one report per lock. Text is written as each search finishes, and JSON at the end.
+/// Writes the reports of the searches of one scenario, one for each lock.
 pub struct SearchReporter {
     format: PlainFormat,
+    extent: Extent,
     output: Output,
     language: Language,
     reports: Vec<ExploreReport>,
+    /// On a screen, the document of the worst report so far. Full reports are written as each search finishes.
+    held: Document,
 }
 
 impl SearchReporter {
     /// Creates an empty reporter.
-    pub fn new(format: PlainFormat, output: Output, language: Language) -> SearchReporter {
-        SearchReporter { format, output, language, reports: Vec::new() }
+    pub fn new(format: PlainFormat, extent: Extent, output: Output, language: Language) -> SearchReporter {
+        SearchReporter { format, extent, output, language, reports: Vec::new(), held: Document::default() }
     }
 
     /// Adds the report of a search of `source`.
     pub fn add(&mut self, report: ExploreReport, source: &ScenarioSource) -> Result<(), CliError> {
         if self.format == PlainFormat::Text {
-            let separator = if self.reports.is_empty() { "" } else { "\n" };
-            self.output
-                .write(&format!("{separator}{}", terminal::render(&document(&report, source)?, self.language)))?;
+            let doc = document(&report, source, self.extent)?;
+            if self.extent == Extent::Full {
+                let separator = if self.reports.is_empty() { "" } else { "\n" };
+                self.output.write(&format!("{separator}{}", terminal::render(&doc, self.language)))?;
+            } else if self.reports.iter().all(|earlier| report.run_verdict < earlier.run_verdict) {
+                self.held = doc;
+            }
         }
         self.reports.push(report);
         Ok(())
     }
 
     /// Completes the output. The command succeeds only if the properties hold for every lock.
-    pub fn finish(self) -> Result<Exit, CliError> {
-        let by_lock = terminal::render(&compare_locks(&self.reports), self.language);
+    pub fn finish(mut self) -> Result<Exit, CliError> {
+        write_locks(&mut self.held, &self.reports);
+        let rest = terminal::render(&self.held, self.language);
         self.output.finish(&match self.format {
             PlainFormat::Json => data::versioned_json(&json!({ "searches": self.reports })),
-            PlainFormat::Text if by_lock.is_empty() => by_lock,
-            PlainFormat::Text => format!("\n{by_lock}"),
+            PlainFormat::Text if self.extent == Extent::Full && !rest.is_empty() => format!("\n{rest}"),
+            PlainFormat::Text => rest,
         })?;
         let verdicts_hold = self.reports.iter().all(|report| report.verdict == SearchVerdict::Holds);
         Ok(Exit::success_if(verdicts_hold && !self.reports.is_empty()))
     }
 }
 
-fn document(report: &ExploreReport, source: &ScenarioSource) -> Result<Document, CliError> {
-    let mut doc = Document::default();
-    doc.title(Tone::from(report.run_verdict).text(report.headline()));
+fn headline(report: &ExploreReport) -> Inline {
+    Tone::from(report.run_verdict).text(report.headline())
+}
+
+/// Returns the headline, and says if worse violations may lie beyond the point at which the search stopped.
+fn conclusion(report: &ExploreReport) -> Inline {
+    match report.stopped {
+        Some(reason) if report.verdict == SearchVerdict::Violated => {
+            headline(report) + Tone::Warning.text(tr!(" (incomplete: {reason})", reason = reason.description()))
+        }
+        _ => headline(report),
+    }
+}
+
+fn document(report: &ExploreReport, source: &ScenarioSource, extent: Extent) -> Result<Document, CliError> {
+    let mut doc = Document::new(extent);
+    doc.title(headline(report));
     doc.line(subject(&report.title, &report.scenario, &report.lock));
     doc.paragraph(report.extent());
     if report.bounds.contains(&Bound::NoFaults) {
@@ -70,18 +92,33 @@ fn document(report: &ExploreReport, source: &ScenarioSource) -> Result<Document,
         untested: report.properties_with(SearchVerdict::NotTested),
         coverage: &report.coverage,
     };
-    verdicts.write(&mut doc, false);
+    verdicts.write(&mut doc);
     if let Some((property, counterexample)) = report.counterexamples().next() {
-        let (heading, name) = (report.counterexample_heading(), property.violation());
-        doc.section(tr!("{heading}: {name}", heading, name), |doc| doc.paragraph(counterexample.summary()));
+        let heading = tr!("{heading}: {name}", heading = report.counterexample_heading(), name = property.violation());
+        doc.section(heading, |doc| {
+            doc.paragraph(counterexample.summary());
+            if !doc.is_full() {
+                reproduction(doc, counterexample);
+            }
+        });
+        doc.gap();
         if let Some(run) = counterexample.replay(source)?.checked() {
-            doc.append(run.cause_and_timeline());
+            run.write_cause_and_timeline(&mut doc);
         }
+        doc.in_full(|doc| {
+            doc.section(tr!("Counterexample for each violation"), |doc| counterexamples(doc, report));
+            write_bounds(doc, report);
+        });
+    } else {
+        write_bounds(&mut doc, report);
     }
-    doc.section(tr!("Counterexample for each violation"), |doc| counterexamples(doc, report));
+    doc.conclude(conclusion(report));
+    Ok(doc)
+}
+
+fn write_bounds(doc: &mut Document, report: &ExploreReport) {
     let heading = tr!("Search bounds (the verdicts cover only these runs)");
     doc.section(heading, |doc| doc.bullets(report.bounds.iter().map(Bound::description)));
-    Ok(doc)
 }
 
 fn counterexamples(doc: &mut Document, report: &ExploreReport) {
@@ -98,12 +135,23 @@ fn counterexamples(doc: &mut Document, report: &ExploreReport) {
     }
 }
 
+/// Lists the result of each of several locks, and concludes with the worst.
+fn write_locks(doc: &mut Document, reports: &[ExploreReport]) {
+    let Some(worst) = reports.iter().min_by_key(|report| report.run_verdict).filter(|_| reports.len() > 1) else {
+        return;
+    };
+    let result = |report: &ExploreReport| Inline::from(tr!("{lock}: ", lock = report.lock)) + conclusion(report);
+    doc.in_full(|doc| compare_locks(doc, reports));
+    doc.section(tr!("Other locks"), |doc| {
+        for report in reports.iter().filter(|report| report.lock != worst.lock) {
+            doc.paragraph(result(report));
+        }
+    });
+    doc.conclude(result(worst));
+}
+
 /// Lists the violations that all locks share and those that are specific to one lock.
-fn compare_locks(reports: &[ExploreReport]) -> Document {
-    let mut doc = Document::default();
-    if reports.len() < 2 {
-        return doc;
-    }
+fn compare_locks(doc: &mut Document, reports: &[ExploreReport]) {
     let count =
         |property, verdict| reports.iter().filter(|report| report.properties_with(verdict).contains(&property)).count();
     // A lock with an unknown verdict might have the violation too.
@@ -123,5 +171,4 @@ fn compare_locks(reports: &[ExploreReport]) -> Document {
             doc.paragraph(tr!("{locks}: {names}", locks, names));
         }
     });
-    doc
 }

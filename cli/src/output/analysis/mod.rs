@@ -1,9 +1,7 @@
-//! Renders the reports of `explore`, `envelope`, `risk` and `shrink`.
+//! Renders the reports of `explore` and `envelope`.
 
 pub mod envelope;
 pub mod explore;
-pub mod risk;
-pub mod shrink;
 
 use locklab_core::api::CounterexampleReport;
 use locklab_core::view::document::Document;

@@ -1,12 +1,11 @@
 //! A comparison as a document: a table with a row per failure mode and a column per mechanism, then its cells.
 
-use locklab_core::api;
 use locklab_core::api::compare::{CompareCell, CompareReport, CompareRequest, CompareRow};
-use locklab_core::check::Amount;
+use locklab_core::checker::Amount;
 use locklab_core::compare::{CellVerdict, Timing, counter_note, workload_note};
-use locklab_core::i18n::Language;
-use locklab_core::tr;
-use locklab_core::view::document::{Document, Inline, Table, Tone};
+use locklab_core::i18n::{Language, Text};
+use locklab_core::view::document::{Document, Extent, Inline, Priority, Table, Tone};
+use locklab_core::{api, tr};
 
 use super::messages;
 use crate::error::CliError;
@@ -30,71 +29,116 @@ impl<'a> Comparison<'a> {
         Comparison { report, timing, is_summary: *request == CompareRequest { timing, ..CompareRequest::summary() } }
     }
 
-    /// Returns the table and its notes. `option` is the command-line option that selects a row, to show in the corner.
-    pub fn overview(&self, option: Option<&str>) -> Document {
-        let mut doc = self.warning();
+    /// Adds the table and its notes. `option` is the command-line option that selects a row, to show in the corner.
+    pub fn write_overview(&self, doc: &mut Document, option: Option<&str>) {
+        self.write_warning(doc);
         doc.table(self.table(option));
         doc.paragraph(messages::verdict_note());
-        doc.bullets(self.report.trade_offs().into_iter().chain(self.has_counter().then(counter_note)));
+        let notes = self.report.trade_offs().into_iter().chain(self.has_counter().then(counter_note));
+        doc.if_room(Priority::Low, |doc| doc.bullets(notes));
         doc.paragraph(workload_note(self.timing));
         if !self.is_summary {
-            doc.paragraph(messages::overhead_note());
+            doc.if_room(Priority::Low, |doc| doc.paragraph(messages::overhead_note()));
         }
-        doc
     }
 
     /// Returns the overview and every cell with its explanation.
     pub fn page(&self) -> Document {
         let mut doc = Document::default();
         doc.title(tr!("Lock comparison"));
-        doc.append(self.overview(None));
+        self.write_overview(&mut doc, None);
         self.report.cells().for_each(|(row, cell)| details(&mut doc, row, cell, true));
         doc
     }
 
     /// Returns the overview and, if there are few cells, their details. A single cell is shown with its example run.
-    pub fn screen(&self, language: Language) -> Result<Document, CliError> {
+    pub fn text(&self, extent: Extent, language: Language) -> Result<Document, CliError> {
+        let mut doc = Document::new(extent);
         let cells: Vec<_> = self.report.cells().collect();
         if let [(row, cell)] = cells[..] {
-            let mut doc = self.warning();
+            self.write_warning(&mut doc);
             details(&mut doc, row, cell, false);
-            if let Some(code) = &cell.replay_code {
+            if let Some(code) = &cell.replay_code
+                && let Some(run) = api::run(&replay::load(code, language)?.0)?.checked()
+            {
                 doc.gap();
-                doc.append(api::run(&replay::load(code, language)?.0)?.document(false, ""));
+                run.write_cause_and_timeline(&mut doc);
             }
+            let summary =
+                tr!("{heading}: {name}", heading = messages::cell_heading(row, cell), name = cell.result.summary());
+            doc.conclude(tone(cell).text(summary));
             return Ok(doc);
         }
-        let mut doc = self.overview(Some("--faults"));
+        self.write_overview(&mut doc, Some("--faults"));
         if cells.len() <= MAX_DETAILED_CELLS {
-            cells.into_iter().for_each(|(row, cell)| details(&mut doc, row, cell, false));
+            for (row, cell) in cells {
+                let priority = if cell.result.verdict.is_failure() { Priority::High } else { Priority::Low };
+                doc.if_room(priority, |doc| details(doc, row, cell, false));
+            }
         } else {
-            doc.gap();
             doc.paragraph(tr!("Details of one cell:  locklab compare --lock v4 --faults pause"));
         }
         if self.is_summary {
-            doc.paragraph(tr!("All locks and faults: locklab compare --all"));
+            doc.in_full(|doc| doc.paragraph(tr!("All locks and faults: locklab compare --all")));
         }
+        doc.conclude(self.conclusion());
         Ok(doc)
+    }
+
+    /// Names the mechanisms that fail under the fewest faults.
+    fn conclusion(&self) -> Inline {
+        if let Some(warning) = messages::stopped(self.report) {
+            return Tone::Error.text(warning);
+        }
+        let columns = self.report.rows.iter().zip(self.headings());
+        let tested: Vec<_> = columns.filter(|(row, _)| decided_cells(row) > 0).collect();
+        let Some(fewest) = tested.iter().map(|(row, _)| row.failures()).min() else {
+            return Tone::Warning.text(tr!("Nothing was tested: no fault gave a verdict for any lock"));
+        };
+        let best = tested.iter().filter(|(row, _)| row.failures() == fewest).map(|(row, (name, detail))| {
+            let name =
+                if self.is_summary { format!("{name} {detail}").trim_end().to_owned() } else { row.mechanism.clone() };
+            tr!("{name} ({fewest} of {tested})", name, fewest = fewest as u64, tested = decided_cells(row) as u64)
+        });
+        let best: Vec<Text> = best.collect();
+        let is_tie = best.len() == tested.len();
+        let names = Text::join_clauses(best);
+        let conclusion = match fewest {
+            0 => Tone::Success.text(tr!("No failure under the tested faults: {names}", names)),
+            _ if is_tie => Tone::Error.text(tr!("Every tested lock fails: {names}", names)),
+            _ => Tone::Error.text(tr!("Every tested lock fails under some fault. Fewest failures: {names}", names)),
+        };
+        match (self.report.rows.len() - tested.len()) as u64 {
+            0 => conclusion,
+            count => {
+                conclusion
+                    + Tone::Warning
+                        .text(tr!("; {count} lock has no verdict" | "; {count} locks have no verdict", count))
+            }
+        }
     }
 
     fn has_counter(&self) -> bool {
         self.report.rows.iter().any(|row| row.fencing_counter.is_some())
     }
 
-    /// Starts a document, with a warning if the comparison was stopped early.
-    fn warning(&self) -> Document {
-        let mut doc = Document::default();
+    /// Adds a warning if the comparison was stopped early.
+    fn write_warning(&self, doc: &mut Document) {
         doc.paragraph(Tone::Error.text(messages::stopped(self.report).unwrap_or_default()));
         doc.gap();
-        doc
+    }
+
+    /// Returns the two lines of each column's heading.
+    fn headings(&self) -> Vec<(&str, &str)> {
+        if self.is_summary {
+            return CompareRequest::SUMMARY_LOCKS.map(|(_, label, technique)| (label, technique)).to_vec();
+        }
+        self.report.rows.iter().map(|row| row.mechanism.split_at(row.lock.len())).collect()
     }
 
     fn table(&self, option: Option<&str>) -> Table {
         let rows = &self.report.rows;
-        let headings: Vec<(&str, &str)> = match self.is_summary {
-            true => CompareRequest::SUMMARY_LOCKS.map(|(_, label, technique)| (label, technique)).to_vec(),
-            false => rows.iter().map(|row| row.mechanism.split_at(row.lock.len())).collect(),
-        };
+        let headings = self.headings();
         let mut table = Table::matrix();
         table.header(tr!("Fault"), headings.iter().map(|(name, _)| name));
         table.header(
@@ -123,6 +167,11 @@ impl<'a> Comparison<'a> {
         }
         table
     }
+}
+
+/// Returns the number of faults that were shown to be tolerated or not.
+fn decided_cells(row: &CompareRow) -> usize {
+    row.failures() + row.cells.iter().filter(|cell| cell.result.verdict == CellVerdict::Safe).count()
 }
 
 fn overhead(row: &CompareRow) -> [Inline; 3] {

@@ -7,6 +7,7 @@ mod messages;
 use clap::ValueEnum;
 use locklab_core::api::compare::{CompareReport, CompareRequest};
 use locklab_core::i18n::Language;
+use locklab_core::view::document::{Document, Extent};
 
 use self::document::Comparison;
 use super::{Output, data, terminal};
@@ -33,13 +34,14 @@ pub fn write(
     request: &CompareRequest,
     report: &CompareReport,
     format: CompareFormat,
+    extent: Extent,
     output: Output,
     language: Language,
 ) -> Result<Exit, CliError> {
     let comparison = Comparison::new(request, report);
     output.finish(&match format {
-        CompareFormat::Text => terminal::render(&comparison.screen(language)?, language),
-        CompareFormat::Md => comparison.overview(None).markdown(language),
+        CompareFormat::Text => terminal::render(&comparison.text(extent, language)?, language),
+        CompareFormat::Md => Document::build(|doc| comparison.write_overview(doc, None)).markdown(language),
         CompareFormat::Html => comparison.page().html(language),
         CompareFormat::Csv => csv::render(report, language),
         CompareFormat::Json => data::versioned_json(report),

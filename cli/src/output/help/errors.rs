@@ -4,7 +4,7 @@ use std::error::Error as _;
 
 use clap::Error;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
-use locklab_core::check::UnknownName;
+use locklab_core::checker::UnknownName;
 use locklab_core::i18n::{Language, Text};
 use locklab_core::time::SpanError;
 use locklab_core::tr;

@@ -1,6 +1,7 @@
 //! Parses the command line, with localized help and usage errors.
 
 mod errors;
+mod groups;
 mod translation;
 
 use std::env;
@@ -20,6 +21,7 @@ pub fn parse(language: Language) -> Result<Cli, ExitCode> {
         Language::English => Cli::command(),
         Language::Chinese => translation::translate(Cli::command()),
     };
+    let command = groups::apply(command, language);
     try_parse(command.clone(), env::args_os()).map_err(|error| {
         let error = sanitize_error(command, error);
         if error.use_stderr()

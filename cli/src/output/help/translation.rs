@@ -27,7 +27,6 @@ fn translate_command(command: Command) -> Command {
     let template = [
         "{about-with-newline}\n".to_owned(),
         section(true, tr!("Usage: "), "{usage}\n\n"),
-        section(command.has_subcommands(), tr!("Commands:"), "\n{subcommands}\n\n"),
         section(command.get_positionals().next().is_some(), tr!("Arguments:"), "\n{positionals}\n\n"),
         section(true, tr!("Options:"), "\n{options}{after-help}"),
     ];

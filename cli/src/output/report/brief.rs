@@ -1,15 +1,15 @@
 //! The compact reports of a run: one line of text, or one JUnit test case.
 
 use locklab_core::api::{Outcome, RunResult};
-use locklab_core::i18n::{Localize, Text};
+use locklab_core::i18n::Text;
 use locklab_core::tr;
-use locklab_core::view::document::{Document, Inline, Tone};
+use locklab_core::view::document::{Inline, Tone};
 use unicode_width::UnicodeWidthStr;
 
-use super::{Batch, Counts};
+use super::tally::Batch;
 use crate::output::junit::{Case, Status};
 
-/// Returns a run's pass/fail mark, scenario, lock and verdict.
+/// Returns a run's pass/fail mark, its lock and its verdict. In a suite, it also names the scenario.
 pub fn line(result: &RunResult, batch: &Batch) -> Inline {
     let mark = match result.passed() {
         Some(true) => Tone::Success.text("✓"),
@@ -17,35 +17,13 @@ pub fn line(result: &RunResult, batch: &Batch) -> Inline {
         None => Tone::Muted.text("·"),
     };
     let pad = |name: &str, width: usize| format!("{name}{}", " ".repeat(width.saturating_sub(name.width())));
-    let names = format!(" {}  {}  ", pad(&result.scenario, batch.scenario_width), pad(&result.lock, batch.lock_width));
+    let lock = pad(&result.lock, batch.lock_width);
+    let names = match batch.scenarios {
+        1 => format!(" {lock}  "),
+        _ => format!(" {}  {lock}  ", pad(&result.scenario, batch.scenario_width)),
+    };
     let (headline, tone) = result.headline();
     mark + names + tone.text(headline) + headline_details(result)
-}
-
-/// Adds the safety metrics of a run, unless all are zero.
-pub fn safety_metrics(doc: &mut Document, result: &RunResult) {
-    let metrics = result.checked().map(|run| run.report.metrics.safety_metrics()).unwrap_or_default();
-    let list = Text::from_fn(|language| {
-        let parts = metrics.iter().map(|(info, value)| format!("{} {}", info.name, value.localize(language)));
-        Text::list(parts).localize(language)
-    });
-    if !metrics.is_empty() {
-        doc.line(Inline::from("  ") + Tone::Muted.text(list));
-    }
-}
-
-/// Returns the last line, such as `303 passed, 0 failed (201 scenarios; use -v for details)`.
-pub fn summary(batch: &Batch, counts: &Counts, verbose: bool) -> Inline {
-    let not_run = batch.runs - counts.total();
-    let always = [(counts.passed, tr!("passed")), (counts.failed, tr!("failed"))];
-    let if_nonzero = [(counts.not_applicable, tr!("not applicable")), (not_run, tr!("not run"))];
-    let parts = always.into_iter().chain(if_nonzero.into_iter().filter(|(count, _)| *count > 0));
-    let totals = Text::join_clauses(parts.map(|(count, label)| tr!("{n} {label}", n = count as u64, label)));
-    let scenarios = tr!("{n} scenario" | "{n} scenarios", n = batch.scenarios as u64);
-    let suffix =
-        if verbose { tr!(" ({scenarios})", scenarios) } else { tr!(" ({scenarios}; use -v for details)", scenarios) };
-    let tone = if counts.failed + not_run > 0 { Tone::Error } else { Tone::Strong };
-    tone.text(totals) + Tone::Muted.text(suffix)
 }
 
 /// Converts a run to a test case. The class name is the scenario and the test name is the lock.

@@ -34,3 +34,19 @@ fn input_without_a_lock_is_an_error() {
     let result = locklab_with(&["audit", "-", "--key", "jo?"], &[], stuck);
     assert!(result.stdout.contains("still held: 1") && result.stdout.contains("no release"), "{}", result.stdout);
 }
+
+#[test]
+fn many_families_fit_on_a_screen_that_ends_with_what_happened() {
+    let names = ["order", "stock", "invoice", "payment", "report", "export", "import", "mail", "refund", "coupon"];
+    let mut log = String::new();
+    for (index, name) in names.iter().enumerate() {
+        let start = 1_700_000_000 + 10 * index;
+        log += &format!("{start}.000000 [0 10.0.0.1:1] \"SET\" \"{name}\" \"9f86d081\" \"NX\" \"EX\" \"1\"\n");
+        log += &format!("{}.000000 [0 10.0.0.2:1] \"SET\" \"{name}\" \"60303ae2\" \"NX\" \"EX\" \"1\"\n", start + 2);
+        log += &format!("{}.500000 [0 10.0.0.1:1] \"DEL\" \"{name}\"\n", start + 2);
+    }
+    let report = locklab_with(&["audit", "-"], &[], log.as_bytes()).stdout;
+    assert!(report.lines().count() <= 45 && report.contains("more families"), "{report}");
+    let last = report.lines().last().unwrap_or_default();
+    assert!(last.contains("lock families: 10") && last.ends_with("happened)"), "{report}");
+}

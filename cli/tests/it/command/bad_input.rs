@@ -35,10 +35,32 @@ fn malformed_toml_is_reported_with_its_location() {
 }
 
 #[test]
+fn a_history_is_not_taken_for_a_scenario() {
+    let history = locklab(&["run", GC_PAUSE, "--lock", "token-lua", "--format", "history"]).stdout;
+    let result = locklab_with(&["run", "-"], &[], history.as_bytes());
+    assert_eq!(result.code, Some(2));
+    assert!(result.stderr.contains("locklab check-history FILE"), "{}", result.stderr);
+}
+
+#[test]
 fn duplicate_diagnostics_are_merged() {
     let result = locklab_with(&["run", "-"], &[], format!("a={}", "[".repeat(10_000)).as_bytes());
     assert_eq!(result.code, Some(2));
     assert_eq!(result.stderr.matches("unclosed array").count(), 1, "{}", result.stderr);
+}
+
+#[test]
+fn an_oversized_or_missing_file_is_rejected() {
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path().join("large.lock");
+    fs::write(&path, "#".repeat(2 << 20)).unwrap();
+    let large = locklab(&["run", GC_PAUSE, "--lock", path.to_str().unwrap()]);
+    let missing = locklab_with(&["merge", "nowhere.json"], &[("LOCKLAB_LANG", "zh")], b"");
+    for (result, expected) in [(large, "is too large (limit: 1,048,576 bytes)"), (missing, "文件或目录不存在")]
+    {
+        assert_eq!(result.code, Some(2), "{}", result.stdout);
+        assert!(result.stderr.contains(expected) && result.stderr.len() < 1_000, "{}", result.stderr);
+    }
 }
 
 #[test]
@@ -130,8 +152,6 @@ fn a_broken_script_stops_every_command_with_its_line() {
         &["run", GC_PAUSE, "--lock"][..],
         &["explore", GC_PAUSE, "--lock"],
         &["envelope", GC_PAUSE, "--vary", "pause", "--lock"],
-        &["risk", GC_PAUSE, "--model", "docs/models/java-service.toml", "--lock"],
-        &["shrink", GC_PAUSE, "--lock"],
         &["compare", "--lock"],
         &["review"],
     ] {
@@ -346,12 +366,12 @@ fn control_characters_in_input_are_escaped() {
 fn value_constraints_are_described_in_chinese() {
     for (args, rule) in [
         (&["explore", GC_PAUSE, "--shard", "-1/3"][..], "提示：分片格式为 I/N"),
-        (&["risk", GC_PAUSE, "--model", "m.toml", "--shard", "4/3"], "N <= 1,000"),
+        (&["compare", "--shard", "4/3"], "N <= 1,000"),
         (&["explore", GC_PAUSE, "--timeout", "10"], "提示：时长必须以单位结尾"),
         (&["explore", GC_PAUSE, "--timeout", "-1s"], "提示：时长必须以数字开头"),
         (&["explore", GC_PAUSE, "--memory", "1"], "提示：应为整数加单位"),
         (&["run", GC_PAUSE, "--runs", "0"], "提示：应为 1 到 1000000 之间的整数"),
-        (&["explore", GC_PAUSE, "--random-runs", "0"], "提示：应为 1 到 1000000000 之间的整数"),
+        (&["explore", GC_PAUSE, "--shard", "1/2", "--split-after", "0"], "提示：应为 1 到 1000000000 之间的整数"),
         (&["run", GC_PAUSE, "--seed", "-1"], "提示：应为 64 位无符号整数"),
         (&["run", GC_PAUSE, "--live=yes"], "--live 不接受值，但收到了 \"yes\""),
         (&["advise", "--work", "long"], "提示：应为时长"),

@@ -68,7 +68,7 @@ fn the_default_table_summarizes_the_classic_locks() {
 
 #[test]
 fn details_show_the_threshold_of_each_unsafe_cell() {
-    let args = ["compare", "--lock", "token-lua,set-nx-ex,fenced+fencing", "--faults", "pause,long-work"];
+    let args = ["compare", "--lock", "token-lua,set-nx-ex,fenced+fencing", "--faults", "pause,long-work", "-v"];
     let text = locklab(&args).stdout;
     let counts = ["pauses of up to 1.6 s", "work of up to 3 s", "Threshold:"].map(|part| text.matches(part).count());
     assert_eq!(counts, [2, 2, 4], "{text}");

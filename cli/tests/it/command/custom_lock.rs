@@ -99,7 +99,7 @@ fn only_run_and_compare_accept_multiple_lock_files() {
     assert_eq!(columns, ["our-lock", "fenced", "theirs"]);
     let result = locklab(&["run", GC_PAUSE, "--lock", CUSTOM_LOCK, "--lock", path]);
     assert_eq!((result.code, result.stderr.as_str()), (Some(1), ""), "{}", result.stdout);
-    assert!(result.stdout.contains("0 passed, 2 failed (1 scenario"), "{}", result.stdout);
+    assert!(result.stdout.ends_with("Data corrupted in 2 of 2 runs\n"), "{}", result.stdout);
     let result = locklab(&["explore", GC_PAUSE, "--lock", CUSTOM_LOCK, "--lock", path]);
     assert!(result.stderr.starts_with("error: this command accepts only one lock file"), "{}", result.stderr);
 }
@@ -111,7 +111,7 @@ fn unconditional_renewal_steals_the_lock() {
     let definition = "acquire:\n    SET {key} {token} NX PX {ttl_ms} -> OK: next, nil: retry\nrelease:\n    DEL {key}\n\
                    renew every {ttl}/3:\n    SET {key} {token} PX {ttl_ms} -> OK: next\n";
     fs::write(&path, definition).unwrap();
-    let result = locklab(&["run", GC_PAUSE, "--lock", path.to_str().unwrap(), "--set", "fault.1.for=9s"]);
+    let result = locklab(&["run", GC_PAUSE, "--lock", path.to_str().unwrap(), "--set", "fault.1.for=9s", "-v"]);
     assert_eq!((result.code, result.stderr.as_str()), (Some(1), ""), "{}", result.stdout);
     for part in ["A takes over B's lease", "A-1 PX 10000 → OK; A's lease expires at", " 21.001s", "renewal removed B's"]
     {
@@ -166,6 +166,7 @@ fn lock_that_is_never_acquired_does_not_pass() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn every_command_rejects_a_nonterminating_script() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("endless.lock");

@@ -28,7 +28,7 @@ fn reports_the_threshold_to_the_millisecond_with_a_replay_code() {
     assert!(output.stdout.starts_with(&format!("Verdicts by pause duration\n  {intervals}")), "{}", output.stdout);
     let code =
         output.stdout.lines().find_map(|line| line.trim().strip_prefix("locklab replay ")).expect("a replay code");
-    let replayed = locklab(&["replay", code]);
+    let replayed = locklab(&["replay", code, "-v"]);
     assert!(replayed.stdout.contains("lease overrun [no-overrun]"), "{}", replayed.stdout);
     let chinese = locklab_with(&NEAR_THRESHOLD, &[("LOCKLAB_LANG", "zh")], b"");
     assert!(chinese.stdout.contains("7.9 秒到 8.001 秒成立，8.002 秒到 8.1 秒违反"), "{}", chinese.stdout);

@@ -111,18 +111,15 @@ fn a_search_passes_only_if_it_tested_what_was_asked() {
 }
 
 #[test]
-fn a_sweep_or_an_estimate_fails_if_it_tested_nothing() {
+fn a_sweep_fails_if_it_tested_nothing() {
     let (alone, _) = PLAIN.split_once("[[client]]\nname = \"B\"").unwrap();
-    let model = "--model docs/models/java-service.toml --runs 1000";
     for (command, scenario, finding, code) in [
-        ("envelope - --vary pause --property no-overrun".into(), alone.into(), "no-overrun: holds from", 0),
-        ("envelope - --vary pause --property mutual-exclusion".into(), alone.into(), "exclusion: not tested from", 1),
-        ("envelope - --vary pause --scripted-faults".into(), [PLAIN, NEVER_FIRES].concat(), "overrun: not tested", 1),
-        ("envelope - --vary pause --set resource.kind=job".into(), PLAIN.into(), "exactly-once: violated", 0),
-        (format!("risk - {model} --property no-overrun"), alone.into(), "per acquisition", 0),
-        (format!("risk - {model} --property mutual-exclusion"), alone.into(), "Not tested: no sampled run", 1),
+        ("envelope - --vary pause --property no-overrun", alone.into(), "no-overrun: holds from", 0),
+        ("envelope - --vary pause --property mutual-exclusion", alone.into(), "exclusion: not tested from", 1),
+        ("envelope - --vary pause --scripted-faults", [PLAIN, NEVER_FIRES].concat(), "overrun: not tested", 1),
+        ("envelope - --vary pause --set resource.kind=job", PLAIN.into(), "exactly-once: violated", 0),
     ] {
-        let (command, scenario): (String, String) = (command, scenario);
+        let scenario: String = scenario;
         let output = locklab_with(&command.split(' ').collect::<Vec<_>>(), &[], scenario.as_bytes());
         assert!(output.stdout.contains(finding), "{command}: {}{}", output.stdout, output.stderr);
         assert_eq!(output.code, Some(code), "{command}");

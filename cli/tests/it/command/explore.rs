@@ -20,12 +20,13 @@ fn counterexample_is_reproduced_by_its_replay_code_and_its_faults() {
         .rev()
         .find_map(|line| line.trim().strip_prefix("locklab replay "))
         .expect("a replay code");
-    let replayed = locklab(&["replay", code]);
+    let replayed = locklab(&["replay", code, "-v"]);
     assert_eq!((replayed.code, replayed.stderr.as_str()), (Some(1), ""));
     assert!(replayed.stdout.contains("concurrent holders [mutual-exclusion]"), "{}", replayed.stdout);
     let faults = output.stdout.lines().find_map(|line| line.trim().strip_prefix("fault = ")).expect("the faults");
-    let rerun =
-        locklab(&[&["run", GC_PAUSE, "--lock", "token-lua", "--set", &format!("fault={faults}")][..], &SMALL].concat());
+    let rerun = locklab(
+        &[&["run", GC_PAUSE, "-v", "--lock", "token-lua", "--set", &format!("fault={faults}")][..], &SMALL].concat(),
+    );
     assert!(rerun.stdout.contains("concurrent holders [mutual-exclusion]"), "{}", rerun.stdout);
 }
 
@@ -79,7 +80,7 @@ fn rejects_invalid_faults_and_properties_with_a_hint() {
 #[test]
 fn duplicate_properties_are_merged_and_duplicate_faults_rejected() {
     let property = ["--property", "mutual-exclusion"];
-    let output = explore(&[&["--lock", "token-lua"][..], &property, &property].concat());
+    let output = explore(&[&["--lock", "token-lua", "-v"][..], &property, &property].concat());
     assert_eq!(output.code, Some(1), "{}", output.stderr);
     assert_eq!(output.stdout.matches("\n  concurrent holders: 1 fault").count(), 1, "{}", output.stdout);
     assert!(!output.stdout.contains("\nHolds"), "{}", output.stdout);
@@ -91,11 +92,11 @@ fn duplicate_properties_are_merged_and_duplicate_faults_rejected() {
 #[test]
 fn compares_the_violations_of_several_locks() {
     let heading = "\nViolations by lock\n";
-    let output = explore(&["--lock", "get-then-del", "--lock", "token-lua"]);
+    let output = explore(&["--lock", "get-then-del", "--lock", "token-lua", "-v"]);
     let (_, comparison) = output.stdout.split_once(heading).expect("a comparison of the locks");
     assert!(comparison.contains("  all locks: ") && !comparison.contains("only token-lua"), "{comparison}");
     assert!(comparison.contains("  only get-then-del: foreign release"), "{comparison}");
-    assert!(!explore(&["--lock", "token-lua"]).stdout.contains(heading));
+    assert!(!explore(&["--lock", "token-lua", "-v"]).stdout.contains(heading));
 }
 
 #[test]

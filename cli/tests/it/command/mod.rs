@@ -8,15 +8,15 @@ mod custom_lock;
 mod envelope;
 mod exit_codes;
 mod explore;
+mod help;
 #[cfg(unix)]
 mod interrupt;
 mod readme;
 mod replay;
 mod report;
 mod review;
-mod risk;
+mod screen;
 mod shards;
-mod shrink;
 
 use std::io::Write;
 use std::path::Path;

@@ -77,6 +77,7 @@ fn stdout_of(args: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn generated_blocks_are_current() {
     // Several pages quote the same command.
     let mut outputs = BTreeMap::new();

@@ -15,6 +15,11 @@ fn english_report_matches_the_snapshot() {
 }
 
 #[test]
+fn verbose_report_matches_the_snapshot() {
+    expect_file!["gc-pause.verbose.txt"].assert_eq(&locklab(&["run", GC_PAUSE, "-v"]).stdout);
+}
+
+#[test]
 fn chinese_report_matches_the_snapshot() {
     let result = locklab_with(&["run", GC_PAUSE], &[("LOCKLAB_LANG", "zh")], b"");
     assert_eq!((result.code, result.stderr.as_str()), (Some(0), ""));
@@ -67,6 +72,7 @@ fn stale_write_based_on_the_latest_value_does_not_corrupt_data() {
         "resource.guard=version",
         "--set",
         "A.on_write_rejected=retry",
+        "-v",
     ];
     let result = locklab(&args).stdout;
     let unwrapped = result.split_whitespace().collect::<Vec<_>>().join(" ");
@@ -93,7 +99,7 @@ fn unmet_expectation_exits_with_1_and_lists_the_mismatch() {
         result.stdout
     );
     assert!(
-        result.stdout.contains("Mismatch:    expected mutual-exclusion to hold, but it was violated\n"),
+        result.stdout.contains("Mismatch:   expected mutual-exclusion to hold, but it was violated\n"),
         "{}",
         result.stdout
     );
@@ -128,7 +134,11 @@ fn batch_has_one_line_and_one_test_case_per_run() {
         "{}",
         result.stdout
     );
-    assert!(result.stdout.contains("\n8 passed, 0 failed (2 scenarios; use -v for details)"), "{}", result.stdout);
+    assert!(
+        result.stdout.ends_with("\n8 passed (as expected, 4 with corrupted data), 0 failed (2 scenarios)\n"),
+        "{}",
+        result.stdout
+    );
     let result = locklab(&["run", GC_PAUSE, "--format", "junit"]);
     assert_eq!(result.stdout.matches(" classname=\"expiry/gc-pause\"").count(), 2);
     assert!(result.stdout.contains("tests=\"2\" skipped=\"0\" failures=\"0\""), "{}", result.stdout);
@@ -143,9 +153,9 @@ fn history_output_is_deterministic() {
 #[test]
 fn check_history_matches_the_original_run() {
     let history = locklab(&["run", GC_PAUSE, "--lock", "token-lua", "--format", "history"]).stdout;
-    let result = locklab_with(&["check-history", "-"], &[], history.as_bytes());
+    let result = locklab_with(&["check-history", "-", "-v"], &[], history.as_bytes());
     assert_eq!(result.code, Some(1), "{}", result.stderr);
-    let run = locklab(&["run", GC_PAUSE, "--lock", "token-lua"]).stdout;
+    let run = locklab(&["run", GC_PAUSE, "--lock", "token-lua", "-v"]).stdout;
     let timeline = |text: &str| text[text.find("\nTimeline").unwrap()..text.find("\nMetrics").unwrap()].to_owned();
     assert_eq!(timeline(&result.stdout), timeline(&run));
 }
@@ -218,19 +228,19 @@ fn report_leads_with_one_of_three_conclusions() {
     let data_safe = "Lock property violated, data safe: concurrent holders, lease overrun; 1 stale write rejected";
     assert!(report(&["--lock", "fenced"]).starts_with(data_safe));
     assert!(report(&["--set", "ttl=60s"]).starts_with("No violations\n"));
-    let text = report(&[]);
+    let text = report(&["-v"]);
     let sections = ["Data corrupted", "\nViolation:", "\nCause\n", "\nTimeline\n", "\nMetrics\n", "\nKey point\n"];
     assert!(sections.map(|section| text.find(section).expect(section)).is_sorted(), "{text}");
 }
 
 #[test]
-fn metric_definitions_require_verbose() {
+fn metrics_and_their_definitions_require_verbose() {
     let fields = |args: &[&str]| {
         let text = locklab(args).stdout;
-        text.lines().find(|line| line.starts_with("  lost_updates")).unwrap().split_whitespace().count()
+        text.lines().find(|line| line.starts_with("  lost_updates")).map(|line| line.split_whitespace().count())
     };
-    assert_eq!(fields(&["run", GC_PAUSE]), 2);
-    assert!(fields(&["run", GC_PAUSE, "-v"]) > 2);
+    assert_eq!(fields(&["run", GC_PAUSE]), None);
+    assert!(fields(&["run", GC_PAUSE, "-v"]) > Some(2));
 }
 
 #[test]
@@ -260,7 +270,7 @@ fn headline_names_the_violations() {
 #[test]
 fn end_of_a_drift_is_explained_as_a_recovery() {
     let fault = r#"fault=[{ clock = "redis", drift = "+500000ppm", at = "1s", for = "4s" }]"#;
-    let output = locklab(&["run", GC_PAUSE, "--lock", "token-lua", "--set", "A.work=9s", "--set", fault]);
+    let output = locklab(&["run", GC_PAUSE, "--lock", "token-lua", "--set", "A.work=9s", "--set", fault, "-v"]);
     assert!(output.stdout.contains("At 5s, redis's clock stopped drifting."), "{}{}", output.stdout, output.stderr);
     assert!(!output.stdout.contains(" 0 ppm"), "{}", output.stdout);
 }
@@ -275,13 +285,10 @@ fn every_command_names_the_settings_and_options_without_effect() {
         (format!("run --lock fenced {lock}"), unused),
         (format!("compare {lock}"), unused),
         (format!("explore {lock} --faults none"), unused),
-        (format!("explore {lock} --random-runs 1 --faults none"), unused),
         (format!("envelope {lock} --vary pause --to 2ms --set fault.1.at=1s"), "fault.1.at (this analysis"),
-        (format!("risk {lock} --model docs/models/java-service.toml --runs 1000"), unused),
         (format!("run {lock} --runs 2"), "--runs repeats the same run"),
         (format!("run {lock} -v --format junit"), "--verbose has no effect"),
         (format!("explore {lock} --split-after 9"), "--shard"),
-        (format!("explore {lock} --random-runs 1 --memory 1MB"), "cannot be used with"),
         (format!("envelope {lock} --vary pause --rows 3"), "--also-vary"),
         ("compare --all --lock setnx".into(), "cannot be used with"),
     ] {

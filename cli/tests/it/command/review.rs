@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use locklab_core::api::review::{Fencing, FindingClass, ReviewJob, ReviewReport, ReviewRequest, Subject};
+use locklab_core::review::{Fencing, FindingClass, ReviewJob, ReviewReport, ReviewRequest, Subject};
 use locklab_core::time::Span;
 
 use super::{locklab, locklab_with};
@@ -113,7 +113,7 @@ fn longest_pause_is_the_threshold_of_an_ordinary_run() {
                 "title = 't'\nlock.kind = '{lock}'\nclient = [{{ name = 'A', work = '{work}' }}]\n\
                  fault = [{{ pause = 'A', at = '{worst_moment}', for = '{pause}' }}]"
             );
-            locklab_with(&["run", "-"], &[], scenario.as_bytes()).stdout.contains("[no-overrun]")
+            locklab_with(&["run", "-", "-v"], &[], scenario.as_bytes()).stdout.contains("[no-overrun]")
         };
         assert_eq!((overruns(pause), overruns(pause + Span::from_millis(5))), (false, true), "{lock}");
     }

@@ -5,10 +5,6 @@ use std::path::{Path, PathBuf};
 
 use super::{GC_PAUSE, locklab};
 
-/// Frequent long pauses, so that 1,000 runs include violations.
-const MODEL: &str = "title = \"a test\"\nsource = \"synthetic\"\n[pause]\nper_minute = 0.5\n\
-                     percentiles = { p50 = \"1s\", p90 = \"9s\", max = \"20s\" }\n[load]\nacquisitions_per_second = 2\n";
-
 /// A long-running command with a temporary directory.
 struct TestJob {
     arguments: Vec<String>,
@@ -29,31 +25,8 @@ impl TestJob {
         TestJob::new(&[&["explore", GC_PAUSE, "--lock", "token-lua"][..], &short_lease].concat(), 1)
     }
 
-    fn risk() -> TestJob {
-        let job = TestJob::new(&["risk", GC_PAUSE, "--set", "retry=2s", "--runs", "1003"], 0);
-        let model = job.dir.path().join("model.toml");
-        std::fs::write(&model, MODEL).expect("writable file");
-        let extra = ["--property", "no-stale-write", "--model", &model.display().to_string()].map(str::to_owned);
-        TestJob { arguments: [job.arguments, extra.to_vec()].concat(), ..job }
-    }
-
     fn compare() -> TestJob {
         TestJob::new(&["compare", "--lock", "token-lua,fenced+fencing", "--faults", "pause,crash-holding"], 0)
-    }
-
-    /// A run with enough clients and faults to make shrinking slow.
-    #[cfg(unix)]
-    fn slow_shrink() -> TestJob {
-        let mut text = std::fs::read_to_string(super::workspace().join(GC_PAUSE)).expect("readable scenario");
-        for number in 0..25 {
-            let client = format!("\n[[client]]\nname = \"C{number}\"\nstarts = \"{number}s\"\nwork = \"3s\"\n");
-            let fault = format!("[[fault]]\npause = \"C{number}\"\nat = \"{}s\"\nfor = \"12s\"\n", number + 20);
-            text.push_str(&(client + &fault));
-        }
-        let job = TestJob::new(&["shrink"], 0);
-        let file = job.file("many.toml");
-        std::fs::write(&file, text).expect("writable file");
-        TestJob { arguments: [job.arguments, vec![file]].concat(), ..job }
     }
 
     fn run(&self, extra: &[&str]) -> super::CommandOutput {
@@ -133,17 +106,6 @@ fn merged_explore_shards_give_the_unsharded_verdicts_and_admit_repeats() {
 }
 
 #[test]
-fn merged_risk_shards_match_the_unsharded_output() {
-    let job = TestJob::risk();
-    let files = shuffle_and_duplicate(job.shards(3));
-    for format in ["text", "json"] {
-        let expected = job.run_unsharded(&["--format", format, "--threads", "1"]);
-        let output = merge(&["--format", format], &files);
-        assert_eq!((output.code, output.stdout), (Some(0), expected), "{}", output.stderr);
-    }
-}
-
-#[test]
 fn merged_compare_shards_match_the_unsharded_output() {
     let job = TestJob::compare();
     let files = shuffle_and_duplicate(job.shards(3));
@@ -162,7 +124,7 @@ fn merged_compare_shards_match_the_unsharded_output() {
 #[cfg(unix)]
 #[test]
 fn killed_shard_is_reported_and_can_be_rerun() {
-    for job in [TestJob::explore(), TestJob::risk(), TestJob::compare()] {
+    for job in [TestJob::explore(), TestJob::compare()] {
         let dir = job.dir.path().join("shards");
         let shard = |index: u32| {
             let bin_dir = Path::new(env!("CARGO_BIN_EXE_locklab")).parent().expect("a parent directory");
@@ -233,32 +195,19 @@ fn rejects_invalid_shard_numbers_and_formats() {
     assert_rejected(TestJob::compare().run(&["--shard", "0/2"]), "such as 3/8");
     assert_rejected(locklab(&["compare", GC_PAUSE, "--shard", "1/2"]), "--shard");
     assert_rejected(
-        merge(&["--format", "svg"], &TestJob::compare().shards(1)),
+        merge(&["-o", "x.svg"], &TestJob::compare().shards(1)),
         "supported formats: text, html, json, csv, md",
     );
-    assert_rejected(merge(&["-o", "x.svg"], &TestJob::explore().shards(1)), "supported formats: text, json");
+    assert_rejected(merge(&["--format", "html"], &TestJob::explore().shards(1)), "supported formats: text, json");
     assert_rejected(TestJob::explore().run(&["--shard", "-1/3"]), "such as 3/8");
 }
 
 #[cfg(unix)]
 #[test]
 fn interrupted_commands_report_partial_results() {
-    let risk = TestJob::risk();
-    let mut risk_args: Vec<&str> = risk.arguments.iter().map(String::as_str).collect();
-    let runs = risk_args.iter().position(|argument| *argument == "1003").expect("the --runs value");
-    risk_args[runs] = "10000000000";
-    let swarm =
-        ["explore", GC_PAUSE, "--lock", "fenced", "--property", "no-stale-write", "--random-runs", "1000000000"];
     let envelope = ["envelope", "redlock/uncontended", "--vary", "pause", "--faults", "pause=2,crash=1"];
-    let shrink_job = TestJob::slow_shrink();
-    let shrink = ["shrink", &*shrink_job.arguments[1]];
-    let cases: [(&[&str], &str); 5] = [
-        (&shrink, "a smaller counterexample may exist"),
-        (&risk_args, "Incomplete (interrupted): 10,000,000,000 runs were requested"),
-        (&swarm, "random runs (interrupted)"),
-        (&envelope, "Incomplete (interrupted): some points"),
-        (&["compare", "--all"], "cells were skipped"),
-    ];
+    let cases: [(&[&str], &str); 2] =
+        [(&envelope, "Incomplete (interrupted): some points"), (&["compare", "--all"], "cells were skipped")];
     for (arguments, message) in cases {
         let stdout = super::interrupt::output(arguments);
         assert!(stdout.contains(message), "{stdout}");

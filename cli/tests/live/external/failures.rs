@@ -68,12 +68,6 @@ fn silent_or_slow_server_times_out() {
         let url = format!("redis://:{SECRET}@127.0.0.1:{port}");
         assert_rejected(&["--redis", &url], 3, "no reply to AUTH within 3 s", "check that it is running");
     }
-    let empty_notice = b"N\0\0\0\x04";
-    for port in [silent, slow_server(empty_notice)] {
-        let url = format!("postgres://me:{SECRET}@127.0.0.1:{port}");
-        let options = ["--lock", "advisory-lock", "--postgres", &url];
-        assert_rejected(&options, 3, "login timed out after 3 s", "check that it is running");
-    }
 }
 
 #[test]
@@ -117,7 +111,7 @@ fn sentinel_failover_ends_the_run_and_leaves_no_key() {
 }
 
 /// Checks that the run fails in time, and returns the cleanup command on its last line, if any.
-pub fn await_failure(run: Child, message: &str) -> Option<String> {
+fn await_failure(run: Child, message: &str) -> Option<String> {
     let start = Instant::now();
     let output = run.wait_with_output().unwrap();
     let errors = String::from_utf8(output.stderr).unwrap();

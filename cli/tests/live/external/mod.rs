@@ -2,7 +2,6 @@
 
 mod doctor;
 mod failures;
-mod postgres;
 mod safeguards;
 mod tls;
 mod topologies;

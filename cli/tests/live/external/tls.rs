@@ -11,10 +11,10 @@ use super::{assert_cleans_up_after_sigkill, assert_gc_pause_matches, assert_reje
 use crate::support::{locklab, locklab_with};
 
 /// The files `ca`, `valid` and `expired` (certificates for `localhost`), their `key`, and `other-key`.
-pub struct Certificates(TempDir);
+struct Certificates(TempDir);
 
 impl Certificates {
-    pub fn generate() -> Certificates {
+    fn generate() -> Certificates {
         let files = Certificates(tempfile::tempdir().unwrap());
         let write = |name, pem: String| fs::write(files.path(name), pem).unwrap();
         let mut ca = CertificateParams::default();
@@ -33,7 +33,7 @@ impl Certificates {
         files
     }
 
-    pub fn path(&self, name: &str) -> String {
+    fn path(&self, name: &str) -> String {
         self.0.path().join(name).display().to_string()
     }
 

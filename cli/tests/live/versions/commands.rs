@@ -354,7 +354,7 @@ fn expires_soon(args: &[String]) -> bool {
 }
 
 /// Returns whether the command is malformed in a way that newer servers handle differently from Redis 7.0 and from each
-/// other. `docs/servers.md` lists these cases.
+/// other. `docs/model.md` lists these cases.
 fn is_validated_differently(args: &[String]) -> bool {
     let has = |words: &[&str]| args.iter().any(|arg| words.contains(&arg.to_uppercase().as_str()));
     let ends_with_expiry = args.last().is_some_and(|arg| arg.parse::<u32>().is_ok_and(|number| number > 0));

@@ -1,12 +1,13 @@
 //! Runs and scores a player's attempt at a level.
 
+use locklab_checker::check;
+use locklab_history::History;
+use locklab_history::choices::Choices;
+use locklab_scenario::Scenario;
+use locklab_search::scenario_budget;
+use locklab_simulator::{BudgetError, FaultClass, NotApplicable};
+
 use super::Level;
-use crate::check::check;
-use crate::choices::Choices;
-use crate::explore::{BudgetError, scenario_budget};
-use crate::history::History;
-use crate::scenario::Scenario;
-use crate::sim::{self, FaultClass, NotApplicable};
 
 /// The result of an attempt.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -54,7 +55,8 @@ impl Level {
             }
         }
         let scenario = Scenario { faults: attempt.faults.clone(), ..self.scenario() };
-        let run = sim::run(&scenario, self.lock(), Choices::defaults()).map_err(AttemptError::NotApplicable)?;
+        let run =
+            locklab_simulator::run(&scenario, self.lock(), Choices::defaults()).map_err(AttemptError::NotApplicable)?;
         let violates_goal = check(&run.history).verdict(self.goal()).is_violated();
         Ok(Attempt { faults: scenario.faults.len(), violates_goal, history: run.history })
     }

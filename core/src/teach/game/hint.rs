@@ -1,16 +1,16 @@
 //! Derives a level's hints from its minimal counterexample.
 
+use locklab_api::fault_clause;
+use locklab_explain::names;
+use locklab_history::History;
+use locklab_history::time::Span;
+use locklab_i18n::{Text, tr};
+use locklab_scenario::FaultKind;
+use locklab_search::Counterexample;
+use locklab_simulator::Plan;
+use locklab_view::{Element, Step};
+
 use super::Level;
-use crate::api::fault_clause;
-use crate::explain::names;
-use crate::explore::Counterexample;
-use crate::history::History;
-use crate::i18n::Text;
-use crate::scenario::FaultKind;
-use crate::sim::Plan;
-use crate::time::Span;
-use crate::tr;
-use crate::view::{self, Element, Step};
 
 /// One hint.
 pub type Hint = Text;
@@ -40,12 +40,12 @@ impl Level {
 /// Returns the last step of `history` that starts before `fault` makes `other` differ from it.
 fn step_before(fault: &FaultKind, history: &History, other: &History) -> Option<Step> {
     let common = history.events.iter().zip(&other.events).take_while(|(one, other)| one == other).count();
-    let scene = view::scene(history, Vec::new());
+    let scene = locklab_view::scene(history, Vec::new());
     // A request that has been sent is executed, unless the fault hits that message.
     let start = |step: &Step| match (step.element, fault) {
         (_, FaultKind::Message { .. }) => step.at,
         (Some(Element::Exchange(index)), _) => scene.exchanges[index as usize].sent,
         _ => step.at,
     };
-    view::steps(&scene).into_iter().take_while(|step| (start(step).event as usize) < common).last()
+    locklab_view::steps(&scene).into_iter().take_while(|step| (start(step).event as usize) < common).last()
 }

@@ -1,9 +1,10 @@
 //! The game's levels, from plain SETNX to fencing tokens.
 
+use locklab_checker::Property;
+use locklab_history::time::Span;
+use locklab_i18n::msg;
+
 use super::{Level, Servers};
-use crate::check::Property;
-use crate::msg;
-use crate::time::Span;
 
 /// The levels in playing order. The last one has no solution, which the player has to discover.
 pub const LEVELS: &[Level] = &[

@@ -11,14 +11,13 @@ pub use attempt::{Attempt, AttemptError};
 pub use hint::Hint;
 pub use levels::LEVELS;
 
-use crate::check::Property;
-use crate::explore::{Search, parse_budget};
-use crate::i18n::{Message, Text};
-use crate::locks::{self, LockSpec};
-use crate::scenario::{ClientSettings, Expectation, FailoverMode, Replication, Scenario, Topology};
-use crate::sim::FaultBudget;
-use crate::time::{Span, Time};
-use crate::tr;
+use locklab_checker::Property;
+use locklab_history::time::{Span, Time};
+use locklab_i18n::{Message, Text, tr};
+use locklab_locks::LockSpec;
+use locklab_scenario::{ClientSettings, Expectation, FailoverMode, Replication, Scenario, Topology};
+use locklab_search::Search;
+use locklab_simulator::{FaultBudget, parse_budget};
 
 /// A level of the game.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -69,7 +68,7 @@ impl Level {
 
     /// Returns the lock that the player must break.
     pub fn lock(&self) -> &'static LockSpec {
-        locks::find(self.lock).expect("every level uses a built-in lock")
+        locklab_locks::find(self.lock).expect("every level uses a built-in lock")
     }
 
     /// Returns the maximum number of faults of each class.

@@ -1,7 +1,7 @@
 //! Machine-checkable claims about a run, used to grade a lesson's answers.
 
-use crate::check::{self, Property, Report, UnknownName, Verdict};
-use crate::history::History;
+use locklab_checker::{Property, Report, UnknownName, Verdict};
+use locklab_history::History;
 
 /// A conjunction of statements about a run, such as `violated no-stale-write; happens B.acquired`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -81,8 +81,8 @@ impl Statement {
         Ok(match self {
             Statement::Violated(property) => report.verdict(*property).is_violated(),
             Statement::Holds(property) => *report.verdict(*property) == Verdict::Holds,
-            Statement::Happens(name) => check::happened(history, name)?,
-            Statement::Never(name) => !check::happened(history, name)?,
+            Statement::Happens(name) => locklab_checker::happened(history, name)?,
+            Statement::Never(name) => !locklab_checker::happened(history, name)?,
         })
     }
 }

@@ -1,8 +1,8 @@
 //! The moments of a run that a lesson narrates.
 
-use crate::check::{UnknownName, first_event};
-use crate::history::History;
-use crate::time::{Span, Time};
+use locklab_checker::{UnknownName, first_event};
+use locklab_history::History;
+use locklab_history::time::{Span, Time};
 
 /// A moment of a run, written as `at 2s` or `at A.read`.
 #[derive(Clone, Debug, PartialEq, Eq)]

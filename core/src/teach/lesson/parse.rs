@@ -1,10 +1,9 @@
 //! Parses a lesson's Markdown file.
 
+use locklab_i18n::{Language, msg};
 use pulldown_cmark::{Event, HeadingLevel, Parser, Tag};
 
 use super::{Answer, Claim, ClaimError, Cue, Demo, Lesson, Narration};
-use crate::i18n::Language;
-use crate::msg;
 
 /// An error in a lesson file.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -1,11 +1,11 @@
 //! Root causes, their triggers, and leaks, through the application API.
 
 use locklab_core::api::{self, CheckedRun, RunSpec, ScenarioSource};
-use locklab_core::check::{Property, check};
+use locklab_core::checker::{Property, check};
 use locklab_core::explain::{CauseKind, findings};
-use locklab_core::explore::{Answer, Progress, Search};
 use locklab_core::history::History;
-use locklab_core::sim::{self, FaultBudget};
+use locklab_core::search::{Answer, Progress, Search};
+use locklab_core::simulator::{self, FaultBudget};
 use locklab_core::time::Time;
 
 use crate::support;
@@ -61,7 +61,7 @@ fn a_release_that_never_works_is_cited_with_its_acquire() {
 fn a_search_without_faults_finds_leaks() {
     for text in [RELEASE_NEVER_WORKS, FORGOTTEN_UNLOCK] {
         let scenario = support::scenario("leak", text);
-        let lock = sim::resolve_lock(&scenario, &scenario.lock.kind).expect("a valid lock");
+        let lock = simulator::resolve_lock(&scenario, &scenario.lock.kind).expect("a valid lock");
         let mut search = Search::new(&scenario, &lock, FaultBudget::default(), &[Property::NoLeak]).expect("a search");
         while search.advance(1_000) == Progress::Running {}
         assert!(matches!(search.answers().next(), Some((_, Answer::Violated { .. }))));
@@ -153,7 +153,7 @@ fn the_headline_mentions_a_client_that_never_got_the_lock() {
 
 #[test]
 fn every_kind_is_documented() {
-    let page = concat!(include_str!("../../../../docs/causes.md"), include_str!("../../../../docs/contract.md"));
+    let page = concat!(include_str!("../../../../docs/reports.md"), include_str!("../../../../docs/contract.md"));
     assert!(CauseKind::ALL.iter().all(|kind| page.contains(&format!("`{}`", kind.id()))));
 }
 

@@ -41,7 +41,7 @@ fn a_run_lists_what_it_did_and_did_not_reach() {
 #[test]
 fn a_search_reaches_the_union_of_its_runs() {
     let search = |faults: &str| {
-        let faults = Some(locklab_core::explore::parse_budget(faults).unwrap());
+        let faults = Some(locklab_core::simulator::parse_budget(faults).unwrap());
         let spec = spec("expiry/gc-pause", "token-lua", &["retry=4s"]);
         describe(&api::explore(&ExploreRequest { faults, ..ExploreRequest::new(spec) }).unwrap().coverage)
     };

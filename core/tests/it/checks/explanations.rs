@@ -1,7 +1,7 @@
 //! Snapshots of explanations in both languages.
 
 use expect_test::{Expect, expect};
-use locklab_core::check::check;
+use locklab_core::checker::check;
 use locklab_core::history::{
     EndReason, FaultEvent, GrantEnd, Guard, History, Machine, NodeInfo, NodeRole, Phase, ResourceKind, Token,
 };

@@ -1,6 +1,6 @@
 //! Metrics and named event queries.
 
-use locklab_core::check::{Amount, METRICS, check, event_names, happened};
+use locklab_core::checker::{Amount, METRICS, check, event_names, happened};
 use locklab_core::history::{EndReason, GrantEnd, Guard};
 use locklab_core::i18n::{Language, Localize};
 use locklab_core::time::{Span, Time};

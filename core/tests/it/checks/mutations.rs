@@ -1,11 +1,11 @@
 //! Plants each classic mistake in each sound lock definition. The same trials must find every mutant, with the right
 //! root cause and the mutated line, and no defect in the originals.
 
-use locklab_core::check::check;
+use locklab_core::checker::check;
 use locklab_core::choices::Choices;
 use locklab_core::explain::{CauseClass, CauseKind, RootCause, root_causes};
 use locklab_core::locks::{self, LockSpec};
-use locklab_core::sim;
+use locklab_core::simulator;
 
 use crate::support;
 
@@ -39,7 +39,8 @@ fn defects(name: &str, definition: &str) -> impl Iterator<Item = RootCause> + us
             client = [{{ name = "A", work = "{work}" }}, {{ name = "B", starts = "1s", work = "9s" }}]
             fault = [{fault}]"#
         );
-        let history = sim::run(&support::scenario("trial", &text), &lock, Choices::defaults()).expect("a run").history;
+        let history =
+            simulator::run(&support::scenario("trial", &text), &lock, Choices::defaults()).expect("a run").history;
         let causes = root_causes(&history, &check(&history));
         causes.into_iter().filter(|cause| cause.class == CauseClass::Defect && !cause.properties.is_empty())
     })

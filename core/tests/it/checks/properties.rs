@@ -1,6 +1,6 @@
 //! Cases in which each property holds, is violated, or does not apply.
 
-use locklab_core::check::{Checker, Property, Verdict, check};
+use locklab_core::checker::{Checker, Property, Verdict, check};
 use locklab_core::history::{
     CellId, ClientEvent, EndReason, FaultEvent, GrantEnd, Guard, History, LeaveReason, LockEvent, LockFailure,
     Operation, Outcome, Phase, ResourceKind, Token, VersionedValue,

@@ -1,6 +1,6 @@
 //! Property tests that compare the checker with a naive implementation that samples every millisecond.
 
-use locklab_core::check::{Property, check};
+use locklab_core::checker::{Property, check};
 use locklab_core::history::{
     ClientEvent, Event, EventKind, GrantEnd, GrantEvent, History, LeaveReason, Operation, Outcome,
 };

@@ -1,6 +1,6 @@
 //! The overall verdict and headline of a run.
 
-use locklab_core::check::{Property, Report, RunVerdict, check};
+use locklab_core::checker::{Property, Report, RunVerdict, check};
 use locklab_core::history::{EndReason, Guard, History};
 use locklab_core::i18n::Language;
 

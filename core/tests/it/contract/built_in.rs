@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use locklab_core::api::review::{Extent, FindingClass, ReviewRequest, Subject};
 use locklab_core::locks::{self, LockSpec};
+use locklab_core::review::{Extent, FindingClass, ReviewRequest, Subject};
 use toml_edit::{DocumentMut, Item};
 
 use super::{assert_none, keys, review};

@@ -15,7 +15,7 @@ use std::fs;
 use std::path::PathBuf;
 
 use locklab_core::api::parse_overrides;
-use locklab_core::api::review::{Extent, FindingClass, ReviewRequest};
+use locklab_core::review::{Extent, FindingClass, ReviewRequest};
 
 use super::{assert_none, definition, keys, review};
 

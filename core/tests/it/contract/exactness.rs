@@ -1,6 +1,6 @@
 //! One planted mistake gives exactly its finding, and two give both.
 
-use locklab_core::api::review::{Extent, Finding, FindingClass, ReviewRequest};
+use locklab_core::review::{Extent, Finding, FindingClass, ReviewRequest};
 
 use super::generator::{ACQUIRES, Lock, RELEASES, RENEWALS, Spelling};
 use super::{assert_none, definition, keys, review};

@@ -1,11 +1,11 @@
 //! Checks the examples of each rule and the reference lock, and generates the rules in `docs/contract.md`.
 
 use expect_test::expect_file;
-use locklab_core::api::review::{Extent, FindingClass, REFERENCE_LOCK};
-use locklab_core::check::check;
+use locklab_core::checker::check;
 use locklab_core::explain::{self, CauseKind, Rule};
 use locklab_core::history::{EndReason, EventKind, Phase};
 use locklab_core::i18n::Language;
+use locklab_core::review::{Extent, FindingClass, REFERENCE_LOCK};
 use locklab_core::wire::{Command, RequestId};
 
 use super::{assert_none, definition, review};

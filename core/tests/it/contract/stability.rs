@@ -1,11 +1,11 @@
 //! A harmless rewrite of a lock, or a fault that changes nothing, never changes the findings.
 
-use locklab_core::api::review::{Extent, FindingClass};
-use locklab_core::check::check;
+use locklab_core::checker::check;
 use locklab_core::choices::Choices;
 use locklab_core::explain::findings;
 use locklab_core::locks::LockSpec;
-use locklab_core::sim;
+use locklab_core::review::{Extent, FindingClass};
+use locklab_core::simulator;
 use locklab_core::time::Span;
 
 use super::generator::{Lock, Spelling};
@@ -55,7 +55,8 @@ fn root_causes_do_not_depend_on_the_spelling_or_an_irrelevant_fault() {
                     fault = [{fault}{irrelevant}]"#
                 );
                 let lock = LockSpec::from_definition("generated", &lock.text(spelling)).expect("a valid definition");
-                let history = sim::run(&support::scenario("trial", &text), &lock, Choices::defaults()).unwrap().history;
+                let history =
+                    simulator::run(&support::scenario("trial", &text), &lock, Choices::defaults()).unwrap().history;
                 let causes = findings(&history, &check(&history)).into_iter();
                 causes.map(|cause| (cause.kind, cause.operation, cause.properties)).collect::<Vec<_>>()
             };

@@ -4,16 +4,18 @@ use std::fmt::Debug;
 
 use locklab_core::api::envelope::{EnvelopeJob, EnvelopeRequest};
 use locklab_core::api::explore::{ExploreJob, ExploreRequest};
-use locklab_core::api::risk::{RiskJob, RiskRequest};
 use locklab_core::api::{Job, RunSpec, ScenarioSource, StopReason, run_job};
-use locklab_core::check::{Property, RunVerdict};
-use locklab_core::explore::envelope::Axis;
-use locklab_core::explore::parse_budget;
+use locklab_core::checker::{Property, RunVerdict};
+use locklab_core::search::envelope::Axis;
+use locklab_core::simulator::parse_budget;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+/// Two clients and a short lease, which keeps the state space small.
+const SMALL: &str = include_str!("../../../search/tests/it/small.toml");
+
 fn spec(lock: &str) -> RunSpec {
-    RunSpec { lock: Some(lock.into()), ..RunSpec::new(ScenarioSource::new("small", super::SMALL)) }
+    RunSpec { lock: Some(lock.into()), ..RunSpec::new(ScenarioSource::new("small", SMALL)) }
 }
 
 fn one_pause(lock: &str) -> ExploreRequest {
@@ -42,15 +44,13 @@ fn assert_reproducible<J: Job<Report: Debug + PartialEq + Serialize + Deserializ
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn reports_are_independent_of_task_order_and_round_trip_through_json() {
     assert_reproducible(|| {
         ExploreJob::new(&ExploreRequest { faults: parse_budget("pause=1,crash=1").ok(), ..one_pause("token-lua") })
             .unwrap()
     });
     assert_reproducible(envelope);
-    let model = "pause = { per_minute = 6, percentiles.max = '1s' }\nload.acquisitions_per_second = 1";
-    let request = RiskRequest { runs: 200, ..RiskRequest::new(spec("token-lua"), model.into()) };
-    assert_reproducible(|| RiskJob::new(&request).unwrap());
 }
 
 #[test]

@@ -2,16 +2,17 @@
 
 use locklab_core::api::explore::{ExploreReport, ExploreRequest, SearchVerdict};
 use locklab_core::api::{self, RunSpec};
-use locklab_core::check::{self, Property, RunVerdict};
+use locklab_core::checker::{self, Property, RunVerdict};
 use locklab_core::choices::{ChoiceKind, Choices};
-use locklab_core::explore::{Arrivals, parse_budget};
 use locklab_core::history::{Machine, MessageFault};
 use locklab_core::scenario::{
     ClientSettings, FailoverMode, FaultKind, FaultTime, MessageDirection, Replication, Scenario, Topology,
 };
+use locklab_core::search::Arrivals;
+use locklab_core::simulator::parse_budget;
 use locklab_core::time::Span;
 use locklab_core::wire::{ClientId, NodeId};
-use locklab_core::{locks, sim};
+use locklab_core::{locks, simulator};
 
 /// Two clients that work for 3 s under a 10 s lease, and give up before another's lease can expire.
 fn two_clients(lock: &str, topology: Topology, starts: [Span; 2]) -> Scenario {
@@ -131,8 +132,8 @@ fn random_runs_never_contradict_a_search() {
             for _ in 0..200 {
                 let mut scenario = two_clients(name, Topology::Single, [(); 2].map(|()| up_to(&mut random, 15)));
                 scenario.add_fault(random_fault(class, &mut random), FaultTime::at(up_to(&mut random, 15)));
-                let run = sim::run(&scenario, lock, Choices::defaults()).expect("compatible lock");
-                for property in check::check(&run.history).violated() {
+                let run = simulator::run(&scenario, lock, Choices::defaults()).expect("compatible lock");
+                for property in checker::check(&run.history).violated() {
                     assert!(found.contains(&property), "the search misses {property} in\n{}", scenario.to_toml());
                     violations += 1;
                 }

@@ -1,6 +1,6 @@
 //! Fuzzes the history parser and the checker.
 
-use locklab_core::check::check;
+use locklab_core::checker::check;
 use locklab_core::history::History;
 use locklab_core::locks;
 use locklab_core::scenario::{Scenario, library};

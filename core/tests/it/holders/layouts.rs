@@ -1,10 +1,10 @@
 //! Locks whose holders are not simply the writer of one key. Their definitions are in `tests/layouts`.
 
-use locklab_core::check::{Property, RunVerdict, Verdict, check};
+use locklab_core::checker::{Property, RunVerdict, Verdict, check};
 use locklab_core::choices::Choices;
 use locklab_core::history::EventKind;
 use locklab_core::locks::{self, LockSpec, Trial};
-use locklab_core::sim::{self, Plan};
+use locklab_core::simulator::{self, Plan};
 use locklab_core::time::EPOCH;
 
 use super::{grants, load, run, search};
@@ -169,7 +169,8 @@ fn a_recorded_run_is_enough_if_the_tokens_are_opaque() {
     let rule = locks::infer_holder_rule(&[Trial { history, epoch: EPOCH }]).expect("the run shows contention");
     let (scenario, lock) = load(&text);
     let plan = Plan { holder_rules: vec![rule], ..Plan::new(&scenario, &lock).expect("compatible lock") };
-    let history = sim::simulate(plan.into(), Choices::defaults(), sim::MAX_STEPS).expect("modelled commands").history;
+    let history =
+        simulator::simulate(plan.into(), Choices::defaults(), simulator::MAX_STEPS).expect("modelled commands").history;
     assert_eq!(history.events, expected.events);
 }
 

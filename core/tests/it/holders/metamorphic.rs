@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use locklab_core::check::{Property, check};
+use locklab_core::checker::{Property, check};
 use locklab_core::locks::{self, Implementation, ServerRequirement};
 
 use super::rewrites::{FAULTS, LOCKS, STORAGES, scenario};
@@ -18,6 +18,7 @@ fn outcome(definition: &str, fault: &str) -> (Vec<(Property, &'static str)>, Str
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn storage_does_not_change_a_run() {
     let mut violated = BTreeSet::new();
     for lock in LOCKS {

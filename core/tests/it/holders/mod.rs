@@ -4,13 +4,13 @@ mod layouts;
 mod metamorphic;
 mod rewrites;
 
-use locklab_core::check::Property;
+use locklab_core::checker::Property;
 use locklab_core::choices::Choices;
-use locklab_core::explore::{Answer, Arrivals, FaultModel, Progress, Search, SearchOptions, parse_budget};
 use locklab_core::history::{EventKind, GrantEvent, History, Mode};
 use locklab_core::locks::LockSpec;
 use locklab_core::scenario::Scenario;
-use locklab_core::sim::{self, FaultDurations};
+use locklab_core::search::{Answer, Arrivals, FaultModel, Progress, Search, SearchOptions};
+use locklab_core::simulator::{self, FaultDurations, parse_budget};
 
 fn load(text: &str) -> (Scenario, LockSpec) {
     let scenario = crate::support::scenario("holders", text);
@@ -21,7 +21,7 @@ fn load(text: &str) -> (Scenario, LockSpec) {
 
 fn run(text: &str) -> History {
     let (scenario, lock) = load(text);
-    sim::run(&scenario, &lock, Choices::defaults()).expect("compatible lock").history
+    simulator::run(&scenario, &lock, Choices::defaults()).expect("compatible lock").history
 }
 
 fn search(text: &str, faults: &str, properties: &[Property]) -> Vec<&'static str> {

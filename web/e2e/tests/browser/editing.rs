@@ -1,9 +1,8 @@
 //! Comparing locks, editing scenarios and exporting runs.
 
-use locklab_core::scenario::Scenario;
-use locklab_core::scenario::library;
-use locklab_core::scenario::set;
-use locklab_core::{choices::Choices, locks, sim};
+use locklab_core::choices::Choices;
+use locklab_core::scenario::{Scenario, library, set};
+use locklab_core::{locks, simulator};
 use locklab_e2e::{Appearance, By, ElementQueryable, Page, Scheme, Size, visit};
 
 const HOME: &str = "\u{e011}";
@@ -104,7 +103,7 @@ fn moving_a_slider_reruns_the_scenario() -> anyhow::Result<()> {
         let text = library::find("expiry/gc-pause").expect("built-in scenario").text;
         let text = set(text, "fault.1.for=1ms").expect("the override is valid");
         let scenario = Scenario::parse("expiry/gc-pause", &text).expect("valid scenario");
-        let run = sim::run(&scenario, locks::find("token-lua").expect("built-in lock"), Choices::defaults());
+        let run = simulator::run(&scenario, locks::find("token-lua").expect("built-in lock"), Choices::defaults());
         assert_eq!(page.digest().await?, run.expect("the lock is applicable").history.digest().to_string());
         page.refresh().await?;
         assert!(page.text_of(".outcome").await?.contains("No violations"), "the URL preserves the override");

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use locklab_core::choices::Choices;
 use locklab_core::scenario::{Scenario, library};
-use locklab_core::{locks, sim};
+use locklab_core::{locks, simulator};
 use locklab_e2e::{Appearance, By, ElementQueryable, Page, visit};
 use serde_json::json;
 
@@ -14,7 +14,7 @@ fn live_history(scenario: &str, lock: &str) -> (String, String) {
     let text = library::find(scenario).expect("built-in scenario").text;
     let parsed = Scenario::parse(scenario, text).expect("valid scenario");
     let spec = locks::find(lock).expect("built-in lock");
-    let mut history = sim::run(&parsed, spec, Choices::defaults()).expect("the lock is applicable").history;
+    let mut history = simulator::run(&parsed, spec, Choices::defaults()).expect("the lock is applicable").history;
     history.header.environment = "redis 7.0.15, wall clock".into();
     (history.to_jsonl(), history.digest().to_string())
 }

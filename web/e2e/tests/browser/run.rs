@@ -2,7 +2,7 @@
 
 use locklab_core::choices::Choices;
 use locklab_core::scenario::{Scenario, library};
-use locklab_core::{locks, sim};
+use locklab_core::{locks, simulator};
 use locklab_e2e::{Appearance, By, ElementQueryable, Language, Page, Scheme, Size, visit};
 
 use crate::lessons::advance_to;
@@ -12,7 +12,7 @@ fn digest(scenario: &str, lock: &str) -> String {
     let text = library::find(scenario).expect("built-in scenario").text;
     let parsed = Scenario::parse(scenario, text).expect("valid scenario");
     let spec = locks::find(lock).expect("built-in lock");
-    sim::run(&parsed, spec, Choices::defaults()).expect("the lock is applicable").history.digest().to_string()
+    simulator::run(&parsed, spec, Choices::defaults()).expect("the lock is applicable").history.digest().to_string()
 }
 
 /// Sends keys to the document body.

@@ -1,4 +1,6 @@
-//! Generates the screenshots for the README and docs. Run with `cargo xtask screenshots`.
+//! Generates the screenshots for the README and docs. Run with `cargo xtask screenshots [NAME]`.
+//!
+//! Each test takes the picture of its name, in both languages.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -6,57 +8,8 @@ use std::process::Command;
 
 use anyhow::{Context, ensure};
 use base64::prelude::{BASE64_STANDARD, Engine};
-use locklab_e2e::{Appearance, By, ElementQueryable, Language, Page, Scheme, Size, visit};
+use locklab_e2e::{Appearance, By, ElementQueryable, Language, Page, visit};
 use serde_json::{Value, json};
-
-/// The file name, window size, color scheme, URL suffix, and the selectors to click, to wait for and to scroll to.
-struct Screenshot(&'static str, Size, Scheme, &'static str, &'static [&'static str], &'static str, &'static str);
-
-const SCREENSHOTS: [Screenshot; 11] = [
-    Screenshot("page", Size::Desktop, Scheme::Light, "", &[], ".timeline svg", "body"),
-    Screenshot(
-        "dark",
-        Size::Desktop,
-        Scheme::Dark,
-        "",
-        &[".browse-button", "[data-name='tour/redlock']"],
-        ".timeline svg",
-        "body",
-    ),
-    Screenshot("phone", Size::Phone, Scheme::Light, "", &[], ".timeline svg", "body"),
-    Screenshot(
-        "compare",
-        Size::Desktop,
-        Scheme::Light,
-        "",
-        &["select.compare option[value=fenced]"],
-        ".timeline ~ .timeline svg",
-        "body",
-    ),
-    Screenshot("matrix", Size::Desktop, Scheme::Light, "#matrix", &[], ".matrix-card:not(:has(.pending))", "body"),
-    Screenshot(
-        "search",
-        Size::Desktop,
-        Scheme::Light,
-        "#search",
-        &["select.property option[value=no-stale-write]", "button.start"],
-        "a.open-counterexample",
-        "body",
-    ),
-    Screenshot("review", Size::Desktop, Scheme::Light, "#review", &["button.start"], ".finding", "body"),
-    Screenshot("lesson", Size::Desktop, Scheme::Light, "#tour/03-foreign-release/5", &[], ".answers", "body"),
-    Screenshot(
-        "teacher",
-        Size::Projector,
-        Scheme::Light,
-        "#tour/09-fencing/7",
-        &["button.enlarge"],
-        ".timeline svg",
-        "body",
-    ),
-    Screenshot("game", Size::Desktop, Scheme::Light, "#game/token", &[], ".fault-panel", "body"),
-    Screenshot("embed", Size::Phone, Scheme::Dark, "?embed", &[], "main.embed .timeline svg", "body"),
-];
 
 fn picture(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../../docs/pictures/{name}.webp"))
@@ -70,33 +23,48 @@ async fn save(page: &Page<'_>, name: &str) -> anyhow::Result<()> {
     Ok(fs::write(picture(name), BASE64_STANDARD.decode(encoded)?)?)
 }
 
-#[test]
-#[ignore = "overwrites docs/pictures; run with cargo xtask screenshots"]
-fn capture() -> anyhow::Result<()> {
+/// Opens the page at `fragment`, clicks the elements in `clicks`, waits for `shown` and saves the picture.
+fn capture(name: &str, fragment: &str, clicks: &[&str], shown: &str) -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
-        for Screenshot(name, size, scheme, suffix, clicks, shown, top) in SCREENSHOTS {
-            for language in Language::ALL {
-                let name = format!("{name}-{}", language.tag());
-                page.browser().emulate(Appearance { size, scheme, language }).await?;
-                page.goto("about:blank").await?;
-                let query = format!("lang={}", language.tag());
-                page.open(&match suffix.strip_prefix('?') {
-                    Some(rest) => format!("?{query}&{rest}"),
-                    None => format!("?{query}{suffix}"),
-                })
-                .await?;
-                for selector in clicks {
-                    page.click(selector).await?;
-                }
-                page.query(By::Css(shown)).first().await.with_context(|| format!("{name} shows no {shown}"))?;
-                // Hide the focus ring.
-                let show = "document.activeElement?.blur(); document.querySelector(arguments[0]).scrollIntoView()";
-                page.execute(show, vec![top.into()]).await?;
-                save(page, &name).await?;
+        for language in Language::ALL {
+            let name = format!("{name}-{}", language.tag());
+            page.browser().emulate(Appearance { language, ..Appearance::default() }).await?;
+            page.goto("about:blank").await?;
+            page.open(&format!("?lang={}{fragment}", language.tag())).await?;
+            for selector in clicks {
+                page.click(selector).await?;
             }
+            page.query(By::Css(shown)).first().await.with_context(|| format!("{name} shows no {shown}"))?;
+            // Hide the focus ring.
+            page.execute("document.activeElement?.blur(); document.body.scrollIntoView()", vec![]).await?;
+            save(page, &name).await?;
         }
         Ok(())
     })
+}
+
+#[test]
+#[ignore = "overwrites docs/pictures; run with cargo xtask screenshots"]
+fn page() -> anyhow::Result<()> {
+    capture("page", "", &[], ".timeline svg")
+}
+
+#[test]
+#[ignore = "overwrites docs/pictures; run with cargo xtask screenshots"]
+fn compare() -> anyhow::Result<()> {
+    capture("compare", "", &["select.compare option[value=fenced]"], ".timeline ~ .timeline svg")
+}
+
+#[test]
+#[ignore = "overwrites docs/pictures; run with cargo xtask screenshots"]
+fn review() -> anyhow::Result<()> {
+    capture("review", "#review", &["button.start"], ".finding")
+}
+
+#[test]
+#[ignore = "overwrites docs/pictures; run with cargo xtask screenshots"]
+fn lesson() -> anyhow::Result<()> {
+    capture("lesson", "#tour/03-foreign-release/5", &[], ".answers")
 }
 
 /// Moves the time slider of a lesson to this many thousandths of the run.
@@ -111,7 +79,7 @@ const HIDE_CONTROLS: &str =
 /// Records the first run of the lesson on the GC pause. It lingers wherever the sentence changes.
 #[test]
 #[ignore = "overwrites docs/pictures; run with cargo xtask screenshots"]
-fn animate() -> anyhow::Result<()> {
+fn gc_pause() -> anyhow::Result<()> {
     let frames = tempfile::tempdir()?;
     visit(Appearance::default(), async |page| {
         page.browser().resize(1_100, 660).await?;

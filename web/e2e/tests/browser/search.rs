@@ -1,10 +1,10 @@
-//! Counterexample search, envelope and risk.
+//! Counterexample search and envelope.
 
 use std::time::Duration;
 
 use locklab_e2e::{Appearance, By, ElementQueryable, Size, visit};
 
-/// Long enough for an envelope sweep or a risk estimate on a slow machine.
+/// Long enough for an envelope sweep on a slow machine.
 const TIMEOUT: Duration = Duration::from_secs(60);
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
@@ -53,7 +53,7 @@ fn a_search_can_be_cancelled_and_restarted() -> anyhow::Result<()> {
 }
 
 #[test]
-fn envelope_and_risk_run_in_cancellable_workers() -> anyhow::Result<()> {
+fn the_envelope_runs_in_a_cancellable_worker() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
         page.click(".views a[href='#search']").await?;
         page.click("select.property option[value=no-overrun]").await?;
@@ -69,13 +69,7 @@ fn envelope_and_risk_run_in_cancellable_workers() -> anyhow::Result<()> {
             page.text_of(".envelope-text").await?.contains("violated from 7.001s"),
             "the threshold is the lease minus the work time"
         );
-        page.click(".risk .start-analysis").await?;
-        let example = page.query(By::Css("[data-risk=no-overrun] a")).wait(TIMEOUT, POLL_INTERVAL).first().await?;
-        assert!(
-            page.text_of(".envelope-text").await?.contains("violated from 7.001s"),
-            "the risk estimate does not clear the envelope"
-        );
-        example.click().await?;
+        page.click(".envelope .counterexamples a").await?;
         page.query(By::Css(".tags.is-violated [data-property=no-overrun]")).first().await?;
         page.ensure_clean_console().await
     })

@@ -1,7 +1,7 @@
 //! A game level: its goal, timeline, fault buttons and score.
 
 use locklab_core::i18n::Localize;
-use locklab_core::sim::FaultClass;
+use locklab_core::simulator::FaultClass;
 use locklab_core::teach::game::{Attempt, AttemptError, LEVELS, Level};
 use yew::{Callback, Html, Properties, classes, component, html, use_effect_with, use_memo};
 

@@ -4,8 +4,8 @@ mod audit;
 mod editor;
 mod report;
 
-use locklab_core::api::review::Subject;
 use locklab_core::locks;
+use locklab_core::review::Subject;
 use yew::{Callback, Event, Html, InputEvent, html};
 
 use super::run::{error_message, lock_options, notice, open_file};

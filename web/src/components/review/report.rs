@@ -2,8 +2,8 @@
 
 use std::rc::Rc;
 
-use locklab_core::api::review::{Finding, ReviewReport, ReviewVerdict};
 use locklab_core::i18n::{Language, Text};
+use locklab_core::review::{Finding, ReviewReport, ReviewVerdict};
 use locklab_core::tr;
 use yew::{Callback, Html, classes, html};
 

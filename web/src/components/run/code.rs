@@ -3,7 +3,8 @@
 use std::rc::Rc;
 
 use locklab_core::history::EventKind;
-use locklab_core::i18n::{Language, translate_code};
+use locklab_core::i18n::Language;
+use locklab_core::view::translate_code;
 use yew::{Html, Properties, classes, component, html, use_effect_with, use_node_ref};
 
 use crate::browser;

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use locklab_core::check::{Property, RunVerdict};
+use locklab_core::checker::{Property, RunVerdict};
 use locklab_core::i18n::{Language, Localize};
 use locklab_core::time::Time;
 use locklab_core::tr;

@@ -2,10 +2,10 @@
 
 use std::rc::Rc;
 
-use locklab_core::check::{Property, Verdict};
-use locklab_core::explore::envelope::Axis;
+use locklab_core::checker::{Property, Verdict};
 use locklab_core::i18n::Language;
 use locklab_core::scenario::FaultKind;
+use locklab_core::search::envelope::Axis;
 use yew::{Callback, Html, Properties, classes, component, html};
 
 use super::outcome::violation_list;
@@ -13,7 +13,7 @@ use super::verdict_style;
 use crate::browser;
 use crate::components::prose::coverage;
 use crate::messages::messages;
-use crate::state::{Action, AnalysisAction, AnalysisKind, LoadedRun, Panel, Run};
+use crate::state::{Action, AnalysisAction, LoadedRun, Panel, Run};
 
 /// Renders the headline and its summary, with links to the explanation and to the pause threshold.
 pub fn verdict_line(loaded: &LoadedRun, language: Language, dispatch: &Callback<Action>) -> Html {
@@ -32,7 +32,7 @@ pub fn verdict_line(loaded: &LoadedRun, language: Language, dispatch: &Callback<
     let analyze = dispatch.reform(Action::Analysis);
     let find_threshold = Callback::from(move |_| {
         analyze.emit(AnalysisAction::SetAxis(Axis::Pause));
-        analyze.emit(AnalysisAction::Start(AnalysisKind::Envelope));
+        analyze.emit(AnalysisAction::Start);
     });
     html! {
         <div class={classes!("verdict", color)}>

@@ -1,16 +1,16 @@
-//! The envelope and risk panels: their forms, progress and results.
+//! The envelope panel: its form, progress and results.
 
-use locklab_core::explore::envelope::Axis;
+use locklab_core::api::envelope::EnvelopeReport;
 use locklab_core::i18n::Language;
-use yew::{Callback, Event, Html, InputEvent, Properties, component, html, use_effect_with, use_node_ref};
+use locklab_core::search::envelope::Axis;
+use yew::{Callback, Event, Html, Properties, component, html, use_effect_with, use_node_ref};
 
 use super::envelope::EnvelopeResults;
-use super::risk::RiskResults;
 use crate::browser;
 use crate::components::run::error_message;
 use crate::components::size::use_size;
 use crate::messages::{axis_name, messages};
-use crate::state::{Action, AnalysisAction, AnalysisKind, AnalysisState, JobStatus, MODELS};
+use crate::state::{Action, AnalysisAction, AnalysisState, JobStatus};
 
 #[derive(PartialEq, Properties)]
 pub struct AnalysisProperties {
@@ -20,7 +20,7 @@ pub struct AnalysisProperties {
 }
 
 #[component]
-pub fn AnalysisCards(properties: &AnalysisProperties) -> Html {
+pub fn AnalysisCard(properties: &AnalysisProperties) -> Html {
     let AnalysisProperties { language, analysis, .. } = properties;
     let messages = messages(*language);
     let card = use_node_ref();
@@ -31,26 +31,15 @@ pub fn AnalysisCards(properties: &AnalysisProperties) -> Html {
         }
     });
     html! {
-        <>
-            <section class="card analysis envelope" ref={card}>
-                <h3>{ messages.envelope_title }</h3>
-                <p class="muted">{ messages.envelope_intro }</p>
-                { envelope_form(properties) }
-                { progress(&analysis.envelope, *language) }
-                if let JobStatus::Done(envelope) = &analysis.envelope {
-                    <EnvelopeResults language={*language} report={envelope.clone()} {width} />
-                }
-            </section>
-            <section class="card analysis risk">
-                <h3>{ messages.risk_title }</h3>
-                <p class="muted">{ messages.risk_intro }</p>
-                { risk_form(properties) }
-                { progress(&analysis.risk, *language) }
-                if let JobStatus::Done(risk) = &analysis.risk {
-                    <RiskResults language={*language} report={risk.clone()} />
-                }
-            </section>
-        </>
+        <section class="card analysis envelope" ref={card}>
+            <h3>{ messages.envelope_title }</h3>
+            <p class="muted">{ messages.envelope_intro }</p>
+            { envelope_form(properties) }
+            { progress(&analysis.envelope, *language) }
+            if let JobStatus::Done(envelope) = &analysis.envelope {
+                <EnvelopeResults language={*language} report={envelope.clone()} {width} />
+            }
+        </section>
     }
 }
 
@@ -88,65 +77,17 @@ fn envelope_form(properties: &AnalysisProperties) -> Html {
                     { for others.map(|axis| option(axis, analysis.second_axis)) }
                 </select>
             </label>
-            { start_or_cancel_button(properties, AnalysisKind::Envelope, messages.find_threshold) }
+            { start_or_cancel_button(properties) }
         </p>
     }
 }
 
-fn risk_form(properties: &AnalysisProperties) -> Html {
+fn start_or_cancel_button(properties: &AnalysisProperties) -> Html {
     let AnalysisProperties { language, analysis, dispatch, .. } = properties;
     let messages = messages(*language);
-    let preset = MODELS.iter().position(|(_, text)| *text == analysis.model);
-    let on_select = {
-        let dispatch = dispatch.clone();
-        Callback::from(move |event: Event| {
-            let selected =
-                browser::input::value(&event).and_then(|name| MODELS.iter().find(|(preset, _)| *preset == name));
-            selected
-                .into_iter()
-                .for_each(|(_, text)| dispatch.emit(Action::Analysis(AnalysisAction::SetModel((*text).to_owned()))));
-        })
-    };
-    let on_input = {
-        let dispatch = dispatch.clone();
-        Callback::from(move |event: InputEvent| {
-            browser::input::value(&event)
-                .into_iter()
-                .for_each(|text| dispatch.emit(Action::Analysis(AnalysisAction::SetModel(text))));
-        })
-    };
-    html! {
-        <>
-            <p class="form-row">
-                <label>
-                    <span class="muted label">{ messages.model }</span>
-                    <select key={preset.map_or("custom", |preset| MODELS[preset].0)} class="model" onchange={on_select}>
-                        if preset.is_none() {
-                            <option value="" selected=true>{ messages.custom_model }</option>
-                        }
-                        { for MODELS.iter().enumerate().map(|(index, (name, _))| html! {
-                            <option value={*name} selected={preset == Some(index)}>{ *name }</option>
-                        }) }
-                    </select>
-                </label>
-                { start_or_cancel_button(properties, AnalysisKind::Risk, messages.estimate) }
-            </p>
-            <details class="model-editor">
-                <summary>{ messages.model_text }</summary>
-                <textarea class="model-text mono" aria-label={messages.model_text} rows="12" spellcheck="false"
-                    wrap="off"
-                    value={analysis.model.clone()} oninput={on_input} />
-            </details>
-        </>
-    }
-}
-
-fn start_or_cancel_button(properties: &AnalysisProperties, kind: AnalysisKind, label: &'static str) -> Html {
-    let AnalysisProperties { language, analysis, dispatch, .. } = properties;
-    let is_running = analysis.is_running(kind);
-    let (class, label, action) = match is_running {
-        true => ("cancel-analysis", messages(*language).stop_search, AnalysisAction::Cancel(kind)),
-        false => ("primary start-analysis", label, AnalysisAction::Start(kind)),
+    let (class, label, action) = match analysis.envelope.is_running() {
+        true => ("cancel-analysis", messages.stop_search, AnalysisAction::Cancel),
+        false => ("primary start-analysis", messages.find_threshold, AnalysisAction::Start),
     };
     html! {
         <button type="button" {class} onclick={dispatch.reform(move |_| Action::Analysis(action.clone()))}>
@@ -156,7 +97,7 @@ fn start_or_cancel_button(properties: &AnalysisProperties, kind: AnalysisKind, l
 }
 
 /// Renders a progress bar or an error.
-fn progress<R>(status: &JobStatus<R>, language: Language) -> Html {
+fn progress(status: &JobStatus<EnvelopeReport>, language: Language) -> Html {
     let messages = messages(language);
     match status {
         JobStatus::Running(progress) => html! {

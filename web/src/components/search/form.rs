@@ -1,9 +1,9 @@
 //! The search form: fault budget, property and the start or cancel button.
 
-use locklab_core::check::Property;
-use locklab_core::explore::Arrivals;
+use locklab_core::checker::Property;
 use locklab_core::i18n::Language;
-use locklab_core::sim::FaultClass;
+use locklab_core::search::Arrivals;
+use locklab_core::simulator::FaultClass;
 use yew::{Callback, Event, Html, Properties, component, html};
 
 use crate::browser;

@@ -1,17 +1,16 @@
-//! The search view: counterexample search, envelope and risk for the current scenario and lock.
+//! The search view: counterexample search and envelope for the current scenario and lock.
 
 mod analysis;
 mod envelope;
 mod form;
 mod progress;
 mod results;
-mod risk;
 
 use locklab_core::api::explore::ExploreJob;
 use locklab_core::locks;
 use yew::{Callback, Event, Html, Properties, component, html, use_memo};
 
-use self::analysis::AnalysisCards;
+use self::analysis::AnalysisCard;
 use self::form::Form;
 use self::results::SearchResults;
 use super::run::{error_message, lock_options, notice};
@@ -63,8 +62,7 @@ pub fn SearchView(properties: &SearchViewProperties) -> Html {
                                 </section>
                             },
                         } }
-                        <AnalysisCards {language} analysis={state.analysis()}
-                            dispatch={dispatch.clone()} />
+                        <AnalysisCard {language} analysis={state.analysis()} dispatch={dispatch.clone()} />
                         <section class="card bounds">
                             <h3>{ messages.bounds }</h3>
                             <ul>

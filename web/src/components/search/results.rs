@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use locklab_core::api::explore::{ExploreReport, SearchVerdict};
-use locklab_core::check::Property;
+use locklab_core::checker::Property;
 use locklab_core::i18n::{Language, Text};
 use yew::{Html, Properties, classes, component, html, use_memo};
 

@@ -5,10 +5,10 @@
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
-use locklab_core::check::{Checker, Property};
+use locklab_core::checker::{Checker, Property};
 use locklab_core::choices::Choices;
 use locklab_core::history::{EndReason, Event, EventKind};
-use locklab_core::sim::{self, Plan, Progress, Sink, World};
+use locklab_core::simulator::{self, Plan, Progress, Sink, World};
 use stateright::{Checker as _, Model};
 
 use super::Case;
@@ -22,7 +22,7 @@ pub struct Adapter {
 /// A simulator state, including its checker.
 #[derive(Clone)]
 pub struct State {
-    world: World<sim::Model, CheckerSink>,
+    world: World<simulator::Model, CheckerSink>,
     is_terminal: bool,
 }
 
@@ -64,12 +64,12 @@ impl Model for Adapter {
 
     fn init_states(&self) -> Vec<State> {
         let checker = Checker::new(&self.plan.header, [self.case.property]);
-        let backend = sim::Model::new(Arc::clone(&self.plan));
+        let backend = simulator::Model::new(Arc::clone(&self.plan));
         let Ok(mut world) = World::new(Arc::clone(&self.plan), backend, CheckerSink { checker }, Choices::enumerated());
         world.set_adversary(
             self.case.fault_budget,
-            sim::FaultDurations::default(),
-            sim::TimingProfile::measure(&self.plan).expect("supported commands").with_polling_reduction(false),
+            simulator::FaultDurations::default(),
+            simulator::TimingProfile::measure(&self.plan).expect("supported commands").with_polling_reduction(false),
         );
         vec![State { world, is_terminal: false }.sync_checker()]
     }

@@ -7,19 +7,19 @@
 mod adapter;
 mod handwritten;
 
+use adapter::Adapter;
 use anyhow::{Context, anyhow, ensure};
-use locklab_core::check::Property;
-use locklab_core::explore::{Answer, Arrivals, Progress, Reductions, Search, SearchOptions, parse_budget};
+use handwritten::TokenLua;
+use locklab_core::checker::Property;
 use locklab_core::locks::{self, LockSpec};
 use locklab_core::scenario::{Scenario, library};
-use locklab_core::sim::{FaultBudget, Plan};
+use locklab_core::search::{Answer, Arrivals, Progress, Reductions, Search, SearchOptions};
+use locklab_core::simulator::{FaultBudget, Plan, parse_budget};
 use rayon::prelude::{IndexedParallelIterator, IntoParallelRefMutIterator, ParallelIterator};
 use serde::Serialize;
 
 use crate::growth;
 use crate::stopwatch::Stopwatch;
-use adapter::Adapter;
-use handwritten::TokenLua;
 
 /// Each search repeats for at least this many seconds, and the fastest round is reported.
 const MIN_SECONDS: f64 = 2.0;

@@ -2,12 +2,12 @@
 
 use std::thread;
 
-use locklab_core::api::review::OptionalCalls;
 use locklab_core::history::{ClientEvent, EventKind, History, LockEvent, Phase, Script, Step};
 use locklab_core::i18n::Text;
 use locklab_core::locks::{self, HolderRule, Trial, infer_holder_rule};
+use locklab_core::review::OptionalCalls;
 use locklab_core::scenario::{ClientSettings, FaultKind, FaultTime, Milestone, Scenario};
-use locklab_core::sim::Plan;
+use locklab_core::simulator::Plan;
 use locklab_core::time::{Span, Time};
 use locklab_core::wire::ClientId;
 use locklab_core::worker::Reaction;

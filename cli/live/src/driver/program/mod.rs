@@ -9,9 +9,9 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use locklab_core::api::review::{OptionalCalls, Program, ProgramRun, TrialError};
 use locklab_core::choices::Choices;
 use locklab_core::history::{Event, EventKind, GrantEvent};
+use locklab_core::review::{OptionalCalls, Program, ProgramRun, TrialError};
 use locklab_core::scenario::{FaultTime, Scenario};
 use locklab_core::time::{Span, Time};
 use locklab_core::tr;

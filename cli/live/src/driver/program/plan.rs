@@ -1,11 +1,11 @@
 //! Builds the plan for a run of the user's program, and rejects what the adapter protocol cannot express.
 
-use locklab_core::api::review::OptionalCalls;
 use locklab_core::history::{Machine, Step};
 use locklab_core::i18n::Text;
 use locklab_core::locks::LockSpec;
+use locklab_core::review::OptionalCalls;
 use locklab_core::scenario::{FaultKind, ResourceStore, Scenario, Topology};
-use locklab_core::sim::{self, Plan};
+use locklab_core::simulator::{self, Plan};
 use locklab_core::time::{Span, Time};
 use locklab_core::tr;
 
@@ -70,7 +70,7 @@ fn is_nested(steps: &[Step]) -> bool {
 }
 
 /// Returns a time by which all clients could have worked one after another, all faults have ended and
-/// [`sim::idle_limit`] has passed. A program can wait forever, and only this limit ends such a run.
+/// [`simulator::idle_limit`] has passed. A program can wait forever, and only this limit ends such a run.
 fn time_limit(plan: &Plan) -> Time {
     let work = plan.clients.iter().map(|client| {
         let steps = client.worker.steps.iter().map(|step| if let Step::Work(span) = step { span.0 } else { 0 });
@@ -78,5 +78,7 @@ fn time_limit(plan: &Plan) -> Time {
     });
     let faults = plan.faults.iter().map(|fault| fault.at.delay.0 + fault.kind.duration().map_or(0, Span::micros));
     let last_start = plan.clients.iter().map(|client| client.starts).max().unwrap_or(Time::START);
-    last_start + Span(work.chain(faults).fold(0, u64::saturating_add)) + sim::idle_limit(plan.header.liveness_timeout)
+    last_start
+        + Span(work.chain(faults).fold(0, u64::saturating_add))
+        + simulator::idle_limit(plan.header.liveness_timeout)
 }

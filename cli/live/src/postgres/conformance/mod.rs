@@ -9,10 +9,11 @@ use locklab_core::servers::database::{Database, Settings};
 use locklab_core::servers::{Delivery, Outcome, Service};
 use locklab_core::time::{LocalClock, LocalTime, Span, Time};
 use locklab_core::wire::{ClientId, Command, Reply};
+use tempfile::TempDir;
 
 use self::cases::{CASES, SETUP, random_case, sorted};
 use crate::postgres::connection::Connection;
-use crate::testing::TestPostgres;
+use crate::postgres::server::PostgresServer;
 
 /// Shorter than the default, to keep the tests fast.
 const DEADLOCK_TIMEOUT: Duration = Duration::from_millis(150);
@@ -29,7 +30,7 @@ const RANDOM_CASE_CLIENTS: usize = 3;
 #[test]
 #[ignore = "needs PostgreSQL; run by cargo xtask test --all"]
 fn locking_cases_match_postgresql() {
-    let server = TestPostgres::start(DEADLOCK_TIMEOUT);
+    let server = TestPostgres::start();
     for case in CASES {
         Harness::new(&server).run(case).unwrap_or_else(|difference| panic!("{case}\n\n{difference}"));
     }
@@ -38,11 +39,37 @@ fn locking_cases_match_postgresql() {
 #[test]
 #[ignore = "needs PostgreSQL; run by cargo xtask test --all"]
 fn random_statements_match_postgresql() {
-    let server = TestPostgres::start(DEADLOCK_TIMEOUT);
+    let server = TestPostgres::start();
     let count = std::env::var("LOCKLAB_DATABASE_CASES").ok().and_then(|text| text.parse().ok());
     for seed in 0..count.unwrap_or(RANDOM_CASES) {
         let case = random_case(seed, STATEMENTS_PER_CASE);
         Harness::new(&server).run(&case).unwrap_or_else(|difference| panic!("seed {seed}: {difference}"));
+    }
+}
+
+/// A PostgreSQL server with an empty database. Stopped on drop.
+struct TestPostgres {
+    server: PostgresServer,
+    _dir: TempDir,
+}
+
+impl TestPostgres {
+    /// Starts a server that trusts all loopback connections.
+    fn start() -> TestPostgres {
+        let dir = tempfile::tempdir().unwrap();
+        let settings = Settings { deadlock_timeout: Span(DEADLOCK_TIMEOUT.as_micros() as u64), ..Settings::default() };
+        TestPostgres { server: PostgresServer::start(dir.path(), settings, None).unwrap(), _dir: dir }
+    }
+
+    /// Connects as the superuser.
+    fn connect(&self) -> Connection {
+        Connection::open(self.server.endpoint()).unwrap()
+    }
+}
+
+impl Drop for TestPostgres {
+    fn drop(&mut self) {
+        self.server.crash();
     }
 }
 
@@ -74,7 +101,7 @@ impl<'a> Harness<'a> {
             now: 0,
             transcript: Vec::new(),
         };
-        let mut operator = server.connect("postgres");
+        let mut operator = server.connect();
         let drop_tables = ["DROP TABLE IF EXISTS stock", "DROP TABLE IF EXISTS locks"];
         for statement in drop_tables.into_iter().chain(SETUP) {
             operator.send(statement).unwrap();
@@ -118,7 +145,7 @@ impl<'a> Harness<'a> {
         let statement = &line["A: ".len()..];
         let execution = self.model.execute(self.clock(), Some(client), &Command::sql(statement));
         let server = self.server;
-        let connection = self.connections.entry(client).or_insert_with(|| server.connect("postgres"));
+        let connection = self.connections.entry(client).or_insert_with(|| server.connect());
         connection.send(statement).map_err(|error| error.to_string())?;
         match execution.outcome {
             Outcome::Reply(reply) => self.expect_reply(client, &reply)?,

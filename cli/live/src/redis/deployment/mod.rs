@@ -14,7 +14,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use locklab_core::scenario::Replication;
-use locklab_core::sim::{FailoverStep, NodeContext, Plan};
+use locklab_core::simulator::{FailoverStep, NodeContext, Plan};
 use locklab_core::time::{EPOCH, LocalClock, Span, Time};
 use locklab_core::wire::NodeId;
 

@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 use locklab_core::history::{Event, EventKind, History, Machine};
 use locklab_core::scenario::{Fault, FaultKind, Trigger};
 use locklab_core::servers::redis::{self, Memory};
-use locklab_core::sim::Plan;
+use locklab_core::simulator::Plan;
 use locklab_core::tr;
 
 use self::cleanup::RunKeys;

@@ -9,7 +9,7 @@ use super::Settings;
 use crate::redis::external::deployment::Topology;
 
 /// A way in which a lock can fail on a deployment.
-#[derive(Debug)]
+#[derive(Debug, PartialEq, Eq)]
 pub struct Risk {
     /// The condition, its consequence and the remedy.
     pub description: Text,

@@ -1,0 +1,145 @@
+//! Counts the runs of a batch, and sums them up in one line.
+
+use locklab_core::api::RunResult;
+use locklab_core::checker::DataOutcome;
+use locklab_core::i18n::Text;
+use locklab_core::tr;
+use locklab_core::view::document::{Inline, Tone};
+
+use crate::error::{CliError, Exit};
+
+/// The size of a batch of runs, which determines the layout of its text report.
+#[derive(Clone, Copy, Debug)]
+pub struct Batch {
+    /// The number of scenarios.
+    pub scenarios: usize,
+    /// The number of planned runs.
+    pub runs: usize,
+    /// Whether the user chose the locks or the number of runs, and so wants to see the result of each.
+    pub is_selection: bool,
+    /// The width of the longest scenario name, in terminal columns.
+    pub scenario_width: usize,
+    /// The width of the longest lock name, in terminal columns.
+    pub lock_width: usize,
+}
+
+/// The results of a batch so far.
+#[derive(Default)]
+pub struct Counts {
+    passed: usize,
+    failed: usize,
+    not_applicable: usize,
+    /// The runs that contradict their scenario's `[expect]` table.
+    unexpected: usize,
+    /// The runs that failed without a violation or an expectation, for example because a fault had no effect.
+    inconclusive: usize,
+    /// The runs that were executed.
+    checked: usize,
+    corrupted: usize,
+    /// The runs that passed because their scenario expects the data to be corrupted.
+    corrupted_as_expected: usize,
+    /// The runs that tested the data and left it intact.
+    intact: usize,
+    /// The runs with a violation that did not corrupt the data.
+    other_violations: usize,
+}
+
+impl Counts {
+    /// Counts a run.
+    pub fn add(&mut self, result: &RunResult) {
+        match result.passed() {
+            Some(true) => self.passed += 1,
+            Some(false) => self.failed += 1,
+            None => self.not_applicable += 1,
+        }
+        self.unexpected += usize::from(result.as_expected() == Some(false));
+        let Some(run) = result.checked() else { return };
+        self.checked += 1;
+        let outcome = run.report.data_outcome(&run.history);
+        self.intact += usize::from(outcome == DataOutcome::Intact);
+        if outcome == DataOutcome::Corrupted {
+            self.corrupted += 1;
+            self.corrupted_as_expected += usize::from(result.as_expected() == Some(true));
+        } else if run.report.run_verdict.is_violation() {
+            self.other_violations += 1;
+        } else if result.as_expected().is_none() && result.passed() == Some(false) {
+            self.inconclusive += 1;
+        }
+    }
+
+    /// Returns success if some run passed and none failed, and an error if all were skipped.
+    pub fn exit(&self) -> Result<Exit, CliError> {
+        if self.passed + self.failed == 0 {
+            return Err(CliError::input(nothing_tested()).hint(tr!("the report gives the reason for each run")));
+        }
+        Ok(Exit::success_if(self.failed == 0))
+    }
+
+    pub(super) fn total(&self) -> usize {
+        self.passed + self.failed + self.not_applicable
+    }
+
+    /// Returns the last line for several scenarios, such as `3 passed (as expected), 0 failed (2 scenarios)`.
+    pub(super) fn suite_conclusion(&self, batch: &Batch) -> Inline {
+        let not_run = batch.runs - self.total();
+        let passed = match self.corrupted_as_expected as u64 {
+            0 => tr!("{n} passed (as expected)", n = self.passed as u64),
+            corrupted => {
+                tr!("{n} passed (as expected, {corrupted} with corrupted data)", n = self.passed as u64, corrupted)
+            }
+        };
+        let mut parts = vec![passed, labeled(self.failed, tr!("failed"))];
+        push_nonzero(&mut parts, self.not_applicable, tr!("not applicable"));
+        push_nonzero(&mut parts, not_run, tr!("not run"));
+        let scenarios = tr!("{n} scenario" | "{n} scenarios", n = batch.scenarios as u64);
+        let tone = if self.failed + not_run > 0 { Tone::Error } else { Tone::Strong };
+        tone.text(Text::join_clauses(parts)) + Tone::Muted.text(tr!(" ({scenarios})", scenarios))
+    }
+
+    /// Returns the last line for the `planned` runs of one scenario, such as `Data corrupted in 1 of 2 runs`.
+    pub fn data_conclusion(&self, planned: usize) -> Inline {
+        let total = self.checked as u64;
+        let data = if total == 0 {
+            return Tone::Warning.text(nothing_tested());
+        } else if self.corrupted > 0 {
+            let n = self.corrupted as u64;
+            tr!("Data corrupted in {n} of {total} run" | "Data corrupted in {n} of {total} runs", total, n)
+        } else if self.intact > 0 {
+            let n = self.intact as u64;
+            tr!("Data intact in {n} of {total} run" | "Data intact in {n} of {total} runs", total, n)
+        } else {
+            tr!("No verdict on the data from {total} run" | "No verdict on the data from {total} runs", total)
+        };
+        let mut caveats = Vec::new();
+        push_nonzero(&mut caveats, self.other_violations, tr!("with violations but no corruption"));
+        push_nonzero(&mut caveats, self.inconclusive, tr!("inconclusive"));
+        push_nonzero(&mut caveats, self.not_applicable, tr!("not applicable"));
+        push_nonzero(&mut caveats, planned - self.total(), tr!("not run"));
+        push_nonzero(&mut caveats, self.unexpected, tr!("not as expected"));
+        let tone = if self.corrupted > 0 {
+            Tone::Error
+        } else if self.intact == self.checked && caveats.is_empty() {
+            Tone::Success
+        } else {
+            Tone::Warning
+        };
+        if caveats.is_empty() {
+            return tone.text(data);
+        }
+        tone.text(tr!("{data} ({others})", data, others = Text::join_clauses(caveats)))
+    }
+}
+
+pub(super) fn nothing_tested() -> Text {
+    tr!("no run was applicable, so nothing was tested")
+}
+
+fn labeled(number: usize, label: Text) -> Text {
+    tr!("{n} {label}", n = number as u64, label)
+}
+
+fn push_nonzero(parts: &mut Vec<Text>, number: usize, label: Text) {
+    if number > 0 {
+        parts.push(labeled(number, label));
+    }
+}

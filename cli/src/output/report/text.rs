@@ -1,0 +1,171 @@
+//! The text report of a batch of runs.
+//!
+//! | Batch | By default | With `-v` |
+//! | --- | --- | --- |
+//! | One scenario | One run on a screen, and a line for each other run that matters | Every run in full |
+//! | A suite | A line for each run | Every run in full |
+
+use std::cmp::Ordering;
+
+use locklab_core::api::RunResult;
+use locklab_core::i18n::{Language, Text};
+use locklab_core::tr;
+use locklab_core::view::document::{Document, Extent, Inline, Tone};
+
+use super::brief;
+use super::tally::{Batch, Counts};
+use crate::output::terminal;
+
+/// The most different results that are listed under the report of one scenario.
+const MAX_OTHER_RUNS: usize = 5;
+
+/// Renders runs as they finish, except those of one scenario that must share a screen.
+pub(super) struct TextReport {
+    batch: Batch,
+    extent: Extent,
+    replay_flags: String,
+    /// The run that a screen shows: one that failed, or else one that was executed.
+    main: Option<RunResult>,
+    /// The lines of the other runs that a screen lists.
+    others: Vec<OtherRun>,
+    has_written: bool,
+}
+
+/// The runs that have the same line, such as those of one lock with different seeds.
+struct OtherRun {
+    line: Inline,
+    relevance: Relevance,
+    count: u64,
+}
+
+/// How much a reader needs to see a run, from most to least.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Relevance {
+    Failed,
+    Passed,
+    Skipped,
+}
+
+impl Relevance {
+    fn of(result: &RunResult) -> Relevance {
+        match result.passed() {
+            Some(false) => Relevance::Failed,
+            Some(true) => Relevance::Passed,
+            None => Relevance::Skipped,
+        }
+    }
+}
+
+impl TextReport {
+    pub fn new(batch: Batch, extent: Extent, replay_flags: String) -> TextReport {
+        TextReport { batch, extent, replay_flags, main: None, others: Vec::new(), has_written: false }
+    }
+
+    /// Returns the text to write for a finished run, which may be empty.
+    pub fn add(&mut self, result: &RunResult, language: Language) -> String {
+        let mut doc = Document::default();
+        let mut separator = "";
+        match self.extent {
+            Extent::Full => {
+                separator = if self.has_written { "\n" } else { "" };
+                result.write(&mut doc, &self.replay_flags);
+            }
+            Extent::Screen if self.batch.scenarios > 1 => self.write_suite_entry(&mut doc, result),
+            Extent::Screen => self.hold(result),
+        }
+        self.has_written = true;
+        separator.to_owned() + &terminal::render(&doc, language)
+    }
+
+    /// Returns the rest of the report, which ends with the conclusion.
+    pub fn finish(mut self, counts: &Counts, language: Language) -> String {
+        let conclusion = match self.batch.scenarios {
+            1 => counts.data_conclusion(self.batch.runs),
+            _ => counts.suite_conclusion(&self.batch),
+        };
+        let mut doc = Document::new(self.extent);
+        let Some(main) = self.main.take() else {
+            // A single run has its own conclusion.
+            if self.batch.runs == 1 {
+                return String::new();
+            }
+            doc.conclude(conclusion);
+            return format!("\n{}", terminal::render(&doc, language));
+        };
+        main.write(&mut doc, &self.replay_flags);
+        if !self.others.is_empty() || counts.total() < self.batch.runs {
+            doc.section(tr!("Other runs of this scenario"), |doc| self.write_others(doc));
+            doc.conclude(conclusion);
+        }
+        terminal::render(&doc, language)
+    }
+
+    /// Adds the line of a run. A failed run also says what differs from the expectation, and how to see it.
+    fn write_suite_entry(&self, doc: &mut Document, result: &RunResult) {
+        doc.line(brief::line(result, &self.batch));
+        let mut notes: Vec<Inline> = result.ignored_note().map(|note| Tone::Muted.text(note)).into_iter().collect();
+        if let Some(run) = result.checked().filter(|_| result.passed() == Some(false)) {
+            notes.extend(run.expectation.differences().iter().map(|difference| Tone::Error.text(difference)));
+            notes.extend(run.lateness.iter().map(|warning| Tone::Warning.text(warning)));
+            notes.extend(run.replay_command(&self.replay_flags).map(Inline::from));
+        }
+        for note in notes {
+            doc.line(Inline::from("  ") + note);
+        }
+    }
+
+    /// Keeps a run for [`TextReport::finish`], as the main one or as a line.
+    fn hold(&mut self, result: &RunResult) {
+        match &self.main {
+            None => self.main = Some(result.clone()),
+            Some(main) if self.replaces(result, main) => {
+                if let Some(previous) = self.main.replace(result.clone()) {
+                    self.list(&previous);
+                }
+            }
+            Some(_) => self.list(result),
+        }
+    }
+
+    /// Returns whether `result` should be the main run instead of the earlier `main`.
+    fn replaces(&self, result: &RunResult, main: &RunResult) -> bool {
+        match Relevance::of(result).cmp(&Relevance::of(main)) {
+            Ordering::Less => true,
+            // Without a selection, the first run stays: the scenario's title and key point are about its first lock.
+            Ordering::Equal => self.batch.is_selection && is_worse(result, main),
+            Ordering::Greater => false,
+        }
+    }
+
+    /// Lists a run, unless it is one of the scenario's own variants and went as expected.
+    fn list(&mut self, result: &RunResult) {
+        if !self.batch.is_selection && result.as_expected() == Some(true) {
+            return;
+        }
+        let mut line = brief::line(result, &self.batch);
+        if let Some(note) = result.ignored_note() {
+            line = line + Tone::Muted.text(tr!(" ({note})", note));
+        }
+        match self.others.iter_mut().find(|other| other.line == line) {
+            Some(other) => other.count += 1,
+            None => self.others.push(OtherRun { line, relevance: Relevance::of(result), count: 1 }),
+        }
+    }
+
+    fn write_others(&mut self, doc: &mut Document) {
+        self.others.sort_by_key(|run| run.relevance);
+        for run in self.others.iter().take(MAX_OTHER_RUNS) {
+            let repeats = if run.count > 1 { tr!(" ({count} runs)", count = run.count) } else { Text::default() };
+            doc.line(run.line.clone() + Tone::Muted.text(repeats));
+        }
+        let count: u64 = self.others.iter().skip(MAX_OTHER_RUNS).map(|run| run.count).sum();
+        if count > 0 {
+            doc.line(Tone::Muted.text(tr!("and {count} more", count)));
+        }
+    }
+}
+
+/// Returns whether `result` has a worse verdict than `other`. Any verdict is worse than none.
+fn is_worse(result: &RunResult, other: &RunResult) -> bool {
+    result.verdict().is_some_and(|verdict| other.verdict().is_none_or(|other| verdict < other))
+}

@@ -1,0 +1,137 @@
+//! Tests of `--help`.
+
+use super::{locklab, locklab_with};
+
+/// A way to try a value: the rest of a quick command, and a prefix for the value.
+struct Context {
+    args: &'static str,
+    prefix: &'static str,
+}
+
+const fn context(args: &'static str) -> Context {
+    Context { args, prefix: "" }
+}
+
+/// A value that the help of a command offers must be accepted in one of that command's contexts.
+const CONTEXTS: &[Context] = &[
+    context("run expiry/gc-pause"),
+    context("compare --lock v4 --faults reset"),
+    context("compare expiry/gc-pause"),
+    Context { args: "compare --faults reset", prefix: "none+" },
+    Context { args: "compare --faults reset", prefix: "fenced+" },
+    Context { args: "compare --faults reset", prefix: "advisory-xact+" },
+    context("review v4 --only no-fault"),
+    context("review v4"),
+    context("review redlock --only no-fault"),
+    context("explore expiry/gc-pause --lock v4 --timeout 1ms"),
+    context("envelope expiry/gc-pause --vary pause --timeout 1ms"),
+    context("envelope expiry/gc-pause --vary drift --timeout 1ms"),
+    context("envelope failover/before-replication --vary lag --timeout 1ms"),
+    context("envelope redlock/clock-jump-on-one-node --vary clock-step --timeout 1ms"),
+    context("advise --task once --impact wasted-work --check none --servers redis"),
+];
+
+fn help(command: &str) -> String {
+    let args: Vec<&str> = command.split_whitespace().chain(["--help"]).collect();
+    locklab_with(&args, &[("COLUMNS", "1000")], b"").stdout
+}
+
+/// Returns the subcommands in the order of the help.
+fn subcommands() -> Vec<String> {
+    let help = help("");
+    let (commands, _) = help.split_once("Options:").expect("the help lists the options");
+    let entries = commands.lines().filter_map(|line| line.strip_prefix("  "));
+    entries.filter_map(|entry| entry.split_whitespace().next()).map(str::to_owned).collect()
+}
+
+/// An option, or a positional argument, and its help on one line.
+struct Entry {
+    flag: Option<String>,
+    text: String,
+}
+
+fn entries(help: &str) -> Vec<Entry> {
+    let mut entries: Vec<Entry> = Vec::new();
+    for line in help.lines().filter(|line| line.starts_with("  ")) {
+        let is_continuation = line.starts_with("        ");
+        match entries.last_mut() {
+            Some(entry) if is_continuation => entry.text += &format!(" {}", line.trim()),
+            _ => {
+                let (usage, text) = line.trim().split_once("  ").unwrap_or((line, ""));
+                let flag = usage.split_whitespace().find(|word| word.starts_with("--")).map(str::to_owned);
+                entries.push(Entry { flag, text: text.trim().to_owned() });
+            }
+        }
+    }
+    entries
+}
+
+/// Returns the values that a text offers after "such as" or a colon.
+///
+/// `clap` derives "possible values" and defaults from the parser itself, so they need no test.
+fn offered_values(text: &str) -> Vec<String> {
+    let prose = text.split(" Possible values:").next().unwrap_or(text);
+    let prose: String = prose.split(['(', ')', '[', ']']).step_by(2).collect();
+    let mut values: Vec<&str> = Vec::new();
+    for sentence in prose.split(". ").flat_map(|sentence| sentence.split(';')) {
+        if let Some((_, list)) = sentence.split_once("such as ").or(sentence.split_once(": ")) {
+            values.extend(list.split(" or ").flat_map(|part| part.split(", ")));
+        }
+    }
+    let values = values.into_iter().map(|value| value.trim().trim_end_matches([',', '.']).trim());
+    values.filter(|value| !value.is_empty() && !value.contains([' ', '`'])).map(str::to_owned).collect()
+}
+
+/// Returns the arguments of `context` with `value` for `flag`, or else as the first positional argument.
+fn with_value(context: &Context, flag: Option<&str>, value: &str) -> Vec<String> {
+    let mut args: Vec<String> = context.args.split_whitespace().map(str::to_owned).collect();
+    let value = format!("{}{value}", context.prefix);
+    match flag {
+        None => args[1] = value,
+        Some(flag) => match args.iter().position(|arg| arg == flag) {
+            Some(index) => args[index + 1] = value,
+            None => args.extend([flag.to_owned(), value]),
+        },
+    }
+    args
+}
+
+#[test]
+#[ignore = "slow; run by cargo xtask test --all"]
+fn every_value_that_a_help_text_offers_is_accepted() {
+    let mut rejected = Vec::new();
+    let mut tried = Vec::new();
+    for command in subcommands() {
+        let contexts = CONTEXTS.iter().filter(|context| context.args.split(' ').next() == Some(&command));
+        for Entry { flag, text } in entries(&help(&command)) {
+            // Every command has the global option, so one of them suffices.
+            if flag.as_deref() == Some("--lang") && command != "run" {
+                continue;
+            }
+            for value in offered_values(&text) {
+                let is_accepted = contexts.clone().any(|context| {
+                    let args = with_value(context, flag.as_deref(), &value);
+                    matches!(locklab(&args.iter().map(String::as_str).collect::<Vec<_>>()).code, Some(0 | 1))
+                });
+                if !is_accepted {
+                    rejected.push(format!("{command} {} {value}", flag.as_deref().unwrap_or_default()));
+                }
+                tried.push(value);
+            }
+        }
+    }
+    assert!(rejected.is_empty(), "{rejected:#?}");
+    for value in ["unique-key", "0ppm", "multi-resource", "A.work=12s", "release-1/pause", "zh"] {
+        assert!(tried.iter().any(|tried| tried == value), "{value} was not found in the help: {tried:?}");
+    }
+}
+
+#[test]
+fn the_help_starts_with_the_main_commands_and_fits_a_screen() {
+    assert_eq!(subcommands()[..2], ["run", "compare"]);
+    for language in ["en", "zh"] {
+        let help = locklab(&["--help", "--lang", language]).stdout;
+        assert!(help.lines().count() <= 45, "{help}");
+        assert_eq!(help.lines().filter(|line| line.ends_with([':', '：'])).count(), 6, "{help}");
+    }
+}

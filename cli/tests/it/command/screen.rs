@@ -1,0 +1,156 @@
+//! Tests that the default output of each command fits on a screen, and ends with its conclusion.
+
+use locklab_core::scenario::library;
+use locklab_core::view::document::SCREEN_LINES;
+use unicode_width::UnicodeWidthStr;
+
+use super::locklab;
+
+/// The width of the output without a terminal.
+const COLUMNS: usize = 100;
+
+/// Runs a command, checks that it fits, and returns its last line.
+fn last_line(command: &str) -> String {
+    let output = locklab(&command.split_whitespace().collect::<Vec<_>>()).stdout;
+    let height: usize = output.lines().map(|line| line.width().div_ceil(COLUMNS).max(1)).sum();
+    assert!(height <= SCREEN_LINES, "locklab {command} takes {height} lines:\n{output}");
+    output.lines().last().unwrap_or_else(|| panic!("locklab {command} printed nothing")).to_owned()
+}
+
+#[test]
+fn the_last_line_of_a_run_says_what_happened_to_the_data() {
+    for (scenario, expected) in [
+        ("expiry/gc-pause", "Data corrupted: 1 stale write accepted, 1 update lost"),
+        (
+            "fencing/stale-token-rejected",
+            "Data safe: 1 stale write rejected, despite concurrent holders, lease overrun",
+        ),
+        (
+            "redlock/clock-jump-on-one-node",
+            "No data was read or written. Violations: concurrent holders, lease overrun",
+        ),
+        ("expiry/short-pause", "The data is intact. No violations"),
+        (
+            "expiry/gc-pause --lock v4 --lock fenced",
+            "Data corrupted in 1 of 2 runs (1 with violations but no corruption)",
+        ),
+        ("expiry/gc-pause --lock v4 --runs 50 --seed 1", "Data corrupted in 50 of 50 runs"),
+    ] {
+        assert_eq!(last_line(&format!("run {scenario}")), expected);
+    }
+}
+
+#[test]
+fn a_conclusion_claims_no_more_than_the_runs_show() {
+    for (command, expected) in [
+        (
+            "run expiry/gc-pause --lock v4 --set time_limit=14s",
+            "The data was intact when the run was cut off at 14s. Violations: concurrent holders, lease overrun",
+        ),
+        (
+            "run expiry/gc-pause --lock v4 --lock fenced --set time_limit=500ms",
+            "No verdict on the data from 2 runs (2 inconclusive)",
+        ),
+        (
+            "run expiry/gc-pause --lock v4 --lock fenced --set fault.1.at=A.renewed",
+            "Data intact in 2 of 2 runs (2 inconclusive)",
+        ),
+        (
+            "compare --lock v4,redlock --faults failover",
+            "Every tested lock fails: token-lua (1 of 1); 1 lock has no verdict",
+        ),
+        (
+            "envelope expiry/gc-pause --vary pause --also-vary ttl --timeout 1us",
+            "Inconclusive: some points were not decided or not tested",
+        ),
+    ] {
+        assert_eq!(last_line(command), expected);
+    }
+    let partial_review = locklab(&["review", "v1", "--only", "alone"]).stdout;
+    assert!(partial_review.ends_with("(in the selected trials only)\n"), "{partial_review}");
+}
+
+#[test]
+fn only_a_suite_says_passed_and_it_says_what_that_means() {
+    let last = last_line("run expiry/gc-pause basics/uncontended --lock v4");
+    assert_eq!(last, "2 passed (as expected, 1 with corrupted data), 0 failed (2 scenarios)");
+}
+
+#[test]
+fn a_short_report_keeps_the_cause_the_fix_and_the_violations_but_does_not_narrate() {
+    let [short, full] =
+        [&[][..], &["-v"]].map(|flags| locklab(&[&["run", "sentinel/split-brain"], flags].concat()).stdout);
+    for text in ["Root cause:", "Fix:", "locklab replay L1-", "A to redis: SET lock A-1", "!! lost update"] {
+        assert!(short.contains(text) && full.contains(text), "{text}\n{short}");
+    }
+    for text in ["  1. At ", "Metrics", "Reached:", "Holds:"] {
+        assert!(!short.contains(text) && full.contains(text), "{text}\n{short}");
+    }
+    for text in ["events omitted", "add -v"] {
+        assert!(short.contains(text) && !full.contains(text), "{text}\n{short}");
+    }
+}
+
+#[test]
+fn a_short_timeline_keeps_the_command_behind_each_violation() {
+    for (scenario, text) in [
+        ("sentinel/split-brain", "B to replica-1: SET lock B-1"),
+        ("sentinel/split-brain", "B: write → accepted"),
+        ("release/deletes-next-holder", "A: DEL lock"),
+        ("redlock/clock-jump-on-one-node", "3/5"),
+    ] {
+        let report = locklab(&["run", scenario]).stdout;
+        assert!(report.contains(text), "{text}\n{report}");
+    }
+}
+
+#[test]
+fn listings_and_descriptions_fit() {
+    for command in [
+        "list",
+        "list scenarios",
+        "list locks",
+        "list findings",
+        "explain token-lua",
+        "explain redisson",
+        "explain redlock/split-vote",
+        "compare expiry/gc-pause --lock none,v3,v4,v5,fenced,etcd,zookeeper,redlock,redisson",
+    ] {
+        last_line(command);
+    }
+}
+
+#[test]
+#[ignore = "slow; run by cargo xtask test --all"]
+fn every_built_in_scenario_fits() {
+    for scenario in library::all() {
+        assert!(last_line(&format!("run {}", scenario.name)).to_lowercase().contains("data"), "{}", scenario.name);
+        assert!(last_line(&format!("run {} --lang zh", scenario.name)).contains("数据"), "{}", scenario.name);
+    }
+}
+
+#[test]
+#[ignore = "slow; run by cargo xtask test --all"]
+fn every_analysis_fits_and_ends_with_its_conclusion() {
+    for (command, expected) in [
+        (
+            "review docs/examples/our-lock.lock",
+            "1 defect, 2 warnings: docs/examples/our-lock.lock. To fix: check-then-act",
+        ),
+        ("review v2", "2 defects, 2 warnings: v2"),
+        ("explore expiry/gc-pause", "token-lua: Data corrupted: stale write, lost update"),
+        ("explore basics/uncontended --lock v4", "No violations within the search bounds"),
+        ("envelope expiry/gc-pause --vary pause --scripted-starts", "Lowest violating value: pause 7.002s"),
+        ("compare", "Every tested lock fails under some fault. Fewest failures: etcd fencing (1 of 14)"),
+        ("compare --lock v4,v5 --faults long-work", "No failure under the tested faults: watchdog (0 of 1)"),
+        ("compare --lock v4 --faults pause", "token-lua: client pauses (GC): data corrupted in"),
+        ("compare expiry/gc-pause", "Data corrupted in 1 of 2 runs"),
+        (
+            "advise --task update --impact data-corruption --check none --servers redis",
+            "No option meets all requirements",
+        ),
+    ] {
+        let last = last_line(command);
+        assert!(last.starts_with(expected), "locklab {command} ends with: {last}");
+    }
+}

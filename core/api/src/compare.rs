@@ -1,0 +1,362 @@
+//! Evaluates a matrix of mechanisms and failure modes, with one task per cell.
+
+use locklab_compare::{Cell, CellResult, CellVerdict, FailureMode, Mechanism, Overhead, Protection, Timing};
+use locklab_i18n::Text;
+use locklab_locks::LockSpec;
+use serde::{Deserialize, Serialize};
+
+use super::{Checkpoint, Error, Job, RunSpec, ScenarioSource, Shard, Step, StopReason, messages};
+use crate::replay::{ChoiceSpec, Override};
+
+/// The mechanisms and failure modes to compare. The default is the full matrix.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CompareRequest {
+    /// The locks. Empty selects all mechanisms.
+    pub locks: Vec<LockSelector>,
+    /// The failure modes. Empty selects all of them.
+    pub faults: Vec<FailureMode>,
+    /// The TTL and the work time.
+    #[serde(default)]
+    pub timing: Timing,
+}
+
+impl CompareRequest {
+    /// The mechanisms of [`CompareRequest::summary`]: each name, followed by the two lines of its column heading.
+    pub const SUMMARY_LOCKS: [(&str, &str, &str); 8] = [
+        ("setnx-del", "v1", "SETNX"),
+        ("setnx-expire", "v2", "+EXPIRE"),
+        ("set-nx-ex", "v3", "SET NX EX"),
+        ("token-lua", "v4", "token+Lua"),
+        ("watchdog", "v5", "watchdog"),
+        ("redlock", "Redlock", ""),
+        ("fenced+fencing", "Redis", "fencing"),
+        ("etcd+fencing", "etcd", "fencing"),
+    ];
+
+    /// Selects the classic Redis locks, fencing on Redis and on a consensus store, and the main failure modes.
+    pub fn summary() -> CompareRequest {
+        CompareRequest {
+            locks: Self::SUMMARY_LOCKS.map(|(name, ..)| LockSelector::BuiltIn(name.to_owned())).to_vec(),
+            faults: vec![
+                FailureMode::CrashHolding,
+                FailureMode::CrashMidCall,
+                FailureMode::Reset,
+                FailureMode::Partition,
+                FailureMode::DelayRelease,
+                FailureMode::LongWork,
+                FailureMode::LongWorkAnd(&FailureMode::CrashHolding),
+                FailureMode::LongWorkAnd(&FailureMode::Partition),
+                FailureMode::PauseWork,
+                FailureMode::Pause,
+                FailureMode::DelayRequest,
+                FailureMode::ClockServer,
+                FailureMode::Failover,
+                FailureMode::CrashDataLoss,
+                FailureMode::CrashServer,
+            ],
+            timing: Timing::default(),
+        }
+    }
+}
+
+/// Selects one or more mechanisms.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(untagged)]
+pub enum LockSelector {
+    /// A lock name or alias, optionally with a protection: `fenced`, `fenced+fencing`.
+    BuiltIn(String),
+    /// A user-defined lock.
+    Custom {
+        /// The lock's name.
+        name: String,
+        /// The lock definition.
+        definition: String,
+    },
+}
+
+impl LockSelector {
+    fn resolve(&self) -> Result<Vec<OwnedMechanism>, Error> {
+        Ok(match self {
+            LockSelector::BuiltIn(name) => {
+                let mechanisms = locklab_compare::find_mechanisms(name)
+                    .map_err(|error| Error::Invalid { message: error.message, hint: error.hint })?;
+                mechanisms.into_iter().map(OwnedMechanism::new).collect()
+            }
+            LockSelector::Custom { name, definition } => {
+                let lock = locklab_scenario::parse_custom_lock(name, name, definition)?;
+                locklab_compare::lock_variants(&lock).map(OwnedMechanism::new).collect()
+            }
+        })
+    }
+}
+
+/// A [`Mechanism`] that owns its lock, because a custom lock is in no registry.
+#[derive(Debug)]
+struct OwnedMechanism {
+    lock: LockSpec,
+    protection: Protection,
+}
+
+impl OwnedMechanism {
+    fn new(mechanism: Mechanism<'_>) -> OwnedMechanism {
+        OwnedMechanism { lock: mechanism.lock.clone(), protection: mechanism.protection }
+    }
+
+    fn as_mechanism(&self) -> Mechanism<'_> {
+        Mechanism { lock: &self.lock, protection: self.protection }
+    }
+}
+
+/// The result of a comparison. See `docs/compare.md` for its JSON form.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CompareReport {
+    /// The failure modes.
+    pub faults: Vec<FailureMode>,
+    /// The results, one per mechanism.
+    pub rows: Vec<CompareRow>,
+    /// The reason that some cells were skipped, if any were.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stopped: Option<StopReason>,
+}
+
+impl CompareReport {
+    /// Returns every cell with its row.
+    pub fn cells(&self) -> impl Iterator<Item = (&CompareRow, &CompareCell)> {
+        self.rows.iter().flat_map(|row| row.cells.iter().map(move |cell| (row, cell)))
+    }
+
+    /// Explains the cells in which one of the Redis locks `v1` to `v5` does worse than its predecessor.
+    pub fn trade_offs(&self) -> Vec<Text> {
+        let heading = |fault: FailureMode| Text::same(fault.name());
+        locklab_compare::trade_offs(&self.faults, heading, |mechanism, fault| {
+            let (_, cell) = self.cells().find(|(row, cell)| row.mechanism == mechanism && cell.fault == fault)?;
+            Some(&cell.result.verdict)
+        })
+    }
+}
+
+/// The results for one mechanism.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CompareRow {
+    /// The mechanism's name, such as `fenced+fencing`.
+    pub mechanism: String,
+    /// The lock's canonical name.
+    pub lock: String,
+    /// The protection at the resource.
+    pub resource: Protection,
+    /// The service that keeps the fencing counter, if the resource checks fencing tokens.
+    pub fencing_counter: Option<String>,
+    /// A description of the mechanism.
+    pub title: Text,
+    /// The overhead without faults, or `None` if the lock cannot run the workload.
+    pub cost: Option<Overhead>,
+    /// The cells, in the order of [`CompareReport::faults`].
+    pub cells: Vec<CompareCell>,
+}
+
+impl CompareRow {
+    /// Returns the number of failure modes that the mechanism does not tolerate.
+    pub fn failures(&self) -> usize {
+        self.cells.iter().filter(|cell| cell.result.verdict.is_failure()).count()
+    }
+}
+
+/// The result for one mechanism and one failure mode.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CompareCell {
+    /// The failure mode.
+    pub fault: FailureMode,
+    /// The verdict, the statistics and the witness, which is the cell's worst run.
+    #[serde(flatten)]
+    pub result: CellResult,
+    /// The replay code of the witness, if there is one.
+    pub replay_code: Option<String>,
+    /// The explanation of the witness.
+    pub explanation: Vec<Text>,
+}
+
+impl CompareCell {
+    /// Evaluates a cell at the default timing, and reruns its witness to obtain a replay code and an explanation.
+    ///
+    /// # Errors
+    /// Fails if a custom lock sends a command that is not modelled.
+    pub fn evaluate(cell: Cell) -> Result<CompareCell, Error> {
+        CompareCell::with_timing(cell, Timing::default())
+    }
+
+    fn with_timing(cell: Cell, timing: Timing) -> Result<CompareCell, Error> {
+        let mut output = CompareCell { result: cell.evaluate(timing)?, ..CompareCell::skipped(cell.failure_mode) };
+        if let Some(witness) = &output.result.witness {
+            let run = super::run(&RunSpec {
+                scenario: ScenarioSource::built_in(&witness.scenario)?.with_lock(cell.mechanism.lock)?,
+                lock: Some(witness.lock.clone()),
+                overrides: witness.overrides.iter().cloned().map(|(key, value)| Override { key, value }).collect(),
+                choices: Some(ChoiceSpec::Defaults),
+            })?;
+            output.replay_code = run.replay_code().map(ToString::to_string);
+            output.explanation = run.checked().map(|checked| checked.explanation.texts()).unwrap_or_default();
+        }
+        Ok(output)
+    }
+
+    /// Returns whether the job was stopped before it evaluated this cell.
+    pub fn is_skipped(&self) -> bool {
+        self.result.verdict == CellVerdict::Unknown && self.result.undecided.is_none()
+    }
+
+    fn skipped(fault: FailureMode) -> CompareCell {
+        CompareCell { fault, result: CellResult::default(), replay_code: None, explanation: Vec::new() }
+    }
+}
+
+/// The result of one shard of a comparison.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CompareShard {
+    /// The evaluated cells, with their row-major indexes in the matrix.
+    cells: Vec<(usize, CompareCell)>,
+    /// The reason that the shard stopped early, if it did.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stopped: Option<StopReason>,
+}
+
+/// A comparison in progress. Its unit of work is one cell.
+#[derive(Debug)]
+pub struct CompareJob {
+    mechanisms: Vec<OwnedMechanism>,
+    failure_modes: Vec<FailureMode>,
+    timing: Timing,
+    shard: Shard,
+    /// The number of cells that `next_batch` has returned so far.
+    issued: usize,
+    result: Result<CompareShard, Error>,
+}
+
+impl CompareJob {
+    /// Large enough to keep many threads busy, and small enough for a batch to take a few seconds.
+    const BATCH_CELLS: usize = 256;
+
+    /// Resolves the locks of a request, dropping duplicate built-in mechanisms.
+    ///
+    /// # Errors
+    /// Fails if a name is unknown or a lock definition is invalid.
+    pub fn new(request: &CompareRequest) -> Result<CompareJob, Error> {
+        let mut mechanisms = Vec::new();
+        if request.locks.is_empty() {
+            mechanisms.extend(locklab_compare::mechanisms().into_iter().map(OwnedMechanism::new));
+        }
+        for selector in &request.locks {
+            for mechanism in selector.resolve()? {
+                let is_new = mechanisms.iter().all(|other| other.as_mechanism() != mechanism.as_mechanism());
+                // Different custom locks can have the same name.
+                if is_new || matches!(selector, LockSelector::Custom { .. }) {
+                    mechanisms.push(mechanism);
+                }
+            }
+        }
+        let failure_modes = if request.faults.is_empty() { FailureMode::ALL.to_vec() } else { request.faults.clone() };
+        Ok(CompareJob {
+            mechanisms,
+            failure_modes,
+            timing: request.timing,
+            shard: Shard::WHOLE,
+            issued: 0,
+            result: Ok(CompareShard::default()),
+        })
+    }
+
+    /// Restricts a new job to one shard.
+    pub fn with_shard(self, shard: Shard) -> CompareJob {
+        CompareJob { shard, ..self }
+    }
+
+    /// Returns the result of a finished shard.
+    ///
+    /// # Errors
+    /// Returns the first error from [`CompareCell::evaluate`].
+    pub fn shard_result(&self) -> Result<CompareShard, Error> {
+        self.result.clone()
+    }
+
+    /// Combines the results of all shards into the report that an undivided job would produce.
+    ///
+    /// # Errors
+    /// Fails if a cell is out of range, or is missing although no shard was stopped.
+    pub fn merge(&self, shards: &[&CompareShard]) -> Result<CompareReport, Error> {
+        let mut rows: Vec<CompareRow> =
+            self.mechanisms.iter().map(|mechanism| self.empty_row(&mechanism.as_mechanism())).collect();
+        let columns = self.failure_modes.len();
+        for (index, cell) in shards.iter().flat_map(|shard| &shard.cells) {
+            rows.get_mut(index / columns).ok_or_else(messages::inconsistent_shards)?.cells[index % columns] =
+                cell.clone();
+        }
+        let stopped = shards.iter().find_map(|shard| shard.stopped);
+        let report = CompareReport { faults: self.failure_modes.clone(), rows, stopped };
+        if stopped.is_none() && report.cells().any(|(_, cell)| cell.is_skipped()) {
+            return Err(messages::inconsistent_shards());
+        }
+        Ok(report)
+    }
+
+    fn empty_row(&self, mechanism: &Mechanism) -> CompareRow {
+        CompareRow {
+            mechanism: mechanism.name(),
+            lock: mechanism.lock.name.to_string(),
+            resource: mechanism.protection,
+            fencing_counter: mechanism.fencing_counter().map(str::to_owned),
+            title: mechanism.title(),
+            cost: Overhead::measure(mechanism),
+            cells: self.failure_modes.iter().copied().map(CompareCell::skipped).collect(),
+        }
+    }
+
+    fn cell_indexes(&self) -> impl Iterator<Item = usize> {
+        self.shard.indices(self.mechanisms.len() * self.failure_modes.len())
+    }
+}
+
+impl Job for CompareJob {
+    /// The row-major index of a cell.
+    type Task = usize;
+    type Output = Result<CompareShard, Error>;
+    type Report = CompareReport;
+
+    fn next_batch(&mut self) -> Vec<usize> {
+        if !self.result.as_ref().is_ok_and(|result| result.stopped.is_none()) {
+            return Vec::new();
+        }
+        let batch: Vec<usize> = self.cell_indexes().skip(self.issued).take(Self::BATCH_CELLS).collect();
+        self.issued += batch.len();
+        batch
+    }
+
+    fn execute(&self, index: usize, checkpoint: Checkpoint<'_>) -> Self::Output {
+        if let Some(reason) = checkpoint(Step::new(1)) {
+            return Ok(CompareShard { cells: Vec::new(), stopped: Some(reason) });
+        }
+        let columns = self.failure_modes.len();
+        let cell = Cell {
+            mechanism: self.mechanisms[index / columns].as_mechanism(),
+            failure_mode: self.failure_modes[index % columns],
+        };
+        Ok(CompareShard { cells: vec![(index, CompareCell::with_timing(cell, self.timing)?)], stopped: None })
+    }
+
+    fn record(&mut self, output: Self::Output) {
+        let Ok(result) = &mut self.result else { return };
+        match output {
+            Ok(output) => {
+                result.cells.extend(output.cells);
+                result.stopped = result.stopped.or(output.stopped);
+            }
+            Err(error) => self.result = Err(error),
+        }
+    }
+
+    fn report(&self) -> Result<CompareReport, Error> {
+        self.merge(&[&self.shard_result()?])
+    }
+
+    fn total_work(&self) -> Option<u64> {
+        Some(self.cell_indexes().count() as u64)
+    }
+}

@@ -1,0 +1,91 @@
+//! Turns a counterexample into an ordinary run with a replay code.
+
+use locklab_checker::Property;
+use locklab_explain::RootCause;
+use locklab_history::choices::Choice;
+use locklab_history::time::{Span, Time};
+use locklab_scenario::{Scenario, format_faults};
+use locklab_search::{Cost, Counterexample};
+use locklab_simulator::Plan;
+use serde::{Deserialize, Serialize};
+
+use super::{Error, LoadedScenario, Outcome, RunResult, RunSpec, ScenarioSource};
+use crate::replay::{ChoiceSpec, ReplayCode};
+
+/// A counterexample that has been replayed and checked as an ordinary run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CounterexampleReport {
+    /// The faults as a TOML array, suitable for `--set fault=...`.
+    pub faults: String,
+    /// The name and start time of each client, or nothing if the run has the scenario's start times.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub starts: Vec<(String, Span)>,
+    /// The number of faults and scheduling changes, and the time at which the violation begins.
+    pub cost: Cost,
+    /// Whether the violation corrupts data in this run.
+    pub corrupts_data: bool,
+    /// The root causes of the violations in this run.
+    pub root_causes: Vec<RootCause>,
+    /// The code that reproduces the run.
+    pub replay_code: ReplayCode,
+}
+
+impl CounterexampleReport {
+    /// Replays the run to obtain its history. `source` is needed for scenarios too large for a replay code.
+    ///
+    /// # Errors
+    /// Fails if the replay code does not describe a valid run.
+    pub fn replay(&self, source: &ScenarioSource) -> Result<RunResult, Error> {
+        let (spec, _) = RunSpec::from_replay_code::<Error>(&self.replay_code, |_| Ok(source.clone()))?;
+        super::run(&spec)
+    }
+}
+
+/// A counterexample in serializable form: the [`RunSpec`] that reproduces it.
+///
+/// Shard files store this form, so the scenario parser validates their faults when they are merged.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct StoredCounterexample {
+    cost: Cost,
+    /// Whether the search chose the clients' start times instead of using the scenario's.
+    moves_starts: bool,
+    pub spec: RunSpec,
+}
+
+impl StoredCounterexample {
+    /// `searched` and `plan` are what the search ran. The spec describes the run as changes to the user's `original`.
+    pub fn new(counterexample: &Counterexample, searched: &Scenario, plan: &Plan, original: &LoadedScenario) -> Self {
+        let changed = original.with_changes(counterexample.apply_to(searched.clone(), plan), &plan.lock);
+        let mut spec = changed.spec(&plan.lock, recorded_choices(counterexample.choices.clone()));
+        spec.strip_path();
+        StoredCounterexample { cost: counterexample.cost, moves_starts: !counterexample.starts.is_empty(), spec }
+    }
+
+    /// Simulates the counterexample as an ordinary run, and describes that run.
+    pub fn report(&self, property: Property) -> Result<CounterexampleReport, Error> {
+        let (loaded, lock) = self.spec.load()?;
+        let moved = loaded.scenario.clients.iter().filter(|_| self.moves_starts);
+        match loaded.run(&lock, self.spec.resolve_choices(&loaded))?.outcome {
+            Outcome::Checked(run) => Ok(CounterexampleReport {
+                faults: format_faults(&loaded.scenario.faults, &run.history.header),
+                starts: moved.map(|client| (client.name.to_string(), client.starts.since(Time::START))).collect(),
+                cost: self.cost,
+                corrupts_data: run.report.corrupting_properties(&run.history).contains(&property),
+                root_causes: run.explanation.causes,
+                replay_code: run.replay_code.expect("a simulated run has a replay code"),
+            }),
+            Outcome::NotApplicable { reason, .. } => Err(Error::new(reason)),
+        }
+    }
+}
+
+impl AsRef<Cost> for StoredCounterexample {
+    fn as_ref(&self) -> &Cost {
+        &self.cost
+    }
+}
+
+/// Normalizes an empty list of non-default choices to the default choices.
+pub fn recorded_choices(choices: Vec<Choice>) -> ChoiceSpec {
+    if choices.is_empty() { ChoiceSpec::Defaults } else { ChoiceSpec::Recorded(choices) }
+}

@@ -1,0 +1,113 @@
+//! The coverage section of a report: the situations, faults and lines of the lock definition that its runs exercised.
+
+use std::collections::BTreeSet;
+
+use locklab_checker::{Coverage, Situation};
+use locklab_history::{Event, EventKind, Header, History};
+use locklab_i18n::{Text, tr};
+use locklab_locks::dsl::{Definition, Line};
+use locklab_scenario::{FaultType, IgnoredSetting};
+use locklab_search::{FaultModel, SearchCoverage};
+use locklab_simulator::{FaultBudget, FaultClass, Plan};
+use locklab_view::document::{Document, Tone};
+use serde::{Deserialize, Serialize};
+
+/// What the checked runs exercised, and what they could have exercised but did not.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CoverageReport {
+    /// The situations that occurred, such as contention.
+    pub reached: Vec<Situation>,
+    /// The other situations that apply to this lock.
+    pub not_reached: Vec<Situation>,
+    /// The types of the faults that fired in a run, or their classes in a search.
+    pub faults_fired: Vec<String>,
+    /// The classes in a search's fault budget that never fired.
+    pub faults_not_fired: Vec<String>,
+    /// The line numbers of the lock definition's commands that never ran. Empty if the lock has only pseudocode.
+    pub lines_not_run: Vec<u16>,
+    /// The settings of the scenario that had no effect, ordered by reason.
+    pub ignored_settings: Vec<IgnoredSetting>,
+}
+
+impl CoverageReport {
+    /// Describes the situations and the lines of the definition that some runs reached, without their faults.
+    pub fn new(coverage: &Coverage, header: &Header) -> CoverageReport {
+        // A lock without a watchdog can still be renewed by its caller.
+        let is_relevant = |situation: &Situation| {
+            situation.applies_to(header) || (*situation == Situation::Renewal && coverage.has_reached(*situation))
+        };
+        let situations = Situation::ALL.into_iter().filter(is_relevant);
+        let (reached, not_reached) = situations.partition(|situation| coverage.has_reached(*situation));
+        let lines = Definition::parse(&header.definition).into_iter().flat_map(|definition| definition.lines);
+        let mut lines_not_run: Vec<u16> =
+            lines.filter(Line::is_command).map(|line| line.number).filter(|line| !coverage.has_run(*line)).collect();
+        lines_not_run.sort_unstable();
+        CoverageReport { reached, not_reached, lines_not_run, ..CoverageReport::default() }
+    }
+
+    /// Describes one run. Its report lists the faults that did not fire, with the reasons.
+    pub(super) fn of_run(coverage: &Coverage, history: &History) -> CoverageReport {
+        let fault_type =
+            |event: &Event| if let EventKind::Fault(fault) = &event.kind { FaultType::of_event(fault) } else { None };
+        let fired: BTreeSet<FaultType> = history.events.iter().filter_map(fault_type).collect();
+        let faults_fired = fired.into_iter().map(FaultType::name).collect();
+        CoverageReport { faults_fired, ..CoverageReport::new(coverage, &history.header) }
+    }
+
+    pub(super) fn of_search(coverage: &SearchCoverage, plan: &Plan, faults: FaultModel) -> CoverageReport {
+        let budget = if let FaultModel::Searched(budget, _) = faults { budget } else { FaultBudget::default() };
+        // The search deliberately injects no clock steps if nothing reads the wall clock, so they are not missing.
+        let is_missing = |class: &FaultClass| {
+            !coverage.faults.contains(class) && (*class != FaultClass::ClockStep || plan.wall_clocks_observable())
+        };
+        CoverageReport {
+            faults_fired: coverage.faults.iter().map(|class| class.name()).collect(),
+            faults_not_fired: budget.iter().map(|(class, _)| class).filter(is_missing).map(FaultClass::name).collect(),
+            ..CoverageReport::new(&coverage.runs, &plan.header)
+        }
+    }
+
+    pub(super) fn with_ignored(self, ignored_settings: Vec<IgnoredSetting>) -> CoverageReport {
+        CoverageReport { ignored_settings, ..self }
+    }
+
+    /// Returns what was reached, what was not, and the ignored settings, as labelled lists. Omits empty lists.
+    pub fn labelled(&self) -> Vec<(Text, Text)> {
+        let lists = self.situations().into_iter().chain([IgnoredSetting::labelled(&self.ignored_settings)]);
+        lists.filter(|(_, list)| !list.english().is_empty()).collect()
+    }
+
+    /// Adds what was reached and what was not to a report.
+    pub fn write_situations(&self, doc: &mut Document) {
+        for (label, list) in self.situations() {
+            doc.field(Tone::Muted.text(label), list);
+        }
+    }
+
+    /// Adds the settings that had no effect to a report.
+    pub fn write_ignored(&self, doc: &mut Document) {
+        let (label, list) = IgnoredSetting::labelled(&self.ignored_settings);
+        doc.field(Tone::Muted.text(label), list);
+    }
+
+    fn situations(&self) -> [(Text, Text); 2] {
+        [
+            (tr!("Reached"), describe(&self.reached, &self.faults_fired, &[])),
+            (tr!("Not reached"), describe(&self.not_reached, &self.faults_not_fired, &self.lines_not_run)),
+        ]
+    }
+}
+
+/// Lists situations, faults and the line numbers of a definition.
+fn describe(situations: &[Situation], faults: &[String], lines: &[u16]) -> Text {
+    let notable = situations.iter().filter(|situation| **situation != Situation::Acquisition);
+    let mut parts: Vec<Text> = notable.map(|situation| situation.title()).collect();
+    if !faults.is_empty() {
+        parts.push(tr!("fault {names}" | "faults {names}", n = faults.len() as u64, names = Text::list(faults)));
+    }
+    if !lines.is_empty() {
+        let numbers = Text::list(lines.iter().map(u16::to_string));
+        parts.push(tr!("definition line {numbers}" | "definition lines {numbers}", n = lines.len() as u64, numbers));
+    }
+    Text::join_clauses(parts)
+}

@@ -1,0 +1,130 @@
+//! User-visible text for search reports.
+
+use locklab_checker::{RunVerdict, Situation};
+use locklab_i18n::{Text, tr};
+use locklab_search::Bound;
+
+use super::{ExploreReport, SearchVerdict};
+use crate::{CounterexampleReport, Error};
+
+impl ExploreReport {
+    /// Returns the one-line conclusion, such as "Data corrupted: stale write, lost update".
+    pub fn headline(&self) -> Text {
+        let title = self.run_verdict.title();
+        let detail = match (self.verdict, self.stopped) {
+            (SearchVerdict::Holds, _) if self.coverage.not_reached.contains(&Situation::Contention) => {
+                return tr!("{title} within the search bounds (clients never contended)", title);
+            }
+            // Contention with another process does not show that two threads ever met.
+            (SearchVerdict::Holds, _) if self.bounds.contains(&Bound::ThreadStarts) => {
+                return tr!(
+                    "{title} within the search bounds (threads started only at their scripted distances)",
+                    title
+                );
+            }
+            (SearchVerdict::Holds, _) => return tr!("{title} within the search bounds", title),
+            (SearchVerdict::Violated, _) => {
+                let is_corrupted = self.run_verdict == RunVerdict::DataCorrupted;
+                let most_severe =
+                    self.counterexamples().filter(|(_, counterexample)| counterexample.corrupts_data == is_corrupted);
+                Text::join_clauses(most_severe.map(|(property, _)| property.violation()))
+            }
+            (SearchVerdict::Unknown, Some(reason)) => {
+                tr!("{reason}; no violations so far", reason = reason.description())
+            }
+            (SearchVerdict::Unknown, None) if self.untracked.is_some() => {
+                tr!("cannot tell who holds the lock")
+            }
+            (SearchVerdict::Unknown, None) => {
+                tr!("a possible violation could not be reproduced")
+            }
+            _ if self.coverage.not_reached.contains(&Situation::Acquisition) => {
+                tr!("no client ever acquired the lock; run the scenario to see the server's replies")
+            }
+            _ if !self.coverage.faults_not_fired.is_empty() => {
+                tr!("no run could inject {faults}", faults = Text::list(&self.coverage.faults_not_fired))
+            }
+            _ => {
+                let missed = self.properties.iter().filter(|result| result.verdict < SearchVerdict::Holds);
+                let names = Text::join_clauses(missed.map(|result| result.property.label()));
+                tr!("no run could have violated {names}", names)
+            }
+        };
+        tr!("{title}: {detail}", title, detail)
+    }
+
+    /// Describes how far the search got, such as "Explored 903 states (complete)".
+    pub fn extent(&self) -> Text {
+        let states = match self.states_include_repeats {
+            true => tr!(
+                "{count} state, including repeats across shards" | "{count} states, including repeats across shards",
+                count = self.states
+            ),
+            false => tr!("{count} state" | "{count} states", count = self.states),
+        };
+        match self.stopped {
+            None => tr!("Explored {states} (complete)", states),
+            Some(reason) => tr!(
+                "Explored {states} (incomplete: {reason}). Fully covered: {runs}",
+                states,
+                reason = reason.description(),
+                runs = self.reached.coverage()
+            ),
+        }
+    }
+
+    /// Returns the heading of the first counterexample, which is known to be minimal only after a complete search.
+    pub fn counterexample_heading(&self) -> Text {
+        match self.stopped {
+            None => tr!("Minimal counterexample"),
+            Some(_) => tr!("Smallest counterexample so far"),
+        }
+    }
+}
+
+impl SearchVerdict {
+    /// Returns the display name.
+    pub fn title(self) -> Text {
+        match self {
+            SearchVerdict::NotApplicable => tr!("not applicable"),
+            SearchVerdict::NotTested => tr!("not tested"),
+            SearchVerdict::Holds => tr!("holds"),
+            SearchVerdict::Unknown => tr!("unknown"),
+            SearchVerdict::Violated => tr!("violated"),
+        }
+    }
+}
+
+impl CounterexampleReport {
+    /// Returns the number of scheduling changes, without the one that the cost counts for changed start times.
+    ///
+    /// A scenario file cannot express these changes, so only the replay code reproduces them.
+    pub fn scheduling_changes(&self) -> u32 {
+        self.cost.choices().saturating_sub((!self.starts.is_empty()).into())
+    }
+
+    /// Describes the number of faults and scheduling changes, and the time of the violation.
+    pub fn summary(&self) -> Text {
+        let scheduling = match self.scheduling_changes() {
+            0 => None,
+            count => Some(tr!("{count} scheduling change" | "{count} scheduling changes", count)),
+        };
+        let time = tr!("violation at {at}", at = self.cost.time());
+        let moved = (!self.starts.is_empty()).then(|| tr!("other start times"));
+        Text::join_clauses([self.cost.fault_summary()].into_iter().chain(moved).chain(scheduling).chain([time]))
+    }
+}
+
+pub(super) fn ignored_override(key: &str) -> Error {
+    Error::new(tr!("{key} has no effect: the search chooses the time and duration of each fault", key))
+        .hint(tr!("to find the longest safe pause, use locklab envelope --vary pause"))
+}
+
+pub(super) fn invalid_client_count(count: usize, present: usize) -> Error {
+    let (count, present, max) = (count as u64, present as u64, locklab_scenario::MAX_CLIENTS as u64);
+    Error::new(tr!("invalid number of clients {count}", count)).hint(tr!(
+        "give the total, from the scenario's {present} up to {max}",
+        present,
+        max
+    ))
+}

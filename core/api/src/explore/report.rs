@@ -1,0 +1,172 @@
+//! Ranks the counterexamples of a search and derives its overall verdict.
+
+use locklab_checker::{Property, RunVerdict, Situation};
+use locklab_history::Guard;
+use locklab_i18n::Text;
+use locklab_scenario::Execution;
+use locklab_search::{Answer, Bound, Cost, Summary};
+use serde::{Deserialize, Serialize};
+
+use super::ExploreJob;
+use crate::counterexample::StoredCounterexample;
+use crate::properties::are_tested;
+use crate::{CounterexampleReport, CoverageReport, Error, StopReason};
+
+/// The result of searching one scenario with one lock.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ExploreReport {
+    /// The scenario's name.
+    pub scenario: String,
+    /// The scenario's title.
+    pub title: Text,
+    /// The lock's canonical name.
+    pub lock: String,
+    /// The verdict over all properties. It holds only if each named property was tested and each kind of fault fired.
+    pub verdict: SearchVerdict,
+    /// The verdict refined by the effect on the data. [`RunVerdict::DataSafe`] means that some runs put the data at
+    /// risk, but none within the bounds corrupted it.
+    pub run_verdict: RunVerdict,
+    /// The combined coverage of the explored runs.
+    pub coverage: CoverageReport,
+    /// The number of states visited. They are distinct unless `states_include_repeats` is set.
+    pub states: u64,
+    /// Whether `states` is a sum over shards, in which a state counts once for each shard that reached it.
+    pub states_include_repeats: bool,
+    /// The number of unexplored frontier entries, which is zero for a complete search.
+    pub frontier: u64,
+    /// The number of faults and scheduling changes that the search got to. All cheaper runs were explored.
+    pub reached: Cost,
+    /// The reason why the search stopped early, if it did.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stopped: Option<StopReason>,
+    /// The reason that Locklab cannot tell who holds the lock, if that leaves a requested property unknown.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub untracked: Option<Text>,
+    /// The limits of the verdict.
+    pub bounds: Vec<Bound>,
+    /// Violations that corrupt data, then other violations, each by increasing cost, then the remaining properties.
+    pub properties: Vec<PropertyResult>,
+}
+
+/// The result for one property.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PropertyResult {
+    /// The checked property.
+    pub property: Property,
+    /// Its verdict.
+    pub verdict: SearchVerdict,
+    /// The cheapest counterexample found, if the property is violated.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub counterexample: Option<CounterexampleReport>,
+}
+
+/// The verdict of a search. When verdicts are combined, the greatest wins.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum SearchVerdict {
+    /// The property does not apply to this lock or resource.
+    NotApplicable,
+    /// No run reached the property's precondition.
+    NotTested,
+    /// No run within the bounds violates the property.
+    Holds,
+    /// The search stopped early or could not confirm a violation.
+    Unknown,
+    /// A counterexample exists.
+    #[serde(rename = "violated")]
+    Violated,
+}
+
+impl ExploreReport {
+    pub(super) fn new(
+        job: &ExploreJob,
+        summary: Summary<StoredCounterexample>,
+        states_include_repeats: bool,
+        stopped: Option<StopReason>,
+    ) -> Result<Self, Error> {
+        let plan = job.search.plan();
+        let header = &plan.header;
+        let mut properties = Vec::new();
+        for (property, answer) in summary.answers {
+            let (verdict, stored) = match answer {
+                Answer::Violated(stored) => (SearchVerdict::Violated, Some(stored)),
+                Answer::Holds => (SearchVerdict::Holds, None),
+                Answer::NotTested | Answer::Unknown if !property.applies_to(header) => {
+                    (SearchVerdict::NotApplicable, None)
+                }
+                Answer::NotTested => (SearchVerdict::NotTested, None),
+                Answer::Unknown => (SearchVerdict::Unknown, None),
+            };
+            let counterexample = stored.map(|stored| stored.report(property)).transpose()?;
+            properties.push(PropertyResult { property, verdict, counterexample });
+        }
+        // `false` sorts first: counterexamples that corrupt data, other counterexamples, then properties without one.
+        properties.sort_by_key(|result| {
+            let rank = result.counterexample.as_ref().map(|example| (!example.corrupts_data, example.cost));
+            (rank.is_none(), rank)
+        });
+        let bounds = Bound::union(job.bounds(), summary.caps);
+        let coverage = CoverageReport::of_search(&summary.coverage, plan, job.search.fault_model())
+            .with_ignored(job.loaded.ignored_settings(&job.lock, Execution::Search));
+        let holding = properties.iter().filter(|result| result.verdict == SearchVerdict::Holds);
+        let holding: Vec<Property> = holding.map(|result| result.property).collect();
+        let verdict = match properties.iter().map(|result| result.verdict).max() {
+            Some(verdict) if verdict > SearchVerdict::Holds => verdict,
+            _ if are_tested(&job.requested, &holding) && coverage.faults_not_fired.is_empty() => SearchVerdict::Holds,
+            _ => SearchVerdict::NotTested,
+        };
+        let needs_holders = properties.iter().any(|result| result.property.is_untracked(header));
+        Ok(ExploreReport {
+            scenario: job.loaded.scenario.name.to_string(),
+            title: job.loaded.scenario.title.clone(),
+            lock: job.lock.name.to_string(),
+            verdict,
+            run_verdict: match verdict {
+                SearchVerdict::NotApplicable | SearchVerdict::NotTested => RunVerdict::NotTested,
+                SearchVerdict::Holds => RunVerdict::NoViolations,
+                SearchVerdict::Unknown => RunVerdict::Unknown,
+                SearchVerdict::Violated => effect_on_data(&properties, header.resource.guard, &coverage),
+            },
+            untracked: header.untracked().filter(|_| needs_holders).cloned(),
+            coverage,
+            states: summary.states,
+            states_include_repeats,
+            frontier: summary.frontier_len,
+            reached: summary.reached,
+            stopped,
+            bounds,
+            properties,
+        })
+    }
+
+    /// Returns the properties that have the given verdict.
+    pub fn properties_with(&self, verdict: SearchVerdict) -> Vec<Property> {
+        self.properties.iter().filter(|result| result.verdict == verdict).map(|result| result.property).collect()
+    }
+
+    /// Returns the counterexamples, most important first.
+    pub fn counterexamples(&self) -> impl Iterator<Item = (Property, &CounterexampleReport)> {
+        self.properties.iter().filter_map(|result| Some((result.property, result.counterexample.as_ref()?)))
+    }
+}
+
+/// Classifies a search that found a violation.
+///
+/// A harmless counterexample says nothing about other runs, so "data safe" requires a verdict on every data property.
+fn effect_on_data(results: &[PropertyResult], guard: Guard, coverage: &CoverageReport) -> RunVerdict {
+    if results.iter().flat_map(|result| &result.counterexample).any(|counterexample| counterexample.corrupts_data) {
+        return RunVerdict::DataCorrupted;
+    }
+    let data_verdict = |property| match results.iter().find(|result| result.property == property) {
+        // A version check makes every accepted stale write harmless.
+        _ if property == Property::NoStaleWrite && guard == Guard::Version => SearchVerdict::NotApplicable,
+        Some(result) => result.verdict,
+        None => SearchVerdict::Unknown,
+    };
+    let is_safe = Property::DATA.into_iter().map(data_verdict).max() == Some(SearchVerdict::Holds);
+    if is_safe && coverage.reached.contains(&Situation::DataAtRisk) {
+        RunVerdict::DataSafe
+    } else {
+        RunVerdict::LockViolated
+    }
+}

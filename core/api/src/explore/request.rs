@@ -1,0 +1,97 @@
+//! The inputs of a search.
+
+use locklab_checker::Property;
+use locklab_locks::LockSpec;
+use locklab_scenario::MAX_CLIENTS;
+use locklab_search::{Arrivals, Search, scenario_budget};
+use locklab_simulator::{FaultBudget, NotApplicable};
+use serde::{Deserialize, Serialize};
+
+use super::messages;
+use crate::{Error, LoadedScenario, RunSpec, properties};
+
+/// A request to model-check one scenario with one lock.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ExploreRequest {
+    /// The scenario and lock. The spec's choices are ignored.
+    pub spec: RunSpec,
+    /// The fault budget. Defaults to the kinds and counts of the scenario's faults.
+    pub faults: Option<FaultBudget>,
+    /// When the clients start.
+    #[serde(default)]
+    pub arrivals: Arrivals,
+    /// The total number of clients, if copies of the last one are to be added.
+    #[serde(default)]
+    pub clients: Option<usize>,
+    /// The properties to check, or all of them if empty.
+    pub properties: Vec<Property>,
+    /// The number of states after which the frontier is divided among shards. Has no effect without shards.
+    pub split_after: u64,
+}
+
+impl ExploreRequest {
+    /// The default for [`ExploreRequest::split_after`].
+    pub const DEFAULT_SPLIT_AFTER: u64 = 65_536;
+
+    /// Creates a request with the default options.
+    pub fn new(spec: RunSpec) -> ExploreRequest {
+        ExploreRequest {
+            spec,
+            faults: None,
+            arrivals: Arrivals::Free,
+            clients: None,
+            properties: Vec::new(),
+            split_after: Self::DEFAULT_SPLIT_AFTER,
+        }
+    }
+
+    /// Returns one request per lock, or the reason why that lock cannot be searched.
+    ///
+    /// An empty `lock_names` selects the scenario's locks.
+    ///
+    /// # Errors
+    /// Fails if the request is invalid or a lock is unknown.
+    pub fn for_locks(&self, lock_names: &[String]) -> Result<Vec<Result<ExploreRequest, NotApplicable>>, Error> {
+        let loaded = LoadedScenario::new(&self.spec.scenario, self.spec.overrides.clone(), lock_names)?;
+        let (budget, _) = self.resolve(&loaded)?;
+        let requests = loaded.locks(lock_names)?.into_iter().map(|lock| {
+            // Setting up a search is the compatibility check: it also finds commands that are not modelled.
+            Search::new(&loaded.scenario, &lock, budget, &[])?;
+            let spec = RunSpec { lock: Some(lock.name.to_string()), ..self.spec.clone() };
+            Ok(ExploreRequest { spec, ..self.clone() })
+        });
+        Ok(requests.collect())
+    }
+
+    /// Rejects overrides of individual faults, such as `fault.1.for`, because the search replaces those faults.
+    ///
+    /// Call this for overrides that were entered for the search, but not for those inherited from an earlier run.
+    ///
+    /// # Errors
+    /// Fails if there is such an override.
+    pub fn reject_fault_overrides(&self) -> Result<(), Error> {
+        match self.spec.overrides.iter().find(|setting| setting.key.starts_with("fault.")) {
+            Some(setting) => Err(messages::ignored_override(&setting.key)),
+            None => Ok(()),
+        }
+    }
+
+    /// Loads the scenario and adds the requested clients.
+    pub(crate) fn load(&self) -> Result<(LoadedScenario, LockSpec), Error> {
+        let (loaded, lock) = self.spec.load()?;
+        let present = loaded.scenario.clients.len();
+        match self.clients.filter(|count| *count != present) {
+            None => Ok((loaded, lock)),
+            Some(count) if (present..=MAX_CLIENTS).contains(&count) => {
+                Ok((loaded.with_changes(loaded.scenario.clone().with_client_count(count), &lock), lock))
+            }
+            Some(count) => Err(messages::invalid_client_count(count, present)),
+        }
+    }
+
+    /// Returns the fault budget and the properties, with defaults applied.
+    pub(crate) fn resolve(&self, loaded: &LoadedScenario) -> Result<(FaultBudget, Vec<Property>), Error> {
+        let budget = self.faults.map_or_else(|| scenario_budget(&loaded.scenario), Ok)?;
+        Ok((budget, properties::select(&self.properties, &Property::ALL)))
+    }
+}

@@ -1,0 +1,50 @@
+//! The application layer that the CLI and the web page share.
+//!
+//! Each use case takes a serializable request and returns a serializable report. Nothing here performs I/O: callers
+//! supply files, threads, time and cancellation.
+//!
+//! ```
+//! use locklab_api::{RunSpec, ScenarioSource};
+//!
+//! let spec = RunSpec::new(ScenarioSource::built_in("expiry/gc-pause")?);
+//! let result = locklab_api::run(&spec)?;
+//! assert_eq!(result.passed(), Some(true));
+//! # Ok::<(), locklab_api::Error>(())
+//! ```
+
+pub mod compare;
+pub mod envelope;
+pub mod explore;
+pub use explore::explore;
+mod fault_clause;
+pub use fault_clause::fault_clause;
+
+pub mod replay;
+
+mod counterexample;
+pub use counterexample::{CounterexampleReport, recorded_choices};
+
+mod coverage;
+pub use coverage::CoverageReport;
+
+mod error;
+pub use error::Error;
+
+mod job;
+pub use job::{Checkpoint, Job, Step, StopReason, run_job};
+
+mod messages;
+
+mod properties;
+pub use properties::parse_properties;
+
+mod run;
+pub use run::{
+    CheckedRun, ExpectationResult, LoadedScenario, Outcome, PreparedRun, ReplayWarning, RunResult, RunSpec,
+    ScenarioSource, Timing, Verdicts, history_checksum, parse_overrides, run, subject,
+};
+
+mod shard;
+pub use shard::Shard;
+
+locklab_i18n::translations!();

@@ -1,0 +1,25 @@
+//! User-visible text that is not specific to one report.
+
+use locklab_i18n::{Text, tr};
+
+use super::{Error, StopReason};
+
+impl StopReason {
+    /// Describes the reason as a short phrase.
+    pub fn description(self) -> Text {
+        match self {
+            StopReason::Interrupted => tr!("interrupted"),
+            StopReason::Time => tr!("time limit reached"),
+            StopReason::Memory => tr!("memory limit reached"),
+        }
+    }
+}
+
+pub(super) fn unknown_property(name: &str) -> Error {
+    Error::new(tr!("unknown property \"{name}\"", name))
+}
+
+pub(super) fn inconsistent_shards() -> Error {
+    Error::new(tr!("the shard results are incomplete or inconsistent"))
+        .hint(tr!("rerun all shards with the same version of locklab"))
+}

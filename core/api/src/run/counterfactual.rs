@@ -1,0 +1,194 @@
+//! Finds the faults and settings that a root cause depends on, by simulating the run again without each of them.
+
+use std::sync::Arc;
+
+use locklab_checker::{Report, RunVerdict, check};
+use locklab_explain::{CauseKind, RootCause, root_causes};
+use locklab_history::time::Time;
+use locklab_history::{EndReason, Environment, Header};
+use locklab_i18n::{Text, tr};
+use locklab_scenario::Scenario;
+use locklab_simulator::Plan;
+
+use super::CheckedRun;
+use crate::fault_clause;
+use crate::replay::ChoiceSpec;
+
+/// The limit on the faults and settings that are tested for one run, so that explaining it stays quick.
+const MAX_RERUNS: usize = 32;
+/// The approximate limit on the events of all re-runs together.
+const MAX_EVENTS: u64 = 400_000;
+
+/// The scenario without one fault or setting.
+struct Variant {
+    /// The fault in words, or the setting in scenario syntax.
+    removed: Text,
+    removal: Removal,
+    /// Whether the setting is one of the lock's own.
+    changes_lock: bool,
+    scenario: Scenario,
+}
+
+/// The kind of thing that a [`Variant`] removes.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Removal {
+    Fault,
+    Setting,
+}
+
+/// The result of a re-run.
+struct Rerun {
+    report: Report,
+    /// The root causes of its violations.
+    kinds: Vec<CauseKind>,
+    /// Whether it ended before the event limit.
+    is_complete: bool,
+}
+
+/// The re-runs of one run.
+struct Experiment {
+    variants: Vec<(Variant, Rerun)>,
+    /// The re-run without any fault, if the scenario has several. If it has one, that re-run is in `variants`.
+    fault_free: Option<Rerun>,
+    has_faults: bool,
+    /// Whether every fault and setting was tested within [`MAX_RERUNS`].
+    is_exhaustive: bool,
+}
+
+/// Fills in the trigger of each root cause of `run`: the faults and settings that it needs. `run` executed `plan`.
+pub(super) fn add_triggers(run: &mut CheckedRun, scenario: &Scenario, plan: &Plan, choices: &ChoiceSpec) {
+    let Some(end) = run.history.events.last().filter(|_| run.report.run_verdict.is_violation()) else { return };
+    // Unless the scenario has a time limit, a re-run may take twice as long as the run, plus time for liveness checks.
+    let time_limit = plan
+        .time_limit
+        .or(Some(end.at + end.at.since(Time::START) + locklab_simulator::idle_limit(plan.header.liveness_timeout)));
+    let mut budget = MAX_EVENTS;
+    let mut rerun = |scenario: &Scenario| {
+        let plan = Plan { reorders_events: plan.reorders_events, time_limit, ..Plan::new(scenario, &plan.lock).ok()? };
+        // Each re-run gets half of the remaining budget, so that an endless one leaves some for the others.
+        let run = locklab_simulator::simulate(Arc::new(plan), choices.choices(), budget / 2).ok()?;
+        budget = budget.saturating_sub(run.history.events.len() as u64);
+        let report = check(&run.history);
+        let causes = root_causes(&run.history, &report);
+        let kinds = causes.iter().filter(|cause| !cause.properties.is_empty()).map(|cause| cause.kind).collect();
+        Some(Rerun { is_complete: run.end != EndReason::EventLimit, report, kinds })
+    };
+    // The re-runs are simulated, so they explain a live run only if the unchanged scenario has the same cause there.
+    let is_live = run.history.header.environment != Environment::Simulator;
+    let unchanged = if is_live { rerun(scenario) } else { None };
+    let mut all = without_each_fault(scenario, &plan.header).chain(without_each_setting(scenario));
+    let tried = all.by_ref().take(MAX_RERUNS);
+    let experiment = Experiment {
+        variants: tried.filter_map(|variant| rerun(&variant.scenario).map(|rerun| (variant, rerun))).collect(),
+        fault_free: (scenario.faults.len() > 1)
+            .then(|| rerun(&Scenario { faults: Vec::new(), ..scenario.clone() }))
+            .flatten(),
+        has_faults: !scenario.faults.is_empty(),
+        is_exhaustive: all.next().is_none(),
+    };
+    let corrupted = run.report.corrupting_properties(&run.history);
+    for cause in run.explanation.causes.iter_mut().filter(|cause| !cause.properties.is_empty()) {
+        if !is_live || unchanged.as_ref().is_some_and(|rerun| rerun.has(cause) == Some(true)) {
+            let corrupts = cause.properties.iter().any(|property| corrupted.contains(property));
+            experiment.annotate(cause, corrupts);
+        }
+    }
+}
+
+impl Rerun {
+    /// Returns whether the re-run has a cause of this kind, or `None` if it was cut off too early to tell.
+    fn has(&self, cause: &RootCause) -> Option<bool> {
+        Some(self.kinds.contains(&cause.kind)).filter(|found| *found || self.is_complete)
+    }
+
+    /// Returns whether the cause is gone, and was not merely replaced by another one.
+    fn is_cured_of(&self, cause: &RootCause) -> bool {
+        self.has(cause) == Some(false)
+            && !self.kinds.contains(&CauseKind::NoTimeout)
+            && cause.properties.iter().any(|property| !self.report.verdict(*property).is_violated())
+    }
+}
+
+impl Experiment {
+    /// Lists the faults or the settings whose removal gave a re-run that satisfies `predicate`.
+    fn removed(&self, removal: Removal, predicate: impl Fn(&Rerun) -> bool) -> Vec<&Text> {
+        let matching = self.variants.iter().filter(|(variant, rerun)| variant.removal == removal && predicate(rerun));
+        matching.map(|(variant, _)| &variant.removed).collect()
+    }
+
+    /// Sets the trigger of `cause`, and adds to its fix the lock settings whose removal cures it.
+    fn annotate(&self, cause: &mut RootCause, corrupts_data: bool) {
+        let faults = self.removed(Removal::Fault, |rerun| rerun.has(cause) == Some(false));
+        let settings = self.removed(Removal::Setting, |rerun| rerun.is_cured_of(cause));
+        let needed = [&faults[..], &settings].concat();
+        let still_violates =
+            |rerun: &Rerun| cause.properties.iter().all(|property| rerun.report.verdict(*property).is_violated());
+        let replaced = self.removed(Removal::Fault, |rerun| rerun.has(cause) == Some(false) && still_violates(rerun));
+        let needs = (!needed.is_empty()).then(|| match needed.len() {
+            _ if !replaced.is_empty() => tr!(
+                "This cause requires {needed}. Without {fault}, the same properties are still violated for another reason.",
+                needed,
+                fault = replaced[0]
+            ),
+            1 => tr!(
+                "Requires {needed}. Without it, the problem disappears.",
+                needed
+            ),
+            _ => tr!(
+                "Requires {needed}. If any one is removed, the problem disappears.",
+                needed
+            ),
+        });
+        let harmful = self.removed(Removal::Setting, |rerun| {
+            corrupts_data && rerun.has(cause) == Some(true) && rerun.report.run_verdict == RunVerdict::DataSafe
+        });
+        let damage = harmful.first().map(|setting| tr!("Without {setting}, the data stays safe.", setting));
+        let mut reruns =
+            self.variants.iter().map(|(_, rerun)| rerun).chain(self.fault_free.iter().filter(|_| faults.is_empty()));
+        let is_partial = !self.is_exhaustive || reruns.any(|rerun| rerun.has(cause).is_none());
+        let caveat = is_partial.then(|| tr!("The run is too large to test every fault and setting."));
+        let others = self.other_faults(cause, !faults.is_empty()).filter(|_| !is_partial || !self.has_faults);
+        let join = |left: Text, right: Text| tr!("{left} {right}", left, right);
+        cause.trigger = [needs, damage, others, caveat].into_iter().flatten().reduce(join);
+        let options = self.variants.iter().filter(|(variant, rerun)| variant.changes_lock && rerun.is_cured_of(cause));
+        let options: Vec<&Text> = options.map(|(variant, _)| &variant.removed).collect();
+        if !options.is_empty() {
+            cause.fix = join(tr!("Reconsider {options}.", options), cause.fix.clone());
+        }
+    }
+
+    /// Says what the re-runs show about the faults that are not necessary.
+    fn other_faults(&self, cause: &RootCause, needs_a_fault: bool) -> Option<Text> {
+        let unnecessary = self.removed(Removal::Fault, |rerun| rerun.has(cause) == Some(true));
+        if needs_a_fault {
+            return (!unnecessary.is_empty()).then(|| tr!("No other single fault is necessary."));
+        }
+        let only_fault = self
+            .variants
+            .iter()
+            .find(|(variant, _)| variant.removal == Removal::Fault && variant.scenario.faults.is_empty());
+        let fault_free = self.fault_free.as_ref().or(only_fault.map(|(_, rerun)| rerun));
+        Some(match !self.has_faults || fault_free?.has(cause)? {
+            true => tr!("It happens without any injected fault."),
+            false => {
+                tr!("Requires some of the faults, but no particular one.")
+            }
+        })
+    }
+}
+
+fn without_each_fault(scenario: &Scenario, header: &Header) -> impl Iterator<Item = Variant> {
+    (0..scenario.faults.len()).map(|index| {
+        let mut scenario = scenario.clone();
+        let clause = fault_clause(&scenario.faults.remove(index).kind, header);
+        let removed = tr!("fault {number} ({clause})", number = index as u64 + 1, clause);
+        Variant { removed, removal: Removal::Fault, changes_lock: false, scenario }
+    })
+}
+
+fn without_each_setting(base: &Scenario) -> impl Iterator<Item = Variant> {
+    base.without_each_setting().into_iter().filter_map(|scenario| {
+        let removed = Text::same(format!("`{}`", base.setting_missing_from(&scenario)?));
+        Some(Variant { removed, removal: Removal::Setting, changes_lock: scenario.lock != base.lock, scenario })
+    })
+}

@@ -1,0 +1,286 @@
+//! A run as a document: the conclusion and its cause, then the evidence, then the key point.
+
+use locklab_checker::{Property, RunVerdict, Verdict};
+use locklab_explain::{Explanation, RootCause};
+use locklab_history::{EndReason, Environment, EventKind};
+use locklab_i18n::{Language, Text, tr};
+use locklab_simulator::MAX_STEPS;
+use locklab_view::document::{Document, Inline, Priority, Table, Tone};
+
+use super::{CheckedRun, Outcome, RunResult, Timing};
+use crate::CoverageReport;
+use crate::replay::Override;
+
+impl RunResult {
+    /// Returns the conclusion in a few words, and its tone.
+    pub fn headline(&self) -> (Text, Tone) {
+        let Some(run) = self.checked() else { return (tr!("Not applicable"), Tone::Muted) };
+        let (text, verdict) = (run.report.headline(), run.report.run_verdict);
+        let text = if run.lateness.is_some() { tr!("{text} (the run was late)", text) } else { text };
+        // This happens if a fault had no effect, a live run was late or the expectation was not met.
+        let fails_without_violation = verdict == RunVerdict::NoViolations && self.passed() == Some(false);
+        (text, if fails_without_violation { Tone::Warning } else { verdict.into() })
+    }
+
+    /// Returns the report's last line: what happened to the data, and to the lock.
+    pub fn conclusion(&self) -> Inline {
+        let Some(run) = self.checked() else { return title(self) };
+        let (_, tone) = self.headline();
+        let conclusion = tone.text(run.report.conclusion(&run.history));
+        match self.as_expected() {
+            Some(false) => conclusion + Tone::Error.text(tr!(" (not as expected)")),
+            None if run.lateness.is_some() => conclusion + Tone::Warning.text(tr!(" (the run was late)")),
+            Some(true) | None => conclusion,
+        }
+    }
+
+    /// Adds the report to `doc`. `replay_flags` is appended to the replay command.
+    ///
+    /// Only a full report narrates the run, and has the metrics and the definitions of the violated properties.
+    pub fn write(&self, doc: &mut Document, replay_flags: &str) {
+        doc.title(title(self));
+        doc.line(subject(&self.title, &self.scenario, &self.lock));
+        match &self.outcome {
+            Outcome::NotApplicable { reason, .. } => doc.paragraph(reason),
+            Outcome::Checked(run) => {
+                setup(doc, run);
+                findings(doc, run);
+                run.write_cause_and_timeline(doc);
+                doc.in_full(|doc| metrics(doc, run));
+                doc.if_room(Priority::High, |doc| key_point(doc, self));
+                replay(doc, run, replay_flags);
+            }
+        }
+        doc.conclude(self.conclusion());
+    }
+
+    /// Renders the full report as a self-contained HTML page.
+    pub fn html(&self, replay_flags: &str, language: Language) -> String {
+        Document::build(|doc| self.write(doc, replay_flags)).html(language)
+    }
+}
+
+impl CheckedRun {
+    /// Adds the part of a report that explains the run.
+    pub fn write_cause_and_timeline(&self, doc: &mut Document) {
+        let Explanation { causes, steps } = &self.explanation;
+        if doc.is_full() {
+            let heading = if self.report.run_verdict.is_violation() { tr!("Cause") } else { tr!("Summary") };
+            doc.section(heading, |doc| {
+                full_causes(doc, causes);
+                steps.iter().for_each(|step| doc.step(|doc| doc.paragraph(&step.text)));
+            });
+            doc.heading(tr!("Timeline"));
+        } else {
+            short_causes(doc, causes);
+            doc.gap();
+        }
+        doc.player(self.scene(), self.history.clone());
+        doc.gap();
+    }
+}
+
+fn full_causes(doc: &mut Document, causes: &[RootCause]) {
+    for cause in causes {
+        fields(doc, &cause.labelled());
+        if causes.len() > 1 {
+            let names = Text::join_clauses(cause.properties.iter().map(|property| property.violation()));
+            doc.field(tr!("Explains"), names);
+        }
+        doc.gap();
+    }
+}
+
+/// Adds the first cause with its fix. The others get at least their titles.
+fn short_causes(doc: &mut Document, causes: &[RootCause]) {
+    for (index, cause) in causes.iter().enumerate() {
+        let [description, background @ .., fix] = &cause.labelled()[..] else { continue };
+        if index == 0 {
+            fields(doc, [description]);
+            doc.if_room(Priority::Low, |doc| fields(doc, background));
+            fields(doc, [fix]);
+        } else {
+            let label = if cause.properties.is_empty() { tr!("Warning") } else { tr!("Also") };
+            let title = tr!("{title} [{id}]", title = cause.kind.title(), id = cause.kind.id());
+            doc.shortenable(Priority::High, |doc| doc.field(label, title), |doc| fields(doc, [description, fix]));
+        }
+    }
+}
+
+fn fields<'a>(doc: &mut Document, labelled: impl IntoIterator<Item = &'a (Text, Text)>) {
+    for (label, text) in labelled {
+        doc.field(label, text);
+    }
+}
+
+/// The properties of a run or a search, by verdict.
+#[derive(Clone, Debug)]
+pub struct Verdicts<'a> {
+    /// The violated properties.
+    pub violated: Vec<Property>,
+    /// The properties that could not be decided.
+    pub unknown: Vec<Property>,
+    /// The reason that Locklab cannot tell who holds the lock, if that is the case.
+    pub untracked: Option<&'a Text>,
+    /// The properties that hold.
+    pub holding: Vec<Property>,
+    /// The properties that apply, but whose precondition no run reached.
+    pub untested: Vec<Property>,
+    /// The coverage of the runs.
+    pub coverage: &'a CoverageReport,
+}
+
+impl Verdicts<'_> {
+    /// Adds the violations, the undecided properties and the ignored settings.
+    ///
+    /// A screen has the other verdicts and the coverage only if nothing was violated, to say what that means.
+    /// Likewise, it names the untested properties of the data only if the data shows no violation.
+    pub fn write(&self, doc: &mut Document) {
+        doc.gap();
+        self.write_violations(doc);
+        doc.field_with(Tone::Warning.text(tr!("Unknown")), |doc| {
+            doc.paragraph(property_list(&self.unknown));
+            self.untracked.into_iter().for_each(|reason| doc.paragraph(reason));
+        });
+        if self.violated.is_empty() || doc.is_full() {
+            self.write_coverage(doc);
+        } else if !self.violated.iter().any(|property| property.is_data_property()) {
+            let untested: Vec<Property> =
+                self.untested.iter().copied().filter(|property| property.is_data_property()).collect();
+            doc.field(Tone::Muted.text(tr!("Not tested")), property_list(&untested));
+        }
+        self.coverage.write_ignored(doc);
+    }
+
+    fn write_violations(&self, doc: &mut Document) {
+        if !doc.is_full() {
+            let names = Text::join_clauses(self.violated.iter().map(|property| property.violation()));
+            return doc.field(Tone::Error.text(tr!("Violations")), names);
+        }
+        for property in &self.violated {
+            doc.field_with(Tone::Error.text(tr!("Violation")), |doc| {
+                doc.paragraph(tr!("{name} [{id}]", name = property.violation(), id = property.name()));
+                doc.paragraph(tr!("Property: {rule}", rule = property.description()));
+            });
+        }
+    }
+
+    fn write_coverage(&self, doc: &mut Document) {
+        doc.field(Tone::Success.text(tr!("Holds")), property_list(&self.holding));
+        doc.field(Tone::Muted.text(tr!("Not tested")), property_list(&self.untested));
+        self.coverage.write_situations(doc);
+    }
+}
+
+/// Returns the line that identifies a report's scenario and lock.
+pub fn subject(title: &Text, scenario: &str, lock: &str) -> Text {
+    tr!("Scenario: {title} ({scenario}), lock: {lock}", title, scenario, lock)
+}
+
+fn title(result: &RunResult) -> Inline {
+    let (mut text, tone) = result.headline();
+    if let Some(details) = result.checked().and_then(title_details) {
+        text = tr!("{text}: {details}", text, details);
+    }
+    match result.as_expected() {
+        Some(true) => tone.text(text) + Tone::Muted.text(tr!(" (as expected)")),
+        Some(false) => tone.text(text) + Tone::Error.text(tr!(" (not as expected)")),
+        None => tone.text(text),
+    }
+}
+
+/// Returns the damage to the data or, if there is none, the violations and what protected the data.
+fn title_details(run: &CheckedRun) -> Option<Text> {
+    let data = run.report.data_summary(&run.history);
+    if !matches!(run.report.run_verdict, RunVerdict::DataSafe | RunVerdict::LockViolated) {
+        return data;
+    }
+    let names = run.report.violation_names();
+    Some(match data {
+        Some(data) => tr!("{names}; {data}", names, data),
+        None => names,
+    })
+}
+
+fn setup(doc: &mut Document, run: &CheckedRun) {
+    let header = &run.history.header;
+    let overrides: Vec<String> =
+        run.replay_code.iter().flat_map(|code| &code.overrides).map(Override::to_string).collect();
+    // The scenario's introductory question quotes its original values, so overrides can make it wrong.
+    if overrides.is_empty() {
+        doc.paragraph(&header.question);
+    } else {
+        doc.paragraph(Override::note(&Text::same(overrides.join(", "))));
+    }
+    if header.environment != Environment::Simulator {
+        doc.paragraph(tr!(
+            "Ran on {environment}. Each client was a separate process.",
+            environment = header.environment.description()
+        ));
+    }
+}
+
+/// Lists the verdicts of the applicable properties, ineffective faults, and differences from the expectation.
+fn findings(doc: &mut Document, run: &CheckedRun) {
+    let verdicts = Verdicts {
+        violated: run.report.violated().collect(),
+        unknown: run.report.properties_with(&Verdict::Unknown),
+        untracked: run.report.untracked.as_ref(),
+        holding: run.report.properties_with(&Verdict::Holds),
+        untested: run.report.properties_with(&Verdict::NotTested),
+        coverage: &run.coverage(),
+    };
+    verdicts.write(doc);
+    if run.history.events.last().is_some_and(|event| event.kind == EventKind::End(EndReason::EventLimit)) {
+        let warning =
+            tr!("The run was cut off at the limit of {steps} steps. Use fewer runs or clients.", steps = MAX_STEPS);
+        doc.field(Tone::Warning.text(tr!("Warning")), warning);
+    }
+    // Without these warnings, a reader could conclude that the lock tolerated the faults.
+    for warning in run.report.ineffective_faults.iter().map(|fault| &fault.reason).chain(&run.lateness) {
+        doc.field(Tone::Warning.text(tr!("Warning")), warning);
+    }
+    for difference in run.expectation.differences() {
+        doc.field(Tone::Error.text(tr!("Mismatch")), difference);
+    }
+}
+
+fn property_list(properties: &[Property]) -> Text {
+    let labels: Vec<Text> = properties.iter().map(|property| property.label()).collect();
+    Text::from_fn(|language| {
+        Text::list(labels.iter().map(|label| label.in_language(language))).in_language(language).to_owned()
+    })
+}
+
+fn metrics(doc: &mut Document, run: &CheckedRun) {
+    let mut table = Table::listing();
+    for (info, value) in run.report.metrics.notable_metrics() {
+        table.row(info.name, [Inline::from(value), info.description().into()]);
+    }
+    doc.section(tr!("Metrics"), |doc| doc.table(table));
+}
+
+fn key_point(doc: &mut Document, result: &RunResult) {
+    // The text describes the scenario's intended result, which other runs may not have.
+    let heading = match result.as_expected() {
+        Some(true) => tr!("Key point"),
+        Some(false) | None => tr!("About this scenario"),
+    };
+    if doc.is_full() {
+        doc.section(heading, |doc| doc.paragraph(&result.takeaway));
+    } else {
+        doc.field(heading, &result.takeaway);
+    }
+}
+
+fn replay(doc: &mut Document, run: &CheckedRun, flags: &str) {
+    let Some(command) = run.replay_command(flags) else { return };
+    if !doc.is_full() {
+        return doc.field_with(tr!("Replay"), |doc| doc.command(&command));
+    }
+    let digest = match run.timing {
+        Timing::Deterministic => tr!(" (digest {digest})", digest = run.history.digest().short()),
+        Timing::WallClock => Text::default(),
+    };
+    doc.section(Inline::from(tr!("Replay")) + Tone::Muted.text(digest), |doc| doc.command(&command));
+}

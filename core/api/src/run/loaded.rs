@@ -1,0 +1,257 @@
+//! Loads a scenario, applies overrides and selects the locks to run.
+
+use std::borrow::Cow;
+
+use locklab_history::History;
+use locklab_i18n::Text;
+use locklab_locks::LockSpec;
+use locklab_scenario::{Execution, Expectation, FileErrors, IgnoredSetting, Scenario};
+
+use super::{CheckedRun, ExpectationResult, Outcome, PreparedRun, RunResult, RunSpec, ScenarioSource, Timing};
+use crate::Error;
+use crate::replay::{ChoiceSpec, Override};
+
+/// A validated scenario that can be run repeatedly with different locks and choices.
+#[derive(Clone, Debug)]
+pub struct LoadedScenario {
+    /// The scenario with the overrides applied.
+    pub scenario: Scenario,
+    /// The original source, without the overrides.
+    pub source: ScenarioSource,
+    /// The overrides, in the order in which they were applied.
+    pub overrides: Vec<Override>,
+    /// The source's text with the overrides applied, if there are any.
+    edited: Option<String>,
+}
+
+impl LoadedScenario {
+    /// Parses a scenario and applies the overrides.
+    ///
+    /// Overridden lock parameters are validated against `lock_names`, or against the scenario's locks if it is empty.
+    ///
+    /// # Errors
+    /// Fails if the scenario is invalid with the overrides, or if an override has an unknown key.
+    pub fn new(
+        source: &ScenarioSource,
+        overrides: Vec<Override>,
+        lock_names: &[impl AsRef<str>],
+    ) -> Result<LoadedScenario, Error> {
+        let (scenario, edited) = if overrides.is_empty() {
+            (source.parse()?, None)
+        } else {
+            let lock_names: Vec<&str> = lock_names.iter().map(AsRef::as_ref).collect();
+            // A mistake in the file itself is reported without the overrides.
+            let (scenario, text) = parse_with_overrides(source, &overrides, &lock_names)
+                .map_err(|error| source.parse().err().map_or(error, Error::File))?;
+            (scenario, Some(text))
+        };
+        Ok(LoadedScenario { scenario, source: source.clone(), overrides, edited })
+    }
+
+    /// Returns `changed`, a modified copy of this scenario, ready to run with `lock`. Expectations no longer apply.
+    ///
+    /// If overrides can express the changes exactly, the result is the original source with those overrides. This keeps
+    /// its replay codes short, because otherwise they must embed the whole scenario.
+    pub fn with_changes(&self, changed: Scenario, lock: &LockSpec) -> LoadedScenario {
+        let without_expectations = |scenario| Scenario { expectations: Vec::new(), ..scenario };
+        let changed = without_expectations(changed);
+        let overrides =
+            changed.overrides_from(&self.scenario, lock).into_iter().map(|(key, value)| Override { key, value });
+        let overrides = self.overrides.iter().cloned().chain(overrides).collect();
+        let derived = self.source.is_file().then(|| LoadedScenario::new(&self.source, overrides, &[&lock.name]).ok());
+        derived
+            .flatten()
+            .filter(|derived| without_expectations(derived.scenario.clone()) == changed)
+            .unwrap_or_else(|| changed.into())
+    }
+
+    /// Returns the TOML text with the overrides applied.
+    pub fn text(&self) -> Cow<'_, str> {
+        self.edited.as_deref().map_or_else(|| self.source.text(), Cow::Borrowed)
+    }
+
+    /// Returns the spec of a run of this scenario.
+    pub fn spec(&self, lock: &LockSpec, choices: ChoiceSpec) -> RunSpec {
+        let (scenario, overrides) = (self.source.clone(), self.overrides.clone());
+        RunSpec { scenario, lock: Some(lock.name.to_string()), overrides, choices: Some(choices) }
+    }
+
+    /// Resolves the requested locks and removes duplicates.
+    ///
+    /// If none is requested, returns the locks that have an expectation. If there are no expectations, or `lock.kind`
+    /// is overridden, returns only `lock.kind`.
+    ///
+    /// # Errors
+    /// See [`LoadedScenario::lock`].
+    pub fn locks(&self, requested: &[String]) -> Result<Vec<LockSpec>, Error> {
+        let names = if requested.is_empty() {
+            self.default_lock_names()
+        } else {
+            requested.iter().map(String::as_str).collect()
+        };
+        let mut resolved: Vec<LockSpec> = Vec::new();
+        for name in names {
+            let lock = self.lock(name)?;
+            if resolved.iter().all(|other| other.name != lock.name) {
+                resolved.push(lock);
+            }
+        }
+        Ok(resolved)
+    }
+
+    /// Resolves a name to the scenario's custom lock or to a built-in lock.
+    ///
+    /// # Errors
+    /// Fails if the name is unknown or the custom lock fails its trial run.
+    pub fn lock(&self, name: &str) -> Result<LockSpec, Error> {
+        Ok(locklab_simulator::resolve_lock(&self.scenario, name)?)
+    }
+
+    /// Returns the choices for `seed`, falling back to the scenario's seed and then to the default choices.
+    pub fn choices(&self, seed: Option<u64>) -> ChoiceSpec {
+        seed.or(self.scenario.seed).map_or(ChoiceSpec::Defaults, ChoiceSpec::Seed)
+    }
+
+    /// Returns the settings that have no effect on a job with `lock`.
+    ///
+    /// A file that has an expectation for `lock` was written for all of its expected runs. A setting that acts in one
+    /// of them is therefore omitted, unless it is overridden.
+    pub fn ignored_settings(&self, lock: &LockSpec, execution: Execution) -> Vec<IgnoredSetting> {
+        let Scenario { expectations, seed, .. } = &self.scenario;
+        let mut ignored = self.scenario.ignored_settings(lock, execution);
+        if ignored.is_empty() || expectations.iter().all(|expectation| expectation.lock != lock.name) {
+            return ignored;
+        }
+        let is_overridden = |setting: &str| {
+            let mut keys = self.overrides.iter().map(|Override { key, .. }| key);
+            keys.any(|key| {
+                [setting, setting.trim_start_matches("lock.")].contains(&&**key)
+                    || key.starts_with(&format!("{setting}."))
+            })
+        };
+        let is_seeded = seed.is_some() || execution == Execution::Seeded;
+        for other in expectations.iter().filter_map(|expectation| self.lock(&expectation.lock).ok()) {
+            let expected_run = if is_seeded { Execution::Seeded } else { Execution::Unseeded };
+            let also_ignored = self.scenario.ignored_settings(&other, expected_run);
+            ignored.retain(|IgnoredSetting { setting, .. }| {
+                is_overridden(setting) || also_ignored.iter().any(|also| also.setting == *setting)
+            });
+        }
+        ignored
+    }
+
+    /// Simulates a run and checks its history. An incompatible lock gives [`Outcome::NotApplicable`].
+    ///
+    /// # Errors
+    /// Fails if the lock sends a command that is not modelled.
+    pub fn run(&self, lock: &LockSpec, choices: ChoiceSpec) -> Result<RunResult, Error> {
+        match PreparedRun::new(self, lock, choices) {
+            Ok(prepared) => {
+                Ok(prepared.finish(prepared.simulate(locklab_simulator::MAX_STEPS)?, Timing::Deterministic))
+            }
+            Err(error) => Ok(self.not_applicable(lock, error.reason)),
+        }
+    }
+
+    /// Checks the history of a real program that took the place of the scenario's lock, or reports why there is none.
+    ///
+    /// Only an `[expect]` table that names no lock applies. There is no replay code.
+    pub fn program_result(&self, history: Result<History, Text>) -> RunResult {
+        let outcome = match history {
+            Ok(history) => {
+                let plain = self.scenario.expectations.iter().find(|expectation| expectation.is_plain);
+                let mut run = CheckedRun { timing: Timing::WallClock, ..CheckedRun::new(history) };
+                run.expectation = compare_with(plain.filter(|_| self.overrides.is_empty()), &run);
+                Outcome::Checked(Box::new(run))
+            }
+            Err(reason) => Outcome::NotApplicable { reason, expected_to_run: false },
+        };
+        // The result uses only the lock's name, so these values do not matter.
+        let (nodes, fencing) = (1, false);
+        self.result(&LockSpec::program(nodes, fencing), outcome)
+    }
+
+    /// Returns the result for a lock that is incompatible with this scenario.
+    pub fn not_applicable(&self, lock: &LockSpec, reason: Text) -> RunResult {
+        self.result(lock, Outcome::NotApplicable { reason, expected_to_run: self.expectation(lock).is_some() })
+    }
+
+    pub(super) fn result(&self, lock: &LockSpec, outcome: Outcome) -> RunResult {
+        RunResult {
+            scenario: self.scenario.name.to_string(),
+            title: self.scenario.title.clone(),
+            takeaway: self.scenario.takeaway.clone(),
+            lock: lock.name.to_string(),
+            outcome,
+        }
+    }
+
+    /// Returns the expectation for `lock`. Expectations describe the scenario as written, so overrides disable them.
+    pub(super) fn expectation(&self, lock: &LockSpec) -> Option<&Expectation> {
+        let expectation = self.scenario.expectations.iter().find(|expectation| expectation.lock == lock.name);
+        expectation.filter(|_| self.overrides.is_empty())
+    }
+
+    /// Lists the scenario's primary lock first and the others in registry order.
+    fn default_lock_names(&self) -> Vec<&str> {
+        let primary = &*self.scenario.lock.kind;
+        let overridden = self.overrides.iter().any(|Override { key, .. }| key == "kind" || key == "lock.kind");
+        if overridden || self.scenario.expectations.is_empty() {
+            return vec![primary];
+        }
+        let mut names: Vec<&str> = self.scenario.expectations.iter().map(|expectation| &*expectation.lock).collect();
+        names.sort_by_key(|&name| {
+            (name != primary, locklab_locks::all_specs().iter().position(|lock| *lock.name == *name))
+        });
+        names
+    }
+}
+
+/// Prepares a scenario that was built as a value. Its replay codes embed it as TOML.
+impl From<Scenario> for LoadedScenario {
+    fn from(scenario: Scenario) -> LoadedScenario {
+        let source = ScenarioSource::from(&scenario);
+        LoadedScenario { scenario, edited: None, source, overrides: Vec::new() }
+    }
+}
+
+pub(super) fn compare_with(expectation: Option<&Expectation>, run: &CheckedRun) -> ExpectationResult {
+    let Some(mut expectation) = expectation.cloned() else { return ExpectationResult::Absent };
+    if run.timing == Timing::WallClock {
+        // Keep only `grants = 0`. Other expected metrics are exact values, which real timing cannot reproduce.
+        expectation.metrics.retain(Expectation::is_no_grants);
+    }
+    let differences = expectation.compare(&run.report, &run.history).differences;
+    if differences.is_empty() { ExpectationResult::Met } else { ExpectationResult::Unmet(differences) }
+}
+
+/// Applies the user's overrides to the file and parses it. Returns the scenario and the edited text.
+fn parse_with_overrides(
+    source: &ScenarioSource,
+    overrides: &[Override],
+    lock_names: &[&str],
+) -> Result<(Scenario, String), Error> {
+    let settings: Vec<String> = overrides.iter().map(|Override { key, value }| format!("{key}={value}")).collect();
+    let text =
+        settings.iter().try_fold(source.text().into_owned(), |text, setting| locklab_scenario::set(&text, setting))?;
+    let label = format!("{} (--set {})", source.label, settings.join(" --set "));
+    let scenario =
+        Scenario::parse_for(&source.name, &text, lock_names).map_err(|errors| FileErrors { name: label, ..errors })?;
+    for Override { key, .. } in overrides {
+        reject_unused_parameter(key, &scenario, lock_names)?;
+    }
+    Ok((scenario, text))
+}
+
+/// Rejects an override of a lock parameter that none of the selected locks has, since it would be silently ignored.
+fn reject_unused_parameter(key: &str, scenario: &Scenario, lock_names: &[&str]) -> Result<(), Error> {
+    let name = key.strip_prefix("lock.").unwrap_or(key);
+    let errors: Option<Vec<_>> =
+        lock_names.iter().map(|lock| locklab_locks::lookup(lock)?.parameter(name).err()).collect();
+    match errors.as_deref() {
+        Some([first, ..]) if scenario.lock.extra.contains_key(name) => {
+            Err(Error::Invalid { message: first.message(), hint: first.hint() })
+        }
+        _ => Ok(()),
+    }
+}

@@ -1,0 +1,32 @@
+//! Error and warning messages for runs.
+
+use locklab_i18n::{Text, tr};
+
+use super::ReplayWarning;
+use crate::Error;
+
+impl ReplayWarning {
+    /// Describes the warning.
+    pub fn message(&self) -> Text {
+        match self {
+            ReplayWarning::ScenarioChanged(name) => {
+                tr!("scenario {name} has changed since this replay code was created", name)
+            }
+            ReplayWarning::HistoryChanged => {
+                tr!("the replay differs from the original run: the scenario or the Locklab version has changed")
+            }
+        }
+    }
+}
+
+pub fn unknown_scenario(name: &str) -> Error {
+    Error::new(tr!("unknown built-in scenario {name}", name))
+}
+
+pub fn version_hint() -> Text {
+    tr!("the replay code may be from another version of Locklab")
+}
+
+pub fn malformed_override(setting: &str) -> Error {
+    Error::new(tr!("expected KEY=VALUE, found \"{setting}\"", setting)).hint(tr!("for example --set ttl=5s"))
+}

@@ -1,0 +1,102 @@
+//! The steps before and after execution, which simulated and live runs share.
+
+use std::sync::Arc;
+
+use locklab_history::History;
+use locklab_i18n::Text;
+use locklab_locks::LockSpec;
+use locklab_scenario::Execution;
+use locklab_servers::redis::Scripting;
+use locklab_simulator::{NotApplicable, Plan};
+
+use super::loaded::compare_with;
+use super::{CheckedRun, LoadedScenario, Outcome, RunResult, Timing, counterfactual};
+use crate::replay::{Checksum, ChoiceSpec, ReplayCode};
+
+/// A run that is ready to execute in the simulator or against real servers.
+pub struct PreparedRun<'a> {
+    loaded: &'a LoadedScenario,
+    lock: &'a LockSpec,
+    choices: ChoiceSpec,
+    plan: Arc<Plan>,
+}
+
+impl<'a> PreparedRun<'a> {
+    /// Builds the execution plan.
+    ///
+    /// # Errors
+    /// Fails if the lock is incompatible with the scenario.
+    pub fn new(loaded: &'a LoadedScenario, lock: &'a LockSpec, choices: ChoiceSpec) -> Result<Self, NotApplicable> {
+        let mut plan = Plan::new(&loaded.scenario, lock)?;
+        // Recorded choices come from a search, where the order of simultaneous events is a choice point. A replay must
+        // see the same choice points. All other runs order such events as in the scenario file.
+        plan.reorders_events = matches!(choices, ChoiceSpec::Recorded(_));
+        Ok(PreparedRun { loaded, lock, choices, plan: Arc::new(plan) })
+    }
+
+    /// Uses a Lua runtime from earlier runs, which must have had the same server version.
+    pub fn with_scripting(mut self, scripting: Scripting) -> Self {
+        Arc::make_mut(&mut self.plan).scripting = scripting;
+        self
+    }
+
+    /// Returns the execution plan.
+    pub fn plan(&self) -> &Plan {
+        &self.plan
+    }
+
+    /// Simulates the run, stopping after at most `max_steps` steps.
+    ///
+    /// # Errors
+    /// Fails if the lock sends a command that is not modelled.
+    pub fn simulate(&self, max_steps: u64) -> Result<History, NotApplicable> {
+        Ok(locklab_simulator::simulate(self.plan.clone(), self.choices.choices(), max_steps)?.history)
+    }
+
+    /// Checks the run's history, compares it with the expectation and creates the replay code.
+    pub fn finish(&self, history: History, timing: Timing) -> RunResult {
+        let mut run = CheckedRun { timing, ..CheckedRun::new(history) };
+        counterfactual::add_triggers(&mut run, &self.loaded.scenario, &self.plan, &self.choices);
+        let execution = match self.choices {
+            ChoiceSpec::Defaults => Execution::Unseeded,
+            ChoiceSpec::Seed(_) => Execution::Seeded,
+            ChoiceSpec::Recorded(_) => Execution::Recorded,
+        };
+        run.ignored_settings = self.loaded.ignored_settings(self.lock, execution);
+        run.expectation = compare_with(self.loaded.expectation(self.lock), &run);
+        run.replay_code = Some(self.replay_code(self.checksum(&run)));
+        self.loaded.result(self.lock, Outcome::Checked(Box::new(run)))
+    }
+
+    /// Returns the code that repeats the run, whose history has this checksum.
+    pub fn replay_code(&self, checksum: Checksum) -> ReplayCode {
+        ReplayCode {
+            scenario: self.loaded.source.reference(),
+            lock: self.lock.name.to_string(),
+            overrides: self.loaded.overrides.clone(),
+            choices: self.choices.clone(),
+            checksum,
+        }
+    }
+
+    /// Returns the result for a run that the backend does not support. This does not count as a failure.
+    pub fn skip(&self, reason: Text) -> RunResult {
+        self.loaded.result(self.lock, Outcome::NotApplicable { reason, expected_to_run: false })
+    }
+
+    /// Wall-clock histories never repeat, so their replay codes use the checksum of the equivalent simulation, or a
+    /// constant if the run cannot be simulated.
+    fn checksum(&self, run: &CheckedRun) -> Checksum {
+        match run.timing {
+            Timing::Deterministic => history_checksum(&run.history),
+            Timing::WallClock => self
+                .simulate(locklab_simulator::MAX_STEPS)
+                .map_or_else(|_| Checksum::new(""), |history| history_checksum(&history)),
+        }
+    }
+}
+
+/// Returns the checksum that a replay code stores for a history. It ignores whether the run was simulated or live.
+pub fn history_checksum(history: &History) -> Checksum {
+    Checksum::new(history.portable_digest().to_string())
+}

@@ -1,0 +1,201 @@
+//! The result of a run.
+
+use locklab_checker::{Report, RunVerdict};
+use locklab_explain::{Explanation, explain};
+use locklab_history::History;
+use locklab_i18n::{Text, tr};
+use locklab_scenario::IgnoredSetting;
+use locklab_view::{Highlight, Scene};
+use serde::{Deserialize, Serialize};
+
+use super::ReplayWarning;
+use crate::CoverageReport;
+use crate::replay::ReplayCode;
+
+/// The result of running one scenario with one lock.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct RunResult {
+    /// The scenario's name.
+    pub scenario: String,
+    /// The scenario's title.
+    pub title: Text,
+    /// The scenario's key point. May be empty.
+    pub takeaway: Text,
+    /// The lock's canonical name.
+    pub lock: String,
+    /// The checked run, or the reason that it was not executed.
+    pub outcome: Outcome,
+}
+
+impl RunResult {
+    /// Checks an imported history. The result has no expectation and no replay code.
+    pub fn from_history(history: History) -> RunResult {
+        RunResult {
+            scenario: history.header.scenario.clone(),
+            title: history.header.title.clone(),
+            takeaway: Text::default(),
+            lock: history.header.lock.clone(),
+            outcome: Outcome::Checked(Box::new(CheckedRun::new(history))),
+        }
+    }
+
+    /// Sets [`CheckedRun::lateness`], the warning that a live run fell behind schedule.
+    pub fn with_lateness(mut self, lateness: Option<Text>) -> RunResult {
+        if let Outcome::Checked(run) = &mut self.outcome {
+            run.lateness = lateness;
+        }
+        self
+    }
+
+    /// Returns the checked run, or `None` if it was not executed.
+    pub fn checked(&self) -> Option<&CheckedRun> {
+        match &self.outcome {
+            Outcome::Checked(run) => Some(run),
+            Outcome::NotApplicable { .. } => None,
+        }
+    }
+
+    /// Returns the verdict, or `None` if the run was not executed.
+    pub fn verdict(&self) -> Option<RunVerdict> {
+        Some(self.checked()?.report.run_verdict)
+    }
+
+    /// Returns whether the run met its expectation, or `None` if no expectation applies.
+    pub fn as_expected(&self) -> Option<bool> {
+        match &self.outcome {
+            Outcome::Checked(run) => match run.expectation {
+                ExpectationResult::Absent => None,
+                ExpectationResult::Met => Some(true),
+                ExpectationResult::Unmet(_) => Some(false),
+            },
+            Outcome::NotApplicable { expected_to_run, .. } => expected_to_run.then_some(false),
+        }
+    }
+
+    /// Returns whether the run passes as a test, or `None` if it was skipped. Exit codes and JUnit both follow this.
+    ///
+    /// A run passes if it meets its expectation or, without one, if it tested a property, violated none, every
+    /// fault fired, and it was not a late live run.
+    pub fn passed(&self) -> Option<bool> {
+        let Some(run) = self.checked() else { return self.as_expected() };
+        let is_clean = run.report.run_verdict == RunVerdict::NoViolations && run.report.ineffective_faults.is_empty();
+        Some(self.as_expected().unwrap_or(is_clean && run.lateness.is_none()))
+    }
+
+    /// Returns the note about the settings that had no effect, for a report that does not show the run's coverage.
+    pub fn ignored_note(&self) -> Option<Text> {
+        let settings = Some(&self.checked()?.ignored_settings).filter(|settings| !settings.is_empty())?;
+        let (label, text) = IgnoredSetting::labelled(settings);
+        Some(tr!("{label}: {text}", label, text))
+    }
+
+    /// Returns the replay code, unless the run was imported or not executed.
+    pub fn replay_code(&self) -> Option<&ReplayCode> {
+        self.checked()?.replay_code.as_ref()
+    }
+
+    /// Returns a warning if this run's history differs from the one that `original` was created from.
+    pub fn verify_replay(&self, original: &ReplayCode) -> Option<ReplayWarning> {
+        (self.replay_code()?.checksum != original.checksum).then_some(ReplayWarning::HistoryChanged)
+    }
+}
+
+/// Whether a run was executed.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum Outcome {
+    /// The run was executed and its history was checked.
+    Checked(Box<CheckedRun>),
+    /// The scenario cannot run with this lock or on this backend.
+    NotApplicable {
+        /// A description of the incompatibility.
+        reason: Text,
+        /// Whether the scenario requires this run to execute, in which case the run fails.
+        expected_to_run: bool,
+    },
+}
+
+/// A history and the results of checking it.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct CheckedRun {
+    /// The recorded events.
+    pub history: History,
+    /// The verdicts and metrics.
+    pub report: Report,
+    /// The root causes, and the steps that led to the verdict.
+    pub explanation: Explanation,
+    /// The comparison with the scenario's `[expect]` table.
+    pub expectation: ExpectationResult,
+    /// The code that reproduces the run, or `None` for an imported history.
+    pub replay_code: Option<ReplayCode>,
+    /// Whether a replay reproduces the timestamps.
+    pub timing: Timing,
+    /// Describes the lag of a live run that fell behind schedule in every attempt.
+    pub lateness: Option<Text>,
+    /// The settings of the scenario that had no effect.
+    pub ignored_settings: Vec<IgnoredSetting>,
+}
+
+impl CheckedRun {
+    /// Checks and explains a history without reference to a scenario.
+    pub fn new(history: History) -> CheckedRun {
+        let report = locklab_checker::check(&history);
+        CheckedRun {
+            explanation: explain(&history, &report),
+            history,
+            report,
+            expectation: ExpectationResult::Absent,
+            replay_code: None,
+            timing: Timing::Deterministic,
+            lateness: None,
+            ignored_settings: Vec::new(),
+        }
+    }
+
+    /// Returns the situations, faults and definition lines that the run exercised.
+    pub fn coverage(&self) -> CoverageReport {
+        CoverageReport::of_run(&self.report.coverage, &self.history).with_ignored(self.ignored_settings.clone())
+    }
+
+    /// Lays out the timeline, with the violations highlighted and the evidence for their causes cited.
+    pub fn scene(&self) -> Scene {
+        let mut scene = locklab_view::scene(&self.history, Highlight::from_report(&self.report, &self.history.header));
+        let evidence = self.explanation.causes.iter().flat_map(|cause| cause.commands.iter().chain([&cause.event]));
+        scene.cited = evidence.filter_map(|event| scene.owners.get(*event).copied()).collect();
+        scene
+    }
+
+    /// Returns the command that repeats the run. `flags` is empty or starts with a space.
+    pub fn replay_command(&self, flags: &str) -> Option<String> {
+        self.replay_code.as_ref().map(|code| format!("locklab replay {code}{flags}"))
+    }
+}
+
+/// The result of comparing a run with the scenario's `[expect]` table.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ExpectationResult {
+    /// No expectation applies: none covers this lock, there are overrides, or the history was imported.
+    Absent,
+    /// The run matches the expectation.
+    Met,
+    /// The run differs from the expectation in the listed ways.
+    Unmet(Vec<Text>),
+}
+
+impl ExpectationResult {
+    /// Returns the differences from the expectation, if any.
+    pub fn differences(&self) -> &[Text] {
+        match self {
+            ExpectationResult::Unmet(differences) => differences,
+            ExpectationResult::Absent | ExpectationResult::Met => &[],
+        }
+    }
+}
+
+/// The reproducibility of a run's timestamps.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Timing {
+    /// The run used a virtual clock and repeats to the microsecond.
+    Deterministic,
+    /// The run used real time, so timestamps vary between repetitions.
+    WallClock,
+}

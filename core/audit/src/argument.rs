@@ -1,0 +1,141 @@
+//! What each argument of a lock's request means. Reports and drafts show only these meanings, never the values.
+
+use locklab_history::time::Span;
+use locklab_history::wire::{Bytes, Command};
+use locklab_servers::redis::command_names;
+
+use super::durations::{MICROS_PER_MILLI, MICROS_PER_SECOND};
+use super::hold::Hold;
+use super::request::{FIRST_SCRIPT_KEY_INDEX, KEY_COUNT_INDEX, NAME_INDEX, PLAIN_VALUE_INDEX, Request, SCRIPT_INDEX};
+
+/// The options of the commands that locks use.
+const OPTIONS: [&str; 13] =
+    ["NX", "XX", "EX", "PX", "EXAT", "PXAT", "GET", "KEEPTTL", "GT", "LT", "IFEQ", "IFNE", "PERSIST"];
+
+/// Stands for one or more arguments that a report does not show.
+const HIDDEN: &str = "...";
+
+/// How far a client's timestamp can be from the log's, and still be recognized.
+const MAX_CLOCK_ERROR: Span = Span::from_secs(1);
+
+/// The number of characters that a report shows of a script's digest or a function's name.
+const SHOWN_SCRIPT_CHARS: usize = 8;
+
+/// The meaning of an argument.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Argument {
+    /// A command name, an option or a number of keys.
+    Word(String),
+    /// The source or digest of a script, or the name of a function.
+    Script,
+    /// The lock's key.
+    Key,
+    OtherKey(Bytes),
+    /// The owner token.
+    Token,
+    /// The TTL or a time, with the placeholder that stands for it in a definition.
+    Time {
+        placeholder: &'static str,
+        value: u64,
+    },
+    /// Any other integer.
+    Number(i64),
+    Unknown,
+}
+
+/// A placeholder of a definition, which a number stands for if `number * unit` is within `tolerance` of `expected`.
+/// These three are in microseconds.
+struct TimePlaceholder {
+    name: &'static str,
+    unit: u64,
+    expected: u64,
+    tolerance: u64,
+}
+
+/// Returns the meaning of each argument of one of the holder's requests.
+pub(super) fn arguments(hold: &Hold, request: &Request) -> Vec<Argument> {
+    (0..request.command.args().len()).map(|index| meaning(hold, request, index)).collect()
+}
+
+fn meaning(hold: &Hold, request: &Request, index: usize) -> Argument {
+    let argument = &request.command.args()[index];
+    let text = argument.to_string_lossy();
+    // In `SET key 1 EX 1`, only the first `1` is the token: in a plain command, a number elsewhere is not.
+    let may_be_token = request.is_script || index == PLAIN_VALUE_INDEX || text.parse::<u64>().is_err();
+    match index {
+        NAME_INDEX => Argument::Word(text.to_ascii_uppercase()),
+        SCRIPT_INDEX if request.is_script => Argument::Script,
+        KEY_COUNT_INDEX if request.is_script => {
+            let key_count = request.first_value_index().saturating_sub(FIRST_SCRIPT_KEY_INDEX);
+            Argument::Word(key_count.to_string())
+        }
+        _ if *argument == hold.key => Argument::Key,
+        _ if index < request.first_value_index() => Argument::OtherKey(argument.clone()),
+        _ if *argument == hold.token && may_be_token => Argument::Token,
+        _ if is_keyword(&text) => Argument::Word(text.to_ascii_uppercase()),
+        _ => text.parse().map_or(Argument::Unknown, |number| number_meaning(number, hold, request)),
+    }
+}
+
+/// Returns whether `text` is an option or the name of a command.
+fn is_keyword(text: &str) -> bool {
+    OPTIONS.iter().any(|option| option.eq_ignore_ascii_case(text))
+        || command_names().any(|name| name.eq_ignore_ascii_case(text))
+}
+
+/// Recognizes the TTL, the end of the lease and the current time, in milliseconds or seconds.
+fn number_meaning(number: i64, hold: &Hold, request: &Request) -> Argument {
+    let Some(Span(ttl)) = hold.ttl else { return Argument::Number(number) };
+    let now = request.at.0;
+    let until = now.saturating_add(ttl);
+    let error = MAX_CLOCK_ERROR.0;
+    let placeholders = [
+        TimePlaceholder { name: "ttl_ms", unit: MICROS_PER_MILLI, expected: ttl, tolerance: 0 },
+        TimePlaceholder { name: "ttl_s", unit: MICROS_PER_SECOND, expected: ttl, tolerance: 0 },
+        // With a short TTL, the full tolerance would also match the current time.
+        TimePlaceholder { name: "until_ms", unit: MICROS_PER_MILLI, expected: until, tolerance: error.min(ttl / 2) },
+        TimePlaceholder { name: "until_s", unit: MICROS_PER_SECOND, expected: until, tolerance: error },
+        TimePlaceholder { name: "now_ms", unit: MICROS_PER_MILLI, expected: now, tolerance: error },
+        TimePlaceholder { name: "now_s", unit: MICROS_PER_SECOND, expected: now, tolerance: error },
+    ];
+    let value = number.unsigned_abs();
+    for TimePlaceholder { name, unit, expected, tolerance } in placeholders {
+        if value.saturating_mul(unit).abs_diff(expected) <= tolerance {
+            return Argument::Time { placeholder: name, value };
+        }
+    }
+    Argument::Number(number)
+}
+
+/// Returns the arguments as a report may show them, with `token` in the place of the owner token.
+pub(super) fn redacted(hold: &Hold, request: &Request, key: &str, token: &str) -> Vec<String> {
+    let mut words = Vec::new();
+    for argument in arguments(hold, request) {
+        words.push(match argument {
+            Argument::Word(word) => word,
+            Argument::Script => request.shape().chars().take(SHOWN_SCRIPT_CHARS).collect(),
+            Argument::Key => key.to_owned(),
+            Argument::Token => token.to_owned(),
+            Argument::Time { value, .. } => value.to_string(),
+            Argument::OtherKey(_) | Argument::Number(_) | Argument::Unknown => HIDDEN.to_owned(),
+        });
+    }
+    words.dedup_by(|word, previous| word == HIDDEN && previous == HIDDEN);
+    words
+}
+
+/// Returns a redacted request on one line, with the commands that its script ran.
+pub(super) fn describe(hold: &Hold, request: &Request, key: &str, token: &str) -> String {
+    let command = Command::new(redacted(hold, request, key, token));
+    let inner = script_commands(hold, request);
+    if inner.is_empty() { command.to_string() } else { format!("{command} ({inner})") }
+}
+
+/// Returns the names of the commands that a script ran on the lock's key, such as `GET, DEL`. Empty for no script.
+pub(super) fn script_commands(hold: &Hold, request: &Request) -> String {
+    if !request.is_script {
+        return String::new();
+    }
+    let names: Vec<String> = request.commands_on(&hold.key).into_iter().map(Command::name).collect();
+    names.join(", ")
+}

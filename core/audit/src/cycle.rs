@@ -1,0 +1,45 @@
+//! Picks one acquire, one renewal and one release from the steps of a hold.
+
+use locklab_history::Phase;
+
+use super::hold::{Change, Hold, Step};
+
+/// The number of steps in an acquire such as `SETNX` followed by `EXPIRE`.
+const ATTEMPT_AND_EXPIRE: usize = 2;
+
+/// One use of an operation of a lock.
+pub(super) struct Operation<'a> {
+    pub phase: Phase,
+    /// Its commands, with the owner check before them. Empty if the hold does not show the operation.
+    pub steps: &'a [Step],
+}
+
+/// Returns the acquire, the first successful renewal and the last release of a hold.
+pub(super) fn cycle(hold: &Hold) -> [Operation<'_>; 3] {
+    let steps = &hold.steps;
+    let renewal = steps.iter().position(|step| step.phase == Phase::Renew && step.change != Change::None);
+    let release = steps.iter().rposition(|step| step.phase == Phase::Release);
+    [
+        Operation { phase: Phase::Acquire, steps: acquire_steps(steps) },
+        Operation { phase: Phase::Renew, steps: renewal.map_or(&[], |index| with_owner_check(steps, index)) },
+        Operation { phase: Phase::Release, steps: release.map_or(&[], |index| with_owner_check(steps, index)) },
+    ]
+}
+
+/// Returns the successful attempt and, if that set no expiry, the command that then set it.
+fn acquire_steps(steps: &[Step]) -> &[Step] {
+    let Some((attempt, later)) = steps.split_first() else { return steps };
+    let lacks_expiry = attempt.change == Change::Expiry(None);
+    let next_sets_expiry = later.first().is_some_and(|next| next.phase == Phase::Acquire);
+    if lacks_expiry && next_sets_expiry { &steps[..ATTEMPT_AND_EXPIRE] } else { std::slice::from_ref(attempt) }
+}
+
+/// Returns the step at `index`, which is not the acquire, with the step before it if that is its owner check.
+fn with_owner_check(steps: &[Step], index: usize) -> &[Step] {
+    let step = &steps[index];
+    let previous = &steps[index - 1];
+    let follows_check = previous.phase == step.phase && previous.change == Change::None;
+    // A script makes its own check.
+    let start = if follows_check && !step.request.is_script { index - 1 } else { index };
+    &steps[start..=index]
+}

@@ -1,0 +1,305 @@
+//! An audit as a document: the verdict, then each lock family with its commands, measurements and findings.
+
+use locklab_history::Phase;
+use locklab_history::time::Span;
+use locklab_i18n::{Text, tr};
+use locklab_review::{FindingClass, write_timeline};
+use locklab_view::document::{Document, Extent, Inline, Priority, Tone};
+
+use super::durations::Quantiles;
+use super::finding::{AuditFinding, Status};
+use super::report::{AuditReport, FamilyReport, LogSummary};
+use super::statistics::{BUCKETS_PER_TTL, Statistics};
+
+/// The length of the longest bar of a plot, in characters. It fits a phone.
+const BAR_LENGTH: u64 = 24;
+
+/// The width of a plot's labels, and of the horizontal line that marks the TTL, in characters.
+const LABEL_WIDTH: usize = 7;
+const TTL_LINE_WIDTH: usize = 36;
+
+/// The share of the TTL that one bar of a plot covers.
+const PERCENT_PER_BUCKET: usize = 100 / BUCKETS_PER_TTL;
+
+/// The number of other families that a report names.
+const MAX_NAMED: usize = 5;
+
+/// The most families, findings and reasons for doubt that a screen lists together. Each takes about two lines.
+const MAX_SCREEN_ITEMS: usize = 8;
+
+impl AuditReport {
+    /// Builds the report. Only the full one has plots and timelines.
+    pub fn document(&self, extent: Extent) -> Document {
+        let mut doc = Document::new(extent);
+        doc.title(self.headline());
+        doc.paragraph(self.log.description());
+        let count = if doc.is_full() { self.families.len() } else { self.families_on_screen() };
+        let (shown, omitted) = self.families.split_at(count);
+        for family in shown {
+            doc.section(family.heading(), |doc| family.write(doc));
+        }
+        doc.gap();
+        if !omitted.is_empty() {
+            let names: Vec<String> = omitted.iter().map(|family| family.name.clone()).collect();
+            let text = tr!(
+                "{count} more family: {names}" | "{count} more families: {names}",
+                count = names.len() as u64,
+                names = list_families(&names)
+            );
+            doc.field(Tone::Muted.text(tr!("Not shown")), text);
+        }
+        if !self.other_families.is_empty() {
+            let text = tr!(
+                "{names}. They are not released by their writer, or their values are read. If one is a lock, use \
+                 `--key`.",
+                names = list_families(&self.other_families)
+            );
+            doc.field(Tone::Muted.text(tr!("Not locks")), text);
+        }
+        let limits = tr!(
+            "Replies, expiries, failovers, and whether data was damaged. A holder is taken to work until its release, \
+             so a pause looks like long work. One that is not seen again may have crashed or gone on working. No log \
+             shows that a lock is safe: use `--draft DIR` and `locklab review` to try it under faults."
+        );
+        doc.field(Tone::Muted.text(tr!("Not in a log")), limits);
+        doc.conclude(self.conclusion());
+        doc
+    }
+
+    /// Returns how many of the first families a screen lists: at least one, if there is any.
+    fn families_on_screen(&self) -> usize {
+        let mut items = 0;
+        let fitting = self.families.iter().take_while(|family| {
+            items += 1 + family.findings.len() + family.unexamined.len();
+            items <= MAX_SCREEN_ITEMS
+        });
+        fitting.count().max(1).min(self.families.len())
+    }
+
+    /// Returns the headline, followed by the first finding that the log itself shows.
+    fn conclusion(&self) -> Inline {
+        for family in &self.families {
+            if let Some(finding) = family.findings.iter().find(|finding| finding.status != Status::Possible) {
+                let seen = tr!(
+                    ". In `{name}`: {title} ({status})",
+                    name = family.name,
+                    title = finding.id.title(),
+                    status = finding.status.description()
+                );
+                return self.headline() + Tone::Warning.text(seen);
+            }
+        }
+        self.headline()
+    }
+
+    fn headline(&self) -> Inline {
+        let defects = self.count(FindingClass::Defect);
+        let warnings = self.count(FindingClass::Warning);
+        let families = self.families.len() as u64;
+        let unexamined = self.families.iter().filter(|family| !family.unexamined.is_empty()).count() as u64;
+        let totals = clauses([
+            Some(tr!("lock families: {families}, warnings: {warnings}", families, warnings)),
+            nonzero(tr!("not examined"), unexamined),
+        ]);
+        if defects > 0 {
+            Tone::Error.text(tr!("Defects: {defects} ({totals})", defects, totals))
+        } else if unexamined > 0 {
+            Tone::Warning.text(tr!("Incomplete: no defect seen, but one may be possible ({totals})", totals))
+        } else {
+            Tone::Warning.text(tr!("No defect in this log ({totals})", totals))
+        }
+    }
+}
+
+/// Names the first few families.
+pub(super) fn list_families(names: &[String]) -> Text {
+    let mut shown: Vec<String> = names.iter().take(MAX_NAMED).map(|name| format!("`{name}`")).collect();
+    if names.len() > MAX_NAMED {
+        shown.push("...".to_owned());
+    }
+    Text::list(shown)
+}
+
+impl LogSummary {
+    /// Returns the size of the log, and each flaw that it has.
+    pub(super) fn description(&self) -> Text {
+        clauses([
+            Some(tr!("Commands: {commands} in {duration}", commands = self.commands, duration = self.duration)),
+            nonzero(tr!("unreadable lines"), self.skipped_lines),
+            nonzero(tr!("scripts whose `[0 lua]` lines are missing"), self.scripts_without_lines),
+            nonzero(tr!("unknown commands"), self.unknown_commands),
+            nonzero(tr!("steps back in time"), self.backward_steps),
+            nonzero(tr!("keys forgotten early"), self.forgotten_keys),
+        ])
+    }
+}
+
+impl FamilyReport {
+    fn heading(&self) -> Text {
+        let mut name = Text::same(format!("`{}`", self.name));
+        if self.database > 0 {
+            name = tr!("{name} in database {database}", name, database = self.database);
+        }
+        if self.is_certain { name } else { tr!("{name} (probably a lock)", name) }
+    }
+
+    fn write(&self, doc: &mut Document) {
+        if self.is_doubtful {
+            let short = tr!("These keys may be ordinary data. If they are locks, name them with `--key`.");
+            let full = tr!(
+                "The log shows no token, and no waiter that got a key after its release. These keys may be ordinary \
+                 data, so all findings are warnings. If they are locks, name them with `--key`."
+            );
+            doc.shortenable(Priority::Low, |doc| doc.paragraph(short), |doc| doc.paragraph(full));
+        }
+        doc.if_room(Priority::Low, |doc| self.write_measurements(doc));
+        doc.field_with(Tone::Warning.text(tr!("Not examined")), |doc| {
+            for reason in &self.unexamined {
+                doc.paragraph(reason);
+            }
+        });
+        for finding in &self.findings {
+            let tone = if finding.class == FindingClass::Defect { Tone::Error } else { Tone::Warning };
+            let heading = tone.text(finding.heading());
+            doc.shortenable(
+                Priority::High,
+                |doc| doc.paragraph(heading.clone()),
+                |doc| {
+                    doc.details(heading.clone(), true, |doc| finding.write(doc));
+                    doc.gap();
+                },
+            );
+        }
+    }
+
+    fn write_measurements(&self, doc: &mut Document) {
+        for (phase, commands) in &self.commands {
+            let label = match phase {
+                Phase::Acquire => tr!("Acquire"),
+                Phase::Renew => tr!("Renew"),
+                Phase::Release | Phase::Check | Phase::Resource => tr!("Release"),
+            };
+            doc.field(Tone::Muted.text(label), Text::list(commands.iter().map(|command| format!("`{command}`"))));
+        }
+        self.statistics.write(doc);
+        if let Some(plot) = self.statistics.plot() {
+            doc.in_full(|doc| doc.field_with(Tone::Muted.text(tr!("Hold time / TTL")), |doc| doc.figure(&plot)));
+        }
+    }
+}
+
+impl Statistics {
+    fn write(&self, doc: &mut Document) {
+        doc.field(Tone::Muted.text(tr!("Times held")), self.describe_holds());
+        if let Some(times) = self.hold_time {
+            doc.field(Tone::Muted.text(tr!("Hold time")), describe_times(times));
+        }
+        let waits = clauses([self.wait_time.map(describe_times), nonzero(tr!("refused attempts"), self.refused)]);
+        doc.field(Tone::Muted.text(tr!("Wait time")), waits);
+        doc.field(Tone::Muted.text(tr!("Lease")), self.describe_lease());
+        if self.renewals + self.failed_renewals > 0 {
+            let renewals = tr!(
+                "{count} (late: {late}), failed: {failed}",
+                count = self.renewals,
+                late = self.late_renewals,
+                failed = self.failed_renewals
+            );
+            doc.field(Tone::Muted.text(tr!("Renewals")), renewals);
+        }
+    }
+
+    /// Returns the number of holds, and how they ended.
+    fn describe_holds(&self) -> Text {
+        let ends = clauses([
+            nonzero(tr!("released in time"), self.released),
+            nonzero(tr!("came back after expiry"), self.came_back),
+            nonzero(tr!("overlapped the next holder"), self.overlaps),
+            nonzero(tr!("changed another's lock"), self.foreign_changes),
+            nonzero(tr!("expired unreleased"), self.expired_unreleased),
+            nonzero(tr!("still held"), self.still_held),
+            nonzero(tr!("left out as contradictory"), self.resynchronized),
+        ]);
+        tr!("{holds} ({ends})", holds = self.holds, ends)
+    }
+
+    /// Returns the TTL, and how close the holders came to it.
+    fn describe_lease(&self) -> Text {
+        let ttl = match self.ttl {
+            None => tr!("no TTL"),
+            Some(Quantiles { minimum, maximum, .. }) if minimum == maximum => tr!("TTL {ttl}", ttl = minimum),
+            Some(Quantiles { minimum, maximum, .. }) => tr!("TTL {minimum} to {maximum}", minimum, maximum),
+        };
+        let margin = match self.longest_overrun {
+            Some(overrun) => Some(tr!("exceeded by up to {overrun}", overrun)),
+            None => self.smallest_margin.map(|margin| tr!("smallest margin {margin}", margin)),
+        };
+        let open = self.longest_open.map(|age| tr!("oldest unreleased lock {age}", age));
+        clauses([Some(ttl), margin, open])
+    }
+
+    /// Draws the histogram of hold times, with a line at the TTL.
+    fn plot(&self) -> Option<String> {
+        let ttl = self.ttl?.median;
+        let highest = self.histogram.into_iter().max().filter(|count| *count > 0)?;
+        let mut rows = Vec::new();
+        for (bucket, count) in self.histogram.into_iter().enumerate() {
+            let label = if bucket == BUCKETS_PER_TTL {
+                rows.push(ttl_line(ttl));
+                ">100%".to_owned()
+            } else {
+                format!("{}-{}%", bucket * PERCENT_PER_BUCKET, (bucket + 1) * PERCENT_PER_BUCKET)
+            };
+            let bar = "█".repeat((count * BAR_LENGTH).div_ceil(highest) as usize);
+            rows.push(format!("{label:>LABEL_WIDTH$} │{bar} {count}"));
+        }
+        Some(rows.join("\n"))
+    }
+}
+
+impl Status {
+    fn description(self) -> Text {
+        match self {
+            Status::Certain => tr!("happened"),
+            Status::Probable => tr!("probably happened"),
+            Status::Possible => tr!("possible with these commands"),
+        }
+    }
+}
+
+impl AuditFinding {
+    fn heading(&self) -> Text {
+        let status = self.status.description();
+        tr!("{heading} ({status})", heading = self.class.label(self.id, self.operation, &self.id.title()), status)
+    }
+
+    fn write(&self, doc: &mut Document) {
+        doc.paragraph(&self.cause);
+        if !self.lines.is_empty() {
+            doc.field_with(Tone::Muted.text(tr!("Log lines")), |doc| doc.figure(&self.lines.join("\n")));
+        }
+        doc.field(Tone::Hint.text(tr!("Fix")), &self.fix);
+        if let Some(history) = &self.history {
+            doc.in_full(|doc| write_timeline(doc, history));
+        }
+    }
+}
+
+fn describe_times(times: Quantiles) -> Text {
+    let Quantiles { median, p99, maximum, .. } = times;
+    tr!("median {median}, p99 {p99}, maximum {maximum}", median, p99, maximum)
+}
+
+fn ttl_line(ttl: Span) -> String {
+    let start = format!("────────┼─ TTL {ttl} ");
+    format!("{start:─<TTL_LINE_WIDTH$}")
+}
+
+/// Returns `label: count`, unless the count is zero.
+fn nonzero(label: Text, count: u64) -> Option<Text> {
+    if count > 0 { Some(tr!("{label}: {text}", label, text = count)) } else { None }
+}
+
+/// Joins the clauses that are present.
+fn clauses(parts: impl IntoIterator<Item = Option<Text>>) -> Text {
+    Text::join_clauses(parts.into_iter().flatten())
+}

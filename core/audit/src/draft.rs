@@ -1,0 +1,50 @@
+//! A lock definition that is drafted from a log, with the times at which to review it.
+
+use std::collections::BTreeMap;
+
+use locklab_history::time::Span;
+use locklab_i18n::Text;
+use locklab_review::quote;
+use serde::Serialize;
+
+use super::definition::Definition;
+use super::family::Family;
+use super::hold::Hold;
+
+/// A lock definition for `locklab review`.
+#[derive(Clone, Debug, Serialize)]
+pub struct Draft {
+    /// The definition, with its comments in each language. It can contain the source of scripts, so no report has it.
+    #[serde(skip)]
+    pub definition: Text,
+    /// The median TTL, if the lock has one.
+    pub ttl: Option<Span>,
+    /// The longest hold time, in whole milliseconds and at least one.
+    pub work: Option<Span>,
+    /// What has to be added by hand. Only a draft without gaps is reviewed for the audit.
+    pub gaps: Vec<Text>,
+}
+
+impl Draft {
+    /// Drafts the lock of which `hold` is the sample. `sources` has the scripts of the log, by digest.
+    pub(super) fn new(family: &Family, hold: &Hold, sources: &BTreeMap<String, String>) -> Draft {
+        let Definition { text, gaps } = Definition::write(family, hold, sources);
+        let longest_in_time = family.hold_times.maximum();
+        let longest_late = family.returns().hold_times.maximum();
+        // `None` is less than any time, so there is no work time only if both are missing.
+        let work = longest_in_time.max(longest_late).map(|time| Span::from_millis(time.as_millis().max(1)));
+        Draft { definition: text, ttl: family.ttls.median(), work, gaps }
+    }
+
+    /// Returns the shell command that reviews the draft in `file`, with the observed times.
+    pub fn review_command(&self, file: &str) -> String {
+        let mut command = format!("locklab review {}", quote(file));
+        if let Some(ttl) = self.ttl {
+            command += &format!(" --ttl {ttl}");
+        }
+        if let Some(work) = self.work {
+            command += &format!(" --work {work}");
+        }
+        command
+    }
+}

@@ -1,0 +1,295 @@
+//! Turns a late holder and its rivals into an ordinary history, for the checker and the contract.
+//!
+//! A client is taken to be in its critical section from its acquire to its release. Tokens become the clients' names.
+
+use std::sync::Arc;
+
+use locklab_history::time::{Span, Time};
+use locklab_history::wire::{ClientId, Command, LockId, NodeId, Record, RecordValue, Reply, RequestId};
+use locklab_history::{
+    ClientEvent, ClientInfo, EndReason, Environment, Event, EventKind, GrantEnd, GrantEvent, GrantId, Guarantees,
+    Guard, Header, History, KeyChange, LeaveReason, LockEvent, LockFailure, LockInfo, Mode, NodeInfo, NodeRole, Phase,
+    ResourceInfo, ResourceKind, VERSION,
+};
+use locklab_i18n::tr;
+
+use super::argument::{describe, redacted};
+use super::durations::MICROS_PER_MILLI;
+use super::hold::{Change, Hold, Step};
+use super::lapse::Lapse;
+use super::tracker::MARGIN;
+
+/// The names of the late holder and its rivals.
+const NAMES: [&str; 3] = ["A", "B", "C"];
+
+/// The client that came back after its lease had ended.
+const LATE_HOLDER: ClientId = ClientId(0);
+
+/// The only lock and the only server of the history.
+const LOCK: LockId = LockId(0);
+const NODE: NodeId = NodeId(0);
+
+/// The number of a client's critical section. They count from 1, and each client has only one.
+const ONLY_HOLD: u32 = 1;
+
+/// A liveness timeout that never passes, because an excerpt says nothing about liveness. Sums with it do not overflow.
+const NO_TIMEOUT: Span = Span(u64::MAX / 4);
+
+/// A lapse as a history.
+pub(super) struct Incident {
+    pub history: History,
+    /// The log lines that the history is built from, without their values.
+    pub lines: Vec<String>,
+}
+
+struct ClientStep<'a> {
+    client: ClientId,
+    step: &'a Step,
+}
+
+impl Incident {
+    pub fn new(lapse: &Lapse) -> Incident {
+        let holds: Vec<&Hold> = [&lapse.hold].into_iter().chain(&lapse.rivals).take(NAMES.len()).collect();
+        // The history counts whole milliseconds, so its start is rounded down to one.
+        let start = Time(lapse.hold.acquire().at.0 / MICROS_PER_MILLI * MICROS_PER_MILLI);
+        let mut builder =
+            Builder { holds: &holds, start, now: start, events: Vec::new(), lines: Vec::new(), lease: None };
+        for ClientStep { client, step } in steps_until(lapse.hold.last().line, &holds) {
+            builder.step(client, step);
+        }
+        builder.add(EventKind::End(EndReason::TimeLimit));
+        Incident { history: History { header: header(&holds), events: builder.events }, lines: builder.lines }
+    }
+}
+
+/// Returns the steps of all clients up to a line of the log, in the order of the log.
+fn steps_until<'a>(last_line: u64, holds: &[&'a Hold]) -> Vec<ClientStep<'a>> {
+    let mut steps = Vec::new();
+    for (id, hold) in (0..).zip(holds) {
+        for step in hold.steps.iter().filter(|step| step.request.line <= last_line) {
+            steps.push(ClientStep { client: ClientId(id), step });
+        }
+    }
+    steps.sort_by_key(|entry| entry.step.request.line);
+    steps
+}
+
+fn header(holds: &[&Hold]) -> Header {
+    let late_hold = holds[usize::from(LATE_HOLDER.0)];
+    let names = &NAMES[..holds.len()];
+    let cells = vec!["resource".to_owned()];
+    Header {
+        version: VERSION,
+        scenario: "audit".to_owned(),
+        title: tr!("A holder comes back after its lease has expired"),
+        question: Default::default(),
+        lock: "program".to_owned(),
+        definition: String::new(),
+        ttl: late_hold.ttl,
+        has_watchdog: false,
+        guarantees: Guarantees { exclusion: true, ..Guarantees::default() },
+        liveness_timeout: NO_TIMEOUT,
+        clients: names.iter().map(|name| ClientInfo { name: (*name).to_owned(), cell: None }).collect(),
+        nodes: vec![NodeInfo { name: "redis".to_owned(), role: NodeRole::Master }],
+        locks: vec![LockInfo::new(late_hold.key.to_string_lossy())],
+        resource: ResourceInfo { kind: ResourceKind::Register, guard: Guard::None, initial: 0, cells },
+        environment: Environment::Log,
+        scripts: Vec::new(),
+        timing_margin: MARGIN,
+    }
+}
+
+struct Builder<'a> {
+    /// The hold of each client, by its id.
+    holds: &'a [&'a Hold],
+    /// The Unix time at which the history starts.
+    start: Time,
+    now: Time,
+    events: Vec<Event>,
+    lines: Vec<String>,
+    lease: Option<Lease>,
+}
+
+/// The lease that the server has.
+#[derive(Clone, Copy)]
+struct Lease {
+    holder: ClientId,
+    /// The Unix time at which it expires, if it does.
+    end: Option<Time>,
+}
+
+impl<'a> Builder<'a> {
+    /// Adds the events of one request, with the client's own events before and after it.
+    fn step(&mut self, client: ClientId, step: &Step) {
+        let hold = self.hold(client);
+        let request = &step.request;
+        let is_acquire = request.line == hold.acquire().line;
+        self.expire(request.at, is_acquire);
+        self.now = request.at;
+        if is_acquire {
+            self.add_lock_event(client, LockEvent::Acquiring);
+        } else if first_line_of_release(hold) == Some(request.line) {
+            self.add_client_event(
+                client,
+                ClientEvent::Left { lock: LOCK, hold: ONLY_HOLD, reason: LeaveReason::Releasing },
+            );
+            self.add_lock_event(client, LockEvent::Releasing);
+        }
+        let was_holder = self.lease.is_some_and(|lease| lease.holder == client);
+        self.command(client, step, is_acquire);
+        let ends_release = request.line == hold.last().line && step.phase == Phase::Release;
+        if is_acquire {
+            self.add_lock_event(client, LockEvent::Acquired { token: None, valid_for: None });
+            self.add_client_event(client, ClientEvent::Entered { lock: LOCK, hold: ONLY_HOLD, mode: Mode::Exclusive });
+        } else if ends_release {
+            // A release that changes another client's lease also looks like a success to its sender.
+            let seems_successful = was_holder || step.change != Change::None;
+            let failure = LockEvent::ReleaseFailed { reason: LockFailure::NotHolder };
+            self.add_lock_event(client, if seems_successful { LockEvent::Released } else { failure });
+        }
+    }
+
+    /// Ends the lease if it has expired by `now`, as it must have if another one begins.
+    fn expire(&mut self, now: Time, is_replaced: bool) {
+        let Some(Lease { holder, end }) = self.lease else { return };
+        let has_expired = is_replaced || end.is_some_and(|end| end <= now);
+        if !has_expired {
+            return;
+        }
+        self.lease = None;
+        // The expiry must lie between the previous event and this request, to keep the events in order.
+        self.now = end.unwrap_or(now).clamp(self.now, now);
+        // The log does not show when a rival that never released stopped working.
+        if holder != LATE_HOLDER {
+            self.add_client_event(
+                holder,
+                ClientEvent::Left { lock: LOCK, hold: ONLY_HOLD, reason: LeaveReason::Aborted },
+            );
+        }
+        self.add_grant_event(GrantEvent::Ended { grant: grant_id(holder), reason: GrantEnd::Expired, by: None });
+        self.add_key_event(KeyChange::Expired, None);
+    }
+
+    /// Adds the log line of a request, and the events from its sending to its reply.
+    fn command(&mut self, client: ClientId, step: &Step, is_acquire: bool) {
+        let hold = self.hold(client);
+        let phase = step.phase;
+        let key = hold.key.to_string_lossy();
+        let token = self.token(client);
+        let request = RequestId(self.lines.len() as u32);
+        let command = Arc::new(Command::new(redacted(hold, &step.request, &key, &token)));
+        let reply = Arc::new(self.redacted_reply(step));
+        self.add_line(step.request.line, client, &describe(hold, &step.request, &key, &token));
+        self.add(EventKind::Sent { client, node: NODE, request, phase, location: None, command: command.clone() });
+        self.add(EventKind::Executed {
+            client: Some(client),
+            node: NODE,
+            request: Some(request),
+            phase,
+            command,
+            reply: Some(reply.clone()),
+        });
+        self.change(client, step.change, is_acquire);
+        self.add(EventKind::Received { client, node: NODE, request, phase, reply });
+    }
+
+    /// Returns the model's reply with the short name of a token, or `?` if it is unknown or may contain data.
+    fn redacted_reply(&self, step: &Step) -> Reply {
+        match &step.reply {
+            Some(Reply::Bulk(_)) => self.lease.map_or(Reply::Nil, |lease| Reply::bulk(self.token(lease.holder))),
+            Some(reply @ (Reply::Status(_) | Reply::Integer(0 | 1) | Reply::Nil)) => reply.clone(),
+            _ => Reply::Status("?".to_owned()),
+        }
+    }
+
+    /// Applies what a client's request did to the lease.
+    fn change(&mut self, client: ClientId, change: Change, is_acquire: bool) {
+        let by = Some(client);
+        match change {
+            Change::None => {}
+            Change::Expiry(end) if is_acquire => {
+                self.lease = Some(Lease { holder: client, end });
+                self.add_key_event(KeyChange::Created, by);
+                self.add_grant_event(GrantEvent::Granted {
+                    grant: grant_id(client),
+                    holder: client,
+                    mode: Mode::Exclusive,
+                    expires_at: end.map(|end| self.time(end)),
+                });
+            }
+            Change::Expiry(end) => {
+                let Some(Lease { holder, .. }) = self.lease else { return };
+                self.lease = Some(Lease { holder, end });
+                self.add_key_event(KeyChange::Changed, by);
+                let expires_at = end.map(|end| self.time(end));
+                self.add_grant_event(GrantEvent::ExpiryChanged { grant: grant_id(holder), expires_at, by });
+            }
+            Change::Deleted | Change::Replaced => {
+                let Some(Lease { holder, .. }) = self.lease.take() else { return };
+                self.add_key_event(KeyChange::Deleted, by);
+                self.add_grant_event(GrantEvent::Ended { grant: grant_id(holder), reason: GrantEnd::Removed, by });
+            }
+        }
+    }
+
+    fn hold(&self, client: ClientId) -> &'a Hold {
+        self.holds[usize::from(client.0)]
+    }
+
+    /// Returns the short name of a client's token, which it shares with any earlier client that used the same one.
+    fn token(&self, client: ClientId) -> String {
+        let first_user = self.holds.iter().position(|hold| hold.token == self.hold(client).token);
+        format!("{}-1", NAMES[first_user.expect("the client itself uses its token")])
+    }
+
+    fn add_line(&mut self, number: u64, client: ClientId, text: &str) {
+        let number = format!("{number}:");
+        let at = self.time(self.now).to_string();
+        let name = NAMES[usize::from(client.0)];
+        self.lines.push(format!("{number:<8}{at:<9}{name}  {text}"));
+    }
+
+    fn add_key_event(&mut self, change: KeyChange, by: Option<ClientId>) {
+        let record = self.lease.map(|Lease { holder, end }| Record {
+            value: RecordValue::Text(self.token(holder)),
+            expires_at: end.map(|end| self.time(end)),
+            created_by: Some(holder),
+            generation: holder.0.into(),
+        });
+        let key = self.hold(LATE_HOLDER).key.to_string_lossy().into();
+        self.add(EventKind::Key { node: NODE, key, change, record: record.map(Arc::new), by });
+    }
+
+    fn add_grant_event(&mut self, event: GrantEvent) {
+        self.add(EventKind::Grant { lock: LOCK, event });
+    }
+
+    fn add_lock_event(&mut self, client: ClientId, event: LockEvent) {
+        self.add_client_event(client, ClientEvent::Lock { lock: LOCK, event });
+    }
+
+    fn add_client_event(&mut self, client: ClientId, event: ClientEvent) {
+        self.add(EventKind::Client { client, event });
+    }
+
+    fn add(&mut self, kind: EventKind) {
+        self.events.push(Event { at: self.time(self.now), kind });
+    }
+
+    /// Converts a Unix time to whole milliseconds of the history.
+    fn time(&self, unix: Time) -> Time {
+        Time::START + Span::from_millis(unix.since(self.start).as_millis())
+    }
+}
+
+/// Returns the line at which the release that ends a hold begins. A release can be an owner check and a deletion.
+fn first_line_of_release(hold: &Hold) -> Option<u64> {
+    let release_backwards = hold.steps.iter().rev().take_while(|step| step.phase == Phase::Release);
+    let earliest = release_backwards.last()?;
+    Some(earliest.request.line)
+}
+
+/// Returns the id of a client's only grant. Clients count from 0, and grants from 1.
+fn grant_id(holder: ClientId) -> GrantId {
+    GrantId(u32::from(holder.0) + 1)
+}

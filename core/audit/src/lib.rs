@@ -1,0 +1,54 @@
+//! Finds the locks in the output of Redis's `MONITOR`, measures them, and checks them. See `docs/audit.md`.
+//!
+//! ```text
+//! bytes --> lines --> requests --> a tracker per key --> statistics per family --> report
+//!                                                          |--> late holders --> histories --> checker and contract
+//!                                                          +--> one cycle ----> draft ------> review
+//! ```
+//!
+//! An audit has no checks of its own: it is a source of histories and definitions. It reads its input once, and keeps
+//! only the keys that may be locks.
+//!
+//! ```
+//! use locklab_audit::Audit;
+//!
+//! let mut audit = Audit::new(&[]);
+//! audit.push(0, br#"1700000000.000000 [0 10.0.0.1:5000] "SET" "order:7" "9f86d081" "NX" "EX" "30"
+//!                   1700000002.500000 [0 10.0.0.1:5000] "DEL" "order:7""#);
+//! let family = &audit.finish()?.families[0];
+//! assert_eq!((family.name.as_str(), family.findings[0].key().as_str()), ("order:*", "no-owner-check:release"));
+//! # Ok::<(), locklab_api::Error>(())
+//! ```
+
+mod access;
+mod argument;
+mod assembler;
+mod cycle;
+mod definition;
+mod document;
+mod draft;
+mod durations;
+mod family;
+mod finding;
+mod hold;
+mod incident;
+mod lapse;
+mod line;
+mod names;
+mod replay;
+mod report;
+mod request;
+mod session;
+mod statistics;
+mod tally;
+mod tracker;
+mod waiters;
+
+pub use draft::Draft;
+pub use durations::Quantiles;
+pub use finding::{AuditFinding, Status};
+pub use report::{AuditReport, FamilyReport, LogSummary};
+pub use session::Audit;
+pub use statistics::Statistics;
+
+locklab_i18n::translations!();

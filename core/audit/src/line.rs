@@ -1,0 +1,210 @@
+//! Parses the output of `MONITOR`: `1700000000.000001 [0 127.0.0.1:5000] "SET" "key" "value"`.
+//!
+//! Source: `replicationFeedMonitors` and `sdscatrepr` in Redis.
+
+use std::sync::Arc;
+
+use locklab_history::time::Time;
+use locklab_history::wire::{Bytes, Command};
+
+use super::durations::MICROS_PER_SECOND;
+
+/// A longer line is skipped.
+const MAX_LINE_BYTES: usize = 4 << 20;
+
+/// The last second of the year 9999. A later timestamp is a damaged one.
+const MAX_SECONDS: u64 = 253_402_300_799;
+
+/// The number of digits after the point of a timestamp.
+const FRACTION_DIGITS: usize = 6;
+
+/// The control characters that Redis writes as `\a` and `\b`.
+const BELL: u8 = 7;
+const BACKSPACE: u8 = 8;
+
+/// One command of the log.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Line {
+    /// The line number, from 1.
+    pub number: u64,
+    /// The server's Unix time.
+    pub at: Time,
+    pub database: u32,
+    /// The client's address, or `None` if a script ran the command.
+    pub source: Option<Arc<str>>,
+    pub command: Command,
+}
+
+/// Splits bytes into lines, and joins a command that was wrapped between two arguments.
+#[derive(Debug, Default)]
+pub(super) struct Reader {
+    /// The bytes since the last line break.
+    unfinished: Vec<u8>,
+    /// The number of lines that have ended.
+    number: u64,
+    /// The last command, which the next line may continue.
+    last: Option<Line>,
+}
+
+impl Reader {
+    /// Passes each complete command to `out`, and `None` for each line that cannot be read.
+    pub fn push(&mut self, bytes: &[u8], out: &mut impl FnMut(Option<Line>)) {
+        for piece in bytes.split_inclusive(|byte| *byte == b'\n') {
+            if self.unfinished.len() <= MAX_LINE_BYTES {
+                self.unfinished.extend_from_slice(piece);
+            }
+            if piece.ends_with(b"\n") {
+                self.end_line(out);
+            }
+        }
+    }
+
+    /// Ends the input.
+    pub fn finish(&mut self, out: &mut impl FnMut(Option<Line>)) {
+        self.end_line(out);
+        if let Some(line) = self.last.take() {
+            out(Some(line));
+        }
+    }
+
+    fn end_line(&mut self, out: &mut impl FnMut(Option<Line>)) {
+        self.number += 1;
+        let text = self.unfinished.trim_ascii();
+        // `OK` is the server's reply to `MONITOR` itself.
+        let is_ignored = matches!(text, b"" | b"OK" | b"+OK");
+        if !is_ignored {
+            let previous = self.last.take();
+            if text.starts_with(b"\"") {
+                self.last = previous.and_then(|line| join(line, text));
+            } else {
+                if let Some(line) = previous {
+                    out(Some(line));
+                }
+                self.last = parse(self.number, text);
+            }
+            if self.last.is_none() {
+                out(None);
+            }
+        }
+        self.unfinished.clear();
+    }
+}
+
+/// Appends the arguments in `continuation` to the command of a wrapped line.
+fn join(line: Line, continuation: &[u8]) -> Option<Line> {
+    if continuation.len() > MAX_LINE_BYTES {
+        return None;
+    }
+    let rest = parse_arguments(continuation)?;
+    let command = line.command.args().iter().cloned().chain(rest).collect();
+    Some(Line { command, ..line })
+}
+
+/// Parses a line. Text before the timestamp, such as a quotation mark or `grep`'s line number, is ignored.
+fn parse(number: u64, text: &[u8]) -> Option<Line> {
+    if text.len() > MAX_LINE_BYTES {
+        return None;
+    }
+    let first_quote = text.iter().position(|byte| *byte == b'"')?;
+    let (head, arguments) = text.split_at(first_quote);
+    let head = str::from_utf8(head).ok()?.trim_end();
+    let (timestamp, origin) = head.strip_suffix(']')?.split_once(" [")?;
+    let (database, source) = origin.split_once(' ')?;
+    Some(Line {
+        number,
+        at: parse_timestamp(timestamp)?,
+        database: database.parse().ok()?,
+        source: if source == "lua" { None } else { Some(source.into()) },
+        command: parse_arguments(arguments)?.into_iter().collect(),
+    })
+}
+
+/// Parses the timestamp at the end of `text`.
+fn parse_timestamp(text: &str) -> Option<Time> {
+    let (before_point, fraction) = text.rsplit_once('.')?;
+    let digits = before_point.rsplit(|char: char| !char.is_ascii_digit()).next()?;
+    let seconds: u64 = digits.parse().ok()?;
+    if fraction.len() != FRACTION_DIGITS || seconds > MAX_SECONDS {
+        return None;
+    }
+    let micros: u64 = fraction.parse().ok()?;
+    Some(Time(seconds * MICROS_PER_SECOND + micros))
+}
+
+/// Parses quoted arguments up to the end of `text`.
+fn parse_arguments(mut text: &[u8]) -> Option<Vec<Bytes>> {
+    let mut arguments = Vec::new();
+    let mut buffer = Vec::new();
+    while !text.is_empty() {
+        text = read_quoted(text, &mut buffer)?.trim_ascii_start();
+        arguments.push(Bytes::from(&buffer[..]));
+        buffer.clear();
+    }
+    Some(arguments)
+}
+
+/// Appends the quoted string at the start of `text` to `buffer`, and returns what follows its closing quote.
+fn read_quoted<'a>(text: &'a [u8], buffer: &mut Vec<u8>) -> Option<&'a [u8]> {
+    let mut text = text.strip_prefix(b"\"")?;
+    loop {
+        let special = text.iter().position(|byte| matches!(byte, b'"' | b'\\'))?;
+        let (plain, rest) = text.split_at(special);
+        buffer.extend_from_slice(plain);
+        if let Some(after_quote) = rest.strip_prefix(b"\"") {
+            return Some(after_quote);
+        }
+        text = read_escape(rest, buffer)?;
+    }
+}
+
+/// Appends the byte that the escape at the start of `text` stands for to `buffer`, and returns what follows it.
+fn read_escape<'a>(text: &'a [u8], buffer: &mut Vec<u8>) -> Option<&'a [u8]> {
+    let [_backslash, letter, rest @ ..] = text else { return None };
+    let byte = match letter {
+        b'x' => {
+            let (hex, rest) = rest.split_at_checked(2)?;
+            buffer.push(u8::from_str_radix(str::from_utf8(hex).ok()?, 16).ok()?);
+            return Some(rest);
+        }
+        b'n' => b'\n',
+        b'r' => b'\r',
+        b't' => b'\t',
+        b'a' => BELL,
+        b'b' => BACKSPACE,
+        b'"' | b'\\' => *letter,
+        _ => return None,
+    };
+    buffer.push(byte);
+    Some(rest)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn read(text: &str) -> Vec<Option<String>> {
+        let mut reader = Reader::default();
+        let mut lines = Vec::new();
+        for chunk in text.as_bytes().chunks(3) {
+            reader.push(chunk, &mut |line| lines.push(line));
+        }
+        reader.finish(&mut |line| lines.push(line));
+        lines.into_iter().map(|line| line.map(|line| format!("{} {}", line.number, line.command))).collect()
+    }
+
+    #[test]
+    fn prefixes_addresses_and_escapes_are_understood() {
+        let line = parse(1, br#"> 12:+1700000000.000002 [3 [::1]:5000] "set" "a\x00\"\\\n" """#).unwrap();
+        assert_eq!((line.at, line.database), (Time(1_700_000_000_000_002), 3));
+        assert_eq!(line.source.as_deref(), Some("[::1]:5000"));
+        assert_eq!(line.command, Command::new(["set", "a\0\"\\\n", ""]));
+    }
+
+    #[test]
+    fn a_command_is_joined_or_skipped_but_never_shortened() {
+        let start = "OK\n1.000000 [0 lua] \"SET\" \"k\"";
+        assert_eq!(read(&format!("{start}\r\n\n  \"v\" \"NX\"")), [Some("2 SET k v NX".to_owned())]);
+        assert_eq!(read(&format!("{start}\n\"v\" \"N")), [None]);
+        assert_eq!(read(&format!("{start} \"v\nalue\" \"NX\"")), [None, None]);
+    }
+}

@@ -1,0 +1,127 @@
+//! An audit from start to finish: it takes the bytes of the logs, and returns the report.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use locklab_api::Error;
+use locklab_i18n::tr;
+
+use super::access::Access;
+use super::document::list_families;
+use super::draft::Draft;
+use super::line::Reader;
+use super::replay::Replay;
+use super::report::{AuditReport, FamilyReport, LogSummary, VERSION};
+use super::tally::Tally;
+
+/// The number of families whose drafts are reviewed.
+const MAX_REVIEWED: usize = 16;
+
+/// An audit in progress.
+#[derive(Debug)]
+pub struct Audit {
+    servers: BTreeMap<usize, ServerLog>,
+    tally: Tally,
+    max_reviewed: usize,
+}
+
+/// The log of one server, as far as it has been read.
+#[derive(Debug, Default)]
+struct ServerLog {
+    reader: Reader,
+    replay: Replay,
+}
+
+impl Audit {
+    /// Starts an audit. If there are `keys`, which are patterns as for `KEYS`, each is one lock family and no other key
+    /// is followed.
+    pub fn new(keys: &[String]) -> Audit {
+        Audit { servers: BTreeMap::new(), tally: Tally::new(keys), max_reviewed: MAX_REVIEWED }
+    }
+
+    /// Reports only what happened. This omits the reviews of the drafts, which take a second or two each.
+    #[must_use]
+    pub fn without_reviews(self) -> Audit {
+        Audit { max_reviewed: 0, ..self }
+    }
+
+    /// Reads the next bytes of a log. Each master of a cluster has its own log, and its own number as `server`.
+    pub fn push(&mut self, server: usize, bytes: &[u8]) {
+        let ServerLog { reader, replay } = self.servers.entry(server).or_default();
+        reader.push(bytes, &mut |line| replay.push(line, &mut self.tally));
+    }
+
+    /// Ends the logs, and reports on their locks.
+    ///
+    /// # Errors
+    /// Fails if the logs have no command, or no lock.
+    pub fn finish(mut self) -> Result<AuditReport, Error> {
+        for ServerLog { mut reader, mut replay } in self.servers.into_values() {
+            reader.finish(&mut |line| replay.push(line, &mut self.tally));
+            replay.finish(&mut self.tally);
+        }
+        self.tally.finish();
+        let has_key_patterns = self.tally.has_patterns();
+        let mut families = Vec::new();
+        let mut other_families = Vec::new();
+        for (id, family) in self.tally.families {
+            let Some(sample) = &family.sample else { continue };
+            if has_key_patterns || family.is_lock() {
+                let draft = Draft::new(&family, sample, &self.tally.sources);
+                let is_certain = has_key_patterns || family.has_tokens();
+                families.push(FamilyReport::new(id, &family, sample, draft, is_certain));
+            } else if sample.access() == Access::Conditional {
+                other_families.push(id.name);
+            }
+        }
+        if families.is_empty() {
+            return Err(no_lock_error(&self.tally.log, &other_families, has_key_patterns));
+        }
+        families.sort_by_key(|family| Reverse(family.statistics.holds));
+        review_drafts(&mut families, self.max_reviewed);
+        sort_by_severity(&mut families);
+        Ok(AuditReport { version: VERSION, log: self.tally.log, families, other_families })
+    }
+}
+
+/// Reviews the first `limit` drafts that have no gaps.
+fn review_drafts(families: &mut [FamilyReport], limit: usize) {
+    let reviewable = families.iter_mut().filter(|family| family.draft.gaps.is_empty());
+    for (index, family) in reviewable.enumerate() {
+        if index < limit {
+            family.add_possible_findings();
+        } else {
+            family.unexamined.push(tr!("The draft was not reviewed. Select this family alone with `--key`."));
+        }
+    }
+}
+
+/// Puts the families with defects first, then those with warnings, then those without findings.
+fn sort_by_severity(families: &mut [FamilyReport]) {
+    families.sort_by_key(|family| {
+        let most_severe = family.findings.iter().map(|finding| finding.class).min();
+        // The most severe class is the least. `None` alone would sort first, so the flag moves it to the end.
+        let has_no_findings = most_severe.is_none();
+        (has_no_findings, most_severe)
+    });
+}
+
+fn no_lock_error(log: &LogSummary, other_families: &[String], has_key_patterns: bool) -> Error {
+    if log.commands == 0 && log.skipped_lines > 0 {
+        let message = tr!("the log has no commands (unreadable lines: {count})", count = log.skipped_lines);
+        let hint =
+            tr!("expected the output of `redis-cli MONITOR`: 1700000000.000000 [0 10.0.0.1:5000] \"GET\" \"key\"");
+        return Error::new(message).hint(hint);
+    }
+    let hint = if has_key_patterns {
+        tr!("the readable lines show no acquire of a key that matches --key: no NX, and no script that tests it")
+    } else if other_families.is_empty() {
+        tr!("the log must contain an acquire and its release; capture for longer, or name the lock with --key")
+    } else {
+        tr!(
+            "taken for caches or deduplication keys: {names}; if one is a lock, name it with --key",
+            names = list_families(other_families)
+        )
+    };
+    Error::new(tr!("no lock found ({log})", log = log.description())).hint(hint)
+}

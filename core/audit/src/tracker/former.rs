@@ -1,0 +1,106 @@
+//! The former holders of a key: which of them sent a request, and when they are added to the statistics.
+
+use locklab_history::Phase;
+
+use super::Tracker;
+use crate::family::{Count, Family};
+use crate::hold::{Change, Step};
+use crate::lapse::Basis;
+use crate::request::Request;
+
+/// The former holder that is thought to have sent a request.
+#[derive(Clone, Copy)]
+pub(super) struct FormerHolder {
+    /// Its index in [`Tracker::lapses`].
+    pub index: usize,
+    basis: Basis,
+}
+
+impl Tracker {
+    /// Returns the former holder that sent `request`, if the log suggests that one did.
+    pub(super) fn former_holder(&self, request: &Request, family: &Family) -> Option<FormerHolder> {
+        let named = self.lapses.iter().rposition(|lapse| request.presents(&lapse.hold.token));
+        if self.names_holder(request) {
+            // A value that the holder shares with a former one identifies neither.
+            let is_value_shared = named.is_some();
+            return if is_value_shared { self.former_holder_without_token(request, family) } else { None };
+        }
+        if let Some(index) = named {
+            return Some(FormerHolder { index, basis: Basis::Token });
+        }
+        let has_foreign_token = request.token().is_some();
+        if has_foreign_token { None } else { self.former_holder_without_token(request, family) }
+    }
+
+    /// Recognizes a former holder by its connection. Failing that, and if the key is free, the sender is taken to be
+    /// the latest one that has not come back yet.
+    fn former_holder_without_token(&self, request: &Request, family: &Family) -> Option<FormerHolder> {
+        if self.holder.as_ref().is_some_and(|holder| holder.shares_connection(request)) {
+            return None;
+        }
+        let is_free = self.holder.is_none();
+        if let Some(index) = self.lapses.iter().rposition(|lapse| lapse.hold.shares_connection(request))
+            && family.may_trust(Basis::Connection)
+        {
+            let basis = if is_free { Basis::ConnectionAndElimination } else { Basis::Connection };
+            return Some(FormerHolder { index, basis });
+        }
+        if !is_free {
+            return None;
+        }
+        let index = self.lapses.iter().rposition(|lapse| !lapse.has_come_back())?;
+        Some(FormerHolder { index, basis: Basis::Elimination })
+    }
+
+    /// Adds a late step to a former holder. After a release or a change, no further step is expected.
+    pub(super) fn come_back(&mut self, sender: FormerHolder, step: Step, family: &mut Family) {
+        let is_last = step.phase == Phase::Release || step.change != Change::None;
+        let lapse = &mut self.lapses[sender.index];
+        let strongest = lapse.basis.map_or(sender.basis, |earlier| earlier.min(sender.basis));
+        lapse.basis = Some(strongest);
+        lapse.hold.add(step);
+        if is_last {
+            self.settle(sender.index, family);
+        }
+    }
+
+    pub(super) fn settle_oldest(&mut self, family: &mut Family) {
+        self.settle(0, family);
+    }
+
+    /// Adds a former holder to the statistics. It can no longer come back.
+    ///
+    /// A doubtful one is kept as `unconfirmed` instead, and the one that was kept before it is added.
+    pub(super) fn settle(&mut self, index: usize, family: &mut Family) {
+        let mut lapse = self.lapses.remove(index);
+        if let Some(holder) = &self.holder {
+            lapse.offer_successor(holder);
+        }
+        if !lapse.hold.is_doubtful {
+            return family.add_lapse(lapse);
+        }
+        if let Some(earlier) = self.unconfirmed.replace(lapse) {
+            family.add_lapse(earlier);
+        }
+    }
+
+    /// Ends the doubts about earlier attempts, because a holder that the log has seen has used its lease.
+    pub(super) fn confirm_doubtful(&mut self, family: &mut Family) {
+        for lapse in &mut self.lapses {
+            lapse.hold.is_doubtful = false;
+        }
+        if let Some(lapse) = self.unconfirmed.take() {
+            family.add_lapse(lapse);
+        }
+    }
+
+    /// Forgets the former holders whose attempts may have failed.
+    pub(super) fn discard_doubtful(&mut self, family: &mut Family) {
+        for _ in self.lapses.extract_if(.., |lapse| lapse.hold.is_doubtful) {
+            family.count(Count::Resynchronized);
+        }
+        if self.unconfirmed.take().is_some() {
+            family.count(Count::Resynchronized);
+        }
+    }
+}

@@ -1,0 +1,160 @@
+//! Writes to the key: who sent them, and what they do to the lease.
+
+use std::sync::Arc;
+
+use locklab_history::Phase;
+use locklab_history::time::Time;
+
+use super::former::FormerHolder;
+use super::{MARGIN, Tracker};
+use crate::family::{Count, Family};
+use crate::hold::{Change, Hold, Step};
+use crate::lapse::{Ending, Lapse};
+use crate::request::Request;
+
+/// Two tokens of one lock differ in length by less than this. A value that differs by more is something else.
+const TOKEN_LENGTH_TOLERANCE: usize = 4;
+
+impl Tracker {
+    /// Handles a script whose test passed. Its sender held the lock, or has now got it.
+    pub(super) fn checked_write(&mut self, request: &Arc<Request>, family: &mut Family) {
+        if self.names_holder(request) {
+            // A former holder may have used the same value, so the sender still has to be identified.
+            self.attribute_write(request, family);
+        } else if let Some(hold) = self.take_continued_hold(request) {
+            self.reinstate(hold, request, family);
+        } else if let Some(hold) = Hold::begin(&self.key, request) {
+            self.end_early(request.at, family);
+            self.grant(hold, family);
+        } else if let Some(hold) = self.waiters.promote(&self.key, request) {
+            self.reinstate(hold, request, family);
+        } else if self.has_unknown_token(request) {
+            // The sender is a holder from before the log, who must have refused the doubtful attempts.
+            self.discard_doubtful(family);
+            self.overrule(family);
+        } else {
+            self.attribute_write(request, family);
+        }
+    }
+
+    /// Takes the former hold whose token `request` presents, unless the request is a new acquire with that token.
+    fn take_continued_hold(&mut self, request: &Request) -> Option<Hold> {
+        let index = self.lapses.iter().rposition(|lapse| {
+            let is_new_acquire = || lapse.hold.acquire().shape() == request.shape();
+            request.presents(&lapse.hold.token) && !is_new_acquire()
+        })?;
+        Some(self.lapses.remove(index).hold)
+    }
+
+    /// Makes `hold` the holder in place of the model's, because its `request` has succeeded.
+    fn reinstate(&mut self, hold: Hold, request: &Arc<Request>, family: &mut Family) {
+        self.overrule(family);
+        self.set_holder(hold);
+        self.own_write(request, family);
+    }
+
+    /// Returns whether a request that names no known holder has a value that looks like a token of this lock.
+    fn has_unknown_token(&self, request: &Request) -> bool {
+        let Some(token) = request.token() else { return false };
+        self.holder.as_ref().is_none_or(|hold| token.len().abs_diff(hold.token.len()) < TOKEN_LENGTH_TOLERANCE)
+    }
+
+    /// Decides whether the holder or a former holder sent a write, and applies it.
+    pub(super) fn attribute_write(&mut self, request: &Arc<Request>, family: &mut Family) {
+        match self.former_holder(request, family) {
+            None => self.own_write(request, family),
+            Some(sender) if self.may_still_be_valid(&self.lapses[sender.index], request.at) => {
+                self.holder = Some(self.lapses.remove(sender.index).hold);
+                self.own_write(request, family);
+            }
+            Some(sender) => self.late_write(sender, request, family),
+        }
+    }
+
+    /// Returns whether a lease has only just expired in the model, and nobody has taken the key since.
+    fn may_still_be_valid(&self, lapse: &Lapse, now: Time) -> bool {
+        let has_successor = self.holder.is_some() || lapse.has_rival();
+        !has_successor && lapse.ending == Ending::Expired && now <= lapse.ended + MARGIN
+    }
+
+    /// Applies a former holder's write, which hits the current holder's lease if there is one.
+    fn late_write(&mut self, sender: FormerHolder, request: &Arc<Request>, family: &mut Family) {
+        // What the request would have done to its own lease tells its purpose.
+        let phase = self.lapses[sender.index].hold.clone().apply(request).phase;
+        if let Some(check) = self.take_check(request) {
+            self.lapses[sender.index].hold.add(Step { phase, ..check });
+        }
+        let step = match &mut self.holder {
+            Some(victim) => Step { phase, ..victim.apply(request) },
+            None => Hold::observe(None, &self.key, request, phase),
+        };
+        let change = step.change;
+        if let Some(victim) = &self.holder
+            && change != Change::None
+        {
+            self.lapses[sender.index].set_victim(victim.clone());
+        }
+        self.come_back(sender, step, family);
+        if matches!(change, Change::Deleted | Change::Replaced) {
+            self.lapse(request.at, Ending::Removed, family);
+        }
+        if phase != Phase::Release {
+            // Unlike a release, this write may have left a value that the model does not have.
+            self.is_state_known = false;
+        }
+    }
+
+    /// Applies a write that is the current holder's, as far as the log shows.
+    fn own_write(&mut self, request: &Arc<Request>, family: &mut Family) {
+        let check = self.take_check(request);
+        let Some(hold) = &mut self.holder else { return self.write_to_free_key(request, family) };
+        let left = hold.expires_at().map(|end| end.since(request.at));
+        let mut step = hold.apply(request);
+        let change = step.change;
+        match change {
+            Change::None => return,
+            Change::Replaced => {
+                family.count(Count::Overwritten);
+                self.holder = None;
+                self.is_state_known = false;
+                return;
+            }
+            Change::Expiry(_) | Change::Deleted => {}
+        }
+        let shape = request.shape();
+        step.phase = purpose(&step, &shape, hold, family);
+        // A request that presents the token needs no separate owner check.
+        let check = check.filter(|_| !request.presents(&hold.token));
+        family.add_step(hold, &step, shape, left, check.as_ref());
+        if let Some(check) = check {
+            hold.add(Step { phase: step.phase, ..check });
+        }
+        hold.add(step);
+        self.confirm_doubtful(family);
+        if change == Change::Deleted
+            && let Some(hold) = self.take_holder()
+        {
+            family.add_released(hold);
+        }
+    }
+
+    /// Handles an unconditional write to a key that nobody holds.
+    fn write_to_free_key(&mut self, request: &Arc<Request>, family: &mut Family) {
+        if let Some(hold) = Hold::assigned(&self.key, request) {
+            return self.grant(hold, family);
+        }
+        let stores_value = Hold::begin(&self.key, request).is_some();
+        self.is_state_known = !stores_value;
+        family.count(if stores_value { Count::Overwritten } else { Count::StrayChanges });
+    }
+}
+
+/// Returns the operation that a holder's step belongs to. With a reentrant lock, the step's effect does not tell.
+fn purpose(step: &Step, shape: &str, hold: &Hold, family: &Family) -> Phase {
+    // The release of a nested acquire can renew the lease.
+    if family.phase(shape) == Some(Phase::Release) {
+        return Phase::Release;
+    }
+    let is_nested_acquire = step.phase == Phase::Renew && step.request.is_script && shape == hold.acquire().shape();
+    if is_nested_acquire { Phase::Acquire } else { step.phase }
+}

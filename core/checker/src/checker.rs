@@ -1,0 +1,183 @@
+//! Incremental property checking.
+
+use std::hash::Hasher;
+
+use educe::Educe;
+use locklab_history::time::Time;
+use locklab_history::{ActiveFaults, EndReason, Event, EventKind, Header};
+
+use super::coverage_tracker::CoverageTracker;
+use super::monitor::{Monitor, PropertyMonitor, Status};
+use super::state::RunState;
+use super::{Coverage, Property, Situation, Verdict, Violation};
+
+/// Checks a set of properties one event at a time.
+///
+/// A search clones the checker with each state, and includes it in the fingerprint via [`Checker::hash_state`].
+#[derive(Educe, Debug, PartialEq, Eq)]
+#[educe(Clone)]
+pub struct Checker {
+    state: RunState,
+    monitors: Vec<(Property, Monitor)>,
+    /// Whether each of [`Property::ALL`] applies to the run.
+    applies: [bool; Property::ALL.len()],
+    tracker: CoverageTracker,
+}
+
+impl Checker {
+    /// Creates a checker for `properties`.
+    pub fn new(header: &Header, properties: impl IntoIterator<Item = Property>) -> Checker {
+        let monitors = properties.into_iter().map(|property| (property, Monitor::new(property, header)));
+        Checker {
+            state: RunState::new(header),
+            monitors: monitors.collect(),
+            applies: Property::ALL.map(|property| property.applies_to(header)),
+            tracker: CoverageTracker::new(header),
+        }
+    }
+
+    /// Processes the next event. A timestamp in the past is treated as the current time.
+    pub fn step(&mut self, event: &Event) {
+        self.advance(event.at);
+        for (_, monitor) in &mut self.monitors {
+            monitor.step(&self.state, event);
+        }
+        self.tracker.step(&self.state, &event.kind);
+        self.state.step(event);
+    }
+
+    /// Advances the clock without an event.
+    pub fn advance(&mut self, to: Time) {
+        if to > self.state.now {
+            for (_, monitor) in &mut self.monitors {
+                monitor.elapse(&self.state, to);
+            }
+            self.tracker.elapse(&self.state);
+            self.state.now = to;
+        }
+    }
+
+    /// Returns the verdict for `property`: `Unknown` if it is not being checked, or if the run is still in progress and
+    /// has not violated it.
+    pub fn verdict(&self, property: Property) -> Verdict {
+        let Some(monitor) = self.monitor(property) else { return Verdict::Unknown };
+        let has_ended = matches!(self.state.end_reason, Some(EndReason::Idle | EndReason::TimeLimit));
+        match self.monitor_status(property, monitor) {
+            Status::Violated => Verdict::Violated { evidence: monitor.violations() },
+            Status::Undecided => Verdict::Unknown,
+            _ if !has_ended => Verdict::Unknown,
+            Status::NotApplicable => Verdict::NotApplicable,
+            Status::Holds if self.coverage().has_tested(property) => Verdict::Holds,
+            Status::Holds | Status::NotExercised => Verdict::NotTested,
+        }
+    }
+
+    /// Returns all verdicts, in the order given to [`Checker::new`].
+    pub fn verdicts(&self) -> Vec<(Property, Verdict)> {
+        self.monitors.iter().map(|(property, _)| (*property, self.verdict(*property))).collect()
+    }
+
+    /// Returns the properties violated so far.
+    ///
+    /// Violations are permanent, except that a lost update is restored if a later write is based on a value that
+    /// included it.
+    pub fn violated(&self) -> impl Iterator<Item = Property> + '_ {
+        let violated = self
+            .monitors
+            .iter()
+            .filter(|(property, monitor)| self.monitor_status(*property, monitor) == Status::Violated);
+        violated.map(|(property, _)| *property)
+    }
+
+    /// Returns whether the events so far violate `property`.
+    pub fn is_violated(&self, property: Property) -> bool {
+        self.monitor(property).is_some_and(|monitor| self.monitor_status(property, monitor) == Status::Violated)
+    }
+
+    /// Returns the start time of the first violation of `property`, including one that would be detected if the run
+    /// ended now with reason `end`.
+    ///
+    /// Stalls and lost updates can be detected long after they start.
+    pub fn first_violation_time(&self, property: Property, end: EndReason) -> Option<Time> {
+        let monitor = self.monitor(property)?;
+        let first = |monitor: &Monitor| monitor.violations().first().map(|violation| violation.from);
+        if self.monitor_status(property, monitor) == Status::Violated {
+            return first(monitor);
+        }
+        if self.state.end_reason.is_some() {
+            return None;
+        }
+        let mut monitor = monitor.clone();
+        monitor.step(&self.state, &Event { at: self.state.now, kind: EventKind::End(end) });
+        (self.monitor_status(property, &monitor) == Status::Violated).then(|| first(&monitor)).flatten()
+    }
+
+    /// Returns what the run has reached so far.
+    pub fn coverage(&self) -> Coverage {
+        let mut coverage = Coverage::default();
+        self.add_coverage_to(&mut coverage);
+        coverage
+    }
+
+    /// Adds what the run has reached so far to the coverage of other runs.
+    pub fn add_coverage_to(&self, total: &mut Coverage) {
+        total.add(&self.tracker.coverage);
+        // A lock that nobody can acquire violates nothing, but has passed no test.
+        if self.state.exclusion && !self.tracker.coverage.has_reached(Situation::Acquisition) {
+            return;
+        }
+        for (property, monitor) in &self.monitors {
+            if !total.has_exercised(*property)
+                && !matches!(self.monitor_status(*property, monitor), Status::NotApplicable | Status::NotExercised)
+            {
+                total.exercise(*property);
+            }
+        }
+    }
+
+    /// Stops checking `property`, so that its monitor no longer distinguishes search states.
+    pub fn remove_property(&mut self, property: Property) {
+        self.monitors.retain(|(entry, _)| *entry != property);
+    }
+
+    /// Returns the violations of `property` so far.
+    pub fn violations(&self, property: Property) -> Vec<Violation> {
+        self.monitor(property).map_or(Vec::new(), Monitor::violations)
+    }
+
+    /// Hashes all state that can affect a future verdict. Times are relative to now. Evidence and coverage are
+    /// excluded.
+    pub fn hash_state<H: Hasher>(&self, hasher: &mut H) {
+        self.state.hash_state(self.state.now, hasher);
+        for (_, monitor) in &self.monitors {
+            monitor.hash_state(&self.state, hasher);
+        }
+    }
+
+    /// Returns the reason that the run ended, or `None` if it is still in progress.
+    pub fn end_reason(&self) -> Option<EndReason> {
+        self.state.end_reason
+    }
+
+    /// Returns the faults that are active now.
+    pub fn active_faults(&self) -> &ActiveFaults {
+        &self.state.faults
+    }
+
+    pub(super) fn state(&self) -> &RunState {
+        &self.state
+    }
+
+    pub(super) fn monitors(&self) -> impl Iterator<Item = &Monitor> {
+        self.monitors.iter().map(|(_, monitor)| monitor)
+    }
+
+    fn monitor(&self, property: Property) -> Option<&Monitor> {
+        self.monitors.iter().find(|(entry, _)| *entry == property).map(|(_, monitor)| monitor)
+    }
+
+    /// The monitors of properties that do not apply only supply metrics.
+    fn monitor_status(&self, property: Property, monitor: &Monitor) -> Status {
+        if self.applies[property as usize] { monitor.status() } else { Status::NotApplicable }
+    }
+}

@@ -1,0 +1,140 @@
+//! What a run, or a set of runs, reached. A verdict says nothing about the rest.
+
+use locklab_history::Header;
+use serde::{Deserialize, Serialize};
+use smallvec::SmallVec;
+
+use super::Property;
+
+/// A situation that puts a lock to the test.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Situation {
+    /// A client entered the critical section.
+    Acquisition,
+    /// A client asked for a lock that others held or wanted. Without a lock, it used the resource while another ran.
+    Contention,
+    /// A client was granted a lock whose previous holder had not released it.
+    Takeover,
+    /// A server executed a renewal.
+    Renewal,
+    /// A client was in the critical section with its key on the smallest possible majority of the nodes.
+    BareQuorum,
+    /// A write reached the resource from a client that the lock had not kept apart from another.
+    DataAtRisk,
+}
+
+impl Situation {
+    /// All situations, in display order.
+    pub const ALL: [Situation; 6] = [
+        Situation::Acquisition,
+        Situation::Contention,
+        Situation::Takeover,
+        Situation::Renewal,
+        Situation::BareQuorum,
+        Situation::DataAtRisk,
+    ];
+
+    /// Returns whether the situation can arise, and be observed, with this lock.
+    pub fn applies_to(self, header: &Header) -> bool {
+        match self {
+            Situation::Contention | Situation::DataAtRisk => true,
+            Situation::Acquisition => header.guarantees.exclusion,
+            Situation::Takeover => header.guarantees.exclusion && header.untracked().is_none(),
+            Situation::Renewal => header.has_watchdog,
+            Situation::BareQuorum => header.guarantees.exclusion && header.uses_quorum(),
+        }
+    }
+}
+
+/// The situations, properties and lines of the lock definition that some runs reached.
+///
+/// It describes the past and has no effect on the future, so it is not part of a search's state hash.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Coverage {
+    /// One bit per [`Situation`].
+    situations: u8,
+    /// One bit per [`Property`] whose monitor had something to check.
+    exercised: u16,
+    /// One bit per line number.
+    lines: BitSet,
+}
+
+impl Coverage {
+    /// Returns whether some run reached `situation`.
+    pub fn has_reached(&self, situation: Situation) -> bool {
+        self.situations & 1 << situation as u8 != 0
+    }
+
+    /// Returns whether some run reached the precondition of `property`, without which it cannot be said to hold.
+    pub fn has_tested(&self, property: Property) -> bool {
+        let needed = property.precondition();
+        self.has_exercised(property) && (needed.is_empty() || needed.iter().any(|needed| self.has_reached(*needed)))
+    }
+
+    /// Returns whether some client sent the command on this line of the definition.
+    pub fn has_run(&self, line: u16) -> bool {
+        self.lines.contains(line)
+    }
+
+    /// Adds what other runs reached.
+    pub fn add(&mut self, other: &Coverage) {
+        self.situations |= other.situations;
+        self.exercised |= other.exercised;
+        self.lines.add(&other.lines);
+    }
+
+    pub(super) fn has_exercised(&self, property: Property) -> bool {
+        self.exercised & 1 << property as u8 != 0
+    }
+
+    pub(super) fn exercise(&mut self, property: Property) {
+        self.exercised |= 1 << property as u8;
+    }
+
+    pub(super) fn reach(&mut self, situation: Situation) {
+        self.situations |= 1 << situation as u8;
+    }
+
+    pub(super) fn run(&mut self, line: u16) {
+        self.lines.insert(line);
+    }
+}
+
+/// A set of numbers that needs no allocation while they are below 128.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "Vec<u32>", into = "Vec<u32>")]
+struct BitSet(SmallVec<[u32; 4]>);
+
+impl BitSet {
+    fn contains(&self, number: u16) -> bool {
+        self.0.get(usize::from(number / 32)).is_some_and(|word| word & 1 << (number % 32) != 0)
+    }
+
+    fn insert(&mut self, number: u16) {
+        *self.word(usize::from(number / 32)) |= 1 << (number % 32);
+    }
+
+    fn add(&mut self, other: &BitSet) {
+        other.0.iter().enumerate().for_each(|(index, word)| *self.word(index) |= word);
+    }
+
+    fn word(&mut self, index: usize) -> &mut u32 {
+        if index >= self.0.len() {
+            self.0.resize(index + 1, 0);
+        }
+        &mut self.0[index]
+    }
+}
+
+impl From<Vec<u32>> for BitSet {
+    fn from(words: Vec<u32>) -> BitSet {
+        BitSet(words.into())
+    }
+}
+
+impl From<BitSet> for Vec<u32> {
+    fn from(set: BitSet) -> Vec<u32> {
+        set.0.into_vec()
+    }
+}

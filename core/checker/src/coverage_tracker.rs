@@ -1,0 +1,133 @@
+//! Derives the [`Coverage`] of a run from its events.
+
+use std::sync::Arc;
+
+use locklab_history::wire::{ClientId, LockId, NodeId};
+use locklab_history::{ClientEvent, Effect, EventKind, FaultEvent, GrantEvent, Header, LockEvent, Operation, Phase};
+use smallvec::SmallVec;
+
+use super::state::RunState;
+use super::{Coverage, Situation};
+
+/// Watches one run for each [`Situation`], and for the lines of the definition that it runs.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct CoverageTracker {
+    pub coverage: Coverage,
+    /// The clients that have started, and neither finished nor crashed.
+    running: SmallVec<[ClientId; 8]>,
+    /// The last lease that ended without its holder's release, until the lock is granted again.
+    unreleased: Option<(LockId, ClientId)>,
+    /// The size of the smallest majority, if a quorum of nodes determines the holder.
+    quorum: Option<usize>,
+    /// The records on those nodes.
+    records: SmallVec<[WrittenRecord; 5]>,
+}
+
+/// A record on one node, and the client that last wrote it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct WrittenRecord {
+    node: NodeId,
+    key: Arc<str>,
+    writer: ClientId,
+}
+
+impl CoverageTracker {
+    pub fn new(header: &Header) -> CoverageTracker {
+        CoverageTracker {
+            coverage: Coverage::default(),
+            running: SmallVec::new(),
+            unreleased: None,
+            quorum: header.uses_quorum().then(|| header.independent_nodes() / 2 + 1),
+            records: SmallVec::new(),
+        }
+    }
+
+    /// Lets time pass. Every acquisition has a bare quorum for an instant, so only one that lasts counts.
+    pub fn elapse(&mut self, state: &RunState) {
+        let is_bare = |record: &WrittenRecord| {
+            let copies = self.records.iter().filter(|other| (other.writer, &other.key) == (record.writer, &record.key));
+            let mut leases = state.leases.held_by(record.writer);
+            leases.any(|lease| state.section(record.writer, lease.lock).is_some())
+                && Some(copies.count()) == self.quorum
+        };
+        if self.records.iter().any(is_bare) {
+            self.coverage.reach(Situation::BareQuorum);
+        }
+    }
+
+    /// Processes an event. `before` is the run state immediately before it.
+    pub fn step(&mut self, before: &RunState, event: &EventKind) {
+        match event {
+            EventKind::Sent { location: Some(location), .. } => self.coverage.run(location.line),
+            EventKind::Executed { client: Some(_), phase: Phase::Renew, .. } => self.coverage.reach(Situation::Renewal),
+            EventKind::Client { client, event: ClientEvent::Started { .. } } if !self.running.contains(client) => {
+                self.running.push(*client);
+            }
+            EventKind::Client { client, event: ClientEvent::Finished { .. } }
+            | EventKind::Fault(FaultEvent::Crashed { client }) => self.running.retain(|other| other != client),
+            EventKind::Client { client, event: ClientEvent::Lock { lock, event: LockEvent::Acquiring } } => {
+                self.on_attempt(before, *client, *lock);
+            }
+            EventKind::Client { client, event: ClientEvent::Entered { lock, .. } } => {
+                self.coverage.reach(Situation::Acquisition);
+                self.on_attempt(before, *client, *lock);
+            }
+            EventKind::Grant { lock, event } => self.on_grant(before, *lock, event),
+            EventKind::Effect(effect) => self.on_effect(before, effect),
+            EventKind::Key { node, key, record, by, .. } if self.quorum.is_some() => {
+                let position = self.records.iter().position(|written| (written.node, &written.key) == (*node, key));
+                let last_writer = position.map(|position| self.records.swap_remove(position).writer);
+                let writer = by.or(last_writer).filter(|_| record.is_some());
+                self.records.extend(writer.map(|writer| WrittenRecord { node: *node, key: key.clone(), writer }));
+            }
+            _ => {}
+        }
+    }
+
+    fn on_attempt(&mut self, state: &RunState, client: ClientId, lock: LockId) {
+        let rivals = state.iter_clients().filter(|(id, other)| {
+            let is_waiting = other.waiting.is_some_and(|waiting| waiting.lock == lock);
+            *id != client
+                && (is_waiting || state.section(*id, lock).is_some() || state.valid_lease(*id, lock).is_some())
+        });
+        if rivals.count() >= state.lock(lock).and_then(|lock| lock.permits).unwrap_or(1) as usize {
+            self.coverage.reach(Situation::Contention);
+        }
+    }
+
+    fn on_grant(&mut self, state: &RunState, lock: LockId, event: &GrantEvent) {
+        match *event {
+            GrantEvent::Ended { grant, by, .. } => {
+                let lease = state.leases.find(lock, grant).filter(|lease| by != Some(lease.holder));
+                self.unreleased = lease.map(|lease| (lock, lease.holder)).or(self.unreleased);
+            }
+            GrantEvent::Granted { holder, .. } => {
+                if self.unreleased.take_if(|(ended, _)| *ended == lock).is_some_and(|(_, last)| last != holder) {
+                    self.coverage.reach(Situation::Takeover);
+                }
+            }
+            GrantEvent::ExpiryChanged { .. } => {}
+        }
+    }
+
+    fn on_effect(&mut self, state: &RunState, effect: &Effect) {
+        let client = effect.client;
+        let is_exposed = match state.hold(client, effect.hold) {
+            Some((lock, grant)) => state.iter_clients().filter(|(other, _)| *other != client).any(|(other, _)| {
+                let overlaps = state.section(other, lock).is_some_and(|theirs| {
+                    let own = state.section(client, lock);
+                    own.is_none_or(|own| state.sections_conflict(lock, [own.mode, theirs.mode]))
+                });
+                overlaps || (state.latest_grant(other, lock) > grant && state.valid_lease(client, lock).is_none())
+            }),
+            None if self.running.iter().any(|other| *other != client) => {
+                self.coverage.reach(Situation::Contention);
+                true
+            }
+            None => false,
+        };
+        if is_exposed && effect.operation != Operation::Read {
+            self.coverage.reach(Situation::DataAtRisk);
+        }
+    }
+}

@@ -1,0 +1,49 @@
+//! Checks a history against the lock and data properties, and computes its metrics.
+//!
+//! Each [`Property`] has a monitor that consumes one event at a time. A [`Checker`] drives a set of monitors, and
+//! [`check`] runs all of them over a complete [`History`](locklab_history::History). Simulated runs, live runs and
+//! searches share this code, which does not depend on scenarios, lock implementations or server types.
+//!
+//! Properties are defined in terms of three separate concepts:
+//!
+//! - a *grant*: the period in which the lock service records a client as the holder;
+//! - a *critical section*: the period in which the client acts as the holder;
+//! - an *effect*: a request that reached the protected resource.
+//!
+//! A property holds only if the run's [`Coverage`] includes its precondition. Otherwise it is not tested.
+
+mod checker;
+mod coverage;
+mod coverage_tracker;
+mod data_outcome;
+mod event_query;
+mod evidence;
+mod ineffective_fault;
+mod messages;
+mod metric;
+mod metrics_collector;
+mod monitor;
+mod orphans;
+mod properties;
+mod property;
+mod report;
+mod run_verdict;
+mod state;
+mod unknown_name;
+mod verdict;
+mod wait_bound;
+
+pub use checker::Checker;
+pub use coverage::{Coverage, Situation};
+pub use data_outcome::DataOutcome;
+pub use event_query::{event_names, first_event, happened};
+pub use ineffective_fault::IneffectiveFault;
+pub use metric::{Amount, Interval, METRICS, MetricInfo, Metrics, Ratio};
+pub use property::Property;
+pub use report::{Report, check};
+pub use run_verdict::RunVerdict;
+pub use state::RunState;
+pub use unknown_name::UnknownName;
+pub use verdict::{Manner, Verdict, Violation};
+
+locklab_i18n::translations!();

@@ -1,0 +1,277 @@
+//! User-visible text for properties, verdicts and reports.
+
+use locklab_history::{Guard, History};
+use locklab_i18n::{Language, Text, tr};
+
+use super::{DataOutcome, IneffectiveFault, Property, Report, RunVerdict, Situation, Verdict};
+
+impl Report {
+    /// Returns the one-line conclusion that every output format starts with.
+    pub fn headline(&self) -> Text {
+        let title = self.run_verdict.title();
+        let is_exclusion_untested = *self.verdict(Property::MutualExclusion) == Verdict::NotTested;
+        match self.run_verdict {
+            RunVerdict::DataCorrupted | RunVerdict::DataSafe | RunVerdict::LockViolated => title,
+            RunVerdict::Unknown if self.untracked.is_some() => {
+                tr!("{title} (cannot tell who holds the lock)", title)
+            }
+            RunVerdict::Unknown => tr!("{title} (the run ended too early)", title),
+            RunVerdict::NotTested if is_exclusion_untested && !self.coverage.has_reached(Situation::Acquisition) => {
+                tr!("{title} (no client acquired the lock)", title)
+            }
+            RunVerdict::NotTested => tr!("{title} (nothing in the run could have violated a property)", title),
+            RunVerdict::NoViolations => {
+                let faults = Text::list(self.ineffective_faults.iter().map(|fault| fault.fault.to_string()));
+                match self.ineffective_faults.len() {
+                    0 if self.still_waiting => {
+                        tr!("{title} (a client is still waiting)", title)
+                    }
+                    0 if is_exclusion_untested => tr!("{title} (clients never contended)", title),
+                    0 => title,
+                    1 => {
+                        tr!("{title} (fault {faults} had no effect)", title, faults)
+                    }
+                    _ => {
+                        tr!("{title} (faults {faults} had no effect)", title, faults)
+                    }
+                }
+            }
+        }
+    }
+
+    /// Says in one line what happened to the data, and then what the run shows about the lock.
+    pub fn conclusion(&self, history: &History) -> Text {
+        let names = self.violation_names();
+        let summary = self.data_summary(history);
+        let data = match self.data_outcome(history) {
+            DataOutcome::Corrupted => {
+                return tr!("{title}: {details}", title = self.run_verdict.title(), details = summary.unwrap_or(names));
+            }
+            DataOutcome::Intact if self.run_verdict == RunVerdict::DataSafe => match summary {
+                Some(summary) => return tr!("Data safe: {summary}, despite {names}", summary, names),
+                None => return tr!("Data safe in this run, despite {names}", names),
+            },
+            DataOutcome::Intact if self.run_verdict.is_violation() => {
+                tr!("The data is intact, but no write put it at risk")
+            }
+            DataOutcome::Intact => tr!("The data is intact"),
+            DataOutcome::IntactUntil(at) => tr!("The data was intact when the run was cut off at {at}", at),
+            DataOutcome::Unknown => tr!("Whether the data survived is unknown"),
+            DataOutcome::Unused => tr!("No data was read or written"),
+            DataOutcome::NotTested => tr!("The data was not tested"),
+        };
+        if self.run_verdict.is_violation() {
+            tr!("{data}. Violations: {names}", data, names)
+        } else {
+            tr!("{data}. {headline}", data, headline = self.headline())
+        }
+    }
+
+    /// Lists the kinds of violation in this run, such as "lease overrun, stale write". Empty if there are none.
+    pub fn violation_names(&self) -> Text {
+        Text::join_clauses(self.violated().map(Property::violation))
+    }
+
+    /// Summarizes how the data was corrupted ("1 update lost") or protected ("1 stale write rejected").
+    ///
+    /// Returns `None` if there is nothing to add to the headline.
+    pub fn data_summary(&self, history: &History) -> Option<Text> {
+        let parts = match self.run_verdict {
+            RunVerdict::DataCorrupted => {
+                let leak = self.violated().filter(|property| *property == Property::NoLeak).map(Property::violation);
+                self.corrupting_properties(history)
+                    .into_iter()
+                    .map(|property| self.damage(property))
+                    .chain(leak)
+                    .collect()
+            }
+            RunVerdict::DataSafe => self.protection(history.header.resource.guard),
+            RunVerdict::LockViolated | RunVerdict::Unknown | RunVerdict::NotTested | RunVerdict::NoViolations => {
+                Vec::new()
+            }
+        };
+        (!parts.is_empty()).then(|| Text::join_clauses(parts))
+    }
+
+    fn damage(&self, property: Property) -> Text {
+        match property {
+            Property::NoStaleWrite => {
+                let n = self.metrics.stale_writes;
+                tr!("{n} stale write accepted" | "{n} stale writes accepted", n)
+            }
+            Property::NoLostUpdate => {
+                let n = self.metrics.lost_updates;
+                tr!("{n} update lost" | "{n} updates lost", n)
+            }
+            Property::NoOversell => {
+                let n = self.metrics.oversold;
+                tr!("{n} item oversold" | "{n} items oversold", n)
+            }
+            _ => match self.metrics.missed_runs {
+                0 => tr!("a job ran more than once"),
+                n if n == self.verdict(property).violations().len() as u64 => {
+                    tr!("{n} job run missed" | "{n} job runs missed", n)
+                }
+                _ => tr!("job runs duplicated and missed"),
+            },
+        }
+    }
+
+    fn protection(&self, guard: Guard) -> Vec<Text> {
+        let mut parts = Vec::new();
+        if let n @ 1.. = self.metrics.rejected_writes {
+            parts.push(match guard {
+                Guard::Fencing => tr!("{n} stale write rejected" | "{n} stale writes rejected", n),
+                _ => tr!("{n} write rejected" | "{n} writes rejected", n),
+            });
+        }
+        if let n @ 1.. = self.metrics.stale_writes {
+            parts.push(tr!(
+                "{n} stale write accepted but based on the latest value"
+                    | "{n} stale writes accepted but based on the latest value",
+                n
+            ));
+        }
+        parts
+    }
+}
+
+impl RunVerdict {
+    /// Returns the verdict as a short phrase, without the caveats that [`Report::headline`] adds.
+    pub fn title(self) -> Text {
+        match self {
+            RunVerdict::DataCorrupted => tr!("Data corrupted"),
+            RunVerdict::DataSafe => tr!("Lock property violated, data safe"),
+            RunVerdict::LockViolated => tr!("Lock property violated"),
+            RunVerdict::Unknown => tr!("Unknown"),
+            RunVerdict::NotTested => tr!("Not tested"),
+            RunVerdict::NoViolations => tr!("No violations"),
+        }
+    }
+}
+
+impl Verdict {
+    /// Returns the display name.
+    pub fn title(&self) -> Text {
+        match self {
+            Verdict::Holds => tr!("holds"),
+            Verdict::Violated { .. } => tr!("violated"),
+            Verdict::Unknown => tr!("unknown"),
+            Verdict::NotTested => tr!("not tested"),
+            Verdict::NotApplicable => tr!("not applicable"),
+        }
+    }
+}
+
+impl Situation {
+    /// Returns the display name.
+    pub fn title(self) -> Text {
+        match self {
+            Situation::Acquisition => tr!("acquisition"),
+            Situation::Contention => tr!("contention"),
+            Situation::Takeover => tr!("lease takeover"),
+            Situation::Renewal => tr!("lease renewal"),
+            Situation::BareQuorum => tr!("bare quorum"),
+            Situation::DataAtRisk => tr!("data at risk"),
+        }
+    }
+}
+
+impl Property {
+    /// Returns the display name, such as "no stale write". To report a violation, use [`Property::violation`].
+    pub fn title(self) -> Text {
+        match self {
+            Property::MutualExclusion => tr!("mutual exclusion"),
+            Property::NoOverrun => tr!("no lease overrun"),
+            Property::NoStaleWrite => tr!("no stale write"),
+            Property::NoLostUpdate => tr!("no lost update"),
+            Property::NoForeignRelease => tr!("no foreign release"),
+            Property::NoFalseSuccess => tr!("no false success"),
+            Property::Continuity => tr!("lease continuity"),
+            Property::NoDeadlock => tr!("no deadlock"),
+            Property::NoLeak => tr!("no leaked lock"),
+            Property::Progress => tr!("progress"),
+            Property::Available => tr!("availability"),
+            Property::FencingMonotonic => tr!("monotonic fencing tokens"),
+            Property::NoOversell => tr!("no overselling"),
+            Property::ExactlyOnce => tr!("exactly once"),
+            Property::Fairness => tr!("fairness"),
+        }
+    }
+
+    /// Returns the name of a violation of this property, such as "stale write".
+    pub fn violation(self) -> Text {
+        match self {
+            Property::MutualExclusion => tr!("concurrent holders"),
+            Property::NoOverrun => tr!("lease overrun"),
+            Property::NoStaleWrite => tr!("stale write"),
+            Property::NoLostUpdate => tr!("lost update"),
+            Property::NoForeignRelease => tr!("foreign release"),
+            Property::NoFalseSuccess => tr!("false success"),
+            Property::Continuity => tr!("lease gap"),
+            Property::NoDeadlock => tr!("deadlock"),
+            Property::NoLeak => tr!("leaked lock"),
+            Property::Progress => tr!("stalled waiter"),
+            Property::Available => tr!("lock unavailable"),
+            Property::FencingMonotonic => tr!("non-increasing token"),
+            Property::NoOversell => tr!("overselling"),
+            Property::ExactlyOnce => tr!("duplicate or missed job"),
+            Property::Fairness => tr!("unfair ordering"),
+        }
+    }
+
+    /// Returns the label used in lists: the id in English and the display name in Chinese. `FromStr` accepts both.
+    pub fn label(self) -> Text {
+        Text::new(self.name(), self.title().in_language(Language::Chinese))
+    }
+
+    /// Returns a one-sentence definition.
+    pub fn description(self) -> Text {
+        match self {
+            Property::MutualExclusion => tr!("Conflicting clients are never in the critical section at the same time."),
+            Property::NoOverrun => tr!("A client is in the critical section only while its lease is valid."),
+            Property::NoStaleWrite => {
+                tr!("After serving a newer holder, the resource accepts no write from an earlier one.")
+            }
+            Property::NoLostUpdate => {
+                tr!("The final value reflects every accepted update.")
+            }
+            Property::NoForeignRelease => tr!("No client releases or extends a lock that another client holds."),
+            Property::NoFalseSuccess => {
+                tr!("An acquire or renewal reports success only if the client has a valid lease.")
+            }
+            Property::Continuity => tr!("A lease that lapses is not silently re-created before the release."),
+            Property::NoDeadlock => {
+                tr!("An abandoned lock is eventually freed, and no client waits for itself or in a cycle.")
+            }
+            Property::NoLeak => tr!(
+                "A release or failed acquire leaves no lease, renewal ends with the work, and no client waits behind its own key."
+            ),
+            Property::Progress => {
+                tr!("After the last fault, a client waiting for an unused lock acquires it within the time limit.")
+            }
+            Property::Available => {
+                tr!("While servers are unreachable, some client still acquires the lock within the time limit.")
+            }
+            Property::FencingMonotonic => {
+                tr!("Each new holder receives a higher fencing token.")
+            }
+            Property::NoOversell => tr!("Sales never exceed the initial stock."),
+            Property::ExactlyOnce => {
+                tr!("Each scheduled run of a job takes effect exactly once.")
+            }
+            Property::Fairness => tr!("A waiting client is overtaken no more often than the lock allows."),
+        }
+    }
+}
+
+impl IneffectiveFault {
+    /// Describes why fault number `fault` had no effect.
+    pub fn describe(fault: u32, trigger: &str, was_triggered: bool) -> Text {
+        if was_triggered {
+            tr!("fault {fault} had no effect: it had no target at \"{trigger}\"", fault, trigger)
+        } else {
+            tr!("fault {fault} was not injected: \"{trigger}\" was never reached", fault, trigger)
+        }
+    }
+}

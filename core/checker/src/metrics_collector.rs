@@ -1,0 +1,316 @@
+//! Collects the metrics that no monitor tracks: counters and wait, hold and idle times.
+
+use std::collections::BTreeMap;
+
+use locklab_history::time::Time;
+use locklab_history::wire::{ClientId, LockId, NodeId, RecordValue};
+use locklab_history::{
+    ActiveLease, CellId, ClientEvent, Effect, Event, EventKind, FaultEvent, GrantEvent, Guard, Header, LockEvent,
+    Operation, Outcome, Phase,
+};
+
+use super::metric::{Interval, Ratio};
+use super::orphans::Orphans;
+use super::state::RunState;
+use super::{Checker, Metrics};
+use crate::monitor::Monitor;
+
+/// Accumulates metrics. Like a monitor, it receives each event with the preceding run state.
+#[derive(Clone, Debug)]
+pub struct MetricsCollector {
+    metrics: Metrics,
+    orphans: Orphans,
+    clients: Vec<ClientMetrics>,
+    /// Client names, indexed by id.
+    names: Vec<String>,
+    /// Lock keys, indexed by id.
+    keys: Vec<String>,
+    /// The number of lock requests and replies.
+    messages: u64,
+    /// The version of each cell of the resource.
+    versions: BTreeMap<CellId, u32>,
+    /// Whether the resource's guard detects concurrent modification.
+    detects_conflicts: bool,
+    /// Whether the history has the grants of its locks.
+    has_grants: bool,
+    /// Whether each client completed its last run, or `None` if it has not finished.
+    completed: Vec<Option<bool>>,
+    /// The reentrancy count stored under each lock's key.
+    hold_counts: Vec<u64>,
+}
+
+#[derive(Clone, Debug, Default)]
+struct ClientMetrics {
+    /// The line of the lock definition that starts each acquire attempt.
+    first_line: Option<u16>,
+    /// The nodes contacted in the current attempt.
+    contacted: Vec<NodeId>,
+    /// The lease that the client believes it has.
+    claim: Option<Claim>,
+    /// The last version that the client read.
+    read_version: Option<u32>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Claim {
+    lock: LockId,
+    until: Time,
+}
+
+impl MetricsCollector {
+    pub fn new(header: &Header) -> MetricsCollector {
+        MetricsCollector {
+            metrics: Metrics::default(),
+            orphans: Orphans::default(),
+            clients: vec![ClientMetrics::default(); header.clients.len()],
+            names: header.clients.iter().map(|client| client.name.clone()).collect(),
+            keys: header.locks.iter().map(|lock| lock.key.clone()).collect(),
+            messages: 0,
+            versions: BTreeMap::new(),
+            detects_conflicts: detects_conflicts(header.resource.guard),
+            has_grants: header.untracked().is_none(),
+            completed: vec![None; header.clients.len()],
+            hold_counts: vec![0; header.locks.len()],
+        }
+    }
+
+    /// Advances time from `state.now` to `until`.
+    pub fn elapse(&mut self, state: &RunState, until: Time) {
+        let from = state.now;
+        let elapsed = until.since(from);
+        for (lock, lock_state) in state.iter_locks() {
+            let holders = state.iter_clients().filter(|(client, _)| state.section(*client, lock).is_some()).count();
+            self.metrics.peak_holders = self.metrics.peak_holders.max(holders as u64);
+            let leases = state.leases.of(lock);
+            let conflicts = |left: &ActiveLease, right: &ActiveLease| {
+                left.holder != right.holder
+                    && lock_state.conflicts([left.mode, right.mode], leases.iter().map(|lease| lease.mode))
+            };
+            for (index, left) in leases.iter().enumerate() {
+                for right in leases[index + 1..].iter().filter(|right| conflicts(left, right)) {
+                    self.metrics.lease_overlap += until.min(left.expiry()).min(right.expiry()).since(from);
+                }
+            }
+            if state.is_idle(lock) {
+                extend(&mut self.metrics.idle_intervals, from, until);
+                self.metrics.idle_time += elapsed;
+            }
+        }
+        for (_, client) in state.iter_clients() {
+            for section in &client.sections {
+                self.metrics.hold_time += elapsed;
+                self.metrics.longest_hold = self.metrics.longest_hold.max(until.since(section.since));
+            }
+            if let Some(waiting) = client.waiting {
+                self.metrics.wait_time += elapsed;
+                self.metrics.longest_wait = self.metrics.longest_wait.max(until.since(waiting.since));
+            }
+        }
+        self.add_claimed_overlap(state, until);
+        self.orphans.elapse(state, until);
+    }
+
+    pub fn step(&mut self, before: &RunState, event: &Event) {
+        self.orphans.step(before, event);
+        match &event.kind {
+            EventKind::Sent { client, node, phase, location, .. } => {
+                self.metrics.commands += 1;
+                self.messages += u64::from(*phase != Phase::Resource);
+                if *phase == Phase::Acquire {
+                    self.count_attempt(*client, *node, location.map(|location| location.line));
+                }
+            }
+            EventKind::Received { phase, .. } => self.messages += u64::from(*phase != Phase::Resource),
+            EventKind::Client { client, event: ClientEvent::Lock { lock, event: lock_event } } => {
+                self.on_lock_event(before, *client, *lock, lock_event, event.at);
+            }
+            EventKind::Client { client, event: ClientEvent::Left { .. } } => self.clear_claim(*client),
+            EventKind::Client { client, event: ClientEvent::Finished { done } } => {
+                self.completed[usize::from(client.0)] = Some(*done);
+                self.clear_claim(*client);
+            }
+            EventKind::Client { client, event: ClientEvent::Started { .. } } => {
+                self.completed[usize::from(client.0)] = None
+            }
+            EventKind::Grant { event: GrantEvent::ExpiryChanged { by: Some(by), expires_at, grant }, lock } => {
+                let later = before.leases.find(*lock, *grant).is_some_and(|lease| lease.is_extended_by(*expires_at));
+                let renewing = before.client(*by).is_some_and(|client| client.phase == Some(Phase::Renew));
+                self.metrics.renewals += u64::from(later && renewing);
+            }
+            EventKind::Effect(effect) => self.on_effect(before, effect),
+            EventKind::Key { key, record, .. } => {
+                let Some(index) = self.keys.iter().position(|lock| **lock == **key) else { return };
+                self.hold_counts[index] = match record.as_ref().map(|record| &record.value) {
+                    Some(RecordValue::Fields(fields)) => {
+                        let counts = fields
+                            .iter()
+                            .filter(|(field, _)| self.names.iter().any(|name| is_owner_field(field, name)));
+                        counts.filter_map(|(_, value)| value.parse::<u64>().ok()).sum()
+                    }
+                    Some(RecordValue::Text(_) | RecordValue::List(_) | RecordValue::Scores(_)) | None => 0,
+                };
+            }
+            EventKind::Fault(FaultEvent::Crashed { client }) => {
+                self.completed[usize::from(client.0)] = Some(false);
+                self.clear_claim(*client);
+            }
+            _ => {}
+        }
+    }
+
+    /// Returns all metrics, including those tracked by the checker's monitors.
+    pub fn finish(&self, checker: &Checker) -> Metrics {
+        let count = |done: bool| self.completed.iter().filter(|result| **result == Some(done)).count() as u64;
+        let mut metrics = Metrics {
+            successful_clients: count(true),
+            failed_clients: count(false),
+            hold_count: self.hold_counts.iter().sum(),
+            messages_per_acquisition: Ratio { numerator: self.messages, denominator: self.metrics.grants },
+            ..self.metrics.clone()
+        };
+        let state = checker.state();
+        metrics.orphan_intervals = self.orphans.finish(state);
+        if state.is_cut_off() && state.iter_locks().any(|(lock, _)| state.is_idle(lock)) {
+            extend(&mut metrics.idle_intervals, state.now, Time::NEVER);
+        }
+        for monitor in checker.monitors() {
+            match monitor {
+                Monitor::MutualExclusion(monitor) => metrics.overlap = monitor.overlap(),
+                Monitor::NoOverrun(monitor) => metrics.overrun = monitor.overrun(),
+                Monitor::NoStaleWrite(monitor) => metrics.stale_writes = monitor.stale_writes().into(),
+                Monitor::NoLostUpdate(monitor) => metrics.lost_updates = monitor.lost().into(),
+                Monitor::NoForeignRelease(monitor) => {
+                    metrics.foreign_releases = monitor.releases().into();
+                    metrics.foreign_renewals = monitor.renewals().into();
+                }
+                Monitor::NoFalseSuccess(monitor) => metrics.false_success = monitor.count().into(),
+                Monitor::Continuity(monitor) => metrics.lease_recreations = monitor.lease_recreations().into(),
+                Monitor::NoOversell(monitor) => metrics.oversold = monitor.oversold().into(),
+                Monitor::ExactlyOnce(monitor) => {
+                    metrics.runs = monitor.runs().into();
+                    metrics.missed_runs = monitor.missed().into();
+                }
+                Monitor::Fairness(monitor) => metrics.max_overtakes = monitor.max_overtaken().into(),
+                Monitor::Untracked
+                | Monitor::NoDeadlock(_)
+                | Monitor::NoLeak(_)
+                | Monitor::Progress(_)
+                | Monitor::Available(_)
+                | Monitor::FencingMonotonic(_) => {}
+            }
+        }
+        metrics
+    }
+
+    /// Counts acquire attempts. Sending the lock's first command to several different nodes is a single attempt.
+    fn count_attempt(&mut self, client: ClientId, node: NodeId, line: Option<u16>) {
+        let Some(client) = self.clients.get_mut(usize::from(client.0)) else { return };
+        let first = client.first_line.map_or(line, |first| line.map(|line| line.min(first)));
+        client.first_line = first;
+        if line != first {
+            return;
+        }
+        if client.contacted.is_empty() || client.contacted.contains(&node) {
+            self.metrics.attempts += 1;
+            client.contacted.clear();
+        }
+        client.contacted.push(node);
+    }
+
+    fn on_effect(&mut self, before: &RunState, effect: &Effect) {
+        let Some(client) = self.clients.get_mut(usize::from(effect.client.0)) else { return };
+        let version = self.versions.entry(effect.cell).or_default();
+        let is_write = matches!(effect.operation, Operation::Write | Operation::Atomic);
+        // Without a lock, each write counts as an attempt.
+        self.metrics.attempts += u64::from(is_write && !before.exclusion);
+        match &effect.outcome {
+            Outcome::Accepted(accepted) => {
+                *version = accepted.version;
+                client.read_version = (effect.operation == Operation::Read).then_some(accepted.version);
+            }
+            Outcome::Rejected { .. } if effect.operation != Operation::Read => {
+                self.metrics.rejected_writes += 1;
+                let unchanged = client.read_version == Some(*version);
+                self.metrics.false_conflicts += u64::from(self.detects_conflicts && unchanged);
+            }
+            Outcome::Rejected { .. } | Outcome::SoldOut => {}
+        }
+    }
+
+    fn on_lock_event(&mut self, before: &RunState, client: ClientId, lock: LockId, lock_event: &LockEvent, at: Time) {
+        let metrics = &mut self.metrics;
+        let state = &mut self.clients[usize::from(client.0)];
+        let has_lease = before.valid_lease(client, lock).is_some();
+        match lock_event {
+            LockEvent::Acquired { valid_for, .. } => {
+                metrics.grants += 1;
+                metrics.peak_holders = metrics.peak_holders.max(1);
+                state.contacted.clear();
+                state.claim = Some(Claim { lock, until: valid_for.map_or(Time::NEVER, |span| at + span) });
+            }
+            LockEvent::Renewed { valid_for } => {
+                state.claim = Some(Claim { lock, until: valid_for.map_or(Time::NEVER, |span| at + span) });
+            }
+            LockEvent::AcquireFailed { .. } => {
+                state.contacted.clear();
+                let free = before.leases.of(lock).is_empty();
+                metrics.false_failure += u64::from(self.has_grants && before.exclusion && (has_lease || free));
+            }
+            LockEvent::ReleaseFailed { .. } => metrics.false_failure += u64::from(has_lease),
+            LockEvent::RenewFailed { .. } => metrics.failed_renewals += 1,
+            LockEvent::Lost | LockEvent::Released | LockEvent::Releasing => state.claim = None,
+            LockEvent::Acquiring
+            | LockEvent::ValidityChecked
+            | LockEvent::Reentered { .. }
+            | LockEvent::OwnershipChecked { .. }
+            | LockEvent::ReleasedNested { .. } => {}
+        }
+    }
+
+    fn add_claimed_overlap(&mut self, state: &RunState, until: Time) {
+        let claims: Vec<(ClientId, Claim)> = (0..)
+            .map(ClientId)
+            .zip(&self.clients)
+            .filter_map(|(id, client)| Some((id, client.claim?)))
+            .filter(|(id, claim)| state.section(*id, claim.lock).is_some())
+            .collect();
+        let mode = |client: ClientId, lock| state.section(client, lock).map(|section| section.mode).unwrap_or_default();
+        for (index, (first, left)) in claims.iter().enumerate() {
+            for (second, right) in claims[index + 1..].iter().filter(|(_, right)| right.lock == left.lock) {
+                if state.sections_conflict(left.lock, [mode(*first, left.lock), mode(*second, left.lock)]) {
+                    self.metrics.undetected_overlap += until.min(left.until).min(right.until).since(state.now);
+                }
+            }
+        }
+    }
+
+    fn clear_claim(&mut self, client: ClientId) {
+        if let Some(client) = self.clients.get_mut(usize::from(client.0)) {
+            client.claim = None;
+        }
+    }
+}
+
+/// Returns whether a hash field, such as `A` or `A:1`, stores the reentrancy count of client `name`.
+fn is_owner_field(field: &str, name: &str) -> bool {
+    field.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest.starts_with([':', '-']))
+}
+
+/// Returns whether `guard` rejects concurrent modifications, as opposed to stale or duplicate requests.
+fn detects_conflicts(guard: Guard) -> bool {
+    match guard {
+        Guard::Version | Guard::Timestamp => true,
+        Guard::None | Guard::Fencing | Guard::UniqueKey | Guard::StateMachine => false,
+    }
+}
+
+/// Appends an interval that starts no earlier than the last one, merging the two if they touch.
+pub(super) fn extend(intervals: &mut Vec<Interval>, from: Time, until: Time) {
+    if until <= from {
+        return;
+    }
+    match intervals.last_mut() {
+        Some(last) if last.1 >= from => last.1 = last.1.max(until),
+        _ => intervals.push((from, until)),
+    }
+}

@@ -1,0 +1,67 @@
+//! Collects the `orphan_intervals` metric: the intervals in which a valid lease is not in use.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use locklab_history::time::Time;
+use locklab_history::wire::{ClientId, LockId};
+use locklab_history::{ActiveLease, ClientEvent, Event, EventKind, GrantEvent, GrantId, LeaveReason, LockEvent};
+
+use super::metric::Interval;
+use super::metrics_collector::extend;
+use super::state::RunState;
+
+/// The orphaned intervals of each lease. The round trip of an undisturbed release is not one.
+#[derive(Clone, Debug, Default)]
+pub struct Orphans {
+    intervals: BTreeMap<(LockId, GrantId), Vec<Interval>>,
+    /// The clients with a release in flight, unless there has been a fault since it began.
+    releasing: BTreeSet<ClientId>,
+}
+
+impl Orphans {
+    /// Advances time from `state.now` to `until`.
+    pub fn elapse(&mut self, state: &RunState, until: Time) {
+        for lease in orphaned(state) {
+            extend(self.intervals.entry((lease.lock, lease.grant)).or_default(), state.now, until.min(lease.expiry()));
+        }
+    }
+
+    pub fn step(&mut self, before: &RunState, event: &Event) {
+        match &event.kind {
+            EventKind::Client { client, event: ClientEvent::Left { reason: LeaveReason::Releasing, .. } } => {
+                self.releasing.insert(*client);
+            }
+            EventKind::RequestFailed { client, .. }
+            | EventKind::Client {
+                client,
+                event: ClientEvent::Lock { event: LockEvent::Released | LockEvent::ReleaseFailed { .. }, .. },
+            } => {
+                self.releasing.remove(client);
+            }
+            EventKind::Fault(_) => self.releasing.clear(),
+            EventKind::Grant { lock, event: GrantEvent::Ended { grant, by: Some(by), .. } } => {
+                let is_own = before.client(*by).is_some_and(|client| client.last_grant() == Some((*lock, *grant)));
+                if let Some(intervals) = self.intervals.get_mut(&(*lock, *grant)) {
+                    intervals.pop_if(|(_, until)| is_own && self.releasing.contains(by) && *until == before.now);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Returns the union of the intervals. One that outlasts the run ends when the lease expires or, if the run was cut
+    /// off, is open.
+    pub fn finish(&self, state: &RunState) -> Vec<Interval> {
+        let end = |lease: &ActiveLease| lease.expires_at.filter(|_| !state.is_cut_off()).unwrap_or(Time::NEVER);
+        let remaining = orphaned(state).map(|lease| (state.now, end(lease)));
+        let sorted: BTreeSet<Interval> = self.intervals.values().flatten().copied().chain(remaining).collect();
+        let mut union = Vec::new();
+        sorted.into_iter().for_each(|(from, until)| extend(&mut union, from, until));
+        union
+    }
+}
+
+/// Returns the leases that are valid although their holder is neither in the critical section nor acquiring.
+fn orphaned(state: &RunState) -> impl Iterator<Item = &ActiveLease> {
+    state.leases.iter().filter(|lease| lease.is_valid(state.now) && state.is_holder_gone(lease))
+}

@@ -1,0 +1,105 @@
+//! `available`: while servers are unreachable, some client still acquires the lock in time.
+
+use std::hash::{Hash, Hasher};
+
+use locklab_history::time::Time;
+use locklab_history::wire::{ClientId, LockId, NodeId};
+use locklab_history::{ClientEvent, Event, EventKind, Header, LockEvent, LockFailure};
+
+use crate::monitor::{PropertyMonitor, Status};
+use crate::state::RunState;
+use crate::wait_bound::WaitBound;
+use crate::{Property, Violation};
+
+/// Violated if a client tries to acquire while a server is down or partitioned, and the critical section then stays
+/// empty for the header's time limit.
+///
+/// The limit runs from the later of the first attempt and the start of the fault, and restarts whenever a client
+/// enters. Giving up does not stop it: a run that becomes quiescent with no client served is a violation, and a run cut
+/// short before the limit is unknown. A failover ends the old master's fault.
+///
+/// Exercised once a client tries to acquire while a server is unreachable. The exception is a run that ends before the
+/// limit, after a client that could reach a quorum ran out of its own wait time or TTL: with more, it might succeed.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Monitor {
+    bound: WaitBound,
+    independent_nodes: u8,
+    /// Whether the latest acquire ran out of time although a quorum was reachable.
+    ran_out_of_time: bool,
+    is_untested: bool,
+}
+
+impl Monitor {
+    pub fn new(header: &Header) -> Monitor {
+        let independent_nodes = header.independent_nodes() as u8;
+        let bound = WaitBound::new(Property::Available, header);
+        Monitor { bound, independent_nodes, ran_out_of_time: false, is_untested: false }
+    }
+
+    fn reaches_quorum(&self, state: &RunState, client: ClientId) -> bool {
+        let reachable = (0..self.independent_nodes).filter(|node| !state.faults.is_unreachable(client, NodeId(*node)));
+        reachable.count() > usize::from(self.independent_nodes / 2)
+    }
+
+    fn on_attempt(&mut self, state: &RunState, lock: LockId) {
+        if state.faults.is_any_unreachable() && !state.is_occupied(lock) {
+            self.bound.mark_exercised();
+            self.bound.begin(lock, state.now);
+        }
+    }
+}
+
+impl PropertyMonitor for Monitor {
+    fn elapse(&mut self, state: &RunState, until: Time) {
+        for (lock, _) in state.iter_locks() {
+            if !state.faults.is_any_unreachable() || state.is_occupied(lock) {
+                self.bound.end(lock);
+            } else if state.waiters(lock).next().is_some() {
+                self.on_attempt(state, lock);
+            }
+        }
+        let stalls = self.bound.stalls().collect();
+        self.bound.elapse(state, stalls, until);
+    }
+
+    fn step(&mut self, before: &RunState, event: &Event) {
+        match &event.kind {
+            EventKind::Client { event: ClientEvent::Lock { lock, event: LockEvent::Acquiring }, .. } => {
+                self.ran_out_of_time = false;
+                self.on_attempt(before, *lock);
+            }
+            EventKind::Client {
+                client,
+                event: ClientEvent::Lock { event: LockEvent::AcquireFailed { reason }, .. },
+            } => {
+                self.ran_out_of_time = matches!(reason, LockFailure::TimedOut | LockFailure::Expired)
+                    && self.reaches_quorum(before, *client);
+            }
+            EventKind::Client { event: ClientEvent::Entered { lock, .. }, .. } => self.bound.end(*lock),
+            EventKind::End(_) if self.ran_out_of_time && before.clients.iter().all(|client| client.exited) => {
+                self.is_untested = self.bound.stalls().next().is_some();
+            }
+            EventKind::End(reason) if before.faults.is_any_unreachable() => {
+                let stalls = self.bound.stalls().collect();
+                self.bound.finish(before, stalls, *reason);
+            }
+            _ => {}
+        }
+    }
+
+    fn status(&self) -> Status {
+        match self.bound.status() {
+            Status::Holds if self.is_untested => Status::NotExercised,
+            status => status,
+        }
+    }
+
+    fn violations(&self) -> Vec<Violation> {
+        self.bound.violations()
+    }
+
+    fn hash_state<H: Hasher>(&self, state: &RunState, hasher: &mut H) {
+        (self.ran_out_of_time, self.is_untested).hash(hasher);
+        self.bound.hash_state(state, self.bound.stalls(), hasher);
+    }
+}

@@ -1,0 +1,367 @@
+//! `no-leak`: a running client does not leave its own lease behind.
+
+use std::collections::BTreeSet;
+use std::hash::{Hash, Hasher};
+use std::sync::Arc;
+
+use locklab_history::time::Time;
+use locklab_history::wire::{ClientId, Command, LockId};
+use locklab_history::{
+    ClientEvent, EndReason, Event, EventKind, FaultEvent, GrantEnd, GrantEvent, GrantId, Header, LeaveReason,
+    LockEvent, LockFailure, LossReason, NodeRole, Phase,
+};
+
+use crate::evidence::Evidence;
+use crate::monitor::{PropertyMonitor, Status, status};
+use crate::state::RunState;
+use crate::{Manner, Property, Violation};
+
+/// Caps the count of undelivered commands, so that endless retries have finitely many states.
+const MAX_UNDELIVERED: u8 = 16;
+
+/// A client that gets this many replies after the grant is assumed to be retrying.
+const POLLING_REPLIES: u8 = 6;
+
+/// Violated if a client outside the critical section keeps a lease in one of these ways:
+///
+/// - its release returns, and has neither ended nor shortened the lease;
+/// - its acquire fails although it was granted the lease and the server has answered since;
+/// - its acquire is sent again, is refused because of that lease, and goes on waiting;
+/// - it starts a renewal after its work has ended, and the renewal extends the lease.
+///
+/// The TTL exists for the remaining cases, which are not violations: a crash, a release that no server could execute,
+/// an acquire with an unknown outcome, and a lease that the application leaves to expire.
+///
+/// Exercised once a client enters a lock that guarantees exclusion.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Monitor {
+    exercised: bool,
+    violated: bool,
+    /// The number of servers that one acquire attempt goes to.
+    fan_out: usize,
+    unused: Vec<UnusedLease>,
+    /// The clients whose release has not returned. Only tracked with replicas, which can bring a released lease back.
+    releasing: Option<BTreeSet<ClientId>>,
+    /// The acquire command whose effects the next events describe.
+    executing: Option<(ClientId, Arc<Command>)>,
+    evidence: Evidence,
+}
+
+/// A lease whose holder has not yet entered the critical section, or has left it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct UnusedLease {
+    lock: LockId,
+    grant: GrantId,
+    holder: ClientId,
+    since: Time,
+    stage: Stage,
+    created_by: Option<Arc<Command>>,
+    /// How often that command has been sent since, less the requests that failed and any complete rounds.
+    repeats: usize,
+    /// The replies to the acquire since it last set the expiry, up to [`POLLING_REPLIES`]. Not counted on a quorum.
+    replies: u8,
+    /// The release commands that have been sent but not executed.
+    undelivered: u8,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+enum Stage {
+    /// The acquire is in progress.
+    Acquiring {
+        answered: bool,
+        resent: bool,
+    },
+    /// The release is in progress.
+    Releasing {
+        shortened: bool,
+        renewing: bool,
+    },
+    /// The holder believes that it has lost the lease, so it need not send a release.
+    Disowned,
+    /// The holder is done, and the lease may be left to expire.
+    Expiring {
+        renewal_sent: bool,
+    },
+    /// The lease is leaked unless the holder cleans up before time passes.
+    Suspect(Manner),
+    Leaked,
+}
+
+const RELEASING: Stage = Stage::Releasing { shortened: false, renewing: false };
+const EXPIRING: Stage = Stage::Expiring { renewal_sent: false };
+const REFUSED_BY_OWN_KEY: Stage = Stage::Acquiring { answered: true, resent: true };
+
+impl Monitor {
+    pub fn new(header: &Header) -> Monitor {
+        Monitor {
+            exercised: false,
+            violated: false,
+            fan_out: header.independent_nodes().max(1),
+            unused: Vec::new(),
+            releasing: header.has_role(NodeRole::Replica).then(BTreeSet::new),
+            executing: None,
+            evidence: Evidence::default(),
+        }
+    }
+
+    fn leases_of(&mut self, client: ClientId) -> impl Iterator<Item = &mut UnusedLease> {
+        self.unused.iter_mut().filter(move |lease| lease.holder == client)
+    }
+
+    /// Records a violation for each lease that `leaks` selects.
+    fn report(&mut self, state: &RunState, leaks: impl Fn(&UnusedLease) -> Option<Manner>) {
+        for lease in &mut self.unused {
+            let Some(manner) = leaks(lease) else { continue };
+            (lease.stage, self.violated) = (Stage::Leaked, true);
+            self.evidence.add(lease.violation(state, Time::NEVER).with_manner(manner));
+        }
+    }
+
+    fn confirm_suspects(&mut self, state: &RunState) {
+        self.report(state, |lease| match lease.stage {
+            Stage::Suspect(manner) if lease.is_settled(state) => Some(manner),
+            _ => None,
+        });
+    }
+
+    /// Stops tracking the leases for which `ends_at` gives a time, which also ends their violations.
+    fn close(&mut self, state: &RunState, ends_at: impl Fn(&UnusedLease) -> Option<Time>) {
+        self.unused.retain(|lease| {
+            let Some(until) = ends_at(lease) else { return true };
+            if lease.stage == Stage::Leaked {
+                self.evidence.extend(lease.violation(state, until));
+            }
+            false
+        });
+    }
+
+    fn on_client_event(&mut self, state: &RunState, holder: ClientId, event: &ClientEvent) {
+        if let (Some(releasing), ClientEvent::Lock { event, .. }) = (&mut self.releasing, event) {
+            match event {
+                LockEvent::Releasing => _ = releasing.insert(holder),
+                LockEvent::Renewed { .. } | LockEvent::RenewFailed { .. } | LockEvent::Lost => {}
+                _ => _ = releasing.remove(&holder),
+            }
+        }
+        match *event {
+            ClientEvent::Entered { lock, .. } => {
+                self.exercised = true;
+                self.close(state, |lease| (lease.holder == holder && lease.lock == lock).then_some(state.now));
+            }
+            ClientEvent::Left { lock, hold, reason } if reason != LeaveReason::Crashed => {
+                let mut sections = state.client(holder).into_iter().flat_map(|client| &client.sections);
+                let is_still_inside = sections.any(|section| section.lock == lock && section.hold != hold);
+                if let Some(lease) = state.valid_lease(holder, lock).filter(|_| !is_still_inside) {
+                    let is_releasing = reason == LeaveReason::Releasing;
+                    let is_disowned = self.unused.extract_if(.., |known| known.is(lock, lease.grant)).count() > 0;
+                    let stage = if is_disowned {
+                        Stage::Disowned
+                    } else if is_releasing {
+                        RELEASING
+                    } else {
+                        EXPIRING
+                    };
+                    self.unused.push(UnusedLease::new(lock, lease.grant, holder, state.now, stage));
+                }
+            }
+            ClientEvent::Lock { lock, event: LockEvent::Lost }
+                if self.unused.iter().all(|lease| (lease.holder, lease.lock) != (holder, lock)) =>
+            {
+                let lease = state.valid_lease(holder, lock);
+                self.unused
+                    .extend(lease.map(|lease| UnusedLease::new(lock, lease.grant, holder, state.now, Stage::Disowned)));
+            }
+            ClientEvent::Lock { lock, ref event } => {
+                self.leases_of(holder).filter(|lease| lease.lock == lock).for_each(|lease| lease.on_result(event));
+            }
+            _ => {}
+        }
+    }
+
+    fn on_grant_event(&mut self, state: &RunState, lock: LockId, event: &GrantEvent) {
+        match *event {
+            GrantEvent::Granted { grant, holder, .. } if state.section(holder, lock).is_none() => {
+                let waiting = state.client(holder).and_then(|client| client.waiting);
+                let is_acquiring = waiting.is_some_and(|waiting| waiting.lock == lock);
+                let stage = if is_acquiring {
+                    Stage::Acquiring { answered: false, resent: false }
+                } else if self.releasing.as_ref().is_some_and(|releasing| releasing.contains(&holder)) {
+                    Stage::Releasing { shortened: true, renewing: false }
+                } else {
+                    EXPIRING
+                };
+                let own_command = self.executing.clone().filter(|(client, ..)| *client == holder);
+                let created_by = own_command.map(|(_, command)| command);
+                self.unused.push(UnusedLease { created_by, ..UnusedLease::new(lock, grant, holder, state.now, stage) });
+            }
+            GrantEvent::ExpiryChanged { grant, expires_at, by: Some(by) } => {
+                let is_extended = state.leases.find(lock, grant).is_some_and(|lease| lease.is_extended_by(expires_at));
+                for lease in self.leases_of(by).filter(|lease| lease.is(lock, grant)) {
+                    match &mut lease.stage {
+                        // An acquire that refreshes the lease has recognized it.
+                        Stage::Acquiring { resent, .. } => (*resent, lease.replies) = (false, 0),
+                        Stage::Releasing { shortened, .. } => *shortened |= !is_extended,
+                        Stage::Expiring { .. } | Stage::Disowned | Stage::Suspect(_) | Stage::Leaked => {}
+                    }
+                }
+                self.report(state, |lease| {
+                    let is_renewed = lease.holder == by && lease.stage == Stage::Expiring { renewal_sent: true };
+                    (lease.is(lock, grant) && is_renewed && is_extended).then_some(Manner::RenewedAfterWork)
+                });
+            }
+            GrantEvent::Ended { grant, reason, .. } => {
+                self.report(state, |lease| {
+                    let is_polling = matches!(lease.stage, Stage::Acquiring { .. }) && lease.replies == POLLING_REPLIES;
+                    let was_waited_out =
+                        reason == GrantEnd::Expired && (lease.stage == REFUSED_BY_OWN_KEY || is_polling);
+                    (lease.is(lock, grant) && was_waited_out && lease.is_settled(state)).then_some(Manner::OwnKey)
+                });
+                self.close(state, |lease| lease.is(lock, grant).then_some(state.now));
+            }
+            GrantEvent::Granted { .. } | GrantEvent::ExpiryChanged { .. } => {}
+        }
+    }
+}
+
+impl PropertyMonitor for Monitor {
+    fn elapse(&mut self, state: &RunState, _: Time) {
+        self.confirm_suspects(state);
+    }
+
+    fn step(&mut self, before: &RunState, event: &Event) {
+        let is_command_effect = match &event.kind {
+            EventKind::Key { by, .. } | EventKind::Grant { event: GrantEvent::Ended { by, .. }, .. } => by.is_some(),
+            kind => matches!(kind, EventKind::Grant { .. }),
+        };
+        self.executing.take_if(|_| !is_command_effect);
+        match &event.kind {
+            EventKind::Sent { client, phase, command, .. } => {
+                let fan_out = self.fan_out;
+                self.leases_of(*client)
+                    .filter(|lease| before.section(*client, lease.lock).is_none())
+                    .for_each(|lease| lease.on_sent(*phase, command, fan_out));
+            }
+            EventKind::RequestFailed { client, reason: LossReason::Disconnected | LossReason::TimedOut, .. } => {
+                self.leases_of(*client).for_each(|lease| lease.repeats = lease.repeats.saturating_sub(1));
+            }
+            EventKind::Executed { client: Some(client), phase: Phase::Acquire, command, .. } => {
+                self.executing = Some((*client, command.clone()));
+            }
+            EventKind::Executed { client: Some(client), phase: Phase::Release, reply, .. }
+                if !reply.as_ref().is_some_and(|reply| reply.is_transient_error()) =>
+            {
+                self.leases_of(*client).for_each(|lease| lease.undelivered = lease.undelivered.saturating_sub(1));
+            }
+            EventKind::Received { client, phase: Phase::Acquire, reply, .. } if !reply.is_transient_error() => {
+                let is_quorum = self.fan_out > 1;
+                for lease in self.leases_of(*client) {
+                    if let Stage::Acquiring { answered, .. } = &mut lease.stage {
+                        *answered = true;
+                        lease.replies =
+                            POLLING_REPLIES.min(lease.replies + u8::from(!is_quorum && lease.created_by.is_some()));
+                    }
+                }
+            }
+            EventKind::Client { client, event } => self.on_client_event(before, *client, event),
+            EventKind::Grant { lock, event } => self.on_grant_event(before, *lock, event),
+            EventKind::Fault(FaultEvent::Crashed { client }) => {
+                self.unused.retain(|lease| lease.holder != *client || lease.stage == Stage::Leaked);
+            }
+            EventKind::End(EndReason::Idle) => {
+                self.confirm_suspects(before);
+                self.close(before, |lease| before.leases.find(lease.lock, lease.grant)?.expires_at);
+            }
+            EventKind::End(EndReason::TimeLimit) => {
+                self.confirm_suspects(before);
+                // Renewal may go on until a release returns, but this one never did.
+                self.report(before, |lease| {
+                    matches!(lease.stage, Stage::Releasing { renewing: true, .. }).then_some(Manner::RenewedAfterWork)
+                });
+            }
+            _ => {}
+        }
+    }
+
+    fn status(&self) -> Status {
+        status(self.violated, self.exercised)
+    }
+
+    fn violations(&self) -> Vec<Violation> {
+        self.evidence.sorted()
+    }
+
+    fn hash_state<H: Hasher>(&self, state: &RunState, hasher: &mut H) {
+        (self.violated, self.exercised, &self.releasing).hash(hasher);
+        for UnusedLease { lock, grant, holder, since: _, stage, created_by, repeats, replies, undelivered } in
+            &self.unused
+        {
+            let command = created_by.as_ref().map(|command| command.args().first());
+            (lock, state.grant_age(*lock, *grant), holder, stage, command, repeats, replies, undelivered).hash(hasher);
+        }
+    }
+}
+
+impl UnusedLease {
+    fn new(lock: LockId, grant: GrantId, holder: ClientId, since: Time, stage: Stage) -> UnusedLease {
+        UnusedLease { lock, grant, holder, since, stage, created_by: None, repeats: 0, replies: 0, undelivered: 0 }
+    }
+
+    fn is(&self, lock: LockId, grant: GrantId) -> bool {
+        (self.lock, self.grant) == (lock, grant)
+    }
+
+    /// Returns whether the holder is running and has no release on its way.
+    fn is_settled(&self, state: &RunState) -> bool {
+        self.undelivered == 0 && !state.is_paused(self.holder)
+    }
+
+    fn on_sent(&mut self, phase: Phase, command: &Command, fan_out: usize) {
+        let is_alike = phase == Phase::Acquire && self.created_by.as_ref().is_some_and(|first| first.is_like(command));
+        self.repeats = (self.repeats + usize::from(is_alike)) % fan_out;
+        let is_repeat = is_alike && self.repeats == 0;
+        match (phase, self.stage) {
+            (_, Stage::Leaked) => {}
+            (Phase::Release, Stage::Disowned) => (self.stage, self.undelivered) = (RELEASING, 1),
+            (Phase::Renew, Stage::Releasing { shortened, .. }) => {
+                self.stage = Stage::Releasing { shortened, renewing: true }
+            }
+            (Phase::Release, _) => self.undelivered = MAX_UNDELIVERED.min(self.undelivered + 1),
+            (Phase::Renew, Stage::Suspect(_)) if self.undelivered == 0 => {}
+            (Phase::Renew, Stage::Expiring { .. } | Stage::Suspect(_)) => {
+                self.stage = Stage::Expiring { renewal_sent: true };
+            }
+            (Phase::Acquire, REFUSED_BY_OWN_KEY) if is_repeat => self.stage = Stage::Suspect(Manner::OwnKey),
+            (Phase::Acquire, Stage::Acquiring { .. }) if is_repeat => {
+                self.stage = Stage::Acquiring { answered: false, resent: true };
+            }
+            _ => {}
+        }
+    }
+
+    fn on_result(&mut self, event: &LockEvent) {
+        use LockEvent::{AcquireFailed, ReleaseFailed, Released, ReleasedNested};
+        self.stage = match (self.stage, event) {
+            (REFUSED_BY_OWN_KEY, AcquireFailed { .. }) => Stage::Suspect(Manner::OwnKey),
+            (Stage::Acquiring { answered: true, .. }, AcquireFailed { .. }) => Stage::Suspect(Manner::FailedAcquire),
+            (Stage::Acquiring { .. }, AcquireFailed { .. })
+            | (
+                Stage::Releasing { .. },
+                ReleaseFailed { reason: LockFailure::TimedOut | LockFailure::Disconnected | LockFailure::Cancelled },
+            ) => EXPIRING,
+            (Stage::Releasing { shortened, .. }, Released | ReleasedNested { .. } | ReleaseFailed { .. }) => {
+                if shortened {
+                    EXPIRING
+                } else {
+                    Stage::Suspect(Manner::IneffectiveRelease)
+                }
+            }
+            (stage, _) => stage,
+        };
+    }
+
+    fn violation(&self, state: &RunState, until: Time) -> Violation {
+        let event = state.event_count.saturating_sub(1);
+        let violation = Violation::at(Property::NoLeak, self.since, event, vec![self.holder]);
+        Violation { until, ..violation.with_lock(self.lock).with_grant(Some(self.grant)) }
+    }
+}

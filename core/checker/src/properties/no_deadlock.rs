@@ -1,0 +1,151 @@
+//! `no-deadlock`: no lock is held forever, and no client waits for itself or in a cycle.
+
+use std::hash::{Hash, Hasher};
+
+use locklab_history::time::Time;
+use locklab_history::wire::ClientId;
+use locklab_history::{ActiveLease, ClientEvent, EndReason, Event, EventKind, GrantEnd, GrantEvent, LockEvent};
+
+use crate::evidence::Evidence;
+use crate::monitor::{PropertyMonitor, Status, status};
+use crate::state::RunState;
+use crate::{Property, Violation};
+
+/// Violated if a lock without a TTL is abandoned, or if the wait-for graph has a cycle.
+///
+/// A lock is abandoned if its holder crashed, or is neither in the critical section nor acquiring. This is reported
+/// when the run ends or an operator deletes the lock.
+///
+/// An acquiring client waits for each holder that is in the critical section or has no TTL. A cycle, including a
+/// self-loop, is reported when the run ends or when the loss of a lease resolves it.
+///
+/// Exercised once a client tries a lock that guarantees exclusion.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub struct Monitor {
+    exercised: bool,
+    violated: bool,
+    /// The intervals in which a client was waiting for an abandoned lock.
+    blocked: Evidence,
+    evidence: Evidence,
+}
+
+impl Monitor {
+    fn record_violation(&mut self, violation: Violation) {
+        self.violated = true;
+        self.evidence.add(violation);
+    }
+
+    fn check_abandoned(&mut self, state: &RunState, lease: &ActiveLease, until: Time) {
+        if is_abandoned(state, lease) {
+            // The violation starts when a client is first blocked, if any ever is.
+            let matches_lease =
+                |blocked: &Violation| (blocked.lock, blocked.grant) == (Some(lease.lock), Some(lease.grant));
+            let blocked = self.blocked.sorted().into_iter().find(matches_lease).map(|blocked| blocked.from);
+            let since = blocked.or(lease.holder_crashed_at).unwrap_or(lease.since);
+            let violation = Violation::at(Property::NoDeadlock, since, state.event_count, vec![lease.holder]);
+            self.record_violation(Violation { until, ..violation.with_lock(lease.lock).with_grant(Some(lease.grant)) });
+        }
+    }
+
+    fn check_cycles(&mut self, state: &RunState, until: Time, resolved_by: Option<ClientId>) {
+        let mut visited: Vec<ClientId> = Vec::new();
+        for (client, _) in state.iter_clients() {
+            if visited.contains(&client) {
+                continue;
+            }
+            let Some(cycle) = find_cycle(state, client) else { continue };
+            visited.extend(&cycle);
+            if resolved_by.is_some_and(|by| !cycle.contains(&by)) {
+                continue;
+            }
+            let waits = cycle.iter().filter_map(|client| state.client(*client)?.waiting);
+            let since = waits.clone().map(|waiting| waiting.since).max().unwrap_or(state.now);
+            let lock = waits.map(|waiting| waiting.lock).next().unwrap_or_default();
+            let violation = Violation::at(Property::NoDeadlock, since, state.event_count, cycle);
+            self.record_violation(Violation { until, ..violation.with_lock(lock) });
+        }
+    }
+}
+
+impl PropertyMonitor for Monitor {
+    fn elapse(&mut self, state: &RunState, until: Time) {
+        for lease in state.leases.iter().filter(|lease| is_abandoned(state, lease)) {
+            if state.waiters(lease.lock).any(|(client, _)| client != lease.holder) {
+                let blocked = Violation::at(Property::NoDeadlock, state.now, state.event_count - 1, vec![lease.holder]);
+                self.blocked.extend(Violation { until, ..blocked.with_lock(lease.lock).with_grant(Some(lease.grant)) });
+            }
+        }
+    }
+
+    fn step(&mut self, before: &RunState, event: &Event) {
+        match &event.kind {
+            EventKind::Client { event: ClientEvent::Lock { event: LockEvent::Acquiring, .. }, .. }
+            | EventKind::Client { event: ClientEvent::Entered { .. }, .. } => self.exercised = true,
+            EventKind::Grant { lock, event: GrantEvent::Ended { grant, reason, by } } => {
+                let Some(lease) = before.leases.find(*lock, *grant) else { return };
+                match reason {
+                    GrantEnd::Removed if by.is_none() => self.check_abandoned(before, lease, event.at),
+                    // A client that is awaiting its acquire reply is not waiting for itself.
+                    GrantEnd::Expired | GrantEnd::Lost if !before.is_reply_pending(lease) => {
+                        self.check_cycles(before, event.at, Some(lease.holder));
+                    }
+                    GrantEnd::Removed | GrantEnd::Expired | GrantEnd::Lost => {}
+                }
+            }
+            EventKind::End(EndReason::Idle | EndReason::TimeLimit) => {
+                before.leases.iter().for_each(|lease| self.check_abandoned(before, lease, Time::NEVER));
+                self.check_cycles(before, Time::NEVER, None);
+            }
+            _ => {}
+        }
+    }
+
+    fn status(&self) -> Status {
+        status(self.violated, self.exercised)
+    }
+
+    fn violations(&self) -> Vec<Violation> {
+        self.evidence.sorted()
+    }
+
+    fn hash_state<H: Hasher>(&self, _: &RunState, hasher: &mut H) {
+        (self.violated, self.exercised).hash(hasher);
+    }
+}
+
+fn is_abandoned(state: &RunState, lease: &ActiveLease) -> bool {
+    lease.expires_at.is_none() && state.is_holder_gone(lease)
+}
+
+/// Returns the clients that block `client`. An unused lease that will expire does not count.
+fn waits_for(state: &RunState, client: ClientId) -> Vec<ClientId> {
+    let Some(waiting) = state.client(client).and_then(|client| client.waiting) else { return Vec::new() };
+    let blocks = |lease: &&ActiveLease| {
+        lease.holder_crashed_at.is_none()
+            && (lease.expires_at.is_none() || state.section(lease.holder, waiting.lock).is_some())
+    };
+    state.leases.of(waiting.lock).iter().filter(blocks).map(|lease| lease.holder).collect()
+}
+
+/// Returns the shortest wait-for cycle through `client`.
+fn find_cycle(state: &RunState, client: ClientId) -> Option<Vec<ClientId>> {
+    let mut paths = vec![vec![client]];
+    for _ in 0..state.clients.len() {
+        let mut longer = Vec::new();
+        for path in &paths {
+            for next in waits_for(state, *path.last().expect("a path is never empty")) {
+                if next == client {
+                    return Some(path.clone());
+                }
+                if !longer.iter().chain(&paths).any(|path: &Vec<ClientId>| path.contains(&next)) {
+                    longer.push(path.iter().copied().chain([next]).collect());
+                }
+            }
+        }
+        if longer.is_empty() {
+            return None;
+        }
+        paths = longer;
+    }
+    None
+}

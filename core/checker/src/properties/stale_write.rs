@@ -1,0 +1,122 @@
+//! `no-stale-write`: after serving a newer holder, the resource accepts no write from an earlier one.
+
+use std::hash::{Hash, Hasher};
+
+use locklab_history::wire::{ClientId, LockId};
+use locklab_history::{CellId, Effect, Event, EventKind, GrantId, Operation, Outcome};
+
+use crate::evidence::Evidence;
+use crate::monitor::{PropertyMonitor, Status, status};
+use crate::state::RunState;
+use crate::{Property, Violation};
+
+/// Violated if a cell (one value in the resource) accepts a write, atomic update or external call under one grant after
+/// accepting any request, including a read, under a newer grant of the same lock.
+///
+/// A request belongs to the latest grant of its critical section. A critical section without a grant is older than
+/// every grant. The holders of a semaphore are peers, so a write is not stale while its own lease lasts.
+///
+/// Exercised once a cell has received requests, accepted or rejected, under two grants, including at least one write.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub struct Monitor {
+    cells: Vec<Accesses>,
+    exercised: bool,
+    stale_writes: u32,
+    evidence: Evidence,
+}
+
+/// The requests that one cell has received under one lock.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct Accesses {
+    cell: CellId,
+    lock: LockId,
+    /// The newest grant with an accepted request, and its holder.
+    newest: Option<(GrantId, ClientId)>,
+    first_grant: GrantId,
+    multiple_grants: bool,
+    has_write: bool,
+}
+
+impl Monitor {
+    /// Returns the number of stale writes accepted.
+    pub fn stale_writes(&self) -> u32 {
+        self.stale_writes
+    }
+
+    fn on_effect(&mut self, state: &RunState, event: &Event, effect: &Effect) {
+        let Some((lock, grant)) = state.hold(effect.client, effect.hold) else { return };
+        let grant = grant.unwrap_or_default();
+        let is_write = effect.operation != Operation::Read;
+        let accesses = self.accesses(effect.cell, lock, grant);
+        accesses.multiple_grants |= accesses.first_grant != grant;
+        accesses.has_write |= is_write;
+        let exercised = accesses.multiple_grants && accesses.has_write;
+        let newest = accesses.newest;
+        if matches!(effect.outcome, Outcome::Accepted(_)) {
+            match newest {
+                Some((newest, newer_holder)) if newest > grant => {
+                    let is_semaphore = state.lock(lock).is_some_and(|lock| lock.permits.is_some());
+                    let has_permit = is_semaphore && state.leases.find(lock, grant).is_some();
+                    if is_write && !has_permit {
+                        self.stale_writes += 1;
+                        let clients = vec![effect.client, newer_holder];
+                        let violation = Violation::at(Property::NoStaleWrite, event.at, state.event_count, clients);
+                        self.evidence.add(violation.with_lock(lock).with_grant(Some(newest)).with_cell(effect.cell));
+                    }
+                }
+                _ => accesses.newest = Some((grant, effect.client)),
+            }
+        }
+        self.exercised |= exercised;
+    }
+
+    fn accesses(&mut self, cell: CellId, lock: LockId, grant: GrantId) -> &mut Accesses {
+        let index = match self.cells.iter().position(|accesses| accesses.cell == cell && accesses.lock == lock) {
+            Some(index) => index,
+            None => {
+                self.cells.push(Accesses {
+                    cell,
+                    lock,
+                    newest: None,
+                    first_grant: grant,
+                    multiple_grants: false,
+                    has_write: false,
+                });
+                self.cells.len() - 1
+            }
+        };
+        &mut self.cells[index]
+    }
+}
+
+impl PropertyMonitor for Monitor {
+    fn step(&mut self, before: &RunState, event: &Event) {
+        if let EventKind::Effect(effect) = &event.kind {
+            self.on_effect(before, event, effect);
+        }
+    }
+
+    fn status(&self) -> Status {
+        status(self.stale_writes > 0, self.exercised)
+    }
+
+    fn violations(&self) -> Vec<Violation> {
+        self.evidence.sorted()
+    }
+
+    fn hash_state<H: Hasher>(&self, state: &RunState, hasher: &mut H) {
+        (self.stale_writes > 0, self.exercised).hash(hasher);
+        for accesses in &self.cells {
+            let newest = accesses.newest.map(|(grant, _)| state.grant_age(accesses.lock, grant));
+            (
+                accesses.cell,
+                accesses.lock,
+                newest,
+                state.grant_age(accesses.lock, accesses.first_grant),
+                accesses.multiple_grants,
+                accesses.has_write,
+            )
+                .hash(hasher);
+        }
+    }
+}

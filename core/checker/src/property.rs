@@ -1,0 +1,188 @@
+//! The properties that Locklab checks.
+
+use std::fmt;
+use std::str::FromStr;
+
+use locklab_history::{Guard, Header, ResourceKind};
+use locklab_i18n::Language;
+use serde::{Deserialize, Serialize};
+
+use super::{Situation, UnknownName};
+
+/// A condition that the lock or the protected resource must satisfy. Serializes as its id.
+///
+/// The exact definitions are on the monitors in `check/properties`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Property {
+    /// The critical sections of conflicting clients never overlap.
+    MutualExclusion,
+    /// A client is in the critical section only while its lease is valid.
+    NoOverrun,
+    /// After serving a newer holder, the resource accepts no write from an earlier one.
+    NoStaleWrite,
+    /// The final value reflects every accepted update.
+    NoLostUpdate,
+    /// No client releases or renews another client's lock.
+    NoForeignRelease,
+    /// An acquire or renewal reports success only if the client has a lease.
+    NoFalseSuccess,
+    /// A lease never lapses and resumes between acquire and release.
+    Continuity,
+    /// No client waits forever for an abandoned lock, for itself, or in a cycle.
+    NoDeadlock,
+    /// A running client does not leave its own lease behind.
+    NoLeak,
+    /// After the last fault, a client waiting for an unused lock acquires it within a time bound.
+    Progress,
+    /// While servers are unreachable, some client still acquires the lock within a time bound.
+    Available,
+    /// Fencing tokens increase with each grant.
+    FencingMonotonic,
+    /// Sales never exceed the initial stock.
+    NoOversell,
+    /// Each scheduled run of a job takes effect exactly once.
+    ExactlyOnce,
+    /// A waiter is overtaken no more often than the lock allows.
+    Fairness,
+}
+
+impl Property {
+    /// All properties, in display order.
+    pub const ALL: [Property; 15] = [
+        Property::MutualExclusion,
+        Property::NoOverrun,
+        Property::NoStaleWrite,
+        Property::NoLostUpdate,
+        Property::NoForeignRelease,
+        Property::NoFalseSuccess,
+        Property::Continuity,
+        Property::NoDeadlock,
+        Property::NoLeak,
+        Property::Progress,
+        Property::Available,
+        Property::FencingMonotonic,
+        Property::NoOversell,
+        Property::ExactlyOnce,
+        Property::Fairness,
+    ];
+
+    /// The properties checked when the user names none. Early lease expiry can violate each of them.
+    pub const DEFAULT: [Property; 4] =
+        [Property::MutualExclusion, Property::NoOverrun, Property::NoStaleWrite, Property::NoLostUpdate];
+
+    /// The properties that constrain the resource's data rather than the lock.
+    pub const DATA: [Property; 4] =
+        [Property::NoStaleWrite, Property::NoLostUpdate, Property::NoOversell, Property::ExactlyOnce];
+
+    /// Returns [`Property::DEFAULT`] and the data properties of this run's resource.
+    pub fn defaults_for(header: &Header) -> Vec<Property> {
+        let extra = Property::DATA.into_iter().filter(|data| !Property::DEFAULT.contains(data));
+        Property::DEFAULT.into_iter().chain(extra.filter(|data| data.applies_to(header))).collect()
+    }
+
+    /// Returns whether this is a data property.
+    ///
+    /// A violation does not always corrupt data: see
+    /// [`Report::corrupting_properties`](super::Report::corrupting_properties).
+    pub fn is_data_property(self) -> bool {
+        Property::DATA.contains(&self)
+    }
+
+    /// Returns whether the property cannot be decided, because it depends on holders that are unknown.
+    pub fn is_untracked(self, header: &Header) -> bool {
+        let needs_grants = match self {
+            Property::MutualExclusion
+            | Property::NoLostUpdate
+            | Property::Progress
+            | Property::Available
+            | Property::NoOversell
+            | Property::ExactlyOnce
+            | Property::Fairness => false,
+            Property::FencingMonotonic => self.applies_to(header),
+            _ => true,
+        };
+        needs_grants && header.untracked().is_some()
+    }
+
+    /// Returns whether the property is one that this lock or this resource must satisfy.
+    pub fn applies_to(self, header: &Header) -> bool {
+        match self {
+            Property::NoLostUpdate => true,
+            Property::FencingMonotonic => header.guarantees.fencing || header.resource.guard == Guard::Fencing,
+            Property::NoOversell => header.resource.kind == ResourceKind::Stock,
+            Property::ExactlyOnce => header.resource.kind == ResourceKind::Job,
+            Property::Fairness => header.guarantees.max_overtakes.is_some(),
+            _ => header.guarantees.exclusion,
+        }
+    }
+
+    /// Returns the situations of which one must occur to test the property. Its monitor must also be exercised.
+    pub(super) fn precondition(self) -> &'static [Situation] {
+        match self {
+            Property::MutualExclusion => &[Situation::Contention],
+            // A delayed write or release can reach the next holder, although the two never met.
+            _ if self.requires_contention() => &[Situation::Contention, Situation::Takeover, Situation::DataAtRisk],
+            _ => &[],
+        }
+    }
+
+    /// Returns whether a violation requires at least two competing clients.
+    fn requires_contention(self) -> bool {
+        match self {
+            Property::MutualExclusion
+            | Property::NoStaleWrite
+            | Property::NoLostUpdate
+            | Property::NoForeignRelease
+            | Property::Progress
+            | Property::NoOversell
+            | Property::Fairness => true,
+            Property::NoOverrun
+            | Property::NoFalseSuccess
+            | Property::Continuity
+            | Property::NoDeadlock
+            | Property::NoLeak
+            | Property::Available
+            | Property::FencingMonotonic
+            | Property::ExactlyOnce => false,
+        }
+    }
+
+    /// Returns the stable id used in scenario files, on the command line and in JSON.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Property::MutualExclusion => "mutual-exclusion",
+            Property::NoOverrun => "no-overrun",
+            Property::NoStaleWrite => "no-stale-write",
+            Property::NoLostUpdate => "no-lost-update",
+            Property::NoForeignRelease => "no-foreign-release",
+            Property::NoFalseSuccess => "no-false-success",
+            Property::Continuity => "continuity",
+            Property::NoDeadlock => "no-deadlock",
+            Property::NoLeak => "no-leak",
+            Property::Progress => "progress",
+            Property::Available => "available",
+            Property::FencingMonotonic => "fencing-monotonic",
+            Property::NoOversell => "no-oversell",
+            Property::ExactlyOnce => "exactly-once",
+            Property::Fairness => "fairness",
+        }
+    }
+}
+
+impl fmt::Display for Property {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.name())
+    }
+}
+
+impl FromStr for Property {
+    type Err = UnknownName;
+
+    fn from_str(name: &str) -> Result<Property, UnknownName> {
+        let has_name =
+            |property: &Property| property.name() == name || property.title().in_language(Language::Chinese) == name;
+        let found = Property::ALL.into_iter().find(has_name);
+        found.ok_or_else(|| UnknownName::new("property", name, Property::ALL.map(Property::name)))
+    }
+}

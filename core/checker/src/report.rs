@@ -1,0 +1,116 @@
+//! The result of checking a complete history.
+
+use locklab_history::time::{Span, Time};
+use locklab_history::{Event, History};
+use locklab_i18n::Text;
+use serde::{Deserialize, Serialize};
+
+use super::metrics_collector::MetricsCollector;
+use super::run_verdict::corrupts_data;
+use super::{Checker, Coverage, IneffectiveFault, Metrics, Property, RunVerdict, Verdict, Violation};
+
+/// The verdicts, violations and metrics of one run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Report {
+    /// The overall verdict.
+    pub run_verdict: RunVerdict,
+    /// The verdict for each property, in the order of [`Property::ALL`].
+    pub verdicts: Vec<(Property, Verdict)>,
+    /// What the run reached.
+    pub coverage: Coverage,
+    /// The run's metrics.
+    pub metrics: Metrics,
+    /// All violations, ordered by start time.
+    pub violations: Vec<Violation>,
+    /// The scenario's faults that had no effect.
+    pub ineffective_faults: Vec<IneffectiveFault>,
+    /// The reason that the holders, and the properties that depend on them, are unknown.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub untracked: Option<Text>,
+    /// Whether a client was waiting for a lock when the run ended.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub still_waiting: bool,
+}
+
+impl Report {
+    /// Returns the verdict for `property`.
+    pub fn verdict(&self, property: Property) -> &Verdict {
+        let found = self.verdicts.iter().find(|(candidate, _)| *candidate == property);
+        &found.expect("a report covers every property").1
+    }
+
+    /// Returns the properties whose violations corrupted data in this run.
+    ///
+    /// Stale writes that passed a version check or were atomic updates do not count.
+    pub fn corrupting_properties(&self, history: &History) -> Vec<Property> {
+        let is_corrupting = |property: &Property| {
+            self.verdict(*property).violations().iter().any(|violation| corrupts_data(history, violation))
+        };
+        Property::DATA.into_iter().filter(is_corrupting).collect()
+    }
+
+    /// Returns the properties that have the given verdict.
+    pub fn properties_with(&self, verdict: &Verdict) -> Vec<Property> {
+        self.verdicts.iter().filter(|(_, other)| other == verdict).map(|(property, _)| *property).collect()
+    }
+
+    /// Returns the violated properties, in the order of [`Property::ALL`].
+    pub fn violated(&self) -> impl Iterator<Item = Property> + '_ {
+        self.verdicts.iter().filter(|(_, verdict)| verdict.is_violated()).map(|(property, _)| *property)
+    }
+}
+
+/// Checks every property against `history` and computes its metrics.
+pub fn check(history: &History) -> Report {
+    let mut checker = Checker::new(&history.header, Property::ALL);
+    let mut collector = MetricsCollector::new(&history.header);
+    for event in &history.events {
+        step(&mut checker, &mut collector, event);
+    }
+    let mut verdicts = checker.verdicts();
+    if checker.state().is_cut_off() {
+        mark_open(&checker, &mut verdicts);
+    }
+    let mut violations: Vec<Violation> =
+        verdicts.iter().flat_map(|(_, verdict)| verdict.violations()).cloned().collect();
+    violations.sort_by_key(|violation| (violation.from, violation.event, violation.property));
+    let metrics = collector.finish(&checker);
+    let ineffective_faults = IneffectiveFault::find_all(history);
+    let coverage = checker.coverage();
+    let run_verdict = RunVerdict::new(history, &verdicts, &coverage);
+    Report {
+        run_verdict,
+        verdicts,
+        coverage,
+        metrics,
+        violations,
+        ineffective_faults,
+        untracked: history.header.untracked().cloned(),
+        still_waiting: checker.state().iter_clients().any(|(_, client)| client.waiting.is_some()),
+    }
+}
+
+/// Marks the violations that would have gone on if the run had lasted another microsecond.
+fn mark_open(checker: &Checker, verdicts: &mut [(Property, Verdict)]) {
+    let (mut later, end) = (checker.clone(), checker.state().now);
+    later.advance(end + Span(1));
+    for (property, verdict) in verdicts {
+        let Verdict::Violated { evidence } = verdict else { continue };
+        let mut ongoing = later.violations(*property);
+        ongoing.retain(|violation| violation.until > end);
+        for violation in evidence.iter_mut().filter(|violation| violation.until >= end) {
+            if ongoing.iter().any(|other| *other == Violation { until: other.until, ..violation.clone() }) {
+                (violation.until, violation.open) = (Time::NEVER, true);
+            }
+        }
+    }
+}
+
+fn step(checker: &mut Checker, collector: &mut MetricsCollector, event: &Event) {
+    if event.at > checker.state().now {
+        collector.elapse(checker.state(), event.at);
+        checker.advance(event.at);
+    }
+    collector.step(checker.state(), event);
+    checker.step(event);
+}

@@ -1,0 +1,351 @@
+//! The run state shared by all monitors: critical sections, leases, waiters and active faults.
+//!
+//! Its size is bounded by the number of clients, locks and nodes.
+
+use std::hash::{Hash, Hasher};
+
+use educe::Educe;
+use locklab_history::time::{Span, Time};
+use locklab_history::wire::{ClientId, LockId};
+use locklab_history::{
+    ActiveFault, ActiveFaults, ActiveLease, ActiveLeases, ClientEvent, EndReason, Event, EventKind, FaultEvent,
+    GrantEvent, GrantId, Header, LockEvent, Mode, Phase,
+};
+use smallvec::{SmallVec, smallvec};
+
+/// The number of past acquisitions kept per client, to attribute delayed writes to their grants.
+const MAX_PAST_HOLDS: usize = 4;
+
+/// A critical section in progress.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct CriticalSection {
+    pub lock: LockId,
+    /// The client's acquisition counter.
+    pub hold: u32,
+    pub mode: Mode,
+    pub since: Time,
+    /// The client's most recent grant, if it ever had one.
+    pub grant: Option<GrantId>,
+}
+
+/// An acquire in progress.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct Waiting {
+    pub lock: LockId,
+    pub since: Time,
+}
+
+/// The checker's view of one client.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub struct ClientState {
+    /// One critical section for each lock that the client believes it holds.
+    pub sections: SmallVec<[CriticalSection; 1]>,
+    pub waiting: Option<Waiting>,
+    /// Whether the client has crashed or finished, and has not restarted.
+    pub exited: bool,
+    /// The phase of the client's last executed command.
+    pub phase: Option<Phase>,
+    /// Recent acquisitions and their grants, oldest first.
+    past_holds: SmallVec<[(u32, LockId, Option<GrantId>); MAX_PAST_HOLDS]>,
+}
+
+/// The checker's view of one lock.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub struct LockState {
+    /// Each client's most recent grant, indexed by client id.
+    pub latest_by_client: SmallVec<[Option<GrantId>; 4]>,
+    /// The most recent grant to any client.
+    pub newest: GrantId,
+    /// The number of permits, if the lock is a semaphore.
+    pub permits: Option<u32>,
+}
+
+/// The state of a run at one instant.
+#[derive(Educe, Debug, PartialEq, Eq)]
+#[educe(Clone)]
+pub struct RunState {
+    /// The current time, unaffected by clock faults.
+    pub now: Time,
+    /// The number of events processed.
+    pub event_count: usize,
+    /// Whether the lock guarantees mutual exclusion. False if the run has no lock.
+    pub exclusion: bool,
+    /// The time limit for the `progress` and `available` properties.
+    pub wait_limit: Span,
+    /// The clients, by id.
+    pub clients: Vec<ClientState>,
+    /// The locks, by id.
+    pub locks: Vec<LockState>,
+    /// The leases that have been granted and have not ended.
+    pub leases: ActiveLeases,
+    /// The faults that are in effect.
+    pub faults: ActiveFaults,
+    /// The reason that the run ended, once it has.
+    pub end_reason: Option<EndReason>,
+}
+
+impl RunState {
+    /// Creates the state before the first event.
+    pub fn new(header: &Header) -> RunState {
+        let lock = LockState { latest_by_client: smallvec![None; header.clients.len()], ..LockState::default() };
+        RunState {
+            now: Time::START,
+            event_count: 0,
+            exclusion: header.guarantees.exclusion,
+            wait_limit: header.liveness_timeout,
+            clients: vec![ClientState::default(); header.clients.len()],
+            locks: header.locks.iter().map(|info| LockState { permits: info.permits, ..lock.clone() }).collect(),
+            leases: ActiveLeases::default(),
+            faults: ActiveFaults::new(header),
+            end_reason: None,
+        }
+    }
+
+    /// Applies one event.
+    pub fn step(&mut self, event: &Event) {
+        self.now = self.now.max(event.at);
+        self.event_count += 1;
+        self.leases.step(self.now, &event.kind);
+        self.faults.step(event);
+        match &event.kind {
+            EventKind::Executed { client: Some(client), phase, .. } => {
+                if let Some(client) = self.clients.get_mut(usize::from(client.0)) {
+                    client.phase = Some(*phase);
+                }
+            }
+            EventKind::Client { client, event } => self.on_client_event(*client, event),
+            EventKind::Grant { lock, event: GrantEvent::Granted { grant, holder, .. } } => {
+                self.on_grant(*lock, *grant, *holder)
+            }
+            EventKind::Fault(FaultEvent::Crashed { client }) => {
+                self.clients.get_mut(usize::from(client.0)).into_iter().for_each(ClientState::exit);
+            }
+            EventKind::Fault(FaultEvent::Restarted { client }) => {
+                self.clients.get_mut(usize::from(client.0)).into_iter().for_each(|client| client.exited = false);
+            }
+            EventKind::End(reason) => self.end_reason = Some(*reason),
+            _ => {}
+        }
+    }
+
+    /// Returns the state of a client, or `None` if the header does not list it.
+    pub fn client(&self, client: ClientId) -> Option<&ClientState> {
+        self.clients.get(usize::from(client.0))
+    }
+
+    /// Returns the state of a lock, or `None` if the header does not list it.
+    pub fn lock(&self, lock: LockId) -> Option<&LockState> {
+        self.locks.get(usize::from(lock.0))
+    }
+
+    /// Returns every client, in the order of their ids.
+    pub fn iter_clients(&self) -> impl Iterator<Item = (ClientId, &ClientState)> {
+        (0..).map(ClientId).zip(&self.clients)
+    }
+
+    /// Returns every lock, in the order of their ids.
+    pub fn iter_locks(&self) -> impl Iterator<Item = (LockId, &LockState)> {
+        (0..).map(LockId).zip(&self.locks)
+    }
+
+    /// Returns whether the client's whole process is paused.
+    pub fn is_paused(&self, client: ClientId) -> bool {
+        self.faults.contains(ActiveFault::Paused(client))
+    }
+
+    /// Returns the client's valid lease on `lock`. If there are several, returns the last to expire.
+    pub fn valid_lease(&self, client: ClientId, lock: LockId) -> Option<&ActiveLease> {
+        let valid = self.leases.held_by(client).filter(|lease| lease.lock == lock && lease.is_valid(self.now));
+        valid.max_by_key(|lease| lease.expiry())
+    }
+
+    /// Returns the client's most recent grant of `lock`, even if it has ended.
+    pub fn latest_grant(&self, client: ClientId, lock: LockId) -> Option<GrantId> {
+        *self.lock(lock)?.latest_by_client.get(usize::from(client.0))?
+    }
+
+    /// Returns whether the holder has crashed, or is neither in the critical section nor acquiring.
+    pub fn is_holder_gone(&self, lease: &ActiveLease) -> bool {
+        let Some(owner) = self.client(lease.holder) else { return true };
+        let acquiring = owner.waiting.is_some_and(|waiting| waiting.lock == lease.lock);
+        lease.holder_crashed_at.is_some() || (self.section(lease.holder, lease.lock).is_none() && !acquiring)
+    }
+
+    /// Returns whether more could have happened after the last event.
+    pub fn is_cut_off(&self) -> bool {
+        self.end_reason != Some(EndReason::Idle)
+    }
+
+    /// Returns the client's critical section for `lock`, if it is in one.
+    pub fn section(&self, client: ClientId, lock: LockId) -> Option<&CriticalSection> {
+        self.client(client)?.sections.iter().find(|section| section.lock == lock)
+    }
+
+    /// Returns the running (not paused or crashed) clients that are waiting for `lock`.
+    pub fn waiters(&self, lock: LockId) -> impl Iterator<Item = (ClientId, Waiting)> + '_ {
+        self.iter_clients().filter(|(id, _)| !self.is_paused(*id)).filter_map(move |(id, client)| {
+            let waiting = client.waiting.filter(|waiting| waiting.lock == lock)?;
+            Some((id, waiting))
+        })
+    }
+
+    /// Returns whether any client is in the critical section of `lock`.
+    pub fn is_occupied(&self, lock: LockId) -> bool {
+        self.clients.iter().any(|client| client.sections.iter().any(|section| section.lock == lock))
+    }
+
+    /// Returns whether two clients that are in the critical section of `lock`, in these modes, should not be.
+    pub fn sections_conflict(&self, lock: LockId, modes: [Mode; 2]) -> bool {
+        let sections = self.clients.iter().flat_map(|client| &client.sections);
+        let modes_inside = sections.filter(|section| section.lock == lock).map(|section| section.mode);
+        self.lock(lock).is_some_and(|state| state.conflicts(modes, modes_inside))
+    }
+
+    /// Returns whether a client is waiting for `lock` while its critical section is empty.
+    pub fn is_vacant_with_waiters(&self, lock: LockId) -> bool {
+        !self.is_occupied(lock) && self.waiters(lock).next().is_some()
+    }
+
+    /// Like [`Self::is_vacant_with_waiters`], but false if a waiter has been granted the lock and is awaiting the
+    /// reply.
+    pub fn is_idle(&self, lock: LockId) -> bool {
+        // A restarted client cannot use the lease from before its crash.
+        let is_granted = |client| self.valid_lease(client, lock).is_some_and(|lease| lease.holder_crashed_at.is_none());
+        self.is_vacant_with_waiters(lock) && !self.waiters(lock).any(|(client, _)| is_granted(client))
+    }
+
+    /// Returns the lock and grant of the client's acquisition number `hold`, if it is current or recent.
+    pub fn hold(&self, client: ClientId, hold: u32) -> Option<(LockId, Option<GrantId>)> {
+        let client = self.client(client)?;
+        let current =
+            client.sections.iter().find(|section| section.hold == hold).map(|section| (section.lock, section.grant));
+        let past = || client.past_holds.iter().rev().find(|past| past.0 == hold).map(|past| (past.1, past.2));
+        current.or_else(past)
+    }
+
+    /// Hashes the state, with times relative to `now`.
+    pub fn hash_state<H: Hasher>(&self, now: Time, hasher: &mut H) {
+        for (id, client) in self.iter_clients() {
+            (self.is_paused(id), client.exited, client.phase).hash(hasher);
+            // A client that starts to wait at this instant ties with those whose wait has just begun.
+            client
+                .waiting
+                .map(|waiting| (waiting.lock, self.queue_position(waiting), waiting.since == now))
+                .hash(hasher);
+            // A write from the last acquisition may still be in flight.
+            client
+                .past_holds
+                .last()
+                .map(|(_, lock, grant)| (*lock, grant.map(|grant| self.grant_age(*lock, grant))))
+                .hash(hasher);
+            for section in &client.sections {
+                (section.lock, section.mode, section.grant.map(|grant| self.grant_age(section.lock, grant)))
+                    .hash(hasher);
+            }
+        }
+        for (id, lock) in self.iter_locks() {
+            // A client that enters without a lease is attributed to its most recent grant.
+            let latest = lock.latest_by_client.iter();
+            latest.for_each(|grant| grant.map(|grant| lock.newest.0 - grant.0).hash(hasher));
+            let leases = self.leases.of(id);
+            leases.len().hash(hasher);
+            for lease in leases {
+                let remaining = lease.expires_at.map(|expiry| expiry.since(now));
+                (lock.newest.0 - lease.grant.0, lease.holder, lease.mode, remaining, lease.holder_crashed_at.is_some())
+                    .hash(hasher);
+                // The deadlock monitor reads this when a lease without a TTL is lost.
+                (lease.expires_at.is_none() && self.is_reply_pending(lease)).hash(hasher);
+            }
+        }
+        self.faults.hash_state(hasher);
+    }
+
+    /// Returns the number of grants of `lock` that are newer than `grant`.
+    pub fn grant_age(&self, lock: LockId, grant: GrantId) -> u32 {
+        self.lock(lock).map_or(0, |state| state.newest.0.saturating_sub(grant.0))
+    }
+
+    /// Returns whether the holder is still waiting for the reply to the acquire that created `lease`.
+    pub fn is_reply_pending(&self, lease: &ActiveLease) -> bool {
+        let waiting = self.client(lease.holder).and_then(|client| client.waiting);
+        self.section(lease.holder, lease.lock).is_none()
+            && waiting.is_some_and(|waiting| waiting.lock == lease.lock && waiting.since <= lease.since)
+    }
+
+    /// Returns the number of clients that have waited longer. Only this order matters, not the start times.
+    fn queue_position(&self, wait: Waiting) -> usize {
+        let waits = self.clients.iter().filter_map(|client| client.waiting);
+        waits.filter(|waiting| waiting.since < wait.since).count()
+    }
+
+    fn on_client_event(&mut self, id: ClientId, event: &ClientEvent) {
+        let now = self.now;
+        let latest =
+            |lock: LockId, locks: &[LockState]| locks.get(usize::from(lock.0))?.latest_by_client[usize::from(id.0)];
+        let Some(client) = self.clients.get_mut(usize::from(id.0)) else { return };
+        match event {
+            ClientEvent::Started { .. } => client.exited = false,
+            ClientEvent::Entered { lock, hold, mode } => {
+                let grant = latest(*lock, &self.locks);
+                client.waiting = None;
+                if client.sections.iter().all(|section| section.hold != *hold) {
+                    client.sections.push(CriticalSection { lock: *lock, hold: *hold, mode: *mode, since: now, grant });
+                }
+            }
+            ClientEvent::Left { lock, hold, .. } => {
+                client.leave(|section| section.lock == *lock && section.hold == *hold)
+            }
+            ClientEvent::Lock { lock, event: LockEvent::Acquiring } => {
+                client.waiting = Some(Waiting { lock: *lock, since: now });
+            }
+            ClientEvent::Lock { event: LockEvent::Acquired { .. } | LockEvent::Reentered { .. }, .. }
+            | ClientEvent::Lock { event: LockEvent::AcquireFailed { .. }, .. } => client.waiting = None,
+            ClientEvent::Finished { .. } => client.exit(),
+            _ => {}
+        }
+    }
+
+    fn on_grant(&mut self, lock: LockId, grant: GrantId, holder: ClientId) {
+        let Some(state) = self.locks.get_mut(usize::from(lock.0)) else { return };
+        state.newest = state.newest.max(grant);
+        let Some(client) = self.clients.get_mut(usize::from(holder.0)) else { return };
+        state.latest_by_client[usize::from(holder.0)] = Some(grant);
+        for section in client.sections.iter_mut().filter(|section| section.lock == lock) {
+            section.grant = Some(grant);
+        }
+    }
+}
+
+impl LockState {
+    /// Returns whether two holders conflict, given their modes and the modes of `all` holders.
+    pub fn conflicts(&self, modes: [Mode; 2], all: impl Iterator<Item = Mode>) -> bool {
+        match (modes, self.permits) {
+            ([Mode::Shared, Mode::Shared], _) => false,
+            ([Mode::Exclusive, Mode::Exclusive], Some(permits)) => {
+                all.filter(|mode| *mode == Mode::Exclusive).count() > permits as usize
+            }
+            _ => true,
+        }
+    }
+}
+
+impl ClientState {
+    /// Returns the grant of the critical section that the client left last.
+    pub fn last_grant(&self) -> Option<(LockId, GrantId)> {
+        self.past_holds.last().and_then(|(_, lock, grant)| Some((*lock, (*grant)?)))
+    }
+
+    fn exit(&mut self) {
+        (self.waiting, self.exited) = (None, true);
+        self.leave(|_| true);
+    }
+
+    fn leave(&mut self, predicate: impl Fn(&CriticalSection) -> bool) {
+        for section in self.sections.iter().filter(|section| predicate(section)) {
+            self.past_holds.push((section.hold, section.lock, section.grant));
+        }
+        self.sections.retain(|section| !predicate(section));
+        let surplus = self.past_holds.len().saturating_sub(MAX_PAST_HOLDS);
+        self.past_holds.drain(..surplus);
+    }
+}

@@ -1,0 +1,141 @@
+//! Per-property verdicts and the violations that support them.
+
+use locklab_history::time::{Span, Time};
+use locklab_history::wire::{ClientId, LockId};
+use locklab_history::{CellId, GrantId};
+use serde::{Deserialize, Serialize};
+
+use super::Property;
+
+/// The result of checking one property.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Verdict {
+    /// The run reached the property's precondition and did not violate it.
+    Holds,
+    /// The run violated the property.
+    Violated {
+        /// At least one violation, ordered by start time.
+        evidence: Vec<Violation>,
+    },
+    /// The history ends too early to decide, or the property depends on holders that are unknown.
+    Unknown,
+    /// The run never reached the property's precondition, so nothing in it could have violated the property.
+    NotTested,
+    /// The lock or the resource makes no such promise.
+    NotApplicable,
+}
+
+impl Verdict {
+    /// Returns the stable id used in TOML and JSON: `holds`, `violated`, `unknown`, `not-tested` or `not-applicable`.
+    pub fn name(&self) -> &'static str {
+        match self {
+            Verdict::Holds => "holds",
+            Verdict::Violated { .. } => "violated",
+            Verdict::Unknown => "unknown",
+            Verdict::NotTested => "not-tested",
+            Verdict::NotApplicable => "not-applicable",
+        }
+    }
+
+    /// Returns the violations, which are empty unless the property was violated.
+    pub fn violations(&self) -> &[Violation] {
+        match self {
+            Verdict::Violated { evidence } => evidence,
+            Verdict::Holds | Verdict::Unknown | Verdict::NotTested | Verdict::NotApplicable => &[],
+        }
+    }
+
+    /// Returns whether the property was violated.
+    pub fn is_violated(&self) -> bool {
+        matches!(self, Verdict::Violated { .. })
+    }
+}
+
+/// A single violation of a property.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Violation {
+    /// The start time.
+    pub from: Time,
+    /// The end time: equal to `from` for an instantaneous violation, or [`Time::NEVER`] if it has no end.
+    pub until: Time,
+    /// Whether it has no end because the run was cut off while it lasted.
+    pub open: bool,
+    /// The violated property.
+    pub property: Property,
+    /// The clients involved, starting with the offender.
+    pub clients: Vec<ClientId>,
+    /// The affected lock, if any.
+    pub lock: Option<LockId>,
+    /// The affected grant (the victim's), if any.
+    pub grant: Option<GrantId>,
+    /// The affected resource cell, if any.
+    pub cell: Option<CellId>,
+    /// The index of the history event that revealed the violation.
+    pub event: usize,
+    /// How the property was violated, for `no-foreign-release` and `no-leak`.
+    pub manner: Option<Manner>,
+}
+
+/// What happened to the lease that a violation is about.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Manner {
+    /// Someone other than the holder removed it.
+    Removed,
+    /// Another client made it expire later, or never.
+    Extended,
+    /// Another client made it expire earlier.
+    Shortened,
+    /// The holder's release left it in place.
+    IneffectiveRelease,
+    /// The acquire that created it reported failure.
+    FailedAcquire,
+    /// It made the holder's next attempt fail.
+    OwnKey,
+    /// The holder renewed it after the work had ended.
+    RenewedAfterWork,
+}
+
+impl Violation {
+    /// Creates an instantaneous violation with no lock, grant or cell.
+    pub fn at(property: Property, at: Time, event: usize, clients: Vec<ClientId>) -> Violation {
+        Violation {
+            from: at,
+            until: at,
+            property,
+            clients,
+            lock: None,
+            grant: None,
+            cell: None,
+            event,
+            open: false,
+            manner: None,
+        }
+    }
+
+    /// Sets the affected lock.
+    pub fn with_lock(self, lock: LockId) -> Violation {
+        Violation { lock: Some(lock), ..self }
+    }
+
+    /// Sets the affected grant.
+    pub fn with_grant(self, grant: Option<GrantId>) -> Violation {
+        Violation { grant, ..self }
+    }
+
+    /// Sets the manner.
+    pub fn with_manner(self, manner: Manner) -> Violation {
+        Violation { manner: Some(manner), ..self }
+    }
+
+    /// Sets the affected cell.
+    pub fn with_cell(self, cell: CellId) -> Violation {
+        Violation { cell: Some(cell), ..self }
+    }
+
+    /// Returns the duration, or `None` if the violation never ends.
+    pub fn duration(&self) -> Option<Span> {
+        (self.until != Time::NEVER).then(|| self.until.since(self.from))
+    }
+}

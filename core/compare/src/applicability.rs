@@ -1,0 +1,52 @@
+//! Decides whether a failure mode can affect a mechanism at all.
+
+use locklab_history::EventKind;
+use locklab_locks::ServerRequirement;
+
+use super::baseline::Baseline;
+use super::{FailureMode, Inapplicable};
+
+impl Baseline<'_> {
+    /// Fails if the mechanism lacks the part that the failure mode breaks.
+    pub fn check_applicable(&self) -> Result<(), Inapplicable> {
+        let (failure_mode, lock) = (self.setup.cell.failure_mode.base(), &self.plan.lock);
+        let uses_servers = self.history.events.iter().any(|event| matches!(event.kind, EventKind::Sent { .. }));
+        if involves_server(failure_mode) && !uses_servers {
+            return Err(Inapplicable::NoServer);
+        }
+        let is_quorum = matches!(lock.requires, ServerRequirement::IndependentRedis { .. });
+        let is_redis = is_quorum || lock.requires == ServerRequirement::Redis;
+        let is_single_server = matches!(lock.requires, ServerRequirement::Redis | ServerRequirement::Database);
+        match failure_mode {
+            FailureMode::Reentry | FailureMode::PauseAfterCheck | FailureMode::DelayRelease
+                if !lock.guarantees.exclusion =>
+            {
+                Err(Inapplicable::NoLock)
+            }
+            FailureMode::Failover if is_quorum => Err(Inapplicable::NoReplicas),
+            FailureMode::Failover if self.setup.uses_consensus() => Ok(()),
+            FailureMode::Failover | FailureMode::CrashDataLoss if !is_redis => Err(Inapplicable::Durable),
+            FailureMode::Evict | FailureMode::CommandDelete if !is_redis => Err(Inapplicable::NoRedisKeys),
+            FailureMode::CrashMajority if is_single_server => Err(Inapplicable::SingleServer),
+            _ => Ok(()),
+        }
+    }
+}
+
+/// Returns whether the failure mode affects a server or a connection to one.
+fn involves_server(failure_mode: FailureMode) -> bool {
+    matches!(
+        failure_mode,
+        FailureMode::Partition
+            | FailureMode::PartitionSilent
+            | FailureMode::Reset
+            | FailureMode::Failover
+            | FailureMode::CrashDataLoss
+            | FailureMode::CrashServer
+            | FailureMode::CrashMajority
+            | FailureMode::ClockServer
+            | FailureMode::ClockMajority
+            | FailureMode::Evict
+            | FailureMode::CommandDelete
+    )
+}

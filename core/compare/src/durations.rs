@@ -1,0 +1,80 @@
+//! The durations of a comparison's faults. Client A holds the lock first, and is the target of client faults.
+
+use locklab_history::time::Span;
+use locklab_simulator::planner::Fraction;
+
+use super::setup::Setup;
+use super::timing::SHORT_WORK;
+
+/// The time, in TTLs, by which a fault outlasts the lease if it is to end during the next holder's work.
+const PAST_EXPIRY: Fraction = Fraction::new(1, 6);
+
+/// A time, in TTLs, that outlasts both the lease and the next holder's work.
+const PAST_NEXT_HOLDER: Fraction = Fraction::new(5, 3);
+
+/// The message delay, in TTLs, that stands in for a permanent fault. It is longer than a client should have to wait.
+const LASTING_DELAY: Fraction = Fraction::times(4);
+
+/// A clock jump, in TTLs, that expires even a fresh lease.
+const CLOCK_JUMP: Fraction = Fraction::new(4, 3);
+
+/// The duration of a restart or a failover, as a part of the work that fits in the lease. The worst case is a server
+/// that is back while A is still working.
+const DOWNTIME: Fraction = Fraction::new(1, 15);
+
+/// The time, in TTLs, after which a crashed client restarts. Its lease is then still valid.
+const CLIENT_RESTART: Fraction = Fraction::new(1, 3);
+
+/// The time, in TTLs, in which a consensus store elects a new leader: etcd's default of 1 s at the default TTL.
+const ELECTION: Fraction = Fraction::new(1, 3);
+
+impl Setup<'_> {
+    /// Returns the three durations of pauses, delays and partitions:
+    ///
+    /// 1. One that ends during the next holder's work if it begins at the end of A's work.
+    /// 2. One that does so if it begins at the start of A's work.
+    /// 3. One that ends after the next holder's work.
+    pub fn fault_durations(&self) -> [Span; 3] {
+        [self.past_expiry() - self.work_within_lease(), self.past_expiry(), self.past_next_holder()]
+    }
+
+    /// Returns the durations of temporary outages: one that only breaks connections, and one that outlasts the lease.
+    pub fn outage_durations(&self) -> [Span; 2] {
+        [self.downtime(), self.past_expiry()]
+    }
+
+    pub fn past_next_holder(&self) -> Span {
+        PAST_NEXT_HOLDER.of(self.timing.ttl())
+    }
+
+    pub fn lasting_delay(&self) -> Span {
+        LASTING_DELAY.of(self.timing.ttl())
+    }
+
+    pub fn election(&self) -> Span {
+        ELECTION.of(self.timing.ttl())
+    }
+
+    pub fn clock_jump(&self) -> Span {
+        CLOCK_JUMP.of(self.timing.ttl())
+    }
+
+    pub fn downtime(&self) -> Span {
+        DOWNTIME.of(self.work_within_lease())
+    }
+
+    pub fn client_restart(&self) -> Span {
+        CLIENT_RESTART.of(self.timing.ttl())
+    }
+
+    /// Returns how much of its lease A has used up when it writes. If the work outlasts the TTL, the lease is assumed
+    /// to have been renewed, and [`SHORT_WORK`] stands in for its age.
+    fn work_within_lease(&self) -> Span {
+        if self.work() < self.timing.ttl() { self.work() } else { SHORT_WORK.of(self.timing.ttl()) }
+    }
+
+    /// Returns the time from A's acquisition to a moment in the next holder's work, after A's lease has expired.
+    pub fn past_expiry(&self) -> Span {
+        self.timing.ttl() + PAST_EXPIRY.of(self.timing.ttl())
+    }
+}

@@ -1,0 +1,178 @@
+//! The failure modes that the comparison tests.
+
+use std::fmt;
+use std::str::FromStr;
+
+use locklab_checker::UnknownName;
+use locklab_scenario::FaultType;
+use locklab_simulator::FaultClass;
+use serde::{Deserialize, Serialize};
+
+/// Something that a mechanism may have to tolerate: a particular use of a [`FaultType`], or a difficult workload.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(into = "String", try_from = "String")]
+pub enum FailureMode {
+    /// The client crashes in the critical section.
+    CrashHolding,
+    /// The client crashes while acquiring or releasing the lock.
+    CrashMidCall,
+    /// The work takes longer than the lease.
+    LongWork,
+    /// The client's process is paused.
+    Pause,
+    /// The client is paused between an ownership check and its write.
+    PauseAfterCheck,
+    /// The holder's task hangs forever, while its process and timers keep running.
+    PauseWork,
+    /// A request arrives late.
+    DelayRequest,
+    /// A release arrives after another client has acquired the lock.
+    DelayRelease,
+    /// A reply never arrives.
+    DropReply,
+    /// The client is partitioned from the lock servers, but can still reach the resource.
+    Partition,
+    /// The same, but packets are dropped without an error, so requests hang.
+    PartitionSilent,
+    /// The client's connections are reset, and it can reconnect at once.
+    Reset,
+    /// The master crashes and a lagging replica is promoted.
+    Failover,
+    /// A server restarts without its data.
+    CrashDataLoss,
+    /// The wall clock of one server jumps.
+    ClockServer,
+    /// The wall clocks of a majority of the servers jump.
+    ClockMajority,
+    /// The client's wall clock jumps.
+    ClockClient,
+    /// One server is down.
+    CrashServer,
+    /// A majority of the servers are down.
+    CrashMajority,
+    /// A server evicts a key.
+    Evict,
+    /// An operator deletes a key.
+    CommandDelete,
+    /// The holder acquires the lock again.
+    Reentry,
+    /// A request arrives twice.
+    Duplicate,
+    /// Another failure mode occurs during work that takes longer than the lease.
+    LongWorkAnd(&'static FailureMode),
+}
+
+impl FailureMode {
+    /// All failure modes, in display order. Long work is combined with the faults that can stop a lease's renewal.
+    pub const ALL: [FailureMode; 30] = [
+        FailureMode::CrashHolding,
+        FailureMode::CrashMidCall,
+        FailureMode::LongWork,
+        FailureMode::Pause,
+        FailureMode::PauseAfterCheck,
+        FailureMode::PauseWork,
+        FailureMode::DelayRequest,
+        FailureMode::DelayRelease,
+        FailureMode::DropReply,
+        FailureMode::Partition,
+        FailureMode::PartitionSilent,
+        FailureMode::Reset,
+        FailureMode::Failover,
+        FailureMode::CrashDataLoss,
+        FailureMode::ClockServer,
+        FailureMode::ClockMajority,
+        FailureMode::ClockClient,
+        FailureMode::CrashServer,
+        FailureMode::CrashMajority,
+        FailureMode::Evict,
+        FailureMode::CommandDelete,
+        FailureMode::Reentry,
+        FailureMode::Duplicate,
+        FailureMode::LongWorkAnd(&FailureMode::CrashHolding),
+        FailureMode::LongWorkAnd(&FailureMode::DropReply),
+        FailureMode::LongWorkAnd(&FailureMode::Partition),
+        FailureMode::LongWorkAnd(&FailureMode::PartitionSilent),
+        FailureMode::LongWorkAnd(&FailureMode::Reset),
+        FailureMode::LongWorkAnd(&FailureMode::CrashServer),
+        FailureMode::LongWorkAnd(&FailureMode::CrashMajority),
+    ];
+
+    /// Returns the name used on the command line and in JSON, such as `crash-holding`.
+    pub fn name(self) -> String {
+        match (self, self.case()) {
+            (FailureMode::LongWorkAnd(fault), _) => format!("{}+{fault}", FailureMode::LongWork),
+            (_, Some((fault, qualifier))) => fault.qualified(qualifier),
+            (FailureMode::LongWork, None) => "long-work".to_owned(),
+            (_, None) => "reentry".to_owned(),
+        }
+    }
+
+    /// Returns whether the work takes longer than the lease.
+    pub fn has_long_work(self) -> bool {
+        matches!(self, FailureMode::LongWork | FailureMode::LongWorkAnd(_))
+    }
+
+    /// Returns the failure mode that is combined with long work, or `self` if this is not a combination.
+    pub fn base(self) -> FailureMode {
+        if let FailureMode::LongWorkAnd(fault) = self { *fault } else { self }
+    }
+
+    /// Returns the fault type and the qualifier that tells this mode from others of that type, such as `Crash` and
+    /// `"holding"`. Returns `None` if no fault is injected.
+    pub fn case(self) -> Option<(FaultType, &'static str)> {
+        Some(match self {
+            FailureMode::LongWork | FailureMode::Reentry => return None,
+            FailureMode::LongWorkAnd(fault) => return fault.case(),
+            FailureMode::CrashHolding => (FaultType::Crash, "holding"),
+            FailureMode::CrashMidCall => (FaultType::Crash, "mid-call"),
+            FailureMode::CrashServer => FaultClass::CrashServer.case(),
+            FailureMode::CrashMajority => (FaultType::Crash, "majority"),
+            FailureMode::CrashDataLoss => FaultClass::CrashDataLoss.case(),
+            FailureMode::Pause => FaultClass::Pause.case(),
+            FailureMode::PauseAfterCheck => (FaultType::Pause, "after-check"),
+            FailureMode::PauseWork => FaultClass::PauseWork.case(),
+            FailureMode::DelayRequest => (FaultType::Delay, "request"),
+            FailureMode::DelayRelease => (FaultType::Delay, "release"),
+            FailureMode::DropReply => FaultClass::DropReply.case(),
+            FailureMode::Duplicate => FaultClass::Duplicate.case(),
+            FailureMode::Partition => FaultClass::Partition.case(),
+            FailureMode::PartitionSilent => FaultClass::PartitionSilent.case(),
+            FailureMode::Reset => FaultClass::Reset.case(),
+            FailureMode::Failover => FaultClass::Failover.case(),
+            FailureMode::ClockServer => (FaultType::Clock, "server"),
+            FailureMode::ClockMajority => (FaultType::Clock, "majority"),
+            FailureMode::ClockClient => (FaultType::Clock, "client"),
+            FailureMode::Evict => (FaultType::Evict, ""),
+            FailureMode::CommandDelete => (FaultType::Command, "delete"),
+        })
+    }
+}
+
+impl fmt::Display for FailureMode {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.name())
+    }
+}
+
+impl From<FailureMode> for String {
+    fn from(failure_mode: FailureMode) -> String {
+        failure_mode.name()
+    }
+}
+
+impl TryFrom<String> for FailureMode {
+    type Error = UnknownName;
+
+    fn try_from(name: String) -> Result<FailureMode, UnknownName> {
+        name.parse()
+    }
+}
+
+impl FromStr for FailureMode {
+    type Err = UnknownName;
+
+    fn from_str(name: &str) -> Result<FailureMode, UnknownName> {
+        let result = FailureMode::ALL.into_iter().find(|failure_mode| failure_mode.name() == name);
+        result.ok_or_else(|| UnknownName::new("fault", name, FailureMode::ALL.map(FailureMode::name)))
+    }
+}

@@ -1,0 +1,184 @@
+//! Expands a failure mode into the concrete faults of each run.
+//!
+//! Each run injects its faults at one *injection point*: an event of the faulty client in the fault-free run.
+
+use std::collections::BTreeSet;
+use std::slice;
+use std::sync::Arc;
+
+use locklab_history::time::{Span, Time};
+use locklab_history::wire::{Command, NodeId};
+use locklab_history::{EventKind, Machine};
+use locklab_scenario::{Fault, FaultKind, MessageDirection};
+use locklab_simulator::planner::{Activity, ClientPhase, InjectionPoint, faults, injection_points};
+
+use super::baseline::Baseline;
+use super::outcome::{FAULTY_CLIENT, HEALTHY_CLIENT};
+use super::workload::FIRST_START;
+use super::{FailureMode, Inapplicable};
+
+/// The faults of one run, which are injected together.
+type FaultSet = Vec<FaultKind>;
+
+impl Baseline<'_> {
+    /// Returns the faults of each run, with the default fault durations.
+    pub fn injections(&self) -> Result<Vec<Vec<Fault>>, Inapplicable> {
+        let durations: Vec<_> = self.setup.fault_durations().map(Some).into_iter().chain([None]).collect();
+        self.expand(&durations, self.setup.clock_jump())
+    }
+
+    /// Returns the runs for a single fault duration or clock jump. Empty if the failure mode does not apply.
+    pub fn injections_of_size(&self, size: Span) -> Vec<Vec<Fault>> {
+        self.expand(&[Some(size)], size).unwrap_or_default()
+    }
+
+    /// Combines each injection point of the failure mode with each of its fault sets.
+    ///
+    /// A duration of `None` stands for a fault that lasts longer than a healthy client should have to wait.
+    fn expand(&self, durations: &[Option<Span>], clock_jump: Span) -> Result<Vec<Vec<Fault>>, Inapplicable> {
+        let failure_mode = self.setup.cell.failure_mode.base();
+        self.check_applicable()?;
+        if failure_mode.case().is_none() {
+            return Ok(vec![Vec::new()]);
+        }
+        let fault_sets = self.fault_sets(failure_mode, durations, clock_jump);
+        let mut runs = Vec::new();
+        let points = injection_points(&self.history, FAULTY_CLIENT);
+        for point in points
+            .iter()
+            .filter(|point| is_relevant_point(failure_mode, point) && !self.is_in_middle_of_long_work(point))
+        {
+            let admitted = fault_sets.iter().filter(|set| set.iter().all(|kind| point.admits(kind)));
+            let place = |kind: &FaultKind| Fault { kind: kind.clone(), at: point.at.clone() };
+            runs.extend(admitted.map(|set| set.iter().map(place).collect()));
+        }
+        if runs.is_empty() {
+            return Err(match failure_mode {
+                FailureMode::PauseAfterCheck => Inapplicable::NoOwnershipCheck,
+                FailureMode::Evict | FailureMode::CommandDelete => Inapplicable::NoRedisKeys,
+                _ => Inapplicable::NoInjectionPoint,
+            });
+        }
+        Ok(runs)
+    }
+
+    /// Returns whether `point` is more than a TTL away from both ends of the work. Such points are skipped, because
+    /// they only repeat earlier renewals.
+    fn is_in_middle_of_long_work(&self, point: &InjectionPoint) -> bool {
+        let (worked, ttl) = (point.time.since(Time::START + FIRST_START), self.setup.timing.ttl());
+        point.phase == ClientPhase::Holding && ttl < worked && worked + ttl < self.variant.work
+    }
+
+    /// Returns the fault sets to try at each injection point.
+    fn fault_sets(&self, failure_mode: FailureMode, durations: &[Option<Span>], clock_jump: Span) -> Vec<FaultSet> {
+        let nodes = self.plan.params.first().map_or(&[][..], |params| &params.nodes);
+        let majority = &nodes[..(nodes.len() / 2 + 1).min(nodes.len())];
+        let forward = clock_jump.0.cast_signed();
+        let durations = durations.iter().copied();
+        let pause_process = |duration| FaultKind::Pause { client: FAULTY_CLIENT, worker_only: false, duration };
+        let hang_task = FaultKind::Pause { client: FAULTY_CLIENT, worker_only: true, duration: None };
+        match failure_mode {
+            FailureMode::LongWork | FailureMode::Reentry | FailureMode::LongWorkAnd(_) => Vec::new(),
+            FailureMode::CrashHolding | FailureMode::CrashMidCall => separately(
+                [None, Some(self.setup.client_restart())].map(|restart| faults::crash(FAULTY_CLIENT, restart)),
+            ),
+            FailureMode::Pause | FailureMode::PauseAfterCheck => separately(durations.map(pause_process)),
+            FailureMode::PauseWork => separately([hang_task]),
+            FailureMode::DelayRequest | FailureMode::DelayRelease => {
+                let delays = durations.map(|by| by.unwrap_or(self.setup.lasting_delay()));
+                separately(delays.map(|by| faults::delay(FAULTY_CLIENT, MessageDirection::Request, by)))
+            }
+            FailureMode::DropReply => separately([faults::drop(FAULTY_CLIENT, MessageDirection::Reply)]),
+            FailureMode::Duplicate => separately([faults::duplicate(FAULTY_CLIENT)]),
+            FailureMode::Partition => durations
+                .map(|duration| on_all(nodes, |node| faults::partition(FAULTY_CLIENT, node, duration)))
+                .collect(),
+            FailureMode::PartitionSilent => durations
+                .map(|duration| on_all(nodes, |node| faults::partition_silent(FAULTY_CLIENT, node, duration)))
+                .collect(),
+            FailureMode::Reset => separately([FaultKind::Reset { client: FAULTY_CLIENT, node: None }]),
+            // A consensus cluster is modelled as one server. At worst it loses its leader, and is down for an election.
+            FailureMode::Failover | FailureMode::CrashServer if self.setup.uses_consensus() => {
+                let restart = Some(self.setup.election());
+                vec![on_all(nodes, |node| FaultKind::Down { node, restart, data_kept: Some(true) })]
+            }
+            FailureMode::Failover => self.failovers(),
+            FailureMode::CrashDataLoss => self.restarts(nodes),
+            FailureMode::CrashServer => nodes.iter().flat_map(|node| self.outages(slice::from_ref(node))).collect(),
+            FailureMode::CrashMajority => self.outages(majority),
+            FailureMode::ClockServer => nodes.iter().flat_map(|node| jumps(slice::from_ref(node), forward)).collect(),
+            FailureMode::ClockMajority => jumps(majority, forward),
+            // A waiter whose clock is ahead can mistake a valid lease for an expired one.
+            FailureMode::ClockClient => separately(
+                [(FAULTY_CLIENT, forward), (FAULTY_CLIENT, -forward), (HEALTHY_CLIENT, forward)]
+                    .map(|(client, by)| FaultKind::ClockJump { machine: Machine::Client(client), by }),
+            ),
+            FailureMode::Evict => self.written_keys().iter().flat_map(|key| evictions(nodes, key)).collect(),
+            FailureMode::CommandDelete => self.written_keys().iter().map(|key| deletion(nodes, key)).collect(),
+        }
+    }
+
+    /// Fails over to each replica.
+    fn failovers(&self) -> Vec<FaultSet> {
+        let replicas = (0..).map(NodeId).zip(&self.plan.nodes).filter(|(_, node)| node.is_replica);
+        separately(replicas.map(|(to, _)| FaultKind::Failover { to, after: self.setup.downtime() }))
+    }
+
+    /// Restarts each node separately, and then all nodes together as in a power failure.
+    fn restarts(&self, nodes: &[NodeId]) -> Vec<FaultSet> {
+        let together = on_all(nodes, |node| faults::crash_data_loss(node, self.setup.downtime()));
+        let mut sets = separately(together.clone());
+        sets.extend((nodes.len() > 1).then_some(together));
+        sets
+    }
+
+    /// Takes all of `nodes` down together, permanently and temporarily. They keep their data.
+    fn outages(&self, nodes: &[NodeId]) -> Vec<FaultSet> {
+        let restarts = [None].into_iter().chain(self.setup.outage_durations().map(Some));
+        restarts.map(|restart| on_all(nodes, |node| FaultKind::Down { node, restart, data_kept: Some(true) })).collect()
+    }
+
+    fn written_keys(&self) -> BTreeSet<Arc<str>> {
+        let key = |kind: &EventKind| match kind {
+            EventKind::Key { key, .. } => Some(key.clone()),
+            _ => None,
+        };
+        self.history.events.iter().filter_map(|event| key(&event.kind)).collect()
+    }
+}
+
+/// Returns whether the failure mode injects its fault in the client phase that `point` belongs to.
+fn is_relevant_point(failure_mode: FailureMode, point: &InjectionPoint) -> bool {
+    match failure_mode {
+        FailureMode::CrashHolding | FailureMode::PauseWork => point.phase == ClientPhase::Holding,
+        FailureMode::CrashMidCall => point.phase != ClientPhase::Holding,
+        FailureMode::PauseAfterCheck => point.phase == ClientPhase::Checked,
+        FailureMode::DelayRelease => point.phase == ClientPhase::Releasing && matches!(point.activity, Activity::Sent),
+        _ => true,
+    }
+}
+
+/// Gives each fault a run of its own.
+fn separately(faults: impl IntoIterator<Item = FaultKind>) -> Vec<FaultSet> {
+    faults.into_iter().map(|fault| vec![fault]).collect()
+}
+
+/// Injects the same fault on all of `nodes` in one run.
+fn on_all(nodes: &[NodeId], fault: impl Fn(NodeId) -> FaultKind) -> FaultSet {
+    nodes.iter().copied().map(fault).collect()
+}
+
+/// Moves the clocks of all of `nodes` together, forward in one run and backward in another.
+fn jumps(nodes: &[NodeId], forward: i64) -> Vec<FaultSet> {
+    [forward, -forward].map(|by| on_all(nodes, |node| FaultKind::ClockJump { machine: Machine::Node(node), by })).into()
+}
+
+/// Evicts a key from each node separately.
+fn evictions(nodes: &[NodeId], key: &Arc<str>) -> Vec<FaultSet> {
+    separately(nodes.iter().map(|&node| FaultKind::Evict { node, key: key.clone() }))
+}
+
+/// Deletes a key on all nodes, as an operator would.
+fn deletion(nodes: &[NodeId], key: &str) -> FaultSet {
+    on_all(nodes, |node| FaultKind::Operator { node, command: Arc::new(Command::new(["DEL", key])) })
+}

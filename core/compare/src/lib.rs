@@ -1,0 +1,52 @@
+//! Compares locking mechanisms under a fixed set of failure modes.
+//!
+//! A [`Mechanism`] is a lock with a protection at the resource. A [`Cell`] of the comparison matrix pairs one mechanism
+//! with one failure mode. The failure mode and the [`Timing`] fix the workload, so all locks face the same one: client
+//! A takes the lock, and client B competes for it.
+//!
+//! [`Cell::evaluate`] runs the workload without faults, then reruns it with the fault injected at each event of A. The
+//! [`CellVerdict`] says whether any run corrupted data or blocked B, and a [`Witness`] reproduces the worst run.
+//!
+//! ```text
+//! workload -> B's start times -> fault-free baselines -> injection points -> runs -> verdict
+//! ```
+//!
+//! Cells are independent and deterministic. `locklab_api::compare::CompareJob` evaluates a matrix of them.
+//!
+//! # Limits
+//!
+//! A verdict covers one [`Timing`], default lock settings and one fault per run (which may affect several servers).
+//! Tests check that neither a built-in scenario nor a search contradicts it.
+
+pub mod advice;
+mod applicability;
+mod baseline;
+mod cell;
+mod durations;
+mod failure_mode;
+mod injection;
+mod mechanism;
+mod messages;
+mod outcome;
+mod overhead;
+mod result;
+mod setup;
+#[cfg(test)]
+mod tests;
+mod threshold;
+mod timing;
+mod trade_off;
+mod workload;
+
+pub use cell::Cell;
+pub use failure_mode::FailureMode;
+pub use mechanism::{Mechanism, Protection, UnknownMechanism, find_mechanisms, lock_variants, mechanisms};
+pub use messages::{counter_note, workload_note};
+pub use overhead::{Overhead, ROUND_TRIP};
+pub use result::{CellResult, CellVerdict, Inapplicable, Untested, Witness};
+pub use threshold::Threshold;
+pub use timing::Timing;
+pub use trade_off::trade_offs;
+use workload::Workload;
+
+locklab_i18n::translations!();

@@ -1,0 +1,165 @@
+//! Mechanisms: combinations of a lock and a protection at the resource.
+
+use std::fmt;
+
+use locklab_i18n::{Language, Text};
+use locklab_locks::{LockCategory, LockSpec, ServerRequirement};
+use serde::{Deserialize, Serialize};
+
+use super::{Workload, messages};
+
+/// A lock combined with a protection at the resource, such as `fenced+fencing`.
+#[derive(Clone, Copy, Debug)]
+pub struct Mechanism<'a> {
+    /// The lock.
+    pub lock: &'a LockSpec,
+    /// The protection at the resource.
+    pub protection: Protection,
+}
+
+/// The protection that the resource provides in addition to the lock.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Protection {
+    /// Accepts every request.
+    Nothing,
+    /// Rejects a fencing token that is lower than one already seen.
+    Fencing,
+    /// Rejects a write that is based on an old version.
+    Version,
+    /// Rejects a duplicate by its unique key.
+    UniqueKey,
+    /// Applies the write inside the database transaction that holds the lock.
+    Transaction,
+    /// Checks and updates atomically, as with a conditional UPDATE.
+    Atomic,
+    /// Checks and updates atomically in a Redis script.
+    Script,
+}
+
+impl Protection {
+    /// All protections with their names.
+    pub const ALL: [(&'static str, Protection); 7] = [
+        ("none", Protection::Nothing),
+        ("fencing", Protection::Fencing),
+        ("version", Protection::Version),
+        ("unique-key", Protection::UniqueKey),
+        ("transaction", Protection::Transaction),
+        ("atomic", Protection::Atomic),
+        ("script", Protection::Script),
+    ];
+
+    /// Returns the canonical name, such as `unique-key`.
+    pub fn name(self) -> &'static str {
+        Protection::ALL.iter().find(|(_, protection)| *protection == self).map_or("", |(name, _)| name)
+    }
+
+    /// Returns the default workload for this protection.
+    pub(super) fn workload(self) -> Workload {
+        match self {
+            Protection::Nothing | Protection::Fencing | Protection::Version | Protection::Transaction => {
+                Workload::Update
+            }
+            Protection::UniqueKey => Workload::Once,
+            Protection::Atomic | Protection::Script => Workload::Stock,
+        }
+    }
+}
+
+impl Mechanism<'_> {
+    /// Returns the name, such as `token-lua` or `fenced+fencing`. The suffix `+none` appears only for locks that are
+    /// meant to be used with a protection.
+    pub fn name(&self) -> String {
+        match self.protection {
+            Protection::Nothing if !self.has_variants() => self.lock.name.to_string(),
+            protection => format!("{}+{}", self.lock.name, protection.name()),
+        }
+    }
+
+    /// Returns the service that keeps the fencing counter, if the resource checks fencing tokens.
+    pub fn fencing_counter(&self) -> Option<&'static str> {
+        (self.protection == Protection::Fencing).then_some(match self.lock.requires {
+            ServerRequirement::Redis | ServerRequirement::IndependentRedis { .. } => "Redis",
+            ServerRequirement::ZooKeeper => "ZooKeeper",
+            ServerRequirement::Etcd => "etcd",
+            ServerRequirement::Kubernetes => "Kubernetes",
+            ServerRequirement::Database => "SQL",
+        })
+    }
+
+    /// Returns whether this is a real lock that is compared both with and without a protection.
+    pub(super) fn has_variants(&self) -> bool {
+        self.lock.guarantees.exclusion && lock_variants(self.lock).count() > 1
+    }
+}
+
+/// Locks are compared by name.
+impl PartialEq for Mechanism<'_> {
+    fn eq(&self, other: &Self) -> bool {
+        self.lock.name == other.lock.name && self.protection == other.protection
+    }
+}
+
+impl Eq for Mechanism<'_> {}
+
+/// Returns the mechanisms of the full comparison: the [`lock_variants`] of every built-in lock, except for the
+/// presets that model a particular client library.
+pub fn mechanisms() -> Vec<Mechanism<'static>> {
+    locklab_locks::all_specs()
+        .iter()
+        .filter(|lock| lock.category == LockCategory::Algorithm)
+        .flat_map(lock_variants)
+        .collect()
+}
+
+/// An invalid mechanism name.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{}", message.in_language(Language::English))]
+pub struct UnknownMechanism {
+    /// The error message.
+    pub message: Text,
+    /// A suggested fix.
+    pub hint: Option<Text>,
+}
+
+/// Resolves a lock name or alias (`fenced`) to all of its variants, or `LOCK+PROTECTION` to one mechanism.
+///
+/// # Errors
+/// Fails if the lock or the protection is unknown, or if they cannot be combined.
+pub fn find_mechanisms(name: &str) -> Result<Vec<Mechanism<'static>>, UnknownMechanism> {
+    let (lock, protection) =
+        name.split_once('+').map_or((name, None), |(lock, protection)| (lock, Some(protection.trim())));
+    let lock = locklab_locks::find(lock.trim())
+        .map_err(|unknown| UnknownMechanism { message: unknown.message(), hint: Some(unknown.hint()) })?;
+    let Some(suffix) = protection else { return Ok(lock_variants(lock).collect()) };
+    let Some((_, protection)) = Protection::ALL.into_iter().find(|(known, _)| *known == suffix) else {
+        return Err(messages::unknown_protection(suffix));
+    };
+    if protection == Protection::Fencing && !lock.guarantees.fencing {
+        return Err(messages::no_fencing_tokens(&lock.name));
+    }
+    if protection == Protection::Transaction && !lock.is_transaction_scoped() {
+        return Err(messages::not_a_transaction(&lock.name));
+    }
+    Ok(vec![Mechanism { lock, protection }])
+}
+
+/// Returns the lock by itself and with each protection that it is designed for.
+pub fn lock_variants(lock: &LockSpec) -> impl Iterator<Item = Mechanism<'_>> {
+    let protections: &[Protection] = if !lock.guarantees.exclusion {
+        &[Protection::Nothing, Protection::Version, Protection::UniqueKey, Protection::Atomic, Protection::Script]
+    } else if lock.guarantees.fencing {
+        &[Protection::Nothing, Protection::Fencing]
+    } else if lock.is_transaction_scoped() {
+        &[Protection::Nothing, Protection::Transaction]
+    } else {
+        &[Protection::Nothing]
+    };
+    protections.iter().map(move |protection| Mechanism { lock, protection: *protection })
+}
+
+impl fmt::Display for Mechanism<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.name())
+    }
+}

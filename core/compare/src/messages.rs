@@ -1,0 +1,409 @@
+//! Localized messages for the comparison.
+
+use std::collections::BTreeSet;
+
+use locklab_checker::Property;
+use locklab_history::{EndReason, Header};
+use locklab_i18n::{Text, suggest_or_list, tr};
+
+use super::baseline::Baseline;
+use super::setup::Setup;
+use super::timing::REQUEST_TIMEOUT;
+use super::{
+    CellResult, CellVerdict, FailureMode, Inapplicable, Mechanism, Protection, Threshold, Timing, UnknownMechanism,
+    Untested,
+};
+
+/// Describes the workloads that the verdicts cover. Show this with every comparison.
+pub fn workload_note(timing: Timing) -> Text {
+    let (short, long) = (timing.work_under(FailureMode::Pause), timing.work_under(FailureMode::LongWork));
+    let work = match timing.work() {
+        Some(work) => tr!("{work} of work", work),
+        None => tr!("{short} of work (long work: {long})", short, long),
+    };
+    tr!("Tested: a {ttl} TTL and {work} for every lock, one fault per run.", ttl = timing.ttl(), work)
+}
+
+/// Explains why it matters where the fencing counter is kept. Show this with every comparison that includes fencing.
+pub fn counter_note() -> Text {
+    tr!("Fencing is as durable as its counter. Redis can lose it together with the lock. A consensus store such as \
+         etcd commits it to a majority, so a failover or a lost server is only a leader election.")
+}
+
+impl FailureMode {
+    /// Returns a short label for tables.
+    pub fn title(self) -> Text {
+        match self {
+            FailureMode::CrashHolding => tr!("client crashes holding the lock"),
+            FailureMode::CrashMidCall => tr!("client crashes between commands"),
+            FailureMode::LongWork => tr!("work outlasts the lease"),
+            FailureMode::Pause => tr!("client pauses (GC)"),
+            FailureMode::PauseAfterCheck => tr!("pause between check and write"),
+            FailureMode::PauseWork => tr!("holder's task hangs forever"),
+            FailureMode::DelayRequest => tr!("write or lock command delayed"),
+            FailureMode::DelayRelease => tr!("release is delayed"),
+            FailureMode::DropReply => tr!("reply is lost"),
+            FailureMode::Partition => tr!("client is partitioned"),
+            FailureMode::PartitionSilent => tr!("client's packets are dropped"),
+            FailureMode::Reset => tr!("connection is reset"),
+            FailureMode::Failover => tr!("failover before replication"),
+            FailureMode::CrashDataLoss => tr!("servers restart without data"),
+            FailureMode::ClockServer => tr!("clock jumps on one server"),
+            FailureMode::ClockMajority => tr!("clock jumps on most servers"),
+            FailureMode::ClockClient => tr!("clock jumps on the client"),
+            FailureMode::CrashServer => tr!("one server is down"),
+            FailureMode::CrashMajority => tr!("most servers are down"),
+            FailureMode::Evict => tr!("key is evicted"),
+            FailureMode::CommandDelete => tr!("operator deletes the key"),
+            FailureMode::Reentry => tr!("holder locks again (reentry)"),
+            FailureMode::Duplicate => tr!("request is delivered twice"),
+            FailureMode::LongWorkAnd(fault) => tr!("long work, {fault}", fault = fault.title()),
+        }
+    }
+
+    /// Returns a one-sentence description.
+    pub fn description(self) -> Text {
+        match self {
+            FailureMode::CrashHolding => {
+                tr!("The holder crashes at any point in its critical section.")
+            }
+            FailureMode::CrashMidCall => {
+                tr!("A client crashes between any two commands of an acquisition or a release.")
+            }
+            FailureMode::LongWork => {
+                tr!("The work takes longer than the lease. No fault is injected.")
+            }
+            FailureMode::Pause => {
+                tr!("A client is paused at any point, as by garbage collection, for less or more time than the lease.")
+            }
+            FailureMode::PauseAfterCheck => {
+                tr!("A client confirms that it still holds the lock, and is paused before it writes.")
+            }
+            FailureMode::PauseWork => tr!("The holder's task never finishes, but its process and timers keep running."),
+            FailureMode::DelayRequest => {
+                tr!("A write, a read or a lock command is delayed until its sender no longer holds the lock.")
+            }
+            FailureMode::DelayRelease => {
+                tr!("A release is delayed until another client holds the lock, while a third client is waiting.")
+            }
+            FailureMode::DropReply => {
+                tr!("A server executes a request, but the reply is lost, so the client does not know the outcome.")
+            }
+            FailureMode::Partition => {
+                tr!("A client is partitioned from the lock servers, but can still reach a separate resource.")
+            }
+            FailureMode::PartitionSilent => {
+                tr!("All packets between a client and the lock servers are dropped, so its requests hang.")
+            }
+            FailureMode::Reset => tr!("A client's connections are reset, which fails the requests in flight."),
+            FailureMode::Failover => {
+                tr!("The master crashes before replicating its latest writes, and a replica is promoted.")
+            }
+            FailureMode::CrashDataLoss => {
+                tr!("One or all servers restart and lose their data.")
+            }
+            FailureMode::ClockServer => {
+                tr!("The wall clock of one server jumps forward or backward.")
+            }
+            FailureMode::ClockMajority => {
+                tr!("The wall clocks of a majority of the servers jump at the same time.")
+            }
+            FailureMode::ClockClient => {
+                tr!("A client's wall clock jumps forward or backward.")
+            }
+            FailureMode::CrashServer => tr!(
+                "One server is down, temporarily or permanently. This blocks a single-server lock, but not a quorum."
+            ),
+            FailureMode::CrashMajority => tr!("More than half of the servers are down, temporarily or permanently."),
+            FailureMode::Evict => {
+                tr!("A server runs out of memory and evicts a key.")
+            }
+            FailureMode::CommandDelete => tr!("An operator deletes the key of a lock that appears to be stuck."),
+            FailureMode::Reentry => tr!("The holder acquires the same lock again, as in a nested function call."),
+            FailureMode::Duplicate => {
+                tr!("A request arrives twice, as with a double click or a redelivery from a queue.")
+            }
+            FailureMode::LongWorkAnd(fault) => {
+                tr!("Like {fault}, during work that takes longer than the lease.", fault = fault.name())
+            }
+        }
+    }
+}
+
+impl Protection {
+    /// Returns a noun phrase for the protection, such as "a version check".
+    pub fn title(self) -> Text {
+        match self {
+            Protection::Nothing => tr!("no check at the resource"),
+            Protection::Fencing => tr!("a fencing token check"),
+            Protection::Version => tr!("a version check"),
+            Protection::UniqueKey => tr!("a unique key"),
+            Protection::Transaction => tr!("writes in the lock's transaction"),
+            Protection::Atomic => tr!("an atomic conditional update"),
+            Protection::Script => tr!("an atomic Redis script"),
+        }
+    }
+}
+
+impl Mechanism<'_> {
+    /// Describes the lock and its protection.
+    pub fn title(&self) -> Text {
+        let (lock, protection) = (&*self.lock.name, self.protection.title());
+        match (self.lock.guarantees.exclusion, self.protection) {
+            (false, Protection::Nothing) => tr!("no lock"),
+            (false, _) => tr!("no lock, with {protection}", protection),
+            (true, Protection::Nothing) if !self.has_variants() => Text::same(lock),
+            (true, _) => tr!("{lock} with {protection}", lock, protection),
+        }
+    }
+}
+
+impl CellVerdict {
+    /// Returns the word to show in a table cell.
+    pub fn title(&self) -> Text {
+        match self {
+            CellVerdict::Safe => tr!("ok"),
+            CellVerdict::Corrupted => tr!("unsafe"),
+            CellVerdict::Stuck => tr!("stuck"),
+            CellVerdict::Unavailable => tr!("outage"),
+            CellVerdict::NotTested { .. } => tr!("not tested"),
+            CellVerdict::NotApplicable { .. } => tr!("n/a"),
+            CellVerdict::Unknown => tr!("unknown"),
+        }
+    }
+
+    /// Returns the reason that the cell is not applicable or not tested.
+    pub fn reason(&self) -> Option<Text> {
+        match self {
+            CellVerdict::NotApplicable { reason } => Some(reason.message()),
+            CellVerdict::NotTested { reason } => Some(reason.message()),
+            _ => None,
+        }
+    }
+}
+
+impl Inapplicable {
+    /// Returns the reason as a clause.
+    pub fn message(&self) -> Text {
+        match self {
+            Inapplicable::NoServer => tr!("no lock server is used"),
+            Inapplicable::NoLock => tr!("no lock is used"),
+            Inapplicable::NoReplicas => {
+                tr!("the nodes are independent and have no replicas")
+            }
+            Inapplicable::Durable => {
+                tr!("the service persists writes before it replies, and is modelled as never losing data")
+            }
+            Inapplicable::NoRedisKeys => tr!("no keys are stored in Redis"),
+            Inapplicable::SingleServer => {
+                tr!("there is only one server (see crash-server)")
+            }
+            Inapplicable::NoOwnershipCheck => tr!("the lock has no ownership check"),
+            Inapplicable::NoInjectionPoint => {
+                tr!("the run has no event at which to inject this fault")
+            }
+            Inapplicable::ShortWork => tr!("the work fits in the lease"),
+        }
+    }
+}
+
+impl Untested {
+    fn message(&self) -> Text {
+        match self {
+            Untested::NotReached => tr!("in no run did the fault take effect while clients competed"),
+            Untested::LongerLease(lease) => tr!("the lease lasts {lease}, which is longer than the TTL", lease),
+            Untested::Incompatible(reason) => reason.clone(),
+        }
+    }
+}
+
+impl CellResult {
+    /// Returns the verdict with its run counts, such as "data corrupted in 3 of 60 runs".
+    pub fn summary(&self) -> Text {
+        let runs = self.runs;
+        match &self.verdict {
+            CellVerdict::Safe if runs == 1 => tr!("ok in 1 run"),
+            CellVerdict::Safe => tr!("ok in all {runs} runs", runs),
+            CellVerdict::Corrupted if self.without_fault => tr!("data corrupted even without the fault"),
+            CellVerdict::Corrupted => {
+                tr!("data corrupted in {share}", share = self.share(self.corrupted))
+            }
+            CellVerdict::Stuck => {
+                tr!("stuck until someone deletes the key in {share}; the data is safe", share = self.share(self.stuck))
+            }
+            CellVerdict::Unavailable => {
+                tr!("unavailable during the fault in {share}; the data is safe", share = self.share(self.unavailable))
+            }
+            CellVerdict::NotTested { reason } => tr!("not tested: {cause}", cause = reason.message()),
+            CellVerdict::NotApplicable { reason } => {
+                tr!("not applicable: {cause}", cause = reason.message())
+            }
+            CellVerdict::Unknown => match &self.undecided {
+                Some(cause) => tr!("unknown: {cause}", cause),
+                None => tr!("skipped"),
+            },
+        }
+    }
+
+    /// Returns the lines of the cell's detail view. Empty if the cell has no runs.
+    pub fn details(&self, failure_mode: FailureMode) -> Vec<Text> {
+        if self.runs == 0 {
+            return Vec::new();
+        }
+        let mut lines = vec![tr!("Tested: {coverage}", coverage = self.coverage)];
+        lines.extend(self.threshold.map(|threshold| threshold.describe(failure_mode)));
+        if self.overlapped > 0 {
+            lines.push(tr!(
+                "Overlap: two clients were in the critical section together in {share}",
+                share = self.share(self.overlapped)
+            ));
+        }
+        lines.push(tr!(
+            "Progress: the healthy client's work was completed in {share} (longest wait: {wait})",
+            share = self.share(self.completed),
+            wait = self.longest_wait
+        ));
+        let Some(witness) = &self.witness else { return lines };
+        if let Some(faults) = &witness.faults {
+            lines.push(tr!("Example: fault = {faults}", faults));
+        }
+        if !witness.violated.is_empty() {
+            let violations = Text::join_clauses(witness.violated.iter().map(|property| property.violation()));
+            lines.push(tr!("Violations in the example: {violations}", violations));
+        }
+        lines
+    }
+
+    /// Formats `count` as a share of the cell's runs.
+    fn share(&self, count: u32) -> Text {
+        match self.runs {
+            1 if count == 1 => tr!("the only run"),
+            1 => tr!("no run"),
+            runs => tr!("{count} of {runs} runs", count, runs),
+        }
+    }
+}
+
+impl Threshold {
+    /// Describes the threshold in terms of the quantity that `failure_mode` varies.
+    pub fn describe(&self, failure_mode: FailureMode) -> Text {
+        let quantity = match failure_mode {
+            FailureMode::LongWork => tr!("work"),
+            FailureMode::DelayRequest | FailureMode::DelayRelease => tr!("delays"),
+            FailureMode::ClockServer | FailureMode::ClockMajority | FailureMode::ClockClient => {
+                tr!("clock jumps")
+            }
+            _ => tr!("pauses"),
+        };
+        tr!(
+            "Threshold: safe for {quantity} of up to {safe}; data is corrupted at {corrupting}",
+            quantity,
+            safe = self.safe,
+            corrupting = self.corrupting
+        )
+    }
+}
+
+/// Explains why a run gave no verdict on `property`.
+pub(super) fn undecided(property: Property, header: &Header, end: Option<EndReason>) -> Text {
+    if let Some(reason) = header.untracked().filter(|_| property.is_untracked(header)) {
+        return reason.clone();
+    }
+    match end {
+        Some(EndReason::EventLimit) => {
+            tr!("a run was cut off after {steps} steps", steps = Baseline::MAX_STEPS)
+        }
+        _ => tr!("{name} could not be checked", name = property.name()),
+    }
+}
+
+/// Describes the workload and the faults that were tried.
+pub(super) fn coverage(setup: &Setup, skips_fault: bool) -> Text {
+    let (variants, work, ttl) = (setup.variants(), setup.work(), setup.timing.ttl());
+    let staggers = Vec::from_iter(BTreeSet::from_iter(variants.iter().map(|variant| variant.stagger)));
+    let workload = match setup.cell.failure_mode {
+        FailureMode::Duplicate => tr!("A works alone for {work}", work),
+        _ => tr!("A works for {work} (B starts {staggers} after A)", work, staggers),
+    };
+    let faults = if skips_fault { tr!("no fault") } else { faults(setup) };
+    let variant_timeouts = variants.iter().filter_map(|variant| variant.timeout);
+    let timeouts: Vec<_> = [REQUEST_TIMEOUT.of(ttl)].into_iter().chain(variant_timeouts).collect();
+    tr!("{faults}; TTL {ttl}; request timeout {timeouts}; {workload}", faults, ttl, timeouts, workload)
+}
+
+fn faults(setup: &Setup) -> Text {
+    let spans = setup.fault_durations().to_vec();
+    let variants = match setup.cell.failure_mode.base() {
+        FailureMode::LongWork | FailureMode::LongWorkAnd(_) => return tr!("no fault"),
+        FailureMode::Reentry => return tr!("a nested acquisition by the holder"),
+        FailureMode::CrashHolding | FailureMode::CrashMidCall => {
+            tr!("with and without a restart")
+        }
+        FailureMode::PauseWork => tr!("a task that never resumes"),
+        FailureMode::DelayRequest | FailureMode::DelayRelease => {
+            tr!("durations of {spans}", spans = [spans, vec![setup.lasting_delay()]].concat())
+        }
+        FailureMode::Pause | FailureMode::PauseAfterCheck | FailureMode::Partition | FailureMode::PartitionSilent => {
+            tr!("for {spans}, and permanently", spans)
+        }
+        FailureMode::Reset => tr!("one reset of all connections"),
+        FailureMode::DropReply => tr!("one lost reply"),
+        FailureMode::Duplicate => tr!("one duplicated request"),
+        FailureMode::Failover | FailureMode::CrashServer if setup.uses_consensus() => {
+            tr!("a leader election of {time} that keeps the data", time = setup.election())
+        }
+        FailureMode::Failover => tr!("failover to a fast and to a slow replica within {time}", time = setup.downtime()),
+        FailureMode::CrashDataLoss => {
+            tr!("each server, and all together, for {time}", time = setup.downtime())
+        }
+        FailureMode::ClockServer | FailureMode::ClockMajority | FailureMode::ClockClient => {
+            tr!("{jump} forward and backward", jump = setup.clock_jump())
+        }
+        FailureMode::CrashServer => {
+            tr!("each server, for {outage}, and permanently", outage = setup.outage_durations().to_vec())
+        }
+        FailureMode::CrashMajority => {
+            tr!("for {outage}, and permanently", outage = setup.outage_durations().to_vec())
+        }
+        FailureMode::Evict | FailureMode::CommandDelete => tr!("each key"),
+    };
+    let faults = tr!("{variants}, injected at each applicable event of client A", variants);
+    if setup.work() > setup.timing.ttl() + setup.timing.ttl() {
+        return tr!("{faults} within one TTL of the start or the end of its work", faults);
+    }
+    faults
+}
+
+pub(super) fn never_acquired() -> Text {
+    tr!("no client acquires this lock, even without faults")
+}
+
+pub(super) fn unknown_protection(name: &str) -> UnknownMechanism {
+    UnknownMechanism {
+        message: tr!("unknown resource protection \"{name}\"", name),
+        hint: Some(suggest_or_list(name, &Protection::ALL.map(|(name, _)| name))),
+    }
+}
+
+pub(super) fn no_fencing_tokens(lock: &str) -> UnknownMechanism {
+    UnknownMechanism {
+        message: tr!("{lock} does not issue fencing tokens", lock),
+        hint: Some(tr!("try {lock}+version", lock)),
+    }
+}
+
+pub(super) fn not_a_transaction(lock: &str) -> UnknownMechanism {
+    UnknownMechanism { message: tr!("{lock} is not a transaction-scoped lock", lock), hint: None }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_single_run_is_not_counted_in_the_plural() {
+        let result = CellResult { verdict: CellVerdict::Corrupted, runs: 1, corrupted: 1, ..CellResult::default() };
+        assert_eq!(result.summary().english(), "data corrupted in the only run");
+        assert_eq!(CellResult { runs: 3, ..result }.summary().english(), "data corrupted in 1 of 3 runs");
+    }
+}

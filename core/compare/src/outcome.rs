@@ -1,0 +1,191 @@
+//! Classifies a single run by its effect on the data and on the healthy client.
+
+use locklab_checker::{Checker, Property, Situation, Verdict, Violation};
+use locklab_history::time::{Span, Time};
+use locklab_history::wire::ClientId;
+use locklab_history::{ClientEvent, Effect, Event, EventKind, Guard, Header, History, LockEvent, Operation, Outcome};
+use locklab_i18n::Text;
+
+use super::setup::Setup;
+use super::{FailureMode, Workload, messages};
+
+/// Client A, the target of client faults.
+pub(super) const FAULTY_CLIENT: ClientId = ClientId(0);
+/// Client B, which should be able to finish regardless.
+pub(super) const HEALTHY_CLIENT: ClientId = ClientId(1);
+
+const LIVENESS_PROPERTIES: [Property; 3] = [Property::NoDeadlock, Property::Progress, Property::Available];
+
+/// Derives a [`RunOutcome`] from a run's events.
+#[derive(Clone, Debug)]
+struct Classifier {
+    workload: Workload,
+    data_properties: &'static [Property],
+    checker: Checker,
+    updated: Updated,
+    /// The start of the healthy client's current wait for the lock.
+    waiting_since: Option<Time>,
+    longest_wait: Span,
+    liveness_timeout: Span,
+    ineffective_faults: usize,
+}
+
+/// The clients from which the resource has accepted an update.
+#[derive(Clone, Copy, Debug, Default)]
+struct Updated {
+    by_faulty: bool,
+    by_healthy: bool,
+}
+
+/// The classification of one run.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct RunOutcome {
+    pub severity: Severity,
+    /// Whether two requests competed for the lock or the resource.
+    pub contended: bool,
+    /// Whether mutual exclusion was violated.
+    pub overlapped: bool,
+    /// Whether the healthy client's work was completed.
+    pub completed: bool,
+    /// The healthy client's longest wait for the lock.
+    pub longest_wait: Span,
+    pub violated: Vec<Property>,
+    pub ineffective_faults: usize,
+    /// The reason that the safety of the data is unknown, if it is.
+    pub undecided: Option<Text>,
+}
+
+/// The severity of a run, from best to worst.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Severity {
+    /// The data is safe and the healthy client finished.
+    #[default]
+    Safe,
+    /// The data is safe, but the healthy client was blocked during the fault.
+    Unavailable,
+    /// The data is safe, but the lock stayed blocked after the fault.
+    Stuck,
+    /// The data may or may not be safe.
+    Unknown,
+    /// The data was corrupted.
+    Corrupted,
+}
+
+impl RunOutcome {
+    pub fn new(history: &History, setup: &Setup) -> RunOutcome {
+        let mut classifier = Classifier::new(&history.header, setup.workload());
+        history.events.iter().for_each(|event| classifier.observe(event));
+        classifier.finish(&history.header, setup.cell.failure_mode)
+    }
+}
+
+impl Classifier {
+    fn new(header: &Header, workload: Workload) -> Classifier {
+        let data_properties = data_properties(workload, header.resource.guard);
+        let properties = data_properties.iter().chain(&LIVENESS_PROPERTIES).copied().chain([Property::MutualExclusion]);
+        Classifier {
+            workload,
+            data_properties,
+            checker: Checker::new(header, properties),
+            updated: Updated::default(),
+            waiting_since: None,
+            longest_wait: Span::ZERO,
+            liveness_timeout: header.liveness_timeout,
+            ineffective_faults: 0,
+        }
+    }
+
+    fn finish(&self, header: &Header, failure_mode: FailureMode) -> RunOutcome {
+        let violated: Vec<Property> = self.checker.violated().filter(|property| self.is_relevant(*property)).collect();
+        let violates_any = |properties: &[Property]| violated.iter().any(|property| properties.contains(property));
+        let completed = match self.workload {
+            Workload::Update | Workload::Queue => self.updated.by_healthy,
+            // These tasks need to be done only once, by either client.
+            Workload::Once | Workload::Stock => self.updated.by_faulty || self.updated.by_healthy,
+        };
+        // In this failure mode, B never starts, and A's request competes with its own copy.
+        let is_duplicate = failure_mode == FailureMode::Duplicate;
+        let completed = completed || (is_duplicate && self.updated.by_faulty);
+        let unknown = self.data_properties.iter().find(|property| self.checker.verdict(**property) == Verdict::Unknown);
+        let undecided = unknown.map(|property| messages::undecided(*property, header, self.checker.end_reason()));
+        let severity = if violates_any(self.data_properties) {
+            Severity::Corrupted
+        } else if undecided.is_some() {
+            Severity::Unknown
+        } else if self.is_stuck() {
+            Severity::Stuck
+        } else if violates_any(&LIVENESS_PROPERTIES) || !completed {
+            Severity::Unavailable
+        } else {
+            Severity::Safe
+        };
+        RunOutcome {
+            severity,
+            contended: is_duplicate || self.checker.coverage().has_reached(Situation::Contention),
+            overlapped: violated.contains(&Property::MutualExclusion),
+            completed,
+            longest_wait: self.longest_wait,
+            violated,
+            undecided,
+            ineffective_faults: self.ineffective_faults,
+        }
+    }
+
+    /// Returns whether the run ended with the lock still blocked, although no fault was left to block it.
+    fn is_stuck(&self) -> bool {
+        let deadlocks = self.checker.violations(Property::NoDeadlock);
+        let is_blocked = self.waiting_since.is_some() || deadlocks.iter().any(|deadlock| deadlock.until == Time::NEVER);
+        is_blocked && self.checker.active_faults().obstacles().next().is_none()
+    }
+
+    /// Returns whether a violation of `property` counts against the mechanism.
+    fn is_relevant(&self, property: Property) -> bool {
+        let any_violation = |predicate: fn(&Violation) -> bool| self.checker.violations(property).iter().any(predicate);
+        match property {
+            // A job that never ran is an availability problem. Only a duplicate effect corrupts data.
+            Property::ExactlyOnce => any_violation(|violation| !violation.clients.is_empty()),
+            // The faulty client is not expected to make progress, so a stall counts only if the healthy one sat it out.
+            Property::Progress | Property::Available => {
+                self.longest_wait >= self.liveness_timeout
+                    && any_violation(|violation| violation.clients.contains(&HEALTHY_CLIENT))
+            }
+            _ => true,
+        }
+    }
+
+    fn observe(&mut self, event: &Event) {
+        if let Some(since) = self.waiting_since {
+            self.longest_wait = self.longest_wait.max(event.at.since(since));
+        }
+        match &event.kind {
+            EventKind::Effect(effect) => self.on_effect(effect),
+            EventKind::Client { client: HEALTHY_CLIENT, event: client_event } => match client_event {
+                ClientEvent::Lock { event: LockEvent::Acquiring, .. } => {
+                    self.waiting_since.get_or_insert(event.at);
+                }
+                ClientEvent::Entered { .. } | ClientEvent::Finished { .. } => self.waiting_since = None,
+                _ => {}
+            },
+            EventKind::IneffectiveFault { .. } => self.ineffective_faults += 1,
+            _ => {}
+        }
+        self.checker.step(event);
+    }
+
+    fn on_effect(&mut self, effect: &Effect) {
+        let is_update = effect.operation != Operation::Read && matches!(effect.outcome, Outcome::Accepted(_));
+        self.updated.by_faulty |= is_update && effect.client == FAULTY_CLIENT;
+        self.updated.by_healthy |= is_update && effect.client == HEALTHY_CLIENT;
+    }
+}
+
+/// Returns the properties that define data safety for a workload.
+fn data_properties(workload: Workload, guard: Guard) -> &'static [Property] {
+    match (workload, guard) {
+        // A stale write based on the latest version is harmless: the next writer is rejected and retries.
+        (Workload::Update | Workload::Queue, Guard::Version) => &[Property::NoLostUpdate],
+        (Workload::Update | Workload::Queue, _) => &[Property::NoStaleWrite, Property::NoLostUpdate],
+        (Workload::Once, _) => &[Property::ExactlyOnce],
+        (Workload::Stock, _) => &[Property::NoOversell],
+    }
+}

@@ -1,0 +1,146 @@
+//! The result of evaluating a cell.
+
+use locklab_checker::Property;
+use locklab_history::time::Span;
+use locklab_i18n::Text;
+use serde::{Deserialize, Serialize};
+
+use super::Threshold;
+
+/// The verdict of a cell, which is that of its worst run.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "verdict", rename_all = "kebab-case")]
+pub enum CellVerdict {
+    /// In every run, the data was safe and the healthy client (the one without a fault) made progress.
+    Safe,
+    /// A run corrupted the data: a stale write, a lost update, overselling or a duplicate effect.
+    Corrupted,
+    /// The data was always safe, but in some run the lock stayed blocked after the fault had ended.
+    Stuck,
+    /// The data was always safe, but in some run the healthy client was blocked for as long as the fault lasted.
+    Unavailable,
+    /// The failure mode does not apply to the mechanism.
+    NotApplicable {
+        /// The reason.
+        reason: Inapplicable,
+    },
+    /// The failure mode applies, but no run exercised it.
+    NotTested {
+        /// The reason.
+        reason: Untested,
+    },
+    /// A run was [undecided](CellResult::undecided), or the comparison was stopped before this cell.
+    #[default]
+    Unknown,
+}
+
+impl CellVerdict {
+    /// Returns the identifier used in JSON and CSV.
+    pub fn name(&self) -> &'static str {
+        match self {
+            CellVerdict::Safe => "safe",
+            CellVerdict::Corrupted => "corrupted",
+            CellVerdict::Stuck => "stuck",
+            CellVerdict::Unavailable => "unavailable",
+            CellVerdict::NotApplicable { .. } => "not-applicable",
+            CellVerdict::NotTested { .. } => "not-tested",
+            CellVerdict::Unknown => "unknown",
+        }
+    }
+
+    /// Returns whether the mechanism was shown not to tolerate the failure mode.
+    pub fn is_failure(&self) -> bool {
+        self.rank() > CellVerdict::Safe.rank()
+    }
+
+    /// Ranks the verdict from 0 (safe) to 3 (corrupted). Returns `None` if it says nothing about the mechanism.
+    pub(super) fn rank(&self) -> Option<usize> {
+        let order = [CellVerdict::Safe, CellVerdict::Unavailable, CellVerdict::Stuck, CellVerdict::Corrupted];
+        order.iter().position(|verdict| verdict == self)
+    }
+}
+
+/// The reason that a failure mode does not apply to a mechanism.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Inapplicable {
+    /// The mechanism contacts no lock server.
+    NoServer,
+    /// The mechanism is lock-free.
+    NoLock,
+    /// The nodes are independent, so there is no failover.
+    NoReplicas,
+    /// The service is modelled as never losing acknowledged writes.
+    Durable,
+    /// The mechanism stores no keys in Redis.
+    NoRedisKeys,
+    /// There is only one server, so there is no majority to lose.
+    SingleServer,
+    /// The lock has no ownership check.
+    NoOwnershipCheck,
+    /// The baseline run has no event at which to inject the fault.
+    NoInjectionPoint,
+    /// The work is known to fit in the lease.
+    ShortWork,
+}
+
+/// The reason that a failure mode applies to a mechanism, but was not tested.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Untested {
+    /// In no run did the fault take effect while clients competed.
+    NotReached,
+    /// The lock takes a lease of this duration instead of the TTL, so the faults are too short to make it expire.
+    LongerLease(Span),
+    /// The lock cannot run the workload at all.
+    Incompatible(Text),
+}
+
+/// The verdict and statistics of a cell.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CellResult {
+    /// The verdict.
+    #[serde(flatten)]
+    pub verdict: CellVerdict,
+    /// The number of runs. Harmless ones count only if the fault took effect and clients competed.
+    pub runs: u32,
+    /// The number of runs that corrupted data.
+    pub corrupted: u32,
+    /// The number of runs in which the data was safe but the lock stayed blocked after the fault.
+    pub stuck: u32,
+    /// The number of runs in which the data was safe but the healthy client was blocked during the fault.
+    pub unavailable: u32,
+    /// The number of runs that violated mutual exclusion.
+    pub overlapped: u32,
+    /// The number of runs in which the healthy client's work was completed.
+    pub completed: u32,
+    /// The healthy client's longest wait for the lock. An unsuccessful wait lasts until the end of the run.
+    #[serde(rename = "longest_wait_micros")]
+    pub longest_wait: Span,
+    /// Whether the workload alone corrupts data, in which case the fault was not injected.
+    pub without_fault: bool,
+    /// The reason that the verdict is unknown although the cell was evaluated.
+    pub undecided: Option<Text>,
+    /// A description of the workloads and fault durations that were tried.
+    pub coverage: Text,
+    /// The fault duration at which corruption begins, if the fault has a duration and short ones are safe.
+    pub threshold: Option<Threshold>,
+    /// The first of the worst runs. If all runs were safe, the first that violated mutual exclusion, if any.
+    #[serde(rename = "worst_run")]
+    pub witness: Option<Witness>,
+}
+
+/// The inputs that reproduce one run of a cell.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Witness {
+    /// The name of a built-in scenario.
+    pub scenario: String,
+    /// The lock's name.
+    pub lock: String,
+    /// The overrides as `--set` keys and values, including the injected faults.
+    pub overrides: Vec<(String, String)>,
+    /// The injected faults in scenario syntax, if there are any.
+    pub faults: Option<String>,
+    /// The properties that the run violates.
+    pub violated: Vec<Property>,
+}

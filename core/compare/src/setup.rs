@@ -1,0 +1,133 @@
+//! The workload of a cell, which follows from its failure mode and the timing.
+//!
+//! Client A starts first and is the target of client faults. Client B competes with it for the lock.
+//!
+//! Every lock gets the same work time and the same start times. Only what belongs to the mechanism differs: its
+//! servers, its default settings and the kind of update that its resource protects.
+
+use std::sync::Arc;
+
+use locklab_history::choices::Choices;
+use locklab_history::time::Span;
+use locklab_locks::ServerRequirement;
+use locklab_simulator::planner::Fraction;
+use locklab_simulator::{NotApplicable, Plan};
+
+use super::baseline::Baseline;
+use super::workload::FIRST_START;
+use super::{Cell, FailureMode, Inapplicable, Timing, Untested, Workload, messages};
+
+/// The longest request timeout that a scenario accepts.
+const MAX_TIMEOUT: Span = Span::from_secs(3_600);
+
+/// The time, in TTLs, by which B starts after A, so that A gets the lock first.
+const STAGGER: Fraction = Fraction::new(1, 30);
+
+/// The time, in TTLs, that a run allows for the fault, the recovery and B's work.
+const TIME_AFTER_WORK: Fraction = Fraction::times(6);
+
+/// What all runs of a cell have in common.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Setup<'a> {
+    pub cell: Cell<'a>,
+    pub timing: Timing,
+    /// Whether a single Redis gets replicas.
+    pub is_replicated: bool,
+}
+
+/// One variation of a workload.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Variant {
+    /// Client A's work time.
+    pub work: Span,
+    /// The time from A's start to B's.
+    pub stagger: Span,
+    /// A request timeout in place of the workload's, which is a sixth of the TTL.
+    pub timeout: Option<Span>,
+}
+
+/// The reason that a cell has no runs to report.
+#[derive(Clone, Debug)]
+pub(super) enum Rejection {
+    Inapplicable(Inapplicable),
+    Untested(Untested),
+    /// A run used a command that is not modelled.
+    Unsupported(NotApplicable),
+}
+
+impl<'a> Setup<'a> {
+    /// Chooses a topology in which the lock can be acquired.
+    ///
+    /// A single Redis first gets replicas only if the failure mode is a failover. If no client then acquires the lock,
+    /// as with a lock that uses WAIT, it is tried again with replicas.
+    pub fn new(cell: Cell<'a>, timing: Timing) -> Result<Setup<'a>, Rejection> {
+        let is_redis = cell.mechanism.lock.requires == ServerRequirement::Redis;
+        for is_replicated in [is_redis && cell.failure_mode.base() == FailureMode::Failover, is_redis] {
+            let setup = Setup { cell, timing, is_replicated };
+            if setup.baseline(setup.variants()[0])?.has_acquisition() {
+                return Ok(setup);
+            }
+        }
+        Err(Rejection::Untested(Untested::Incompatible(messages::never_acquired())))
+    }
+
+    /// Returns client A's work time.
+    pub fn work(&self) -> Span {
+        self.timing.work_under(self.cell.failure_mode)
+    }
+
+    /// Returns whether the lock service is a replicated cluster that is modelled as one server.
+    pub fn uses_consensus(&self) -> bool {
+        use ServerRequirement::{Etcd, Kubernetes, ZooKeeper};
+        matches!(self.cell.mechanism.lock.requires, ZooKeeper | Etcd | Kubernetes)
+    }
+
+    /// Returns the variants that decide the cell, simplest first. There is at least one.
+    pub fn variants(&self) -> Vec<Variant> {
+        let [soon, together, late] = self.contended(self.work());
+        match self.cell.failure_mode.base() {
+            FailureMode::Reentry => vec![soon],
+            // B starts after the time limit, so that only the duplicated message can cause a second effect.
+            FailureMode::Duplicate => vec![Variant { stagger: self.time_limit(soon.work), ..soon }],
+            // The last variant uses the lock's own request timeout. If that is long or absent, the client may wait for
+            // a lost reply until its lease has expired.
+            FailureMode::DropReply => {
+                let defaults = self.cell.mechanism.lock.defaults;
+                let own = defaults.timeout.or(defaults.connection.read_timeout).unwrap_or(MAX_TIMEOUT);
+                vec![soon, together, late, Variant { timeout: Some(own.min(self.past_next_holder())), ..late }]
+            }
+            _ => vec![soon, together, late],
+        }
+    }
+
+    /// Returns three variants in which B starts soon after A, together with A, and at the end of A's work. In the last,
+    /// B's first attempt comes just before A's write, so the result does not depend on how often B polls.
+    pub fn contended(&self, work: Span) -> [Variant; 3] {
+        let soon = STAGGER.of(self.timing.ttl()).min(Span(work.0 / 2));
+        [soon, Span::ZERO, work].map(|stagger| Variant { work, stagger, timeout: None })
+    }
+
+    /// Runs a variant without faults.
+    pub fn baseline(&self, variant: Variant) -> Result<Baseline<'a>, Rejection> {
+        let scenario = self.scenario(variant);
+        let plan = Plan::new(&scenario, self.cell.mechanism.lock)
+            .map_err(|error| Rejection::Untested(Untested::Incompatible(error.reason)))?;
+        let (run, _) =
+            locklab_simulator::simulate_once(Arc::new(plan.clone()), Choices::defaults(), Baseline::MAX_STEPS)
+                .map_err(Rejection::Unsupported)?;
+        Ok(Baseline { setup: *self, variant, scenario, plan, history: run.history })
+    }
+
+    pub fn workload(&self) -> Workload {
+        match self.cell.failure_mode {
+            FailureMode::Duplicate => Workload::Once,
+            FailureMode::DelayRelease => Workload::Queue,
+            _ => self.cell.mechanism.protection.workload(),
+        }
+    }
+
+    /// Returns the time limit of a run, which lets A work twice, in case it restarts.
+    pub fn time_limit(&self, work: Span) -> Span {
+        FIRST_START + work + work + TIME_AFTER_WORK.of(self.timing.ttl())
+    }
+}

@@ -1,0 +1,75 @@
+//! The TTL and work time from which all durations of a comparison are derived.
+
+use std::ops::RangeInclusive;
+
+use locklab_history::time::Span;
+use locklab_i18n::{Text, tr};
+use locklab_simulator::planner::Fraction;
+use serde::{Deserialize, Serialize};
+
+use super::FailureMode;
+
+/// The TTL and the work time of a comparison. By default, the TTL is 3 s and the work time depends on the failure mode.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Timing {
+    ttl: Span,
+    work: Option<Span>,
+}
+
+/// Work, in TTLs, that fits in the lease and includes a renewal.
+pub(super) const SHORT_WORK: Fraction = Fraction::new(1, 2);
+
+/// Work, in TTLs, that needs many renewals.
+pub(super) const LONG_WORK: Fraction = Fraction::times(4);
+
+/// The request timeout of the workloads, in TTLs.
+pub(super) const REQUEST_TIMEOUT: Fraction = Fraction::new(1, 6);
+
+/// The time between two attempts to acquire the lock, in TTLs.
+pub(super) const RETRY_DELAY: Fraction = Fraction::new(1, 15);
+
+/// The TTLs that a comparison accepts. The workloads' 1 ms latency would dominate a shorter one.
+const TTL_RANGE: RangeInclusive<Span> = Span::from_millis(100)..=Span::from_secs(3_600);
+
+impl Timing {
+    /// The TTL of the built-in workloads.
+    pub const DEFAULT_TTL: Span = Span::from_secs(3);
+
+    /// Creates a timing. `work` is the duration of client A's critical section in every run, if it is known.
+    ///
+    /// # Errors
+    /// Fails unless the TTL is a whole number of milliseconds from 100 ms to 1 hour.
+    pub fn new(ttl: Option<Span>, work: Option<Span>) -> Result<Timing, Text> {
+        let ttl = ttl.unwrap_or(Self::DEFAULT_TTL);
+        if !TTL_RANGE.contains(&ttl) || !ttl.0.is_multiple_of(Span::from_millis(1).0) {
+            return Err(tr!("invalid TTL {ttl}: expected whole milliseconds from 100ms to 1h", ttl = ttl.to_string()));
+        }
+        Ok(Timing { ttl, work })
+    }
+
+    /// Returns the TTL.
+    pub fn ttl(self) -> Span {
+        self.ttl
+    }
+
+    /// Returns the work time, if it is known.
+    pub fn work(self) -> Option<Span> {
+        self.work
+    }
+
+    /// Returns client A's work time under a failure mode, which is the same for all locks.
+    pub fn work_under(self, failure_mode: FailureMode) -> Span {
+        self.work.unwrap_or(if failure_mode.has_long_work() { LONG_WORK } else { SHORT_WORK }.of(self.ttl))
+    }
+
+    /// Shortens the work to at most `limit` TTLs.
+    pub(super) fn with_work_limit(self, limit: Fraction) -> Timing {
+        Timing { work: self.work.map(|work| work.min(limit.of(self.ttl))), ..self }
+    }
+}
+
+impl Default for Timing {
+    fn default() -> Timing {
+        Timing { ttl: Timing::DEFAULT_TTL, work: None }
+    }
+}

@@ -1,0 +1,198 @@
+//! The usual remedy for each kind of cause, in the terms of the lock's service and topology.
+
+use locklab_history::{Header, Service};
+use locklab_i18n::{Text, tr};
+
+use super::CauseKind;
+use super::trace::Call;
+
+/// Returns the remedy for a cause that cites `calls`.
+pub fn fix(kind: CauseKind, header: &Header, calls: &[Call]) -> Text {
+    let specific = match header.service() {
+        Service::Redis if header.uses_quorum() => for_quorum(kind).or_else(|| for_redis(kind)),
+        Service::Redis => for_redis(kind),
+        Service::Database => for_database(kind),
+        Service::Coordinator => None,
+    };
+    let is_failure = [CauseKind::AcquireError, CauseKind::IneffectiveRelease, CauseKind::IneffectiveRenewal];
+    let error = calls.last().and_then(|call| call.reply?.error_code()).filter(|_| is_failure.contains(&kind));
+    error.map(for_error).or(specific).unwrap_or_else(|| for_any_service(kind))
+}
+
+impl CauseKind {
+    /// Returns the usual remedy for a lock on one Redis server.
+    pub fn remedy(self) -> Text {
+        for_redis(self).unwrap_or_else(|| for_any_service(self))
+    }
+}
+
+fn for_error(code: &str) -> Text {
+    match code {
+        "NOSCRIPT" => tr!("On NOSCRIPT, send the script again with EVAL: a restart or a failover empties the cache."),
+        "CROSSSLOT" => tr!(
+            "Give all keys of the command the same hash tag. In a lock definition, build related keys from {{key_tag}}."
+        ),
+        "ASK" | "MOVED" => tr!("Use a Cluster client that follows both MOVED and ASK redirections."),
+        _ => tr!("Fix or handle the error {code} that the server returns.", code),
+    }
+}
+
+fn for_quorum(kind: CauseKind) -> Option<Text> {
+    Some(match kind {
+        CauseKind::NoRollback => tr!("Release the lock on every node whenever an acquire fails or is cancelled."),
+        CauseKind::Restart => tr!("Persist every write, or keep a restarted node out of service for one TTL."),
+        _ => return None,
+    })
+}
+
+fn for_redis(kind: CauseKind) -> Option<Text> {
+    Some(match kind {
+        CauseKind::Overwrite => {
+            tr!("Grant the lock only if it is free, and test that in the same atomic step, as SET with NX does.")
+        }
+        CauseKind::NoExpiry => tr!(
+            "Give the lock a TTL in the command that creates it, as SET with NX and PX does, and keep one on every later write."
+        ),
+        CauseKind::SeparateExpiry => {
+            tr!("Create the lock and set its TTL in one atomic command, such as SET with NX and PX.")
+        }
+        CauseKind::WrongTtl => tr!(
+            "Set the requested TTL in every command, without adding to what is left: seconds for EX and EXPIRE, milliseconds for PX and PEXPIRE."
+        ),
+        CauseKind::NoOwnerCheck => tr!(
+            "Store a unique token in the lock, and delete or extend the lock only if it still has that token, in one script."
+        ),
+        CauseKind::CheckThenAct => tr!("Do the check and the change in one atomic step, such as a Lua script."),
+        CauseKind::Failover => tr!(
+            "Asynchronous replication can lose any write, and WAIT or min-replicas-to-write only narrows the window. Keep the lock and its fencing counter in a consensus store, or check versions at the resource."
+        ),
+        _ => return None,
+    })
+}
+
+fn for_database(kind: CauseKind) -> Option<Text> {
+    Some(match kind {
+        CauseKind::NoExpiry => tr!("Store an expiry in the row, or use a lock that ends with the session."),
+        CauseKind::NoOwnerCheck | CauseKind::CheckThenAct | CauseKind::Overwrite => {
+            tr!("Test the owner and the expiry in the WHERE clause of the statement that changes the row.")
+        }
+        CauseKind::CutOff => {
+            tr!("Write through the connection that holds the lock, so that the write fails if the lock is lost.")
+        }
+        _ => return None,
+    })
+}
+
+fn for_any_service(kind: CauseKind) -> Text {
+    match kind {
+        CauseKind::Overwrite | CauseKind::CheckThenAct | CauseKind::NoOwnerCheck => {
+            tr!("Make the change conditional on the state that the client has checked, in one request.")
+        }
+        CauseKind::NoExpiry | CauseKind::SeparateExpiry | CauseKind::WrongTtl => {
+            tr!("Create the lock and its expiry in one request, with the TTL in the unit that the service expects.")
+        }
+        CauseKind::FalseSuccess => {
+            tr!("Check every reply, and report success only if the lock service has stored a lease for this client.")
+        }
+        CauseKind::SharedToken => {
+            tr!("Generate a random token for each acquisition, and do not share it between threads.")
+        }
+        CauseKind::ClientClock => {
+            tr!("Let one clock decide: use the server's TTL or the server's time, not a timestamp from a client.")
+        }
+        CauseKind::TokenOrder => {
+            tr!("Take the token from a counter that never expires, in the same atomic step as the grant.")
+        }
+        CauseKind::IneffectiveRenewal => {
+            tr!("Renew about every third of the TTL, with the key and token of the acquire, and check the reply.")
+        }
+        CauseKind::RenewalNotRetried => tr!(
+            "Renew every third of the TTL, retry a failed renewal while the lease lasts, and tell the application to stop if none succeeds."
+        ),
+        CauseKind::Resurrection => tr!("Extend only a lease that still exists; otherwise report the lock as lost."),
+        CauseKind::SelfRemoval => tr!(
+            "Use a new token for each acquisition and count nested holds, so that only the final release removes the lock. An expiry of zero or in the past also removes it."
+        ),
+        CauseKind::FalseLoss => tr!(
+            "Check how the client reads the renewal's reply, and that it counts the lease from the attempt that succeeded."
+        ),
+        CauseKind::IneffectiveRelease => {
+            tr!("Release with the same key, owner and session as the acquire, and handle a release that fails.")
+        }
+        CauseKind::OwnKey => tr!(
+            "Check how the acquire reads its replies. After an attempt with an unknown result, treat the caller's own token as acquired, or release it before trying again."
+        ),
+        CauseKind::NoRollback => {
+            tr!("Undo what an acquire has stored whenever it fails, times out or is cancelled, with an owner check.")
+        }
+        CauseKind::RenewedAfterRelease => {
+            tr!(
+                "Stop the renewal when the client gives up the lock, even if the release fails or a renewal is in flight."
+            )
+        }
+        CauseKind::FailedNode => tr!(
+            "Count a connection error as one missing vote and go on to the other nodes, without waiting to reconnect."
+        ),
+        CauseKind::SilentNode => {
+            tr!("Give each node a timeout far below the TTL, and check that the Redis client applies it to reads.")
+        }
+        CauseKind::AcquireError => {
+            tr!("Handle every reply that the server can send, and block for less than the client's socket timeout.")
+        }
+        CauseKind::MissedWakeup => tr!(
+            "Wait for only a small part of the TTL and then try again: an expiry sends no signal, and a signal can be missed."
+        ),
+        CauseKind::Stalled => {
+            tr!("Retry after a short, random delay, and clear what failed attempts and dead waiters leave behind.")
+        }
+        CauseKind::NoValidityCheck => {
+            tr!("Measure how long the acquire took, and treat it as failed if that has used up the TTL.")
+        }
+        CauseKind::UnreportedLoss => {
+            tr!("Check the reply, and tell the application that the lock is lost so that it stops.")
+        }
+        CauseKind::NoTimeout => tr!("Set a request timeout well below the TTL, and retry."),
+        CauseKind::Pause => tr!("No lease survives an unbounded pause; a longer TTL only makes this rarer."),
+        CauseKind::Delay => {
+            tr!(
+                "Subtract the acquire latency from the lease, and give up if too little is left; a request can still arrive late."
+            )
+        }
+        CauseKind::CutOff => {
+            tr!("Stop the work as soon as the lock can no longer be confirmed, before the lease ends.")
+        }
+        CauseKind::Failover | CauseKind::Restart => {
+            tr!(
+                "Persist every write, or keep a restarted server out of service until the earlier holders have finished."
+            )
+        }
+        CauseKind::ServerClock => tr!("Keep server clocks synchronized, and slew them instead of stepping them."),
+        CauseKind::Eviction => tr!("Keep locks on a server with maxmemory-policy noeviction."),
+        CauseKind::Abandoned => {
+            tr!("Use a shorter TTL with renewal, and let other clients retry for longer than one TTL.")
+        }
+        CauseKind::Outage => tr!("Add failover or more nodes, and retry for longer than an outage lasts."),
+        CauseKind::Overtaking => {
+            tr!("Do not rely on the order: a queue can order only the requests that reach it in time.")
+        }
+        CauseKind::LongWork => {
+            tr!("Renew the lease for as long as the work runs, or use a TTL above the longest work time.")
+        }
+        CauseKind::NoUnlock => {
+            tr!(
+                "Unlock in a finally block, once for each acquire. Give the work a timeout, or limit the number of renewals."
+            )
+        }
+        CauseKind::Unprotected => {
+            tr!("Hold one exclusive lock from the read to the write, or use an atomic update or a version check.")
+        }
+        CauseKind::CircularWait => tr!("Acquire locks in the same order everywhere, and limit the wait."),
+        CauseKind::GaveUp => tr!("Retry the job until it is recorded as done."),
+        CauseKind::Operator => {
+            tr!("Stop the holder before changing its lock by hand, and store nothing else in the lock's key.")
+        }
+        CauseKind::Unexplained => {
+            tr!("Read the timeline up to this point.")
+        }
+    }
+}

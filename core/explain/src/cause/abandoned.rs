@@ -1,0 +1,101 @@
+//! Explains a lease that stayed in place after its holder had stopped using it.
+
+use locklab_history::{ClientEvent, EventKind, FaultEvent, Lease, LeaveReason, LockEvent, NEVER};
+use locklab_i18n::{Text, tr};
+
+use super::analysis::Analysis;
+use crate::finding::Finding;
+use crate::trace::Trace;
+use crate::{CauseKind, Rule};
+
+/// How a holder stopped using a lease without ending it.
+struct Departure {
+    /// The cause, if no rule was broken.
+    kind: CauseKind,
+    /// A clause such as "A crashed at 2s".
+    clause: Text,
+}
+
+impl<'a> Analysis<'_, 'a> {
+    /// Explains why a lease outlived its use.
+    pub fn abandoned(&self, lease: &Lease) -> Finding<'a> {
+        let trace = self.trace;
+        let departure = departure(trace, lease);
+        self.on_last_term(lease)
+            .filter(|breach| has_prolonged(trace, breach, lease, &departure))
+            .or_else(|| self.on_lease(lease, &[Rule::NoLeftovers]))
+            .or_else(|| self.unheard_grant(lease))
+            .unwrap_or_else(|| describe(trace, lease, &departure))
+    }
+
+    /// Returns the breach in which the holder kept waiting for the reply that granted `lease`.
+    fn unheard_grant(&self, lease: &Lease) -> Option<Finding<'a>> {
+        let creator = self.trace.creator(lease)?;
+        self.first(|breach| {
+            breach.kind == CauseKind::NoTimeout && breach.calls.iter().any(|call| call.sent == creator.sent)
+        })
+    }
+}
+
+/// Returns whether `breach`, which is about an expiry of `lease`, is why that lease stayed in place.
+fn has_prolonged(trace: &Trace, breach: &Finding, lease: &Lease, departure: &Departure) -> bool {
+    // If the application never unlocked, the missing TTL is the lesser mistake.
+    if departure.kind == CauseKind::NoUnlock && breach.kind == CauseKind::NoExpiry {
+        return false;
+    }
+    let term = lease.last_term();
+    match breach.rule {
+        Some(Rule::OwnerOnly) => true,
+        Some(Rule::BoundedLease) => {
+            term.expires_at.is_none() || trace.length(term) > trace.requested_ttl(lease.holder, term.position)
+        }
+        _ => false,
+    }
+}
+
+/// Describes a lease that was left behind although no rule was broken.
+fn describe<'a>(trace: &Trace<'a>, lease: &Lease, departure: &Departure) -> Finding<'a> {
+    let term = lease.last_term();
+    let ending = &departure.clause;
+    // The last expiry says little if a watchdog kept moving it.
+    let was_kept_alive = departure.kind == CauseKind::NoUnlock && lease.terms.len() > 1;
+    let claim = match term.expires_at {
+        Some(at) if !was_kept_alive => {
+            tr!("{ending}, and its lease, valid until {at}, kept other attempts out.", ending, at)
+        }
+        _ => tr!("{ending}, and its lease stayed in place.", ending),
+    };
+    departure.kind.at(term.position, claim).citing(trace.origin(term.position))
+}
+
+/// Finds the first event by which the holder stopped using `lease`.
+fn departure(trace: &Trace, lease: &Lease) -> Departure {
+    let name = trace.name(lease.holder);
+    // A failover can bring back a lease that its holder has already released.
+    let earlier_hold = trace.hold_at(lease.holder, Some(lease.lock), lease.start).filter(|hold| {
+        trace.lock_events(lease.holder, hold.entered..lease.start).all(|(_, event)| *event != LockEvent::Acquiring)
+    });
+    let start = earlier_hold.map_or(lease.start, |hold| hold.entered);
+    for (position, kind) in trace.events(start..lease.end) {
+        let at = trace.time(position);
+        match *kind {
+            EventKind::Fault(FaultEvent::Crashed { client }) if client == lease.holder => {
+                let is_endless = lease.end == NEVER && lease.last_term().expires_at.is_none();
+                let kind = if is_endless { CauseKind::NoExpiry } else { CauseKind::Abandoned };
+                return Departure { kind, clause: tr!("{name} crashed at {at}", name, at) };
+            }
+            EventKind::Client { client, event: ClientEvent::Left { lock, reason, .. } }
+                if client == lease.holder && lock == lease.lock && reason != LeaveReason::Crashed =>
+            {
+                if reason == LeaveReason::Aborted {
+                    let clause = tr!("{name} ended its work at {at} without unlocking", name, at);
+                    return Departure { kind: CauseKind::NoUnlock, clause };
+                }
+                let clause = tr!("{name}'s release at {at} did not free the lock", name, at);
+                return Departure { kind: CauseKind::Abandoned, clause };
+            }
+            _ => {}
+        }
+    }
+    Departure { kind: CauseKind::Abandoned, clause: tr!("{name} never released the lock", name) }
+}

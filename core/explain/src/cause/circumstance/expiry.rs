@@ -1,0 +1,135 @@
+//! Why a lease expired while its holder still relied on it.
+
+use locklab_history::time::{Span, Time};
+use locklab_history::{FaultEvent, Lease, LockEvent, Machine, NEVER, Phase, Term};
+use locklab_i18n::tr;
+
+use super::loss::{data_loss, operator};
+use super::overrun::used_up;
+use crate::finding::Finding;
+use crate::trace::{Fault, Hold, Trace};
+use crate::{CauseKind, names};
+
+/// A real program that is cut off for longer than this percentage of the TTL is assumed to have missed a renewal.
+const ISOLATION_PERCENT: u64 = 50;
+
+/// Explains the expiry of a lease that its holder still relied on.
+pub fn expired<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> {
+    let mut holds = trace.holds.iter().filter(|hold| hold.client == lease.holder && hold.lock == lease.lock);
+    let hold = holds.find(|hold| hold.requested < lease.end && hold.left >= lease.end);
+    let section = hold.map_or(NEVER..NEVER, |hold| hold.entered..hold.left);
+    let own = lease.terms.iter().rfind(|term| term.by == Some(lease.holder))?;
+    let finding = server_clock(trace, lease, own)
+        .or_else(|| cut_short(trace, lease, own))
+        .or_else(|| cut_off(trace, lease, own.position))
+        .unwrap_or_else(|| used_up(trace, lease, own.position, section));
+    if !finding.calls.is_empty() {
+        return Some(finding);
+    }
+    let set_by = trace.origin(own.position).filter(|call| call.client == lease.holder);
+    Some(finding.citing(set_by))
+}
+
+/// Explains, without knowing the leases, a critical section that was older than the TTL when another began at `end`.
+pub fn outlasted_ttl<'a>(trace: &Trace<'a>, hold: &Hold, end: usize) -> Option<Finding<'a>> {
+    let ttl = trace.header.ttl?;
+    let range = hold.requested..end;
+    if trace.span(range.clone()) < ttl {
+        return data_loss(trace, hold.client, range);
+    }
+    let has_fault = trace.faults(range.clone()).next().is_some();
+    let renews = trace.calls(hold.client, Phase::Renew, range.clone()).next().is_some();
+    let kind = if has_fault && trace.stopped_time(hold.client, range.clone()).0 > ttl.0 / 2 {
+        CauseKind::Pause
+    } else if !has_fault && !renews {
+        CauseKind::LongWork
+    } else {
+        return None;
+    };
+    let claim = tr!(
+        "{title}: {name} had asked for a TTL of {ttl}, and was still in the critical section {age} later, \
+         when the next client entered.",
+        title = kind.title(),
+        name = trace.name(hold.client),
+        age = trace.span(range),
+        ttl
+    );
+    Some(kind.at(end, claim).citing(trace.last_attempt(hold.client, Phase::Acquire, hold.requested..hold.entered)))
+}
+
+/// Returns whether `lease` ended before the expiry of `own`, the last term that its holder had set.
+fn has_ended_early(trace: &Trace, lease: &Lease, own: &Term) -> bool {
+    trace.time(lease.end) < own.expires_at.unwrap_or(Time::NEVER)
+}
+
+/// Finds that a server's clock jumped or ran fast, and so shortened the holder's `own` last term.
+fn server_clock<'a>(trace: &Trace<'a>, lease: &Lease, own: &Term) -> Option<Finding<'a>> {
+    let ended_early = has_ended_early(trace, lease, own);
+    let is_short = trace.requested_ttl(lease.holder, own.position) > Some(trace.span(own.position..lease.end));
+    let (node, error) = trace.faults(0..lease.end).rev().find_map(|Fault { position, event }| match *event {
+        FaultEvent::ClockJumped { machine: Machine::Node(node), by: by @ 1.. }
+            if ended_early && position > own.position =>
+        {
+            Some((node, tr!("jumped forward by {by}", by = Span(by.unsigned_abs()))))
+        }
+        FaultEvent::ClockDrifted { machine: Machine::Node(node), ppm: 1.. } if is_short => {
+            Some((node, tr!("ran fast")))
+        }
+        _ => None,
+    })?;
+    let claim = tr!(
+        "{node}'s clock {error}, so {name}'s lease expired early, at {at}.",
+        node = names::node(trace.header, node),
+        error,
+        name = trace.name(lease.holder),
+        at = trace.time(lease.end)
+    );
+    Some(CauseKind::ServerClock.at(lease.end, claim))
+}
+
+/// Finds that a server's failure or an operator replaced the holder's `own` last term with a shorter one.
+fn cut_short<'a>(trace: &Trace<'a>, lease: &Lease, own: &Term) -> Option<Finding<'a>> {
+    if !has_ended_early(trace, lease, own) {
+        return None;
+    }
+    let Some(failure) = data_loss(trace, lease.holder, own.position..lease.end) else {
+        return operator(trace, lease.last_term().position);
+    };
+    let claim = tr!(
+        "After a server failure, the remaining copy of {name}'s lock had an earlier expiry, \
+         so the lease ended at {at}.",
+        name = trace.name(lease.holder),
+        at = trace.time(lease.end)
+    );
+    Some(failure.kind.at(lease.end, claim))
+}
+
+/// Finds that the renewals since the position `since` could not reach the service.
+fn cut_off<'a>(trace: &Trace<'a>, lease: &Lease, since: usize) -> Option<Finding<'a>> {
+    let holder = lease.holder;
+    let first = trace.origin(since).filter(|call| call.phase == Phase::Renew).map_or(since, |call| call.sent);
+    let mut renewals = trace.calls(holder, Phase::Renew, first..lease.end);
+    let unanswered = renewals.rfind(|call| call.received > lease.end || call.is_rejected());
+    let has_failed =
+        trace.lock_events(holder, since..lease.end).any(|(_, event)| matches!(event, LockEvent::RenewFailed { .. }));
+    // A real program, which has no definition, may renew over a connection that it cannot even open.
+    let isolated = trace.time_with(since..lease.end, |faults| trace.is_cut_off(faults, holder));
+    let has_failed_unseen = trace.header.is_program() && isolated > trace.percent_of_ttl(ISOLATION_PERCENT);
+    if unanswered.is_none() && !has_failed && !has_failed_unseen {
+        return None;
+    }
+    let stopped = trace.stopped_time(holder, since..lease.end);
+    let was_mostly_stopped = stopped.0 > trace.span(since..lease.end).0 / 2;
+    // A reply that waits for a paused client has not been lost.
+    let is_reply_waiting =
+        stopped > Span::ZERO && unanswered.is_some_and(|call| call.executed < lease.end && call.received != NEVER);
+    if was_mostly_stopped || is_reply_waiting {
+        return None;
+    }
+    let claim = tr!(
+        "{name} could not get a renewal through, so its lease expired at {at} while it was still working.",
+        name = trace.name(holder),
+        at = trace.time(lease.end)
+    );
+    Some(CauseKind::CutOff.at(lease.end, claim).citing(unanswered))
+}

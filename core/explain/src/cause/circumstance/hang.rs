@@ -1,0 +1,26 @@
+//! A holder whose work hangs while its watchdog goes on renewing.
+
+use locklab_history::{FaultEvent, NEVER, Phase};
+use locklab_i18n::tr;
+
+use crate::CauseKind;
+use crate::finding::Finding;
+use crate::trace::{Fault, Trace};
+
+/// Finds a lease that is renewed for work that never resumes. No property forbids this: the lock is still in use.
+pub fn hung_holder<'a>(trace: &Trace<'a>) -> Option<Finding<'a>> {
+    trace.faults(0..NEVER).find_map(|Fault { position, event }| {
+        let FaultEvent::Paused { client, worker_only: true, duration: None } = *event else { return None };
+        let hold = trace.hold_at(client, None, position).filter(|hold| hold.left == NEVER)?;
+        let mut leases = trace.leases.during(hold.lock, position..NEVER);
+        let lease = leases.find(|lease| lease.holder == client && lease.end == NEVER)?;
+        let last_change = trace.origin(lease.last_term().position);
+        let renewal = last_change.filter(|call| call.phase == Phase::Renew && call.sent > position)?;
+        let claim = tr!(
+            "{name}'s work hung at {at}, but its renewals kept the lock held until the run ended.",
+            name = trace.name(client),
+            at = trace.time(position)
+        );
+        Some(CauseKind::NoUnlock.at(position, claim).citing([renewal]))
+    })
+}

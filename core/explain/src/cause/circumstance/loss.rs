@@ -1,0 +1,146 @@
+//! What destroyed a lock's data: an operator, a crash, a failover or an eviction.
+
+use std::ops::Range;
+
+use locklab_history::time::{Span, Time};
+use locklab_history::wire::{ClientId, NodeId};
+use locklab_history::{EventKind, FaultEvent, KeyChange, Lease, Machine, NEVER, Phase};
+use locklab_i18n::{Text, tr};
+
+use crate::finding::Finding;
+use crate::trace::{Fault, Trace};
+use crate::{CauseKind, names};
+
+/// Blames an operator, if the last fault before `position` is an operator's command.
+pub fn operator<'a>(trace: &Trace<'a>, position: usize) -> Option<Finding<'a>> {
+    let fault = trace.faults(0..position).next_back()?;
+    let FaultEvent::Operator { command, .. } = fault.event else { return None };
+    let command = names::command(trace.header, command, None);
+    let claim =
+        tr!("An operator's `{command}` changed the lock's data at {at}.", command, at = trace.time(fault.position));
+    Some(CauseKind::Operator.at(fault.position, claim))
+}
+
+/// Explains a lease that ended without a command and before its expiry.
+pub fn lost<'a>(trace: &Trace<'a>, lease: &Lease) -> Finding<'a> {
+    let creator = trace.creator(lease);
+    // The fault can be recorded after its effect, at the same instant.
+    let end = trace.position(trace.time(lease.end) + Span(1));
+    let start = creator.map_or(lease.start, |call| call.executed);
+    let finding = data_loss(trace, lease.holder, start..end).unwrap_or_else(|| {
+        let claim = tr!(
+            "{name}'s lock ended with its session at {at}, but {name} went on working.",
+            name = trace.name(lease.holder),
+            at = trace.time(lease.end)
+        );
+        CauseKind::CutOff.at(lease.end, claim)
+    });
+    finding.citing(creator)
+}
+
+/// Explains an acquire whose writes did not count when it returned.
+pub fn lost_write<'a>(trace: &Trace<'a>, client: ClientId, acquire: Range<usize>) -> Option<Finding<'a>> {
+    let write = trace.calls(client, Phase::Acquire, acquire.clone()).rfind(|call| call.wrote);
+    if let Some(finding) = data_loss(trace, client, acquire.clone()) {
+        return Some(finding.citing(write));
+    }
+    let write = write.filter(|write| trace.was_replaced(write.node, acquire.end))?;
+    let claim = tr!(
+        "{node} still accepted {name}'s write after it had been replaced as the master (split brain).",
+        node = names::node(trace.header, write.node),
+        name = trace.name(client)
+    );
+    Some(CauseKind::Failover.at(acquire.end, claim).citing([write]))
+}
+
+/// Blames the last fault within `range` that can destroy what `client` stored.
+pub fn data_loss<'a>(trace: &Trace<'a>, client: ClientId, range: Range<usize>) -> Option<Finding<'a>> {
+    let Fault { position, event: fault } = trace.data_loss(range.clone())?;
+    let name = trace.name(client);
+    let at = trace.time(position);
+    let consequence =
+        if trace.header.uses_quorum() { tr!(", which left {name} without a majority", name) } else { Text::default() };
+    let mut later = trace.faults(position..NEVER).map(|later| later.event);
+    let recovery = later.find(|fault| matches!(fault, FaultEvent::Promoted { .. } | FaultEvent::Up { .. }));
+    Some(match (fault, recovery) {
+        (FaultEvent::Evicted { node, key }, _) => {
+            let claim = tr!(
+                "{node} evicted the key \"{key}\" at {at}, while {name} was using the lock{consequence}.",
+                node = names::node(trace.header, *node),
+                key = names::shorten(key),
+                at,
+                name,
+                consequence
+            );
+            CauseKind::Eviction.at(position, claim)
+        }
+        (_, Some(FaultEvent::Promoted { node })) => failover(trace, client, *node, range.start..position),
+        _ => {
+            let (machine, _) = fault.machines();
+            let node = names::machine(trace.header, machine);
+            let claim = tr!(
+                "{node} went down at {at} and did not keep {name}'s lock{consequence}.",
+                node,
+                at,
+                name,
+                consequence
+            );
+            CauseKind::Restart.at(position, claim)
+        }
+    })
+}
+
+/// Says what had become of the lock on `replica`. `range` runs from the lock's creation to the failover.
+fn failover<'a>(trace: &Trace<'a>, client: ClientId, replica: NodeId, range: Range<usize>) -> Finding<'a> {
+    let is_clock_ahead = trace.clock_offset(Machine::Node(replica), range.end) > 0;
+    let state = match replica_copy(trace, client, replica, range.clone()) {
+        ReplicaCopy::Gone { at, change: KeyChange::Expired } => tr!("had reached it but had expired there at {at}", at),
+        ReplicaCopy::Gone { at, .. } => tr!("had reached it but was lost there at {at}", at),
+        _ if is_clock_ahead => tr!("was not valid on that server, whose clock was ahead"),
+        ReplicaCopy::Arrived => tr!("had reached it but was no longer valid there"),
+        ReplicaCopy::Missing => tr!("had not been replicated to it"),
+    };
+    let claim = tr!(
+        "The failover at {at} promoted {node}, and {name}'s lock {state}.",
+        at = trace.time(range.end),
+        node = names::node(trace.header, replica),
+        name = trace.name(client),
+        state
+    );
+    CauseKind::Failover.at(range.end, claim)
+}
+
+/// What became of a write on a replica.
+enum ReplicaCopy {
+    Missing,
+    Arrived,
+    /// It arrived, and was removed again.
+    Gone {
+        at: Time,
+        change: KeyChange,
+    },
+}
+
+/// Follows the first record that `client` wrote within `range` to `replica`.
+fn replica_copy(trace: &Trace, client: ClientId, replica: NodeId, range: Range<usize>) -> ReplicaCopy {
+    let mut first_write = None;
+    let mut arrived_key = None;
+    let mut copy = ReplicaCopy::Missing;
+    for (position, kind) in trace.events(range) {
+        let EventKind::Key { node, key, record, by, change } = kind else { continue };
+        match record {
+            Some(record) if *node != replica && *by == Some(client) => {
+                first_write.get_or_insert((key, &record.value));
+            }
+            Some(record) if *node == replica && first_write == Some((key, &record.value)) => {
+                arrived_key = Some(key);
+                copy = ReplicaCopy::Arrived;
+            }
+            None if *node == replica && arrived_key == Some(key) => {
+                copy = ReplicaCopy::Gone { at: trace.time(position), change: *change };
+            }
+            _ => {}
+        }
+    }
+    copy
+}

@@ -1,0 +1,150 @@
+//! What used up the time of a lease: a pause, slow replies, or the work itself.
+
+use std::ops::Range;
+
+use locklab_history::time::{Span, Time};
+use locklab_history::wire::ClientId;
+use locklab_history::{ActiveFault, ClientEvent, EventKind, FaultEvent, Lease, Phase};
+use locklab_i18n::{Text, tr};
+
+use crate::CauseKind;
+use crate::contract::TOLERANCE;
+use crate::finding::Finding;
+use crate::trace::{Fault, Trace};
+
+/// What took the time of a lease.
+enum Consumer {
+    Pause,
+    /// The total wait for replies.
+    Delay(Span),
+    Work,
+}
+
+/// Blames whatever consumed the lease since the position `since`. `section` is the critical section that relied on it.
+pub fn used_up<'a>(trace: &Trace<'a>, lease: &Lease, since: usize, section: Range<usize>) -> Finding<'a> {
+    let holder = lease.holder;
+    let name = trace.name(holder);
+    let (kind, reason) = match consumer(trace, lease, since, &section) {
+        Consumer::Pause => (CauseKind::Pause, describe_pause(trace, holder, lease.end)),
+        Consumer::Delay(delayed) => {
+            (CauseKind::Delay, tr!("{name} spent {delayed} waiting for replies", name, delayed))
+        }
+        Consumer::Work => {
+            (CauseKind::LongWork, tr!("{name}'s work took longer than its lease and no renewal came in time", name))
+        }
+    };
+    let moment = if section.start > lease.end {
+        tr!("before it entered the critical section")
+    } else {
+        tr!("while it was still in the critical section")
+    };
+    let renewed = match trace.origin(since).map(|call| call.phase) {
+        Some(Phase::Renew) => tr!(", last renewed at {at},", at = trace.time(since)),
+        _ => Text::default(),
+    };
+    let claim = tr!(
+        "{reason}, so its {length} lease{renewed} expired at {at}, {moment}.",
+        reason,
+        length = last_length(trace, lease),
+        at = trace.time(lease.end),
+        moment,
+        renewed
+    );
+    let operation = if kind == CauseKind::LongWork { Phase::Renew } else { Phase::Acquire };
+    let finding = kind.at(lease.end, claim).by(holder, operation);
+    let starved = trace.time_with(since..lease.end, |faults| faults.contains(ActiveFault::RenewalStarved(holder)));
+    if starved == Span::ZERO {
+        return finding;
+    }
+    finding.with_fix(tr!("Give the watchdog its own thread, and stop the work when the lease ends by the local clock."))
+}
+
+/// Chooses a pause or a delay if the lease would otherwise have been enough, or else the work.
+fn consumer(trace: &Trace, lease: &Lease, since: usize, section: &Range<usize>) -> Consumer {
+    let holder = lease.holder;
+    let paused = trace.stopped_time(holder, since..section.end);
+    let delayed = waiting_time(trace, lease, since, section);
+    let lost = paused + delayed;
+    let renews = trace.header.has_watchdog
+        || trace.calls(holder, Phase::Renew, lease.end..section.end).any(|call| !trace.is_manual(&call));
+    let covers_overrun = lost + TOLERANCE >= trace.span(lease.end..section.end);
+    let took_most_of_lease = lost.0 > last_length(trace, lease).0 / 2;
+    if !renews && !covers_overrun && !took_most_of_lease {
+        return Consumer::Work;
+    }
+    let was_paused_during_lease = trace.stopped_time(holder, since..lease.end) > Span::ZERO;
+    if paused >= delayed && was_paused_during_lease {
+        Consumer::Pause
+    } else if delayed > TOLERANCE {
+        Consumer::Delay(delayed)
+    } else {
+        Consumer::Work
+    }
+}
+
+fn last_length(trace: &Trace, lease: &Lease) -> Span {
+    trace.length(lease.last_term()).unwrap_or(Span::ZERO)
+}
+
+/// Returns how long the holder waited for the lock service and the resource, from `since` to the end of `section`.
+fn waiting_time(trace: &Trace, lease: &Lease, since: usize, section: &Range<usize>) -> Span {
+    let holder = lease.holder;
+    // The lease of a session or a quorum starts before the grant, and so does one with an absolute expiry.
+    let head_start = trace.requested_ttl(holder, since).map_or(Span::ZERO, |ttl| ttl - last_length(trace, lease));
+    let acquiring = trace.span(since..section.start) - trace.stopped_time(holder, since..section.start);
+    let working = section.start.max(since)..section.end;
+    head_start + acquiring + resource_time(trace, holder, working.clone()) + trace.delayed_time(holder, working)
+}
+
+/// Returns how long a running client waited for the resource within `range`.
+fn resource_time(trace: &Trace, of: ClientId, range: Range<usize>) -> Span {
+    let mut total = Span::ZERO;
+    let mut asked = None;
+    for (position, kind) in trace.events(range.clone()) {
+        match *kind {
+            EventKind::Client { client, event: ClientEvent::ResourceRequest { .. } } if client == of => {
+                asked = Some(position)
+            }
+            EventKind::Client {
+                client,
+                event: ClientEvent::ResourceReply { .. } | ClientEvent::ResourceTimeout { .. },
+            }
+            | EventKind::Received { client, phase: Phase::Resource, .. }
+            | EventKind::Fault(FaultEvent::Paused { client, .. })
+                if client == of =>
+            {
+                total += asked.take().map_or(Span::ZERO, |asked| trace.span(asked..position));
+            }
+            _ => {}
+        }
+    }
+    total + asked.map_or(Span::ZERO, |asked| trace.span(asked..range.end))
+}
+
+/// Describes the last pause of a client or its watchdog that began before `end`.
+fn describe_pause(trace: &Trace, of: ClientId, end: usize) -> Text {
+    let name = trace.name(of);
+    for Fault { position, event } in trace.faults(0..end).rev() {
+        match *event {
+            FaultEvent::Paused { client, worker_only, .. } if client == of => {
+                let subject = if worker_only { tr!("{name}'s work", name) } else { Text::same(&name) };
+                return pause_clause(trace, &subject, ActiveFault::Paused(of), position);
+            }
+            FaultEvent::RenewalStarved { client, active: true } if client == of => {
+                let subject = tr!("{name}'s renewal timer", name);
+                return pause_clause(trace, &subject, ActiveFault::RenewalStarved(of), position);
+            }
+            _ => {}
+        }
+    }
+    pause_clause(trace, &Text::same(&name), ActiveFault::Paused(of), 0)
+}
+
+/// Says for how long `pause`, which began at `position`, stopped `subject`.
+fn pause_clause(trace: &Trace, subject: &Text, pause: ActiveFault, position: usize) -> Text {
+    let periods = trace.periods(trace.time(position)..Time::NEVER, |faults| faults.contains(pause));
+    match periods.first().filter(|period| period.end != Time::NEVER) {
+        Some(period) => tr!("{subject} was paused for {span}", subject, span = period.end.since(period.start)),
+        None => tr!("{subject} was paused from {at} on", subject, at = trace.time(position)),
+    }
+}

@@ -1,0 +1,148 @@
+//! Traces damaged data back to a request that no lease covered.
+
+use locklab_checker::{Property, Violation};
+use locklab_history::{Effect, EventKind, Guard, Mode, NEVER, Operation, Outcome};
+use locklab_i18n::{Text, tr};
+
+use super::analysis::Analysis;
+use crate::CauseKind;
+use crate::finding::Finding;
+use crate::trace::{Hold, Trace};
+
+/// A request that the resource accepted.
+#[derive(Clone, Copy)]
+struct Request<'a> {
+    position: usize,
+    effect: &'a Effect,
+}
+
+impl<'a> Analysis<'_, 'a> {
+    /// Explains a write that damaged the data, from how it and the request that it conflicts with were protected.
+    pub fn damage(&self, violation: &Violation) -> Option<Finding<'a>> {
+        let trace = self.trace;
+        if violation.property == Property::NoOversell
+            && let Some(lost) = self.report.verdict(Property::NoLostUpdate).violations().first()
+        {
+            return self.damage(lost);
+        }
+        let mut earlier =
+            accepted(trace, violation.event + 1).filter(|request| Some(request.effect.cell) == violation.cell);
+        let write = earlier.next()?;
+        let rival = earlier.find(|request| is_conflicting(request.effect, violation))?;
+        if trace.header.guarantees.exclusion {
+            if let Some(finding) = self.uncovered(write).or_else(|| self.uncovered(rival)) {
+                return Some(finding);
+            }
+            let overlaps = self.report.verdict(Property::MutualExclusion).violations();
+            let together = overlaps.iter().rfind(|overlap| {
+                overlap.event <= violation.event
+                    && overlap.clients.contains(&write.effect.client)
+                    && overlap.clients.contains(&rival.effect.client)
+            });
+            if let Some(together) = together {
+                return self.overlap(together);
+            }
+        }
+        unserialized(trace, violation, write, rival)
+    }
+
+    /// Explains why no single lease covered a request and the read that it was based on, if none did.
+    fn uncovered(&self, request: Request) -> Option<Finding<'a>> {
+        let trace = self.trace;
+        let Request { position, effect } = request;
+        let name = trace.name(effect.client);
+        let at = trace.time(position);
+        let Some(hold) = hold_of(trace, effect) else {
+            let claim = tr!("{name} used the resource at {at} without holding the lock.", name, at);
+            return Some(CauseKind::Unprotected.at(position, claim));
+        };
+        let mut own =
+            trace.leases.during(hold.lock, hold.entered..position).filter(|lease| lease.holder == hold.client);
+        let first_end = own.next().map_or(NEVER, |lease| lease.end);
+        let gap = self.unprotected(hold, position).or_else(|| self.unprotected(hold, position.min(first_end)));
+        if gap.is_some() {
+            return gap;
+        }
+        if hold.left < position {
+            let claim = tr!(
+                "A request from {name} reached the resource at {at}, after {name} had left the critical section.",
+                name,
+                at
+            );
+            return Some(CauseKind::Delay.at(position, claim));
+        }
+        let read = accepted(trace, position)
+            .find(|read| read.effect.client == effect.client && read.effect.operation == Operation::Read)?;
+        if effect.operation != Operation::Write || read.position >= hold.entered {
+            return None;
+        }
+        let claim = tr!(
+            "{name} wrote a value based on its read at {at}, which was before it acquired the lock.",
+            name,
+            at = trace.time(read.position)
+        );
+        Some(CauseKind::Unprotected.at(read.position, claim))
+    }
+}
+
+/// Returns whether the write behind `violation` can conflict with the earlier request `effect`.
+fn is_conflicting(effect: &Effect, violation: &Violation) -> bool {
+    let counts = effect.operation != Operation::Read || violation.property == Property::NoStaleWrite;
+    let is_by_victim = violation.clients.get(1).is_none_or(|victim| effect.client == *victim);
+    counts && is_by_victim
+}
+
+/// Explains damage that no failure of the lock accounts for.
+fn unserialized<'a>(trace: &Trace<'a>, violation: &Violation, write: Request, rival: Request) -> Option<Finding<'a>> {
+    let name = trace.name(write.effect.client);
+    let other = trace.name(rival.effect.client);
+    let at = trace.time(rival.position);
+    if violation.property == Property::ExactlyOnce {
+        let claim = tr!(
+            "{other} had already done the job at {at}, and nothing stopped {name}'s request from doing it again.",
+            name,
+            other,
+            at
+        );
+        let fix = tr!("Make the effect idempotent, for example with a unique key that its receiver checks.");
+        return Some(CauseKind::Unprotected.at(violation.event, claim).with_fix(fix));
+    }
+    let reason = why_unserialized(trace, write.effect, rival.effect)?;
+    let claim = tr!("{name}'s write conflicted with {other}'s request at {at}, and {reason}.", name, other, at, reason);
+    Some(CauseKind::Unprotected.at(violation.event, claim))
+}
+
+/// Says why nothing kept two requests apart.
+fn why_unserialized(trace: &Trace, write: &Effect, rival: &Effect) -> Option<Text> {
+    if trace.header.resource.guard == Guard::Timestamp {
+        return Some(tr!("the timestamps did not reveal the conflict"));
+    }
+    if !trace.header.guarantees.exclusion {
+        return Some(tr!("no lock kept them apart"));
+    }
+    let own = hold_of(trace, write)?;
+    let other = hold_of(trace, rival)?;
+    let were_concurrent = own.entered < other.left && other.entered < own.left;
+    if own.lock != other.lock {
+        Some(tr!("they held different locks"))
+    } else if own.mode == Mode::Shared || were_concurrent {
+        Some(tr!("the lock admits both at once"))
+    } else {
+        None
+    }
+}
+
+/// Returns the critical section in which a request was made.
+fn hold_of<'t, 'a>(trace: &'t Trace<'a>, effect: &Effect) -> Option<&'t Hold<'a>> {
+    trace.holds.iter().find(|hold| hold.client == effect.client && hold.number == effect.hold)
+}
+
+/// Returns the requests that the resource accepted before `end`, latest first.
+fn accepted<'a>(trace: &Trace<'a>, end: usize) -> impl Iterator<Item = Request<'a>> {
+    trace.events(0..end).rev().filter_map(|(position, kind)| match kind {
+        EventKind::Effect(effect) if matches!(effect.outcome, Outcome::Accepted(_)) => {
+            Some(Request { position, effect })
+        }
+        _ => None,
+    })
+}

@@ -1,0 +1,49 @@
+//! Where the search for a cause starts, for each property.
+
+use locklab_checker::{Property, Violation};
+use locklab_i18n::tr;
+
+use super::analysis::Analysis;
+use super::{circumstance, liveness};
+use crate::finding::Finding;
+use crate::{CauseKind, Rule};
+
+impl<'a> Analysis<'_, 'a> {
+    /// Returns the root cause of a violation.
+    pub fn diagnose(&self, violation: &Violation) -> Finding<'a> {
+        self.trace_back(violation).unwrap_or_else(|| unexplained(violation))
+    }
+
+    fn trace_back(&self, violation: &Violation) -> Option<Finding<'a>> {
+        let lease = self.trace.lease_of(violation);
+        match violation.property {
+            Property::MutualExclusion | Property::NoOverrun => self.overlap(violation),
+            Property::NoFalseSuccess => self.false_success(violation),
+            Property::Continuity => self.at_event(violation.event).or_else(|| self.lease_end(lease?)),
+            Property::FencingMonotonic => self.at_event(violation.event).or_else(|| self.token_order(violation)),
+            Property::NoForeignRelease => {
+                self.at_event(violation.event).or_else(|| circumstance::operator(self.trace, violation.event))
+            }
+            Property::ExactlyOnce if violation.clients.is_empty() => self.missed_job(),
+            Property::NoStaleWrite | Property::NoLostUpdate | Property::NoOversell | Property::ExactlyOnce => {
+                self.damage(violation)
+            }
+            Property::NoLeak => self.on_lease(lease?, &[Rule::NoLeftovers]).or_else(|| Some(self.abandoned(lease?))),
+            Property::NoDeadlock => match lease {
+                Some(lease) => Some(self.abandoned(lease)),
+                None => self.cycle(violation),
+            },
+            Property::Progress | Property::Available => self.stall(violation),
+            Property::Fairness => liveness::overtaking(self.trace, violation),
+        }
+    }
+}
+
+fn unexplained<'a>(violation: &Violation) -> Finding<'a> {
+    let claim = tr!(
+        "The history does not show what caused the violation at {at} ({name}).",
+        at = violation.from,
+        name = violation.property.violation()
+    );
+    CauseKind::Unexplained.at(violation.event, claim)
+}

@@ -1,0 +1,214 @@
+//! Traces a blocked client back to the lease, server or other client in its way.
+
+use std::ops::Range;
+
+use locklab_checker::{RunState, Violation};
+use locklab_history::time::Span;
+use locklab_history::wire::{ClientId, LockId};
+use locklab_history::{ActiveFault, ClientEvent, EventKind, FaultEvent, Lease, LockEvent, NEVER, Phase};
+use locklab_i18n::{Text, tr};
+
+use super::analysis::Analysis;
+use super::circumstance;
+use crate::finding::Finding;
+use crate::trace::{Call, Operation, Trace};
+use crate::{CauseKind, Rule, names};
+
+impl<'a> Analysis<'_, 'a> {
+    /// Explains a cycle in the wait-for graph.
+    pub fn cycle(&self, violation: &Violation) -> Option<Finding<'a>> {
+        let trace = self.trace;
+        let client = *violation.clients.first()?;
+        let end = violation.event;
+        if trace.holds.iter().any(|hold| hold.client == client && hold.contains(end)) {
+            return Some(circular_wait(trace, &violation.clients, end));
+        }
+        let mut leases = trace.leases.during(violation.lock?, end.saturating_sub(1)..end);
+        Some(self.abandoned(leases.find(|lease| lease.holder == client)?))
+    }
+
+    /// Finds that a holder was waiting in a cycle when its lease expired.
+    pub fn circular_wait_inside(&self, lease: &Lease) -> Option<Finding<'a>> {
+        let state = state_before(self.trace, lease.end);
+        if state.section(lease.holder, lease.lock).is_none() || state.is_paused(lease.holder) {
+            return None;
+        }
+        let wanted = state.client(lease.holder)?.waiting?.lock;
+        let (rival, _) = state.waiters(lease.lock).find(|(rival, _)| state.section(*rival, wanted).is_some())?;
+        let clients = if wanted == lease.lock { vec![lease.holder] } else { vec![lease.holder, rival] };
+        Some(circular_wait(self.trace, &clients, lease.end))
+    }
+
+    /// Explains why no client acquired an unused lock in time.
+    pub fn stall(&self, violation: &Violation) -> Option<Finding<'a>> {
+        let trace = self.trace;
+        let range = trace.position(violation.from)..trace.position(violation.until);
+        let client = match violation.clients.first() {
+            Some(client) => *client,
+            None => {
+                let mut acquires = trace.operations.iter().filter(|operation| operation.phase == Phase::Acquire);
+                acquires.rfind(|acquire| acquire.start < range.end)?.client
+            }
+        };
+        self.obstacle(client, violation.lock?, range)
+    }
+
+    /// Finds what kept `client` from the lock during `range`: a lease, its own way of acquiring, or the servers.
+    fn obstacle(&self, client: ClientId, lock: LockId, range: Range<usize>) -> Option<Finding<'a>> {
+        let trace = self.trace;
+        let leftover = longest_leftover(trace, lock, &range);
+        let last = trace.calls(client, Phase::Acquire, 0..range.end).rfind(|call| call.end() < range.end);
+        let is_refused = last.is_some_and(|call| trace.is_refused(&call)) && !trace.header.uses_quorum();
+        // A lease that covers at least half of the wait comes first, unless the server refused the client anyway.
+        if let Some(lease) = leftover
+            && time_within(trace, lease, &range).0 >= trace.span(range.clone()).0 / 2
+            && !is_refused
+        {
+            let cause = self.abandoned(lease);
+            if cause.rule.is_some() {
+                return Some(cause);
+            }
+            return self.slow_acquire(client, &range).or(Some(cause));
+        }
+        self.leak_within(&range)
+            .or_else(|| self.slow_acquire(client, &range))
+            .or_else(|| outage(trace, client, &range, last))
+            .or_else(|| circumstance::operator(trace, range.end))
+            .or_else(|| self.first(|breach| breach.rule == Some(Rule::PromptAcquire) && breach.event <= range.end))
+            .or_else(|| Some(self.abandoned(leftover?)))
+    }
+
+    /// Returns the first breach of `no-leftovers` within `range` that is not negligible.
+    fn leak_within(&self, range: &Range<usize>) -> Option<Finding<'a>> {
+        self.first(|breach| {
+            breach.rule == Some(Rule::NoLeftovers) && !breach.is_negligible && range.contains(&breach.event)
+        })
+    }
+
+    /// Returns the first breach of `prompt-acquire` by `client`, from the start of its operation to the end of `range`.
+    fn slow_acquire(&self, client: ClientId, range: &Range<usize>) -> Option<Finding<'a>> {
+        let start = self.trace.operation_at(client, range.start).map_or(range.start, |acquire| acquire.start);
+        self.first(|breach| {
+            breach.rule == Some(Rule::PromptAcquire)
+                && breach.client == Some(client)
+                && (start..=range.end).contains(&breach.event)
+        })
+    }
+
+    /// Explains a job that never took effect, from the last client that failed to run it.
+    pub fn missed_job(&self) -> Option<Finding<'a>> {
+        let trace = self.trace;
+        if let Some(acquire) = unsuccessful_acquire(trace)
+            && let end = acquire.end.min(trace.history.events.len())
+            && let Some(finding) = self.obstacle(acquire.client, acquire.lock, end..end)
+            && (finding.kind == CauseKind::Outage || !state_before(trace, end).is_occupied(acquire.lock))
+        {
+            return Some(finding);
+        }
+        for fault in trace.faults(0..NEVER) {
+            if let FaultEvent::Crashed { client } = *fault.event {
+                return Some(gave_up(trace, client, fault.position, &tr!("crashed")));
+            }
+        }
+        // Without a crash, take the first of the clients that did the least.
+        let ends = trace.events(0..NEVER).filter_map(|(position, kind)| match *kind {
+            EventKind::Client { client, event: ClientEvent::Finished { done } } => Some((done, position, client)),
+            _ => None,
+        });
+        let (_, position, client) = ends.min()?;
+        Some(gave_up(trace, client, position, &tr!("stopped")))
+    }
+}
+
+/// Returns the lease that covers most of `range`, among those that their holders did not end within it.
+fn longest_leftover<'t>(trace: &'t Trace, lock: LockId, range: &Range<usize>) -> Option<&'t Lease> {
+    trace
+        .leases
+        .during(lock, range.clone())
+        .filter(|lease| lease.end >= range.end || lease.ended_by.is_some_and(|(_, by)| by != Some(lease.holder)))
+        .max_by_key(|lease| time_within(trace, lease, range))
+}
+
+fn time_within(trace: &Trace, lease: &Lease, range: &Range<usize>) -> Span {
+    trace.span(lease.start.max(range.start)..lease.end.min(range.end))
+}
+
+/// Finds that servers were unavailable within `range`, or did not answer `last`, the client's last finished command.
+fn outage<'a>(
+    trace: &Trace<'a>,
+    client: ClientId,
+    range: &Range<usize>,
+    last: Option<Call<'a>>,
+) -> Option<Finding<'a>> {
+    let was_cut_off = trace.was_ever(range.clone(), |faults| {
+        trace.is_cut_off(faults, client)
+            || faults.iter().any(|fault| matches!(fault, ActiveFault::Down(_) | ActiveFault::Partition(..)))
+    });
+    if !was_cut_off && last.is_none_or(|call| call.is_answered()) {
+        return None;
+    }
+    let claim = tr!(
+        "{name} could not acquire the lock because servers could not be reached or refused requests.",
+        name = trace.name(client)
+    );
+    Some(CauseKind::Outage.at(range.start, claim).citing(last))
+}
+
+/// Returns the first acquire that never returned, or else the last one that failed.
+fn unsuccessful_acquire<'t, 'a>(trace: &'t Trace<'a>) -> Option<&'t Operation<'a>> {
+    let mut acquires = trace.operations.iter();
+    let waiting = acquires.clone().find(|acquire| acquire.phase == Phase::Acquire && acquire.end == NEVER);
+    waiting.or_else(|| acquires.rfind(|acquire| matches!(acquire.result, Some(LockEvent::AcquireFailed { .. }))))
+}
+
+/// Describes a client that ended at `position` with the job not done. `stopped` is the verb for how it ended.
+fn gave_up<'a>(trace: &Trace, client: ClientId, position: usize, stopped: &Text) -> Finding<'a> {
+    let claim = tr!(
+        "A run of the job had not taken effect when {name} {stopped} at {at}, and no client repeated it.",
+        name = trace.name(client),
+        stopped,
+        at = trace.time(position)
+    );
+    CauseKind::GaveUp.at(position, claim)
+}
+
+/// Describes clients that wait for each other before `end`, or one that waits for itself.
+fn circular_wait<'a>(trace: &Trace<'a>, clients: &[ClientId], end: usize) -> Finding<'a> {
+    let calls: Vec<Call> = clients.iter().filter_map(|client| first_request(trace, *client, end)).collect();
+    let position = calls.iter().map(Call::position).max().unwrap_or(end);
+    let names = names::clients(trace.header, clients);
+    let finding = match clients {
+        [_] => CauseKind::CircularWait
+            .at(position, tr!("{names} asked for a lock that it already held, and waited for itself.", names))
+            .with_fix(tr!("Release the lock before acquiring it again, or use a lock that is reentrant in this mode.")),
+        _ => {
+            CauseKind::CircularWait.at(position, tr!("{names} each held one lock while waiting for another's.", names))
+        }
+    };
+    finding.citing(calls)
+}
+
+/// Returns the command with which a client asked for the lock that it is waiting for at `end`.
+fn first_request<'a>(trace: &Trace<'a>, client: ClientId, end: usize) -> Option<Call<'a>> {
+    let start = trace.operation_at(client, end)?.start;
+    trace.calls(client, Phase::Acquire, start..end).find(|call| !call.is_housekeeping())
+}
+
+/// Returns the state of the run before the event at `position`.
+fn state_before(trace: &Trace, position: usize) -> RunState {
+    let mut state = RunState::new(trace.header);
+    trace.history.events.iter().take(position).for_each(|event| state.step(event));
+    state
+}
+
+/// Describes the acquire that overtook a waiter.
+pub fn overtaking<'a>(trace: &Trace<'a>, violation: &Violation) -> Option<Finding<'a>> {
+    let [winner, waiter] = violation.clients[..] else { return None };
+    let claim = tr!(
+        "The lock service served {winner} first, although {waiter} had started to acquire earlier.",
+        winner = trace.name(winner),
+        waiter = trace.name(waiter)
+    );
+    let calls = [waiter, winner].map(|client| trace.last_attempt(client, Phase::Acquire, 0..violation.event).pop());
+    Some(CauseKind::Overtaking.at(violation.event, claim).citing(calls.into_iter().flatten()))
+}

@@ -1,0 +1,181 @@
+//! Traces overlapping critical sections and false results back to a missing lease.
+
+use std::ops::Range;
+
+use locklab_checker::{Property, Violation};
+use locklab_history::wire::ClientId;
+use locklab_history::{GrantEnd, Lease, Phase};
+use locklab_i18n::tr;
+
+use super::analysis::Analysis;
+use super::circumstance;
+use crate::finding::Finding;
+use crate::trace::{Hold, MisorderedAcquires, Trace};
+use crate::{CauseKind, Rule};
+
+impl<'a> Analysis<'_, 'a> {
+    /// Explains why clients were in the critical section together, or one without a lease.
+    pub fn overlap(&self, violation: &Violation) -> Option<Finding<'a>> {
+        let trace = self.trace;
+        let position = violation.event;
+        let mut holds: Vec<&Hold> =
+            violation.clients.iter().filter_map(|client| trace.hold_at(*client, violation.lock, position)).collect();
+        // A violation names two clients, but any holder of a semaphore can be the one too many.
+        if violation.property == Property::MutualExclusion {
+            holds.extend(trace.open_holds(violation));
+        }
+        if let Some(finding) = holds.iter().find_map(|hold| self.unprotected(hold, position)) {
+            return Some(finding);
+        }
+        let first = holds.iter().min_by_key(|hold| hold.entered)?;
+        match trace.last_lease(first.client, first.lock, first.requested..position) {
+            // On the wall clock, the end of a lease is recorded a little after its expiry.
+            Some(lease) if violation.property == Property::NoOverrun => self.lease_end(lease),
+            Some(_) => holds.iter().find_map(|hold| self.in_acquire(hold.client, hold.requested..hold.entered)),
+            None if holds.len() > 1 => circumstance::outlasted_ttl(trace, first, position),
+            None => None,
+        }
+    }
+
+    /// Explains why a critical section had no lease at `position`. Returns `None` if it had one, or if that is unknown.
+    pub fn unprotected(&self, hold: &Hold, position: usize) -> Option<Finding<'a>> {
+        let trace = self.trace;
+        if !hold.acquired {
+            return Some(entered_without_lock(trace, hold));
+        }
+        let client = hold.client;
+        let position = position.min(hold.left);
+        let acquire = hold.requested..hold.entered;
+        let Some(lease) = trace.last_lease(client, hold.lock, hold.requested..position) else {
+            return self
+                .in_acquire(client, acquire.clone())
+                .or_else(|| circumstance::lost_write(trace, client, acquire));
+        };
+        if lease.end > position {
+            return None;
+        }
+        // A nested acquire succeeded only because the outer lease had ended, and then released its own.
+        let is_nested = lease.start > hold.entered && lease.ended_by == Some((GrantEnd::Removed, Some(client)));
+        let outer = if is_nested { trace.last_lease(client, hold.lock, acquire.clone()) } else { None };
+        let cause = self.lease_end(outer.unwrap_or(lease));
+        if cause.as_ref().is_some_and(|cause| cause.rule.is_some()) {
+            return cause;
+        }
+        // A later breach, which hid the end of the lease, takes precedence over the circumstance that ended it.
+        if lease.end < hold.entered
+            && let Some(breach) = self.in_acquire(client, acquire)
+        {
+            return Some(breach);
+        }
+        self.first(|breach| is_hidden_loss(breach, client, hold.entered..position)).or(cause)
+    }
+
+    /// Returns the first breach by which an acquire let its client in.
+    fn in_acquire(&self, client: ClientId, acquire: Range<usize>) -> Option<Finding<'a>> {
+        self.first(|breach| {
+            matches!(breach.rule, Some(Rule::ExclusiveAcquire | Rule::SuccessNeedsLease))
+                && breach.client == Some(client)
+                && (acquire.start..=acquire.end).contains(&breach.event)
+        })
+    }
+
+    /// Explains why a lease ended before its holder was done.
+    pub fn lease_end(&self, lease: &Lease) -> Option<Finding<'a>> {
+        let trace = self.trace;
+        match lease.ended_by {
+            Some((GrantEnd::Removed, None)) => {
+                circumstance::operator(trace, lease.end).or_else(|| Some(circumstance::lost(trace, lease)))
+            }
+            // A takeover within the rounding of the expiry breaks no rule.
+            Some((GrantEnd::Removed, Some(_))) => self.at_event(lease.end).or_else(|| self.expiry(lease)),
+            Some((GrantEnd::Lost, _)) => Some(circumstance::lost(trace, lease)),
+            Some((GrantEnd::Expired, _)) | None => {
+                let shortening = self.on_last_term(lease).filter(|breach| has_shortened(trace, breach, lease));
+                shortening.or_else(|| self.expiry(lease))
+            }
+        }
+    }
+
+    /// Explains why a lease ran out instead of being renewed or released in time.
+    fn expiry(&self, lease: &Lease) -> Option<Finding<'a>> {
+        self.on_lease(lease, &[Rule::ReliableRenewal])
+            .or_else(|| self.circular_wait_inside(lease))
+            .or_else(|| circumstance::expired(self.trace, lease))
+    }
+
+    /// Explains a success that was either never true or no longer true when it was reported.
+    pub fn false_success(&self, violation: &Violation) -> Option<Finding<'a>> {
+        let trace = self.trace;
+        let client = *violation.clients.first()?;
+        let lock = violation.lock?;
+        let end = violation.event;
+        let operation = trace.operation_at(client, end)?;
+        let range = operation.start..end;
+        let lease = trace.last_lease(client, lock, range.clone());
+        let is_result_of_acquire = operation.end == end;
+        if is_result_of_acquire {
+            return self
+                .in_acquire(client, range.clone())
+                .or_else(|| self.lease_end(lease?))
+                .or_else(|| circumstance::lost_write(trace, client, range));
+        }
+        self.in_renewal(client, range)
+            .or_else(|| self.lease_end(lease?))
+            .or_else(|| self.unprotected(trace.hold_at(client, Some(lock), end)?, end))
+    }
+
+    /// Returns the first breach by the last renewal before the end of `range`, or that hid a loss within `range`.
+    fn in_renewal(&self, client: ClientId, range: Range<usize>) -> Option<Finding<'a>> {
+        let renewal = self.trace.last_attempt(client, Phase::Renew, 0..range.end);
+        self.first(|breach| {
+            let is_by_renewal =
+                breach.client == Some(client) && renewal.iter().any(|call| call.executed == breach.event);
+            is_by_renewal || is_hidden_loss(breach, client, range.clone())
+        })
+    }
+
+    /// Explains a violation of `fencing-monotonic` that breaks no rule.
+    pub fn token_order(&self, violation: &Violation) -> Option<Finding<'a>> {
+        let trace = self.trace;
+        let MisorderedAcquires { earlier, later } = trace.misordered_acquires(violation)?;
+        let (Some(new), Some(old)) = (later.fencing_token(), earlier.fencing_token()) else {
+            let claim = tr!("The resource compares tokens, but this lock issues none that have an order.");
+            let fix = tr!("Use a lock that issues increasing fencing tokens.");
+            return Some(CauseKind::Unprotected.at(later.end, claim).with_fix(fix));
+        };
+        let kind =
+            circumstance::data_loss(trace, earlier.client, earlier.start.min(later.start)..violation.event)?.kind;
+        let claim = tr!(
+            "{title}: {later} received fencing token {new}, although the earlier holder, {earlier}, had {old}.",
+            title = kind.title(),
+            later = trace.name(later.client),
+            earlier = trace.name(earlier.client),
+            new,
+            old
+        );
+        Some(kind.at(later.end, claim).citing(trace.last_attempt(later.client, Phase::Acquire, later.start..later.end)))
+    }
+}
+
+/// Describes an application that ignored the failure of its acquire.
+fn entered_without_lock<'a>(trace: &Trace<'a>, hold: &Hold) -> Finding<'a> {
+    let claim =
+        tr!("{name} entered the critical section although its acquire had failed.", name = trace.name(hold.client));
+    let attempt = trace.last_attempt(hold.client, Phase::Acquire, hold.requested..hold.entered);
+    let fix = tr!("Skip both the work and the unlock if the acquire fails.");
+    CauseKind::Unprotected.at(hold.entered, claim).citing(attempt).with_fix(fix)
+}
+
+/// Returns whether `breach` is a loss that was not reported to `client` within `range`.
+fn is_hidden_loss(breach: &Finding, client: ClientId, range: Range<usize>) -> bool {
+    breach.rule == Some(Rule::ReportedLoss) && breach.client == Some(client) && range.contains(&breach.event)
+}
+
+/// Returns whether `breach`, which is about an expiry of `lease`, made that lease end sooner.
+fn has_shortened(trace: &Trace, breach: &Finding, lease: &Lease) -> bool {
+    if breach.rule == Some(Rule::BoundedLease) {
+        let term = lease.last_term();
+        return trace.length(term) < trace.requested_ttl(lease.holder, term.position);
+    }
+    matches!(&lease.terms[..], [.., before, last] if before.expires_at > last.expires_at)
+}

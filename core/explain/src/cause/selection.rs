@@ -1,0 +1,98 @@
+//! Selects one root cause for each kind and operation, and orders them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use locklab_checker::{Property, Report};
+use locklab_history::Phase;
+
+use super::analysis::Analysis;
+use super::circumstance;
+use crate::finding::{Finding, RootCause};
+use crate::trace::Trace;
+use crate::{CauseClass, CauseKind};
+
+/// How many violations of each property are traced. Later ones nearly always repeat a cause.
+const MAX_TRACED: usize = 8;
+
+/// A finding that can become a root cause.
+struct Candidate<'a> {
+    finding: Finding<'a>,
+    /// The property whose violation leads back to the finding, if it did any harm.
+    property: Option<Property>,
+}
+
+/// Orders the candidates of one kind and operation, field by field. The lowest stands for them all.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Preference {
+    class: CauseClass,
+    is_negligible: bool,
+    is_harmless: bool,
+    event: usize,
+}
+
+impl Preference {
+    fn of(candidate: &Candidate) -> Preference {
+        let Finding { class, is_negligible, event, .. } = candidate.finding;
+        Preference { class, is_negligible, is_harmless: candidate.property.is_none(), event }
+    }
+}
+
+/// Orders the root causes of a run, field by field. The lowest is listed first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct ListOrder {
+    is_harmless: bool,
+    is_unexplained: bool,
+    is_below_defect: bool,
+    event: usize,
+}
+
+impl ListOrder {
+    fn of(cause: &RootCause) -> ListOrder {
+        ListOrder {
+            is_harmless: cause.properties.is_empty(),
+            is_unexplained: cause.kind == CauseKind::Unexplained,
+            is_below_defect: cause.class != CauseClass::Defect,
+            event: cause.event,
+        }
+    }
+}
+
+/// See [`root_causes`](crate::root_causes).
+pub fn notable(trace: &Trace, report: &Report) -> Vec<RootCause> {
+    let mut causes = find(trace, report);
+    causes.retain(|cause| !cause.properties.is_empty() || cause.class != CauseClass::Warning);
+    causes
+}
+
+/// See [`findings`](crate::findings).
+pub fn find(trace: &Trace, report: &Report) -> Vec<RootCause> {
+    let mut groups: BTreeMap<(CauseKind, Phase), Vec<Candidate>> = BTreeMap::new();
+    for candidate in candidates(trace, report) {
+        groups.entry((candidate.finding.kind, candidate.finding.operation)).or_default().push(candidate);
+    }
+    let mut causes: Vec<RootCause> = groups.into_values().filter_map(|group| merge(trace, report, group)).collect();
+    causes.sort_by_key(ListOrder::of);
+    causes
+}
+
+/// Returns the causes of the violations, followed by all findings that need no violation.
+fn candidates<'a>(trace: &Trace<'a>, report: &Report) -> Vec<Candidate<'a>> {
+    let analysis = Analysis::new(trace, report);
+    let mut candidates = Vec::new();
+    for (property, verdict) in &report.verdicts {
+        for violation in verdict.violations().iter().take(MAX_TRACED) {
+            candidates.push(Candidate { finding: analysis.diagnose(violation), property: Some(*property) });
+        }
+    }
+    for finding in analysis.breaches.into_iter().chain(circumstance::hung_holder(trace)) {
+        candidates.push(Candidate { finding, property: None });
+    }
+    candidates
+}
+
+/// Makes the preferred candidate of a group the cause of the violations of all of them.
+fn merge(trace: &Trace, report: &Report, group: Vec<Candidate>) -> Option<RootCause> {
+    let properties: BTreeSet<Property> = group.iter().filter_map(|candidate| candidate.property).collect();
+    let best = group.into_iter().min_by_key(Preference::of)?;
+    Some(best.finding.into_cause(trace, report, Vec::from_iter(properties)))
+}

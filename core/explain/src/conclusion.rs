@@ -1,0 +1,284 @@
+//! The closing sentences of an explanation.
+
+use std::collections::BTreeSet;
+
+use locklab_checker::{Metrics, Property, Report, RunState, Verdict, Violation};
+use locklab_history::time::{Span, Time};
+use locklab_history::wire::ClientId;
+use locklab_history::{Header, History};
+use locklab_i18n::{Text, tr};
+
+use super::scope::Scope;
+use super::{Sentence, names};
+
+/// Returns a summary of each violation that the narrative has not fully covered, or of the run if it has no violations.
+///
+/// `state` is the state at the end of the run.
+pub fn summarize(history: &History, report: &Report, scope: &Scope, state: &RunState) -> Vec<Sentence> {
+    let Report { verdicts, metrics, .. } = report;
+    if scope.primary.is_empty() {
+        let first = [no_violations(&history.header, verdicts, metrics)];
+        let texts = first.into_iter().chain(orphaned_lock(metrics)).chain(unserved_waiter(&history.header, state));
+        return texts.map(|text| Sentence::new(history, history.events.len(), text)).collect();
+    }
+    let summaries = verdicts.iter().filter_map(|(_, verdict)| {
+        let violation = verdict.violations().first()?;
+        let start = history.events.partition_point(|event| event.at <= violation.from).saturating_sub(1);
+        let text = summarize_violations(&history.header, verdict.violations(), metrics, state)?;
+        Some(Sentence::new(history, start.min(violation.event), text))
+    });
+    summaries.collect()
+}
+
+/// Orphaned locks and waits up to this duration are treated as normal latency.
+const MIN_NOTABLE_DURATION: Span = Span::from_secs(1);
+
+/// Describes the longest period in which the lock was held but unused.
+fn orphaned_lock(metrics: &Metrics) -> Option<Text> {
+    // On a tie, prefer the earliest period: it is the most likely to have blocked a client.
+    let periods = metrics.orphan_intervals.iter().map(|&(from, until)| from..until);
+    let longest = periods.rev().max_by_key(|period| period.end.since(period.start))?;
+    let from = longest.start;
+    let until = longest.end;
+    (until.since(from) > MIN_NOTABLE_DURATION).then(|| {
+        let until = if until == Time::NEVER { tr!("the end of the run") } else { tr!("{until}", until) };
+        tr!("However, the lock remained held from {from} to {until} while its holder was not using it.", from, until)
+    })
+}
+
+/// A client that is waiting for the lock.
+struct Waiter {
+    id: ClientId,
+    since: Time,
+}
+
+/// Describes a client that was still waiting when the run ended.
+fn unserved_waiter(header: &Header, state: &RunState) -> Option<Text> {
+    let unserved = state.iter_clients().find_map(|(id, client)| Some(Waiter { id, since: client.waiting?.since }))?;
+    (state.now.since(unserved.since) > MIN_NOTABLE_DURATION).then(|| {
+        tr!(
+            "{waiter} started waiting for the lock at {since} and had not acquired it when the run ended.",
+            waiter = names::client(header, unserved.id),
+            since = unserved.since
+        )
+    })
+}
+
+/// Summarizes `all` violations of one property.
+fn summarize_violations(header: &Header, all: &[Violation], metrics: &Metrics, state: &RunState) -> Option<Text> {
+    let violation = all.first()?;
+    let clients = names::clients(header, &violation.clients);
+    let first = clients.first().cloned().unwrap_or_default();
+    let second = clients.get(1).cloned().unwrap_or_default();
+    let forever = violation.until == Time::NEVER;
+    let is_paused = violation.clients.first().is_some_and(|client| state.is_paused(*client));
+    Some(match violation.property {
+        Property::MutualExclusion => overlaps(header, all, metrics)?,
+        Property::NoOverrun => overrun(&first, all, metrics),
+        Property::NoLeak => leak(&first, violation, metrics, state.now),
+        // The narrative covers the first lost update.
+        Property::NoLostUpdate => return other_lost_updates(header, &all[1..]),
+        // Fully covered by the narrative.
+        Property::NoForeignRelease | Property::NoStaleWrite => return None,
+        Property::NoFalseSuccess => tr!(
+            "The success reported to {first} at {from} was false: it had no valid lease.",
+            first,
+            from = violation.from
+        ),
+        Property::Continuity => tr!(
+            "{first}'s lease lapsed at {from} and resumed at {until}, so it did not hold the lock continuously.",
+            first,
+            from = violation.from,
+            until = violation.until
+        ),
+        Property::NoDeadlock if violation.grant.is_some() && forever => {
+            tr!("The lock is held forever: {first} will never release it, and it has no TTL.", first)
+        }
+        Property::NoDeadlock if violation.grant.is_some() => tr!(
+            "The lock was held until an operator deleted it at {until}: {first} had abandoned it, and it had no TTL.",
+            first,
+            until = violation.until
+        ),
+        Property::NoDeadlock if clients.len() < 2 && forever && is_paused => {
+            tr!("The lock is held forever: {first} never resumed from its pause, and the lock has no TTL.", first)
+        }
+        Property::NoDeadlock if clients.len() < 2 && forever => tr!(
+            "{first} deadlocked at {from}: it is waiting for a lock that it already holds.",
+            first,
+            from = violation.from
+        ),
+        Property::NoDeadlock if clients.len() < 2 => tr!(
+            "{first} was blocked by its own lock from {from} until its lease ended at {until}.",
+            first,
+            from = violation.from,
+            until = violation.until
+        ),
+        Property::NoDeadlock if !forever => tr!(
+            "{clients} were deadlocked from {from} until one of their leases ended at {until}.",
+            clients,
+            from = violation.from,
+            until = violation.until
+        ),
+        Property::NoDeadlock => tr!(
+            "{clients} deadlocked at {from}: each holds a lock that another is waiting for.",
+            clients,
+            from = violation.from
+        ),
+        Property::Progress => tr!(
+            "Starting at {from}, {clients} waited for an unused lock and did not acquire it within {within}.",
+            clients,
+            from = violation.from,
+            within = header.liveness_timeout
+        ),
+        Property::Available => tr!(
+            "Starting at {from}, while servers were unreachable, no client acquired the lock within {within}.",
+            from = violation.from,
+            within = header.liveness_timeout
+        ),
+        Property::FencingMonotonic => tr!(
+            "{first} was granted the lock after {second} but did not receive a higher fencing token. From {from}, the tokens no longer identify the newer holder.",
+            first,
+            second,
+            from = violation.from
+        ),
+        Property::NoOversell => {
+            tr!("In total, sales exceeded the stock by {oversold}.", oversold = metrics.oversold)
+        }
+        Property::ExactlyOnce if violation.clients.is_empty() && metrics.runs == 0 => {
+            tr!("The job never took effect.")
+        }
+        Property::ExactlyOnce if violation.clients.is_empty() => tr!(
+            "Of the scheduled job runs, {runs} took effect and {missed} did not.",
+            runs = metrics.runs,
+            missed = metrics.missed_runs
+        ),
+        Property::ExactlyOnce => {
+            tr!(
+                "In total, the job took effect once." | "In total, the job took effect {runs} times.",
+                runs = metrics.runs
+            )
+        }
+        Property::Fairness => tr!(
+            "At {from}, {first} acquired the lock ahead of {second}, which had waited longer. This exceeded the lock's fairness bound.",
+            from = violation.from,
+            first,
+            second
+        ),
+    })
+}
+
+/// Describes the lost updates after the first.
+fn other_lost_updates(header: &Header, more: &[Violation]) -> Option<Text> {
+    const MAX_LISTED: usize = 4;
+    let list = more.iter().take(MAX_LISTED).map(|violation| {
+        let clients = names::clients(header, &violation.clients);
+        tr!(
+            "{victim}'s write (overwritten by {culprit} at {at})",
+            culprit = clients.first().cloned().unwrap_or_default(),
+            victim = clients.get(1).cloned().unwrap_or_default(),
+            at = violation.from
+        )
+    });
+    let list = list.reduce(|left, right| tr!("{left}; {right}", left, right))?;
+    let rest = match more.len().saturating_sub(MAX_LISTED) {
+        0 => Text::same(""),
+        count => tr!("; and {count} more", count = count as u64),
+    };
+    Some(tr!("Also lost: {list}{rest}.", list, rest))
+}
+
+/// Describes the first lease overrun, and the total across clients.
+fn overrun(name: &str, all: &[Violation], metrics: &Metrics) -> Text {
+    let first = &all[0];
+    let own: Vec<&Violation> = all.iter().filter(|violation| violation.clients == first.clients).collect();
+    let is_only_client = own.len() == all.len();
+    if is_only_client || own.iter().any(|violation| violation.until == Time::NEVER) {
+        return tr!(
+            "{name} was in the critical section without a lease from {from} (total overrun: {overrun}).",
+            name,
+            from = first.from,
+            overrun = metrics.overrun
+        );
+    }
+    tr!(
+        "{name} was in the critical section without a lease for {own}, starting at {from} (total overrun across clients: {overrun}).",
+        name,
+        from = first.from,
+        own = own.iter().fold(Span::ZERO, |sum, violation| sum + violation.until.since(violation.from)),
+        overrun = metrics.overrun
+    )
+}
+
+/// Lists the overlaps, and the largest group of clients if that is more than two.
+fn overlaps(header: &Header, all: &[Violation], metrics: &Metrics) -> Option<Text> {
+    const MAX_LISTED: usize = 3;
+    const MAX_SEARCHED: usize = 256;
+    let listed = all.iter().take(MAX_LISTED).map(|overlap| {
+        let clients = names::clients(header, &overlap.clients);
+        let from = overlap.from;
+        let until = names::until(overlap);
+        if overlap.until == from && !overlap.open {
+            return tr!("{clients} at {from}", clients, from);
+        }
+        tr!("{clients} from {from} {until}", clients, from, until)
+    });
+    let more = (all.len() > MAX_LISTED).then(|| tr!("and more"));
+    let list = listed.chain(more).reduce(|left, right| tr!("{left}; {right}", left, right))?;
+    let groups = all.iter().take(MAX_SEARCHED).rev().map(|start| {
+        let ongoing =
+            all.iter().filter(|other| other.lock == start.lock && (other.from..other.until).contains(&start.from));
+        (ongoing.flat_map(|other| &other.clients).collect::<BTreeSet<_>>().len() as u64, start.from)
+    });
+    let peak = match groups.max_by_key(|(count, _)| *count)? {
+        (count @ 3.., at) => {
+            tr!(" At {at}, {count} clients were inside at once; the total counts each pair.", at, count)
+        }
+        _ => Text::default(),
+    };
+    Some(tr!(
+        "Critical sections overlapped for {overlap} in total: {list}.{peak}",
+        list,
+        peak,
+        overlap = metrics.overlap
+    ))
+}
+
+/// Describes a leaked lease and how long it kept clients waiting.
+fn leak(name: &str, leak: &Violation, metrics: &Metrics, end: Time) -> Text {
+    let waits =
+        metrics.idle_intervals.iter().map(|(from, until)| end.min(*until).min(leak.until).since(leak.from.max(*from)));
+    let cost = match waits.fold(Span::ZERO, |sum, wait| sum + wait) {
+        Span::ZERO => Text::default(),
+        waited => {
+            tr!(" Clients waited {waited} for the unused lock.", waited)
+        }
+    };
+    let from = leak.from;
+    let until = names::until(leak);
+    tr!("{name}'s lock was leaked from {from} {until}.{cost}", name, from, until, cost)
+}
+
+fn no_violations(header: &Header, verdicts: &[(Property, Verdict)], metrics: &Metrics) -> Text {
+    if header.untracked().is_some() {
+        return tr!(
+            "No violation was found, but the properties that depend on who holds the lock could not be checked."
+        );
+    }
+    if verdicts.iter().any(|(_, verdict)| *verdict == Verdict::Unknown) {
+        return tr!("No violation was found, but the run ended before every property could be decided.");
+    }
+    match (metrics.rejected_writes, metrics.grants) {
+        (0, _) if !header.guarantees.exclusion => {
+            tr!("No property was violated, even without a lock.")
+        }
+        (0, 0) => tr!("No property was violated, but no client ever acquired the lock."),
+        (0, 1) => tr!(
+            "No property was violated: the lock was acquired once, and no client was in the critical section without it."
+        ),
+        (0, grants) => tr!(
+            "No property was violated: the lock was acquired {grants} times, with no conflicting critical sections.",
+            grants
+        ),
+        (_, _) => tr!("No property was violated. The resource's guard rejected at least one write."),
+    }
+}

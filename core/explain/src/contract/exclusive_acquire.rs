@@ -1,0 +1,161 @@
+//! Rule 1: an acquire creates a lease only if no conflicting lease is valid.
+
+use locklab_checker::{Property, Report, Violation};
+use locklab_history::time::{Span, Time};
+use locklab_history::{GrantEnd, Lease, Machine, Mode, Phase};
+use locklab_i18n::tr;
+
+use super::flow;
+use super::lease_end::end_reason;
+use super::limits::TOLERANCE;
+use crate::CauseKind;
+use crate::finding::Finding;
+use crate::trace::{Call, Hold, Trace};
+
+/// A client that counts in whole seconds takes a lease in its last second for expired. That is only a warning.
+const LAST_SECOND: Span = Span::from_secs(1);
+
+/// The cap on [`LAST_SECOND`] for a short TTL.
+const LAST_SECOND_MAX_PERCENT: u64 = 10;
+
+/// Finds the acquires that removed a valid lease, got one beside it, or overwrote it with the same token.
+pub fn check<'a>(trace: &Trace<'a>, report: &Report) -> Vec<Finding<'a>> {
+    if trace.header.untracked().is_some() {
+        let overlaps = report.verdict(Property::MutualExclusion).violations().iter();
+        return overlaps.filter_map(|overlap| without_leases(trace, overlap)).collect();
+    }
+    let mut breaches = Vec::new();
+    let mut open: Vec<&Lease> = Vec::new();
+    for lease in trace.leases.iter() {
+        breaches.extend(takeovers(trace, report, lease).into_iter().filter_map(|call| breach(trace, lease, call)));
+
+        open.retain(|other| other.lock == lease.lock && other.end > lease.start);
+        if let Some(creator) = trace.creator(lease)
+            && creator.phase == Phase::Acquire
+            && let Some(other) = conflict(trace, lease, &open)
+            && let Some(finding) = breach(trace, other, creator)
+        {
+            breaches.push(finding.affecting(lease));
+        }
+        open.push(lease);
+    }
+    breaches
+}
+
+/// Returns the acquire commands of other clients that overwrote `lease` with its own token, or removed it.
+fn takeovers<'a>(trace: &Trace<'a>, report: &Report, lease: &Lease) -> Vec<Call<'a>> {
+    let changed_terms = &lease.terms[1..];
+    let mut calls: Vec<Call> = changed_terms
+        .iter()
+        .filter_map(|term| rival_acquire_at(trace, lease, term.position))
+        .filter(|call| is_false_success(trace, report, call) && flow::sends_token_of(trace, lease, *call))
+        .collect();
+    if end_reason(lease) == Some(GrantEnd::Removed)
+        && let Some(removal) = rival_acquire_at(trace, lease, lease.end)
+    {
+        calls.push(removal);
+    }
+    calls
+}
+
+/// Returns the command behind the event at `position`, if it belongs to an acquire by a rival of the lease's holder.
+fn rival_acquire_at<'a>(trace: &Trace<'a>, lease: &Lease, position: usize) -> Option<Call<'a>> {
+    trace.origin(position).filter(|call| call.client != lease.holder && call.phase == Phase::Acquire)
+}
+
+/// Returns whether the acquire that sent `call` violated `no-false-success`.
+fn is_false_success(trace: &Trace, report: &Report, call: &Call) -> bool {
+    let violations = report.verdict(Property::NoFalseSuccess).violations();
+    let acquire = trace.operation_at(call.client, call.sent);
+    acquire.is_some_and(|acquire| violations.iter().any(|violation| violation.event == acquire.end))
+}
+
+/// Returns the newest of the `open` leases that leaves no room for `lease`.
+fn conflict<'l>(trace: &Trace, lease: &Lease, open: &[&'l Lease]) -> Option<&'l Lease> {
+    let permits = trace.header.locks.get(usize::from(lease.lock.0))?.permits.unwrap_or(1) as usize;
+    let others: Vec<&Lease> = open.iter().copied().filter(|other| other.holder != lease.holder).collect();
+    let is_full = lease.mode == Mode::Exclusive && others.len() >= permits;
+    others.into_iter().rfind(|other| is_full || other.mode != lease.mode)
+}
+
+/// Judges a `call` that disregarded `lease`. A takeover within the rounding of the expiry is allowed.
+fn breach<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>) -> Option<Finding<'a>> {
+    let term = lease.terms.iter().rfind(|term| term.position < call.executed)?;
+    let remaining = term.expires_at.unwrap_or(Time::NEVER).since(trace.time(call.executed));
+    if trace.at_least(remaining) <= TOLERANCE {
+        return None;
+    }
+    // To clear the lease of a client that has crashed harms nobody.
+    let has_holder_crashed = trace.has_crashed(lease.holder, lease.start..call.executed);
+    Some(variant(trace, lease, call, remaining).affecting(lease).negligible_if(has_holder_crashed))
+}
+
+/// Says why `call` disregarded `lease`, which was valid for another `remaining`.
+fn variant<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>, remaining: Span) -> Finding<'a> {
+    let name = trace.name(call.client);
+    let holder = trace.name(lease.holder);
+    let skew = Span(flow::clock_skew(trace, call, Machine::Client(lease.holder)).max(0).unsigned_abs());
+    let race = flow::race(trace, lease, call);
+    // A script or a statement may have compared the time again, in which case an earlier read is beside the point.
+    let is_certain_race = race.is_some() && !call.is_script() && !call.command.is_sql();
+    if skew + TOLERANCE >= remaining && !is_certain_race {
+        let claim = tr!(
+            "{name}'s clock was {skew} ahead of {holder}'s, so {name} treated {holder}'s valid lease as expired and \
+             took the lock.",
+            name,
+            holder,
+            skew
+        );
+        return CauseKind::ClientClock.at_call(call, claim);
+    }
+    if let Some(finding) = race.or_else(|| flow::shared_token(trace, lease, call)) {
+        return finding;
+    }
+    let claim = tr!("{name}'s acquire took the lock although {holder}'s lease was still valid.", name, holder);
+    let last_second = LAST_SECOND.min(trace.percent_of_ttl(LAST_SECOND_MAX_PERCENT));
+    CauseKind::Overwrite.at_call(call, claim).defect_if(remaining > last_second)
+}
+
+/// Judges the last client to enter an overlap if the leases are unknown. A hold that is younger than the TTL stands in
+/// for a valid lease, if nothing but this acquire has changed its keys.
+fn without_leases<'a>(trace: &Trace<'a>, overlap: &Violation) -> Option<Finding<'a>> {
+    let mut holds: Vec<&Hold> = trace.open_holds(overlap).collect();
+    let newest = holds.pop()?;
+    let call = last_write(trace, newest)?;
+    let are_younger_than_ttl =
+        trace.header.ttl.is_none_or(|ttl| holds.iter().all(|hold| trace.span(hold.requested..overlap.event) < ttl));
+    if !are_younger_than_ttl || trace.data_loss(0..overlap.event).is_some() {
+        return None;
+    }
+    let creators: Vec<Call> = holds
+        .iter()
+        .filter_map(|hold| last_write(trace, hold))
+        .filter(|other| other.executed < call.executed)
+        .collect();
+    if let Some(race) = creators.iter().find_map(|creator| flow::race_with(trace, &[*creator], call)) {
+        return Some(race);
+    }
+    let [creator] = creators[..] else { return None };
+    flow::shared_token_with(trace, creator, call).or_else(|| overwrite(trace, creator, call))
+}
+
+/// Returns the last write of the acquire that led to `hold`.
+fn last_write<'a>(trace: &Trace<'a>, hold: &Hold) -> Option<Call<'a>> {
+    trace.calls(hold.client, Phase::Acquire, hold.requested..hold.entered).rfind(|call| call.wrote)
+}
+
+/// Finds that `call` overwrote what `creator` had stored, if no other write, clock or fault can account for it.
+fn overwrite<'a>(trace: &Trace<'a>, creator: Call<'a>, call: Call<'a>) -> Option<Finding<'a>> {
+    let mut between = trace.calls.iter().filter(|other| (creator.executed..call.executed).contains(&other.executed));
+    let has_other_write = between.any(|other| other.wrote && other.client != creator.client);
+    let is_skewed = flow::clock_skew(trace, call, Machine::Client(creator.client)) != 0;
+    if has_other_write || is_skewed || trace.has_fault_before(call.executed) {
+        return None;
+    }
+    let claim = tr!(
+        "{name}'s acquire took the lock although {holder} had held it for less than the TTL.",
+        name = trace.name(call.client),
+        holder = trace.name(creator.client)
+    );
+    Some(CauseKind::Overwrite.at_call(call, claim))
+}

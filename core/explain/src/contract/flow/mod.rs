@@ -1,0 +1,18 @@
+//! Data flow between commands: what an operation had read, presented or computed before it changed a lease.
+//!
+//! A command on another key has no part in any of this, and so cannot change a finding.
+
+mod check_then_act;
+pub use check_then_act::{race, race_with};
+
+mod clock;
+pub use clock::{clock_skew, expiry_by_client_clock};
+
+mod preceding;
+pub use preceding::attempt;
+
+mod repetition;
+pub use repetition::with_repetition;
+
+mod token;
+pub use token::{sends_token_of, shared_token, shared_token_with};

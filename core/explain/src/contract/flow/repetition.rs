@@ -1,0 +1,41 @@
+//! Commands that took effect twice, because they were resent or duplicated.
+
+use std::ops::Range;
+
+use locklab_history::Phase;
+use locklab_i18n::tr;
+
+use crate::finding::Finding;
+use crate::names;
+use crate::trace::{Call, Trace};
+
+/// How many of a client's writes are searched for a repetition.
+const MAX_SEARCHED: usize = 256;
+
+/// Adds to `finding` that a command of its client took effect twice within `range`, if one did.
+pub fn with_repetition<'a>(trace: &Trace<'a>, finding: Finding<'a>, range: Range<usize>) -> Finding<'a> {
+    let calls = trace.calls.iter().filter(|call| Some(call.client) == finding.client && range.contains(&call.executed));
+    let writes: Vec<Call> =
+        calls.filter(|call| call.wrote && call.phase != Phase::Renew).take(MAX_SEARCHED).copied().collect();
+    let Some(&[first, second]) = writes.windows(2).find(|pair| is_duplicate(trace, &pair[0], &pair[1])) else {
+        return finding;
+    };
+    let claim = tr!(
+        "{claim} One {operation} had reached the server twice, and was applied both times.",
+        claim = finding.claim,
+        operation = names::phase(first.phase)
+    );
+    let fix = tr!("Make the command idempotent, for example with a request id, or do not send it again.");
+    Finding { claim, ..finding }.citing([first, second]).with_fix(fix)
+}
+
+/// Returns whether one operation sent the same command to the same node in both calls.
+fn is_duplicate(trace: &Trace, first: &Call, second: &Call) -> bool {
+    first.node == second.node
+        && first.command == second.command
+        && operation_start(trace, first) == operation_start(trace, second)
+}
+
+fn operation_start(trace: &Trace, call: &Call) -> Option<usize> {
+    trace.operation_at(call.client, call.sent).map(|operation| operation.start)
+}

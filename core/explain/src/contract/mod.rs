@@ -1,0 +1,64 @@
+//! The lock contract: nine rules, each checked on the effects of commands and the results of operations.
+//!
+//! A *lease* is the service's record, and a *hold* is the client's belief. A rule is broken at one command or result of
+//! one operation, whether or not harm follows. The variant of a breach comes from data flow (`flow`), so it does not
+//! depend on how a command is spelled. See `docs/contract.md`.
+//!
+//! The rules run in order, and each sees the earlier breaches, so that it can leave out their consequences.
+//! A constant whose name ends in `_PERCENT` is a percentage of the TTL.
+
+mod bounded_lease;
+mod exclusive_acquire;
+mod flow;
+mod increasing_tokens;
+mod lease_end;
+mod limits;
+mod no_leftovers;
+mod owner_only;
+mod prompt_acquire;
+mod reliable_renewal;
+mod reported_loss;
+mod rule;
+mod success_needs_lease;
+
+pub use limits::TOLERANCE;
+pub use rule::Rule;
+
+use locklab_checker::Report;
+use locklab_history::{Environment, Header};
+
+use super::finding::Finding;
+use super::trace::Trace;
+
+/// Returns every breach of the contract, in order of the rules. `report` is the checker's report on the same history.
+pub fn breaches<'a>(trace: &Trace<'a>, report: &Report) -> Vec<Finding<'a>> {
+    let mut found: Vec<Finding> = Vec::new();
+    if !trace.header.guarantees.exclusion {
+        return found;
+    }
+    for rule in Rule::ALL.into_iter().filter(|rule| is_decidable(*rule, trace.header)) {
+        let new = match rule {
+            Rule::ExclusiveAcquire => exclusive_acquire::check(trace, report),
+            Rule::OwnerOnly => owner_only::check(trace, report, &found),
+            Rule::BoundedLease => bounded_lease::check(trace, report),
+            Rule::SuccessNeedsLease => success_needs_lease::check(trace, report, &found),
+            Rule::IncreasingTokens => increasing_tokens::check(trace, report),
+            Rule::NoLeftovers => no_leftovers::check(trace, report),
+            Rule::ReliableRenewal => reliable_renewal::check(trace, &found),
+            Rule::ReportedLoss => reported_loss::check(trace, report, &found),
+            Rule::PromptAcquire => prompt_acquire::check(trace),
+        };
+        found.extend(new.into_iter().map(|breach| Finding { rule: Some(rule), ..breach }));
+    }
+    found
+}
+
+/// Returns whether a history with this header shows enough to judge `rule`.
+fn is_decidable(rule: Rule, header: &Header) -> bool {
+    match header.environment {
+        // A log does not show what a client wanted or was told, or whether it could run.
+        Environment::Log => matches!(rule, Rule::ExclusiveAcquire | Rule::OwnerOnly),
+        // Without the leases, only the results of the acquires can be judged.
+        _ => header.untracked().is_none() || matches!(rule, Rule::ExclusiveAcquire | Rule::PromptAcquire),
+    }
+}

@@ -1,0 +1,179 @@
+//! Rule 6: a lease does not outlive its use.
+
+use locklab_checker::{Manner, Property, Report, Violation};
+use locklab_history::time::Span;
+use locklab_history::wire::ClientId;
+use locklab_history::{Lease, LockEvent, LockFailure, NEVER, Phase, Service};
+use locklab_i18n::tr;
+
+use super::flow;
+use super::limits::is_long_block;
+use crate::finding::Finding;
+use crate::trace::{Call, Operation, Trace};
+use crate::{CauseKind, names};
+
+/// A leftover that is gone within this time is negligible.
+const NEGLIGIBLE_PERCENT: u64 = 5;
+
+/// Finds the violations of `no-leak`, the failed acquires that did not try to clean up, and late renewals.
+pub fn check<'a>(trace: &Trace<'a>, report: &Report) -> Vec<Finding<'a>> {
+    let leaks = report.verdict(Property::NoLeak).violations();
+    let mut breaches: Vec<Finding> = leaks.iter().filter_map(|violation| leak(trace, violation)).collect();
+    for operation in trace.operations.iter().filter(|operation| operation.result.is_some()) {
+        if operation.phase == Phase::Release {
+            breaches.extend(renewal_after(trace, operation));
+        } else if !operation.has_succeeded() && !breaches.iter().any(|known| known.is_during(operation)) {
+            breaches.extend(no_rollback(trace, operation));
+        }
+    }
+    breaches
+}
+
+/// Judges a violation of `no-leak`.
+fn leak<'a>(trace: &Trace<'a>, violation: &Violation) -> Option<Finding<'a>> {
+    let lease = trace.lease_of(violation)?;
+    let operation = trace.operation_at(lease.holder, violation.event)?;
+    let mut finding = describe_leak(trace, violation, lease.holder, operation)?;
+    let after_violation = violation.event + 1;
+    let attempt = trace.last_attempt(lease.holder, finding.operation, lease.start..after_violation);
+    let creator = if finding.operation == Phase::Renew { None } else { trace.creator(lease) };
+    if finding.operation == Phase::Release {
+        let created = creator.map_or(lease.start, |call| call.executed);
+        finding = flow::with_repetition(trace, finding, created..violation.event);
+    }
+    let unused_since = match finding.kind {
+        CauseKind::OwnKey => violation.from,
+        _ => trace.time(violation.event).min(trace.time(operation.end)),
+    };
+    let is_unavoidable = match finding.kind {
+        // No lock can recall the request of an earlier acquire that arrives after its timeout.
+        CauseKind::OwnKey => creator.is_some_and(|call| call.failed < call.executed && call.sent < operation.start),
+        // A program that cannot connect sends nothing, and may not say so.
+        CauseKind::IneffectiveRelease => attempt.is_empty() && was_cut_off(trace, operation),
+        _ => false,
+    };
+    let finding = finding.citing(attempt).citing(creator);
+    Some(classify(trace, finding, lease, violation.until.since(unused_since)).negligible_if(is_unavoidable))
+}
+
+/// Names the variant of a leak and the operation at fault. `operation` is the holder's last one before the violation.
+fn describe_leak<'a>(
+    trace: &Trace,
+    violation: &Violation,
+    holder: ClientId,
+    operation: &Operation,
+) -> Option<Finding<'a>> {
+    let name = trace.name(holder);
+    let until = names::until(violation);
+    let position = violation.event.min(operation.end);
+    match violation.manner? {
+        Manner::IneffectiveRelease => {
+            let claim = tr!("{name} held the lock, but its release left the lease in place {until}.", name, until);
+            Some(CauseKind::IneffectiveRelease.at(position, claim).by(holder, Phase::Release))
+        }
+        Manner::OwnKey => {
+            let claim = tr!(
+                "{name} was refused by its own key: its earlier attempt had taken the lock, \
+                 which then stayed unused {until}.",
+                name,
+                until
+            );
+            Some(CauseKind::OwnKey.at(position, claim).by(holder, Phase::Acquire))
+        }
+        Manner::FailedAcquire => {
+            let claim = tr!(
+                "{name}'s acquire reported failure after it had taken the lock, and left the lease in place {until}.",
+                name,
+                until
+            );
+            Some(CauseKind::NoRollback.at(position, claim).by(holder, Phase::Acquire))
+        }
+        // If the application never unlocked, the lock is not at fault.
+        Manner::RenewedAfterWork if operation.phase == Phase::Release || !operation.has_succeeded() => {
+            let claim = tr!(
+                "{name} gave up the lock at {at}, but its renewals kept the lease alive {until}.",
+                name,
+                at = violation.from,
+                until
+            );
+            Some(CauseKind::RenewedAfterRelease.at(position, claim).by(holder, Phase::Renew))
+        }
+        Manner::RenewedAfterWork | Manner::Removed | Manner::Extended | Manner::Shortened => None,
+    }
+}
+
+fn was_cut_off(trace: &Trace, operation: &Operation) -> bool {
+    trace.time_with(operation.start..operation.end, |faults| trace.is_cut_off(faults, operation.client)) > Span::ZERO
+}
+
+/// Rates a breach that left `lease` unused for some time as a defect, a warning or negligible.
+///
+/// If the lease has no end or too late an end, that is a breach of its own, and does not count here.
+fn classify<'a>(trace: &Trace, finding: Finding<'a>, lease: &Lease, unused: Span) -> Finding<'a> {
+    let is_blocking = finding.operation == Phase::Renew && is_long_block(trace, unused);
+    let is_serious = is_blocking || !trace.has_fault_before(finding.event);
+    let is_brief = trace.at_least(unused) < trace.percent_of_ttl(NEGLIGIBLE_PERCENT);
+    finding.affecting(lease).defect_if(is_serious).negligible_if(is_brief)
+}
+
+/// Finds that a failed acquire made no attempt to remove a lease, a vote or a place in a queue.
+fn no_rollback<'a>(trace: &Trace<'a>, acquire: &Operation) -> Option<Finding<'a>> {
+    let Operation { client, lock, start, end, .. } = *acquire;
+    let next = next_operation_start(trace, acquire);
+    let calls: Vec<Call> = trace.calls_of(client, start..next).collect();
+    let write = *calls
+        .iter()
+        .rfind(|call| call.phase == Phase::Acquire && trace.has_stored(**call) && !may_be_undone(call, &calls))?;
+    let claim = tr!(
+        "{name}'s acquire failed at {at}, and did not try to remove what it had stored.",
+        name = trace.name(client),
+        at = trace.time(end)
+    );
+    let finding = CauseKind::NoRollback.at(end, claim).by(client, Phase::Acquire).citing([write]);
+    // A queue can also grant the lock after the failure, in the course of another client's command.
+    let leftover = trace.leases.during(lock, end..next).find(|lease| lease.holder == client && lease.start < next);
+    match leftover {
+        Some(lease) => {
+            let unused = trace.end_time(lease).since(trace.time(end.max(lease.start)));
+            Some(classify(trace, finding, lease, unused))
+        }
+        // Votes on a minority of the nodes are no lease, but can still keep others from a majority.
+        None if trace.header.uses_quorum() => Some(finding.warning()),
+        None => None,
+    }
+}
+
+/// Returns whether one of `calls` can be an attempt to undo `write`: a later, different command to the same node.
+fn may_be_undone(write: &Call, calls: &[Call]) -> bool {
+    let mut later = calls.iter().filter(|call| call.sent > write.sent && call.node == write.node);
+    later.any(|call| !call.is_repeat_of(write) && !call.is_housekeeping())
+}
+
+/// Finds that a Redis lock's watchdog went on after the release. Other services keep a session alive between holds.
+fn renewal_after<'a>(trace: &Trace<'a>, release: &Operation) -> Option<Finding<'a>> {
+    let Operation { client, end, .. } = *release;
+    let is_holding = trace.hold_at(client, None, end).is_some_and(|hold| hold.left > end);
+    // Nothing can stop the watchdog of a hold whose release never ran.
+    let has_skipped_release = trace
+        .lock_events(client, 0..release.start)
+        .any(|(_, event)| *event == LockEvent::ReleaseFailed { reason: LockFailure::Cancelled });
+    let may_renew_other_hold = is_holding || has_skipped_release || trace.header.locks.len() > 1;
+    if may_renew_other_hold || trace.header.service() != Service::Redis {
+        return None;
+    }
+    // One renewal can race with the release.
+    let mut renewals = trace.calls(client, Phase::Renew, end..next_operation_start(trace, release));
+    let first = renewals.next()?;
+    let second = renewals.find(|call| call.node == first.node && call.is_repeat_of(&first))?;
+    let claim = tr!(
+        "{name}'s release returned at {at}, but it went on sending renewals.",
+        name = trace.name(client),
+        at = trace.time(end)
+    );
+    Some(CauseKind::RenewedAfterRelease.at_call(second, claim).warning())
+}
+
+/// Returns where the same client began its next operation, or [`NEVER`].
+fn next_operation_start(trace: &Trace, operation: &Operation) -> usize {
+    trace.operation_after(operation.client, operation.end).map_or(NEVER, |next| next.start)
+}

@@ -1,0 +1,68 @@
+//! Rule 9: a waiter gets a free lock promptly from a healthy service or quorum.
+//!
+//! On a quorum, this is liveness property B of "Distributed Locks with Redis".
+//!
+//! An acquire can break the rule by hanging on a lost message (`unanswered`), by waiting through much of a period
+//! without a lease (`vacancy`, `wait`), or by failing (`failure`). `refusal` says why attempts on a free lock failed.
+
+mod failure;
+mod refusal;
+mod unanswered;
+mod vacancy;
+mod wait;
+
+use locklab_history::wire::LockId;
+use locklab_history::{EventKind, FaultEvent, NEVER, Phase};
+
+use self::vacancy::Vacancy;
+use crate::finding::Finding;
+use crate::trace::{Operation, Trace};
+
+/// An operator's command is recorded as the fault, then its execution, and then its effects.
+const EVENTS_FROM_FAULT_TO_EFFECT: usize = 2;
+
+/// Finds the acquires that hung, failed with an error, gave up or kept waiting although they could have succeeded.
+pub fn check<'a>(trace: &Trace<'a>) -> Vec<Finding<'a>> {
+    let vacancies_by_lock: Vec<Vec<Vacancy>> =
+        (0..trace.header.locks.len()).map(|id| vacancy::of_lock(trace, LockId(id as u8))).collect();
+    let tampering = first_tampering(trace);
+    let mut breaches = Vec::new();
+    for acquire in trace.operations.iter().filter(|operation| operation.phase == Phase::Acquire) {
+        let Some(vacancies) = vacancies_by_lock.get(usize::from(acquire.lock.0)) else { continue };
+        let are_keys_intact = tampering.is_none_or(|position| position > acquire.end);
+        if let Some(finding) = breach(trace, acquire, vacancies, are_keys_intact) {
+            breaches.push(finding.by(acquire.client, Phase::Acquire));
+        }
+    }
+    breaches
+}
+
+/// Returns where an operator first changed a key. From then on, the lock's keys may hold anything.
+fn first_tampering(trace: &Trace) -> Option<usize> {
+    let commands = trace.faults(0..NEVER).filter(|fault| matches!(fault.event, FaultEvent::Operator { .. }));
+    commands.map(|fault| fault.position).find(|position| has_changed_key(trace, *position))
+}
+
+/// Returns whether the operator's command at `position` changed a key.
+fn has_changed_key(trace: &Trace, position: usize) -> bool {
+    let first_effect = trace.history.events.get(position + EVENTS_FROM_FAULT_TO_EFFECT);
+    first_effect.is_some_and(|effect| matches!(effect.kind, EventKind::Key { .. }))
+}
+
+/// Judges one acquire. Unless the keys are intact, the lock may be right to refuse it.
+fn breach<'a>(
+    trace: &Trace<'a>,
+    acquire: &Operation,
+    vacancies: &[Vacancy],
+    are_keys_intact: bool,
+) -> Option<Finding<'a>> {
+    if let Some(finding) = unanswered::check(trace, acquire) {
+        return Some(finding);
+    }
+    for vacancy in vacancy::overlapping(vacancies, trace.time(acquire.start)..trace.time(acquire.end)) {
+        if let Some(finding) = wait::check(trace, acquire, vacancy, are_keys_intact) {
+            return Some(finding);
+        }
+    }
+    if are_keys_intact { failure::check(trace, acquire) } else { None }
+}

@@ -1,0 +1,86 @@
+//! Why the attempts on a free lock did not succeed: an error, a faulty node, or the lock's own logic.
+
+use std::ops::Range;
+
+use locklab_history::{ActiveFault, ActiveFaults, Machine, Phase};
+use locklab_i18n::Text;
+
+use crate::CauseKind;
+use crate::finding::Finding;
+use crate::trace::{Call, Operation, Trace};
+
+/// A node that takes longer than this to answer holds up an attempt on a quorum.
+const SLOW_REPLY_PERCENT: u64 = 4;
+
+/// Says what kept the attempts within `range` from a free lock.
+///
+/// Returns `None` if the lock has a single node and is not to blame. A quorum lock always gets a finding.
+pub fn explain<'a>(trace: &Trace<'a>, acquire: &Operation, range: Range<usize>, claim: Text) -> Option<Finding<'a>> {
+    let calls: Vec<Call> = trace.calls(acquire.client, Phase::Acquire, acquire.start..range.end).collect();
+    if let Some(error) = persistent_error(&calls, &range) {
+        return Some(CauseKind::AcquireError.at(range.start, claim).citing([error]));
+    }
+    if trace.header.uses_quorum() {
+        Some(on_quorum(trace, &calls, range, claim))
+    } else {
+        on_single_node(trace, acquire, &calls, range, claim)
+    }
+}
+
+/// Blames the lock's own logic, unless no command had finished or the service itself failed.
+fn on_single_node<'a>(
+    trace: &Trace<'a>,
+    acquire: &Operation,
+    calls: &[Call],
+    range: Range<usize>,
+    claim: Text,
+) -> Option<Finding<'a>> {
+    let last_finished = calls.iter().rfind(|call| call.end() < range.end)?;
+    if trace.was_ever(range.clone(), has_failed_node) || is_unserved(last_finished, &range) {
+        return None;
+    }
+    let attempt = trace.last_attempt(acquire.client, Phase::Acquire, acquire.start..range.end);
+    Some(CauseKind::Stalled.at(range.start, claim).citing(attempt))
+}
+
+/// Names the kind of faulty node that the lock failed to tolerate. If there was none, blames the lock's own logic.
+fn on_quorum<'a>(trace: &Trace<'a>, calls: &[Call<'a>], range: Range<usize>, claim: Text) -> Finding<'a> {
+    let last_held_up = calls.iter().copied().rfind(|call| is_unserved(call, &range) || is_slow(trace, call, &range));
+    match last_held_up {
+        Some(call) if trace.is_refused(&call) => CauseKind::FailedNode.at(range.start, claim).citing([call]),
+        Some(call) => CauseKind::SilentNode.at(range.start, claim).citing([call]),
+        None if trace.was_ever(range.clone(), has_failed_node) => CauseKind::FailedNode.at(range.start, claim),
+        None => CauseKind::Stalled.at(range.start, claim).citing(calls.last().copied()),
+    }
+}
+
+/// Returns the last command that was answered within `range`, if all those answers were permanent errors.
+fn persistent_error<'a>(calls: &[Call<'a>], range: &Range<usize>) -> Option<Call<'a>> {
+    let answered: Vec<&Call> =
+        calls.iter().filter(|call| call.executed >= range.start && call.received < range.end).collect();
+    let last = **answered.last()?;
+    let are_all_permanent_errors = answered.iter().all(|call| call.has_error_reply() && !call.is_rejected());
+    // A client that handles an error can still lose the command with which it does so.
+    let has_lost_follow_up = calls.iter().any(|later| later.sent >= last.received && later.failed < range.end);
+    if has_lost_follow_up || !are_all_permanent_errors {
+        return None;
+    }
+    Some(last)
+}
+
+fn has_failed_node(faults: &ActiveFaults) -> bool {
+    faults.iter().any(|fault| matches!(fault, ActiveFault::Down(_) | ActiveFault::Partition(Machine::Node(_), _)))
+}
+
+/// Returns whether `call` was outstanding within `range`, and got either no reply in it or a transient error.
+fn is_unserved(call: &Call, range: &Range<usize>) -> bool {
+    let is_unanswered = call.end() >= range.start && call.received > range.end;
+    let is_rejected = call.received >= range.start && call.is_rejected();
+    is_unanswered || is_rejected
+}
+
+/// Returns whether the reply to `call` was late, and had not arrived before `range`. A blocking command is never late.
+fn is_slow(trace: &Trace, call: &Call, range: &Range<usize>) -> bool {
+    let waited = trace.span(call.sent..call.end().min(range.end));
+    call.received >= range.start && waited > trace.percent_of_ttl(SLOW_REPLY_PERCENT) && !trace.is_blocked(call)
+}

@@ -1,0 +1,170 @@
+//! A healthy client that waits for a free lock, either asleep or trying in vain.
+
+use std::ops::Range;
+
+use locklab_history::time::{Span, Time};
+use locklab_history::{FaultEvent, MessageFault, NEVER, Phase};
+use locklab_i18n::tr;
+
+use super::vacancy::Vacancy;
+use super::{refusal, unanswered};
+use crate::contract::limits::is_long_block;
+use crate::finding::Finding;
+use crate::trace::{Call, Operation, Trace};
+use crate::{CauseKind, names};
+
+/// How long a waiter may sleep while the lock is free.
+const MAX_SLEEP_PERCENT: u64 = 60;
+
+/// An attempt that is sent within this time of the start of a wait does not count as made during it.
+const SAME_MOMENT_PERCENT: u64 = 1;
+
+/// A request that is delayed by up to this much has met ordinary network jitter.
+const MAX_JITTER_PERCENT: u64 = 10;
+
+/// Finds that a healthy client waited through much of a vacancy.
+///
+/// `are_keys_intact` says that no operator has changed the keys. Otherwise, refused attempts are not the lock's fault.
+pub fn check<'a>(
+    trace: &Trace<'a>,
+    acquire: &Operation,
+    vacancy: &Vacancy,
+    are_keys_intact: bool,
+) -> Option<Finding<'a>> {
+    let wait = Wait::measure(trace, acquire, vacancy)?;
+    if let Some(last) = wait.calls().next_back()
+        && wait.is_asleep_after(&last)
+    {
+        return wait.overslept(last);
+    }
+    if are_keys_intact { wait.tried_in_vain() } else { None }
+}
+
+/// Returns how long a waiter may take to acquire a free lock.
+fn wait_limit(trace: &Trace) -> Span {
+    trace.ttl().min(trace.header.liveness_timeout)
+}
+
+/// Returns how long a waiter may leave a free lock untried.
+fn sleep_limit(trace: &Trace) -> Span {
+    trace.percent_of_ttl(MAX_SLEEP_PERCENT).min(wait_limit(trace))
+}
+
+/// The longest part of a vacancy in which a client was both acquiring and healthy.
+struct Wait<'t, 'a> {
+    trace: &'t Trace<'a>,
+    acquire: &'t Operation<'t>,
+    vacancy: &'t Vacancy,
+    period: Range<Time>,
+    /// The positions of the events in `period`.
+    range: Range<usize>,
+    /// For how long the network held up the client's messages. Zero on a quorum, where other nodes can answer.
+    delayed: Span,
+    /// The length of `period`, less `delayed` and the timing margin.
+    length: Span,
+}
+
+impl<'t, 'a> Wait<'t, 'a> {
+    /// Returns `None` if the client was never healthy, or if the wait is too short to break any limit.
+    fn measure(trace: &'t Trace<'a>, acquire: &'t Operation<'t>, vacancy: &'t Vacancy) -> Option<Wait<'t, 'a>> {
+        let is_endless = acquire.end == NEVER && trace.has_ended_idle();
+        let acquire_end = if is_endless { Time::NEVER } else { trace.time(acquire.end) };
+        let start = vacancy.period.start.max(trace.time(acquire.start));
+        let end = vacancy.period.end.min(acquire_end);
+        if end.since(start) <= sleep_limit(trace) {
+            return None;
+        }
+        let healthy = trace.periods(start..end, |faults| trace.is_healthy(faults, acquire.client));
+        let period = healthy.into_iter().max_by_key(|period| period.end.since(period.start))?;
+        let range = trace.position(period.start).max(acquire.start)..trace.position(period.end);
+        let delayed =
+            if trace.header.uses_quorum() { Span::ZERO } else { trace.delayed_time(acquire.client, range.clone()) };
+        let length = trace.at_least(period.end.since(period.start) - delayed);
+        Some(Wait { trace, acquire, vacancy, period, range, delayed, length })
+    }
+
+    /// Returns the commands of the acquire, from its start to the end of the wait.
+    fn calls(&self) -> impl DoubleEndedIterator<Item = Call<'a>> {
+        self.trace.calls(self.acquire.client, Phase::Acquire, self.acquire.start..self.range.end)
+    }
+
+    /// Returns since when the client left the free lock untried, given its `last` command.
+    fn idle_since(&self, last: &Call) -> Time {
+        let sent = self.trace.time(last.sent);
+        let is_during_wait = sent >= self.period.start + self.trace.percent_of_ttl(SAME_MOMENT_PERCENT);
+        if is_during_wait { sent } else { self.period.start }
+    }
+
+    /// Returns whether the client neither tried again after its `last` command nor was waiting for a reply.
+    fn is_asleep_after(&self, last: &Call) -> bool {
+        let trace = self.trace;
+        let idle_since = self.idle_since(last);
+        let has_never_tried = idle_since == self.period.start;
+        // A client can also fall asleep after an attempt that failed although the lock was free.
+        let has_stopped_trying = trace.at_least(self.period.end.since(idle_since)) - self.delayed > wait_limit(trace);
+        let mut calls = trace.calls_of(self.acquire.client, self.acquire.start..self.range.end);
+        (has_never_tried || has_stopped_trying) && !calls.any(|call| self.is_pending(&call))
+    }
+
+    /// Returns whether an outstanding reply to `call` kept the client from trying again.
+    fn is_pending(&self, call: &Call) -> bool {
+        let outlasts_wait = call.end() >= self.range.end;
+        let awaits_node = self.trace.header.uses_quorum() && call.received == NEVER && call.failed > self.range.start;
+        (outlasts_wait || awaits_node) && call.phase != Phase::Renew && !self.trace.is_blocked(call)
+    }
+
+    /// Judges a client that was asleep after its `last` command.
+    fn overslept(&self, last: Call<'a>) -> Option<Finding<'a>> {
+        let trace = self.trace;
+        // A client that fell asleep before a loss of data cannot know that the lock is free.
+        let is_excused = self.vacancy.is_unannounced && trace.time(last.position()) <= self.vacancy.period.start;
+        if self.length <= sleep_limit(trace) || is_excused {
+            return None;
+        }
+        if unanswered::is_lost(trace, &last) {
+            return Some(unanswered::no_timeout(trace, last));
+        }
+        let claim = tr!(
+            "The lock was free from {since} {until}, but {name} did not try again in that time.",
+            since = self.idle_since(&last),
+            until = names::until_time(self.period.end),
+            name = trace.name(self.acquire.client)
+        );
+        let is_serious = is_long_block(trace, self.length) || self.has_missed_signal(&last);
+        Some(CauseKind::MissedWakeup.at(self.range.start, claim).citing([last]).defect_if(is_serious))
+    }
+
+    /// Returns whether `last` began to wait for a lock that was already free, after nothing but network jitter.
+    fn has_missed_signal(&self, last: &Call) -> bool {
+        let trace = self.trace;
+        let was_free = trace.time(last.position()) >= self.vacancy.period.start;
+        was_free && trace.faults(0..last.position()).all(|fault| is_jitter(trace, fault.event))
+    }
+
+    /// Judges a client that was awake, and still did not get the lock.
+    fn tried_in_vain(&self) -> Option<Finding<'a>> {
+        let trace = self.trace;
+        if self.length <= wait_limit(trace) {
+            return None;
+        }
+        let claim = tr!(
+            "The lock was free from {since} {until}, but {name} did not acquire it.",
+            since = self.period.start,
+            until = names::until_time(self.period.end),
+            name = trace.name(self.acquire.client)
+        );
+        let finding = refusal::explain(trace, self.acquire, self.range.clone(), claim)?;
+        if finding.kind != CauseKind::Stalled {
+            return Some(finding);
+        }
+        let was_answered = self.calls().all(|call| call.received != NEVER);
+        Some(finding.defect_if(was_answered && is_long_block(trace, self.length)))
+    }
+}
+
+fn is_jitter(trace: &Trace, fault: &FaultEvent) -> bool {
+    match *fault {
+        FaultEvent::Request { fault: MessageFault::Delayed(by), .. } => by <= trace.percent_of_ttl(MAX_JITTER_PERCENT),
+        _ => false,
+    }
+}

@@ -1,0 +1,167 @@
+//! A lease that expires during the critical section, although its holder could have renewed it.
+
+use locklab_history::{Lease, NEVER, Phase};
+use locklab_i18n::tr;
+
+use crate::CauseKind;
+use crate::finding::Finding;
+use crate::trace::{Call, Hold, Trace};
+
+/// A last term that is shorter than this can end before a renewal is due.
+const MIN_TERM_PERCENT: u64 = 50;
+
+/// A holder that loses this much of the last term to faults or to a slow acquire is excused for a late renewal.
+const DISTURBANCE_PERCENT: u64 = 10;
+
+/// The time that is enough to give up on a renewal and send another.
+const RETRY_PERCENT: u64 = 25;
+
+/// A healthy holder that sends no renewal for longer than this has stopped renewing.
+const STOPPED_PERCENT: u64 = 90;
+
+/// The commands of one renewal are sent within this time.
+const SAME_RENEWAL_PERCENT: u64 = 1;
+
+/// Judges the renewals between the last one that worked and the expiry.
+pub fn check<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<Finding<'a>> {
+    if is_cut_short(trace, lease, hold) {
+        return None;
+    }
+    let since = last_term_requested(trace, lease).max(hold.entered);
+    let renewals: Vec<Call> = trace.calls(lease.holder, Phase::Renew, since..lease.end).collect();
+    if let Some(failed) = renewals.iter().rfind(|call| has_failed(call, lease)) {
+        return not_retried(trace, lease, hold, &renewals, *failed);
+    }
+    if was_disturbed(trace, lease, hold) {
+        return None;
+    }
+    if let Some(pending) = renewals.iter().find(|call| call.received > lease.end) {
+        return unanswered(trace, lease, *pending);
+    }
+    if renewals.last().is_some_and(|call| is_later_renewal(trace, call, lease.last_term().position)) {
+        return Some(ineffective(trace, lease, since));
+    }
+    too_late(trace, lease, hold)
+}
+
+/// Returns where the command that set the last term was sent or, if there was none, where that term began.
+fn last_term_requested(trace: &Trace, lease: &Lease) -> usize {
+    let position = lease.last_term().position;
+    trace.origin(position).map_or(position, |call| call.sent)
+}
+
+/// Returns whether `renewal` got a transient error, or the client gave up on its reply before `lease` ended.
+fn has_failed(renewal: &Call, lease: &Lease) -> bool {
+    renewal.failed < lease.end || renewal.is_rejected()
+}
+
+/// Returns whether no other of `renewals` failed on the node of `failed`, and nothing else disturbed the holder.
+fn was_only_fault(trace: &Trace, lease: &Lease, hold: &Hold, renewals: &[Call], failed: &Call) -> bool {
+    let failures_on_node = renewals.iter().filter(|call| call.node == failed.node && has_failed(call, lease)).count();
+    failures_on_node == 1 && !was_disturbed(trace, lease, hold)
+}
+
+/// Returns whether the last term gave the holder no fair chance: it was short, or was not set for this hold.
+fn is_cut_short(trace: &Trace, lease: &Lease, hold: &Hold) -> bool {
+    let term = lease.last_term();
+    let is_stale_write = trace.origin(term.position).is_some_and(|call| call.sent < hold.requested);
+    let is_short = trace.span(term.position..lease.end) < trace.percent_of_ttl(MIN_TERM_PERCENT);
+    term.by != Some(lease.holder) || is_stale_write || is_short
+}
+
+/// Returns whether faults or a slow acquire took a notable part of the last term.
+fn was_disturbed(trace: &Trace, lease: &Lease, hold: &Hold) -> bool {
+    let start = lease.last_term().position;
+    let unhealthy = trace.time_with(start..lease.end, |faults| !trace.is_healthy(faults, lease.holder));
+    let delayed = trace.delayed_time(lease.holder, start..lease.end);
+    let acquiring = trace.span(start..hold.entered);
+    unhealthy + delayed + acquiring >= trace.percent_of_ttl(DISTURBANCE_PERCENT)
+}
+
+/// Returns whether `call` belongs to a renewal after the one that set the expiry at `position`.
+fn is_later_renewal(trace: &Trace, call: &Call, position: usize) -> bool {
+    call.sent > position && !is_same_renewal(trace, call, position)
+}
+
+/// Returns whether `call` belongs to the renewal that set the expiry at `position`, as its vote on another node does.
+fn is_same_renewal(trace: &Trace, call: &Call, position: usize) -> bool {
+    trace.span(position..call.sent) < trace.percent_of_ttl(SAME_RENEWAL_PERCENT)
+        && trace.origin(position).is_some_and(|origin| origin.phase == Phase::Renew)
+}
+
+/// Judges a holder for which `failed` was the last of its `renewals` to fail before the expiry.
+fn not_retried<'a>(
+    trace: &Trace<'a>,
+    lease: &Lease,
+    hold: &Hold,
+    renewals: &[Call],
+    failed: Call<'a>,
+) -> Option<Finding<'a>> {
+    let holder = lease.holder;
+    let learned = failed.end();
+    let has_retried = trace.calls(holder, Phase::Renew, learned..hold.left).any(|call| call.node == failed.node);
+    let had_time = trace.healthy_time(holder, learned..lease.end) >= trace.percent_of_ttl(RETRY_PERCENT);
+    let had_a_chance = was_only_fault(trace, lease, hold, renewals, &failed) || (!has_retried && had_time);
+    if !had_a_chance || trace.is_manual(&failed) {
+        return None;
+    }
+    let was_told = trace.loss_report(holder, learned..hold.left).is_some();
+    let has_stopped = !has_retried
+        && !was_told
+        && trace.healthy_time(holder, learned..hold.left) > trace.percent_of_ttl(STOPPED_PERCENT);
+    let name = trace.name(holder);
+    let at = trace.time(lease.end);
+    let claim = if has_stopped {
+        tr!(
+            "{name} never renewed again after one renewal failed, \
+             so its lease expired at {at} while it was still working.",
+            name,
+            at
+        )
+    } else {
+        tr!("One of {name}'s renewals failed, and no other got through before its lease expired at {at}.", name, at)
+    };
+    Some(CauseKind::RenewalNotRetried.at_call(failed, claim).defect_if(has_stopped))
+}
+
+/// Finds that the holder waited for the lost reply to `pending`, although it had the time to try again.
+fn unanswered<'a>(trace: &Trace<'a>, lease: &Lease, pending: Call<'a>) -> Option<Finding<'a>> {
+    if pending.received != NEVER || trace.span(pending.sent..lease.end) < trace.percent_of_ttl(RETRY_PERCENT) {
+        return None;
+    }
+    let claim = tr!(
+        "{name} kept waiting for the reply to a renewal, so its lease expired at {at}.",
+        name = trace.name(lease.holder),
+        at = trace.time(lease.end)
+    );
+    Some(CauseKind::NoTimeout.at_call(pending, claim))
+}
+
+/// Describes renewals after the position `since` that were answered, but left the expiry as it was.
+fn ineffective<'a>(trace: &Trace<'a>, lease: &Lease, since: usize) -> Finding<'a> {
+    let claim = tr!(
+        "{name}'s renewal did not extend its valid lease, which expired at {at}.",
+        name = trace.name(lease.holder),
+        at = trace.time(lease.end)
+    );
+    let attempt = trace.last_attempt(lease.holder, Phase::Renew, since..lease.end);
+    CauseKind::IneffectiveRenewal.at(lease.end, claim).by(lease.holder, Phase::Renew).citing(attempt)
+}
+
+/// Finds that a lock with automatic renewal sent none during the last term.
+fn too_late<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<Finding<'a>> {
+    let renewals = trace.calls(lease.holder, Phase::Renew, hold.entered..hold.left);
+    let automatic: Vec<Call> = renewals.filter(|call| !trace.is_manual(call)).collect();
+    let first_after_expiry = automatic.iter().find(|call| call.sent > lease.end);
+    let nearest = first_after_expiry.or(automatic.last()).copied();
+    let renews_automatically = trace.header.has_watchdog || !automatic.is_empty();
+    if !renews_automatically {
+        return None;
+    }
+    let claim = tr!(
+        "{name}'s next renewal did not come in time, so its lease expired at {at} while it was still working.",
+        name = trace.name(lease.holder),
+        at = trace.time(lease.end)
+    );
+    Some(CauseKind::IneffectiveRenewal.at(lease.end, claim).by(lease.holder, Phase::Renew).citing(nearest))
+}

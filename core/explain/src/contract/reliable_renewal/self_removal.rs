@@ -1,0 +1,54 @@
+//! A holder whose own command removes its lease during the critical section.
+
+use locklab_history::{Lease, NEVER, Phase};
+use locklab_i18n::tr;
+
+use crate::contract::flow;
+use crate::finding::Finding;
+use crate::trace::{Call, Hold, Trace};
+use crate::{CauseKind, names};
+
+/// What a client does within this time of a removal is part of the same step.
+const SAME_STEP_PERCENT: u64 = 1;
+
+/// Judges the command with which the holder removed `lease`.
+pub fn check<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<Finding<'a>> {
+    let removal = trace.origin(lease.end)?;
+    // The client may replace its lease, or release that of a nested acquire, or clean up after reporting the loss.
+    let mut leases = trace.leases.during(lease.lock, hold.entered..trace.last_effect(removal));
+    let has_other_lease = leases.any(|other| other.holder == lease.holder && other.start != lease.start);
+    if has_other_lease || trace.loss_report(hold.client, hold.entered..lease.end).is_some() {
+        return None;
+    }
+    if let Some(finding) = gave_up(trace, lease, hold, removal) {
+        return Some(finding);
+    }
+    let claim = tr!(
+        "{name}'s own {operation} command removed its lock while {name} still relied on it.",
+        name = trace.name(removal.client),
+        operation = names::phase(removal.phase)
+    );
+    let finding = CauseKind::SelfRemoval.at_call(removal, claim);
+    let arrived_after_timeout = removal.failed <= removal.executed;
+    if arrived_after_timeout {
+        let fix = tr!("Use a new token for each attempt, so that a late command cannot match it.");
+        return Some(finding.warning().with_fix(fix));
+    }
+    // One COMMIT ends all of a client's locks, just before it leaves the other critical sections.
+    let is_leaving = hold.left != NEVER && trace.span(lease.end..hold.left) < trace.percent_of_ttl(SAME_STEP_PERCENT);
+    Some(flow::with_repetition(trace, finding, lease.start..lease.end).negligible_if(is_leaving))
+}
+
+/// Finds that the holder answered a failed renewal with `removal`, and reported the loss at once.
+fn gave_up<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold, removal: Call<'a>) -> Option<Finding<'a>> {
+    let report = trace.loss_report(hold.client, lease.end..hold.left)?;
+    if trace.at_least(trace.span(lease.end..report)) >= trace.percent_of_ttl(SAME_STEP_PERCENT) {
+        return None;
+    }
+    let since = trace.origin(lease.last_term().position).map_or(lease.start, |last| last.sent);
+    let mut renewals = trace.calls(hold.client, Phase::Renew, since..removal.sent);
+    let failed = renewals.rfind(|renewal| renewal.failed != NEVER || renewal.is_rejected())?;
+    let claim =
+        tr!("{name} gave up its valid lease as soon as a renewal had failed.", name = trace.name(removal.client));
+    Some(CauseKind::RenewalNotRetried.at_call(removal, claim).citing([failed]).warning())
+}

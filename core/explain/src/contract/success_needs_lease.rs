@@ -1,0 +1,221 @@
+//! Rule 4: an acquire reports success only with a valid lease.
+
+use std::collections::BTreeMap;
+
+use locklab_checker::{Property, Report};
+use locklab_history::wire::{NodeId, Reply};
+use locklab_history::{FaultEvent, GrantEnd, Lease, LockEvent, NEVER, Phase};
+use locklab_i18n::tr;
+
+use super::flow;
+use super::lease_end::end_reason;
+use super::limits::TOLERANCE;
+use super::rule::Rule;
+use crate::CauseKind;
+use crate::finding::Finding;
+use crate::trace::{Call, Operation, Trace};
+
+/// Finds the acquires that violate `no-false-success` although the client could have known better.
+pub fn check<'a>(trace: &Trace<'a>, report: &Report, earlier: &[Finding]) -> Vec<Finding<'a>> {
+    let mut breaches = Vec::new();
+    for violation in report.verdict(Property::NoFalseSuccess).violations() {
+        if let Some(&client) = violation.clients.first()
+            && let Some(acquire) = trace.operation_at(client, violation.event)
+            && acquire.end == violation.event
+            && !is_takeover(acquire, earlier)
+            && let Some(finding) = FalseSuccess::new(trace, acquire).variant()
+        {
+            breaches.push(finding.by(client, Phase::Acquire));
+        }
+    }
+    breaches
+}
+
+/// Returns whether `acquire` has already broken [`Rule::ExclusiveAcquire`].
+fn is_takeover(acquire: &Operation, earlier: &[Finding]) -> bool {
+    earlier.iter().any(|breach| breach.rule == Some(Rule::ExclusiveAcquire) && breach.is_during(acquire))
+}
+
+/// An acquire that reported success without a valid lease, with its commands.
+struct FalseSuccess<'t, 'a> {
+    trace: &'t Trace<'a>,
+    acquire: &'t Operation<'a>,
+    /// The commands of its last attempt.
+    attempt: Vec<Call<'a>>,
+    /// Its last write on each node. On a quorum, these are its votes.
+    last_writes: BTreeMap<NodeId, Call<'a>>,
+}
+
+impl<'t, 'a> FalseSuccess<'t, 'a> {
+    fn new(trace: &'t Trace<'a>, acquire: &'t Operation<'a>) -> FalseSuccess<'t, 'a> {
+        let Operation { client, start, end, .. } = *acquire;
+        let attempt = trace.last_attempt(client, Phase::Acquire, start..end);
+        let writes = trace.calls(client, Phase::Acquire, start..end).filter(|call| call.wrote);
+        FalseSuccess { trace, acquire, attempt, last_writes: writes.map(|call| (call.node, call)).collect() }
+    }
+
+    /// Says what the client did wrong, or returns `None` if it could not have known.
+    fn variant(&self) -> Option<Finding<'a>> {
+        let trace = self.trace;
+        let Operation { client, lock, start, end, .. } = *self.acquire;
+        if let Some(own) = trace.last_lease(client, lock, start..end) {
+            return self.lease_expired(own);
+        }
+        let rival = self.rival();
+        let is_quorum = trace.header.uses_quorum();
+        let was_granted = if is_quorum { self.last_writes.len() >= majority(trace) } else { rival.is_none() };
+        if was_granted && let Some(finding) = self.grant_expired() {
+            return Some(finding);
+        }
+        let had_enough_writes = if is_quorum { was_granted } else { !self.last_writes.is_empty() };
+        if had_enough_writes && self.may_have_lost_write(rival) {
+            return None;
+        }
+        self.without_grant(rival)
+    }
+
+    /// Returns the other lease that existed when the acquire's last command ran.
+    fn rival(&self) -> Option<&'t Lease> {
+        let Operation { lock, end, .. } = *self.acquire;
+        let last = self.attempt.last().map(Call::position);
+        let lease = self.trace.leases.during(lock, last.unwrap_or(end)..end).next();
+        lease.filter(|lease| last.is_none_or(|position| lease.start < position))
+    }
+
+    /// Returns the vote that was sent first, if the lock uses a quorum.
+    fn first_vote(&self) -> Option<Call<'a>> {
+        if !self.trace.header.uses_quorum() {
+            return None;
+        }
+        self.last_writes.values().copied().min_by_key(|call| call.sent)
+    }
+
+    /// Returns whether the last attempt wrote something, and got the reply before the acquire returned.
+    fn has_confirmed_write(&self) -> bool {
+        self.attempt.iter().any(|call| call.wrote && call.received < self.acquire.end)
+    }
+
+    /// Finds that the client could have seen that its `own` lease had expired.
+    fn lease_expired(&self, own: &Lease) -> Option<Finding<'a>> {
+        let has_expired = end_reason(own) == Some(GrantEnd::Expired);
+        if !has_expired || own.end >= self.last_clock_reading() {
+            return None;
+        }
+        let write = self.first_vote().or(self.trace.creator(own)).or(self.attempt.first().copied())?;
+        Some(self.too_late(write)?.affecting(own))
+    }
+
+    /// Finds that the servers accepted the acquire, but what it stored had expired before it amounted to a lease.
+    fn grant_expired(&self) -> Option<Finding<'a>> {
+        let trace = self.trace;
+        let write = self.first_vote().or(self.attempt.first().copied())?;
+        if let Some(finding) = self.too_late(write) {
+            return Some(finding);
+        }
+        // A lease that is expired from the start is too short by a whole TTL.
+        let error = -trace.ttl().0.cast_signed();
+        if let Some(finding) = self.attempt.iter().find_map(|call| flow::expiry_by_client_clock(trace, *call, error)) {
+            return Some(finding);
+        }
+        if trace.header.uses_quorum() || !self.has_confirmed_write() {
+            return None;
+        }
+        // A deadline, or the first of several keys, can date from the start of the acquire.
+        let Operation { client, start, end, .. } = *self.acquire;
+        self.too_late(trace.calls(client, Phase::Acquire, start..end).next()?)
+    }
+
+    /// Returns whether a server may have lost the write, or may no longer be the master. No client can tell that.
+    fn may_have_lost_write(&self, rival: Option<&Lease>) -> bool {
+        let Operation { client, start, end, .. } = *self.acquire;
+        let has_lost_data = self.trace.data_loss(start..end).is_some();
+        let has_failed_over = self.trace.faults(0..end).any(|fault| matches!(fault.event, FaultEvent::Promoted { .. }));
+        let has_changed_rival =
+            rival.is_some_and(|rival| rival.terms.iter().any(|term| term.by == Some(client) && term.position > start));
+        (has_lost_data || has_failed_over) && !has_changed_rival
+    }
+
+    /// Describes an acquire that took a refusal or an error for a grant.
+    fn without_grant(&self, rival: Option<&Lease>) -> Option<Finding<'a>> {
+        let trace = self.trace;
+        let end = self.acquire.end;
+        let name = trace.name(self.acquire.client);
+        let claim = if trace.header.uses_quorum() {
+            tr!("{name}'s acquire reported success without holding a majority of the nodes.", name)
+        } else if let Some(rival) = rival {
+            if let Some(finding) = self.attempt.iter().find_map(|call| race_or_shared_token(trace, rival, *call)) {
+                return Some(finding);
+            }
+            let rival = trace.name(rival.holder);
+            tr!("{name}'s acquire reported success although the lock still belonged to {rival}.", name, rival)
+        } else if self.has_confirmed_write() && trace.leases.iter().any(|lease| lease.end < end) {
+            // What the acquire stored may be a lease that Locklab cannot tell from the previous one.
+            return None;
+        } else {
+            tr!("{name}'s acquire reported success although it left no lease on the server.", name)
+        };
+        Some(CauseKind::FalseSuccess.at(end, claim).citing(self.attempt.iter().copied()))
+    }
+
+    /// Finds that a whole TTL had passed since `write` was sent. Redlock requires this check of a quorum lock.
+    fn too_late(&self, write: Call<'a>) -> Option<Finding<'a>> {
+        let trace = self.trace;
+        let Operation { client, end, .. } = *self.acquire;
+        let ttl = trace.requested_ttl(client, end)?;
+        let measurable = trace.span(write.sent..self.last_clock_reading().min(end));
+        if measurable + TOLERANCE < ttl {
+            return None;
+        }
+        let claim = tr!(
+            "{name}'s acquire reported success {elapsed} after it had asked for a lease of {ttl}, \
+             which had expired by then.",
+            name = trace.name(client),
+            elapsed = trace.span(write.sent..end),
+            ttl
+        );
+        Some(CauseKind::NoValidityCheck.at(end, claim).citing([write]).defect_if(trace.header.uses_quorum()))
+    }
+
+    /// Returns the last position at which the client could have read its clock. No lock can detect a later pause.
+    fn last_clock_reading(&self) -> usize {
+        let Operation { client, start, end, .. } = *self.acquire;
+        let limit = self.pause_after_majority().unwrap_or(end);
+        let calls = self.trace.calls(client, Phase::Acquire, start..end);
+        let replies = calls.map(|call| call.end()).filter(|position| *position < limit);
+        let events = self.trace.lock_events(client, start..end);
+        let checks = events.filter(|(_, event)| **event == LockEvent::ValidityChecked).map(|(position, _)| position);
+        replies.chain(checks).max().unwrap_or(NEVER)
+    }
+
+    /// Finds where a program was paused although it had the votes of a majority. It may have read its clock by then,
+    /// and ignored the other replies.
+    fn pause_after_majority(&self) -> Option<usize> {
+        let trace = self.trace;
+        if !trace.header.is_program() || !trace.header.uses_quorum() {
+            return None;
+        }
+        let votes = self.last_writes.values().filter(|call| trace.has_stored(**call));
+        let mut arrivals: Vec<usize> = votes.map(|call| call.received).collect();
+        arrivals.sort_unstable();
+        let deciding_vote = *arrivals.get(..majority(trace))?.last()?;
+        let pause = trace
+            .faults(deciding_vote..self.acquire.end)
+            .find(|fault| matches!(fault.event, FaultEvent::Paused { client, .. } if *client == self.acquire.client))?;
+        Some(pause.position)
+    }
+}
+
+/// Returns the number of votes that a quorum lock needs.
+fn majority(trace: &Trace) -> usize {
+    trace.header.independent_nodes() / 2 + 1
+}
+
+/// Finds why `call` seemed to succeed although `rival` held the lock.
+fn race_or_shared_token<'a>(trace: &Trace<'a>, rival: &Lease, call: Call<'a>) -> Option<Finding<'a>> {
+    // A write of the same value and expiry changes nothing, but is still acknowledged.
+    let is_write = call.wrote || matches!(call.reply, Some(Reply::Status(_)));
+    if is_write && let Some(race) = flow::race(trace, rival, call) {
+        return Some(race);
+    }
+    flow::shared_token(trace, rival, call)
+}

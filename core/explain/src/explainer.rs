@@ -1,0 +1,153 @@
+//! The state of a narrative: what has happened in the run so far, and what has been said about it.
+
+use std::collections::BTreeSet;
+
+use locklab_checker::RunState;
+use locklab_history::time::Time;
+use locklab_history::wire::{ClientId, LockId};
+use locklab_history::{
+    ClientEvent, Effect, Event, EventKind, FaultEvent, Header, LockEvent, LockFailure, Operation, Outcome, Phase,
+};
+use locklab_i18n::{Text, tr};
+
+use super::scope::Scope;
+use super::sentence::Sentence;
+use super::trace::{Call, Trace};
+
+/// Per-client context for later sentences.
+#[derive(Clone, Debug, Default)]
+pub struct ClientContext {
+    /// The time of the client's last read.
+    pub read_at: Option<Time>,
+    /// Whether that read happened outside the critical section.
+    pub read_unlocked: bool,
+    /// The time at which the client resumed, until a sentence mentions it.
+    pub resumed_at: Option<Time>,
+    /// The position of the start of the client's last acquire.
+    pub requested: usize,
+    pub belief: Belief,
+    /// What has been said since the client last entered the critical section.
+    described: BTreeSet<Topic>,
+}
+
+/// Something that a retry or renewal loop repeats, and that is described only the first time.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Topic {
+    Contention { own: bool },
+    UnusedGrant,
+    UnusedGrantEnd,
+    Change(LockId, Option<ClientId>, Option<Phase>),
+    AcquireFailure(LockFailure),
+    RenewFailure,
+    FalseRenewal,
+}
+
+/// A client's view of its lock while in the critical section.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Belief {
+    /// The client believes that it holds the lock.
+    #[default]
+    Holds,
+    /// The client knows that it lost the lock.
+    HasLost,
+    /// The client failed to acquire the lock and proceeded anyway.
+    NeverAcquired,
+}
+
+/// Builds the narrative part of an explanation.
+pub struct Explainer<'a> {
+    pub(super) header: &'a Header,
+    pub(super) trace: &'a Trace<'a>,
+    pub(super) scope: &'a Scope,
+    /// The run state immediately before the current event.
+    pub(super) state: RunState,
+    pub(super) clients: Vec<ClientContext>,
+    pub(super) sentences: Vec<Sentence>,
+    /// The positions of the commands that have been quoted.
+    quoted: BTreeSet<usize>,
+}
+
+impl<'a> Explainer<'a> {
+    pub fn new(trace: &'a Trace<'a>, scope: &'a Scope) -> Explainer<'a> {
+        Explainer {
+            header: trace.header,
+            trace,
+            scope,
+            state: RunState::new(trace.header),
+            clients: vec![ClientContext::default(); trace.header.clients.len()],
+            sentences: Vec::new(),
+            quoted: BTreeSet::new(),
+        }
+    }
+
+    /// Advances the state past an event.
+    pub fn step(&mut self, position: usize, event: &Event) {
+        self.update_context(position, event);
+        self.state.step(event);
+    }
+
+    /// Makes a sentence from a clause, with the event's time and, unless it has been quoted before, the command.
+    pub fn sentence(&mut self, position: usize, clause: &Text, call: Option<Call>) -> Text {
+        let at = self.trace.time(position);
+        if let Some(call) = call
+            && self.quoted.insert(call.position())
+        {
+            return tr!("At {at}, {clause}: {cite}.", at, clause, cite = self.trace.cite(&call));
+        }
+        tr!("At {at}, {clause}.", at, clause)
+    }
+
+    /// Marks a topic as described, and returns whether this is the first time.
+    pub fn is_new(&mut self, client: ClientId, topic: Topic) -> bool {
+        self.clients[usize::from(client.0)].described.insert(topic)
+    }
+
+    /// Returns whether the client's actions are described.
+    pub fn is_in_scope(&self, client: ClientId) -> bool {
+        self.scope.clients.contains(&client)
+    }
+
+    pub fn context(&self, client: ClientId) -> &ClientContext {
+        &self.clients[usize::from(client.0)]
+    }
+
+    /// Returns whether the run has a lock and `effect` was requested outside its critical section.
+    pub fn is_unlocked(&self, effect: &Effect) -> bool {
+        self.header.guarantees.exclusion && self.state.hold(effect.client, effect.hold).is_none()
+    }
+
+    fn update_context(&mut self, position: usize, event: &Event) {
+        match &event.kind {
+            EventKind::Effect(effect)
+                if effect.operation == Operation::Read && matches!(effect.outcome, Outcome::Accepted(_)) =>
+            {
+                let is_unlocked = self.is_unlocked(effect);
+                let context = &mut self.clients[usize::from(effect.client.0)];
+                context.read_at = Some(event.at);
+                context.read_unlocked = is_unlocked;
+            }
+            EventKind::Client { client, event: ClientEvent::Entered { .. } } => {
+                self.clients[usize::from(client.0)].described.clear()
+            }
+            EventKind::Client { client, event: ClientEvent::Lock { event, .. } } => {
+                let context = &mut self.clients[usize::from(client.0)];
+                match event {
+                    LockEvent::Acquiring => context.requested = position,
+                    LockEvent::Acquired { .. } => context.belief = Belief::Holds,
+                    LockEvent::AcquireFailed { .. } => context.belief = Belief::NeverAcquired,
+                    LockEvent::Lost | LockEvent::OwnershipChecked { is_owner: false } => {
+                        context.belief = Belief::HasLost
+                    }
+                    _ => {}
+                }
+            }
+            EventKind::Fault(FaultEvent::Resumed { client }) => {
+                self.clients[usize::from(client.0)].resumed_at = Some(event.at)
+            }
+            EventKind::Fault(FaultEvent::Crashed { client }) => {
+                self.clients[usize::from(client.0)] = ClientContext::default()
+            }
+            _ => {}
+        }
+    }
+}

@@ -1,0 +1,228 @@
+//! A broken rule or a circumstance, with its evidence, and its public form, the root cause.
+
+use std::collections::BTreeSet;
+
+use locklab_checker::{Property, Report};
+use locklab_history::time::Time;
+use locklab_history::wire::ClientId;
+use locklab_history::{Guard, Lease, NEVER, Phase};
+use locklab_i18n::{Text, tr};
+use serde::{Deserialize, Serialize};
+
+use super::trace::{Call, Operation, Trace};
+use super::{CauseClass, CauseKind, Rule, advice};
+
+/// A broken rule of the contract, or a circumstance that explains violations.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RootCause {
+    /// The mechanism.
+    pub kind: CauseKind,
+    /// The broken rule, or `None` if the lock did nothing wrong.
+    pub rule: Option<Rule>,
+    /// The operation at fault. A circumstance has the acquire, unless a renewal would have helped.
+    pub operation: Phase,
+    /// What has to change.
+    pub class: CauseClass,
+    /// Whether the effect was too short to matter, such as a leftover that was gone within a few round trips.
+    pub is_negligible: bool,
+    /// The properties whose violations lead back to this cause.
+    pub properties: Vec<Property>,
+    /// One sentence that states the cause.
+    pub summary: Text,
+    /// One sentence that cites the commands involved, if there are any.
+    pub evidence: Option<Text>,
+    /// The remedy.
+    pub fix: Text,
+    /// The time of `event`.
+    pub at: Time,
+    /// The index of the history event at which the cause took effect.
+    pub event: usize,
+    /// The indices of the history events of the cited commands.
+    pub commands: Vec<usize>,
+    /// The cited lines of the lock definition, starting at 1.
+    pub lines: Vec<u16>,
+    /// The faults and settings that re-runs showed to be necessary, if the run could be repeated.
+    pub trigger: Option<Text>,
+}
+
+impl RootCause {
+    /// Returns the summary with its evidence.
+    pub fn description(&self) -> Text {
+        match &self.evidence {
+            Some(evidence) => join(&self.summary, evidence),
+            None => self.summary.clone(),
+        }
+    }
+
+    /// Returns the description, the rule, the trigger and the fix, each after its label.
+    pub fn labelled(&self) -> Vec<(Text, Text)> {
+        let label = if self.properties.is_empty() { tr!("Warning") } else { tr!("Root cause") };
+        let mut parts = vec![(label, self.description())];
+        if let Some(rule) = self.rule {
+            parts.push((tr!("Rule"), tr!("{title} [{id}]", title = rule.title(), id = self.kind.id())));
+        }
+        if let Some(trigger) = &self.trigger {
+            parts.push((tr!("Trigger"), trigger.clone()));
+        }
+        parts.push((tr!("Fix"), self.fix.clone()));
+        parts
+    }
+}
+
+/// A [`RootCause`] that is still linked to the trace.
+#[derive(Clone)]
+pub struct Finding<'a> {
+    pub kind: CauseKind,
+    pub rule: Option<Rule>,
+    pub operation: Phase,
+    pub class: CauseClass,
+    pub is_negligible: bool,
+    pub event: usize,
+    /// The client that broke the rule.
+    pub client: Option<ClientId>,
+    /// The start of the lease that was affected.
+    pub lease: Option<usize>,
+    /// One sentence that states the cause.
+    pub claim: Text,
+    /// The cited commands, in order.
+    pub calls: Vec<Call<'a>>,
+    /// A remedy that replaces the usual one for the kind.
+    pub fix: Option<Text>,
+}
+
+impl CauseKind {
+    /// Returns a finding that takes effect at the position `event`.
+    pub(super) fn at<'a>(self, event: usize, claim: Text) -> Finding<'a> {
+        Finding {
+            kind: self,
+            rule: None,
+            operation: Phase::Acquire,
+            class: self.class(),
+            is_negligible: false,
+            event,
+            client: None,
+            lease: None,
+            claim,
+            calls: Vec::new(),
+            fix: None,
+        }
+    }
+
+    /// Returns a finding about one command.
+    pub(super) fn at_call(self, call: Call<'_>, claim: Text) -> Finding<'_> {
+        self.at(call.position(), claim).by(call.client, call.phase).citing([call])
+    }
+}
+
+impl<'a> Finding<'a> {
+    /// Names the client and the operation at fault.
+    pub fn by(self, client: ClientId, operation: Phase) -> Finding<'a> {
+        Finding { client: Some(client), operation, ..self }
+    }
+
+    /// Names the lease that was affected.
+    pub fn affecting(self, lease: &Lease) -> Finding<'a> {
+        Finding { lease: Some(lease.start), ..self }
+    }
+
+    /// Adds commands to the evidence.
+    pub fn citing(mut self, calls: impl IntoIterator<Item = Call<'a>>) -> Finding<'a> {
+        self.calls.extend(calls);
+        self.calls.sort_by_key(Call::position);
+        self.calls.dedup_by_key(|call| call.position());
+        self
+    }
+
+    /// Makes this a defect if `is_serious`, and otherwise a warning.
+    pub fn defect_if(self, is_serious: bool) -> Finding<'a> {
+        Finding { class: if is_serious { CauseClass::Defect } else { CauseClass::Warning }, ..self }
+    }
+
+    /// Makes this a warning.
+    pub fn warning(self) -> Finding<'a> {
+        Finding { class: CauseClass::Warning, ..self }
+    }
+
+    /// Makes this a negligible warning if `is_negligible`, and otherwise leaves it as it is.
+    pub fn negligible_if(self, is_negligible: bool) -> Finding<'a> {
+        if is_negligible { Finding { is_negligible, ..self.warning() } } else { self }
+    }
+
+    /// Replaces the usual remedy for the kind.
+    pub fn with_fix(self, fix: Text) -> Finding<'a> {
+        Finding { fix: Some(fix), ..self }
+    }
+
+    /// Returns whether the client of `operation` broke the rule in the course of it.
+    pub fn is_during(&self, operation: &Operation) -> bool {
+        self.client == Some(operation.client) && (operation.start..=operation.end).contains(&self.event)
+    }
+
+    /// Returns whether this finding affected `lease`.
+    pub fn affects(&self, lease: &Lease) -> bool {
+        self.lease == Some(lease.start)
+    }
+
+    /// Returns the public form, as the cause of the violations of `properties`.
+    pub fn into_cause(self, trace: &Trace, report: &Report, properties: Vec<Property>) -> RootCause {
+        let Finding { kind, rule, operation, class, is_negligible, event, claim, calls, fix, .. } = self;
+        let scripts = calls.iter().filter_map(|call| trace.script_lines(call)).flatten();
+        let lines: BTreeSet<u16> = calls.iter().filter_map(|call| Some(call.location?.line)).chain(scripts).collect();
+        let mut fix = fix.unwrap_or_else(|| advice::fix(kind, trace.header, &calls));
+        if let Some(advice) = fencing_advice(trace, report, kind) {
+            fix = join(&fix, &advice);
+        }
+        RootCause {
+            kind,
+            rule,
+            operation,
+            class,
+            is_negligible,
+            properties,
+            summary: claim,
+            evidence: evidence(trace, &calls),
+            fix,
+            at: trace.time(event),
+            event: event.min(trace.history.events.len().saturating_sub(1)),
+            commands: calls.iter().map(Call::position).collect(),
+            lines: lines.into_iter().collect(),
+            trigger: None,
+        }
+    }
+}
+
+fn join(first: &Text, second: &Text) -> Text {
+    tr!("{first} {second}", first, second)
+}
+
+/// Cites commands in one sentence.
+fn evidence(trace: &Trace, calls: &[Call]) -> Option<Text> {
+    let clauses = calls.iter().map(|call| {
+        let name = trace.name(call.client);
+        let cite = trace.cite(call);
+        let at = trace.time(call.position());
+        match call.executed {
+            NEVER => tr!("{name} sent {cite} at {at}", name, cite, at),
+            _ => tr!("{name} ran {cite} at {at}", name, cite, at),
+        }
+    });
+    let list = clauses.reduce(|left, right| tr!("{left}; {right}", left, right))?;
+    Some(tr!("{list}.", list))
+}
+
+/// Says what the resource must do about a holder that cannot know that its lease has ended.
+fn fencing_advice(trace: &Trace, report: &Report, kind: CauseKind) -> Option<Text> {
+    let is_unnoticed_end = matches!(
+        kind,
+        CauseKind::CutOff | CauseKind::Delay | CauseKind::LongWork | CauseKind::Pause | CauseKind::ServerClock
+    );
+    if !is_unnoticed_end {
+        return None;
+    }
+    let is_guarded = matches!(trace.header.resource.guard, Guard::Fencing | Guard::Version);
+    if is_guarded && report.corrupting_properties(trace.history).is_empty() {
+        Some(tr!("Keep the resource's check on every write."))
+    } else {
+        Some(tr!("To protect the data, have the resource check a fencing token or a version on every request."))
+    }
+}

@@ -1,0 +1,148 @@
+//! Sentences about the start, the changes and the end of a lease, each with the command behind it.
+
+use locklab_history::wire::{ClientId, LockId};
+use locklab_history::{GrantEnd, GrantEvent, Lease, Mode, Phase, Term, Token};
+use locklab_i18n::{Text, tr};
+
+use super::explainer::{Explainer, Topic};
+use super::names;
+use super::trace::{Hold, Trace};
+
+/// Describes a grant event.
+pub fn describe(explainer: &mut Explainer, position: usize, lock: LockId, event: &GrantEvent) -> Option<Text> {
+    let trace = explainer.trace;
+    let lease = trace.leases.find(lock, event.grant()).filter(|lease| explainer.is_in_scope(lease.holder))?;
+    let (clause, call) = match *event {
+        GrantEvent::Granted { mode, .. } => (start(explainer, lease, mode)?, trace.creator(lease)),
+        GrantEvent::ExpiryChanged { by, .. } => {
+            let term = lease.terms.binary_search_by_key(&position, |term| term.position).ok()?;
+            (change(explainer, lease, lease.terms[term])?, by.and(trace.origin(position)))
+        }
+        GrantEvent::Ended { reason, by, .. } => (end(explainer, lease, reason, by)?, trace.origin(position)),
+    };
+    Some(explainer.sentence(position, &clause, call))
+}
+
+fn start(explainer: &mut Explainer, lease: &Lease, mode: Mode) -> Option<Text> {
+    let trace = explainer.trace;
+    let later = &trace.holds[trace.holds.partition_point(|hold| hold.entered < lease.start)..];
+    let mut during = later.iter().take_while(|hold| hold.entered < lease.end);
+    let hold = during.find(|hold| hold.client == lease.holder && hold.lock == lease.lock && hold.acquired);
+    if hold.is_none() && !explainer.is_new(lease.holder, Topic::UnusedGrant) {
+        return None;
+    }
+    let mut terms = match trace.length(&lease.terms[0]) {
+        Some(length) => tr!("a lease of {length}", length),
+        None => tr!("no TTL"),
+    };
+    if let Some(Token::Fencing(token)) = hold.and_then(|hold| hold.token) {
+        terms = tr!("{terms} and fencing token {token}", terms, token);
+    }
+    let clients = explainer.state.iter_clients().map(|(client, _)| client);
+    let others: Vec<ClientId> = clients
+        .filter(|client| {
+            is_in_conflict(explainer, *client, lease, mode) && !is_leaving(explainer, *client, lease, hold)
+        })
+        .collect();
+    if !others.is_empty() {
+        let others = names::clients(trace.header, &others);
+        terms = tr!("{terms}, while {others} remained in the critical section", terms, others);
+    }
+    let name = trace.name(lease.holder);
+    let key = names::key_suffix(trace.header, lease.lock);
+    let place = if trace.header.uses_quorum() { tr!(" on a majority of the nodes") } else { Text::default() };
+    Some(match hold {
+        Some(_) => tr!("{name} acquired the lock{key}{place} with {terms}", name, key, place, terms),
+        None => tr!("{name} was granted the lock{key}{place} with {terms}", name, key, place, terms),
+    })
+}
+
+/// Returns whether another `client` is in a critical section that excludes a grant of `lease` in `mode`.
+fn is_in_conflict(explainer: &Explainer, client: ClientId, lease: &Lease, mode: Mode) -> bool {
+    let Some(section) = explainer.state.section(client, lease.lock) else { return false };
+    client != lease.holder && (section.mode == Mode::Exclusive || mode == Mode::Exclusive)
+}
+
+/// Returns whether `client` leaves its critical section at the instant at which `lease` is granted.
+///
+/// As for the checker, such a section is adjacent to the `new` one, unless it outlasts it.
+fn is_leaving(explainer: &Explainer, client: ClientId, lease: &Lease, new: Option<&Hold>) -> bool {
+    let trace = explainer.trace;
+    let Some(old) = trace.hold_at(client, Some(lease.lock), lease.start) else { return false };
+    let ends_now = trace.history.events.get(old.left).is_some_and(|left| left.at <= explainer.state.now);
+    ends_now && new.is_none_or(|new| new.left >= old.left)
+}
+
+/// Returns the phase of the command that set `term`.
+fn phase_of(trace: &Trace, term: &Term) -> Option<Phase> {
+    trace.origin(term.position).map(|call| call.phase)
+}
+
+/// Describes the first change that each client makes to a lease, and counts the others.
+fn change(explainer: &mut Explainer, lease: &Lease, term: Term) -> Option<Text> {
+    let trace = explainer.trace;
+    let phase = phase_of(trace, &term);
+    // The expiry of a quorum moves with each vote of the acquire and the release.
+    let is_vote = trace.header.uses_quorum() && term.by == Some(lease.holder) && phase != Some(Phase::Renew);
+    // A stopped server has no expiry times until it restarts.
+    let is_suspended = term.by.is_none() && term.expires_at.is_none();
+    if is_vote || is_suspended || !explainer.is_new(lease.holder, Topic::Change(lease.lock, term.by, phase)) {
+        return None;
+    }
+    let holder = trace.name(lease.holder);
+    let result = match term.expires_at {
+        Some(at) => tr!("to expire at {at}", at),
+        None => tr!("never to expire"),
+    };
+    let (Some(by), Some(operation)) = (term.by, phase.map(names::phase)) else {
+        return Some(tr!("{holder}'s lease was now due {result}", holder, result));
+    };
+    let last = lease.terms.iter().rfind(|later| later.by == term.by && phase_of(trace, later) == phase)?;
+    let repeats = match last.since {
+        at if at == term.since => Text::default(),
+        at => tr!(" (and moved it again, most recently at {at})", at),
+    };
+    let whose = if by == lease.holder { tr!("its") } else { tr!("{holder}'s", holder) };
+    Some(tr!(
+        "{name}'s {operation} set {whose} lease{key} {result}{repeats}",
+        name = trace.name(by),
+        key = names::key_suffix(trace.header, lease.lock),
+        operation,
+        whose,
+        result,
+        repeats
+    ))
+}
+
+fn end(explainer: &mut Explainer, lease: &Lease, reason: GrantEnd, by: Option<ClientId>) -> Option<Text> {
+    let trace = explainer.trace;
+    let holder = trace.name(lease.holder);
+    let key = names::key_suffix(trace.header, lease.lock);
+    let is_waiting = explainer.state.client(lease.holder)?.waiting.is_some();
+    let is_inside = explainer.state.section(lease.holder, lease.lock).is_some();
+    if is_waiting && !is_inside && !explainer.is_new(lease.holder, Topic::UnusedGrantEnd) {
+        return None;
+    }
+    let clause = match (reason, by.and(trace.origin(lease.end))) {
+        (GrantEnd::Expired, _) => tr!("{holder}'s lease{key} expired", holder, key),
+        (GrantEnd::Lost, _) => tr!("{holder}'s lock{key} was lost", holder, key),
+        (GrantEnd::Removed, None) => tr!("{holder}'s lock{key} was removed", holder, key),
+        (GrantEnd::Removed, Some(call)) if call.client == lease.holder && call.phase == Phase::Release => {
+            tr!("{holder} released the lock{key}", holder, key)
+        }
+        (GrantEnd::Removed, Some(call)) => tr!(
+            "{name}'s {operation} removed {holder}'s lock{key}",
+            name = trace.name(call.client),
+            operation = names::phase(call.phase),
+            holder,
+            key
+        ),
+    };
+    Some(if explainer.state.is_paused(lease.holder) {
+        tr!("{clause} while {holder} was still paused", clause, holder)
+    } else if is_inside {
+        tr!("{clause} while {holder} was still in the critical section", clause, holder)
+    } else {
+        clause
+    })
+}

@@ -1,0 +1,113 @@
+//! Explains a run: the root causes of its violations, then the steps that led to them.
+//!
+//! `trace` links each lease to the commands that created, changed and ended it, and `contract` checks the rules on it.
+//! `cause` follows the links backwards from each violation to a broken rule or a fault, and `narrative` tells them
+//! forwards. All read only the history, so they also work for real programs. Every sentence must follow from the
+//! history and make sense without the timeline.
+
+mod advice;
+mod cause;
+mod conclusion;
+
+mod contract;
+pub use contract::Rule;
+
+mod effect;
+mod explainer;
+mod fault;
+pub mod fault_wording;
+
+mod finding;
+pub use finding::RootCause;
+
+mod kind;
+pub use kind::{CauseClass, CauseKind};
+
+mod lease;
+mod lock;
+pub mod names;
+mod narrative;
+mod scope;
+
+mod sentence;
+pub use sentence::Sentence;
+
+mod trace;
+
+use locklab_checker::Report;
+use locklab_history::History;
+use locklab_i18n::{Text, tr};
+use serde::{Deserialize, Serialize};
+
+use self::scope::Scope;
+use self::trace::Trace;
+
+locklab_i18n::translations!();
+
+/// The maximum number of sentences before the conclusion.
+const MAX_SENTENCES: usize = 24;
+
+/// Why a run ended as it did.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Explanation {
+    /// See [`root_causes`].
+    pub causes: Vec<RootCause>,
+    /// The relevant events in order, followed by a summary of each violation or of the run.
+    pub steps: Vec<Sentence>,
+}
+
+impl Explanation {
+    /// Returns the whole explanation as plain paragraphs, root causes first.
+    pub fn texts(&self) -> Vec<Text> {
+        let causes = self.causes.iter().flat_map(RootCause::labelled);
+        let causes = causes.map(|(label, text)| tr!("{label}: {text}", label, text));
+        causes.chain(self.steps.iter().map(|step| step.text.clone())).collect()
+    }
+}
+
+/// Explains the violations in `report`, or summarizes the run if there are none.
+///
+/// `report` must be the result of checking `history`.
+pub fn explain(history: &History, report: &Report) -> Explanation {
+    let trace = Trace::new(history);
+    let causes = cause::notable(&trace, report);
+    let scope = Scope::new(&trace, report, &causes);
+    let explainer = narrative::narrate(&trace, &scope);
+    let conclusion = conclusion::summarize(history, report, &scope, &explainer.state);
+    let mut steps = truncate(explainer.sentences, scope.primary.is_empty());
+    steps.extend(conclusion);
+    steps.extend(report.ineffective_faults.iter().map(|fault| {
+        let note =
+            tr!("Note: {reason}. This run does not show whether the lock tolerates that fault.", reason = fault.reason);
+        Sentence::new(history, history.events.len(), note)
+    }));
+    Explanation { causes, steps }
+}
+
+/// Returns the causes of the violations in `report`: one per kind and operation, broken rules first.
+///
+/// Every violated property belongs to at least one cause. A defect is listed even if it did no harm in this run.
+pub fn root_causes(history: &History, report: &Report) -> Vec<RootCause> {
+    cause::notable(&Trace::new(history), report)
+}
+
+/// Like [`root_causes`], but also lists the warnings that did no harm in this run.
+pub fn findings(history: &History, report: &Report) -> Vec<RootCause> {
+    cause::find(&Trace::new(history), report)
+}
+
+/// Drops the middle of a narrative longer than [`MAX_SENTENCES`], or all of it if the run has no violations.
+fn truncate(mut sentences: Vec<Sentence>, no_violations: bool) -> Vec<Sentence> {
+    if sentences.len() <= MAX_SENTENCES + 1 {
+        return sentences;
+    }
+    if no_violations {
+        return Vec::new();
+    }
+    let from = MAX_SENTENCES / 2;
+    let surplus = sentences.len() - MAX_SENTENCES;
+    let text = tr!("(Steps omitted: {count}.)", count = surplus as u64);
+    let gap = Sentence { text, ..sentences[from] };
+    sentences.splice(from..from + surplus, [gap]);
+    sentences
+}

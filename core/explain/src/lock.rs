@@ -1,0 +1,167 @@
+//! Sentences about a client's commands and the results of its lock operations.
+
+use locklab_history::time::Span;
+use locklab_history::wire::{ClientId, LockId, Reply};
+use locklab_history::{ClientEvent, LeaveReason, LockEvent, LockFailure, Phase};
+use locklab_i18n::{Text, tr};
+
+use super::explainer::{Belief, Explainer, Topic};
+use super::names;
+use super::trace::Call;
+
+/// An acquire that returns later than this after the grant is described as a separate step.
+const LATE_REPLY: Span = Span::from_millis(250);
+
+/// What a client did or was told.
+struct Action {
+    clause: Text,
+    /// The operation whose last command led to it, if a command did.
+    phase: Option<Phase>,
+}
+
+/// Describes a command that changed no lease: the first attempt on a held lock, or one that a root cause cites.
+pub fn describe_command(explainer: &mut Explainer, call: Call) -> Option<Text> {
+    let name = explainer.trace.name(call.client);
+    let clause = match contention(explainer, call) {
+        Some(clause) => clause,
+        None if explainer.scope.commands.contains(&call.executed) => {
+            tr!("{name}'s {operation} ran a command", name, operation = names::phase(call.phase))
+        }
+        None => return None,
+    };
+    Some(explainer.sentence(call.executed, &clause, Some(call)))
+}
+
+fn contention(explainer: &mut Explainer, call: Call) -> Option<Text> {
+    if call.phase != Phase::Acquire {
+        return None;
+    }
+    let trace = explainer.trace;
+    let client = call.client;
+    let lock = explainer.state.client(client)?.waiting?.lock;
+    let leases = explainer.state.leases.of(lock);
+    let own = leases.iter().find(|lease| lease.holder == client).and_then(|own| trace.leases.find(lock, own.grant));
+    let mut holders: Vec<ClientId> = leases.iter().map(|lease| lease.holder).collect();
+    holders.dedup();
+    let key = trace.header.locks.get(usize::from(lock.0))?.key.as_str();
+    let is_attempt = match own {
+        Some(own) => {
+            trace.creator(own).is_some_and(|first| first.node == call.node && first.command.is_like(call.command))
+        }
+        None => {
+            !holders.is_empty() && call.command.str_args()?.iter().any(|arg| arg.contains(key) && !arg.starts_with('-'))
+        }
+    };
+    let is_reentry = call.wrote && explainer.state.section(client, lock).is_some();
+    if !is_attempt || is_reentry || !explainer.is_new(client, Topic::Contention { own: own.is_some() }) {
+        return None;
+    }
+    let name = trace.name(client);
+    let key = names::key_suffix(trace.header, lock);
+    Some(match own {
+        Some(_) => tr!("{name}'s acquire met its own key{key}", name, key),
+        None => tr!(
+            "{name} tried to acquire the lock{key} while {holders} held it",
+            name,
+            key,
+            holders = names::clients(trace.header, &holders)
+        ),
+    })
+}
+
+/// Describes a client event.
+pub fn describe(explainer: &mut Explainer, position: usize, client: ClientId, event: &ClientEvent) -> Option<Text> {
+    let trace = explainer.trace;
+    let name = trace.name(client);
+    let Action { clause, phase } = match event {
+        ClientEvent::Lock { lock, event } => result(explainer, client, *lock, event)?,
+        ClientEvent::Entered { .. } if explainer.context(client).belief == Belief::NeverAcquired => {
+            Action { clause: tr!("{name} entered the critical section anyway", name), phase: None }
+        }
+        ClientEvent::Left { reason: LeaveReason::Aborted, .. } => match explainer.context(client).belief {
+            Belief::Holds if trace.header.guarantees.exclusion => {
+                Action { clause: tr!("{name} finished its work without releasing the lock", name), phase: None }
+            }
+            _ => Action { clause: tr!("{name} stopped working", name), phase: None },
+        },
+        _ => return None,
+    };
+    let since = explainer.context(client).requested;
+    let call = phase.and_then(|phase| trace.last_attempt(client, phase, since..position).pop());
+    // One node's reply does not account for a quorum's result, nor does a final clean-up for a failed release.
+    let quoted = call.filter(|call| !trace.header.uses_quorum() && !is_clean_up(call));
+    Some(explainer.sentence(position, &clause, quoted))
+}
+
+fn is_clean_up(call: &Call) -> bool {
+    call.phase == Phase::Release && call.reply == Some(&Reply::ok())
+}
+
+/// Describes a lock event.
+fn result(explainer: &mut Explainer, client: ClientId, lock: LockId, event: &LockEvent) -> Option<Action> {
+    let name = explainer.trace.name(client);
+    let has_lease = explainer.state.valid_lease(client, lock).is_some();
+    let lacks_lease = !has_lease && explainer.scope.knows_holders;
+    let is_inside = explainer.state.section(client, lock).is_some();
+    let (clause, phase) = match event {
+        LockEvent::Acquired { .. } => (entry(explainer, client, lock)?, Phase::Acquire),
+        LockEvent::Acquiring if is_inside => {
+            let clause = tr!("{name} tried to acquire the lock again while already in the critical section", name);
+            return Some(Action { clause, phase: None });
+        }
+        LockEvent::Reentered { count } => {
+            (tr!("{name} re-entered the lock (hold count {count})", name, count), Phase::Acquire)
+        }
+        LockEvent::AcquireFailed { reason } if explainer.is_new(client, Topic::AcquireFailure(reason.clone())) => {
+            (failure(&name, Phase::Acquire, reason), Phase::Acquire)
+        }
+        LockEvent::RenewFailed { reason } if explainer.is_new(client, Topic::RenewFailure) => {
+            (failure(&name, Phase::Renew, reason), Phase::Renew)
+        }
+        LockEvent::Renewed { .. } if lacks_lease && explainer.is_new(client, Topic::FalseRenewal) => {
+            (tr!("{name}'s renewal reported success, although it had no lease", name), Phase::Renew)
+        }
+        LockEvent::OwnershipChecked { is_owner } => {
+            let answer = match (is_owner, lacks_lease) {
+                (true, false) => tr!("passed"),
+                (true, true) => tr!("passed, although it no longer held the lock"),
+                (false, _) => tr!("failed"),
+            };
+            (tr!("{name}'s ownership check {answer}", name, answer), Phase::Check)
+        }
+        LockEvent::Lost => {
+            return Some(Action { clause: tr!("{name} concluded that it had lost the lock", name), phase: None });
+        }
+        LockEvent::Released | LockEvent::ReleasedNested { .. } | LockEvent::ReleaseFailed { .. }
+            if has_lease && !is_inside =>
+        {
+            (tr!("{name}'s release returned with its lease still in place", name), Phase::Release)
+        }
+        LockEvent::ReleaseFailed { reason } => (failure(&name, Phase::Release, reason), Phase::Release),
+        _ => return None,
+    };
+    Some(Action { clause, phase: Some(phase) })
+}
+
+/// Describes a successful acquire, unless the sentence about its grant has done so.
+fn entry(explainer: &mut Explainer, client: ClientId, lock: LockId) -> Option<Text> {
+    let name = explainer.trace.name(client);
+    explainer.clients[usize::from(client.0)].resumed_at = None;
+    Some(match explainer.state.valid_lease(client, lock).map(|lease| explainer.state.now.since(lease.since)) {
+        Some(delay) if delay <= LATE_REPLY => return None,
+        Some(delay) => tr!("{name}'s acquire returned, {delay} after the grant", name, delay),
+        None if !explainer.header.guarantees.exclusion => {
+            tr!("{name} entered the critical section, which has no lock", name)
+        }
+        None if !explainer.scope.knows_holders => {
+            tr!("{name}'s acquire reported success", name)
+        }
+        None => tr!("{name}'s acquire reported success, although it had no valid lease", name),
+    })
+}
+
+fn failure(name: &str, phase: Phase, reason: &LockFailure) -> Text {
+    let operation = names::phase(phase);
+    let reason = names::lock_failure(reason);
+    tr!("{name}'s {operation} failed ({reason})", name, operation, reason)
+}

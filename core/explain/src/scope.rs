@@ -1,0 +1,133 @@
+//! Selects the violations, clients and events that an explanation covers.
+
+use locklab_checker::{Property, Report, RunState, Violation};
+use locklab_history::wire::ClientId;
+use locklab_history::{ClientEvent, EventKind, History, LockEvent};
+
+use super::RootCause;
+use super::trace::Trace;
+
+/// The maximum number of clients whose actions are described.
+const MAX_CLIENTS: usize = 6;
+
+/// In a run with more fault events than this, those before the first relevant acquisition are omitted.
+const MAX_FAULTS: usize = 12;
+
+/// The part of a history that an explanation covers.
+pub struct Scope {
+    /// The first violation of each property, plus any overlap caused by a foreign release.
+    pub primary: Vec<Violation>,
+    /// The clients whose actions are described.
+    pub clients: Vec<ClientId>,
+    /// The indices of the events that are described.
+    pub events: std::ops::Range<usize>,
+    /// The event index from which faults are described.
+    pub faults_from: usize,
+    /// The positions of the commands that the root causes cite.
+    pub commands: Vec<usize>,
+    /// Whether the absence of a grant means that a client has no lease.
+    pub knows_holders: bool,
+}
+
+impl Scope {
+    /// Computes the scope for the violations of a run and their causes. If there are none, the scope is the whole
+    /// run and its first few clients.
+    pub fn new(trace: &Trace, report: &Report, causes: &[RootCause]) -> Scope {
+        let history = trace.history;
+        let violations = &report.violations;
+        let commands: Vec<usize> = causes.iter().flat_map(|cause| &cause.commands).copied().collect();
+        let mut primary: Vec<Violation> = Vec::new();
+        for violation in violations {
+            if primary.iter().all(|first| first.property != violation.property) {
+                primary.push(violation.clone());
+            }
+        }
+        primary.extend(overlap_after_foreign_release(violations, &primary));
+        let clients = relevant_clients(trace, report, &primary, &commands);
+        let end = end_of_violations(history, &primary);
+        let first = commands.iter().copied().fold(first_relevant_acquire(history, &primary), usize::min);
+        let faults = history.events.iter().filter(|event| matches!(event.kind, EventKind::Fault(_))).count();
+        Scope {
+            primary,
+            clients,
+            events: first..end,
+            faults_from: if faults > MAX_FAULTS { first } else { 0 },
+            commands,
+            knows_holders: history.header.untracked().is_none(),
+        }
+    }
+
+    /// Returns the in-scope violation of `property` revealed by the event at `position`.
+    pub fn violation(&self, position: usize, property: Property) -> Option<&Violation> {
+        self.primary.iter().find(|violation| violation.event == position && violation.property == property)
+    }
+}
+
+/// Returns the first [`MAX_CLIENTS`] clients that have a part in the violations or in the cited `commands`.
+fn relevant_clients(trace: &Trace, report: &Report, primary: &[Violation], commands: &[usize]) -> Vec<ClientId> {
+    let mut candidates: Vec<ClientId> = primary.iter().flat_map(|violation| &violation.clients).copied().collect();
+    candidates.extend(commands.iter().filter_map(|position| trace.origin(*position)).map(|call| call.client));
+    let overlaps = report.verdict(Property::MutualExclusion).violations();
+    candidates.extend(overlaps.iter().flat_map(|overlap| &overlap.clients));
+    if primary.iter().all(involves_all_clients) {
+        candidates.extend((0..).map(ClientId).take(trace.header.clients.len()));
+    }
+    let mut clients = Vec::new();
+    for client in candidates {
+        if !clients.contains(&client) && clients.len() < MAX_CLIENTS {
+            clients.push(client);
+        }
+    }
+    clients
+}
+
+/// Returns the index of the first event after all `primary` violations have been revealed and have ended.
+fn end_of_violations(history: &History, primary: &[Violation]) -> usize {
+    if primary.is_empty() {
+        return history.events.len();
+    }
+    let end = history.events.iter().enumerate().position(|(position, event)| {
+        primary.iter().all(|violation| position > violation.event && event.at > violation.until)
+    });
+    end.unwrap_or(history.events.len())
+}
+
+/// Returns the first overlap that involves the victim of a foreign release.
+fn overlap_after_foreign_release(violations: &[Violation], primary: &[Violation]) -> Option<Violation> {
+    let release = primary.iter().find(|violation| violation.property == Property::NoForeignRelease)?;
+    let victim = release.clients.last()?;
+    let overlap = violations.iter().find(|violation| {
+        violation.property == Property::MutualExclusion
+            && violation.from >= release.from
+            && violation.clients.contains(victim)
+            && !primary.contains(violation)
+    });
+    overlap.cloned()
+}
+
+/// Returns whether any client may be relevant to `violation`, as with deadlocks and stalls.
+fn involves_all_clients(violation: &Violation) -> bool {
+    matches!(violation.property, Property::NoDeadlock | Property::NoLeak | Property::Progress | Property::Available)
+        || violation.clients.is_empty()
+}
+
+/// Returns the event index of the earliest acquire involved in the first violation.
+fn first_relevant_acquire(history: &History, primary: &[Violation]) -> usize {
+    let Some(first) = primary.iter().map(|violation| violation.event).min() else { return 0 };
+    let mut state = RunState::new(&history.header);
+    let mut starts = vec![None; history.header.clients.len()];
+    for (position, event) in history.events.iter().enumerate().take(first + 1) {
+        if let EventKind::Client { client, event: ClientEvent::Lock { event: LockEvent::Acquiring, .. } } = &event.kind
+        {
+            let outside = state.client(*client).is_some_and(|client| client.sections.is_empty());
+            let starts = &mut starts[usize::from(client.0)];
+            *starts = if outside { Some(position) } else { starts.or(Some(position)) };
+        }
+        state.step(event);
+    }
+    if primary.iter().any(involves_all_clients) {
+        return starts.into_iter().flatten().min().unwrap_or(0);
+    }
+    let involved = primary.iter().filter(|violation| violation.event == first).flat_map(|violation| &violation.clients);
+    involved.filter_map(|client| starts[usize::from(client.0)]).min().unwrap_or(0)
+}

@@ -1,0 +1,62 @@
+//! How a command is quoted in a sentence.
+
+use std::ops::RangeInclusive;
+
+use locklab_history::NEVER;
+use locklab_i18n::{Text, tr};
+
+use super::call::Call;
+use super::index::Trace;
+use crate::names;
+
+impl Trace<'_> {
+    /// Formats a command with its reply and its place in the definition: `` `GET lock` → "A-1" (line 4) ``.
+    pub fn cite(&self, call: &Call) -> Text {
+        let command = names::command(self.header, call.command, call.location);
+        let reply = call.reply.map_or_else(|| tr!("no reply"), |reply| Text::same(names::reply(reply)));
+        let notes = self.notes(call);
+        if notes.is_empty() {
+            return tr!("`{command}` → {reply}", command, reply);
+        }
+        let notes = Text::join_clauses(notes);
+        tr!("`{command}` → {reply} ({notes})", command, reply, notes)
+    }
+
+    /// Returns the remarks in parentheses after a quoted command.
+    fn notes(&self, call: &Call) -> Vec<Text> {
+        let mut notes = Vec::new();
+        if self.header.nodes.len() > 1 {
+            notes.push(Text::same(names::node(self.header, call.node)));
+        }
+        if let Some(location) = call.location {
+            notes.push(tr!("line {line}", line = location.line.to_string()));
+        }
+        if let Some(lines) = self.script_lines(call) {
+            let from = lines.start().to_string();
+            let to = lines.end().to_string();
+            notes.push(if from == to {
+                tr!("script on line {from}", from)
+            } else {
+                tr!("script on lines {from}-{to}", from, to)
+            });
+        }
+        if call.reply.is_some() && call.received == NEVER && call.failed != NEVER {
+            notes.push(tr!("reply not received"));
+        }
+        if self.was_reply_deferred(call) && call.received != NEVER {
+            notes.push(tr!("answered at {at}", at = self.time(call.received)));
+        }
+        notes
+    }
+
+    /// Returns the definition lines of the script that a command runs.
+    pub fn script_lines(&self, call: &Call) -> Option<RangeInclusive<u16>> {
+        if !call.is_script() {
+            return None;
+        }
+        let name = names::script(self.header, call.command, call.location)?;
+        let mut body = names::script_body(self.header, &name).map(|(number, _)| number);
+        let first = body.next()?;
+        Some(first..=body.last().unwrap_or(first))
+    }
+}

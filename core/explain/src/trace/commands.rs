@@ -1,0 +1,119 @@
+//! Lookups of commands: which ones a client sent, what they changed, and what became of their replies.
+
+use std::ops::Range;
+
+use locklab_history::wire::{ClientId, Record};
+use locklab_history::{ClientEvent, EventKind, FaultEvent, Lease, LossReason, Phase, Step};
+
+use super::call::Call;
+use super::index::Trace;
+
+/// The maximum number of commands that [`Trace::last_attempt`] returns.
+const MAX_CITED: usize = 3;
+
+/// How many of the latest commands [`Trace::last_attempt`] looks at.
+const MAX_SEARCHED: usize = 64;
+
+/// A change that a command made to a key.
+pub struct Change<'a> {
+    pub key: &'a str,
+    /// The new record, or `None` if the key was deleted.
+    pub record: Option<&'a Record>,
+}
+
+impl<'a> Trace<'a> {
+    /// Returns the commands that a client sent within `range`.
+    pub fn calls_of(&self, client: ClientId, range: Range<usize>) -> impl DoubleEndedIterator<Item = Call<'a>> + Clone {
+        let from = self.calls.partition_point(|call| call.sent < range.start);
+        let to = self.calls.partition_point(|call| call.sent < range.end);
+        self.calls[from..to.max(from)].iter().copied().filter(move |call| call.client == client)
+    }
+
+    /// Like [`Trace::calls_of`], for one phase.
+    pub fn calls(
+        &self,
+        client: ClientId,
+        phase: Phase,
+        range: Range<usize>,
+    ) -> impl DoubleEndedIterator<Item = Call<'a>> + Clone {
+        self.calls_of(client, range).filter(move |call| call.phase == phase)
+    }
+
+    /// Returns the last use of each different command within `range`, in order: the last attempt of an operation.
+    pub fn last_attempt(&self, client: ClientId, phase: Phase, range: Range<usize>) -> Vec<Call<'a>> {
+        let mut attempt: Vec<Call> = Vec::new();
+        for call in self.calls(client, phase, range).rev().take(MAX_SEARCHED) {
+            let is_listed = attempt
+                .iter()
+                .any(|other| other.location == call.location && other.command.name() == call.command.name());
+            if attempt.len() < MAX_CITED && !call.is_housekeeping() && !is_listed {
+                attempt.insert(0, call);
+            }
+        }
+        attempt
+    }
+
+    /// Returns the command that caused the event at `position`.
+    pub fn origin(&self, position: usize) -> Option<Call<'a>> {
+        self.origins.get(&position).map(|index| self.calls[*index])
+    }
+
+    /// Returns the holder's command that created a lease. A queued client is granted the lock without one.
+    pub fn creator(&self, lease: &Lease) -> Option<Call<'a>> {
+        self.origin(lease.start).filter(|call| call.client == lease.holder)
+    }
+
+    /// Returns the position of the last record change or grant event that a command caused.
+    pub fn last_effect(&self, call: Call) -> usize {
+        let later = self.origins.range(call.executed..);
+        let effects = later.take_while(|(_, index)| self.calls[**index].executed == call.executed);
+        effects.last().map_or(call.executed, |(position, _)| *position)
+    }
+
+    /// Returns the keys that a command changed, with their new records.
+    pub fn changes(&self, call: Call) -> impl Iterator<Item = Change<'a>> + use<'a> {
+        self.events(call.executed..self.last_effect(call).saturating_add(1)).filter_map(|(_, kind)| match kind {
+            EventKind::Key { key, record, by: Some(_), .. } => Some(Change { key, record: record.as_deref() }),
+            _ => None,
+        })
+    }
+
+    /// Returns whether a command stored a record, as opposed to only reading or deleting.
+    pub fn has_stored(&self, call: Call) -> bool {
+        self.changes(call).any(|change| change.record.is_some())
+    }
+
+    /// Returns whether the server executed a command without replying at once, as it does for a blocking command.
+    pub(super) fn was_reply_deferred(&self, call: &Call) -> bool {
+        matches!(self.history.events[call.position()].kind, EventKind::Executed { reply: None, .. })
+    }
+
+    /// Returns whether the server deliberately held back its reply, and no fault can have lost that reply.
+    pub fn is_blocked(&self, call: &Call) -> bool {
+        self.was_reply_deferred(call)
+            && !self.faults(call.sent..call.end()).any(|fault| can_lose_reply(fault.event, call.client))
+    }
+
+    /// Returns whether a command failed with a connection error or a transient error, rather than by silence.
+    pub fn is_refused(&self, call: &Call) -> bool {
+        let failure = self.history.events.get(call.failed).map(|event| &event.kind);
+        matches!(failure, Some(EventKind::RequestFailed { reason: LossReason::Disconnected, .. })) || call.is_rejected()
+    }
+
+    /// Returns whether the application asked for a renewal, rather than the lock's timer.
+    pub fn is_manual(&self, call: &Call) -> bool {
+        let step = self.events(0..call.sent).rev().find_map(|(_, kind)| match kind {
+            EventKind::Client { client, event: ClientEvent::Step { step } } if *client == call.client => Some(step),
+            _ => None,
+        });
+        matches!(step, Some(Step::Extend { .. }))
+    }
+}
+
+fn can_lose_reply(fault: &FaultEvent, receiver: ClientId) -> bool {
+    match *fault {
+        FaultEvent::Reply { client, .. } => client == receiver,
+        FaultEvent::Partitioned { silent, .. } => silent,
+        _ => false,
+    }
+}

@@ -1,0 +1,19 @@
+//! An index of a history: its commands, leases and critical sections, and the links between them.
+//!
+//! Every `usize` position in this module is an index into the history's events.
+
+mod call;
+pub use call::Call;
+
+mod citation;
+mod commands;
+mod health;
+
+mod hold;
+pub use hold::Hold;
+
+mod index;
+pub use index::{Fault, MisorderedAcquires, Trace};
+
+mod operation;
+pub use operation::Operation;

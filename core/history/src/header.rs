@@ -1,0 +1,237 @@
+//! The header of a history: the participants of the run and the lock's guarantees.
+
+use locklab_i18n::Text;
+use serde::{Deserialize, Serialize};
+
+use super::{CellId, Environment, Machine};
+use crate::time::Span;
+use crate::wire::NodeId;
+
+/// Describes a run. Checkers and renderers rely on the header and never see the scenario.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Header {
+    /// The format version. This build writes [`super::VERSION`].
+    pub version: u32,
+    /// The scenario's name: topic and file stem, such as `expiry/gc-pause`.
+    pub scenario: String,
+    /// The scenario's title.
+    pub title: Text,
+    /// The question that the scenario asks.
+    pub question: Text,
+    /// The lock's canonical name.
+    pub lock: String,
+    /// The lock definition that [`super::CodeLocation::line`] refers to.
+    pub definition: String,
+    /// The requested lease duration, or `None` if the lock never expires.
+    pub ttl: Option<Span>,
+    /// Whether the lock renews a lease by itself.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_watchdog: bool,
+    /// The guarantees that the lock claims.
+    pub guarantees: Guarantees,
+    /// The wait time limit for the `progress` and `available` properties.
+    pub liveness_timeout: Span,
+    /// The clients, by id.
+    pub clients: Vec<ClientInfo>,
+    /// The servers, by id.
+    pub nodes: Vec<NodeInfo>,
+    /// The locks, by id.
+    pub locks: Vec<LockInfo>,
+    /// The protected resource.
+    pub resource: ResourceInfo,
+    /// The environment in which the run executed.
+    pub environment: Environment,
+    /// The Lua scripts of a real program, which has no definition to name them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub scripts: Vec<Script>,
+    /// How much of any duration in a real program's run can be due to scheduling. A finding needs a wider margin.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub timing_margin: Span,
+}
+
+/// A Lua script that a real program ran.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Script {
+    /// A name from its role, such as `@renew`.
+    pub name: String,
+    /// The SHA-1 of the source, in lowercase hex.
+    pub digest: String,
+    /// The source, unless the program never sent it.
+    pub source: Option<String>,
+}
+
+fn is_zero(span: &Span) -> bool {
+    *span == Span::ZERO
+}
+
+impl Header {
+    /// Returns the name by which a scenario refers to a machine of this run.
+    pub fn machine_name(&self, machine: Machine) -> &str {
+        match machine {
+            Machine::Client(client) => &self.clients[usize::from(client.0)].name,
+            Machine::Node(node) => &self.nodes[usize::from(node.0)].name,
+            Machine::Resource => "resource",
+        }
+    }
+
+    /// Returns the reason that the holders of some lock are unknown, if they are.
+    pub fn untracked(&self) -> Option<&Text> {
+        self.locks.iter().find_map(|lock| lock.untracked.as_ref())
+    }
+
+    /// Returns the number of independent nodes.
+    pub fn independent_nodes(&self) -> usize {
+        self.nodes.iter().filter(|node| node.role == NodeRole::Independent).count()
+    }
+
+    /// Returns whether a quorum of independent nodes determines the holder.
+    pub fn uses_quorum(&self) -> bool {
+        self.independent_nodes() > 1
+    }
+
+    /// Returns whether the clients ran a real program, of which the history shows only the commands and the results.
+    pub fn is_program(&self) -> bool {
+        self.definition.is_empty()
+    }
+
+    /// Returns the type of the lock service, which determines the names of its servers.
+    pub fn service(&self) -> Service {
+        match self.nodes.first().map(|node| node.name.as_str()) {
+            Some("database") => Service::Database,
+            Some("zookeeper" | "etcd" | "kubernetes") => Service::Coordinator,
+            _ => Service::Redis,
+        }
+    }
+
+    /// Returns whether any server starts with this role.
+    pub fn has_role(&self, role: NodeRole) -> bool {
+        self.nodes.iter().any(|node| node.role == role)
+    }
+
+    /// Identifies a server's shard by its initial master. Only a Redis Cluster has more than one.
+    pub fn shard_of(&self, node: NodeId) -> NodeId {
+        let mut up_to_node = self.nodes.iter().take(usize::from(node.0) + 1);
+        NodeId(up_to_node.rposition(|node| node.role == NodeRole::Master).unwrap_or(0) as u8)
+    }
+}
+
+/// The type of a lock service.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Service {
+    /// Redis or Valkey, in any topology.
+    Redis,
+    /// A relational database.
+    Database,
+    /// ZooKeeper, etcd or Kubernetes.
+    Coordinator,
+}
+
+/// The guarantees that a lock claims. They determine which properties apply.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Guarantees {
+    /// Critical sections are mutually exclusive. False for the lock `none`.
+    pub exclusion: bool,
+    /// Every grant has a higher fencing token than the previous one.
+    pub fencing: bool,
+    /// The maximum number of times that a waiter is overtaken, or `None` if the lock is not fair.
+    pub max_overtakes: Option<u32>,
+}
+
+/// A client of the run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ClientInfo {
+    /// The name in the scenario, such as `A`.
+    pub name: String,
+    /// The resource cell that the client uses. `None` means the first cell.
+    pub cell: Option<CellId>,
+}
+
+/// A server of the run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NodeInfo {
+    /// The name in the scenario, such as `redis`, `replica-1` or `node-3`.
+    pub name: String,
+    /// The initial role.
+    pub role: NodeRole,
+}
+
+/// A server's role at the start of a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum NodeRole {
+    /// A standalone server or a master.
+    Master,
+    /// A replica of the nearest master before it in [`Header::nodes`].
+    Replica,
+    /// The Sentinels that monitor the master.
+    Sentinel,
+    /// One of several independent nodes, as in Redlock.
+    Independent,
+}
+
+/// A lock instance, identified by a key or a path.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LockInfo {
+    /// The key or path.
+    pub key: String,
+    /// The number of clients that may hold a semaphore at once, or `None` for one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub permits: Option<u32>,
+    /// The reason that the lock's holders are unknown, if they are. The history then has no grants for it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub untracked: Option<Text>,
+}
+
+impl LockInfo {
+    /// Describes a lock with one permit whose holders are known.
+    pub fn new(key: impl Into<String>) -> LockInfo {
+        LockInfo { key: key.into(), permits: None, untracked: None }
+    }
+}
+
+/// The protected resource.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ResourceInfo {
+    /// The type of resource.
+    pub kind: ResourceKind,
+    /// The check that the resource applies to requests.
+    pub guard: Guard,
+    /// The initial stock or balance; 0 for a register or a job.
+    pub initial: i64,
+    /// The cell names, indexed by [`super::CellId`]. Most resources have one cell.
+    pub cells: Vec<String>,
+}
+
+/// The type of the protected resource.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum ResourceKind {
+    /// A string to which each write appends the client's name.
+    #[default]
+    Register,
+    /// An inventory count that each write decrements.
+    Stock,
+    /// A balance to which each write adds an amount.
+    Ledger,
+    /// A job whose effect must happen exactly once.
+    Job,
+}
+
+/// The check that the resource applies before accepting a request.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Guard {
+    /// Accepts every request.
+    #[default]
+    None,
+    /// Rejects a request whose fencing token is missing, or lower than the highest seen on any read or write.
+    Fencing,
+    /// Rejects a write if the version has changed since the writer's read.
+    Version,
+    /// Rejects a write if the modification time has advanced since the writer's read. Uses the clients' clocks.
+    Timestamp,
+    /// Rejects a write whose idempotency key has been used.
+    UniqueKey,
+    /// Rejects an invalid state transition, such as paying for an order twice.
+    StateMachine,
+}

@@ -1,0 +1,58 @@
+//! The record of a run. Checkers, timelines and exports take a [`History`] as their only input.
+//!
+//! Every other crate also uses what a history is made of: virtual [`time`], the commands and replies on the [`wire`],
+//! and the [`choices`] that determine a run.
+
+pub mod choices;
+pub mod time;
+pub mod wire;
+
+mod active_faults;
+mod digest;
+mod effect;
+mod environment;
+mod event;
+mod fault;
+mod grant;
+mod header;
+mod jsonl;
+mod lease;
+mod lease_index;
+mod lock;
+mod messages;
+mod step;
+mod validate;
+
+use serde::{Deserialize, Serialize};
+
+pub use active_faults::ActiveFaults;
+pub use digest::Digest;
+pub use effect::{CellId, Effect, Operation, Outcome, Token, VersionedValue, WriteId};
+pub use environment::{Environment, EnvironmentClock};
+pub use event::{
+    ClientEvent, CodeLocation, EndReason, Event, EventKind, KeyChange, LeaveReason, LossReason, Phase, Section,
+};
+pub use fault::{ActiveFault, FaultChange, FaultEvent, Machine, MessageFault, WriteError};
+pub use grant::{GrantEnd, GrantEvent, GrantId};
+pub use header::{
+    ClientInfo, Guarantees, Guard, Header, LockInfo, NodeInfo, NodeRole, ResourceInfo, ResourceKind, Script, Service,
+};
+pub use jsonl::{HistoryError, HistoryErrorKind};
+pub use lease::{ActiveLease, ActiveLeases};
+pub use lease_index::{Lease, LeaseIndex, NEVER, Term};
+pub use lock::{LockEvent, LockFailure, Mode};
+pub use step::{InvalidStep, Step};
+
+locklab_i18n::translations!();
+
+/// The version of the history format that this build writes.
+pub const VERSION: u32 = 1;
+
+/// The header and events of one run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct History {
+    /// The description of the run.
+    pub header: Header,
+    /// The events in chronological order. Simultaneous events are in execution order.
+    pub events: Vec<Event>,
+}

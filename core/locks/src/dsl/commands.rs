@@ -1,0 +1,67 @@
+//! Determines which commands a definition can send, from its parsed lines rather than its source text.
+
+use locklab_history::wire::Command;
+
+use super::{Definition, Line, Part, Template};
+
+impl Line {
+    /// Returns whether the command waits for an element of a list or sorted set.
+    pub(super) fn is_blocking_pop(&self) -> bool {
+        matches!(self.args.first().map(Template::parts), Some([Part::Text(verb)]) if Command::is_blocking_pop(verb))
+    }
+}
+
+impl Definition {
+    /// Returns whether a line may send the command called `name`. Commands inside scripts do not count.
+    pub fn may_send(&self, name: &str) -> bool {
+        self.lines.iter().any(|line| match line.args.first().map(Template::parts) {
+            Some([Part::Text(verb)]) => verb.eq_ignore_ascii_case(name),
+            first => first.is_some(),
+        })
+    }
+
+    /// Returns whether a command or a script may read a server's wall clock or set an absolute expiry.
+    pub fn may_use_server_time(&self) -> bool {
+        let is_about_time = |text: &str| {
+            let text = text.to_ascii_uppercase();
+            let mut words = text.split(|char: char| !char.is_ascii_alphabetic());
+            words.any(|word| ["TIME", "EXPIREAT", "EXAT", "PXAT"].iter().any(|suffix| word.ends_with(suffix)))
+        };
+        let mut parts = self.lines.iter().flat_map(|line| &line.args).flat_map(Template::parts);
+        parts.any(|part| matches!(part, Part::Text(text) if is_about_time(text)))
+            || self.scripts.iter().flat_map(|(_, script)| string_literals(script)).any(is_about_time)
+    }
+}
+
+/// Returns the string literals of a Lua script, skipping comments (Lua 5.1 manual, section 2.1).
+fn string_literals(mut rest: &str) -> Vec<&str> {
+    let mut literals = Vec::new();
+    while let Some(first) = rest.chars().next() {
+        if let Some(comment) = rest.strip_prefix("--") {
+            (_, rest) = long_bracket(comment).or(comment.split_once('\n')).unwrap_or_default();
+        } else if let Some((literal, after)) = long_bracket(rest).or_else(|| quoted(rest)) {
+            literals.push(literal);
+            rest = after;
+        } else {
+            rest = &rest[first.len_utf8()..];
+        }
+    }
+    literals
+}
+
+/// Splits `[==[content]==]rest`.
+fn long_bracket(text: &str) -> Option<(&str, &str)> {
+    let (level, body) = text.strip_prefix('[')?.split_once('[')?;
+    level.bytes().all(|byte| byte == b'=').then(|| body.split_once(&format!("]{level}]")))?
+}
+
+/// Splits `'content'rest` or `"content"rest`.
+fn quoted(text: &str) -> Option<(&str, &str)> {
+    let body = text.strip_prefix(['\'', '"'])?;
+    let mut is_escaped = false;
+    body.split_once(|char: char| {
+        let is_end = !is_escaped && text.starts_with(char);
+        is_escaped = !is_escaped && char == '\\';
+        is_end
+    })
+}

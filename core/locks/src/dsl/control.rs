@@ -1,0 +1,102 @@
+//! Parses outcomes and the lines that send no command: `label:`, `if A < B: outcome` and an outcome on its own.
+
+use locklab_history::Section;
+use locklab_i18n::nearest;
+
+use super::error::{DefinitionError, ErrorKind};
+use super::line::{LineParser, find_unquoted, is_command_name};
+use super::parse::{SourceLine, is_name};
+use super::{Case, Comparison, Line, Outcome, Pattern};
+
+/// The target of a `goto`.
+pub(super) struct Label {
+    name: String,
+    /// The 1-based line number.
+    number: u32,
+    /// An index into the definition's lines.
+    index: u16,
+}
+
+/// Returns the labels of a section whose first line has the index `from`.
+pub(super) fn labels(body: &[SourceLine], from: usize) -> Vec<Label> {
+    let label = |(raw, index): (&SourceLine, usize)| {
+        Some(Label { name: label_name(*raw)?.to_owned(), number: raw.number, index: index as u16 })
+    };
+    body.iter().zip(from..).filter_map(label).collect()
+}
+
+/// Reports the labels that no line jumps to. They are often a misplaced header, or an `else:`.
+pub(super) fn unused_labels(body: &[SourceLine], lines: &[Line], from: usize) -> Vec<DefinitionError> {
+    let is_target = |index| lines.iter().flat_map(|line| &line.cases).any(|case| case.outcome == Outcome::Goto(index));
+    let unused = body.iter().zip(from..).filter(|(_, index)| !is_target(*index as u16));
+    let error = |raw: SourceLine, name: &str| raw.error(name, ErrorKind::UnusedLabel { name: name.to_owned() });
+    unused.filter_map(|(raw, _)| Some(error(*raw, label_name(*raw)?))).collect()
+}
+
+fn label_name(raw: SourceLine<'_>) -> Option<&str> {
+    raw.text.trim_start().strip_suffix(':').filter(|name| !name.contains(char::is_whitespace))
+}
+
+impl LineParser {
+    /// Returns the cases of a line that sends no command, or `None` for any other line.
+    pub(super) fn control(&self, section: Section, raw: SourceLine) -> Result<Option<Vec<Case>>, DefinitionError> {
+        let text = raw.text.trim_start();
+        if let Some(name) = label_name(raw) {
+            if !is_name(name) || self.labels.iter().any(|label| label.name == name && label.number < raw.number) {
+                return Err(raw.error(name, ErrorKind::InvalidName { found: name.to_owned() }));
+            }
+            return Ok(Some(Vec::new()));
+        }
+        let (patterns, outcome) = match text.split_once(' ').unwrap_or((text, "")) {
+            ("if", test) => {
+                let invalid = || raw.error(text, ErrorKind::InvalidTest { found: text.to_owned() });
+                let (condition, outcome) = test.rsplit_once(':').ok_or_else(invalid)?;
+                (vec![self.condition(raw, condition)?.ok_or_else(invalid)?], outcome.trim())
+            }
+            ("goto", _) => (Vec::new(), text),
+            (first, _) if text.split_whitespace().all(is_name) && !is_command_name(&first.to_ascii_uppercase()) => {
+                (Vec::new(), text)
+            }
+            _ => return Ok(None),
+        };
+        let outcome = self.outcome(section, raw, outcome)?;
+        // Only a reply can send the client back, so every loop has a command in it.
+        match self.labels.iter().find(|label| outcome == Outcome::Goto(label.index) && label.number < raw.number) {
+            Some(Label { name, .. }) => Err(raw.error(text, ErrorKind::BackwardJump { name: name.clone() })),
+            None => Ok(Some(vec![Case { patterns, outcome }])),
+        }
+    }
+
+    fn condition(&self, raw: SourceLine, text: &str) -> Result<Option<Pattern>, DefinitionError> {
+        let split = |(symbol, comparison): (&str, Comparison)| {
+            find_unquoted(text, symbol).map(|at| (&text[..at], comparison, &text[at + symbol.len()..]))
+        };
+        let Some((left, comparison, right)) = Comparison::ALL.into_iter().find_map(split) else { return Ok(None) };
+        let operands = self.operand(raw, left, comparison)?.zip(self.operand(raw, right, comparison)?);
+        Ok(operands.map(|(left, right)| Pattern::Test(left, comparison, right)))
+    }
+
+    pub(super) fn outcome(&self, section: Section, raw: SourceLine, found: &str) -> Result<Outcome, DefinitionError> {
+        let words: Vec<&str> = found.split_whitespace().collect();
+        if let ["goto", name] = words[..] {
+            return self.jump(raw, name);
+        }
+        let allowed = Outcome::ALL.iter().filter(|(_, outcome)| outcome.is_allowed_in(section));
+        let allowed: Vec<&str> = allowed.map(|(name, _)| *name).chain(["goto LABEL"]).collect();
+        let outcome = words.join(" ");
+        let kind = match Outcome::ALL.iter().find(|(name, _)| *name == outcome) {
+            Some((_, outcome)) if outcome.is_allowed_in(section) => return Ok(*outcome),
+            Some(_) => ErrorKind::MisplacedOutcome { outcome, section: section.name(), allowed },
+            None => ErrorKind::UnknownOutcome { nearest: nearest(&outcome, allowed.clone()), found: outcome, allowed },
+        };
+        Err(raw.error(found, kind))
+    }
+
+    fn jump(&self, raw: SourceLine, name: &str) -> Result<Outcome, DefinitionError> {
+        if let Some(label) = self.labels.iter().find(|label| label.name == name) {
+            return Ok(Outcome::Goto(label.index));
+        }
+        let nearest = nearest(name, self.labels.iter().map(|label| label.name.as_str())).map(str::to_owned);
+        Err(raw.error(name, ErrorKind::UnknownLabel { found: name.to_owned(), nearest }))
+    }
+}

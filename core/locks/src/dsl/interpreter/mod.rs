@@ -1,0 +1,363 @@
+//! Runs a lock definition.
+//!
+//! One foreground operation (acquire, release or check) runs at a time, and each hold is renewed concurrently in the
+//! background. A release does not wait for an in-flight renewal. That renewal's reply is ignored, unless the
+//! definition renews `unconditionally`.
+
+pub(crate) mod program;
+mod renewal;
+mod state;
+
+use std::sync::Arc;
+
+use locklab_history::time::Span;
+use locklab_history::{LockEvent, LockFailure, Phase, Section, Token};
+use program::{Program, Step};
+use state::{Acquisition, AfterRollback, Attempt, Hold, Operation, State};
+
+use super::{Definition, Outcome, RenewalMode};
+use crate::machine::{Backoff, Context, Deadline, Instant, Renewal, Response, StateMachine, Unhashed, earliest};
+use crate::{Capability, Identity, LockRequestId, Params};
+
+/// The name of the parameter that overrides the renewal interval.
+pub const RENEW_EVERY: &str = "renew_every";
+
+/// The name of the parameter that limits the number of renewals per acquisition.
+pub const MAX_RENEWALS: &str = "max_renewals";
+
+/// A lock client that executes a lock definition line by line.
+///
+/// Cloning is cheap, because clones share the definition and its rendered commands.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Interpreter {
+    program: Unhashed<Arc<Program>>,
+    acquisitions: u32,
+    state: State,
+    /// A stack with the innermost hold last. Unless the definition is reentrant, a nested acquire competes with the
+    /// outer hold. Released holds whose timers are still running stay at the bottom.
+    holds: Vec<Hold>,
+    /// The owner token that another thread stored since this client last acquired the lock.
+    shared_token: Option<Arc<str>>,
+}
+
+impl Interpreter {
+    /// Creates an idle client.
+    pub fn new(definition: Arc<Definition>, params: Params, identity: Identity) -> Interpreter {
+        let acquisitions = identity.acquisitions;
+        let program = Unhashed(Arc::new(Program::new(definition, params, identity)));
+        Interpreter { program, acquisitions, state: State::Idle, holds: Vec::new(), shared_token: None }
+    }
+
+    /// Returns the current hold if the lock is reentrant.
+    fn reentrant_hold(&mut self) -> Option<&mut Hold> {
+        let reentrant = self.program.definition.reentrant;
+        self.holds.last_mut().filter(|hold| reentrant && !hold.released)
+    }
+
+    fn start_attempt(&mut self, cx: &mut Context, mut attempt: Attempt) {
+        if self.program.reads_clock {
+            attempt.acquisition.expires_at = cx.wall.millis_after(attempt.acquisition.ttl);
+        }
+        attempt.acquisition.start_lease(cx.now, &self.program);
+        let step = attempt.acquisition.start(cx, &self.program, Section::Acquire);
+        self.continue_acquire(cx, attempt, cx.now, step);
+    }
+
+    fn continue_acquire(&mut self, cx: &mut Context, attempt: Attempt, started_at: Instant, step: Step) {
+        let Step { outcome, reason, .. } = step;
+        match outcome {
+            Outcome::Goto(line) => {
+                let sent = attempt.acquisition.send(cx, &self.program, line, Phase::Acquire);
+                self.state = State::Running(Operation::Acquire(attempt, started_at), sent);
+            }
+            Outcome::Done => self.finish_acquire(cx, attempt.acquisition, started_at),
+            Outcome::Retry => self.schedule_retry(cx, attempt, reason),
+            Outcome::ReleaseThenRetry => self.start_rollback(cx, attempt, AfterRollback::Retry(reason)),
+            Outcome::ReleaseThenRefused => self.start_rollback(cx, attempt, AfterRollback::Fail(reason)),
+            _ => cx.emit(LockEvent::AcquireFailed { reason }),
+        }
+    }
+
+    fn finish_acquire(&mut self, cx: &mut Context, acquisition: Acquisition, started_at: Instant) {
+        if let Some(hold) = self.reentrant_hold() {
+            hold.depth += 1;
+            hold.acquisition = acquisition;
+            return cx.emit(LockEvent::Reentered { count: hold.depth });
+        }
+        let ttl = acquisition.ttl;
+        cx.emit(LockEvent::Acquired {
+            token: self.token(&acquisition),
+            valid_for: self.valid_for(cx, ttl, started_at),
+        });
+        self.holds.push(Hold {
+            acquisition,
+            lost: false,
+            released: false,
+            renewal: Renewal::after(cx.now, self.program.renew_every(ttl), cx.now),
+            extension: None,
+            renewal_count: 0,
+            depth: 1,
+        });
+        self.shared_token = None;
+    }
+
+    fn schedule_retry(&mut self, cx: &mut Context, mut attempt: Attempt, reason: LockFailure) {
+        attempt.acquisition.lease_start = None;
+        self.state = State::ChoosingJitter(attempt, reason);
+        if !cx.choose_jitter(&self.program.params) {
+            self.on_choice(cx, 0);
+        }
+    }
+
+    fn start_rollback(&mut self, cx: &mut Context, attempt: Attempt, after: AfterRollback) {
+        let step = attempt.acquisition.start(cx, &self.program, Section::Release);
+        self.continue_rollback(cx, attempt, after, step);
+    }
+
+    fn continue_rollback(&mut self, cx: &mut Context, attempt: Attempt, after: AfterRollback, step: Step) {
+        if let Outcome::Goto(line) = step.outcome {
+            let sent = attempt.acquisition.send(cx, &self.program, line, Phase::Release);
+            self.state = State::Running(Operation::Rollback(attempt, after), sent);
+            return;
+        }
+        match after {
+            AfterRollback::Retry(reason) => self.schedule_retry(cx, attempt, reason),
+            AfterRollback::Fail(reason) => cx.emit(LockEvent::AcquireFailed { reason }),
+        }
+    }
+
+    /// Runs the `release` section with the token of the failed acquire, as an unconditional `finally` block does.
+    fn release_without_hold(&mut self, cx: &mut Context) {
+        if self.program.definition.release_needs_hold && self.shared_token.is_none() {
+            return cx.emit(LockEvent::ReleaseFailed { reason: LockFailure::NotHolder });
+        }
+        let mut acquisition = Acquisition::new(self.acquisitions, self.program.params.ttl, &self.program);
+        acquisition.set_shared_token(self.shared_token.clone(), &self.program);
+        self.start_release(cx, acquisition);
+    }
+
+    fn start_release(&mut self, cx: &mut Context, acquisition: Acquisition) {
+        let step = acquisition.start(cx, &self.program, Section::Release);
+        self.continue_release(cx, acquisition, step);
+    }
+
+    fn continue_release(&mut self, cx: &mut Context, acquisition: Acquisition, step: Step) {
+        match step.outcome {
+            Outcome::Goto(line) => {
+                let sent = acquisition.send(cx, &self.program, line, Phase::Release);
+                self.state = State::Running(Operation::Release(acquisition), sent);
+            }
+            Outcome::Done => cx.emit(LockEvent::Released),
+            _ => cx.emit(LockEvent::ReleaseFailed { reason: step.reason }),
+        }
+    }
+
+    fn continue_check(&mut self, cx: &mut Context, step: Step) {
+        let Some(hold) = self.holds.last_mut() else { return };
+        if let Outcome::Goto(line) = step.outcome {
+            self.state = State::Running(Operation::Check, hold.acquisition.send(cx, &self.program, line, Phase::Check));
+            return;
+        }
+        if step.outcome == Outcome::Lost {
+            (hold.lost, hold.renewal) = (true, Renewal::Off);
+        }
+        cx.emit(LockEvent::OwnershipChecked { is_owner: step.outcome == Outcome::Done });
+    }
+
+    fn continue_operation(&mut self, cx: &mut Context, operation: Operation, line: u16, response: &Response) {
+        match operation {
+            Operation::Acquire(mut attempt, mut started_at) => {
+                // After a blocking command, the lease starts with a later one.
+                if self.program.line(line).is_blocking_pop() {
+                    started_at = cx.now;
+                    attempt.acquisition.start_lease(started_at, &self.program);
+                }
+                let step = attempt.acquisition.resume(cx, &self.program, line, response);
+                self.continue_acquire(cx, attempt, started_at, step);
+            }
+            Operation::Rollback(mut attempt, after) => {
+                let step = attempt.acquisition.resume(cx, &self.program, line, response);
+                self.continue_rollback(cx, attempt, after, step);
+            }
+            Operation::Release(mut acquisition) => {
+                let step = acquisition.resume(cx, &self.program, line, response);
+                self.continue_release(cx, acquisition, step);
+            }
+            Operation::Check => {
+                let Some(hold) = self.holds.last_mut() else { return };
+                let step = hold.acquisition.resume(cx, &self.program, line, response);
+                self.continue_check(cx, step);
+            }
+        }
+    }
+
+    fn token(&self, acquisition: &Acquisition) -> Option<Token> {
+        if self.program.definition.issues_fencing_tokens() {
+            return self.program.fence(acquisition.variables()).map(Token::Fencing);
+        }
+        self.program.has_token.then(|| Token::Opaque(self.program.token(acquisition.number).into()))
+    }
+
+    /// Returns the remaining lease time, conservatively measured from when the command was sent.
+    fn valid_for(&self, cx: &Context, ttl: Span, sent_at: Instant) -> Option<Span> {
+        self.program.has_lease.then(|| ttl - cx.now.since(sent_at))
+    }
+
+    /// Removes the released holds whose timers have stopped.
+    fn forget_released_holds(&mut self) {
+        self.holds.retain(|hold| !hold.released || hold.renewal != Renewal::Off);
+    }
+}
+
+impl StateMachine for Interpreter {
+    fn acquire(&mut self, cx: &mut Context, wait: Option<Span>, ttl: Option<Span>) {
+        let ttl = ttl.unwrap_or(self.program.params.ttl);
+        let mut acquisition = match self.reentrant_hold() {
+            Some(hold) => hold.acquisition.clone(),
+            None => {
+                self.acquisitions += 1;
+                Acquisition::new(self.acquisitions, ttl, &self.program)
+            }
+        };
+        if acquisition.ttl != ttl {
+            acquisition.set_ttl(ttl, &self.program);
+        }
+        acquisition.wait = self.program.bound_wait(wait);
+        let (deadline, backoff) = (Deadline::after(cx.now, wait), Backoff(self.program.params.retry));
+        self.start_attempt(cx, Attempt { acquisition, deadline, backoff });
+    }
+
+    fn release(&mut self, cx: &mut Context) {
+        if let State::Running(Operation::Check, sent) = std::mem::take(&mut self.state) {
+            cx.cancel(sent.request.id);
+        }
+        cx.emit(LockEvent::Releasing);
+        if let Some(hold) = self.reentrant_hold().filter(|hold| hold.depth > 1) {
+            hold.depth -= 1;
+            return cx.emit(LockEvent::ReleasedNested { count: hold.depth });
+        }
+        let Some(hold) = self.holds.pop_if(|hold| !hold.released) else { return self.release_without_hold(cx) };
+        let acquisition = hold.acquisition.clone();
+        if self.program.definition.renewal_mode == RenewalMode::Unconditional && hold.renewal.running().is_some() {
+            self.holds.insert(0, Hold { released: true, ..hold });
+        }
+        self.start_release(cx, acquisition);
+    }
+
+    fn check(&mut self, cx: &mut Context) {
+        match self.holds.last() {
+            Some(hold) if !self.program.definition.section(Section::Check).is_empty() => {
+                self.continue_check(cx, hold.acquisition.start(cx, &self.program, Section::Check));
+            }
+            // Without a `check` section, fall back to the client's local state.
+            hold => cx.emit(LockEvent::OwnershipChecked { is_owner: hold.is_some_and(|hold| !hold.lost) }),
+        }
+    }
+
+    /// Renews the innermost hold now. The reply to a renewal that is already in flight is ignored.
+    fn extend(&mut self, cx: &mut Context, ttl: Option<Span>) {
+        let Some(hold) = self.holds.iter().rposition(|hold| !hold.released) else {
+            return cx.emit(LockEvent::RenewFailed { reason: LockFailure::NotHolder });
+        };
+        self.holds[hold].extension = Some(ttl.unwrap_or(self.holds[hold].acquisition.ttl));
+        self.start_renewal(cx, hold);
+    }
+
+    fn cancel(&mut self, cx: &mut Context) {
+        if let State::Running(_, sent) = &self.state {
+            cx.cancel(sent.request.id);
+        }
+        let reason = LockFailure::Cancelled;
+        match std::mem::take(&mut self.state) {
+            State::Idle | State::Running(Operation::Check, _) => {}
+            State::Running(Operation::Release(_), _) => cx.emit(LockEvent::ReleaseFailed { reason }),
+            State::Running(Operation::Acquire(..) | Operation::Rollback(..), _)
+            | State::ChoosingJitter(..)
+            | State::BackingOff(..) => cx.emit(LockEvent::AcquireFailed { reason }),
+        }
+    }
+
+    fn share_token(&mut self, token: Arc<str>) {
+        for hold in &mut self.holds {
+            hold.acquisition.set_shared_token(Some(token.clone()), &self.program);
+        }
+        self.shared_token = Some(token);
+    }
+
+    fn on_response(&mut self, cx: &mut Context, request: LockRequestId, response: &Response) {
+        match std::mem::take(&mut self.state) {
+            State::Running(operation, sent) if sent.request.id == request => {
+                self.continue_operation(cx, operation, sent.line, response);
+            }
+            state => self.state = state,
+        }
+        let is_waiting = |hold: &Hold| hold.renewal.running().is_some_and(|running| running.sent.request.id == request);
+        if let Some(hold) = self.holds.iter().position(is_waiting) {
+            self.on_renew_response(cx, hold, response);
+        }
+        self.forget_released_holds();
+    }
+
+    fn on_timer(&mut self, cx: &mut Context) {
+        match std::mem::take(&mut self.state) {
+            State::BackingOff(attempt, at) if at <= cx.now => self.start_attempt(cx, attempt),
+            State::Running(operation, sent) if cx.cancel_if_timed_out(sent.request, self.program.params.timeout) => {
+                self.continue_operation(cx, operation, sent.line, &Response::TimedOut);
+            }
+            state => self.state = state,
+        }
+        (0..self.holds.len()).for_each(|hold| self.on_renewal_timer(cx, hold));
+        self.forget_released_holds();
+    }
+
+    fn on_choice(&mut self, cx: &mut Context, jitter: u32) {
+        let (mut attempt, reason) = match std::mem::take(&mut self.state) {
+            State::ChoosingJitter(attempt, reason) => (attempt, reason),
+            state => return self.state = state,
+        };
+        let at = cx.now + attempt.backoff.advance(&self.program.params, jitter);
+        if attempt.deadline.allows(at) {
+            self.state = State::BackingOff(attempt, at);
+        } else {
+            cx.emit(LockEvent::AcquireFailed { reason });
+        }
+    }
+
+    fn next_deadline(&self, cx: &Context) -> Option<Instant> {
+        let timeout = self.program.params.timeout;
+        let foreground = match &self.state {
+            State::Idle | State::ChoosingJitter(..) => None,
+            State::Running(_, sent) => sent.request.timeout_at(timeout),
+            State::BackingOff(_, at) => Some(*at),
+        };
+        let renewal = |hold: &Hold| hold.renewal.deadline(cx, |running| running.sent.request.timeout_at(timeout));
+        earliest(self.holds.iter().map(renewal).chain([foreground]))
+    }
+
+    fn is_idle(&self) -> bool {
+        self.state == State::Idle
+    }
+
+    fn restart(&mut self) {
+        (self.state, self.holds, self.shared_token) = (State::Idle, Vec::new(), None);
+    }
+
+    fn supports(&self, capability: Capability) -> bool {
+        self.program.definition.supports(capability)
+    }
+
+    fn owner_token(&self) -> Option<Arc<str>> {
+        Some(self.program.token(self.acquisitions).into())
+    }
+
+    fn depends_on_wall_clock(&self) -> bool {
+        self.program.depends_on_wall_clock()
+    }
+}
+
+#[cfg(test)]
+mod control_tests;
+#[cfg(test)]
+mod option_tests;
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,349 @@
+//! Renders a definition's commands and maps responses to outcomes.
+
+use std::borrow::Cow;
+use std::sync::Arc;
+
+use locklab_history::time::Span;
+use locklab_history::wire::{Bytes, Command, Reply, tagged_key};
+use locklab_history::{LockFailure, Section};
+
+use crate::dsl::{Case, Definition, FENCE, Line, Outcome, Part, Pattern, RenewalInterval, Template, Unit};
+use crate::machine::{Instant, Response};
+use crate::{Identity, Params, Value};
+
+/// A lock definition bound to one client's parameters. Immutable.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Program {
+    pub definition: Arc<Definition>,
+    pub identity: Identity,
+    pub params: Params,
+    /// The values of the declared parameters, after applying the scenario's overrides.
+    values: Vec<Value>,
+    /// Pre-rendered arguments by line. `None` marks an argument that varies between acquisitions.
+    constant_args: Vec<Vec<Option<Bytes>>>,
+    /// Whether the `acquire` section uses `{token}`.
+    pub has_token: bool,
+    /// Whether the lock expires.
+    pub has_lease: bool,
+    /// The maximum number of renewals per acquisition.
+    pub max_renewals: Option<u32>,
+    /// Whether the definition uses the client's wall clock.
+    pub reads_clock: bool,
+    pub reads_elapsed: bool,
+    reads_wait: bool,
+}
+
+/// The values of the placeholders that vary between acquisitions.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Bindings<'a> {
+    /// The acquisition's sequence number, which determines its owner token.
+    pub number: u32,
+    /// Another thread's owner token, which replaces that of the acquisition.
+    pub shared_token: Option<&'a str>,
+    pub ttl: Span,
+    /// See [`Program::bound_wait`].
+    pub wait: Option<Span>,
+    pub variables: Option<&'a [Reply]>,
+    /// The client's wall clock in milliseconds.
+    pub now_ms: i64,
+    /// The wall-clock expiry of the current attempt's lease, in milliseconds.
+    pub expires_at: i64,
+    /// The time since the lease began.
+    pub elapsed: Span,
+}
+
+/// Where a section stands after the client has run the lines that send nothing.
+pub(crate) struct Step {
+    /// `Goto` with the next command to send, `Done` if the section has succeeded, or else how it has failed.
+    pub outcome: Outcome,
+    /// The reason to report for a failure.
+    pub reason: LockFailure,
+    /// Whether a line on the way had the outcome `ignore`.
+    pub ignored: bool,
+}
+
+/// The replies saved with `name = COMMAND`, by variable index.
+pub(crate) type Variables = Option<Arc<Vec<Reply>>>;
+
+/// Saves the reply, or nil if there is none, if `line` assigns it to a variable and the section does not fail.
+pub(crate) fn save_reply(line: &Line, outcome: Outcome, response: &Response, variables: &mut Variables) {
+    let goes_on = matches!(outcome, Outcome::Next | Outcome::Ignore | Outcome::Done | Outcome::Goto(_));
+    let Some(index) = line.binding.filter(|_| goes_on).map(usize::from) else { return };
+    let variables = Arc::make_mut(variables.get_or_insert_default());
+    if variables.len() <= index {
+        variables.resize(index + 1, Reply::Nil);
+    }
+    variables[index] = if let Response::Reply(reply) = response { reply.clone() } else { Reply::Nil };
+}
+
+impl Program {
+    pub fn new(definition: Arc<Definition>, params: Params, identity: Identity) -> Program {
+        let resolve = |(name, default): &(String, Value)| params.extra.get(name).unwrap_or(default).clone();
+        let values = definition.parameters.iter().map(resolve).collect();
+        let has_token = definition.sends(Section::Acquire, |part| *part == Part::Token);
+        let has_lease = definition.has_lease();
+        let max_renewals = params.integer(super::MAX_RENEWALS).map(|max| u32::try_from(max).unwrap_or(u32::MAX));
+        let reads_clock = definition.reads_clock();
+        let reads_elapsed = definition.uses(|part| *part == Part::ElapsedMillis);
+        let reads_wait = definition.uses(|part| *part == Part::WaitSeconds);
+        let constant_args = Vec::new();
+        let mut program = Program {
+            definition,
+            identity,
+            params,
+            values,
+            constant_args,
+            has_token,
+            has_lease,
+            max_renewals,
+            reads_clock,
+            reads_elapsed,
+            reads_wait,
+        };
+        program.constant_args = program.definition.lines.iter().map(|line| program.constant_args(line)).collect();
+        program
+    }
+
+    fn constant_args(&self, line: &Line) -> Vec<Option<Bytes>> {
+        let varies = |part: &Part| is_dynamic(part) || matches!(part, Part::Token | Part::TtlMillis | Part::TtlSeconds);
+        let constant = |argument: &Template| {
+            (!argument.uses(varies)).then(|| Bytes::from(self.render(argument, Bindings::default())))
+        };
+        line.args.iter().map(constant).collect()
+    }
+
+    /// Returns whether a renewal scheduled for `due` is so late that the lease has expired by the client's clock.
+    pub fn lease_expired(&self, now: Instant, due: Instant, ttl: Span) -> bool {
+        self.has_lease && self.renew_every(ttl).is_some_and(|interval| now.since(due) + interval >= ttl)
+    }
+
+    /// Returns the watchdog's interval for a lease of `ttl`, or `None` if there is no watchdog.
+    pub fn renew_every(&self, ttl: Span) -> Option<Span> {
+        let declared = match self.definition.renewal? {
+            RenewalInterval::Fixed(interval) => interval,
+            RenewalInterval::TtlFraction(factor, divisor) => {
+                whole_millis(Span(ttl.micros() * u64::from(factor) / u64::from(divisor)))
+            }
+        };
+        Some(self.params.span(super::RENEW_EVERY).unwrap_or(declared).max(Span(1)))
+    }
+
+    /// See [`Client::depends_on_wall_clock`](crate::Client::depends_on_wall_clock).
+    pub fn depends_on_wall_clock(&self) -> bool {
+        self.reads_clock || self.definition.may_use_server_time()
+    }
+
+    /// Returns the fencing token among the saved replies, if there is one.
+    pub fn fence(&self, variables: Option<&[Reply]>) -> Option<u64> {
+        let index = self.definition.variables.iter().position(|name| name == FENCE)?;
+        u64::try_from(variables?.get(index)?.integer()?).ok()
+    }
+
+    /// Returns the value of `{token}`.
+    pub fn bound_token(&self, bindings: Bindings) -> String {
+        bindings.shared_token.map_or_else(|| self.token(bindings.number), str::to_owned)
+    }
+
+    /// Returns the caller's wait limit if a command uses it. Otherwise it must not distinguish states.
+    pub fn bound_wait(&self, wait: Option<Span>) -> Option<Span> {
+        wait.filter(|_| self.reads_wait)
+    }
+
+    pub fn line(&self, index: u16) -> &Line {
+        &self.definition.lines[usize::from(index)]
+    }
+
+    /// Returns the owner token for acquisition `number`.
+    pub fn token(&self, number: u32) -> String {
+        self.identity.token(self.params.token, number)
+    }
+
+    /// Pre-renders the command of each line. An entry is `None` if there is none, or it [is dynamic](is_dynamic).
+    pub fn commands(&self, bindings: Bindings) -> Arc<[Option<Arc<Command>>]> {
+        let token = self.bound_token(bindings).into();
+        let prerender = |(index, line): (usize, &Line)| {
+            (line.is_command() && !line.sends(is_dynamic)).then(|| Arc::new(self.command(index, bindings, &token)))
+        };
+        self.definition.lines.iter().enumerate().map(prerender).collect()
+    }
+
+    /// Renders the command of one line.
+    pub fn command(&self, line: usize, bindings: Bindings, token: &Bytes) -> Command {
+        let argument = |(argument, constant): (&Template, &Option<Bytes>)| match (constant, argument.parts()) {
+            (Some(constant), _) => constant.clone(),
+            (None, [Part::Token]) => token.clone(),
+            (None, _) => self.render(argument, bindings).into(),
+        };
+        self.definition.lines[line].args.iter().zip(&self.constant_args[line]).map(argument).collect()
+    }
+
+    /// Returns the outcome of a response, and the reason to report if that outcome is a failure.
+    pub fn outcome(&self, line: &Line, response: &Response, bindings: Bindings) -> (Outcome, LockFailure) {
+        let matches = |pattern: &Pattern| self.matches(pattern, response, bindings);
+        let case = line.cases.iter().find(|case: &&Case| case.patterns.iter().any(matches));
+        let reason = match response.result() {
+            Err(reason) => reason,
+            Ok(_) if case.is_none() && !line.cases.is_empty() => LockFailure::Error(LockFailure::UNEXPECTED.into()),
+            Ok(_) => rejection(line.section),
+        };
+        let outcome = match case {
+            Some(case) => case.outcome,
+            None if line.cases.is_empty() && matches!(reason, LockFailure::Held | LockFailure::NotHolder) => {
+                Outcome::Next
+            }
+            None => default_outcome(line.section, &reason),
+        };
+        if let (Some(index), Response::Reply(reply), Outcome::Next | Outcome::Done | Outcome::Ignore) =
+            (line.binding, response, outcome)
+            && line.section == Section::Acquire
+            && self.definition.variables[usize::from(index)] == FENCE
+            && reply.integer().is_none_or(|number| number < 0)
+        {
+            return (Outcome::ReleaseThenRefused, LockFailure::Error(LockFailure::UNEXPECTED.into()));
+        }
+        (outcome, reason)
+    }
+
+    /// Starts a section.
+    pub fn start(&self, section: Section, bindings: Bindings) -> Step {
+        let outcome = Outcome::Goto(self.definition.section(section).start);
+        self.run_to_command(section, Step { outcome, reason: rejection(section), ignored: false }, bindings)
+    }
+
+    /// Continues after the command at `index`, with the result of [`Self::outcome`].
+    pub fn resume(&self, index: u16, outcome: Outcome, reason: LockFailure, bindings: Bindings) -> Step {
+        let step = Step { outcome, reason, ignored: false }.after(index, outcome);
+        self.run_to_command(self.line(index).section, step, bindings)
+    }
+
+    fn run_to_command(&self, section: Section, mut step: Step, bindings: Bindings) -> Step {
+        let holds = |pattern: &Pattern| {
+            matches!(pattern, Pattern::Test(left, comparison, right)
+                if comparison.holds(&self.render(left, bindings), &self.render(right, bindings)))
+        };
+        while let Outcome::Goto(index) = step.outcome {
+            if index == self.definition.section(section).end {
+                return Step { outcome: Outcome::Done, ..step };
+            }
+            let line = self.line(index);
+            if line.is_command() {
+                break;
+            }
+            let case = line.cases.iter().find(|case| case.patterns.iter().all(holds));
+            // If a validity check fails, the server has rejected nothing.
+            if case.is_some() && step.reason == rejection(section) && line.uses(|part| *part == Part::ElapsedMillis) {
+                step.reason = LockFailure::Expired;
+            }
+            step = step.after(index, case.map_or(Outcome::Next, |case| case.outcome));
+        }
+        step
+    }
+
+    fn matches(&self, pattern: &Pattern, response: &Response, bindings: Bindings) -> bool {
+        match (pattern, response) {
+            (Pattern::Timeout, Response::TimedOut) | (Pattern::Disconnected, Response::Disconnected) => true,
+            (_, Response::TimedOut | Response::Disconnected) => false,
+            (pattern, Response::Reply(reply)) => match (pattern, reply) {
+                (Pattern::Error(None), Reply::Error(_)) => true,
+                (Pattern::Error(Some(code)), Reply::Error(_)) => reply.error_code() == Some(code),
+                (Pattern::Any, reply) => !matches!(reply, Reply::Error(_)),
+                (Pattern::Integer(expected), Reply::Integer(number)) => expected == number,
+                (Pattern::Compare(comparison, operand), reply) => {
+                    reply.text().is_some_and(|text| comparison.holds(&text, &self.render(operand, bindings)))
+                }
+                (Pattern::Status(expected), Reply::Status(text)) => **expected == **text,
+                (Pattern::Nil, Reply::Nil | Reply::NilArray) => true,
+                (Pattern::Text(operand), reply) => {
+                    reply.text().is_some_and(|text| text == self.render(operand, bindings))
+                }
+                _ => false,
+            },
+        }
+    }
+
+    fn render(&self, template: &Template, bindings: Bindings) -> String {
+        template.parts().iter().map(|part| self.value(part, bindings)).collect()
+    }
+
+    /// Returns the text of a part. It is empty for a nil reply, and for arithmetic without a result.
+    fn value<'a>(&'a self, part: &'a Part, bindings: Bindings) -> Cow<'a, str> {
+        let time = |millis: i64, unit: Unit| if unit == Unit::Seconds { millis.div_euclid(1_000) } else { millis };
+        Cow::Owned(match part {
+            Part::Text(text) | Part::ScriptHash(_, text) => return Cow::Borrowed(text),
+            Part::Script(source) => return Cow::Borrowed(source),
+            Part::Key => return Cow::Borrowed(&self.params.key),
+            Part::Client => return Cow::Borrowed(&self.identity.name),
+            Part::KeyTag => tagged_key(&self.params.key).to_string(),
+            Part::Token => self.bound_token(bindings),
+            Part::TtlMillis => bindings.ttl.as_millis().to_string(),
+            Part::TtlSeconds => whole_seconds(bindings.ttl).to_string(),
+            Part::WaitSeconds => bindings.wait.unwrap_or(bindings.ttl).micros().div_ceil(1_000_000).max(1).to_string(),
+            Part::Now(unit) => time(bindings.now_ms, *unit).to_string(),
+            Part::Until(unit) => time(bindings.expires_at, *unit).to_string(),
+            Part::ElapsedMillis => bindings.elapsed.as_millis().to_string(),
+            Part::Variable(index) => {
+                let reply = bindings.variables.and_then(|variables| variables.get(usize::from(*index)));
+                reply.and_then(Reply::text).unwrap_or_default()
+            }
+            Part::Parameter(index, unit) => format_value(&self.values[usize::from(*index)], *unit),
+            Part::Arithmetic(expression) => {
+                let result = expression.evaluate(|operand| self.value(operand, bindings).parse().ok());
+                result.map(|number| number.to_string()).unwrap_or_default()
+            }
+        })
+    }
+}
+
+impl Step {
+    /// Applies the outcome of the line at `index`.
+    fn after(self, index: u16, outcome: Outcome) -> Step {
+        let ignored = self.ignored || outcome == Outcome::Ignore;
+        let outcome =
+            if matches!(outcome, Outcome::Next | Outcome::Ignore) { Outcome::Goto(index + 1) } else { outcome };
+        Step { outcome, ignored, ..self }
+    }
+}
+
+/// Returns whether a placeholder depends on a clock, the wait or a reply, and so can change within an acquisition.
+fn is_dynamic(part: &Part) -> bool {
+    part.is_clock() || matches!(part, Part::ElapsedMillis | Part::WaitSeconds | Part::Variable(_))
+}
+
+/// Returns the reason why a section fails if no command has failed.
+fn rejection(section: Section) -> LockFailure {
+    if section == Section::Acquire { LockFailure::Held } else { LockFailure::NotHolder }
+}
+
+/// Returns the outcome of a response that matches no case. An acquire without a reply may have succeeded, so it is
+/// rolled back.
+fn default_outcome(section: Section, reason: &LockFailure) -> Outcome {
+    match (section, reason) {
+        (Section::Acquire, LockFailure::TimedOut | LockFailure::Disconnected) => Outcome::ReleaseThenRefused,
+        (Section::Acquire, _) => Outcome::Refused,
+        (Section::Renew, _) => Outcome::Retry,
+        (Section::Release | Section::Check, _) => Outcome::Lost,
+    }
+}
+
+fn format_value(value: &Value, unit: Unit) -> String {
+    match (value, unit) {
+        (Value::Span(span), Unit::Seconds) => whole_seconds(*span).to_string(),
+        (Value::Span(span), _) => span.as_millis().to_string(),
+        (Value::Integer(number), _) => number.to_string(),
+        (Value::Keyword(keyword), _) => keyword.clone(),
+        (Value::Bool(on), _) => u8::from(*on).to_string(),
+    }
+}
+
+/// Rounds down, but not below 1, because a zero TTL would delete the key.
+fn whole_seconds(span: Span) -> u64 {
+    (span.micros() / 1_000_000).max(1)
+}
+
+/// Rounds down to the millisecond resolution of real timers. Durations below 1 ms are unchanged.
+fn whole_millis(span: Span) -> Span {
+    match span.as_millis() {
+        0 => span,
+        millis => Span::from_millis(millis),
+    }
+}

@@ -1,0 +1,89 @@
+//! Runs the `renew` section, for the watchdog or an `extend` step. `index` selects an entry in the stack of holds.
+
+use locklab_history::{LockEvent, LockFailure, Phase, Section};
+
+use super::Interpreter;
+use super::program::Step;
+use super::state::RunningRenewal;
+use crate::dsl::{Outcome, Part, RenewalMode};
+use crate::machine::{Context, Instant, Renewal, Response};
+
+impl Interpreter {
+    pub(super) fn on_renewal_timer(&mut self, cx: &mut Context, index: usize) {
+        let hold = &mut self.holds[index];
+        if let Some(due) = hold.renewal.overdue(cx) {
+            let stops_at_expiry = self.program.definition.renewal_mode == RenewalMode::UntilExpiry;
+            if stops_at_expiry && self.program.lease_expired(cx.now, due, hold.acquisition.ttl) {
+                hold.renewal = Renewal::Off;
+                return cx.emit(LockEvent::RenewFailed { reason: LockFailure::Expired });
+            }
+            self.start_renewal(cx, index);
+        } else if let Some(running) = hold.renewal.running()
+            && cx.cancel_if_timed_out(running.sent.request, self.program.params.timeout)
+        {
+            self.on_renew_response(cx, index, &Response::TimedOut);
+        }
+    }
+
+    pub(super) fn start_renewal(&mut self, cx: &mut Context, index: usize) {
+        let hold = &mut self.holds[index];
+        if self.program.definition.sends(Section::Renew, |part| matches!(part, Part::Until(_))) {
+            hold.acquisition.expires_at = cx.wall.millis_after(hold.extension.unwrap_or(hold.acquisition.ttl));
+        }
+        hold.renewal = Renewal::Off;
+        let step = hold.acquisition.start(cx, &self.program, Section::Renew);
+        self.continue_renewal(cx, index, cx.now, step);
+    }
+
+    pub(super) fn on_renew_response(&mut self, cx: &mut Context, index: usize, response: &Response) {
+        let hold = &mut self.holds[index];
+        let Some(RunningRenewal { sent, fired_at, ignored }) = hold.renewal.stop() else { return };
+        let step = hold.acquisition.resume(cx, &self.program, sent.line, response);
+        self.continue_renewal(cx, index, fired_at, Step { ignored: ignored || step.ignored, ..step });
+    }
+
+    fn continue_renewal(&mut self, cx: &mut Context, index: usize, fired_at: Instant, step: Step) {
+        let hold = &mut self.holds[index];
+        let Step { outcome, reason, ignored } = step;
+        let event = match outcome {
+            Outcome::Goto(line) => {
+                let mut acquisition = hold.acquisition.clone();
+                if let Some(ttl) = hold.extension {
+                    acquisition.set_ttl(ttl, &self.program);
+                }
+                let sent = acquisition.send(cx, &self.program, line, Phase::Renew);
+                return hold.renewal = Renewal::Running(RunningRenewal { sent, fired_at, ignored });
+            }
+            Outcome::Done => return self.finish_renewal(cx, index, fired_at, ignored),
+            Outcome::Lost => {
+                hold.lost = true;
+                LockEvent::Lost
+            }
+            Outcome::Stop => LockEvent::RenewFailed { reason },
+            _ => {
+                hold.renewal = Renewal::after(fired_at, self.program.renew_every(hold.acquisition.ttl), cx.now);
+                LockEvent::RenewFailed { reason }
+            }
+        };
+        hold.extension = None;
+        if !hold.released {
+            cx.emit(event);
+        }
+    }
+
+    fn finish_renewal(&mut self, cx: &mut Context, index: usize, fired_at: Instant, ignored: bool) {
+        let hold = &mut self.holds[index];
+        let (ttl, extension) = (hold.acquisition.ttl, hold.extension.take());
+        hold.renewal = Renewal::after(fired_at, self.program.renew_every(ttl), cx.now);
+        if let Some(max) = self.program.max_renewals {
+            hold.renewal_count += 1;
+            if hold.renewal_count >= max {
+                hold.renewal = Renewal::Off;
+            }
+        }
+        if (!ignored || extension.is_some()) && !hold.released {
+            hold.acquisition.start_lease(fired_at, &self.program);
+            cx.emit(LockEvent::Renewed { valid_for: self.valid_for(cx, extension.unwrap_or(ttl), fired_at) });
+        }
+    }
+}

@@ -1,0 +1,486 @@
+//! Parses a command line: `[name =] COMMAND [-> pattern: outcome, ...]`.
+
+use std::sync::Arc;
+
+use locklab_history::Section;
+use locklab_history::wire::script_digest;
+use locklab_i18n::nearest;
+
+use super::arithmetic::SYMBOLS;
+use super::control::Label;
+use super::error::{DefinitionError, ErrorKind};
+use super::parse::{SourceLine, is_name, is_reserved};
+use super::{Case, Comparison, Expression, Line, Part, Pattern, SQL_KEYWORDS, Template, Unit};
+use crate::Value;
+
+/// The parameters, scripts and variables declared in a definition.
+pub(super) struct Scope {
+    pub parameters: Vec<(String, Value)>,
+    pub scripts: Vec<(String, Arc<str>)>,
+    pub variables: Vec<String>,
+}
+
+/// Parses command lines and collects their variables. The `acquire` section must be parsed first.
+pub(super) struct LineParser {
+    scope: Scope,
+    /// The variables in scope. Those assigned in `acquire` are global; all others are local to their section.
+    visible: Vec<u8>,
+    global_count: usize,
+    /// The labels of the current section.
+    pub labels: Vec<Label>,
+}
+
+/// A lexical token, without its surrounding quotes.
+struct Token<'a> {
+    text: &'a str,
+    quoted: bool,
+}
+
+impl LineParser {
+    pub(super) fn new(scope: Scope) -> LineParser {
+        LineParser { scope, visible: Vec::new(), global_count: 0, labels: Vec::new() }
+    }
+
+    pub(super) fn into_scope(self) -> Scope {
+        self.scope
+    }
+
+    pub(super) fn end_section(&mut self, section: Section) {
+        if section == Section::Acquire {
+            self.global_count = self.visible.len();
+        }
+        self.visible.truncate(self.global_count);
+    }
+
+    pub(super) fn line(&mut self, section: Section, raw: SourceLine) -> Result<Line, DefinitionError> {
+        if let Some(cases) = self.control(section, raw)? {
+            return Ok(Line { section, number: raw.number as u16, binding: None, args: Vec::new(), cases });
+        }
+        let text = raw.text.trim_start();
+        let (command, cases) = match find_unquoted(text, "->") {
+            Some(arrow) => (&text[..arrow], Some(&text[arrow + 2..])),
+            None => (text, None),
+        };
+        let mut tokens = tokens(raw, command)?;
+        let name = match &tokens[..] {
+            [name, equals, ..] if equals.text == "=" && !equals.quoted => Some(name.text),
+            _ => None,
+        };
+        if name.is_some() {
+            tokens.drain(..2);
+        }
+        check_command(raw, text, &tokens)?;
+        let mut args: Vec<Template> = tokens.iter().map(|token| self.argument(raw, token)).collect::<Result<_, _>>()?;
+        if tokens[0].text == "EVALSHA" {
+            for argument in &mut args {
+                if let [Part::Script(source)] = argument.parts() {
+                    *argument =
+                        Template::new(vec![Part::ScriptHash(source.clone(), script_digest(source.as_bytes()).into())]);
+                }
+            }
+        }
+        if let Some((number, placeholder)) = hard_coded_ttl(&tokens) {
+            return Err(raw.error(number, ErrorKind::HardCodedTtl { found: number.to_owned(), placeholder }));
+        }
+        let reply_checked = cases.is_some() || name.is_some() || section != Section::Acquire;
+        if let (false, Some((command, replies))) = (reply_checked, conditional_write(&tokens)) {
+            return Err(raw.error(tokens[0].text, ErrorKind::UncheckedReply { command, replies }));
+        }
+        let cases = cases.map_or(Ok(Vec::new()), |cases| self.cases(section, raw, cases))?;
+        let binding = name.map(|name| self.declare_variable(raw, name)).transpose()?;
+        Ok(Line { section, number: raw.number as u16, binding, args, cases })
+    }
+
+    /// Parses space-separated words that may contain placeholders.
+    pub(super) fn arguments(&self, raw: SourceLine, text: &str) -> Result<Vec<Template>, DefinitionError> {
+        tokens(raw, text)?.iter().map(|token| self.argument(raw, token)).collect()
+    }
+
+    /// Parses one side of a comparison. Returns `None` if it is not a single value that can be compared in this way.
+    pub(super) fn operand(
+        &self,
+        raw: SourceLine,
+        text: &str,
+        comparison: Comparison,
+    ) -> Result<Option<Template>, DefinitionError> {
+        let tokens = tokens(raw, text);
+        let Ok([token]) = tokens.as_deref() else { return Ok(None) };
+        let operand = self.argument(raw, token)?;
+        let is_number = matches!(operand.parts(), [part] if part.is_number());
+        let is_text = token.quoted || token.text.starts_with('{');
+        Ok((is_number || (is_text && matches!(comparison, Comparison::Equal | Comparison::NotEqual)))
+            .then_some(operand))
+    }
+
+    /// Returns the default value of a parameter.
+    pub(super) fn default_value(&self, index: u8) -> &Value {
+        &self.scope.parameters[usize::from(index)].1
+    }
+
+    fn declare_variable(&mut self, raw: SourceLine, name: &str) -> Result<u8, DefinitionError> {
+        let invalid_name = || raw.error(name, ErrorKind::InvalidName { found: name.to_owned() });
+        // Several branches of one section may assign the same variable.
+        let mut local = self.visible[self.global_count..].iter();
+        if let Some(index) = local.find(|index| self.scope.variables[usize::from(**index)] == name) {
+            return Ok(*index);
+        }
+        let taken = self.scope.variables.iter().any(|variable| variable == name);
+        if taken || !is_name(name) || is_reserved(name) || self.parameter(name).is_some() {
+            return Err(invalid_name());
+        }
+        let index = u8::try_from(self.scope.variables.len()).map_err(|_| invalid_name())?;
+        self.scope.variables.push(name.to_owned());
+        self.visible.push(index);
+        Ok(index)
+    }
+
+    fn argument(&self, raw: SourceLine, token: &Token) -> Result<Template, DefinitionError> {
+        if let (Some(name), false) = (token.text.strip_prefix('@'), token.quoted) {
+            return self.script(raw, name);
+        }
+        let mut parts = Vec::new();
+        let mut literal = String::new();
+        let mut rest = token.text;
+        while let Some(char) = rest.chars().next() {
+            let after = &rest[char.len_utf8()..];
+            rest = match char {
+                '{' | '}' if after.starts_with(char) => {
+                    literal.push(char);
+                    &after[1..]
+                }
+                '{' => {
+                    let end = placeholder_len(after).ok_or_else(|| raw.error(rest, ErrorKind::UnmatchedBrace))?;
+                    if !literal.is_empty() {
+                        parts.push(Part::Text(std::mem::take(&mut literal).into()));
+                    }
+                    let (inner, placeholder) = (&after[..end], |name: &str| self.placeholder(raw, name));
+                    parts.push(if inner.trim().contains(|char| char == ' ' || SYMBOLS.contains(&char)) {
+                        Part::Arithmetic(Expression::parse(raw, inner, placeholder)?)
+                    } else {
+                        placeholder(inner.trim())?
+                    });
+                    &after[end + 1..]
+                }
+                '}' => return Err(raw.error(rest, ErrorKind::UnmatchedBrace)),
+                '\\' if token.quoted => {
+                    let escaped = after.chars().next().unwrap_or('\\');
+                    literal.push(match escaped {
+                        'n' => '\n',
+                        't' => '\t',
+                        other => other,
+                    });
+                    after.get(escaped.len_utf8()..).unwrap_or_default()
+                }
+                char => {
+                    literal.push(char);
+                    after
+                }
+            };
+        }
+        if !literal.is_empty() || parts.is_empty() {
+            parts.push(Part::Text(literal.into()));
+        }
+        Ok(Template::new(parts))
+    }
+
+    fn script(&self, raw: SourceLine, name: &str) -> Result<Template, DefinitionError> {
+        let found = self.scope.scripts.iter().find(|(script, _)| script == name);
+        let Some((_, source)) = found else {
+            let nearest = nearest(name, self.scope.scripts.iter().map(|(name, _)| name.as_str())).map(str::to_owned);
+            return Err(raw.error(name, ErrorKind::UnknownScript { found: name.to_owned(), nearest }));
+        };
+        Ok(Template::new(vec![Part::Script(source.clone())]))
+    }
+
+    fn placeholder(&self, raw: SourceLine, name: &str) -> Result<Part, DefinitionError> {
+        if name == "ttl" {
+            return Err(raw.error(name, ErrorKind::UnitMismatch { name: name.to_owned(), is_duration: true }));
+        }
+        if let Some(index) = self.visible.iter().find(|index| self.scope.variables[usize::from(**index)] == name) {
+            return Ok(Part::Variable(*index));
+        }
+        for (suffix, unit) in [("_ms", Unit::Millis), ("_s", Unit::Seconds), ("", Unit::Plain)] {
+            let Some(stem) = name.strip_suffix(suffix) else { continue };
+            let Some((index, is_duration)) = self.parameter(stem) else { continue };
+            if is_duration == (unit == Unit::Plain) {
+                return Err(raw.error(name, ErrorKind::UnitMismatch { name: stem.to_owned(), is_duration }));
+            }
+            return Ok(Part::Parameter(index, unit));
+        }
+        // `wait_s` is not reserved, so a definition's own variable or parameter comes first.
+        if let Some((_, part)) = Part::BUILT_IN.into_iter().find(|(built_in, _)| *built_in == name) {
+            return Ok(part);
+        }
+        let allowed = self.placeholders();
+        let nearest = nearest(name, allowed.iter().map(String::as_str)).map(str::to_owned);
+        Err(raw.error(name, ErrorKind::UnknownPlaceholder { found: name.to_owned(), nearest, allowed }))
+    }
+
+    fn placeholders(&self) -> Vec<String> {
+        let built_in = Part::BUILT_IN.map(|(name, _)| name.to_owned());
+        let variables = self.visible.iter().map(|index| self.scope.variables[usize::from(*index)].clone());
+        let parameters = self.scope.parameters.iter().map(|(name, value)| match value {
+            Value::Span(_) => format!("{name}_ms"),
+            _ => name.clone(),
+        });
+        built_in.into_iter().chain(variables).chain(parameters).collect()
+    }
+
+    /// Returns a parameter's index and whether it is a duration.
+    fn parameter(&self, name: &str) -> Option<(u8, bool)> {
+        let index = self.scope.parameters.iter().position(|(parameter, _)| parameter == name)?;
+        Some((index as u8, matches!(self.scope.parameters[index].1, Value::Span(_))))
+    }
+
+    fn cases(&self, section: Section, raw: SourceLine, text: &str) -> Result<Vec<Case>, DefinitionError> {
+        let mut cases: Vec<Case> = Vec::new();
+        for piece in split_unquoted(text, ',') {
+            let piece = piece.trim();
+            let Some(colon) = find_unquoted(piece, ":") else {
+                return Err(raw.error(piece, ErrorKind::MalformedCase { found: piece.to_owned() }));
+            };
+            let outcome = self.outcome(section, raw, piece[colon + 1..].trim())?;
+            let mut patterns: Vec<Pattern> = Vec::new();
+            for found in split_unquoted(&piece[..colon], '|') {
+                let found = found.trim();
+                let pattern = self.pattern(raw, found)?;
+                let mut earlier = cases.iter().flat_map(|case| &case.patterns).chain(&patterns);
+                if earlier.any(|earlier| covers(earlier, &pattern)) {
+                    return Err(raw.error(found, ErrorKind::UnreachablePattern { pattern: found.to_owned() }));
+                }
+                patterns.push(pattern);
+            }
+            cases.push(Case { patterns, outcome });
+        }
+        Ok(cases)
+    }
+
+    fn pattern(&self, raw: SourceLine, found: &str) -> Result<Pattern, DefinitionError> {
+        let unknown = || {
+            let nearest = nearest(found, ["OK", "nil", "error", "timeout", "disconnected", "{token}", "*"]);
+            raw.error(found, ErrorKind::UnknownPattern { found: found.to_owned(), nearest })
+        };
+        if let Ok(number) = found.parse() {
+            return Ok(Pattern::Integer(number));
+        }
+        if let Some((symbol, comparison)) = Comparison::ALL.into_iter().find(|(symbol, _)| found.starts_with(symbol)) {
+            let operand = self.operand(raw, &found[symbol.len()..], comparison)?.ok_or_else(unknown)?;
+            return Ok(Pattern::Compare(comparison, operand));
+        }
+        if found.starts_with('"') {
+            let inner = found.strip_prefix('"').and_then(|rest| rest.strip_suffix('"')).ok_or_else(unknown)?;
+            return self.argument(raw, &Token { text: inner, quoted: true }).map(Pattern::Text);
+        }
+        if found.starts_with('{') {
+            return self.argument(raw, &Token { text: found, quoted: false }).map(Pattern::Text);
+        }
+        match found.split_whitespace().collect::<Vec<_>>()[..] {
+            ["nil"] => Ok(Pattern::Nil),
+            ["*"] => Ok(Pattern::Any),
+            ["OK"] => Ok(Pattern::Status("OK".into())),
+            [status @ ("QUEUED" | "BEGIN" | "COMMIT" | "ROLLBACK")] => Ok(Pattern::Status(status.into())),
+            ["timeout"] => Ok(Pattern::Timeout),
+            ["disconnected"] => Ok(Pattern::Disconnected),
+            ["error"] => Ok(Pattern::Error(None)),
+            ["error", code] if code.chars().all(|char| char.is_ascii_uppercase() || char.is_ascii_digit()) => {
+                Ok(Pattern::Error(Some(code.into())))
+            }
+            _ => Err(unknown()),
+        }
+    }
+}
+
+/// Finds an operator or keyword from a general-purpose language, to give a better error than "unknown command".
+fn find_unsupported_syntax<'a, 't>(tokens: &'a [Token<'t>]) -> Option<&'a Token<'t>> {
+    const OPERATORS: [&str; 6] = ["==", "!=", "~=", ":=", "===", "="];
+    const KEYWORDS: [&str; 7] = ["else", "then", "end", "return", "while", "local", "let"];
+    let operator = tokens.get(1).filter(|token| OPERATORS.contains(&token.text));
+    operator.or(tokens.first().filter(|token| KEYWORDS.contains(&token.text))).filter(|token| !token.quoted)
+}
+
+pub(super) fn is_command_name(name: &str) -> bool {
+    COMMANDS.split(' ').chain(SQL_KEYWORDS).any(|known| known == name)
+}
+
+fn check_command(raw: SourceLine, text: &str, tokens: &[Token]) -> Result<(), DefinitionError> {
+    let Some(command) = tokens.first() else { return Err(raw.error(text, ErrorKind::MissingCommand)) };
+    let found = command.text;
+    if is_command_name(found) && !command.quoted {
+        return Ok(());
+    }
+    let found = found.to_owned();
+    let upper = found.to_ascii_uppercase();
+    if is_command_name(&upper) {
+        return Err(raw.error(command.text, ErrorKind::LowercaseCommand { found }));
+    }
+    if UNSUPPORTED_COMMANDS.contains(&upper.as_str()) {
+        return Err(raw.error(command.text, ErrorKind::UnsupportedCommand { found }));
+    }
+    if let Some(token) = find_unsupported_syntax(tokens) {
+        return Err(raw.error(token.text, ErrorKind::UnsupportedSyntax { found: token.text.to_owned() }));
+    }
+    let nearest = nearest(&found, COMMANDS.split(' '));
+    Err(raw.error(command.text, ErrorKind::UnknownCommand { found, nearest }))
+}
+
+/// If the command is a conditional write, returns its name and the suggested cases for checking its reply.
+fn conditional_write(tokens: &[Token]) -> Option<(String, &'static str)> {
+    let command = tokens.first()?.text;
+    let condition = tokens.iter().skip(3).find(|token| ["NX", "XX"].contains(&&*token.text.to_ascii_uppercase()));
+    match (command, condition) {
+        ("SET", Some(condition)) => {
+            Some((format!("SET ... {}", condition.text.to_ascii_uppercase()), "OK: next, nil: retry"))
+        }
+        ("SETNX" | "HSETNX" | "MSETNX" | "RENAMENX" | "UPDATE", _) => Some((command.into(), "1: next, 0: retry")),
+        _ => None,
+    }
+}
+
+/// If the command sets a literal TTL on `{key}`, returns the literal and the placeholder that should replace it.
+fn hard_coded_ttl<'a>(tokens: &[Token<'a>]) -> Option<(&'a str, &'static str)> {
+    let [command, key, rest @ ..] = tokens else { return None };
+    let (ttl, placeholder) = match command.text {
+        "EXPIRE" | "SETEX" => (rest.first(), "ttl_s"),
+        "PEXPIRE" | "PSETEX" => (rest.first(), "ttl_ms"),
+        "SET" | "GETEX" => rest.windows(2).find_map(|pair| match &*pair[0].text.to_ascii_uppercase() {
+            "EX" => Some((Some(&pair[1]), "ttl_s")),
+            "PX" => Some((Some(&pair[1]), "ttl_ms")),
+            _ => None,
+        })?,
+        _ => return None,
+    };
+    let number = ttl?.text;
+    let is_fixed = number.parse::<u64>().is_ok_and(|number| number > 0);
+    (key.text == "{key}" && is_fixed).then_some((number, placeholder))
+}
+
+/// Returns whether `earlier` matches every response that `later` matches.
+fn covers(earlier: &Pattern, later: &Pattern) -> bool {
+    match (earlier, later) {
+        (Pattern::Any, Pattern::Error(_) | Pattern::Timeout | Pattern::Disconnected) => false,
+        (Pattern::Any, _) | (Pattern::Error(None), Pattern::Error(_)) => true,
+        _ => earlier == later,
+    }
+}
+
+fn tokens<'a>(raw: SourceLine<'a>, text: &'a str) -> Result<Vec<Token<'a>>, DefinitionError> {
+    let mut tokens = Vec::new();
+    let mut rest = text.trim_start();
+    while !rest.is_empty() {
+        let sql = tokens.iter().any(|token: &Token| !token.quoted && SQL_KEYWORDS.contains(&token.text));
+        let unterminated = || raw.error(rest, ErrorKind::UnterminatedString);
+        let (token, after) = if let Some(inner) = rest.strip_prefix('"').filter(|_| !sql) {
+            let end = closing_quote(inner).ok_or_else(unterminated)?;
+            (Token { text: &inner[..end], quoted: true }, &inner[end + 1..])
+        } else {
+            let end = word_len(rest, sql).ok_or_else(unterminated)?;
+            (Token { text: &rest[..end], quoted: false }, &rest[end..])
+        };
+        if !token.quoted && !sql && ["=>", "→", ":", "-"].contains(&token.text) {
+            return Err(raw.error(token.text, ErrorKind::MalformedCase { found: token.text.to_owned() }));
+        }
+        if !token.quoted && !sql && token.text.starts_with('\'') {
+            return Err(raw.error(token.text, ErrorKind::SingleQuote));
+        }
+        tokens.push(token);
+        rest = after.trim_start();
+    }
+    Ok(tokens)
+}
+
+/// Returns the length of the first word, which may have spaces in placeholders and SQL strings, or `None` if such a
+/// string is unterminated.
+fn word_len(text: &str, is_sql: bool) -> Option<usize> {
+    let (mut quoted, mut skip_to) = (false, 0);
+    let end = text.char_indices().find(|&(index, char)| {
+        if char == '{' && index >= skip_to {
+            let after = &text[index + 1..];
+            skip_to = index + 1 + if after.starts_with('{') { 1 } else { placeholder_len(after).unwrap_or(0) };
+        }
+        quoted ^= is_sql && char == '\'';
+        char.is_whitespace() && !quoted && index >= skip_to
+    });
+    if quoted { None } else { Some(end.map_or(text.len(), |(index, _)| index)) }
+}
+
+/// Returns the length of a placeholder's content, given the text after its `{`.
+fn placeholder_len(text: &str) -> Option<usize> {
+    text.find(['{', '}']).filter(|end| text[*end..].starts_with('}'))
+}
+
+fn closing_quote(text: &str) -> Option<usize> {
+    let mut escaped = false;
+    text.char_indices().find_map(|(index, char)| {
+        let closes = char == '"' && !escaped;
+        escaped = char == '\\' && !escaped;
+        closes.then_some(index)
+    })
+}
+
+/// Returns the byte offset of the first `needle` outside double quotes and braces.
+pub(super) fn find_unquoted(text: &str, needle: &str) -> Option<usize> {
+    let mut quoted = false;
+    let mut escaped = false;
+    let mut depth = 0_u32;
+    for (index, char) in text.char_indices() {
+        if !quoted && depth == 0 && text[index..].starts_with(needle) {
+            return Some(index);
+        }
+        match char {
+            '"' if !escaped => quoted = !quoted,
+            '{' if !quoted => depth += 1,
+            '}' if !quoted => depth = depth.saturating_sub(1),
+            _ => {}
+        }
+        escaped = quoted && char == '\\' && !escaped;
+    }
+    None
+}
+
+fn split_unquoted(text: &str, separator: char) -> Vec<&str> {
+    let mut pieces = Vec::new();
+    let mut rest = text;
+    while let Some(end) = find_unquoted(rest, separator.encode_utf8(&mut [0; 4])) {
+        pieces.push(&rest[..end]);
+        rest = &rest[end + separator.len_utf8()..];
+    }
+    pieces.push(rest);
+    pieces
+}
+
+/// The Redis commands that a definition may use. This excludes commands that subscribe, administer the server or switch
+/// the connection's mode. `BLPOP` is allowed, because its result arrives as an ordinary reply.
+const COMMANDS: &str = "\
+    APPEND BLPOP COPY DECR DECRBY DEL DELEX DELIFEQ DISCARD DUMP ECHO EVAL EVALSHA EXEC EXISTS EXPIRE EXPIREAT \
+    EXPIRETIME FCALL GET GETDEL GETEX GETRANGE GETSET HDEL HEXISTS HGET HGETALL HINCRBY HINCRBYFLOAT HKEYS HLEN \
+    HMGET HMSET HSET HSETNX HSTRLEN HVALS INCR INCRBY INCRBYFLOAT LINDEX LINSERT LLEN LMOVE LPOP LPOS LPUSH LPUSHX \
+    LRANGE LREM LSET LTRIM MGET MSET MSETNX MULTI PERSIST PEXPIRE PEXPIREAT PEXPIRETIME PING PSETEX PTTL PUBLISH \
+    RENAME RENAMENX RPOP RPOPLPUSH RPUSH RPUSHX SADD SCARD SCRIPT SET SETEX SETNX SETRANGE SISMEMBER SMEMBERS \
+    SMISMEMBER SPOP SPUBLISH SREM STRLEN TIME TOUCH TTL TYPE UNLINK UNWATCH WAIT WATCH ZADD ZCARD ZCOUNT ZINCRBY \
+    ZPOPMAX ZPOPMIN ZRANGE ZRANGEBYSCORE ZRANK ZREM ZREMRANGEBYRANK ZREMRANGEBYSCORE ZREVRANGE ZREVRANGEBYSCORE \
+    ZREVRANK ZSCORE";
+
+/// Redis commands that are reported as unsupported rather than unknown.
+const UNSUPPORTED_COMMANDS: [&str; 21] = [
+    "BLMOVE",
+    "BLMPOP",
+    "BRPOP",
+    "BRPOPLPUSH",
+    "BZPOPMAX",
+    "BZPOPMIN",
+    "CLIENT",
+    "CLUSTER",
+    "CONFIG",
+    "DEBUG",
+    "FAILOVER",
+    "FLUSHALL",
+    "FLUSHDB",
+    "KEYS",
+    "MONITOR",
+    "PSUBSCRIBE",
+    "REPLICAOF",
+    "SELECT",
+    "SHUTDOWN",
+    "SUBSCRIBE",
+    "XREAD",
+];

@@ -1,0 +1,483 @@
+//! Parses a [`Definition`] in three passes: split the text into sections, collect declarations, parse the commands.
+
+use std::sync::Arc;
+
+use locklab_history::time::Span;
+use locklab_history::{Mode, Section};
+use locklab_i18n::nearest;
+
+use super::control::{labels, unused_labels};
+use super::error::{DefinitionError, ErrorKind};
+use super::line::{LineParser, Scope, find_unquoted};
+use super::{Definition, HolderSection, Line, LineRange, Part, RenewalInterval, RenewalMode, script, section_index};
+use crate::Value;
+
+const MAX_BYTES: usize = 20_000;
+
+/// A line of source text.
+#[derive(Clone, Copy)]
+pub(super) struct SourceLine<'a> {
+    /// The 1-based line number.
+    pub number: u32,
+    pub text: &'a str,
+}
+
+impl<'a> SourceLine<'a> {
+    /// Creates an error that points at `fragment`, which must be a subslice of this line.
+    pub(super) fn error(self, fragment: &str, kind: ErrorKind) -> DefinitionError {
+        let offset = (fragment.as_ptr() as usize).saturating_sub(self.text.as_ptr() as usize).min(self.text.len());
+        let column = self.text.get(..offset).map_or(1, |before| before.chars().count() + 1);
+        DefinitionError { line: self.number, column: column as u32, kind }
+    }
+
+    fn indent(self) -> usize {
+        self.text.len() - self.text.trim_start().len()
+    }
+}
+
+/// A section header and its body.
+struct Block<'a> {
+    header: SourceLine<'a>,
+    /// The title, without the prefix `shared`.
+    title: &'a str,
+    is_shared: bool,
+    body: Vec<SourceLine<'a>>,
+}
+
+/// The declarations collected from the sections so far.
+#[derive(Default)]
+struct Declarations<'a> {
+    commands: [Option<Block<'a>>; 4],
+    holder: Option<Block<'a>>,
+    /// `None` until a `parameters` section is found.
+    parameters: Option<Vec<(String, Value)>>,
+    scripts: Vec<(Block<'a>, String, Arc<str>)>,
+    renewal: Option<RenewalInterval>,
+    renewal_mode: RenewalMode,
+    reentrant: bool,
+    release_needs_hold: bool,
+}
+
+/// Parses a definition or returns its errors in source order, omitting those caused by an earlier error.
+pub(super) fn definition(text: &str) -> Result<Definition, Vec<DefinitionError>> {
+    let mut errors = Vec::new();
+    let parsed = parse_with_recovery(text, Mode::Exclusive, &mut errors);
+    errors.sort_by_key(|error| (error.line, error.column));
+    errors.dedup();
+    parsed.filter(|_| errors.is_empty()).ok_or(errors)
+}
+
+fn parse_with_recovery(text: &str, mode: Mode, errors: &mut Vec<DefinitionError>) -> Option<Definition> {
+    let start = SourceLine { number: 1, text: "" };
+    if text.len() > MAX_BYTES {
+        errors.push(start.error("", ErrorKind::TooLong { max: MAX_BYTES }));
+        return None;
+    }
+    let mut declared = Declarations::default();
+    let blocks = blocks(text, errors);
+    let has_readers = blocks.iter().any(|block| block.is_shared);
+    let redis_only =
+        blocks.iter().find(|block| block.is_shared || block.title == "holder").map(|block| (block.header, block.title));
+    for block in blocks_for(mode, blocks) {
+        let section_error = declared.add_section(block, errors).err();
+        errors.extend(section_error);
+    }
+    // Report missing sections only if there are no other errors, since a header may just be misspelled.
+    let required = [(Section::Acquire, "acquire"), (Section::Release, "release")];
+    let mut missing =
+        required.into_iter().filter(|(section, _)| declared.commands[section_index(*section)].is_none()).peekable();
+    if errors.is_empty() && missing.peek().is_some() {
+        errors.extend(missing.map(|(_, section)| start.error("", ErrorKind::MissingSection { section })));
+        return None;
+    }
+    let Declarations {
+        commands,
+        holder: holder_block,
+        parameters,
+        scripts,
+        renewal,
+        renewal_mode,
+        reentrant,
+        release_needs_hold,
+    } = declared;
+    let quorum_header = commands.iter().flatten().find(|block| block.title == QUORUM_ACQUIRE).map(|block| block.header);
+
+    let script_lines = scripts.iter().map(|(block, ..)| block.body.iter().map(|raw| raw.number).collect()).collect();
+    let script_sources = scripts.iter().map(|(_, name, source)| (name.clone(), source.clone())).collect();
+    // If a declaration failed to parse, suppress errors about undefined names. A `renew` header declares none.
+    let declares_no_name = |error: &DefinitionError| {
+        matches!(error.kind, ErrorKind::InvalidInterval { .. } | ErrorKind::EmptyRenewSection)
+    };
+    let mut names_are_known = errors.iter().all(declares_no_name);
+    let mut parser = LineParser::new(Scope {
+        parameters: parameters.unwrap_or_default(),
+        scripts: script_sources,
+        variables: Vec::new(),
+    });
+    let mut sections = [LineRange::default(); 4];
+    let mut lines = Vec::new();
+    for section in [Section::Acquire, Section::Release, Section::Renew, Section::Check] {
+        let Some(block) = &commands[section_index(section)] else { continue };
+        let from = lines.len();
+        parser.labels = labels(&block.body, from);
+        for raw in &block.body {
+            match parser.line(section, *raw) {
+                Ok(line) => lines.push(line),
+                Err(error) => {
+                    let may_be_cascading = match &error.kind {
+                        ErrorKind::UnknownPlaceholder { nearest, .. } => nearest.is_none(),
+                        ErrorKind::UnknownScript { .. } => true,
+                        _ => false,
+                    };
+                    if names_are_known || !may_be_cascading {
+                        errors.push(check_full_width(*raw).unwrap_or(error));
+                    }
+                    names_are_known &= !raw.text.contains('=');
+                }
+            }
+        }
+        // A variable may hold a key that the acquire returned.
+        let is_key = |part: &Part| {
+            matches!(part, Part::Key | Part::KeyTag)
+                || (section != Section::Acquire && matches!(part, Part::Variable(_)))
+        };
+        let accesses_lock = |line: &Line| line.sends(is_key) || line.is_sql();
+        let all_parsed = lines.len() - from == block.body.len();
+        if let Some(first) = block.body.first().filter(|_| all_parsed)
+            && lines[from..].iter().any(Line::is_command)
+            && !lines[from..].iter().any(accesses_lock)
+        {
+            errors.push(first.error(first.text.trim_start(), ErrorKind::MissingKey { section: section.name() }));
+        }
+        if all_parsed {
+            errors.extend(unused_labels(&block.body, &lines, from));
+        }
+        parser.end_section(section);
+        sections[section_index(section)] = LineRange { from: from as u16, to: lines.len() as u16 };
+    }
+
+    let mut holder = HolderSection::default();
+    if let Some(block) = holder_block {
+        errors.extend(block.body.iter().filter_map(|raw| holder.add_line(&parser, *raw, block.is_shared).err()));
+    }
+    if let Some((header, title)) = redis_only.filter(|_| lines.iter().any(Line::is_sql)) {
+        errors.push(header.error(title, ErrorKind::RequiresRedis));
+    }
+    let parses_readers = has_readers && mode == Mode::Exclusive && errors.is_empty();
+    let shared = parses_readers.then(|| parse_with_recovery(text, Mode::Shared, errors)).flatten().map(Arc::new);
+
+    // Report unused scripts only if every line parsed, since an invalid line may call one.
+    if errors.is_empty() && mode == Mode::Exclusive {
+        let calls = |part: &Part, source: &Arc<str>| match part {
+            Part::Script(called) | Part::ScriptHash(called, _) => called == source,
+            _ => false,
+        };
+        let parts = lines
+            .iter()
+            .chain(shared.iter().flat_map(|shared| &shared.lines))
+            .flat_map(|line| &line.args)
+            .flat_map(|argument| argument.parts());
+        let is_called = |source: &Arc<str>| parts.clone().any(|part| calls(part, source));
+        let unused = scripts.iter().filter(|(.., source)| !is_called(source));
+        errors.extend(
+            unused.map(|(block, name, _)| {
+                block.header.error(block.title, ErrorKind::UnusedScript { name: name.clone() })
+            }),
+        );
+    }
+    let Scope { parameters, scripts, variables } = parser.into_scope();
+    let text = text.into();
+    let quorum = quorum_header.is_some();
+    let definition = Definition {
+        text,
+        lines,
+        renewal,
+        renewal_mode,
+        reentrant,
+        release_needs_hold,
+        quorum,
+        parameters,
+        variables,
+        scripts,
+        script_lines,
+        holder,
+        shared,
+        sections,
+    };
+    if let Some(header) =
+        quorum_header.filter(|_| errors.is_empty() && (mode == Mode::Shared || !can_run_on_quorum(&definition)))
+    {
+        errors.push(header.error(header.text.trim_start(), ErrorKind::InvalidQuorum));
+    }
+    Some(definition)
+}
+
+/// Selects the sections for `mode`. Readers use the ordinary section where there is no `shared` one, but never the
+/// writers' `holder` section.
+fn blocks_for(mode: Mode, mut blocks: Vec<Block<'_>>) -> Vec<Block<'_>> {
+    let replaced: Vec<&str> = blocks.iter().filter(|block| block.is_shared).map(|block| keyword(block.title)).collect();
+    blocks.retain(|block| match mode {
+        Mode::Exclusive => !block.is_shared,
+        Mode::Shared => block.is_shared || (block.title != "holder" && !replaced.contains(&keyword(block.title))),
+    });
+    blocks
+}
+
+fn keyword(title: &str) -> &str {
+    title.split([' ', ',']).next().unwrap_or_default()
+}
+
+fn can_run_on_quorum(definition: &Definition) -> bool {
+    [Section::Acquire, Section::Release].into_iter().all(|section| !definition.section(section).is_empty())
+        && definition.lines.chunk_by(|line, next| line.section == next.section).all(|lines| lines[0].is_command())
+        && !definition.uses(|part| *part == Part::ElapsedMillis)
+        && !definition.is_sql()
+        && !definition.reentrant
+        && definition.shared.is_none()
+        && definition.renewal_mode == RenewalMode::UntilRelease
+}
+
+impl<'a> Declarations<'a> {
+    /// Adds a section. Its body is kept even if the renewal interval is invalid, so that more errors can be reported.
+    fn add_section(&mut self, block: Block<'a>, errors: &mut Vec<DefinitionError>) -> Result<(), DefinitionError> {
+        let (header, title) = (block.header, block.title);
+        let duplicate = || header.error(title, ErrorKind::DuplicateSection { name: title.to_owned() });
+        match title.split_whitespace().collect::<Vec<_>>()[..] {
+            ["parameters"] => {
+                if self.parameters.is_some() {
+                    return Err(duplicate());
+                }
+                self.parameters = Some(parse_parameters(&block.body, errors));
+            }
+            ["holder"] => {
+                if self.holder.replace(block).is_some() {
+                    return Err(duplicate());
+                }
+            }
+            ["script", name] => {
+                if self.scripts.iter().any(|(_, taken, _)| taken == name) {
+                    return Err(duplicate());
+                }
+                let source = parse_script(&block, name);
+                self.scripts.push((block, name.to_owned(), source.clone().unwrap_or_default()));
+                source?;
+            }
+            _ => {
+                let section = section(&block)?;
+                if self.commands[section_index(section)].is_some() {
+                    return Err(duplicate());
+                }
+                let renewal = (section == Section::Renew && title != MANUAL_RENEW).then(|| parse_renew_header(&block));
+                let is_empty_renewal = section == Section::Renew && block.body.is_empty();
+                self.reentrant |= title == REENTRANT_RELEASE;
+                self.release_needs_hold |= matches!(title, REENTRANT_RELEASE | GUARDED_RELEASE);
+                self.commands[section_index(section)] = Some(block);
+                if let Some((interval, renewal_mode)) = renewal.transpose()? {
+                    (self.renewal, self.renewal_mode) = (Some(interval), renewal_mode);
+                }
+                if is_empty_renewal {
+                    return Err(header.error(title, ErrorKind::EmptyRenewSection));
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+const SECTION_KEYWORDS: [&str; 8] =
+    ["acquire", "release", "renew", "check", "parameters", "script", "holder", "shared"];
+
+/// Splits the text at its section headers, which are the least indented lines.
+///
+/// Drops lines outside any section, and comments and blank lines outside scripts. A recognizable header with the wrong
+/// indentation or punctuation is reported but still starts a section.
+fn blocks<'a>(text: &'a str, errors: &mut Vec<DefinitionError>) -> Vec<Block<'a>> {
+    let lines = text.lines().zip(1..).map(|(text, number)| SourceLine { number, text: text.trim_end() });
+    let has_content = |raw: &SourceLine| !raw.text.is_empty() && !raw.text.trim_start().starts_with('#');
+    let margin = lines.clone().filter(has_content).map(SourceLine::indent).min().unwrap_or(0);
+    let mut blocks: Vec<Block> = Vec::new();
+    // Set after an invalid header, to skip its body without further errors.
+    let mut skipping = false;
+    for raw in lines {
+        let in_script = !skipping && blocks.last().is_some_and(|block| is_script(block.title));
+        let is_indented = raw.indent() > margin;
+        if !has_content(&raw) {
+            if in_script && (raw.text.is_empty() || is_indented) {
+                blocks.last_mut().expect("a script's block is open").body.push(raw);
+            }
+            continue;
+        }
+        let line = strip_comment(raw.text).trim_start();
+        let title = line.strip_suffix([':', '：']).map(str::trim_end);
+        let is_title = SECTION_KEYWORDS.contains(&title.unwrap_or(line).split_whitespace().next().unwrap_or_default());
+        if is_indented && (in_script || !is_title || title.is_none()) {
+            match blocks.last_mut().filter(|_| !skipping) {
+                Some(block) => {
+                    block.body.push(if in_script { raw } else { SourceLine { text: strip_comment(raw.text), ..raw } })
+                }
+                None if skipping => {}
+                None => errors.push(raw.error(line, ErrorKind::OutsideSection)),
+            }
+            skipping |= blocks.is_empty();
+            continue;
+        }
+        // One error covers a run of stray lines.
+        let is_reported = skipping && title.is_none() && !is_title;
+        if !is_reported && (is_indented || !line.ends_with(':')) {
+            errors.push(check_full_width(raw).unwrap_or_else(|| raw.error(line, ErrorKind::OutsideSection)));
+        }
+        skipping = title.is_none() && !is_title;
+        if !skipping {
+            let title = title.unwrap_or(line);
+            let shared = title
+                .strip_prefix("shared ")
+                .map(str::trim_start)
+                .filter(|title| !matches!(keyword(title), "script" | "parameters"));
+            blocks.push(Block {
+                header: raw,
+                title: shared.unwrap_or(title),
+                is_shared: shared.is_some(),
+                body: Vec::new(),
+            });
+        }
+    }
+    blocks
+}
+
+/// Returns an error if the line has an unquoted full-width colon or comma.
+fn check_full_width(raw: SourceLine) -> Option<DefinitionError> {
+    let at = find_unquoted(raw.text, "：").or_else(|| find_unquoted(raw.text, "，"))?;
+    Some(raw.error(&raw.text[at..], ErrorKind::FullWidthPunctuation))
+}
+
+fn strip_comment(line: &str) -> &str {
+    find_unquoted(line, " #").map_or(line, |end| line[..end].trim_end())
+}
+
+fn is_script(title: &str) -> bool {
+    title.split_whitespace().next() == Some("script")
+}
+
+/// The `release` header of a reentrant lock.
+const REENTRANT_RELEASE: &str = "release, reentrant";
+
+/// The `release` header of a client that sends nothing after a failed acquire.
+const GUARDED_RELEASE: &str = "release, if acquired";
+
+/// The `acquire` header of a lock on a majority of independent nodes.
+const QUORUM_ACQUIRE: &str = "acquire, on a quorum";
+
+/// The `renew` header of a lock without a watchdog.
+const MANUAL_RENEW: &str = "renew on request";
+
+fn section(block: &Block) -> Result<Section, DefinitionError> {
+    match block.title {
+        REENTRANT_RELEASE | GUARDED_RELEASE => return Ok(Section::Release),
+        QUORUM_ACQUIRE => return Ok(Section::Acquire),
+        _ => {}
+    }
+    let mut words = block.title.split_whitespace();
+    let section = match (words.next(), words.next()) {
+        (Some("acquire"), None) => Some(Section::Acquire),
+        (Some("release"), None) => Some(Section::Release),
+        (Some("check"), None) => Some(Section::Check),
+        (Some("renew"), _) => Some(Section::Renew),
+        _ => None,
+    };
+    section.ok_or_else(|| {
+        let found = block.title.to_owned();
+        let first = block.title.split_whitespace().next().unwrap_or_default();
+        // Do not suggest "script" for a script header that only lacks its name.
+        let nearest = nearest(first, SECTION_KEYWORDS).filter(|_| first != "script" && first != "shared");
+        block.header.error(block.title, ErrorKind::UnknownSection { found, nearest })
+    })
+}
+
+/// Parses the interval and the optional mode in a `renew` header.
+fn parse_renew_header(block: &Block) -> Result<(RenewalInterval, RenewalMode), DefinitionError> {
+    let found = block.title.strip_prefix("renew").unwrap_or_default().trim();
+    let invalid = || block.header.error(block.title, ErrorKind::InvalidInterval { found: found.to_owned() });
+    let interval = found.strip_prefix("every ").ok_or_else(invalid)?.trim();
+    let (interval, renewal_mode) =
+        match interval.split_once(',').map(|(interval, renewal_mode)| (interval.trim_end(), renewal_mode.trim())) {
+            Some((interval, "unconditionally")) => (interval, RenewalMode::Unconditional),
+            Some((interval, "until expiry")) => (interval, RenewalMode::UntilExpiry),
+            _ => (interval, RenewalMode::UntilRelease),
+        };
+    if let Some(fraction) = interval.strip_prefix("{ttl}") {
+        return Ok((parse_fraction(fraction).ok_or_else(invalid)?, renewal_mode));
+    }
+    let span: Span = interval.parse().map_err(|_| invalid())?;
+    if span < Span::from_millis(1) {
+        return Err(invalid());
+    }
+    Ok((RenewalInterval::Fixed(span), renewal_mode))
+}
+
+/// Parses the `/3` or `*2/3` after `{ttl}`.
+fn parse_fraction(text: &str) -> Option<RenewalInterval> {
+    let (factor, divisor) = text.split_once('/')?;
+    let factor: u32 = if factor.is_empty() { 1 } else { factor.strip_prefix('*')?.parse().ok()? };
+    let divisor: u32 = divisor.parse().ok()?;
+    ((1..divisor).contains(&factor) && divisor <= 1_000).then_some(RenewalInterval::TtlFraction(factor, divisor))
+}
+
+/// Returns the valid parameters and appends an error for each invalid one.
+fn parse_parameters(body: &[SourceLine], errors: &mut Vec<DefinitionError>) -> Vec<(String, Value)> {
+    let mut parameters = Vec::new();
+    for raw in body {
+        match parse_parameter(*raw, &parameters) {
+            Ok(parameter) => parameters.push(parameter),
+            Err(error) => errors.push(error),
+        }
+    }
+    parameters
+}
+
+fn parse_parameter(raw: SourceLine, others: &[(String, Value)]) -> Result<(String, Value), DefinitionError> {
+    let line = raw.text.trim_start();
+    let invalid_value = |found: &str| raw.error(line, ErrorKind::InvalidValue { found: found.to_owned() });
+    let (name, value) = line.split_once('=').ok_or_else(|| invalid_value(line))?;
+    let (name, value) = (name.trim_end(), value.trim());
+    let taken = others.iter().any(|(other, _)| other == name);
+    if taken || !is_name(name) || is_reserved(name) || others.len() >= usize::from(u8::MAX) {
+        return Err(raw.error(name, ErrorKind::InvalidName { found: name.to_owned() }));
+    }
+    let value = match (value.parse::<i64>(), value.parse::<Span>()) {
+        (Ok(number), _) => Value::Integer(number),
+        (_, Ok(span)) => Value::Span(span),
+        _ => return Err(raw.error(value, ErrorKind::InvalidValue { found: value.to_owned() })),
+    };
+    Ok((name.to_owned(), value))
+}
+
+fn parse_script(block: &Block, name: &str) -> Result<Arc<str>, DefinitionError> {
+    if !is_name(name) {
+        return Err(block.header.error(name, ErrorKind::InvalidName { found: name.to_owned() }));
+    }
+    let has_content = |raw: &&SourceLine| !raw.text.is_empty();
+    let Some(margin) = block.body.iter().filter(has_content).map(|raw| raw.indent()).min() else {
+        return Err(block.header.error(name, ErrorKind::EmptyScript { name: name.to_owned() }));
+    };
+    let lines: Vec<&str> = block.body.iter().map(|raw| raw.text.get(margin..).unwrap_or_default()).collect();
+    let source = lines.join("\n");
+    let source = source.trim_end();
+    if let Err((line, message)) = script::check(source) {
+        let raw = block.body.get(line.saturating_sub(1) as usize).unwrap_or(&block.header);
+        return Err(raw.error(raw.text.trim_start(), ErrorKind::Lua { message }));
+    }
+    Ok(source.into())
+}
+
+/// Returns whether `text` is a valid variable, parameter or script name.
+pub(super) fn is_name(text: &str) -> bool {
+    let mut chars = text.chars();
+    chars.next().is_some_and(|first| first.is_ascii_lowercase())
+        && chars.all(|char| char.is_ascii_lowercase() || char.is_ascii_digit() || char == '_')
+}
+
+/// Returns whether `name` is reserved for a built-in placeholder.
+pub(super) fn is_reserved(name: &str) -> bool {
+    ["ttl", "now", "until", "elapsed"].contains(&name)
+        || Part::BUILT_IN.iter().any(|(built_in, part)| *built_in == name && *part != Part::WaitSeconds)
+}

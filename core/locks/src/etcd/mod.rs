@@ -1,0 +1,223 @@
+//! The mutex of etcd's `concurrency` package: a queue of keys ordered by creation revision.
+//!
+//! A client creates a lease (its session), attaches a key to it, and holds the lock once no older key remains. Each
+//! waiter watches only its predecessor, which avoids a thundering herd. Both waiters and the holder keep their leases
+//! alive. After waiting, a client rereads its key, because its lease may have expired in the meantime.
+//!
+//! Sources: `client/v3/concurrency`, and etcd issue 11456 for the final read.
+
+mod config;
+mod reply;
+mod spec;
+#[cfg(test)]
+mod tests;
+
+use config::{Config, Operation};
+use reply::{parse_key, parse_lease, parse_position};
+pub(super) use spec::spec;
+
+use locklab_history::time::Span;
+use locklab_history::wire::{Command, Reply};
+use locklab_history::{LockEvent, LockFailure, Token};
+
+use super::machine::{Context, Instant, Response};
+use super::single_service::{
+    Attempt, CommonConfig, Protocol, Reentrancy, ServiceClient, ServiceOperation, Session, SessionProtocol, State,
+};
+
+/// A client of the etcd lock. It creates a lease for each hold.
+pub type Etcd = ServiceClient<Config>;
+
+/// The client's key in the queue.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub struct QueueKey {
+    /// The key's creation revision, or 0 before it is created.
+    revision: u64,
+}
+
+impl Protocol for Config {
+    type Operation = Operation;
+    type State = Option<Session<QueueKey>>;
+
+    const REENTRANCY: Reentrancy = Reentrancy::Forwarded;
+
+    fn common(&self) -> &CommonConfig {
+        &self.common
+    }
+
+    fn try_acquire(client: &mut Etcd, cx: &mut Context, attempt: Attempt) {
+        let (operation, command) = match &client.protocol_state {
+            None => (Operation::Grant, client.config.grant()),
+            Some(session) => (Operation::Enqueue, client.config.enqueue(session.id, attempt.number)),
+        };
+        client.send(cx, operation, command);
+    }
+
+    fn on_acquire_response(
+        client: &mut Etcd,
+        cx: &mut Context,
+        attempt: Attempt,
+        operation: Operation,
+        response: &Response,
+    ) {
+        let reply = match response.reply() {
+            Err(reason) => return client.schedule_retry(cx, attempt, reason),
+            // The lease has expired, which also removed the client from the queue.
+            Ok(reply) if reply.error_code().is_some() => {
+                return client.fail_acquire(cx, LockFailure::Expired);
+            }
+            Ok(reply) => reply,
+        };
+        match operation {
+            Operation::Grant => match parse_lease(reply) {
+                Some(lease) => {
+                    client.on_session_opened(cx, lease);
+                    client.try_acquire(cx, attempt);
+                }
+                None => client.fail_acquire(cx, LockFailure::NotHolder),
+            },
+            Operation::Enqueue => match (parse_position(reply), &mut client.protocol_state) {
+                (Some(position), Some(session)) => {
+                    session.data.revision = position.revision;
+                    if position.is_first {
+                        return on_queue_head(client, cx, attempt);
+                    }
+                    if attempt.deadline.has_passed(cx.now) {
+                        return client.fail_acquire(cx, LockFailure::Held);
+                    }
+                    client.send(cx, Operation::FindPredecessor, client.config.find_predecessor(position.revision));
+                }
+                _ => client.fail_acquire(cx, LockFailure::Expired),
+            },
+            Operation::FindPredecessor => match parse_key(reply) {
+                Some((predecessor, revision)) => {
+                    client.send(cx, Operation::Watch, client.config.watch(&predecessor, revision));
+                }
+                None if client.config.verify_key => client.send_in_session(cx, Operation::Reread, Config::read),
+                None => on_queue_head(client, cx, attempt),
+            },
+            Operation::Watch => {
+                let revision = client.protocol_state.map_or(0, |session| session.data.revision);
+                client.send(cx, Operation::FindPredecessor, client.config.find_predecessor(revision));
+            }
+            Operation::Reread if *reply == Reply::Nil => client.fail_acquire(cx, LockFailure::Expired),
+            _ => on_queue_head(client, cx, attempt),
+        }
+    }
+
+    /// Leaves the queue by revoking the lease, unless an outer hold still uses it.
+    fn abort_acquire(client: &mut Etcd, cx: &mut Context) {
+        client.cancel_where(cx, Operation::is_watch);
+        if client.hold.is_none() {
+            client.close_session(cx);
+        }
+    }
+
+    fn on_renewal_timer(client: &mut Etcd, cx: &mut Context) {
+        client.on_heartbeat_timer(cx);
+    }
+
+    fn renewal_deadline(client: &Etcd) -> Option<Instant> {
+        client.session_deadline()
+    }
+
+    fn on_renew_response(client: &mut Etcd, cx: &mut Context, operation: Operation, response: &Response) {
+        if operation != Operation::KeepAlive {
+            on_reacquire_response(client, cx, operation, response);
+        } else if client.protocol_state.is_some() {
+            client.on_heartbeat_response(cx, response);
+        }
+    }
+
+    fn start_release(client: &mut Etcd, cx: &mut Context) {
+        client.send_in_session(cx, Operation::Delete, Config::delete);
+    }
+
+    /// Like the real library, this ignores whether the key existed, and even a nested release deletes the key.
+    fn on_release_response(client: &mut Etcd, cx: &mut Context, operation: Operation, response: &Response) {
+        let Some(mut hold) = client.hold.filter(|_| operation == Operation::Delete) else { return };
+        hold.depth -= 1;
+        if hold.depth == 0 {
+            client.close_session(cx);
+        }
+        client.finish_release(
+            cx,
+            match response.result().err() {
+                Some(reason) => LockEvent::ReleaseFailed { reason },
+                None if hold.depth > 0 => LockEvent::ReleasedNested { count: hold.depth },
+                None => LockEvent::Released,
+            },
+        );
+        client.hold = Some(hold).filter(|hold| hold.depth > 0);
+    }
+
+    fn start_check(client: &mut Etcd, cx: &mut Context) {
+        client.send_in_session(cx, Operation::Check, Config::read);
+    }
+}
+
+impl SessionProtocol for Config {
+    type Data = QueueKey;
+
+    const HEARTBEAT: Operation = Operation::KeepAlive;
+    const CLOSE: Operation = Operation::Revoke;
+
+    fn heartbeat_command(&self, lease: u64) -> Command {
+        self.keep_alive(lease)
+    }
+
+    fn close_command(&self, lease: u64) -> Command {
+        self.revoke(lease)
+    }
+
+    /// With `reacquire`, the client relies on etcd to report expiry instead of timing out locally.
+    fn session_timeout(client: &Etcd) -> Option<Span> {
+        (!client.config.reacquire).then_some(client.config.common.params.ttl)
+    }
+
+    /// A waiter does not start over. It detects the expiry when it rereads its key.
+    fn on_session_expired(client: &mut Etcd, cx: &mut Context) {
+        if client.config.reacquire && client.holds_lock() {
+            return client.send(cx, Operation::Regrant, client.config.grant());
+        }
+        client.stop_heartbeats();
+        client.mark_lost(cx);
+    }
+}
+
+/// Completes the acquire once the client has reached the head of the queue.
+fn on_queue_head(client: &mut Etcd, cx: &mut Context, attempt: Attempt) {
+    client.state = State::Idle;
+    let Some(session) = client.protocol_state else { return client.fail_acquire(cx, LockFailure::Expired) };
+    if let Some(hold) = &mut client.hold {
+        hold.depth += 1;
+        let count = hold.depth;
+        return cx.emit(LockEvent::Reentered { count });
+    }
+    let valid_for = client.valid_for(cx);
+    client.finish_acquire(cx, attempt, Some(Token::Fencing(session.data.revision)), valid_for);
+}
+
+/// Continues to replace an expired lease. If the queue is empty, the application only sees a successful renewal.
+fn on_reacquire_response(client: &mut Etcd, cx: &mut Context, operation: Operation, response: &Response) {
+    let held = client.hold.filter(|_| client.holds_lock());
+    let (Some(hold), Some(reply)) = (held, response.ok()) else { return client.mark_lost(cx) };
+    if operation == Operation::Regrant {
+        let Some(lease) = parse_lease(reply) else {
+            client.protocol_state = None;
+            return client.mark_lost(cx);
+        };
+        client.on_session_opened(cx, lease);
+        return client.send(cx, Operation::Requeue, client.config.enqueue(lease, hold.number));
+    }
+    match (parse_position(reply), &mut client.protocol_state) {
+        (Some(position), Some(session)) if position.is_first => {
+            session.data.revision = position.revision;
+            client.emit_renewal(cx);
+        }
+        _ => {
+            client.mark_lost(cx);
+            client.close_session(cx);
+        }
+    }
+}

@@ -1,0 +1,179 @@
+//! Finds the layout of an unknown Redis lock from trial runs, without understanding its commands or scripts.
+//!
+//! Every entry that an acquire stored suggests a few [`candidates`]. The first one that passes the [`self_check`] on
+//! all trials is the rule. A declared layout is simply the only candidate.
+
+mod candidates;
+mod self_check;
+
+use std::collections::BTreeMap;
+
+pub use self_check::Mismatch;
+
+use candidates::Sample;
+use locklab_history::time::Time;
+use locklab_history::wire::NodeId;
+use locklab_history::{ClientEvent, Environment, EventKind, FaultEvent, GrantEnd, GrantEvent, History, Mode, NodeRole};
+use locklab_i18n::Text;
+
+use super::replay::{client_names, with_grants};
+use super::{EntryPattern, EntryRule, HolderRule, Layout};
+
+/// A recorded run with one lock, key changes, no grant events, and no faults other than the crash of holders.
+///
+/// If a client enters after others have crashed or released, those must have had all the permits.
+#[derive(Clone, Debug)]
+pub struct Trial {
+    /// The run.
+    pub history: History,
+    /// The Unix time at the start of the run, in microseconds.
+    pub epoch: i64,
+}
+
+/// The parts of a key layout that a lock definition declares.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct DeclaredLayout {
+    /// The entry that represents the lease.
+    pub lease: Option<EntryPattern>,
+    /// Another entry that determines when the lease ends.
+    pub expiry: Option<EntryPattern>,
+    /// The microseconds from the stored time to the end of the lease, if no trial measures them.
+    pub expiry_offset: i64,
+}
+
+/// Infers the holder rule of an exclusive lock. The trials should include contention between two clients.
+///
+/// # Errors
+/// Explains why no rule accounts for the holders.
+pub fn infer_holder_rule(trials: &[Trial]) -> Result<HolderRule, Text> {
+    let nodes = trials.first().map_or(&[][..], |trial| &trial.history.header.nodes);
+    let independent = (0..).zip(nodes).filter(|(_, node)| node.role == NodeRole::Independent);
+    let rule = EntryRule::new(Vec::new(), &independent.map(|(id, _)| NodeId(id)).collect::<Vec<_>>());
+    let infer = |rule: &EntryRule| rule.with_inferred_layout(Mode::Exclusive, &DeclaredLayout::default(), trials);
+    let rule = match infer(&rule) {
+        Err(_) if rule.needed > 1 => infer(&EntryRule { has_token_per_node: true, ..rule }),
+        inferred => inferred,
+    };
+    rule.map(HolderRule::Entries).map_err(Mismatch::message)
+}
+
+impl EntryRule {
+    /// Adds the layout for `mode` that accounts for the holders in all trials. Without trials, it must be declared.
+    ///
+    /// # Errors
+    /// If there is none, returns the mismatch of the candidate that passed the most trials.
+    pub fn with_inferred_layout(
+        &self,
+        mode: Mode,
+        declared: &DeclaredLayout,
+        trials: &[Trial],
+    ) -> Result<EntryRule, Mismatch> {
+        let Some(sample) = Sample::new(trials) else {
+            let DeclaredLayout { lease, expiry, expiry_offset } = declared.clone();
+            let lease = lease.ok_or(Mismatch::HolderWithoutLease)?;
+            return Ok(self.with_layout(Layout { mode, lease, expiry, expiry_offset, queue: None }));
+        };
+        let (mut closest, mut fallback) = (None, None);
+        for mut layout in sample.layouts(declared) {
+            let has_time = layout.time_pattern().is_some();
+            if fallback.is_some() && !has_time {
+                continue;
+            }
+            let measured = trials.iter().filter_map(|trial| expiry_offset(&layout, trial)).min();
+            let is_declared = declared.lease.iter().chain(&declared.expiry).any(EntryPattern::has_time);
+            // A stored time is merely informational unless a client took over on account of it.
+            if has_time && measured.is_none() && !is_declared {
+                continue;
+            }
+            (layout.mode, layout.expiry_offset) = (mode, measured.unwrap_or(declared.expiry_offset));
+            let rule = self.with_layout(layout);
+            let failure = |(passed, trial): (usize, &Trial)| {
+                EntryRule { modes: modes(trial), ..rule.clone() }.check(trial).err().map(|mismatch| (passed, mismatch))
+            };
+            let Some((passed, mismatch)) = trials.iter().enumerate().find_map(failure) else {
+                // Of several stored times, the lock goes by the one that it never disregards.
+                if !has_time || !trials.iter().any(|trial| rule.shows_early_takeover(trial)) {
+                    return Ok(rule);
+                }
+                fallback.get_or_insert(rule);
+                continue;
+            };
+            if closest.is_none_or(|(most, _)| passed > most) {
+                closest = Some((passed, mismatch));
+            }
+        }
+        fallback.ok_or(closest.map_or(Mismatch::HolderWithoutLease, |(_, mismatch)| mismatch))
+    }
+
+    /// Returns whether, by this rule, one command replaced a valid lease with another.
+    fn shows_early_takeover(&self, trial: &Trial) -> bool {
+        with_grants(&trial.history, trial.epoch, &HolderRule::Entries(self.clone())).windows(2).any(|pair| {
+            matches!(pair[0].kind, EventKind::Grant { event: GrantEvent::Ended { reason: GrantEnd::Removed, .. }, .. })
+                && matches!(pair[1].kind, EventKind::Grant { event: GrantEvent::Granted { .. }, .. })
+        })
+    }
+
+    fn with_layout(&self, layout: Layout) -> EntryRule {
+        let mut rule = self.clone();
+        rule.layouts.push(layout);
+        rule
+    }
+
+    /// Checks the rule against one trial.
+    ///
+    /// # Errors
+    /// Returns the first observation that the rule cannot account for.
+    pub fn check(&self, trial: &Trial) -> Result<(), Mismatch> {
+        let names = client_names(&trial.history.header);
+        let is_lease_key = |key: &str| {
+            self.layouts.iter().any(|layout| layout.lease.key.matches(key, &names, &mut Default::default()))
+        };
+        let events = with_grants(&trial.history, trial.epoch, &HolderRule::Entries(self.clone()));
+        self_check::check(&trial.history.header, &events, &is_lease_key)
+    }
+}
+
+/// Returns the mode in which each client entered. Those that never did are writers.
+fn modes(trial: &Trial) -> Vec<Option<Mode>> {
+    let mut modes = vec![Some(Mode::Exclusive); trial.history.header.clients.len()];
+    for event in &trial.history.events {
+        if let EventKind::Client { client, event: ClientEvent::Entered { mode, .. } } = &event.kind {
+            modes[usize::from(client.0)] = Some(*mode);
+        }
+    }
+    modes
+}
+
+/// If a client took over from a crashed holder before its key expired, returns how long after the stored time.
+fn expiry_offset(layout: &Layout, trial: &Trial) -> Option<i64> {
+    let pattern = layout.time_pattern()?;
+    let History { header, events } = &trial.history;
+    let crash = events.iter().position(|event| matches!(event.kind, EventKind::Fault(FaultEvent::Crashed { .. })))?;
+    let (before, after) = events.split_at(crash);
+    let takeover = after
+        .iter()
+        .find(|event| matches!(event.kind, EventKind::Client { event: ClientEvent::Entered { .. }, .. }))?
+        .at;
+    let mut records = BTreeMap::new();
+    for event in before {
+        if let EventKind::Key { key, record, .. } = &event.kind {
+            records.insert(key, record);
+        }
+    }
+    let names = client_names(header);
+    let stored = records
+        .into_iter()
+        .filter_map(|(key, record)| Some((key, record.as_deref()?)))
+        .filter(|(_, record)| record.expires_at.is_none_or(|expiry| expiry > takeover))
+        .flat_map(|(key, record)| pattern.select(key, record, &names))
+        .filter_map(|(_, captures)| captures.time.filter(|time| (0..i64::MAX / 4).contains(time)))
+        .min()?;
+    let since_stored = |at: Time| trial.epoch + at.0.cast_signed() - stored;
+    if header.environment == Environment::Simulator {
+        // A simulated contender does not wait, so the lease had ended when it sent its first command.
+        let attempt = after.iter().find(|event| matches!(event.kind, EventKind::Sent { .. }))?;
+        return Some(since_stored(attempt.at).div_euclid(1_000) * 1_000);
+    }
+    // A real waiter polls, so it is late. The stored time is either the start or the end of the lease.
+    Some(header.ttl.map(|ttl| ttl.0.cast_signed()).filter(|ttl| *ttl <= since_stored(takeover)).unwrap_or(0))
+}

@@ -1,0 +1,198 @@
+//! Checks that the leases that a rule derives explain which clients the lock admitted and refused.
+//!
+//! The check judges the rule, not the lock. A broken lock must pass, so that its violations are reported: it may
+//! overwrite a lease, ignore a refusal, expire too early or never be released.
+
+use std::collections::BTreeMap;
+
+use locklab_history::wire::{ClientId, NodeId, RecordValue};
+use locklab_history::{
+    ActiveLeases, ClientEvent, Event, EventKind, FaultEvent, GrantEnd, GrantEvent, Header, LockEvent, LockFailure, Mode,
+};
+use locklab_i18n::{Text, tr};
+
+/// An observation that a holder rule cannot account for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Mismatch {
+    /// The lock admitted a client that has no lease of its own.
+    HolderWithoutLease,
+    /// A client has a lease that the lock did not give it.
+    LeaseWithoutHolder,
+    /// The lock became available although the lease had not ended.
+    UnseenExpiry,
+    /// The lock stayed unavailable although the lease had ended.
+    UnseenLease,
+}
+
+impl Mismatch {
+    /// Returns a sentence that says why the holders are unknown.
+    pub fn message(self) -> Text {
+        let detail = match self {
+            Mismatch::HolderWithoutLease => {
+                tr!("a client acquired the lock, but no key, field or member could be attributed to it")
+            }
+            Mismatch::LeaseWithoutHolder => tr!("the data of the holders could not be told from the lock's other data"),
+            Mismatch::UnseenExpiry => tr!("a client acquired the lock although the previous lease had no visible end"),
+            Mismatch::UnseenLease => tr!("a client was refused although every visible lease had ended"),
+        };
+        tr!("Locklab cannot tell who holds this lock: in a trial run, {detail}.", detail)
+    }
+}
+
+/// Checks the events of a trial, including the derived grants.
+pub(super) fn check(header: &Header, events: &[Event], is_lease_key: &dyn Fn(&str) -> bool) -> Result<(), Mismatch> {
+    let mut check = SelfCheck {
+        is_lease_key,
+        permits: header.locks.first().and_then(|lock| lock.permits).unwrap_or(1) as usize,
+        clients: vec![Client::default(); header.clients.len()],
+        leases: ActiveLeases::default(),
+        values: BTreeMap::new(),
+    };
+    events.iter().try_for_each(|event| check.step(event))
+}
+
+struct SelfCheck<'a> {
+    is_lease_key: &'a dyn Fn(&str) -> bool,
+    permits: usize,
+    clients: Vec<Client>,
+    leases: ActiveLeases,
+    values: BTreeMap<(NodeId, &'a str), &'a RecordValue>,
+}
+
+/// A client's stage, and what has happened since it began to acquire.
+#[derive(Clone, Copy, Default)]
+struct Client {
+    stage: Stage,
+    /// Whether it changed any data other than a TTL.
+    wrote: bool,
+    /// Whether it did more than update a key that holds no leases, such as a fencing counter.
+    may_have_lease: bool,
+    /// Whether it was granted a lease, which may have expired since.
+    granted: bool,
+    /// Whether that lease expired. On the wall clock, a very short one does before the acquire returns.
+    expired: bool,
+    /// The stage of the client whose lease it removed.
+    displaced: Option<Stage>,
+    /// Whether it found no lease, although a holder had not released.
+    found_free: bool,
+}
+
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+enum Stage {
+    #[default]
+    Outside,
+    Inside,
+    Released,
+    Crashed,
+}
+
+impl<'a> SelfCheck<'a> {
+    fn step(&mut self, event: &'a Event) -> Result<(), Mismatch> {
+        match &event.kind {
+            EventKind::Key { node, key, record, by, .. } => {
+                let is_side_update =
+                    record.is_some() && self.values.contains_key(&(*node, &**key)) && !(self.is_lease_key)(key);
+                let changed = match record {
+                    Some(record) => self.values.insert((*node, &**key), &record.value) != Some(&record.value),
+                    None => self.values.remove(&(*node, &**key)).is_some(),
+                };
+                if let Some(by) = by {
+                    self.client(*by).wrote |= changed;
+                    self.client(*by).may_have_lease |= changed && !is_side_update;
+                }
+            }
+            EventKind::Grant { event: GrantEvent::Granted { holder, .. }, .. } => {
+                let Client { stage, displaced, .. } = *self.client(*holder);
+                self.client(*holder).granted = true;
+                require(stage != Stage::Released || displaced.is_none(), Mismatch::LeaseWithoutHolder)?;
+            }
+            EventKind::Grant { lock, event: GrantEvent::Ended { grant, reason, by } } => {
+                match (self.leases.find(*lock, *grant).map(|lease| lease.holder), reason, *by) {
+                    (Some(holder), GrantEnd::Expired, _) => self.client(holder).expired = true,
+                    (Some(holder), GrantEnd::Removed, Some(by)) if by != holder => {
+                        self.client(by).displaced = Some(self.stage(holder));
+                    }
+                    _ => {}
+                }
+            }
+            EventKind::Client { client, event } => self.on_client_event(*client, event)?,
+            EventKind::Fault(FaultEvent::Crashed { client }) => self.client(*client).stage = Stage::Crashed,
+            _ => {}
+        }
+        self.leases.step(event.at, &event.kind);
+        Ok(())
+    }
+
+    fn on_client_event(&mut self, id: ClientId, event: &ClientEvent) -> Result<(), Mismatch> {
+        let is_inside = self.stage(id) == Stage::Inside;
+        match event {
+            ClientEvent::Lock { event: LockEvent::Acquiring, .. } if !is_inside => {
+                let found_free = self.leases.is_empty() && self.count(Stage::Inside) + self.count(Stage::Crashed) > 0;
+                *self.client(id) = Client { found_free, ..Client::default() };
+            }
+            ClientEvent::Lock { event: LockEvent::Acquired { .. } | LockEvent::Reentered { .. }, .. } if is_inside => {
+                require(!self.client(id).granted || self.has_lease(Stage::Inside), Mismatch::HolderWithoutLease)?;
+            }
+            ClientEvent::Lock { event: LockEvent::AcquireFailed { reason }, .. } if !is_inside => {
+                let is_refused = matches!(reason, LockFailure::Held | LockFailure::NoQuorum);
+                require(!(is_refused && self.client(id).found_free), Mismatch::UnseenLease)?;
+                self.check_waiters()?;
+            }
+            ClientEvent::Entered { mode, .. } if !is_inside => {
+                self.check_admission(id, *mode)?;
+                self.client(id).stage = Stage::Inside;
+            }
+            ClientEvent::Left { .. } if is_inside => {
+                self.check_waiters()?;
+                *self.client(id) = Client { stage: Stage::Released, ..Client::default() };
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn check_admission(&mut self, id: ClientId, mode: Mode) -> Result<(), Mismatch> {
+        let Client { wrote, may_have_lease, granted, expired, displaced, .. } = *self.client(id);
+        let has_room = mode == Mode::Shared || self.count(Stage::Inside) < self.permits;
+        let own: Vec<Mode> = self.leases.held_by(id).map(|lease| lease.mode).collect();
+        if own.is_empty() {
+            // Without having written anything, the client has ignored a refusal, or the lock stores nothing.
+            let is_handed_over = self.count(Stage::Inside) == 0 && self.count(Stage::Released) > 0;
+            let wrote = if has_room { wrote } else { may_have_lease };
+            let is_explained = !wrote && (!is_handed_over || self.values.is_empty());
+            return require(is_explained || (granted && expired), Mismatch::HolderWithoutLease);
+        }
+        require(own == [mode] || !granted, Mismatch::LeaseWithoutHolder)?;
+        require(!(has_room && displaced == Some(Stage::Inside)), Mismatch::HolderWithoutLease)?;
+        let is_outlived = |stage| displaced == Some(stage) || self.has_lease(stage);
+        require(!is_outlived(Stage::Released) && !is_outlived(Stage::Crashed), Mismatch::UnseenExpiry)
+    }
+
+    /// While the lock is full, the clients that wait for it have no lease.
+    fn check_waiters(&self) -> Result<(), Mismatch> {
+        require(
+            self.count(Stage::Inside) < self.permits || !self.has_lease(Stage::Outside),
+            Mismatch::LeaseWithoutHolder,
+        )
+    }
+
+    fn has_lease(&self, stage: Stage) -> bool {
+        self.leases.iter().any(|lease| self.stage(lease.holder) == stage)
+    }
+
+    fn count(&self, stage: Stage) -> usize {
+        self.clients.iter().filter(|client| client.stage == stage).count()
+    }
+
+    fn stage(&self, client: ClientId) -> Stage {
+        self.clients[usize::from(client.0)].stage
+    }
+
+    fn client(&mut self, client: ClientId) -> &mut Client {
+        &mut self.clients[usize::from(client.0)]
+    }
+}
+
+fn require(condition: bool, otherwise: Mismatch) -> Result<(), Mismatch> {
+    if condition { Ok(()) } else { Err(otherwise) }
+}

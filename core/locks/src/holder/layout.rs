@@ -1,0 +1,203 @@
+//! The holder rule for every Redis lock: a lease is an entry that matches a layout.
+//!
+//! An entry belongs to the client that it names or, failing that, to the client whose command made it appear. Its lease
+//! ends when the entry disappears, when its key expires, or at a time that the lock has stored.
+
+use std::cmp::Reverse;
+use std::hash::{DefaultHasher, Hash, Hasher};
+
+use locklab_history::Mode;
+use locklab_history::time::{EPOCH, Time};
+use locklab_history::wire::{ClientId, NodeId, Record};
+use smallvec::SmallVec;
+
+use super::entry::{Entry, EntryPattern};
+use super::pattern::Captures;
+use super::{NodeRecords, Observation, Ownership, Writers};
+
+/// Describes where a Redis lock stores its leases.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct EntryRule {
+    /// The forms that a lease can take. An entry counts for the first one that it satisfies.
+    pub layouts: Vec<Layout>,
+    /// The independent nodes that store the lock, including any that are down. If empty, the current master does.
+    pub nodes: Vec<NodeId>,
+    /// The number of entries, on different nodes or under different keys, that together make one lease.
+    pub needed: usize,
+    /// Whether a holder has another token on each node, as with one Redisson client per node.
+    pub has_token_per_node: bool,
+    /// The clock by which a stored expiry passes.
+    pub clock: ExpiryClock,
+    /// The mode of each client that uses only one, by [`ClientId`]. It tells readers from writers if their entries
+    /// look alike.
+    pub modes: Vec<Option<Mode>>,
+}
+
+/// The form of a lease.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Layout {
+    /// The mode of the lease.
+    pub mode: Mode,
+    /// The entry that stands for the lease. It may contain the time from which the expiry follows.
+    pub lease: EntryPattern,
+    /// Another entry that contains that time. If the pattern has no time, the lease lasts while such an entry exists.
+    pub expiry: Option<EntryPattern>,
+    /// The microseconds from the stored time to the end of the lease.
+    pub expiry_offset: i64,
+    /// If waiters are stored like holders, the number of entries at the head of the queue that are leases.
+    pub queue: Option<u32>,
+}
+
+/// The clock that a lock compares with a stored time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum ExpiryClock {
+    /// The clock of the server that stores the time.
+    Server,
+    /// The clients' clocks, taken to be `offset` microseconds ahead of global time. A client whose own clock is faster
+    /// takes over a lease that is still valid.
+    Clients {
+        /// The error that all clients' clocks have in common.
+        offset: i64,
+    },
+}
+
+/// An entry that counts towards a lease.
+struct Share<'a> {
+    holder: ClientId,
+    mode: Mode,
+    /// Distinguishes the leases of one holder.
+    label: [&'a str; 2],
+    until: Time,
+    node: NodeId,
+    entry: Entry<'a>,
+}
+
+impl EntryRule {
+    /// Creates a rule for a lock on a majority of `nodes` or, if there is only one, on the current master.
+    pub fn new(layouts: Vec<Layout>, nodes: &[NodeId]) -> EntryRule {
+        let nodes = if nodes.len() > 1 { nodes.to_vec() } else { Vec::new() };
+        let clock = ExpiryClock::Clients { offset: 0 };
+        EntryRule { layouts, needed: nodes.len() / 2 + 1, has_token_per_node: false, nodes, clock, modes: Vec::new() }
+    }
+
+    pub(super) fn holders(&self, seen: Observation<'_>, writers: &Writers) -> Vec<Ownership> {
+        let stores_lock = |node: &&NodeRecords| {
+            if self.nodes.is_empty() { node.serves_clients } else { self.nodes.contains(&node.node) }
+        };
+        let mut shares = SmallVec::new();
+        for node in seen.nodes.iter().filter(stores_lock) {
+            for layout in &self.layouts {
+                self.add_shares(layout, node, seen, writers, &mut shares);
+            }
+        }
+        shares.sort_unstable_by_key(|share| (share.holder, share.mode, share.label, Reverse(share.until)));
+        let leases = shares.chunk_by(|a, b| (a.holder, a.mode, a.label) == (b.holder, b.mode, b.label));
+        // A lease ends when fewer than `needed` of its entries remain.
+        leases.filter_map(|shares| shares.get(self.needed - 1)).map(|last| self.ownership(last)).collect()
+    }
+
+    fn add_shares<'a>(
+        &self,
+        layout: &Layout,
+        node: &NodeRecords<'a>,
+        seen: Observation<'_>,
+        writers: &Writers,
+        shares: &mut SmallVec<[Share<'a>; 5]>,
+    ) {
+        let mut rank = 0;
+        for (key, record) in node.records.iter() {
+            for (entry, captures) in layout.lease.select(key, record, seen.names) {
+                let named = captures.owner.map(|(client, _)| client);
+                let Some(holder) = named.or_else(|| writers.writer(node.node, entry, record)) else { continue };
+                let token = captures.owner.map(|(_, token)| token);
+                let until = self.end(layout, record, captures, node, seen);
+                let until = until.min(self.separate_end(layout, holder, token.unwrap_or_default(), node, seen));
+                rank += u32::from(until > seen.now);
+                let is_waiter = layout.queue.is_some_and(|holders| rank > holders);
+                let mode = self.modes.get(usize::from(holder.0)).copied().flatten().unwrap_or(layout.mode);
+                let is_counted = shares.iter().any(|share| share.node == node.node && share.entry == entry);
+                if until <= seen.now || is_waiter || mode != layout.mode || is_counted {
+                    continue;
+                }
+                // Different tokens do not add up to a quorum, but a holder may rewrite the value of its only entry.
+                let is_token = token.is_none() && captures.time.is_none();
+                let scope = if self.needed == 1 {
+                    entry.key
+                } else if is_token {
+                    entry.value
+                } else {
+                    ""
+                };
+                let label =
+                    if self.has_token_per_node { ["", ""] } else { [token.or(entry.name).unwrap_or_default(), scope] };
+                shares.push(Share { holder, mode, label, until, node: node.node, entry });
+            }
+        }
+    }
+
+    /// Returns when an entry expires: with its key, or at the time that it contains.
+    fn end(
+        &self,
+        layout: &Layout,
+        record: &Record,
+        captures: Captures<'_>,
+        node: &NodeRecords,
+        seen: Observation<'_>,
+    ) -> Time {
+        /// About 73,000 years, which leaves room for clock arithmetic.
+        const MAX_MICROS: i64 = i64::MAX / 4;
+        let key_expiry = record.expires_at.unwrap_or(Time::NEVER);
+        let Some(time) = captures.time.filter(|time| *time < MAX_MICROS) else { return key_expiry };
+        let since_start = time.max(-MAX_MICROS) + layout.expiry_offset - seen.epoch;
+        key_expiry.min(match self.clock {
+            ExpiryClock::Server => node.clock.time_at_wall(seen.now, EPOCH + since_start),
+            ExpiryClock::Clients { offset } => Time(u64::try_from(since_start - offset).unwrap_or(0)),
+        })
+    }
+
+    /// Returns when a lease expires according to [`Layout::expiry`].
+    fn separate_end(
+        &self,
+        layout: &Layout,
+        holder: ClientId,
+        token: &str,
+        node: &NodeRecords,
+        seen: Observation<'_>,
+    ) -> Time {
+        let Some(pattern) = &layout.expiry else { return Time::NEVER };
+        // One entry may name the client (`A`) where the other has its token (`A-1`).
+        let is_same_owner = |(client, other): (ClientId, &str)| {
+            client == holder && (other.starts_with(token) || token.starts_with(other))
+        };
+        let mut latest = None;
+        for (key, record) in node.records.iter() {
+            for (_, captures) in pattern.select(key, record, seen.names) {
+                if captures.owner.is_none_or(is_same_owner) {
+                    latest = latest.max(Some(self.end(layout, record, captures, node, seen)));
+                }
+            }
+        }
+        latest.unwrap_or(if pattern.has_time() { Time::NEVER } else { Time::START })
+    }
+
+    fn ownership(&self, share: &Share<'_>) -> Ownership {
+        // Lease ids are only compared within a run, so the hash function does not affect the history.
+        let mut hasher = DefaultHasher::new();
+        share.label.hash(&mut hasher);
+        let node = if self.needed == 1 { share.node } else { NodeId::default() };
+        let expires_at = (share.until != Time::NEVER).then_some(share.until);
+        Ownership { holder: share.holder, mode: share.mode, expires_at, lease_id: (node, hasher.finish()) }
+    }
+}
+
+impl Layout {
+    /// Creates the layout of an exclusive lease that expires with its key.
+    pub fn new(lease: EntryPattern) -> Layout {
+        Layout { mode: Mode::Exclusive, lease, expiry: None, expiry_offset: 0, queue: None }
+    }
+
+    /// Returns the pattern that reads the stored time, if there is one.
+    pub(super) fn time_pattern(&self) -> Option<&EntryPattern> {
+        self.expiry.iter().chain([&self.lease]).find(|pattern| pattern.has_time())
+    }
+}

@@ -1,0 +1,125 @@
+//! The configuration and commands of a leader election candidate.
+
+use locklab_history::time::{Span, Time};
+use locklab_history::wire::Command;
+use locklab_history::{CodeLocation, Section};
+
+use super::record::ObservedLease;
+use crate::machine::WallTime;
+use crate::single_service::{CommonConfig, ServiceOperation};
+use crate::{Identity, Params};
+
+/// The pseudocode shown to users. [`Operation::source_line`] refers to its line numbers.
+pub(super) const PSEUDOCODE: &str = include_str!("kubernetes.txt");
+
+/// A request to the API server.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum Operation {
+    /// Read the Lease as a candidate.
+    Get,
+    /// Create the Lease.
+    Create,
+    /// Take over a released or expired Lease.
+    TakeOver,
+    /// Read the Lease before renewing it.
+    GetForRenew,
+    /// Update the Lease's `renewTime`.
+    Renew,
+    /// Read the Lease before releasing it.
+    GetForRelease,
+    /// Clear the Lease's holder.
+    Release,
+    /// Check whether this client is still the leader.
+    Check,
+}
+
+impl ServiceOperation for Operation {
+    fn source_line(self) -> CodeLocation {
+        let (section, line) = match self {
+            Operation::Get => (Section::Acquire, 4),
+            Operation::Create => (Section::Acquire, 5),
+            Operation::TakeOver => (Section::Acquire, 7),
+            Operation::GetForRenew => (Section::Renew, 10),
+            Operation::Renew => (Section::Renew, 11),
+            Operation::GetForRelease => (Section::Release, 14),
+            Operation::Release => (Section::Release, 15),
+            Operation::Check => (Section::Check, 17),
+        };
+        CodeLocation { section, line }
+    }
+}
+
+/// The time from which a candidate measures the leader's lease duration.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum ExpiryBasis {
+    /// When the candidate last saw the Lease change, on its monotonic clock.
+    Observed,
+    /// The Lease's `renewTime`, compared with the candidate's wall clock.
+    RenewTime,
+}
+
+/// The values of the `expiry_from` parameter, which selects the [`ExpiryBasis`].
+pub(super) const EXPIRY_BASES: &[&str] = &["observed", "renew-time"];
+
+/// The immutable configuration of a candidate.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Config {
+    pub common: CommonConfig,
+    pub renew_deadline: Span,
+    pub expiry_basis: ExpiryBasis,
+    /// Overrides the Lease's `leaseDurationSeconds` when checking for expiry.
+    pub assumed_ttl: Option<Span>,
+    /// Whether a release updates the Lease instead of letting it expire.
+    pub release_on_cancel: bool,
+}
+
+impl Config {
+    pub fn new(params: &Params, identity: Identity) -> Config {
+        let uses_renew_time = params.keyword("expiry_from") == Some("renew-time");
+        Config {
+            common: CommonConfig::new(params, identity, params.retry),
+            renew_deadline: params.span("renew_deadline").unwrap_or(Span(params.ttl.micros() / 3 * 2)),
+            expiry_basis: if uses_renew_time { ExpiryBasis::RenewTime } else { ExpiryBasis::Observed },
+            assumed_ttl: params.span("assumed_ttl"),
+            release_on_cancel: params.flag("release_on_cancel").unwrap_or(true),
+        }
+    }
+
+    pub fn get(&self) -> Command {
+        Command::new(["get", "lease", &*self.common.params.key])
+    }
+
+    /// Builds the command that creates the Lease with this candidate as its holder.
+    pub fn create(&self, now: WallTime, number: u32) -> Command {
+        let fields = self.fields(now, &self.common.token(number), 0, self.common.params.ttl);
+        let args = ["create", "lease", &self.common.params.key].map(str::to_owned);
+        Command::new(args.into_iter().chain(fields))
+    }
+
+    /// Builds a conditional update that makes this candidate the holder.
+    pub fn replace(&self, now: WallTime, number: u32, lease: &ObservedLease) -> Command {
+        let token = self.common.token(number);
+        let transitions = lease.transitions + u64::from(lease.holder != token);
+        self.conditional_update(lease, self.fields(now, &token, transitions, self.common.params.ttl))
+    }
+
+    /// Builds a conditional update that clears the holder and sets a duration of one second.
+    pub fn release(&self, now: WallTime, lease: &ObservedLease) -> Command {
+        self.conditional_update(lease, self.fields(now, "", lease.transitions, Span::from_secs(1)))
+    }
+
+    fn conditional_update(&self, lease: &ObservedLease, fields: [String; 4]) -> Command {
+        let version = format!("resourceVersion={}", lease.version);
+        let args = ["replace", "lease", &self.common.params.key, &version].map(str::to_owned);
+        Command::new(args.into_iter().chain(fields))
+    }
+
+    fn fields(&self, now: WallTime, holder: &str, transitions: u64, duration: Span) -> [String; 4] {
+        [
+            format!("holderIdentity={holder}"),
+            format!("leaseDurationSeconds={}", duration.micros().div_ceil(1_000_000)),
+            format!("leaseTransitions={transitions}"),
+            format!("renewTime={}", Time(u64::try_from(now.0).unwrap_or(0))),
+        ]
+    }
+}

@@ -1,0 +1,209 @@
+//! Leader election on a Kubernetes Lease, as implemented by client-go.
+//!
+//! The API server never expires a Lease. Each candidate polls it and records the local time of its last change. If it
+//! stays unchanged for the lease duration, the candidate takes over; `resourceVersion` ensures that only one succeeds.
+//! The leader renews periodically and steps down if it fails to do so within the renew deadline, which is shorter than
+//! the lease.
+//!
+//! The algorithm tolerates clock offsets but not different clock rates, and it does not fence a leader that fails to
+//! step down in time.
+//!
+//! Source: client-go's `tools/leaderelection` and its package documentation.
+
+mod config;
+mod record;
+mod spec;
+#[cfg(test)]
+mod tests;
+
+use config::{Config, Operation};
+use record::ObservedLease;
+pub(super) use spec::spec;
+
+use locklab_history::time::Span;
+use locklab_history::wire::Reply;
+use locklab_history::{LockEvent, LockFailure, Phase, Token};
+
+use super::machine::{Context, Instant, Response};
+use super::single_service::{Attempt, CommonConfig, Protocol, Reentrancy, ServiceClient, ServiceOperation};
+
+/// A participant in Kubernetes leader election.
+pub type Kubernetes = ServiceClient<Config>;
+
+/// The last observed Lease and, while this client leads, its renewal schedule.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub struct ElectionState {
+    observed: Option<ObservedLease>,
+    term: Option<Term>,
+}
+
+/// The leader's renewal schedule.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+struct Term {
+    next_renewal: Instant,
+    /// When the leader steps down unless a renewal succeeds first.
+    step_down_at: Instant,
+}
+
+impl Protocol for Config {
+    type Operation = Operation;
+    type State = ElectionState;
+
+    const REENTRANCY: Reentrancy = Reentrancy::Counted;
+    const HAS_JITTER: bool = true;
+
+    fn common(&self) -> &CommonConfig {
+        &self.common
+    }
+
+    /// The last observed Lease stays.
+    fn clear_hold(state: &mut ElectionState) {
+        state.term = None;
+    }
+
+    fn try_acquire(client: &mut Kubernetes, cx: &mut Context, _: Attempt) {
+        client.send(cx, Operation::Get, client.config.get());
+    }
+
+    fn on_acquire_response(
+        client: &mut Kubernetes,
+        cx: &mut Context,
+        attempt: Attempt,
+        operation: Operation,
+        response: &Response,
+    ) {
+        let Some(reply) = response.ok() else {
+            // Another candidate won the race, or the request failed. Retry in both cases.
+            let reason = response.reply().err().unwrap_or(LockFailure::Held);
+            return client.schedule_retry(cx, attempt, reason);
+        };
+        let lease = ObservedLease::parse(cx.now, reply);
+        if operation != Operation::Get {
+            return match lease {
+                Some(lease) => become_leader(client, cx, attempt, lease),
+                None => client.schedule_retry(cx, attempt, LockFailure::NotHolder),
+            };
+        }
+        if *reply == Reply::Nil {
+            return client.send(cx, Operation::Create, client.config.create(cx.wall, attempt.number));
+        }
+        if let Some(lease) = lease {
+            ObservedLease::update_cache(&mut client.protocol_state.observed, lease);
+        }
+        match &client.protocol_state.observed {
+            Some(observed) if observed.holder.is_empty() || !observed.is_valid(&client.config, cx) => {
+                let command = client.config.replace(cx.wall, attempt.number, observed);
+                client.send(cx, Operation::TakeOver, command);
+            }
+            _ => client.schedule_retry(cx, attempt, LockFailure::Held),
+        }
+    }
+
+    fn on_renewal_timer(client: &mut Kubernetes, cx: &mut Context) {
+        match client.protocol_state.term {
+            Some(term) if term.step_down_at <= cx.now => step_down(client, cx),
+            Some(term) if term.next_renewal <= cx.now => {
+                let next = cx.now + client.config.common.params.retry.max(Span(1));
+                client.protocol_state.term = Some(Term { next_renewal: next, ..term });
+                // Renewals never overlap.
+                if !client.is_pending(|operation| operation.phase() == Phase::Renew) {
+                    client.send(cx, Operation::GetForRenew, client.config.get());
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn renewal_deadline(client: &Kubernetes) -> Option<Instant> {
+        client.protocol_state.term.map(|term| term.next_renewal.min(term.step_down_at))
+    }
+
+    fn on_renew_response(client: &mut Kubernetes, cx: &mut Context, operation: Operation, response: &Response) {
+        // Ignore renewal responses once a release has started.
+        let is_leader = |client: &Kubernetes| client.protocol_state.term.is_some();
+        let Some(hold) = client.hold.filter(|hold| !hold.lost && is_leader(client)) else { return };
+        let identity = client.config.common.token(hold.number);
+        let lease = response.ok().and_then(|reply| ObservedLease::parse(cx.now, reply));
+        match (operation, lease) {
+            (Operation::GetForRenew, Some(lease)) if lease.holder == identity => {
+                let command = client.config.replace(cx.wall, hold.number, &lease);
+                client.protocol_state.observed = Some(lease);
+                client.send(cx, Operation::Renew, command);
+            }
+            // The Lease no longer names this client.
+            (Operation::GetForRenew, _) if response.ok().is_some() => step_down(client, cx),
+            (Operation::Renew, Some(lease)) => {
+                client.protocol_state.observed = Some(lease);
+                let valid_for = Some(schedule_renewal(client, cx));
+                cx.emit(LockEvent::Renewed { valid_for });
+            }
+            _ => {
+                let reason = response.result().err().unwrap_or(LockFailure::NotHolder);
+                cx.emit(LockEvent::RenewFailed { reason });
+            }
+        }
+    }
+
+    fn start_release(client: &mut Kubernetes, cx: &mut Context) {
+        client.protocol_state.term = None;
+        if client.hold.is_some_and(|hold| hold.lost) {
+            client.finish_release(cx, LockEvent::ReleaseFailed { reason: LockFailure::NotHolder });
+        } else if !client.config.release_on_cancel {
+            // Stop renewing and let the Lease expire.
+            client.finish_release(cx, LockEvent::Released);
+        } else {
+            client.send(cx, Operation::GetForRelease, client.config.get());
+        }
+    }
+
+    fn on_release_response(client: &mut Kubernetes, cx: &mut Context, operation: Operation, response: &Response) {
+        let identity = client.hold.map(|hold| client.config.common.token(hold.number));
+        let lease = response.ok().and_then(|reply| ObservedLease::parse(cx.now, reply));
+        if let (Operation::GetForRelease, Some(lease)) = (operation, &lease)
+            && identity.as_ref() == Some(&lease.holder)
+        {
+            return client.send(cx, Operation::Release, client.config.release(cx.wall, lease));
+        }
+        client.finish_release(
+            cx,
+            match response.reply() {
+                Err(reason) => LockEvent::ReleaseFailed { reason },
+                Ok(_) if operation == Operation::Release && lease.is_some() => LockEvent::Released,
+                Ok(_) => LockEvent::ReleaseFailed { reason: LockFailure::NotHolder },
+            },
+        );
+    }
+
+    fn start_check(client: &mut Kubernetes, cx: &mut Context) {
+        client.send(cx, Operation::Check, client.config.get());
+    }
+
+    fn confirms_ownership(client: &Kubernetes, cx: &Context, response: &Response) -> bool {
+        let holder = response.ok().and_then(|reply| ObservedLease::parse(cx.now, reply)).map(|lease| lease.holder);
+        client.hold.is_some_and(|hold| holder == Some(client.config.common.token(hold.number)))
+    }
+}
+
+/// Completes the acquire after the candidate has written the Lease.
+fn become_leader(client: &mut Kubernetes, cx: &mut Context, attempt: Attempt, lease: ObservedLease) {
+    // The reply to a renewal from an earlier term says nothing about this one.
+    client.cancel_where(cx, |operation| operation.phase() == Phase::Renew);
+    let token = Some(Token::Opaque(lease.holder.as_str().into()));
+    client.protocol_state.observed = Some(lease);
+    let valid_for = Some(schedule_renewal(client, cx));
+    client.finish_acquire(cx, attempt, token, valid_for);
+}
+
+/// Schedules the next renewal and returns how long the leader may continue without one.
+fn schedule_renewal(client: &mut Kubernetes, cx: &Context) -> Span {
+    let next_renewal = cx.now + client.config.common.renew_every;
+    let step_down_at = next_renewal + client.config.renew_deadline;
+    client.protocol_state.term = Some(Term { next_renewal, step_down_at });
+    step_down_at.since(cx.now)
+}
+
+fn step_down(client: &mut Kubernetes, cx: &mut Context) {
+    client.protocol_state.term = None;
+    client.cancel_where(cx, |operation| operation.phase() == Phase::Renew);
+    client.mark_lost(cx);
+}

@@ -1,0 +1,63 @@
+//! A candidate's cached copy of the Lease object.
+
+use locklab_history::time::Span;
+use locklab_history::wire::Reply;
+
+use super::config::{Config, ExpiryBasis};
+use crate::machine::{Context, Instant, WallTime};
+
+/// The most recently observed version of the Lease.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct ObservedLease {
+    /// The leader's identity, or empty if there is no leader.
+    pub holder: String,
+    pub version: u64,
+    pub transitions: u64,
+    duration: Span,
+    /// On the writer's wall clock.
+    renew_time: WallTime,
+    /// When this version was first observed.
+    observed_at: Instant,
+}
+
+impl ObservedLease {
+    /// Parses the reply to `get`, `create` or `replace`.
+    pub fn parse(now: Instant, reply: &Reply) -> Option<ObservedLease> {
+        let Reply::Array(items) = reply else { return None };
+        let field = |name: &str| {
+            let pair = items.chunks_exact(2).find(|pair| pair[0].text().as_deref() == Some(name))?;
+            pair[1].text()
+        };
+        let seconds: u64 = field("leaseDurationSeconds")?.parse().ok()?;
+        Some(ObservedLease {
+            holder: field("holderIdentity")?,
+            version: field("resourceVersion")?.parse().ok()?,
+            transitions: field("leaseTransitions")?.parse().ok()?,
+            duration: Span::from_secs(seconds.min(u64::from(u32::MAX))),
+            renew_time: parse_time(&field("renewTime")?)?,
+            observed_at: now,
+        })
+    }
+
+    /// Replaces the cached Lease if its version has changed. Otherwise the original observation time is kept.
+    pub fn update_cache(cached: &mut Option<ObservedLease>, latest: ObservedLease) {
+        if cached.as_ref().is_none_or(|cached| cached.version != latest.version) {
+            *cached = Some(latest);
+        }
+    }
+
+    /// Returns whether this candidate considers the lease unexpired.
+    pub fn is_valid(&self, config: &Config, cx: &Context) -> bool {
+        let duration = config.assumed_ttl.unwrap_or(self.duration);
+        match config.expiry_basis {
+            ExpiryBasis::Observed => self.observed_at + duration > cx.now,
+            ExpiryBasis::RenewTime => self.renew_time + duration > cx.wall,
+        }
+    }
+}
+
+/// Parses a `renewTime`, which is a Unix time in seconds, such as `1700000002.5s`.
+fn parse_time(text: &str) -> Option<WallTime> {
+    let span: Span = text.parse().ok()?;
+    Some(WallTime(i64::try_from(span.micros()).ok()?))
+}

@@ -1,0 +1,102 @@
+//! The skeleton that all lock clients share.
+//!
+//! A lock implements [`StateMachine`], which has one method for each thing that can happen to it. The methods read the
+//! time from a [`Context`] and queue their outputs in it. [`Client`](super::Client) owns the context and turns the two
+//! into a [`LockClient`](super::LockClient).
+//!
+//! A machine derives `Hash`, so the search sees every field. See [`state_hash`] for the types that its fields must use.
+
+mod context;
+mod response;
+mod state_hash;
+mod timers;
+
+use std::sync::Arc;
+
+pub use context::{Context, Request, RequestIds};
+pub use response::Response;
+pub use state_hash::{Origin, RelativeHasher, Unhashed};
+pub use timers::{Backoff, Deadline, Instant, Renewal, WallTime, earliest};
+
+use locklab_history::time::Span;
+use locklab_history::wire::{NodeId, Reply};
+
+use super::{Capability, LockRequestId};
+
+/// The lock-specific part of a client. Each method that takes a [`Context`] handles the [`Input`](super::Input) of the
+/// same name.
+pub trait StateMachine {
+    /// Starts an acquire. The caller has emitted `Acquiring`.
+    fn acquire(&mut self, cx: &mut Context, wait: Option<Span>, ttl: Option<Span>);
+
+    fn release(&mut self, cx: &mut Context);
+
+    fn check(&mut self, cx: &mut Context);
+
+    fn extend(&mut self, _cx: &mut Context, _ttl: Option<Span>) {
+        unreachable!("{MISSING_CAPABILITY}")
+    }
+
+    fn cancel(&mut self, _cx: &mut Context) {
+        unreachable!("{MISSING_CAPABILITY}")
+    }
+
+    fn share_token(&mut self, _token: Arc<str>) {
+        unreachable!("{MISSING_CAPABILITY}")
+    }
+
+    /// Handles the result of a request, which the machine may no longer be waiting for.
+    fn on_response(&mut self, cx: &mut Context, request: LockRequestId, response: &Response);
+
+    fn on_push(&mut self, _cx: &mut Context, _from: NodeId, _message: &Reply) {}
+
+    fn on_timer(&mut self, cx: &mut Context);
+
+    fn on_choice(&mut self, _cx: &mut Context, _index: u32) {}
+
+    /// Returns when [`Self::on_timer`] must next run.
+    fn next_deadline(&self, cx: &Context) -> Option<Instant>;
+
+    /// Returns whether no acquire, release or check is in progress.
+    fn is_idle(&self) -> bool;
+
+    /// Forgets everything but what keeps the owner tokens unique.
+    fn restart(&mut self);
+
+    /// See [`LockClient::supports`](super::LockClient::supports).
+    fn supports(&self, capability: Capability) -> bool {
+        matches!(capability, Capability::Threads | Capability::Watchdog)
+    }
+
+    /// See [`LockClient::owner_token`](super::LockClient::owner_token).
+    fn owner_token(&self) -> Option<Arc<str>> {
+        None
+    }
+
+    /// See [`Client::ignored_params`](super::Client::ignored_params).
+    fn ignored_params(&self) -> &'static [&'static str] {
+        &[]
+    }
+
+    /// See [`Client::depends_on_wall_clock`](super::Client::depends_on_wall_clock).
+    fn depends_on_wall_clock(&self) -> bool {
+        true
+    }
+
+    /// See [`Client::treats_nodes_alike`](super::Client::treats_nodes_alike).
+    fn treats_nodes_alike(&self) -> bool {
+        false
+    }
+
+    /// Returns the IDs for the machine's requests after a start or restart.
+    fn first_request_ids(&self) -> RequestIds {
+        RequestIds { next: 0, step: 1 }
+    }
+
+    /// See [`Client::requests_sent`](super::Client::requests_sent).
+    fn requests_sent(&self, cx: &Context) -> u32 {
+        cx.request_ids.next
+    }
+}
+
+const MISSING_CAPABILITY: &str = "LockClient rule 2: missing capability";

@@ -1,0 +1,457 @@
+//! Redisson's multi-lock, which needs all of its child locks, and the deprecated RedissonRedLock, which needs a
+//! majority.
+//!
+//! Each child is an ordinary [`Redisson`] client, and the children are acquired in order. If too many fail, the rest
+//! are released and a new round starts after a delay. There is no final validity check, so the first child may have
+//! expired by the time the last one is acquired.
+
+use std::collections::VecDeque;
+use std::hash::{Hash, Hasher};
+use std::sync::Arc;
+
+use locklab_history::time::Span;
+use locklab_history::wire::{NodeId, Reply};
+use locklab_history::{LockEvent, LockFailure};
+
+use super::Redisson;
+use super::commands::Operation;
+use super::config::{Flavor, millis};
+use crate::machine::{
+    Context, Deadline, Instant, Origin, RelativeHasher, RequestIds, Response, StateMachine, Unhashed, earliest,
+};
+use crate::{Identity, LockRequestId, Output, Params};
+
+/// The wait time per child in one round, if the caller sets no deadline.
+const WAIT_PER_CHILD: Span = Span::from_millis(1_500);
+
+/// A client that acquires several Redisson locks as a unit.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct MultiLock {
+    policy: Unhashed<Policy>,
+    children: Vec<Child>,
+    /// The `PEXPIRE` requests in flight, which the multi-lock sends itself rather than through a child.
+    pending: Vec<LockRequestId>,
+    state: State,
+    holds: u32,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Policy {
+    /// The number of children required to hold the lock.
+    needed: usize,
+    /// A red lock divides the remaining wait time among the children, and ignores their release errors.
+    is_red_lock: bool,
+    lease: Option<Span>,
+    ttl: Span,
+    /// The timeout for `PEXPIRE` requests.
+    timeout: Option<Span>,
+    /// The delay after a failed round.
+    retry: Span,
+    /// Reproduces an old bug that computed the provisional lease from a wait time of -1 ms (meaning "forever").
+    negative_lease_bug: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Child {
+    client: Redisson,
+    request_ids: RequestIds,
+    /// Whether the child was acquired in the current round.
+    acquired: bool,
+}
+
+impl Child {
+    fn new(client: Redisson, index: usize, count: usize) -> Child {
+        Child { client, request_ids: request_ids(index, count), acquired: false }
+    }
+}
+
+impl Hash for Child {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        let Child { client, request_ids, acquired } = self;
+        acquired.hash(hasher);
+        client.hash(&mut RelativeHasher { origin: Origin::NextRequest, current: request_ids.next.into(), hasher });
+    }
+}
+
+/// Interleaves the request IDs of all senders. `sender` is a child's index, or the number of children for the
+/// multi-lock's own requests.
+fn request_ids(sender: usize, children: usize) -> RequestIds {
+    RequestIds { next: sender as u32, step: children as u32 + 1 }
+}
+
+/// The state of the foreground operation.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+enum State {
+    #[default]
+    Idle,
+    /// Acquiring the child at the given index.
+    Acquiring { round: Round, child: usize },
+    /// Releasing a child whose acquire timed out, and so may have been executed.
+    Undoing { round: Round, child: usize },
+    /// Applying the requested lease time to the children. The requests time out at `at`.
+    SettingLease { round: Round, at: Option<Instant> },
+    /// Releasing the children acquired in a failed round.
+    RollingBack { round: Round, after: AfterRollback, outstanding: usize },
+    /// Waiting to start the next round at `at`.
+    BackingOff { round: Round, at: Instant },
+    /// Releasing the children, and counting the releases that fail.
+    Releasing { outstanding: usize, failures: usize },
+    /// Checking the children, and counting those that are still held.
+    Checking { outstanding: usize, owned: usize },
+}
+
+/// One pass over the children.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+struct Round {
+    /// The deadline of the whole acquire.
+    deadline: Deadline,
+    /// The deadline of this round.
+    until: Instant,
+    started_at: Instant,
+    /// The provisional lease time with which the children are acquired.
+    lease_ms: Option<i64>,
+    /// Whether another client held one of the children.
+    contended: bool,
+}
+
+/// The action to take after rolling back a failed round.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+enum AfterRollback {
+    /// Start another round.
+    Retry,
+    /// Fail because the deadline has passed.
+    DeadlinePassed,
+    /// Fail because a request timed out.
+    TimedOut,
+}
+
+impl MultiLock {
+    /// Creates a multi-lock client that needs all of `KEY:1`, `KEY:2`, ... on one server.
+    pub(super) fn across_keys(params: &Params, identity: Identity) -> MultiLock {
+        let children = keys(params).map(|key| Params { key, ..params.clone() }).collect::<Vec<_>>();
+        let needed = children.len();
+        MultiLock::new(Flavor::MultiLockChild, children, needed, params, &identity)
+    }
+
+    /// Creates a RedissonRedLock client that needs the same key on a majority of the nodes.
+    pub(super) fn across_nodes(params: &Params, identity: Identity) -> MultiLock {
+        let children: Vec<Params> =
+            params.nodes.iter().map(|node| Params { nodes: vec![*node], ..params.clone() }).collect();
+        let needed = children.len() / 2 + 1;
+        MultiLock::new(Flavor::RedLockChild, children, needed, params, &identity)
+    }
+
+    fn new(flavor: Flavor, children: Vec<Params>, needed: usize, params: &Params, identity: &Identity) -> MultiLock {
+        let count = children.len();
+        let child = |(index, params)| Child::new(Redisson::new(flavor, params, identity.clone()), index, count);
+        let policy = Policy {
+            needed,
+            is_red_lock: flavor == Flavor::RedLockChild,
+            lease: params.span("lease"),
+            ttl: params.ttl,
+            timeout: params.timeout,
+            retry: params.retry.max(Span(1)),
+            negative_lease_bug: params.flag("negative_lease_bug").unwrap_or(false),
+        };
+        let children = children.iter().enumerate().map(child).collect();
+        MultiLock { policy: Unhashed(policy), children, pending: Vec::new(), state: State::Idle, holds: 0 }
+    }
+
+    fn start_round(&mut self, cx: &mut Context, deadline: Deadline) {
+        let budget = Span(WAIT_PER_CHILD.micros() * self.children.len() as u64);
+        let until = deadline.0.unwrap_or(cx.now + budget);
+        let wait_ms = match deadline.0 {
+            None if self.policy.negative_lease_bug => -1,
+            _ => (until.0 - cx.now.0) / 1_000,
+        };
+        let lease_ms = self.policy.lease.map(|lease| if wait_ms == 0 { millis(lease) } else { 2 * wait_ms });
+        for child in &mut self.children {
+            child.acquired = false;
+            child.client.lease_ms = lease_ms;
+        }
+        self.acquire_child(cx, Round { deadline, until, started_at: cx.now, lease_ms, contended: false }, 0);
+    }
+
+    fn acquire_child(&mut self, cx: &mut Context, round: Round, child: usize) {
+        let acquired = self.children.iter().filter(|child| child.acquired).count();
+        let possible = acquired + self.children.len() - child;
+        // Redisson stops at a failure once it has just enough children. Otherwise it checks the time after each child.
+        let has_failed = child > 0 && !self.children[child - 1].acquired;
+        if has_failed && acquired == self.policy.needed {
+            return self.apply_lease(cx, round);
+        }
+        if round.until > round.started_at && round.until <= cx.now {
+            return self.fail_round(cx, round);
+        }
+        if acquired >= self.policy.needed && child == self.children.len() {
+            return self.apply_lease(cx, round);
+        }
+        if possible < self.policy.needed {
+            return self.fail_round(cx, round);
+        }
+        let remaining = round.until.since(cx.now);
+        let share = Span((remaining.micros() / self.children.len() as u64).max(1_000));
+        let wait = if self.policy.is_red_lock { share } else { remaining };
+        self.state = State::Acquiring { round, child };
+        self.drive_child(cx, child, |client, cx| client.acquire(cx, Some(wait), None));
+    }
+
+    /// Replaces the provisional leases with the requested lease time, once enough children are acquired.
+    fn apply_lease(&mut self, cx: &mut Context, round: Round) {
+        let Some(lease) = self.policy.lease else { return self.finish_acquire(cx, round) };
+        let round = Round { started_at: cx.now, ..round };
+        for child in &mut self.children {
+            child.client.lease_ms = Some(millis(lease));
+            if child.acquired {
+                self.pending.push(child.client.send(cx, Operation::Expire).id);
+            }
+        }
+        self.state = State::SettingLease { round, at: self.policy.timeout.map(|timeout| cx.now + timeout) };
+    }
+
+    fn finish_acquire(&mut self, cx: &mut Context, round: Round) {
+        self.state = State::Idle;
+        self.holds += 1;
+        let lease = self.policy.lease.unwrap_or(self.policy.ttl);
+        let elapsed = cx.now.since(round.started_at);
+        cx.emit(match self.holds {
+            1 => LockEvent::Acquired { token: None, valid_for: Some(lease - elapsed) },
+            count => LockEvent::Reentered { count },
+        });
+    }
+
+    fn fail_round(&mut self, cx: &mut Context, round: Round) {
+        let deadline_passed = round.deadline.has_passed(cx.now);
+        self.roll_back(cx, round, if deadline_passed { AfterRollback::DeadlinePassed } else { AfterRollback::Retry });
+    }
+
+    fn roll_back(&mut self, cx: &mut Context, round: Round, after: AfterRollback) {
+        let acquired = |child: &Child| child.acquired;
+        if self.release_children(cx, acquired, |outstanding| State::RollingBack { round, after, outstanding }) == 0 {
+            self.finish_rollback(cx, round, after);
+        }
+    }
+
+    fn finish_rollback(&mut self, cx: &mut Context, round: Round, after: AfterRollback) {
+        let at = cx.now + self.policy.retry;
+        let reason = match after {
+            AfterRollback::Retry if round.deadline.allows(at) => {
+                self.state = State::BackingOff { round, at };
+                return;
+            }
+            AfterRollback::Retry | AfterRollback::DeadlinePassed if round.contended => LockFailure::Held,
+            AfterRollback::Retry | AfterRollback::DeadlinePassed | AfterRollback::TimedOut => LockFailure::TimedOut,
+        };
+        self.state = State::Idle;
+        cx.emit(LockEvent::AcquireFailed { reason });
+    }
+
+    /// Releases the children that satisfy `predicate`, and returns their number.
+    fn release_children(
+        &mut self,
+        cx: &mut Context,
+        predicate: impl Fn(&Child) -> bool,
+        state: impl FnOnce(usize) -> State,
+    ) -> usize {
+        let selected: Vec<usize> = (0..self.children.len()).filter(|child| predicate(&self.children[*child])).collect();
+        self.state = state(selected.len());
+        for child in &selected {
+            self.drive_child(cx, *child, Redisson::release);
+        }
+        selected.len()
+    }
+
+    /// Calls a child, passes its requests on and handles its events.
+    fn drive_child(&mut self, cx: &mut Context, index: usize, call: impl FnOnce(&mut Redisson, &mut Context)) {
+        let child = &mut self.children[index];
+        let mut child_cx = Context { request_ids: child.request_ids, outputs: VecDeque::new(), ..*cx };
+        call(&mut child.client, &mut child_cx);
+        child.request_ids = child_cx.request_ids;
+        let mut events = Vec::new();
+        for output in child_cx.outputs {
+            match output {
+                Output::Event(event) => events.push(event),
+                output => cx.outputs.push_back(output),
+            }
+        }
+        events.into_iter().for_each(|event| self.on_child_event(cx, index, event));
+    }
+
+    fn on_child_event(&mut self, cx: &mut Context, child: usize, event: LockEvent) {
+        match event {
+            LockEvent::Acquired { .. } | LockEvent::Reentered { .. } => {
+                self.children[child].acquired = true;
+                if let State::Acquiring { round, .. } = self.state {
+                    self.acquire_child(cx, round, child + 1);
+                }
+            }
+            LockEvent::AcquireFailed { reason } => {
+                if let State::Acquiring { mut round, .. } = self.state {
+                    if reason == LockFailure::TimedOut {
+                        self.state = State::Undoing { round, child };
+                        return self.drive_child(cx, child, Redisson::release);
+                    }
+                    round.contended |= reason == LockFailure::Held;
+                    self.acquire_child(cx, round, child + 1);
+                }
+            }
+            LockEvent::Released | LockEvent::ReleasedNested { .. } => self.on_child_released(cx, false),
+            LockEvent::ReleaseFailed { .. } => self.on_child_released(cx, true),
+            LockEvent::OwnershipChecked { is_owner } => self.on_child_checked(cx, is_owner),
+            // A child's watchdog already runs while the others are being acquired.
+            LockEvent::Renewed { .. } | LockEvent::RenewFailed { .. } if self.holds == 0 => {}
+            event @ (LockEvent::Renewed { .. } | LockEvent::RenewFailed { .. }) => cx.emit(event),
+            LockEvent::Acquiring | LockEvent::Releasing | LockEvent::ValidityChecked | LockEvent::Lost => {}
+        }
+    }
+
+    fn on_child_released(&mut self, cx: &mut Context, failed: bool) {
+        match &mut self.state {
+            &mut State::Undoing { round, child } => self.acquire_child(cx, round, child + 1),
+            State::RollingBack { round, after, outstanding } => {
+                *outstanding -= 1;
+                if *outstanding == 0 {
+                    let (round, after) = (*round, *after);
+                    self.finish_rollback(cx, round, after);
+                }
+            }
+            State::Releasing { outstanding, failures } => {
+                *outstanding -= 1;
+                *failures += usize::from(failed && !self.policy.is_red_lock);
+                if *outstanding > 0 {
+                    return;
+                }
+                let failures = *failures;
+                self.state = State::Idle;
+                self.holds -= 1;
+                cx.emit(match (failures, self.holds) {
+                    (0, 0) => LockEvent::Released,
+                    (0, count) => LockEvent::ReleasedNested { count },
+                    _ => LockEvent::ReleaseFailed { reason: LockFailure::NotHolder },
+                });
+            }
+            _ => {}
+        }
+    }
+
+    fn on_child_checked(&mut self, cx: &mut Context, owns_child: bool) {
+        let State::Checking { outstanding, owned } = &mut self.state else { return };
+        *outstanding -= 1;
+        *owned += usize::from(owns_child);
+        if *outstanding == 0 {
+            let is_owner = *owned >= self.policy.needed;
+            self.state = State::Idle;
+            cx.emit(LockEvent::OwnershipChecked { is_owner });
+        }
+    }
+
+    fn on_lease_timeout(&mut self, cx: &mut Context) {
+        let State::SettingLease { round, .. } = self.state else { return };
+        self.pending.drain(..).for_each(|request| cx.cancel(request));
+        self.roll_back(cx, round, AfterRollback::TimedOut);
+    }
+}
+
+/// Returns the keys of a multi-lock's children.
+pub(super) fn keys(params: &Params) -> impl Iterator<Item = Arc<str>> {
+    let children = params.integer("children").unwrap_or(DEFAULT_CHILDREN);
+    (1..=children).map(|child| Arc::from(format!("{}:{child}", params.key)))
+}
+
+pub(super) const DEFAULT_CHILDREN: i64 = 3;
+
+impl StateMachine for MultiLock {
+    fn acquire(&mut self, cx: &mut Context, wait: Option<Span>, _ttl: Option<Span>) {
+        self.start_round(cx, Deadline::after(cx.now, wait));
+    }
+
+    fn release(&mut self, cx: &mut Context) {
+        self.state = State::Idle;
+        cx.emit(LockEvent::Releasing);
+        if self.holds == 0 {
+            return cx.emit(LockEvent::ReleaseFailed { reason: LockFailure::NotHolder });
+        }
+        self.release_children(cx, |_| true, |outstanding| State::Releasing { outstanding, failures: 0 });
+    }
+
+    fn check(&mut self, cx: &mut Context) {
+        self.state = State::Checking { outstanding: self.children.len(), owned: 0 };
+        (0..self.children.len()).for_each(|child| self.drive_child(cx, child, Redisson::check));
+    }
+
+    fn on_response(&mut self, cx: &mut Context, request: LockRequestId, response: &Response) {
+        let sender = (request.0 % cx.request_ids.step) as usize;
+        if sender < self.children.len() {
+            return self.drive_child(cx, sender, |client, cx| client.on_response(cx, request, response));
+        }
+        // The reply to PEXPIRE is ignored, even if the child's key no longer exists.
+        let has_timed_out = *response == Response::TimedOut && self.pending.contains(&request);
+        self.pending.retain(|pending| *pending != request);
+        match self.state {
+            _ if has_timed_out => self.on_lease_timeout(cx),
+            State::SettingLease { round, .. } if self.pending.is_empty() => self.finish_acquire(cx, round),
+            _ => {}
+        }
+    }
+
+    fn on_push(&mut self, cx: &mut Context, from: NodeId, message: &Reply) {
+        let node = |child: &Child| child.client.config.params.node();
+        // Behind one address, a message can come from any shard or from a promoted replica.
+        let has_one_node = self.children.windows(2).all(|pair| node(&pair[0]) == node(&pair[1]));
+        for child in 0..self.children.len() {
+            if has_one_node || node(&self.children[child]) == from {
+                self.drive_child(cx, child, |client, cx| client.on_push(cx, from, message));
+            }
+        }
+    }
+
+    fn on_timer(&mut self, cx: &mut Context) {
+        for child in 0..self.children.len() {
+            if self.children[child].client.next_deadline(cx).is_some_and(|at| at <= cx.now) {
+                self.drive_child(cx, child, Redisson::on_timer);
+            }
+        }
+        match self.state {
+            State::BackingOff { round, at } if at <= cx.now => self.start_round(cx, round.deadline),
+            State::SettingLease { at: Some(at), .. } if at <= cx.now => self.on_lease_timeout(cx),
+            _ => {}
+        }
+    }
+
+    fn next_deadline(&self, cx: &Context) -> Option<Instant> {
+        let own = match self.state {
+            State::BackingOff { at, .. } => Some(at),
+            State::SettingLease { at, .. } => at,
+            _ => None,
+        };
+        earliest(self.children.iter().map(|child| child.client.next_deadline(cx)).chain([own]))
+    }
+
+    fn is_idle(&self) -> bool {
+        self.state == State::Idle
+    }
+
+    fn restart(&mut self) {
+        let count = self.children.len();
+        for (index, child) in self.children.iter_mut().enumerate() {
+            child.client.restart();
+            (child.request_ids, child.acquired) = (request_ids(index, count), false);
+        }
+        (self.pending, self.state, self.holds) = (Vec::new(), State::Idle, 0);
+    }
+
+    fn ignored_params(&self) -> &'static [&'static str] {
+        self.children[0].client.ignored_params()
+    }
+
+    fn first_request_ids(&self) -> RequestIds {
+        request_ids(self.children.len(), self.children.len())
+    }
+
+    /// Returns the multi-lock's next ID if it had sent as many requests as the busiest child.
+    fn requests_sent(&self, cx: &Context) -> u32 {
+        let RequestIds { next, step } = cx.request_ids;
+        let highest = self.children.iter().map(|child| child.request_ids.next).fold(next, u32::max);
+        highest - highest % step + next % step
+    }
+}

@@ -1,0 +1,168 @@
+//! The parameters and guarantees of the Redisson locks.
+
+use locklab_history::time::Span;
+use locklab_history::wire::tagged_key;
+use locklab_history::{Guarantees, Mode};
+use locklab_i18n::tr;
+
+use super::config::{Flavor, SYNC_DELAY, SYNC_TIMEOUT, WAITER_TIMEOUT};
+use super::{MultiLock, Redisson, multi};
+use crate::holder::{EntryPattern, EntryRule, Layout, Pattern, Piece};
+use crate::{
+    Client, ConnectionPolicy, Defaults, HolderRule, Identity, Implementation, LockSpec, Parameter, Params,
+    ServerRequirement, TokenFormat,
+};
+
+/// Returns the spec of a lock of this flavor, or of the multi-lock whose children have it.
+pub(crate) fn spec(flavor: Flavor) -> LockSpec {
+    let build: fn(&Params, Identity) -> Client = match flavor {
+        Flavor::Reentrant => |params, identity| Client::new(Redisson::new(Flavor::Reentrant, params, identity)),
+        Flavor::Fair => |params, identity| Client::new(Redisson::new(Flavor::Fair, params, identity)),
+        Flavor::ReadWrite => |params, identity| Client::new(Redisson::new(Flavor::ReadWrite, params, identity)),
+        Flavor::Fenced => |params, identity| Client::new(Redisson::new(Flavor::Fenced, params, identity)),
+        Flavor::Spin => |params, identity| Client::new(Redisson::new(Flavor::Spin, params, identity)),
+        Flavor::MultiLockChild => |params, identity| Client::new(MultiLock::across_keys(params, identity)),
+        Flavor::RedLockChild => |params, identity| Client::new(MultiLock::across_nodes(params, identity)),
+    };
+    let holder_rule: fn(&Params) -> HolderRule = match flavor {
+        Flavor::ReadWrite => read_write_rule,
+        Flavor::MultiLockChild => |params| {
+            let layouts: Vec<Layout> = multi::keys(params).map(|key| field(&key, Pattern::any())).collect();
+            HolderRule::Entries(EntryRule { needed: layouts.len(), ..EntryRule::new(layouts, &[]) })
+        },
+        _ => |params| HolderRule::Entries(EntryRule::new(vec![field(&params.key, Pattern::any())], &params.nodes)),
+    };
+    let requires = match flavor {
+        Flavor::RedLockChild => ServerRequirement::IndependentRedis { nodes: 5 },
+        _ => ServerRequirement::Redis,
+    };
+    let implementation = Implementation::Native { build, holder_rule, commands: Some(flavor.commands()) };
+    let max_overtakes = (flavor == Flavor::Fair).then_some(0);
+    LockSpec {
+        guarantees: Guarantees { exclusion: true, fencing: flavor == Flavor::Fenced, max_overtakes },
+        defaults: defaults(flavor),
+        parameters: parameters(flavor),
+        ..LockSpec::native(&flavor.source(), requires, implementation)
+    }
+}
+
+/// Returns Redisson's defaults. `ttl` is the watchdog timeout, and `retry` applies when the server returns a TTL of 0.
+fn defaults(flavor: Flavor) -> Defaults {
+    // While a crashed waiter blocks a fair lock's queue, the returned TTL is 0 for minutes. A multi-lock also waits for
+    // `retry` between its rounds.
+    let retries_often = flavor == Flavor::Fair || flavor.is_child();
+    Defaults {
+        ttl: Span::from_secs(30),
+        retry: if retries_often { Defaults::default().retry } else { Span::from_millis(1) },
+        connection: ConnectionPolicy::REDISSON,
+        token: TokenFormat::PerClient,
+        ..Defaults::default()
+    }
+}
+
+/// Returns the layout of a lease that is a field of the hash `key`.
+fn field(key: &str, name: Pattern) -> Layout {
+    Layout::new(EntryPattern { key: Pattern::literal(key), name: Some(name), value: None })
+}
+
+/// The field `A:1:write` is a writer. `A:1` is a reader while one of its timeout keys exists, such as
+/// `{lock}:A:1:rwlock_timeout:1`. Otherwise it is an expired reader, or the owner of a plain lock.
+fn read_write_rule(params: &Params) -> HolderRule {
+    let owner = |prefix: &str, suffix: &[Piece]| {
+        let thread = [Piece::text(prefix), Piece::Owner, Piece::Any, Piece::text(":"), Piece::Number];
+        thread.iter().chain(suffix).cloned().collect::<Pattern>()
+    };
+    let key = owner(&format!("{}:", tagged_key(&params.key)), &[Piece::text(":rwlock_timeout:"), Piece::Number]);
+    let timeout = EntryPattern { key, name: None, value: None };
+    let plain = field(&params.key, owner("", &[]));
+    let reader = Layout { mode: Mode::Shared, expiry: Some(timeout), ..plain.clone() };
+    let mut layouts = vec![field(&params.key, owner("", &[Piece::text(":write")])), reader];
+    layouts.extend((params.keyword("exclusive_lock") == Some("plain")).then_some(plain));
+    HolderRule::Entries(EntryRule::new(layouts, &[]))
+}
+
+fn parameters(flavor: Flavor) -> Vec<Parameter> {
+    let mut parameters = vec![Parameter::span(
+        "lease",
+        None,
+        tr!(
+            "Explicit lease time, which disables the watchdog. By default, the lease is `ttl` and is renewed every TTL/3."
+        ),
+    )];
+    if !flavor.is_child() {
+        parameters.extend(common_parameters());
+    }
+    parameters.extend(match flavor {
+        Flavor::Reentrant => rlock_parameters(),
+        Flavor::Fair => vec![Parameter::span("waiter_timeout", Some(WAITER_TIMEOUT), tr!("Time after which an unresponsive waiter is removed from the head of the queue."))],
+        Flavor::ReadWrite => vec![Parameter::keyword("exclusive_lock", &["write", "plain"], tr!("Lock used by exclusive clients: the write lock, or a plain lock with the same name."))],
+        Flavor::MultiLockChild => vec![
+            Parameter::integer("children", 2..=9, Some(multi::DEFAULT_CHILDREN), tr!("Number of child locks.")),
+            Parameter::flag("negative_lease_bug", false, tr!("Without a deadline, compute the provisional leases from a wait time of -1 ms instead of 1.5 s per child (old versions).")),
+        ],
+        Flavor::Fenced | Flavor::Spin | Flavor::RedLockChild => Vec::new(),
+    });
+    parameters
+}
+
+/// Returns the parameters that reproduce reported bugs in hold counting and renewal.
+fn common_parameters() -> Vec<Parameter> {
+    vec![
+        Parameter::flag("resend", false, tr!("Resend an acquire or release command after a timeout.")),
+        Parameter::keyword(
+            "stop_watchdog_on",
+            &["unlock", "confirmed-release"],
+            tr!(
+                "When the watchdog stops: after the last unlock call, even if it fails, or only once the server reports the lock free (old versions)."
+            ),
+        ),
+        Parameter::flag(
+            "stale_registration",
+            false,
+            tr!(
+                "Leave a stale watchdog entry after a failed renewal, so later acquisitions are never renewed (old versions)."
+            ),
+        ),
+        Parameter::keyword(
+            "nested_unlock_ttl",
+            &["lease", "watchdog"],
+            tr!("TTL set by a nested unlock: the last requested lease time, or the watchdog timeout (old versions)."),
+        ),
+        Parameter::keyword(
+            "unlock_thread",
+            &["same", "another"],
+            tr!("Unlock from the thread that locked, or from another thread, as can happen in asynchronous code."),
+        ),
+    ]
+}
+
+/// Returns the parameters specific to `RLock`: the unlock latch and replica acknowledgment.
+fn rlock_parameters() -> Vec<Parameter> {
+    vec![
+        Parameter::flag(
+            "unlock_latch",
+            false,
+            tr!(
+                "Cache each unlock result in a separate key, so a resent unlock is idempotent. Real Redisson always does this."
+            ),
+        ),
+        Parameter::integer(
+            "wait_replicas",
+            0..=5,
+            Some(0),
+            tr!("Number of replicas to WAIT for. Use 0 for a standalone server."),
+        ),
+        Parameter::span("sync_timeout", Some(SYNC_TIMEOUT), tr!("Timeout for replica acknowledgments.")),
+        Parameter::span(
+            "sync_delay",
+            Some(SYNC_DELAY),
+            tr!("Retry delay if no replica acknowledges the lock. The client makes at most four attempts."),
+        ),
+        Parameter::flag("check_sync", true, tr!("Fail the attempt if no replica acknowledges the lock.")),
+        Parameter::flag(
+            "sync_rollback",
+            true,
+            tr!("Release an unacknowledged lock before retrying. Some versions do not."),
+        ),
+    ]
+}

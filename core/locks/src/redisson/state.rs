@@ -1,0 +1,44 @@
+//! The mutable state of a Redisson client.
+
+use locklab_history::LockFailure;
+
+use crate::machine::{Deadline, Instant, Request};
+
+/// The state of the foreground operation.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) enum State {
+    #[default]
+    Idle,
+    /// A request is in flight.
+    Running(Step, Request),
+    /// Waiting for a notification or, if one is given, for the retry time.
+    Waiting(Attempt, Option<Instant>),
+}
+
+/// The reason why a request is in flight.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Step {
+    Acquire(Attempt),
+    /// Subscribing to release notifications.
+    Subscribe(Attempt),
+    /// The master granted the lock, with an optional fencing token, and `WAIT` is in flight.
+    AwaitReplicas(Attempt, Option<u64>),
+    /// Releasing a lock that no replica acknowledged.
+    Rollback(Attempt),
+    /// Leaving a fair lock's queue after a failed acquire.
+    LeaveQueue(LockFailure),
+    Release,
+    Check,
+}
+
+/// An attempt to acquire the lock.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Attempt {
+    pub deadline: Deadline,
+    /// When the acquire script was last sent.
+    pub started_at: Instant,
+    /// The number of times a spin lock was found held. It stops counting once the backoff is at its cap.
+    pub spin_count: u32,
+    /// The number of attempts that no replica acknowledged.
+    pub sync_failures: u32,
+}

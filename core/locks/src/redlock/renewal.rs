@@ -1,0 +1,128 @@
+//! Background renewal of a Redlock lease. `index` selects an entry in the client's stack of holds.
+
+use locklab_history::time::Span;
+use locklab_history::{LockEvent, LockFailure};
+
+use super::Redlock;
+use super::config::{OnFailure, Operation};
+use super::state::{Hold, Lease, RunningRenewal, State};
+use crate::LockRequestId;
+use crate::dsl::Outcome;
+use crate::machine::{Context, Instant, Renewal, Response};
+
+impl Redlock {
+    pub(super) fn on_renewal_timer(&mut self, cx: &mut Context, index: usize) {
+        if self.expiry_deadline(&self.holds[index]).is_some_and(|expires_at| expires_at <= cx.now) {
+            self.mark_lost(cx, index);
+        } else if self.holds[index].renewal.overdue(cx).is_some() {
+            self.start_renewal(cx, index, None);
+        } else if let Renewal::Running(running) = &mut self.holds[index].renewal
+            && running.round.expire_requests(&self.config, cx)
+        {
+            self.advance_renewal(cx, index);
+        }
+    }
+
+    pub(super) fn on_renewal_response(&mut self, cx: &mut Context, request: LockRequestId, response: &Response) {
+        for index in 0..self.holds.len() {
+            if let Renewal::Running(running) = &mut self.holds[index].renewal
+                && running.round.is_pending(request)
+            {
+                running.round.on_response(&self.config, cx, request, response);
+                return self.advance_renewal(cx, index);
+            }
+        }
+    }
+
+    /// Returns whether a renewal in flight postpones both the release and the report of an expiry.
+    pub(super) fn awaits_renewal(&self, hold: &Hold) -> bool {
+        self.config.renew_before().is_some() && hold.renewal.running().is_some()
+    }
+
+    pub(super) fn expiry_deadline(&self, hold: &Hold) -> Option<Instant> {
+        hold.expires_at.filter(|_| !self.awaits_renewal(hold))
+    }
+
+    /// Returns when to report the lock as lost, if the renewal policy tracks expiry.
+    pub(super) fn loss_deadline(&self, cx: &Context, validity: Span) -> Option<Instant> {
+        (self.config.renewal?.on_failure == OnFailure::RetryUntilExpiry).then(|| cx.now + validity)
+    }
+
+    pub(super) fn start_renewal(&mut self, cx: &mut Context, index: usize, ttl: Option<Span>) {
+        let lease = &self.holds[index].lease;
+        let round = self.start_round(cx, Operation::Renew, Lease { ttl: ttl.unwrap_or(lease.ttl), ..lease.clone() });
+        let started_at = self.config.start_validity(cx);
+        self.holds[index].renewal = Renewal::Running(RunningRenewal { fired_at: cx.now, started_at, round });
+    }
+
+    /// Advances a renewal round and handles its result if it is complete.
+    fn advance_renewal(&mut self, cx: &mut Context, index: usize) {
+        let Some(mut running) = self.holds[index].renewal.stop() else { return };
+        if !running.round.poll(&self.config, cx) {
+            self.holds[index].renewal = Renewal::Running(running);
+        } else if self.state == State::AwaitingRenewal && index + 1 == self.holds.len() {
+            self.release_hold(cx);
+        } else {
+            self.finish_renewal(cx, index, running);
+        }
+    }
+
+    /// A renewal succeeds only if it reaches a quorum before the new lease would expire.
+    fn finish_renewal(&mut self, cx: &mut Context, index: usize, running: RunningRenewal) {
+        let RunningRenewal { fired_at, started_at, round } = running;
+        let ttl = self.holds[index].lease.ttl;
+        let validity = self.config.validity(cx, round.lease.ttl, started_at);
+        let reason = match round.has_quorum(&self.config) {
+            false => round.failure_reason(&self.config),
+            true if self.config.checks_validity && validity == Span::ZERO => LockFailure::Expired,
+            true => {
+                self.holds[index].lease.until_ms = round.lease.until_ms;
+                self.holds[index].expires_at = self.loss_deadline(cx, validity);
+                self.holds[index].renewal = self.next_renewal(cx, fired_at, ttl, Some(validity));
+                return cx.emit(LockEvent::Renewed { valid_for: Some(validity) });
+            }
+        };
+        let policy = self.config.renewal.map(|settings| settings.on_failure);
+        match (policy, &reason) {
+            (Some(OnFailure::RetryUntilExpiry), LockFailure::NotHolder) if self.config.release_retries > 0 => {
+                // Such a library also retries a refused renewal, and reports the loss only after the last retry.
+                let retrying = Span(self.config.mean_retry_delay().0 * u64::from(self.config.release_retries));
+                let hold = &mut self.holds[index];
+                hold.expires_at = hold.expires_at.max(Some(cx.now + retrying));
+            }
+            (Some(OnFailure::ReportLost), _) | (Some(OnFailure::RetryUntilExpiry), LockFailure::NotHolder) => {
+                self.mark_lost(cx, index)
+            }
+            (_, LockFailure::NotHolder) if round.outcome == Some(Outcome::Lost) => self.mark_lost(cx, index),
+            _ if round.outcome == Some(Outcome::Stop) => cx.emit(LockEvent::RenewFailed { reason }),
+            _ => {
+                self.holds[index].renewal = self.next_renewal(cx, fired_at, ttl, None);
+                cx.emit(LockEvent::RenewFailed { reason });
+            }
+        }
+    }
+
+    /// Plans the renewal after the acquire or renewal at `previous`, which has no `validity` if it failed.
+    pub(super) fn next_renewal(
+        &self,
+        cx: &Context,
+        previous: Instant,
+        ttl: Span,
+        validity: Option<Span>,
+    ) -> Renewal<RunningRenewal> {
+        let Some(before) = self.config.renew_before() else {
+            return Renewal::after(previous, self.config.renew_every(ttl), cx.now);
+        };
+        let delay = validity.map_or(self.config.params.retry, |validity| validity - before);
+        Renewal::Due(cx.now + delay.max(Span::from_millis(1)))
+    }
+
+    fn mark_lost(&mut self, cx: &mut Context, index: usize) {
+        let hold = &mut self.holds[index];
+        (hold.lost, hold.expires_at) = (true, None);
+        if let Some(running) = hold.renewal.stop() {
+            running.round.cancel(cx);
+        }
+        cx.emit(LockEvent::Lost);
+    }
+}

@@ -1,0 +1,104 @@
+//! The mutable state of a Redlock client.
+
+use std::sync::Arc;
+
+use locklab_history::LockFailure;
+use locklab_history::time::Span;
+use locklab_history::wire::NodeId;
+
+use super::round::QuorumRound;
+use crate::dsl::interpreter::program::Variables;
+use crate::machine::{Backoff, Deadline, Instant, Renewal, WallTime};
+
+/// The state of the foreground operation.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+#[expect(clippy::large_enum_variant, reason = "a box would add an allocation to each copy of a search state")]
+pub(super) enum State {
+    #[default]
+    Idle,
+    /// The driver is choosing the node to contact first.
+    ChoosingFirstNode(Attempt),
+    /// A round is in progress.
+    Running(Purpose, QuorumRound),
+    /// The attempt failed, and the driver is choosing the retry jitter.
+    ChoosingJitter(Attempt, LockFailure),
+    /// Waiting to retry at the given time.
+    BackingOff(Attempt, Instant),
+    /// A release is waiting for the renewal in flight (`renew_before`).
+    AwaitingRenewal,
+    /// Waiting to start this retry of a release at the given time (`on_release_failure = retry`).
+    RetryingRelease(u8, Lease, Instant),
+}
+
+/// The reason why a round is running in the foreground.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Purpose {
+    Acquire(Attempt),
+    /// Releasing the keys of a failed attempt.
+    Rollback(Attempt, LockFailure),
+    /// Releasing the keys of all attempts after the last one failed (`rollback = after-last-attempt`).
+    Abort(LockFailure),
+    /// Releasing the lock, after the given number of retries.
+    Release(u8),
+    Check,
+}
+
+/// The values that determine the commands of one acquisition.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Lease {
+    /// The sequence number, which determines the owner token.
+    pub number: u32,
+    pub ttl: Span,
+    /// The caller's wait limit, if a lock definition uses it.
+    pub wait: Option<Span>,
+    /// Another thread's owner token, which replaces this acquisition's.
+    pub shared_token: Option<Arc<str>>,
+    /// The value of `{until_ms}`, or 0 unless a lock definition reads the clock.
+    pub until_ms: i64,
+    /// The replies that a lock definition saved on each node.
+    pub variables: Vec<(NodeId, Variables)>,
+}
+
+impl Lease {
+    pub fn new(number: u32, ttl: Span) -> Lease {
+        Lease { number, ttl, wait: None, shared_token: None, until_ms: 0, variables: Vec::new() }
+    }
+}
+
+/// An attempt to acquire the lock.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Attempt {
+    pub lease: Lease,
+    pub deadline: Deadline,
+    /// What is left for retry delays, in place of a deadline (`wait_includes = retry-delays`).
+    pub delay_budget: Option<Span>,
+    /// Cleared between attempts, unless `validity_start = first-attempt`.
+    pub started_at: Option<ValidityStart>,
+    pub backoff: Backoff,
+}
+
+/// The client's local record of a lock that it acquired.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Hold {
+    pub lease: Lease,
+    /// Whether a renewal has reported the lock as lost.
+    pub lost: bool,
+    /// When to report the lock as lost, if the renewal policy tracks expiry.
+    pub expires_at: Option<Instant>,
+    pub renewal: Renewal<RunningRenewal>,
+}
+
+/// A renewal in flight.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct RunningRenewal {
+    pub fired_at: Instant,
+    pub started_at: ValidityStart,
+    pub round: QuorumRound,
+}
+
+/// The start of a validity period, on the clock that the parameter `clock` selects.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) enum ValidityStart {
+    Monotonic(Instant),
+    Wall(WallTime),
+}

@@ -1,0 +1,128 @@
+//! Presets that model real lock libraries. Each lock's explanation cites the library version and sources.
+
+use super::metadata::metadata;
+use super::preset::Preset;
+use crate::ConnectionPolicy;
+
+macro_rules! definition {
+    ($($name:literal),+) => {
+        Some(concat!($(include_str!(concat!("definitions/", $name, ".lock"))),+))
+    };
+}
+
+/// All presets: single-server locks first, then Redlock implementations.
+pub(super) const PRESETS: &[Preset] = &[
+    Preset { source: definition!("delex"), ..Preset::new(metadata!("delex"), "watchdog") },
+    Preset { source: definition!("delifeq"), ..Preset::new(metadata!("delifeq"), "watchdog") },
+    Preset { settings: &[("ttl", "30s")], ..Preset::new(metadata!("distlock"), "watchdog") },
+    Preset {
+        source: definition!("distlock-naive"),
+        settings: &[("ttl", "30s")],
+        ..Preset::new(metadata!("distlock-naive"), "watchdog")
+    },
+    Preset {
+        source: definition!("redis-py"),
+        connection: Some(ConnectionPolicy::REDIS_PY),
+        ..Preset::new(metadata!("redis-py", "redispy"), "token-lua")
+    },
+    Preset {
+        source: definition!("redis-py-no-ttl"),
+        connection: Some(ConnectionPolicy::REDIS_PY),
+        ..Preset::new(metadata!("redis-py-no-ttl"), "token-lua")
+    },
+    Preset {
+        source: definition!("python-redis-lock"),
+        settings: &[("retry", "1ms")],
+        connection: Some(ConnectionPolicy::REDIS_PY),
+        ..Preset::new(metadata!("python-redis-lock"), "token-lua")
+    },
+    Preset {
+        source: definition!("python-redis-lock", "python-redis-lock-renewal"),
+        settings: &[("retry", "1ms")],
+        connection: Some(ConnectionPolicy::REDIS_PY),
+        ..Preset::new(metadata!("python-redis-lock-auto"), "token-lua")
+    },
+    Preset {
+        source: definition!("bsm-redislock"),
+        connection: Some(ConnectionPolicy::GO_REDIS),
+        ..Preset::new(metadata!("bsm-redislock", "redislock"), "token-lua")
+    },
+    Preset {
+        source: definition!("spring-registry"),
+        settings: &[("ttl", "60s"), ("token", "per-client")],
+        ..Preset::new(metadata!("spring-registry", "spring-integration", "redis-lock-registry"), "token-lua")
+    },
+    Preset { source: definition!("shedlock"), ..Preset::new(metadata!("shedlock"), "token-lua") },
+    Preset {
+        source: definition!("shedlock-keep-alive"),
+        settings: &[("ttl", "30s")],
+        ..Preset::new(metadata!("shedlock-keep-alive", "keep-alive", "keepalive"), "token-lua")
+    },
+    Preset {
+        source: definition!("lease-row-app-clock"),
+        ..Preset::new(metadata!("shedlock-app-clock", "lease-row-app-clock", "app-clock"), "lease-row")
+    },
+    Preset {
+        settings: &[
+            ("retry", "200ms"),
+            ("timeout", "forever"),
+            ("dispatch", "sequential"),
+            ("clock", "wall"),
+            ("errors", "fatal"),
+            ("on_release_failure", "ignore"),
+        ],
+        connection: Some(ConnectionPolicy::REDIS_PY),
+        ..Preset::new(metadata!("redlock-py"), "redlock")
+    },
+    Preset {
+        settings: &[
+            ("jitter", "200ms"),
+            ("timeout", "forever"),
+            ("acquire_with", "script"),
+            ("wait_for", "majority"),
+            ("validity_start", "first-attempt"),
+            ("on_release_failure", "retry"),
+            ("rollback", "after-last-attempt"),
+            ("check_validity", "false"),
+            ("clock", "wall"),
+        ],
+        connection: Some(ConnectionPolicy::IOREDIS),
+        ..Preset::new(metadata!("node-redlock"), "redlock")
+    },
+    Preset {
+        settings: &[
+            ("ttl", "8s"),
+            ("retry", "50ms"),
+            ("jitter", "200ms"),
+            ("timeout", "forever"),
+            ("drift_base", "0ms"),
+        ],
+        connection: Some(ConnectionPolicy::REDSYNC),
+        ..Preset::new(metadata!("redsync"), "redlock")
+    },
+    Preset {
+        settings: &[
+            ("retry", "1ms"),
+            ("jitter", "400ms"),
+            ("on_release_failure", "ignore"),
+            ("renew", "recreate"),
+            ("renew_percent", "50"),
+        ],
+        ..Preset::new(metadata!("redlock-net", "redlock.net"), "redlock")
+    },
+    Preset {
+        settings: &[
+            ("ttl", "30s"),
+            ("retry", "10ms"),
+            ("jitter", "790ms"),
+            ("timeout", "3s"),
+            ("drift", "0ms"),
+            ("min_validity_percent", "90"),
+            ("on_release_failure", "ignore"),
+            ("renew", "extend"),
+            ("renew_percent", "30"),
+            ("on_renew_failure", "retry-until-expiry"),
+        ],
+        ..Preset::new(metadata!("medallion", "distributed-lock-net"), "redlock")
+    },
+];

@@ -1,0 +1,39 @@
+//! The mutable state of a single-service client.
+
+use locklab_history::LockFailure;
+
+use crate::machine::{Deadline, Instant};
+
+/// The state of the foreground operation.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub enum State {
+    #[default]
+    Idle,
+    /// An acquire request or a watch is in flight.
+    Acquiring(Attempt),
+    /// The attempt failed, and the driver is choosing the retry jitter.
+    ChoosingJitter(Attempt, LockFailure),
+    /// The attempt failed, and the client retries at the given time.
+    BackingOff(Attempt, LockFailure, Instant),
+    Releasing,
+    Checking,
+}
+
+/// An attempt to acquire the lock.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct Attempt {
+    /// The acquisition's sequence number, which determines its owner token.
+    pub number: u32,
+    pub deadline: Deadline,
+}
+
+/// The client's local record of a lock that it acquired.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct Hold {
+    /// The sequence number of the outermost acquisition.
+    pub number: u32,
+    /// The reentrancy depth.
+    pub depth: u32,
+    /// Whether the application has been notified that the lock is lost.
+    pub lost: bool,
+}

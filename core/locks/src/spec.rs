@@ -1,0 +1,382 @@
+//! The description of a lock: its name, source, parameters and guarantees.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use locklab_history::time::Span;
+use locklab_history::wire::NodeId;
+use locklab_history::{Guarantees, Mode, Section};
+use locklab_i18n::{Text, nearest, tr};
+
+use super::dsl::interpreter::Interpreter;
+use super::dsl::{Definition, DefinitionError, MAX_PERMITS, Outcome, Part};
+use super::redlock::Redlock;
+use super::{
+    Capability, Client, ConnectionPolicy, HolderRule, Identity, LockClient, MAX_RENEWALS, ParamError, ParamErrorKind,
+    Parameter, Params, RENEW_EVERY, Range, TokenFormat, Value,
+};
+
+/// A lock that a scenario can select, either built in or user-defined.
+#[derive(Clone, Debug)]
+pub struct LockSpec {
+    /// The canonical name.
+    pub name: Arc<str>,
+    /// Alternative names that [`find`](super::find) accepts.
+    pub aliases: &'static [&'static str],
+    /// Whether this is a distinct algorithm or a preset of one.
+    pub category: LockCategory,
+    /// A one-line description.
+    pub summary: Text,
+    /// The long description in Markdown. Empty for user-defined locks.
+    pub explanation: Text,
+    /// The lock definition, or pseudocode if the lock is implemented in Rust.
+    pub source: Arc<str>,
+    /// The servers that the lock runs on.
+    pub requires: ServerRequirement,
+    /// The guarantees that the lock claims. They determine which properties are checked.
+    pub guarantees: Guarantees,
+    /// Whether the lock expires unless it is renewed.
+    pub has_lease: bool,
+    /// Default values of the parameters common to all locks.
+    pub defaults: Defaults,
+    /// The lock-specific parameters.
+    pub parameters: Vec<Parameter>,
+    /// The client implementation.
+    pub implementation: Implementation,
+}
+
+/// Distinguishes algorithms from presets, which `compare` includes only on request.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub enum LockCategory {
+    /// A distinct locking algorithm.
+    #[default]
+    Algorithm,
+    /// An algorithm as configured by a particular library or article.
+    Preset,
+    /// The stand-in for a real program. See [`LockSpec::program`].
+    Program,
+}
+
+/// The servers that a lock runs on.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum ServerRequirement {
+    /// A standalone Redis server, or a master with replicas.
+    Redis,
+    /// Several Redis masters with no replication between them.
+    IndependentRedis {
+        /// The default number of nodes.
+        nodes: u8,
+    },
+    /// A ZooKeeper ensemble.
+    ZooKeeper,
+    /// An etcd cluster.
+    Etcd,
+    /// A Kubernetes API server.
+    Kubernetes,
+    /// A relational database.
+    Database,
+}
+
+/// Default values of the parameters common to all locks. See [`Params`] for their ranges.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct Defaults {
+    /// The lease duration.
+    pub ttl: Span,
+    /// The delay between acquire attempts.
+    pub retry: Span,
+    /// The maximum random delay added to `retry`.
+    pub jitter: Span,
+    /// The request timeout, or `None` to wait until the connection closes.
+    pub timeout: Option<Span>,
+    /// The format of the owner token.
+    pub token: TokenFormat,
+    /// The behavior of the Redis client.
+    pub connection: ConnectionPolicy,
+}
+
+impl Default for Defaults {
+    fn default() -> Defaults {
+        Defaults {
+            ttl: Span::from_secs(10),
+            retry: Span::from_millis(100),
+            jitter: Span::ZERO,
+            timeout: None,
+            token: TokenFormat::Unique,
+            connection: ConnectionPolicy::default(),
+        }
+    }
+}
+
+/// The implementation of a lock's client.
+#[derive(Clone, Debug)]
+pub enum Implementation {
+    /// A lock definition, which is interpreted.
+    Interpreted(Arc<Definition>),
+    /// A state machine in Rust.
+    Native {
+        /// Builds a client.
+        build: fn(&Params, Identity) -> Client,
+        /// Builds the rule that identifies the lock's holder.
+        holder_rule: fn(&Params) -> HolderRule,
+        /// The names of the commands that the client sends, or `None` if it may send any.
+        commands: Option<&'static [&'static str]>,
+    },
+}
+
+/// The maximum lease duration: 100 days.
+pub const MAX_TTL: Span = Span::from_secs(100 * 86_400);
+
+impl LockSpec {
+    /// Creates a spec from the text of a lock definition.
+    ///
+    /// # Errors
+    /// Returns every error in the definition with its position. The list is never empty.
+    pub fn from_definition(name: &str, text: &str) -> Result<LockSpec, Vec<DefinitionError>> {
+        let definition = Definition::parse(text)?;
+        let parameters = definition_parameters(&definition);
+        let guarantees =
+            Guarantees { exclusion: true, fencing: definition.issues_fencing_tokens(), max_overtakes: None };
+        let is_quorum = definition.quorum;
+        let spec = LockSpec {
+            name: name.into(),
+            aliases: &[],
+            category: LockCategory::Algorithm,
+            summary: tr!("A user-defined lock."),
+            explanation: Text::default(),
+            source: definition.text.clone(),
+            requires: if definition.is_sql() { ServerRequirement::Database } else { ServerRequirement::Redis },
+            guarantees,
+            has_lease: definition.has_lease(),
+            defaults: Defaults::default(),
+            parameters,
+            implementation: Implementation::Interpreted(Arc::new(definition)),
+        };
+        Ok(if is_quorum { super::redlock::on_quorum(spec) } else { spec })
+    }
+
+    /// Creates the spec of an exclusive lock with a lease and without fencing tokens. The registry adds its name and
+    /// description.
+    pub(super) fn native(source: &str, requires: ServerRequirement, implementation: Implementation) -> LockSpec {
+        LockSpec {
+            name: "".into(),
+            aliases: &[],
+            category: LockCategory::Algorithm,
+            summary: Text::default(),
+            explanation: Text::default(),
+            source: source.into(),
+            requires,
+            guarantees: Guarantees { exclusion: true, fencing: false, max_overtakes: None },
+            has_lease: true,
+            defaults: Defaults::default(),
+            parameters: Vec::new(),
+            implementation,
+        }
+    }
+
+    /// Builds a client, using defaults for unset parameters. `params` must have passed [`check`](Self::check).
+    pub fn build(&self, params: &Params, identity: Identity) -> Client {
+        let mut params = params.clone();
+        for Parameter { name, default, .. } in &self.parameters {
+            if let (Some(default), false) = (default, params.extra.contains_key(name)) {
+                params.extra.insert(name.clone(), default.clone());
+            }
+        }
+        match &self.implementation {
+            Implementation::Interpreted(definition) if definition.quorum => {
+                Client::new(Redlock::new(Some(definition.clone()), &params, identity))
+            }
+            Implementation::Interpreted(definition) => {
+                let definition =
+                    definition.shared.as_ref().filter(|_| identity.mode == Mode::Shared).unwrap_or(definition);
+                Client::new(Interpreter::new(definition.clone(), params, identity))
+            }
+            Implementation::Native { build, .. } => build(&params, identity),
+        }
+    }
+
+    /// Returns the rule that derives this lock's holders from the servers' records, or `None` if it must be inferred.
+    pub fn holder_rule(&self, params: &Params) -> Option<HolderRule> {
+        match &self.implementation {
+            Implementation::Interpreted(_) if !self.guarantees.exclusion => Some(HolderRule::NoHolder),
+            Implementation::Interpreted(_) if self.requires == ServerRequirement::Database => {
+                Some(HolderRule::Session { key: params.key.clone() })
+            }
+            // Most built-in definitions are known to use a plain string, which saves the trial runs.
+            Implementation::Interpreted(definition) => {
+                let is_built_in = super::all_specs().iter().any(|spec| Arc::ptr_eq(&spec.source, &self.source));
+                let uses_plain_key =
+                    definition.lines.iter().flat_map(|line| &line.args).any(|argument| argument.parts() == [Part::Key]);
+                (is_built_in && uses_plain_key && !definition.reads_clock())
+                    .then(|| HolderRule::string(&params.key, &params.nodes))
+            }
+            Implementation::Native { holder_rule, .. } => Some(holder_rule(params)),
+        }
+    }
+
+    /// Returns whether the lock is a definition that uses the client's wall clock, in any mode.
+    pub fn reads_clock(&self) -> bool {
+        let Implementation::Interpreted(definition) = &self.implementation else { return false };
+        definition.shared.iter().chain([definition]).any(|definition| definition.reads_clock())
+    }
+
+    /// Returns whether the lock's commands may contain the owner token. ZooKeeper identifies the owner by its session.
+    pub fn sends_token(&self) -> bool {
+        let Implementation::Interpreted(definition) = &self.implementation else {
+            return self.requires != ServerRequirement::ZooKeeper;
+        };
+        let mut lines = definition.shared.iter().chain([definition]).flat_map(|definition| &definition.lines);
+        lines.any(|line| line.sends(|part| *part == Part::Token))
+    }
+
+    /// Returns whether the client itself waits for a lock that is taken, rather than blocking or failing at once.
+    pub fn waits_in_client(&self) -> bool {
+        let Implementation::Interpreted(definition) = &self.implementation else { return true };
+        let mut lines = definition.shared.iter().chain([definition]).flat_map(|definition| &definition.lines);
+        definition.quorum
+            || definition.sends(Section::Acquire, |part| *part == Part::WaitSeconds)
+            || lines.any(|line| {
+                line.cases.iter().any(|case| matches!(case.outcome, Outcome::Retry | Outcome::ReleaseThenRetry))
+            })
+    }
+
+    /// Returns whether the lock can tell a client that does not call it that the lease is lost.
+    pub fn reports_loss(&self, extra: &BTreeMap<String, Value>) -> bool {
+        let mut params = self.default_params("lock".into(), vec![NodeId(0)]);
+        params.extra = extra.clone();
+        params.extra.retain(|name, value| self.parameter(name).is_ok_and(|known| known.check(value).is_ok()));
+        let client = self.build(&params, Identity::new("A"));
+        client.supports(Capability::Watchdog) && !client.ignored_params().contains(&"on_lock_lost")
+    }
+
+    /// Returns the lease that the application asks for in place of the TTL, if the lock has such a parameter.
+    pub fn explicit_lease(&self, params: &Params) -> Option<Span> {
+        params.span("lease").filter(|_| matches!(self.implementation, Implementation::Native { .. }))
+    }
+
+    /// Returns the number of permits if the lock is a semaphore.
+    pub fn permits(&self, params: &Params) -> Option<u32> {
+        let Implementation::Interpreted(definition) = &self.implementation else { return None };
+        Some(definition.permits(params)).filter(|permits| *permits > 1)
+    }
+
+    /// Returns whether clients can hold the lock in shared mode.
+    pub fn has_shared_mode(&self, params: &Params) -> bool {
+        match (&self.implementation, self.holder_rule(params)) {
+            (Implementation::Interpreted(definition), _) => definition.shared.is_some() || self.is_no_op(),
+            (_, Some(HolderRule::Entries(rule))) => rule.layouts.iter().any(|layout| layout.mode == Mode::Shared),
+            _ => false,
+        }
+    }
+
+    /// Returns the default parameters for locking `key` on `nodes`.
+    pub fn default_params(&self, key: Arc<str>, nodes: Vec<locklab_history::wire::NodeId>) -> Params {
+        let Defaults { ttl, retry, jitter, timeout, token, connection: _ } = self.defaults;
+        Params { key, ttl, retry, backoff: Span::ZERO, jitter, timeout, token, nodes, extra: Default::default() }
+    }
+
+    /// Validates `params` for this lock.
+    ///
+    /// # Errors
+    /// Returns the first parameter that is unknown, has the wrong type or is out of range.
+    pub fn check(&self, params: &Params) -> Result<(), ParamError> {
+        let invalid = |name: &str, kind| Err(ParamError { name: name.to_owned(), kind });
+        let range = Range::Span { min: Span::from_millis(1), max: MAX_TTL };
+        if !range.contains(&Value::Span(params.ttl)) {
+            return invalid("ttl", ParamErrorKind::OutOfRange(range));
+        }
+        if !params.ttl.micros().is_multiple_of(1_000) {
+            return invalid("ttl", ParamErrorKind::NotWholeMilliseconds);
+        }
+        if self.uses_whole_seconds() && !params.ttl.micros().is_multiple_of(1_000_000) {
+            return invalid("ttl", ParamErrorKind::NotWholeSeconds);
+        }
+        for (name, span, min) in
+            [("retry", params.retry, 1), ("backoff", params.backoff, 0), ("jitter", params.jitter, 0)]
+        {
+            let range = Range::Span { min: Span(min), max: Span::from_secs(3_600) };
+            if !range.contains(&Value::Span(span)) {
+                return invalid(name, ParamErrorKind::OutOfRange(range));
+            }
+        }
+        params.extra.iter().try_for_each(|(name, value)| self.parameter(name)?.check(value))
+    }
+
+    /// Returns the names of the common settings that have no effect on this lock.
+    pub fn ignored_params(&self) -> &'static [&'static str] {
+        self.build(&self.default_params("lock".into(), vec![NodeId(0)]), Identity::new("A")).ignored_params()
+    }
+
+    /// Looks up a lock-specific parameter.
+    ///
+    /// # Errors
+    /// Fails if the lock has no such parameter.
+    pub fn parameter(&self, name: &str) -> Result<&Parameter, ParamError> {
+        self.parameters.iter().find(|parameter| parameter.name == name).ok_or_else(|| {
+            let allowed: Vec<String> = self.parameters.iter().map(|parameter| parameter.name.clone()).collect();
+            let nearest = nearest(name, allowed.iter().map(String::as_str)).map(str::to_owned);
+            let lock = self.name.to_string();
+            ParamError { name: name.to_owned(), kind: ParamErrorKind::Unknown { lock, allowed, nearest } }
+        })
+    }
+
+    /// Returns whether the lock may send the command called `name`. Commands inside scripts do not count.
+    pub fn may_send(&self, name: &str) -> bool {
+        match &self.implementation {
+            Implementation::Interpreted(definition) => definition.may_send(name),
+            Implementation::Native { commands, .. } => {
+                commands.is_none_or(|commands| commands.iter().any(|command| command.eq_ignore_ascii_case(name)))
+            }
+        }
+    }
+
+    /// Returns whether a definition sends `MULTI` or `WATCH`.
+    pub fn uses_redis_transactions(&self) -> bool {
+        matches!(self.implementation, Implementation::Interpreted(_))
+            && ["MULTI", "WATCH"].iter().any(|name| self.may_send(name))
+    }
+
+    /// Returns whether the lock sends no commands at all, like the `none` baseline.
+    pub fn is_no_op(&self) -> bool {
+        matches!(&self.implementation, Implementation::Interpreted(definition) if definition.lines.is_empty())
+    }
+
+    /// Returns whether the lock is scoped to a transaction, so that releasing it also commits the holder's writes.
+    pub fn is_transaction_scoped(&self) -> bool {
+        matches!(&self.implementation, Implementation::Interpreted(definition) if definition.is_transaction_scoped())
+    }
+
+    /// etcd, Kubernetes and Redis commands such as `EXPIRE` take a TTL in whole seconds.
+    fn uses_whole_seconds(&self) -> bool {
+        match &self.implementation {
+            Implementation::Interpreted(definition) => definition.uses_whole_seconds(),
+            Implementation::Native { .. } => {
+                matches!(self.requires, ServerRequirement::Etcd | ServerRequirement::Kubernetes)
+            }
+        }
+    }
+}
+
+/// Returns the parameters that a definition declares, plus the renewal parameters if it has a `renew` section.
+pub(super) fn definition_parameters(definition: &Definition) -> Vec<Parameter> {
+    let declared = definition.parameters.iter().enumerate().map(|(index, (name, default))| {
+        let range = match default {
+            Value::Span(_) => Range::Span { min: Span::ZERO, max: MAX_TTL },
+            _ if definition.holder.permits_parameter() == Some(index) => {
+                Range::Integer { min: 1, max: MAX_PERMITS.into() }
+            }
+            _ => Range::Integer { min: i64::MIN, max: i64::MAX },
+        };
+        let summary = tr!("Declared in the lock definition.");
+        Parameter { name: name.clone(), range, default: Some(default.clone()), summary }
+    });
+    let renewal = [
+        Parameter::span(RENEW_EVERY, None, tr!("Renewal interval. Defaults to the interval in the lock definition.")),
+        Parameter::integer(
+            MAX_RENEWALS,
+            1..=u32::MAX.into(),
+            None,
+            tr!("Maximum number of renewals per acquisition. Unlimited by default."),
+        ),
+    ];
+    declared.chain(renewal.into_iter().filter(|_| definition.renewal.is_some())).collect()
+}

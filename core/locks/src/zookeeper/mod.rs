@@ -1,0 +1,226 @@
+//! The ZooKeeper lock recipe, as implemented by Curator's `InterProcessMutex`.
+//!
+//! Each client creates an ephemeral sequential znode under the lock's path, and the lowest sequence number holds the
+//! lock. Each waiter watches only its predecessor, which avoids a thundering herd. When a session expires, the ensemble
+//! deletes its znode. The client is not notified until it reconnects, and its critical section is not interrupted.
+//!
+//! Sources: "ZooKeeper Recipes and Solutions", and Curator's documentation of its mutex and connection states.
+
+mod config;
+mod position;
+mod spec;
+#[cfg(test)]
+mod tests;
+
+use config::{Config, Operation};
+use position::{QueuePosition, Znode};
+pub(super) use spec::spec;
+
+use locklab_history::time::Span;
+use locklab_history::wire::{Command, Reply};
+use locklab_history::{LockEvent, LockFailure, Token};
+
+use super::machine::{Context, Instant, Response};
+use super::single_service::{Attempt, CommonConfig, Protocol, Reentrancy, ServiceClient, Session, SessionProtocol};
+
+/// A client of the ZooKeeper lock. It opens a session for each hold.
+pub type ZooKeeper = ServiceClient<Config>;
+
+impl Protocol for Config {
+    type Operation = Operation;
+    type State = Option<Session<QueuePosition>>;
+
+    const REENTRANCY: Reentrancy = Reentrancy::Counted;
+
+    fn common(&self) -> &CommonConfig {
+        &self.common
+    }
+
+    /// Any successful reply proves that the session is alive.
+    fn on_success(client: &mut ZooKeeper, cx: &mut Context) {
+        client.refresh_session(cx);
+    }
+
+    /// Opens a session, creates a znode, then lists the queue.
+    fn try_acquire(client: &mut ZooKeeper, cx: &mut Context, attempt: Attempt) {
+        let (operation, command) = match &mut client.protocol_state {
+            None => (Operation::Connect, client.config.connect()),
+            Some(session) if session.data.create_sent => (Operation::List, client.config.list(session.id)),
+            Some(session) => {
+                session.data.create_sent = true;
+                (Operation::Create, client.config.create(session.id, attempt.number))
+            }
+        };
+        client.send(cx, operation, command);
+    }
+
+    fn on_acquire_response(
+        client: &mut ZooKeeper,
+        cx: &mut Context,
+        attempt: Attempt,
+        operation: Operation,
+        response: &Response,
+    ) {
+        let reply = match response.reply() {
+            Err(reason) => return client.schedule_retry(cx, attempt, reason),
+            Ok(reply) => reply,
+        };
+        if reply.error_code().is_some() && operation != Operation::Connect {
+            // The session has expired and its znode is gone, so start over.
+            client.protocol_state = None;
+            return client.schedule_retry(cx, attempt, LockFailure::Expired);
+        }
+        let handled = match operation {
+            Operation::Connect => on_connected(client, cx, attempt, reply),
+            Operation::Create => on_created(client, cx, reply),
+            Operation::List => on_listed(client, cx, attempt, reply),
+            Operation::ReadCzxid => on_czxid(client, cx, attempt, reply),
+            _ => list(client, cx),
+        };
+        if handled.is_none() {
+            client.schedule_retry(cx, attempt, LockFailure::NotHolder);
+        }
+    }
+
+    /// Closing the session deletes the ephemeral znode.
+    fn abort_acquire(client: &mut ZooKeeper, cx: &mut Context) {
+        client.close_session(cx);
+    }
+
+    fn on_renewal_timer(client: &mut ZooKeeper, cx: &mut Context) {
+        client.on_heartbeat_timer(cx);
+    }
+
+    fn renewal_deadline(client: &ZooKeeper) -> Option<Instant> {
+        client.session_deadline()
+    }
+
+    fn on_renew_response(client: &mut ZooKeeper, cx: &mut Context, _: Operation, response: &Response) {
+        client.on_heartbeat_response(cx, response);
+    }
+
+    fn start_release(client: &mut ZooKeeper, cx: &mut Context) {
+        send_for_znode(client, cx, Operation::Delete, "delete");
+    }
+
+    /// The release also succeeds if the znode was already deleted.
+    fn on_release_response(client: &mut ZooKeeper, cx: &mut Context, operation: Operation, response: &Response) {
+        if operation != Operation::Delete {
+            return;
+        }
+        client.close_session(cx);
+        client.finish_release(
+            cx,
+            match response.reply().map(Reply::error_code) {
+                Err(reason) => LockEvent::ReleaseFailed { reason },
+                Ok(None | Some("NONODE")) => LockEvent::Released,
+                Ok(Some(_)) => LockEvent::ReleaseFailed { reason: LockFailure::Expired },
+            },
+        );
+    }
+
+    fn start_check(client: &mut ZooKeeper, cx: &mut Context) {
+        send_for_znode(client, cx, Operation::Check, "exists");
+    }
+}
+
+impl SessionProtocol for Config {
+    type Data = QueuePosition;
+
+    const HEARTBEAT: Operation = Operation::Ping;
+    const CLOSE: Operation = Operation::Close;
+
+    fn heartbeat_command(&self, session: u64) -> Command {
+        self.session_command("ping", session)
+    }
+
+    fn close_command(&self, session: u64) -> Command {
+        self.session_command("close", session)
+    }
+
+    /// Only a holder times out locally. A waiter relies on the ensemble to report expiry.
+    fn session_timeout(client: &ZooKeeper) -> Option<Span> {
+        client.holds_lock().then_some(client.config.loss_timeout)
+    }
+}
+
+// The following acquire steps return `None` if the reply is malformed.
+
+fn on_connected(client: &mut ZooKeeper, cx: &mut Context, attempt: Attempt, reply: &Reply) -> Option<()> {
+    client.on_session_opened(cx, u64::try_from(reply.integer()?).ok()?);
+    client.try_acquire(cx, attempt);
+    Some(())
+}
+
+fn on_created(client: &mut ZooKeeper, cx: &mut Context, reply: &Reply) -> Option<()> {
+    let Reply::Array(items) = reply else { return None };
+    let [path, czxid] = &items[..] else { return None };
+    let znode = Znode { path: path.text()?.into(), czxid: u64::try_from(czxid.integer()?).ok() };
+    client.protocol_state.as_mut()?.data.znode = Some(znode);
+    list(client, cx)
+}
+
+fn list(client: &mut ZooKeeper, cx: &mut Context) -> Option<()> {
+    let id = client.protocol_state.as_ref()?.id;
+    client.send(cx, Operation::List, client.config.list(id));
+    Some(())
+}
+
+fn on_listed(client: &mut ZooKeeper, cx: &mut Context, attempt: Attempt, reply: &Reply) -> Option<()> {
+    let Reply::Array(items) = reply else { return None };
+    let mut names: Vec<String> = items.iter().filter_map(Reply::text).collect();
+    names.sort_by(|one, other| sequence_number(one).cmp(sequence_number(other)));
+    let prefix = client.config.znode_prefix(attempt.number);
+    let session = client.protocol_state.as_mut()?;
+    let Some(rank) = names.iter().position(|name| name.starts_with(&prefix)) else {
+        session.data = QueuePosition::default();
+        client.try_acquire(cx, attempt);
+        return Some(());
+    };
+    let id = session.id;
+    let path = client.config.path(&names[rank]);
+    let znode = session.data.znode.get_or_insert_with(|| Znode { path: path.as_str().into(), czxid: None });
+    match (rank.checked_sub(1), znode.czxid) {
+        (None, Some(_)) => on_queue_head(client, cx, attempt),
+        (None, None) => client.send(cx, Operation::ReadCzxid, client.config.znode_command("exists", id, &path)),
+        (Some(_), _) if attempt.deadline.has_passed(cx.now) => client.fail_acquire(cx, LockFailure::Held),
+        (Some(predecessor), _) => {
+            let predecessor = client.config.path(&names[predecessor]);
+            client.send(cx, Operation::Watch, client.config.watch(id, &predecessor));
+        }
+    }
+    Some(())
+}
+
+fn on_czxid(client: &mut ZooKeeper, cx: &mut Context, attempt: Attempt, reply: &Reply) -> Option<()> {
+    let Reply::Array(items) = reply else { return None };
+    let czxid = u64::try_from(items.get(1)?.integer()?).ok();
+    client.protocol_state.as_mut()?.data.znode.as_mut()?.czxid = czxid;
+    on_queue_head(client, cx, attempt);
+    Some(())
+}
+
+/// Completes the acquire once the client's znode has the lowest sequence number.
+fn on_queue_head(client: &mut ZooKeeper, cx: &mut Context, attempt: Attempt) {
+    let czxid = client.protocol_state.as_ref().and_then(|session| session.data.znode.as_ref()?.czxid);
+    let valid_for = client.valid_for(cx);
+    client.finish_acquire(cx, attempt, czxid.map(Token::Fencing), valid_for);
+}
+
+/// Sends a request for the client's znode. Without a znode, the request completes immediately with nil.
+fn send_for_znode(client: &mut ZooKeeper, cx: &mut Context, operation: Operation, verb: &str) {
+    let session = client.protocol_state.as_ref();
+    let command = session.and_then(|session| {
+        let znode = session.data.znode.as_ref()?;
+        Some(client.config.znode_command(verb, session.id, &znode.path))
+    });
+    match command {
+        Some(command) => client.send(cx, operation, command),
+        None => client.dispatch_response(cx, operation, &Response::Reply(Reply::Nil)),
+    }
+}
+
+/// Returns the zero-padded suffix of a sequential znode's name.
+fn sequence_number(name: &str) -> &str {
+    name.rsplit_once('-').map_or(name, |(_, sequence_number)| sequence_number)
+}

@@ -1,0 +1,28 @@
+//! The parameters and guarantees of the `zookeeper` lock.
+
+use locklab_history::Guarantees;
+use locklab_i18n::tr;
+
+use super::ZooKeeper;
+use super::config::{CONNECTION_STATES, Config, PSEUDOCODE};
+use crate::{Client, HolderRule, Implementation, LockSpec, Parameter, RENEW_EVERY, ServerRequirement};
+
+pub(crate) fn spec() -> LockSpec {
+    let implementation = Implementation::Native {
+        build: |params, identity| Client::new(ZooKeeper::new(Config::new(params, identity))),
+        holder_rule: |params| HolderRule::Oldest { prefix: format!("{}/", params.key).into() },
+        commands: Some(&["connect", "create", "ls", "exists", "ping", "delete", "close"]),
+    };
+    LockSpec {
+        guarantees: Guarantees { exclusion: true, fencing: true, max_overtakes: None },
+        parameters: vec![
+            Parameter::span(RENEW_EVERY, None, tr!("Ping interval. Defaults to 1/3 of the session timeout.")),
+            Parameter::keyword(
+                "lost_on",
+                CONNECTION_STATES,
+                tr!("Connection state at which the holder considers the lock lost: LOST, or the earlier SUSPENDED."),
+            ),
+        ],
+        ..LockSpec::native(PSEUDOCODE, ServerRequirement::ZooKeeper, implementation)
+    }
+}

@@ -1,0 +1,58 @@
+//! The values of each resource kind.
+
+use std::borrow::Cow;
+use std::sync::Arc;
+
+use locklab_history::ResourceKind;
+
+/// Returns a cell's value before the first write.
+pub fn initial_value(kind: ResourceKind, initial: i64) -> Arc<str> {
+    match kind {
+        ResourceKind::Register => Arc::from(""),
+        ResourceKind::Stock | ResourceKind::Ledger | ResourceKind::Job => Arc::from(initial.to_string()),
+    }
+}
+
+/// The length in bytes above which a register drops its oldest names. This keeps history size linear in run length.
+const MAX_REGISTER_BYTES: usize = 500;
+
+/// Returns the value after one write. A register appends the client name, stock decreases by one, a ledger adds
+/// `amount`, and a job's run count increases by one.
+pub fn next_value(kind: ResourceKind, value: &str, client: &str, amount: i64) -> Arc<str> {
+    let number = || value.parse::<i64>().unwrap_or(0);
+    match kind {
+        ResourceKind::Register if value.is_empty() => Arc::from(client),
+        ResourceKind::Register => Arc::from(format!("{} {client}", truncate_register(value))),
+        ResourceKind::Stock => Arc::from(number().saturating_sub(1).to_string()),
+        ResourceKind::Ledger => Arc::from(number().saturating_add(amount).to_string()),
+        ResourceKind::Job => Arc::from(number().saturating_add(1).to_string()),
+    }
+}
+
+/// Replaces the oldest names of an oversized register with an ellipsis.
+fn truncate_register(value: &str) -> Cow<'_, str> {
+    let mut ends = value.match_indices(' ').filter(|(end, _)| value.len() - end <= MAX_REGISTER_BYTES);
+    match ends.next() {
+        Some((end, _)) if value.len() > MAX_REGISTER_BYTES => format!("…{}", &value[end..]).into(),
+        _ => value.into(),
+    }
+}
+
+/// Returns whether `value` is a stock level of zero or less.
+pub fn is_sold_out(kind: ResourceKind, value: &str) -> bool {
+    kind == ResourceKind::Stock && value.parse::<i64>().is_ok_and(|remaining| remaining <= 0)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_register_keeps_the_newest_names() {
+        let written = (0..1_000).fold(Arc::from(""), |value: Arc<str>, number| {
+            next_value(ResourceKind::Register, &value, &format!("C-{number}"), 0)
+        });
+        assert!(written.starts_with("… C-9") && written.ends_with(" C-998 C-999"), "{written}");
+        assert!(written.len() < 520, "{}", written.len());
+    }
+}

@@ -1,0 +1,243 @@
+//! Assembles the report from the runs of a finished review.
+
+use std::collections::BTreeSet;
+
+use locklab_api::CoverageReport;
+use locklab_checker::{Coverage, Property, RunVerdict};
+use locklab_explain::CauseKind;
+use locklab_history::{ClientEvent, Event, EventKind, History, LockEvent, Script};
+use locklab_i18n::Text;
+use locklab_locks::UNCHECKED_MODELS;
+
+use super::evidence::{Entry, permits};
+use super::findings::{self, Findings};
+use super::messages::{self, TrialReasons};
+use super::program::TrialError;
+use super::report::{
+    Fencing, Finding, FindingClass, ReviewCoverage, ReviewReport, ReviewVerdict, TrialReport, TrialStatus, VERSION,
+};
+use super::request::Subject;
+use super::state::Review;
+use super::thresholds::{Thresholds, entering_client};
+use super::trial::Measurement;
+
+/// Builds the report without the fixes.
+pub(super) fn assemble(review: &Review) -> ReviewReport {
+    let Findings { confirmed: mut findings, dismissed, undecided } = findings::collect(review);
+    let mut incomplete = reasons_incomplete(review);
+    incomplete.extend(undecided);
+
+    let mut notes = Vec::new();
+    if overlaps_without_fault(review) {
+        notes.push(messages::no_exclusion());
+    }
+    notes.extend(dismissed);
+    for name in &review.request.accepted {
+        if let Err(note) = accept(&mut findings, name) {
+            notes.push(note);
+        }
+    }
+    if is_unchecked_model(review) {
+        notes.push(messages::unchecked_model());
+    }
+    if review.request.is_filtered() {
+        notes.push(messages::only(&review.request.only));
+    }
+
+    // The most severe class comes first, and the accepted findings come last in their class.
+    findings.sort_by_key(|finding| (finding.class, finding.accepted));
+    let crash = review.history(Measurement::HolderCrash);
+    ReviewReport {
+        version: VERSION,
+        subject: review.request.subject.display_name().to_owned(),
+        verdict: verdict(review, &findings, &incomplete),
+        denies_warnings: review.request.denies_warnings,
+        environment: review.header().map(|header| header.environment.clone()).unwrap_or_default(),
+        settings: review.settings,
+        client_settings: review.runner.client_settings(review.first_trial()),
+        definition: review.header().map(|header| header.definition.clone()).unwrap_or_default(),
+        scripts: scripts(review, &findings),
+        incomplete,
+        thresholds: review.baseline().and_then(|baseline| Thresholds::measure(&baseline, crash)),
+        fencing: fencing(review, &findings),
+        findings,
+        patched: None,
+        notes,
+        coverage: coverage(review),
+        trials: review.selected().map(trial_report).collect(),
+    }
+}
+
+/// Returns the reasons why the absence of defects would prove nothing.
+fn reasons_incomplete(review: &Review) -> Vec<Text> {
+    let mut reasons = failed_trials(review).sentences();
+    let Some(baseline) = review.baseline() else { return reasons };
+    if let Some(reason) = baseline.alone.header.untracked() {
+        reasons.push(reason.clone());
+    }
+    if permits(&baseline.alone.header).is_some() {
+        reasons.push(messages::semaphore());
+    }
+    let both_clients_entered = baseline.contended.events.iter().filter_map(entering_client).count() >= 2;
+    if !both_clients_entered {
+        reasons.push(messages::no_handover());
+    }
+    reasons
+}
+
+/// Returns the trials that lack a verdict which the review needs, or that did harm which nothing explains.
+fn failed_trials(review: &Review) -> TrialReasons<'_> {
+    let lacks_baseline = review.baseline().is_none();
+    let nothing_checked = review.selected().all(|entry| entry.runs.iter().all(Result::is_err));
+    let mut failed = TrialReasons::default();
+    for entry in &review.entries {
+        let is_unexplained = entry.causes().any(|cause| cause.kind == CauseKind::Unexplained);
+        let reason = match entry.runs.first() {
+            Some(Err(TrialError::Inconclusive(reason))) if entry.is_selected || lacks_baseline => reason.clone(),
+            Some(Err(TrialError::NotTried(reason))) if lacks_baseline || nothing_checked => reason.clone(),
+            Some(Ok(_)) if entry.is_selected && is_unexplained => messages::unexplained(),
+            _ => continue,
+        };
+        failed.add(&entry.trial.id, reason);
+    }
+    failed
+}
+
+/// Returns whether two competing clients were in the critical section together although there was no fault.
+fn overlaps_without_fault(review: &Review) -> bool {
+    let Some(contended) = review.entry(Measurement::Contended) else { return false };
+    contended.witnesses().any(|witness| witness.report.verdict(Property::MutualExclusion).is_violated())
+}
+
+/// Accepts the one finding that `name` stands for, or returns a note on why there is none.
+fn accept(findings: &mut [Finding], name: &str) -> Result<(), Text> {
+    let mut named: Vec<&mut Finding> =
+        findings.iter_mut().filter(|finding| finding.key() == name || finding.id.id() == name).collect();
+    match &mut named[..] {
+        [] => Err(messages::unused_acceptance(name)),
+        [finding] => {
+            finding.accepted = true;
+            Ok(())
+        }
+        several => Err(messages::ambiguous_acceptance(name, several.iter().map(|finding| finding.key()).collect())),
+    }
+}
+
+/// Returns whether the lock is a built-in model that has not been compared with its real library.
+fn is_unchecked_model(review: &Review) -> bool {
+    let is_built_in = matches!(review.request.subject, Subject::BuiltIn(_));
+    is_built_in && review.runner.simulated().is_some_and(|lock| UNCHECKED_MODELS.contains(&&*lock.name))
+}
+
+fn verdict(review: &Review, findings: &[Finding], incomplete: &[Text]) -> ReviewVerdict {
+    if has_unaccepted(findings, FindingClass::Defect) {
+        ReviewVerdict::Defects
+    } else if !incomplete.is_empty() {
+        ReviewVerdict::Incomplete
+    } else if has_unaccepted(findings, FindingClass::Warning) && review.request.denies_warnings {
+        ReviewVerdict::Warnings
+    } else {
+        ReviewVerdict::NoDefects
+    }
+}
+
+fn has_unaccepted(findings: &[Finding], class: FindingClass) -> bool {
+    findings.iter().any(|finding| finding.class == class && !finding.accepted)
+}
+
+/// Returns the scripts of the baseline, and those that only the trial of a finding ran.
+fn scripts(review: &Review, findings: &[Finding]) -> Vec<Script> {
+    let headers = review.header().into_iter().chain(findings.iter().map(|finding| &finding.history.header));
+    let mut scripts: Vec<Script> = Vec::new();
+    for script in headers.flat_map(|header| &header.scripts) {
+        if !scripts.contains(script) {
+            scripts.push(script.clone());
+        }
+    }
+    scripts
+}
+
+fn fencing(review: &Review, findings: &[Finding]) -> Fencing {
+    let mut witnesses = review.entries.iter().flat_map(Entry::witnesses);
+    if findings.iter().any(|finding| finding.id == CauseKind::TokenOrder) {
+        Fencing::Unreliable
+    } else if review.header().is_some_and(|header| header.guarantees.fencing) {
+        Fencing::Provided
+    } else if witnesses.any(|witness| witness.report.run_verdict == RunVerdict::DataCorrupted) {
+        Fencing::Needed
+    } else {
+        Fencing::NotShown
+    }
+}
+
+fn coverage(review: &Review) -> ReviewCoverage {
+    let mut total = Coverage::default();
+    for witness in review.selected().flat_map(Entry::witnesses) {
+        total.add(&witness.report.coverage);
+    }
+    let undeclared_calls = match review.profile {
+        Some(profile) if !profile.is_simulated => profile.calls.undeclared(),
+        _ => Vec::new(),
+    };
+    let lines_not_run = review.header().map(|header| CoverageReport::new(&total, header).lines_not_run);
+    ReviewCoverage {
+        points: review.points.all.len() as u32,
+        revealed_points: review.points.revealed() as u32,
+        has_untried_points: review.points.is_truncated,
+        skipped_trials: review.budget.skipped,
+        undeclared_calls: undeclared_calls.into_iter().map(str::to_owned).collect(),
+        is_filtered: review.request.is_filtered(),
+        lines_not_run: lines_not_run.unwrap_or_default(),
+    }
+}
+
+fn trial_report(entry: &Entry) -> TrialReport {
+    let status = match entry.runs.first() {
+        Some(Ok(_)) => TrialStatus::Checked,
+        Some(Err(TrialError::NotTried(_))) => TrialStatus::NotTried,
+        Some(Err(TrialError::Inconclusive(_) | TrialError::Fatal(_))) | None => TrialStatus::Inconclusive,
+    };
+    let note = match entry.runs.first() {
+        Some(Ok(run)) => run.note.clone(),
+        Some(Err(TrialError::NotTried(reason) | TrialError::Inconclusive(reason))) => Some(reason.clone()),
+        Some(Err(TrialError::Fatal(_))) | None => None,
+    };
+    // A run with a note is a search, whose histories are only its counterexamples.
+    let calls = match entry.history() {
+        Some(history) if note.is_none() => calls(history),
+        _ => Vec::new(),
+    };
+    let violated: BTreeSet<Property> = entry.witnesses().flat_map(|witness| witness.report.violated()).collect();
+    let causes: BTreeSet<CauseKind> = entry.causes().map(|cause| cause.kind).collect();
+    TrialReport {
+        id: entry.trial.id.clone(),
+        title: entry.trial.title.clone(),
+        extent: entry.trial.extent,
+        status,
+        note,
+        violated: violated.into_iter().collect(),
+        findings: causes.into_iter().collect(),
+        calls,
+    }
+}
+
+/// Lists what the application learned from its lock calls. Consecutive equal results appear once.
+fn calls(history: &History) -> Vec<String> {
+    let mut calls: Vec<String> = history.events.iter().filter_map(|event| call_result(event, history)).collect();
+    calls.dedup();
+    calls
+}
+
+/// Returns the result that an event reports to the application, such as `A.acquired`.
+fn call_result(event: &Event, history: &History) -> Option<String> {
+    let EventKind::Client { client, event: ClientEvent::Lock { event, .. } } = &event.kind else { return None };
+    let result = match event {
+        LockEvent::Acquired { .. } => "acquired",
+        LockEvent::AcquireFailed { .. } => "acquire-failed",
+        LockEvent::Lost => "lost",
+        LockEvent::Released => "released",
+        LockEvent::ReleaseFailed { .. } => "release-failed",
+        _ => return None,
+    };
+    Some(format!("{}.{result}", history.header.clients[usize::from(client.0)].name))
+}

@@ -1,0 +1,55 @@
+//! Reads from the fault-free runs what the other trials are planned from.
+
+use std::sync::Arc;
+
+use locklab_history::wire::NodeId;
+use locklab_history::{Event, EventKind, History};
+
+use super::point::{Operation, Points};
+
+/// The histories of the baseline trials.
+pub(super) struct Baseline<'a> {
+    pub alone: &'a History,
+    pub contended: &'a History,
+    pub long_work: &'a History,
+}
+
+impl Baseline<'_> {
+    /// Returns the commands of the fault-free runs.
+    pub fn points(&self) -> Points {
+        let mut points = Points::new(self.server());
+        points.add_baseline(Operation::Acquire, self.alone);
+        points.add_baseline(Operation::Release, self.alone);
+        points.add_baseline(Operation::Renew, self.long_work);
+        points.add_baseline(Operation::Wait, self.contended);
+        points
+    }
+
+    /// Returns the master that stores the lease, or the first node of a quorum.
+    pub fn server(&self) -> NodeId {
+        if self.alone.header.uses_quorum() {
+            return NodeId::default();
+        }
+        let first_written = self.alone.events.iter().find_map(|event| match event.kind {
+            EventKind::Key { node, by: Some(_client), .. } => Some(node),
+            _ => None,
+        });
+        first_written.unwrap_or_default()
+    }
+
+    /// Returns the key whose write granted the first lease, preferring one with a TTL, as an eviction policy does.
+    pub fn lease_key(&self) -> Option<Arc<str>> {
+        let before_grant = self.alone.events.split(|event| matches!(event.kind, EventKind::Grant { .. })).next()?;
+        // The writes of the granting command are the unbroken run of key events right before the grant.
+        let writes = before_grant.rsplit(|event| !matches!(event.kind, EventKind::Key { .. })).next()?;
+        let write = writes.iter().find(|event| sets_ttl(event)).or(writes.first())?;
+        match &write.kind {
+            EventKind::Key { key, .. } => Some(key.clone()),
+            _ => None,
+        }
+    }
+}
+
+fn sets_ttl(event: &Event) -> bool {
+    matches!(&event.kind, EventKind::Key { record: Some(record), .. } if record.expires_at.is_some())
+}

@@ -1,0 +1,126 @@
+//! Chooses which further trials a real program gets, since each of them takes seconds.
+//!
+//! The budget counts planned time, not elapsed time, so that a busy machine runs the same trials as an idle one.
+
+use locklab_history::time::Span;
+use locklab_scenario::{Fault, FaultKind, Milestone, Trigger};
+
+use super::client::HOLDER;
+use super::timing::FOLLOW_UP_BUDGET;
+use super::trial::{Trial, Variation};
+use super::variations::{affected_client, stall_length};
+
+/// The time that is left for variations, and for faults at revealed commands.
+#[derive(Debug)]
+pub(super) struct Budget {
+    /// `None` is unlimited.
+    remaining: Option<Span>,
+    /// The number of trials that did not fit.
+    pub skipped: u32,
+}
+
+/// How much a further trial is likely to reveal, from most to least.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Priority {
+    /// A situation that no trial of the sweep can bring about.
+    NewSituation,
+    /// A second cycle after a broken connection, or a severe fault at a revealed command.
+    SevereFault,
+    /// Another variation of a long pause, in which the lease is likely to end.
+    LongPause,
+    /// The other faults at revealed commands, second cycles and handovers.
+    Ordinary,
+    /// The other variations of rivals and evictions.
+    Low,
+}
+
+impl Budget {
+    pub fn for_ttl(ttl: Span) -> Budget {
+        Budget { remaining: Some(FOLLOW_UP_BUDGET.of(ttl)), skipped: 0 }
+    }
+
+    pub fn unlimited() -> Budget {
+        Budget { remaining: None, skipped: 0 }
+    }
+
+    /// Returns the trials that are worth running on a program and fit the budget, most informative first.
+    pub fn select(&mut self, mut trials: Vec<Trial>) -> Vec<Trial> {
+        trials.retain(|trial| priority(trial).is_some());
+        trials.sort_by_key(priority);
+        let Some(remaining) = &mut self.remaining else { return trials };
+        let mut fitting = 0;
+        for trial in &trials {
+            // The subtraction saturates, so the first trial that does not fit uses up the budget.
+            *remaining = *remaining - duration(trial);
+            if *remaining == Span::ZERO {
+                break;
+            }
+            fitting += 1;
+        }
+        self.skipped += (trials.len() - fitting) as u32;
+        trials.truncate(fitting);
+        trials
+    }
+}
+
+/// Returns a trial's priority, or `None` if it cannot show more than the trial that it is derived from.
+fn priority(trial: &Trial) -> Option<Priority> {
+    let Fault { kind: fault, at } = main_fault(trial)?;
+    let stall = stall_length(fault);
+    let half_ttl = Span(trial.settings.ttl.0 / 2);
+    let is_long = stall.is_some_and(|length| length > half_ttl);
+    let is_pause = matches!(fault, FaultKind::Pause { .. });
+    let is_long_pause = is_pause && is_long;
+    let is_crash = matches!(fault, FaultKind::Crash { .. });
+    let breaks_connection = matches!(fault, FaultKind::Reset { .. } | FaultKind::Partition { .. });
+    let affects_holder = affected_client(fault) == HOLDER;
+    let is_in_renewal =
+        matches!(at.trigger, Trigger::Client { milestone: Milestone::RenewSent | Milestone::RenewExecuted, .. });
+    let blocks_holder = affects_holder && (is_pause || !is_in_renewal);
+    let stalls_holder_for_long = affects_holder && is_long;
+
+    // A further trial that is not a variation has a fault at a revealed command.
+    let Some(variation) = trial.variation else {
+        let is_severe = is_crash || breaks_connection || is_long_pause;
+        return Some(if is_severe { Priority::SevereFault } else { Priority::Ordinary });
+    };
+    match variation {
+        // A client that has crashed does not lock again.
+        _ if is_crash => None,
+        // A holder cannot release while it is paused, or waits for its own call.
+        Variation::Handover if blocks_holder => None,
+        // A rival gets the lock only if the holder is stalled until its lease ends.
+        Variation::PassingRival | Variation::TwoRivals if !stalls_holder_for_long => None,
+        // The release is signalled just before the waiter listens.
+        Variation::Handover if !affects_holder && !is_long => Some(Priority::NewSituation),
+        // The holder continues after a rival has had the lease.
+        Variation::PassingRival if is_pause => Some(Priority::NewSituation),
+        // A failure leaves state in the process, and no release clears it.
+        Variation::Unreleased if stall.is_none() => Some(Priority::NewSituation),
+        Variation::Again if breaks_connection => Some(Priority::SevereFault),
+        Variation::Alone | Variation::TwoRivals | Variation::Evicted | Variation::Unreleased if is_long_pause => {
+            Some(Priority::LongPause)
+        }
+        Variation::Again | Variation::Unreleased | Variation::Handover => Some(Priority::Ordinary),
+        Variation::Alone
+        | Variation::PassingRival
+        | Variation::LateRival
+        | Variation::TwoRivals
+        | Variation::Evicted
+        | Variation::EvictedBefore => Some(Priority::Low),
+    }
+}
+
+/// Returns the fault that a trial is about. That is the last one, unless a variation has added an eviction after it.
+fn main_fault(trial: &Trial) -> Option<&Fault> {
+    let (last, earlier) = trial.faults.split_last()?;
+    let ends_with_eviction = matches!(trial.variation, Some(Variation::Evicted | Variation::EvictedBefore));
+    if ends_with_eviction { earlier.last() } else { Some(last) }
+}
+
+/// Estimates how long a trial takes: its work, its faults, and one TTL to start the processes.
+fn duration(trial: &Trial) -> Span {
+    let work = trial.clients.iter().map(|client| client.work + client.second_work.unwrap_or_default());
+    let faults = trial.faults.iter().filter_map(|fault| fault.kind.duration());
+    work.chain(faults).fold(trial.settings.ttl, |total, span| total + span)
+}

@@ -1,0 +1,157 @@
+//! Groups the causes of all trials by finding, and picks the trials to repeat on a real program.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::iter::repeat_n;
+
+use locklab_explain::{CauseClass, CauseKind, RootCause};
+use locklab_history::Phase;
+
+use super::evidence::{Entry, TrialRun, Witness};
+use super::reference::Limits;
+use super::report::{FindingClass, Repeats};
+use super::trial::{Measurement, Trial};
+
+/// The total number of runs of a trial that shows a cause in a real program. Real timing varies, so one is too few.
+const CONFIRMATION_RUNS: usize = 3;
+/// How many of these runs must show the cause.
+const MAJORITY_OF_RUNS: usize = CONFIRMATION_RUNS / 2 + 1;
+/// How many of these runs follow the first.
+const RERUNS: usize = CONFIRMATION_RUNS - 1;
+
+/// The number of trials that are repeated for one cause before it is dismissed.
+const MAX_CANDIDATES: usize = 3;
+
+/// An occurrence of a cause in the first run of a trial. One candidate per cause becomes the example in its finding.
+#[derive(Clone, Copy)]
+pub(super) struct Candidate<'a> {
+    /// The index of `entry` among the review's entries.
+    pub index: usize,
+    pub entry: &'a Entry,
+    pub witness: &'a Witness,
+    pub cause: &'a RootCause,
+    pub class: FindingClass,
+}
+
+/// Identifies the finding that a cause belongs to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct FindingKey {
+    pub kind: CauseKind,
+    pub operation: Phase,
+}
+
+/// What the candidates of a group share. Groups are ordered by class, most severe first, and then by finding.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct GroupKey {
+    class: FindingClass,
+    finding: FindingKey,
+}
+
+/// What makes a candidate hard to understand as an example, most important first.
+///
+/// `false` and low counts sort first, so the clearest example has the least obscurity.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Obscurity {
+    is_harmless: bool,
+    is_search: bool,
+    /// A trial without a fault counts as one with a single fault.
+    faults: usize,
+    is_variation: bool,
+    /// The number of defects in the same history.
+    defects: usize,
+}
+
+impl Candidate<'_> {
+    pub fn key(&self) -> FindingKey {
+        FindingKey::of(self.cause)
+    }
+
+    /// Counts the runs of the trial that gave a verdict, and those that showed the cause.
+    pub fn repeats(&self) -> Repeats {
+        let runs: Vec<&TrialRun> = self.entry.runs.iter().flatten().collect();
+        let seen = runs.iter().filter(|run| self.recurs_in(run)).count();
+        Repeats { seen: seen as u32, runs: runs.len() as u32 }
+    }
+
+    pub fn corrupts_data(&self) -> bool {
+        let corrupting = self.witness.report.corrupting_properties(&self.witness.history);
+        self.cause.properties.iter().any(|property| corrupting.contains(property))
+    }
+
+    /// Returns whether most runs of a repeated trial showed the cause.
+    pub fn is_confirmed(&self) -> bool {
+        self.repeats().seen as usize >= MAJORITY_OF_RUNS
+    }
+
+    /// Returns whether a run shows the same cause, in the same class or a more severe one.
+    fn recurs_in(&self, run: &TrialRun) -> bool {
+        let mut causes = run.witnesses.iter().flat_map(|witness| &witness.causes);
+        causes.any(|other| FindingKey::of(other) == self.key() && other.class <= self.cause.class)
+    }
+
+    fn obscurity(&self) -> Obscurity {
+        let trial = &self.entry.trial;
+        Obscurity {
+            is_harmless: self.cause.properties.is_empty(),
+            is_search: trial.is_search(),
+            faults: trial.faults.len().max(1),
+            is_variation: trial.variation.is_some(),
+            defects: self.witness.causes.iter().filter(|other| other.class == CauseClass::Defect).count(),
+        }
+    }
+}
+
+impl FindingKey {
+    fn of(cause: &RootCause) -> FindingKey {
+        // A request timeout is one setting for all operations.
+        let operation = if cause.kind == CauseKind::NoTimeout { Phase::Acquire } else { cause.operation };
+        FindingKey { kind: cause.kind, operation }
+    }
+}
+
+/// Groups the candidates by finding and class, most severe class first.
+///
+/// In each group, the clearest examples come first: those that did harm, with few faults and few other defects.
+pub(super) fn candidates<'a>(entries: &'a [Entry], limits: &Limits) -> Vec<Vec<Candidate<'a>>> {
+    let mut groups: BTreeMap<GroupKey, Vec<Candidate<'_>>> = BTreeMap::new();
+    for (index, entry) in entries.iter().enumerate().filter(|(_, entry)| entry.is_selected) {
+        for witness in entry.witnesses() {
+            for cause in witness.causes.iter().filter(|cause| cause.kind != CauseKind::Unexplained) {
+                let class = class(cause, &entry.trial, limits);
+                let candidate = Candidate { index, entry, witness, cause, class };
+                groups.entry(GroupKey { class, finding: candidate.key() }).or_default().push(candidate);
+            }
+        }
+    }
+    for group in groups.values_mut() {
+        group.sort_by_key(Candidate::obscurity);
+    }
+    groups.into_values().collect()
+}
+
+/// Returns the class of a cause in a trial. A broken rule has its own, and other harm is compared with `limits`.
+fn class(cause: &RootCause, trial: &Trial, limits: &Limits) -> FindingClass {
+    match cause.rule {
+        Some(_) if cause.class == CauseClass::Defect => FindingClass::Defect,
+        Some(_) => FindingClass::Warning,
+        // Nothing may go wrong without a fault, either with the user's own work time or with work that fits the lease.
+        None if matches!(trial.measurement, Some(Measurement::Alone | Measurement::Contended)) => FindingClass::Defect,
+        None if limits.includes(cause.kind, trial) => FindingClass::Inherent,
+        None => FindingClass::Warning,
+    }
+}
+
+/// Returns the index of a trial once for each further run that it needs to confirm or dismiss a cause.
+pub(super) fn trials_to_rerun(entries: &[Entry], limits: &Limits) -> Vec<usize> {
+    let groups = candidates(entries, limits);
+    let indices: BTreeSet<usize> = groups.iter().filter_map(|group| next_to_repeat(group)).collect();
+    indices.into_iter().flat_map(|index| repeat_n(index, RERUNS)).collect()
+}
+
+/// Returns the index of the next trial to repeat for a group, unless its cause is already confirmed or dismissed.
+fn next_to_repeat(group: &[Candidate<'_>]) -> Option<usize> {
+    if group.iter().any(Candidate::is_confirmed) {
+        return None;
+    }
+    let next = group.iter().take(MAX_CANDIDATES).find(|candidate| candidate.entry.runs.len() < CONFIRMATION_RUNS)?;
+    Some(next.index)
+}

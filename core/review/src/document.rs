@@ -1,0 +1,205 @@
+//! A review as a document: the verdict, each defect and warning with its location and fix, then the inherent limits.
+
+use locklab_checker::check;
+use locklab_history::History;
+use locklab_i18n::{Language, Text, tr};
+use locklab_view::Highlight;
+use locklab_view::document::{Document, Extent, Priority, Tone};
+
+use super::report::{Finding, FindingClass, ReviewReport, ReviewVerdict};
+
+/// A line of a definition.
+struct NumberedLine<'a> {
+    number: u16,
+    text: &'a str,
+}
+
+impl ReviewReport {
+    /// Builds the report. Only the full one has timelines and the list of trials.
+    pub fn document(&self, extent: Extent) -> Document {
+        let tone = match self.verdict {
+            ReviewVerdict::NoDefects => Tone::Success,
+            ReviewVerdict::Defects | ReviewVerdict::Warnings => Tone::Error,
+            ReviewVerdict::Incomplete => Tone::Warning,
+        };
+        let mut doc = Document::new(extent);
+        doc.title(tone.text(self.headline()));
+        doc.paragraph(self.setup());
+        doc.section(tr!("Why the review is incomplete"), |doc| doc.bullets(&self.incomplete));
+        self.write_mistakes(&mut doc);
+        self.write_limits(&mut doc);
+        self.write_summary(&mut doc);
+        doc.in_full(|doc| {
+            for (heading, items) in self.sections() {
+                doc.section(heading, |doc| doc.bullets(items));
+            }
+            doc.section(tr!("Scripts"), |doc| self.write_scripts(doc));
+        });
+        doc.conclude(tone.text(self.conclusion()));
+        doc
+    }
+
+    /// Returns the file name and the first of `lines`, then each of them with its number, as a compiler shows them.
+    ///
+    /// A script is represented by the line that calls it. Returns `None` if there is no such line.
+    pub fn excerpt(&self, lines: &[u16]) -> Option<String> {
+        let mut shown = lines_outside_scripts(&self.definition);
+        shown.retain(|line| lines.contains(&line.number));
+        let width = shown.last()?.number.to_string().len();
+        let mut excerpt = format!("{:width$}--> {}:{}", "", self.subject, shown[0].number);
+        for NumberedLine { number, text } in shown {
+            excerpt += &format!("\n{number:width$} | {}", text.split_whitespace().collect::<Vec<_>>().join(" "));
+        }
+        Some(excerpt)
+    }
+
+    /// Adds the defects and warnings. A screen has the details of the first, and of as many others as fit.
+    fn write_mistakes(&self, doc: &mut Document) {
+        let mut is_first = true;
+        for finding in self.findings.iter().filter(|finding| finding.class != FindingClass::Inherent) {
+            let tone = if finding.class == FindingClass::Defect { Tone::Error } else { Tone::Warning };
+            let heading = tone.text(finding.heading());
+            let is_open = !finding.accepted;
+            if is_first && is_open {
+                is_first = false;
+                doc.details(heading, is_open, |doc| self.write_finding(doc, finding));
+                doc.gap();
+                continue;
+            }
+            doc.shortenable(
+                if is_open { Priority::High } else { Priority::Low },
+                |doc| doc.paragraph(heading.clone()),
+                |doc| {
+                    doc.details(heading.clone(), is_open, |doc| self.write_finding(doc, finding));
+                    doc.gap();
+                },
+            );
+        }
+    }
+
+    fn write_finding(&self, doc: &mut Document, finding: &Finding) {
+        let verbose = doc.is_full();
+        if let Some(excerpt) = self.excerpt(&finding.lines) {
+            doc.figure(&excerpt);
+        }
+        doc.paragraph(&finding.cause);
+        // A program has no lines to show, so its commands take their place.
+        if !verbose && finding.lines.is_empty() {
+            doc.paragraph(finding.evidence.clone().unwrap_or_default());
+        }
+        // The trigger is the cause if no rule was broken. For a program, it can save a rerun of several minutes.
+        if !verbose && (finding.rule.is_none() || finding.history.header.is_program()) {
+            doc.field(Tone::Muted.text(tr!("Trigger")), &finding.history.header.title);
+        }
+        if verbose {
+            for (label, text) in finding.details() {
+                doc.field(label, text);
+            }
+        }
+        doc.field(Tone::Hint.text(tr!("Fix")), &finding.fix);
+        if let Some(patch) = &finding.patch {
+            doc.field_with(Tone::Hint.text(tr!("Verified")), |doc| doc.figure(patch));
+        }
+        doc.field_with(Tone::Hint.text(tr!("Timeline")), |doc| doc.command(&finding.reproduce));
+        if verbose {
+            write_timeline_and_log(doc, finding);
+        }
+    }
+
+    fn write_limits(&self, doc: &mut Document) {
+        let limits = self.findings_of(FindingClass::Inherent);
+        if doc.is_full() {
+            doc.section(FindingClass::Inherent.heading(), |doc| {
+                limits.for_each(|limit| doc.details(limit.heading(), false, |doc| self.write_finding(doc, limit)));
+            });
+            return doc.gap();
+        }
+        doc.gap();
+        let ids: Vec<&str> = limits.map(|limit| limit.id.id()).collect();
+        if !ids.is_empty() {
+            let text = tr!("{ids}. Even the reference lock has these limits.", ids = Text::list(ids));
+            doc.field(Tone::Muted.text(tr!("Inherent")), text);
+        }
+    }
+
+    fn write_summary(&self, doc: &mut Document) {
+        // What was covered says what a pass means, but matters less than the fixes of a lock that has defects.
+        if self.verdict == ReviewVerdict::Defects {
+            doc.if_room(Priority::Low, |doc| write_fields(doc, self.scope()));
+        } else {
+            write_fields(doc, self.scope());
+        }
+        write_fields(doc, self.assumptions());
+        if !self.coverage.is_filtered
+            && let Some(lines) = self.excerpt(&self.coverage.lines_not_run)
+        {
+            let numbers = Text::list(self.coverage.lines_not_run.iter().map(u16::to_string));
+            let count = self.coverage.lines_not_run.len() as u64;
+            let short = tr!("definition line {numbers}" | "definition lines {numbers}", n = count, numbers);
+            let label = Tone::Muted.text(tr!("Never ran"));
+            doc.shortenable(
+                Priority::Low,
+                |doc| doc.field(label.clone(), short),
+                |doc| doc.field_with(label.clone(), |doc| doc.figure(&lines)),
+            );
+        }
+    }
+
+    fn write_scripts(&self, doc: &mut Document) {
+        for script in &self.scripts {
+            let source = script.source.as_deref().unwrap_or_default().trim_matches('\n');
+            doc.details(Text::same(format!("{} ({})", script.name, script.digest)), false, |doc| doc.code(source));
+        }
+    }
+
+    /// Renders the report as Markdown, with every timeline.
+    pub fn markdown(&self, language: Language) -> String {
+        self.document(Extent::Full).markdown(language)
+    }
+
+    /// Renders the report as an HTML page, with every timeline.
+    pub fn html(&self, language: Language) -> String {
+        self.document(Extent::Full).html(language)
+    }
+}
+
+fn write_fields(doc: &mut Document, fields: Vec<(Text, Text)>) {
+    for (label, text) in fields {
+        doc.field(Tone::Muted.text(label), text);
+    }
+}
+
+/// Returns the lines of a definition, without each `script` header and the lines that are indented under it.
+fn lines_outside_scripts(definition: &str) -> Vec<NumberedLine<'_>> {
+    let mut lines = Vec::new();
+    let mut script_indent: Option<usize> = None;
+    for (number, text) in (1..).zip(definition.lines()) {
+        let indent = text.len() - text.trim_start().len();
+        let is_in_script = script_indent.is_some_and(|outer| indent > outer || text.trim().is_empty());
+        if is_in_script {
+            continue;
+        }
+        if text.trim_start().starts_with("script ") {
+            script_indent = Some(indent);
+        } else {
+            script_indent = None;
+            lines.push(NumberedLine { number, text });
+        }
+    }
+    lines
+}
+
+fn write_timeline_and_log(doc: &mut Document, Finding { history, log, .. }: &Finding) {
+    write_timeline(doc, history);
+    if !log.is_empty() {
+        doc.gap();
+        doc.paragraph(tr!("The end of the program's output:"));
+        doc.code(log);
+    }
+}
+
+/// Draws the history of a finding, with its violations.
+pub fn write_timeline(doc: &mut Document, history: &History) {
+    doc.gap();
+    doc.timeline(locklab_view::scene(history, Highlight::from_report(&check(history), &history.header)));
+}

@@ -1,0 +1,154 @@
+//! Turns the causes in all trials into one finding per mistake or limit.
+
+use std::collections::BTreeSet;
+
+use locklab_api::replay::ReplayCode;
+use locklab_api::{LoadedScenario, PreparedRun, history_checksum};
+use locklab_i18n::Text;
+
+use super::candidate::{Candidate, FindingKey, candidates};
+use super::consequences::is_consequence;
+use super::evidence::Witness;
+use super::messages;
+use super::report::{Finding, FindingClass};
+use super::state::Review;
+
+/// The findings of a review, and a sentence on each defect of a program that did not repeat.
+#[derive(Default)]
+pub(super) struct Findings {
+    pub confirmed: Vec<Finding>,
+    /// The defects that the repeated runs have ruled out.
+    pub dismissed: Vec<Text>,
+    /// The defects that remain possible, because a repeated run gave no verdict.
+    pub undecided: Vec<Text>,
+}
+
+/// Where a cause occurs in a review. An earlier trial is a simpler one.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Position {
+    trial: usize,
+    event: usize,
+}
+
+/// Returns one finding per confirmed mistake or limit.
+pub(super) fn collect(review: &Review) -> Findings {
+    let groups = candidates(&review.entries, &review.limits.clone().unwrap_or_default());
+    let mut findings = Findings::default();
+    let mut examples = pick_examples(review, &groups, &mut findings);
+    // Only defects have a position. The others have `None`, which sorts first, and keep their order.
+    examples.sort_by_cached_key(|example| first_position_of_defect(example, &groups));
+    findings.confirmed =
+        examples.iter().filter_map(|example| finding_to_report(review, example, &examples, &groups)).collect();
+    findings
+}
+
+/// Returns the clearest certain candidate of each finding, and notes the defects that have none in `findings`.
+fn pick_examples<'a>(review: &Review, groups: &[Vec<Candidate<'a>>], findings: &mut Findings) -> Vec<Candidate<'a>> {
+    let mut examples: Vec<Candidate<'a>> = Vec::new();
+    for group in groups {
+        let clearest = group.first().expect("a group has a candidate");
+        // The groups come most severe class first, and that class stands for the others.
+        let has_more_severe_example = examples.iter().any(|example| example.key() == clearest.key());
+        if has_more_severe_example {
+            continue;
+        }
+        if let Some(certain) = group.iter().find(|candidate| is_certain(review, candidate)) {
+            examples.push(*certain);
+        } else if clearest.class == FindingClass::Defect {
+            findings.add_unconfirmed(clearest);
+        }
+    }
+    examples
+}
+
+/// Returns the finding for one of the `examples`, or `None` if it is only a consequence of another.
+fn finding_to_report(
+    review: &Review,
+    example: &Candidate<'_>,
+    examples: &[Candidate<'_>],
+    groups: &[Vec<Candidate<'_>>],
+) -> Option<Finding> {
+    if example.class == FindingClass::Inherent {
+        return Some(finding(review, example, &[example]));
+    }
+    let all = occurrences(example.key(), groups);
+    let follows_from_mistake = examples.iter().any(|mistake| is_consequence(example, mistake));
+    if !follows_from_mistake {
+        return Some(finding(review, example, &all));
+    }
+    // A limit of any lease is still reported, even if a mistake brings it about sooner.
+    let limit = all.iter().find(|other| other.class == FindingClass::Inherent && is_certain(review, other))?;
+    Some(finding(review, limit, &all))
+}
+
+impl Findings {
+    fn add_unconfirmed(&mut self, defect: &Candidate<'_>) {
+        let note = messages::unconfirmed(&defect.cause.kind.title(), &defect.entry.trial.id, defect.repeats());
+        // Only a trial whose runs all gave a verdict can rule the defect out.
+        if defect.entry.runs.iter().all(Result::is_ok) {
+            self.dismissed.push(note);
+        } else {
+            self.undecided.push(note);
+        }
+    }
+}
+
+/// Returns whether a candidate counts. The simulator is deterministic, so only a program needs confirmation.
+fn is_certain(review: &Review, candidate: &Candidate<'_>) -> bool {
+    !review.runner.is_program() || candidate.is_confirmed()
+}
+
+/// Returns where a defect first occurs, or `None` if `example` is not a defect.
+fn first_position_of_defect(example: &Candidate<'_>, groups: &[Vec<Candidate<'_>>]) -> Option<Position> {
+    if example.class != FindingClass::Defect {
+        return None;
+    }
+    let all = occurrences(example.key(), groups);
+    all.iter().map(|other| Position { trial: other.index, event: other.cause.event }).min()
+}
+
+/// Returns the candidates for a finding, in all classes.
+fn occurrences<'a>(key: FindingKey, groups: &'a [Vec<Candidate<'a>>]) -> Vec<&'a Candidate<'a>> {
+    groups.iter().flatten().filter(|candidate| candidate.key() == key).collect()
+}
+
+/// Builds a finding from its `example` and `all` of its occurrences.
+fn finding(review: &Review, example: &Candidate<'_>, all: &[&Candidate<'_>]) -> Finding {
+    let Candidate { entry, witness, cause, class, .. } = *example;
+    let breaking_a_rule = all.iter().filter(|other| other.cause.rule.is_some());
+    let cited = breaking_a_rule.flat_map(|other| &other.cause.lines);
+    let lines: BTreeSet<u16> = cited.chain(&cause.lines).copied().collect();
+    let loaded = LoadedScenario::from(witness.scenario.clone());
+    Finding {
+        id: cause.kind,
+        rule: cause.rule,
+        operation: cause.operation,
+        lines: lines.into_iter().collect(),
+        class,
+        accepted: false,
+        title: cause.kind.title(),
+        cause: cause.summary.clone(),
+        evidence: cause.evidence.clone(),
+        fix: cause.fix.clone(),
+        patch: None,
+        patched: None,
+        properties: cause.properties.clone(),
+        corrupts_data: all.iter().any(|other| other.corrupts_data()),
+        trial: entry.trial.id.clone(),
+        repeats: if review.runner.is_program() { Some(example.repeats()) } else { None },
+        reproduce: review.request.command(&entry.trial.id),
+        replay_code: replay_code(review, &loaded, witness),
+        scenario: loaded.text().into_owned(),
+        log: witness.log.clone(),
+        history: witness.history.clone(),
+    }
+}
+
+/// Returns the code that replays a simulated run. A nested review has no use for one.
+fn replay_code(review: &Review, loaded: &LoadedScenario, witness: &Witness) -> Option<ReplayCode> {
+    if review.is_nested {
+        return None;
+    }
+    let run = PreparedRun::new(loaded, review.runner.simulated()?, witness.choices.clone()).ok()?;
+    Some(run.replay_code(history_checksum(&witness.history)))
+}

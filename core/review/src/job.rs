@@ -1,0 +1,258 @@
+//! A review as a [`Job`]: hands out the trials, the review of the reference lock and the fixes as tasks.
+
+use std::sync::Arc;
+
+use locklab_api::{Checkpoint, Error, Job, Step, run_job};
+
+use super::assembly::assemble;
+use super::evidence::TrialRun;
+use super::extent::Extent;
+use super::fix::{self, Fix, FixTarget, Reviewed};
+use super::program::{Program, TrialError};
+use super::reference::{self, Limits};
+use super::report::ReviewReport;
+use super::request::{ReviewRequest, Subject};
+use super::runner::Runner;
+use super::state::Review;
+use super::{candidate, errors, messages, planning};
+
+/// A review. Its unit of work is one run of a trial.
+pub struct ReviewJob {
+    review: Review,
+    /// The definition and its report without fixes, once the trials have run.
+    original: Option<Reviewed>,
+    fixes: Vec<Fix>,
+    /// The number of tasks handed out so far.
+    scheduled: u64,
+}
+
+/// A unit of work.
+pub struct ReviewTask(Task);
+
+#[derive(Clone, Copy)]
+enum Task {
+    /// Runs the trial with this index once.
+    Trial(usize),
+    /// Reviews the reference lock.
+    Reference,
+    /// Looks for a verified fix.
+    Fix(FixTarget),
+}
+
+/// The result of a [`ReviewTask`].
+pub struct ReviewOutput(Output);
+
+enum Output {
+    Trial { index: usize, result: Result<TrialRun, TrialError> },
+    Reference(Result<Limits, Error>),
+    Fix(Option<Box<Fix>>),
+}
+
+impl ReviewJob {
+    /// Prepares the review of a built-in lock or a definition.
+    ///
+    /// # Errors
+    /// Fails if the lock or a setting is invalid, or if the subject is a program.
+    pub fn new(request: &ReviewRequest) -> Result<ReviewJob, Error> {
+        let lock = request.lock()?.ok_or_else(errors::program_not_supplied)?;
+        let settings = request.settings(Some(&lock))?;
+        let runner = Runner::simulator(lock, &request.overrides);
+        ReviewJob::start(Review::new(request, settings, runner, Extent::Searches)?)
+    }
+
+    /// Prepares the review of a real program.
+    ///
+    /// # Errors
+    /// Fails if a setting is invalid.
+    pub fn for_program(request: &ReviewRequest, program: Arc<dyn Program>) -> Result<ReviewJob, Error> {
+        let settings = request.settings(None)?;
+        let runner = Runner::program(program, settings.nodes);
+        ReviewJob::start(Review::new(request, settings, runner, Extent::Coverage)?)
+    }
+
+    /// Limits the trials, and omits the fixes.
+    #[must_use]
+    pub fn limited_to(mut self, extent: Extent) -> ReviewJob {
+        self.review.extent = extent.min(self.review.extent);
+        self.review.is_nested = true;
+        self
+    }
+
+    fn start(review: Review) -> Result<ReviewJob, Error> {
+        if review.request.patches && review.patchable_definition().is_none() {
+            return Err(errors::not_patchable());
+        }
+        Ok(ReviewJob { review, original: None, fixes: Vec::new(), scheduled: 0 })
+    }
+
+    /// Returns whether the first batch, which is the baseline, has been handed out.
+    fn is_past_baseline(&self) -> bool {
+        self.scheduled > 0
+    }
+
+    /// Returns the tasks of the first stage that has any: new trials, repeated trials, or fixes.
+    fn next_tasks(&mut self) -> Vec<Task> {
+        self.plan();
+        let mut tasks = self.first_runs();
+        if self.review.limits.is_none() && self.is_past_baseline() {
+            tasks.push(Task::Reference);
+        }
+        if tasks.is_empty() {
+            tasks = self.confirmation_runs();
+        }
+        if tasks.is_empty() {
+            tasks = self.start_fixes();
+        }
+        tasks
+    }
+
+    /// Adds the trials that follow from the last batch.
+    fn plan(&mut self) {
+        let has_follow_ups = self.review.extent > Extent::Sweep && self.review.followed < self.review.entries.len();
+        match self.review.profile {
+            None if self.is_past_baseline() => planning::plan_sweep(&mut self.review),
+            Some(profile) if has_follow_ups => planning::plan_follow_ups(&mut self.review, &profile),
+            _ => {}
+        }
+    }
+
+    /// Returns a task for each trial that has not run. The searches take longest, so they come first.
+    fn first_runs(&self) -> Vec<Task> {
+        let entries = &self.review.entries;
+        let pending = (0..entries.len()).filter(|index| entries[*index].runs.is_empty());
+        let (searches, scripted): (Vec<usize>, Vec<usize>) =
+            pending.partition(|index| entries[*index].trial.is_search());
+        searches.into_iter().chain(scripted).map(Task::Trial).collect()
+    }
+
+    /// Returns the further runs that confirm or dismiss the findings of a program.
+    fn confirmation_runs(&self) -> Vec<Task> {
+        match &self.review.limits {
+            Some(limits) if self.review.runner.is_program() => {
+                candidate::trials_to_rerun(&self.review.entries, limits).into_iter().map(Task::Trial).collect()
+            }
+            _ => Vec::new(),
+        }
+    }
+
+    /// Stores the report without fixes, and returns the tasks that look for them. A second call returns none.
+    fn start_fixes(&mut self) -> Vec<Task> {
+        if self.review.is_nested || self.original.is_some() {
+            return Vec::new();
+        }
+        let Some(text) = self.review.patchable_definition() else { return Vec::new() };
+        let report = assemble(&self.review);
+        let tasks = if self.review.request.patches {
+            vec![Task::Fix(FixTarget::All)]
+        } else {
+            let failing = (0..report.findings.len()).filter(|index| report.fails(&report.findings[*index]));
+            failing.map(|index| Task::Fix(FixTarget::Finding(index))).collect()
+        };
+        self.original = Some(Reviewed { text: text.to_owned(), report });
+        tasks
+    }
+
+    /// Runs the sweep on the reference lock, and returns what harmed it.
+    fn review_reference(&self, checkpoint: Checkpoint<'_>) -> Result<Limits, Error> {
+        let request = reference::request(self.review.runner.simulated(), self.review.settings);
+        let reference = run_nested(&request, Extent::Sweep, Some(Limits::default()), checkpoint)?;
+        Ok(Limits::from_runs(&reference.entries))
+    }
+
+    fn find_fix(&self, target: FixTarget, checkpoint: Checkpoint<'_>) -> Option<Fix> {
+        fix::find(self.original.as_ref()?, target, &mut |text| self.review_patched(text, checkpoint))
+    }
+
+    /// Reviews an edited definition with the options of this review. Returns `None` if that fails.
+    fn review_patched(&self, text: &str, checkpoint: Checkpoint<'_>) -> Option<ReviewReport> {
+        let request = ReviewRequest {
+            subject: Subject::Definition { name: "patched.lock".to_owned(), text: text.to_owned() },
+            ttl: Some(self.review.settings.ttl),
+            patches: false,
+            ..self.review.request.clone()
+        };
+        let patched = run_nested(&request, Extent::Searches, self.review.limits.clone(), checkpoint).ok()?;
+        Some(assemble(&patched))
+    }
+}
+
+impl Job for ReviewJob {
+    type Task = ReviewTask;
+    type Output = ReviewOutput;
+    type Report = ReviewReport;
+
+    fn next_batch(&mut self) -> Vec<ReviewTask> {
+        if self.review.error.is_some() {
+            return Vec::new();
+        }
+        let tasks = self.next_tasks();
+        self.scheduled += tasks.len() as u64;
+        // Planning fails if a filter matches no trial.
+        if self.review.error.is_some() {
+            return Vec::new();
+        }
+        tasks.into_iter().map(ReviewTask).collect()
+    }
+
+    fn execute(&self, ReviewTask(task): ReviewTask, checkpoint: Checkpoint<'_>) -> ReviewOutput {
+        let is_stopped = checkpoint(Step::new(0)).is_some();
+        let output = match task {
+            Task::Trial(index) => {
+                let result = if is_stopped {
+                    Err(TrialError::Inconclusive(messages::stopped()))
+                } else {
+                    self.review.runner.run(&self.review.entries[index].trial, checkpoint)
+                };
+                Output::Trial { index, result }
+            }
+            Task::Reference => Output::Reference(self.review_reference(checkpoint)),
+            Task::Fix(target) => Output::Fix(self.find_fix(target, checkpoint).map(Box::new)),
+        };
+        checkpoint(Step::new(1));
+        ReviewOutput(output)
+    }
+
+    fn record(&mut self, ReviewOutput(output): ReviewOutput) {
+        match output {
+            Output::Trial { result: Err(TrialError::Fatal(error)), .. } | Output::Reference(Err(error)) => {
+                self.review.error.get_or_insert(error);
+            }
+            Output::Trial { index, result } => self.review.entries[index].runs.push(result),
+            Output::Reference(Ok(limits)) => self.review.limits = Some(limits),
+            Output::Fix(Some(fix)) => self.fixes.push(*fix),
+            Output::Fix(None) => {}
+        }
+    }
+
+    fn report(&self) -> Result<ReviewReport, Error> {
+        if let Some(error) = &self.review.error {
+            return Err(error.clone());
+        }
+        Ok(match &self.original {
+            Some(original) => original.report_with(&self.fixes),
+            None => assemble(&self.review),
+        })
+    }
+
+    /// The total is known once the sweep is planned, and grows as trials lead to others.
+    fn total_work(&self) -> Option<u64> {
+        if self.review.profile.is_some() { Some(self.scheduled) } else { None }
+    }
+}
+
+/// Runs a review within a task of another. It gets `limits` so that it does not review the reference lock itself, and
+/// its work does not count as progress.
+fn run_nested(
+    request: &ReviewRequest,
+    extent: Extent,
+    limits: Option<Limits>,
+    checkpoint: Checkpoint<'_>,
+) -> Result<Review, Error> {
+    let mut job = ReviewJob::new(request)?.limited_to(extent);
+    job.review.limits = limits;
+    run_job(&mut job, &mut |_| checkpoint(Step::new(0)));
+    match job.review.error {
+        Some(error) => Err(error),
+        None => Ok(job.review),
+    }
+}

@@ -1,0 +1,86 @@
+//! Reviews one lock against the [contract](locklab_explain::Rule), and reports each mistake once. See `docs/review.md`.
+//!
+//! A *trial* is one test case, in which client A takes the lock and client B usually waits for it. The *baseline*
+//! trials have no fault and show which commands the lock sends. The *sweep* then injects faults at those commands.
+//!
+//! ```text
+//! baseline --> points --> one trial per point and fault --> variations --> findings --> verified fixes
+//!                ^                    |                         |
+//!                +--- commands that these trials reveal --------+
+//! ```
+//!
+//! Every trial is an ordinary scenario. The simulator runs it for a built-in lock or a definition, and the caller's
+//! [`Program`] runs it for real code. A simulated lock is also model-checked. A real program takes real time and is not
+//! deterministic, so it gets the most informative trials within a budget, and each finding is confirmed by repetition.
+
+// The input and the output.
+mod errors;
+mod extent;
+pub use extent::Extent;
+mod request;
+pub use request::quote;
+pub use request::{ReviewRequest, Subject};
+mod settings;
+pub use settings::{Deployment, Settings};
+mod report;
+pub use report::finding_key;
+pub use report::{
+    Fencing, Finding, FindingClass, Patched, Repeats, ReviewCoverage, ReviewReport, ReviewVerdict, TrialReport,
+    TrialStatus,
+};
+
+// The job and its state.
+mod job;
+pub use job::{ReviewJob, ReviewOutput, ReviewTask};
+mod planning;
+mod state;
+
+// What a trial consists of.
+mod client;
+mod situation;
+mod timing;
+mod trial;
+
+// Which trials a lock gets.
+mod baseline;
+mod budget;
+mod commands;
+mod deployment;
+mod point;
+mod point_faults;
+mod profile;
+mod server_faults;
+mod sweep;
+mod variations;
+mod workloads;
+
+// How a trial runs.
+mod client_settings;
+mod program;
+pub use program::{OptionalCalls, Program, ProgramRun, TrialError};
+mod runner;
+mod search;
+
+// From the runs to the report.
+mod assembly;
+mod candidate;
+mod consequences;
+mod evidence;
+mod findings;
+mod reference;
+pub use reference::REFERENCE_LOCK;
+mod thresholds;
+pub use thresholds::Thresholds;
+
+// Verified fixes.
+mod fix;
+mod patch;
+mod source;
+
+// The report in words.
+mod document;
+pub use document::write_timeline;
+mod messages;
+mod wording;
+
+locklab_i18n::translations!();

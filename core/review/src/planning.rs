@@ -1,0 +1,146 @@
+//! Adds trials to a review: the sweep once the baseline has run, and then the trials that follow from earlier ones.
+
+use locklab_locks::LockSpec;
+
+use super::baseline::Baseline;
+use super::evidence::{Entry, permits};
+use super::extent::Extent;
+use super::point::{Operation, Points};
+use super::profile::LockProfile;
+use super::request::{ReviewRequest, matches_filter, names_variation};
+use super::state::Review;
+use super::trial::Trial;
+use super::{client_settings, errors, point_faults, search, sweep, variations, workloads};
+
+/// Adds the trials that depend on the baseline. There are none if a baseline trial gave no history.
+pub(super) fn plan_sweep(review: &mut Review) {
+    let Some(baseline) = review.baseline() else { return };
+    let points = baseline.points();
+    let profile = profile(review, &baseline, &points);
+    let mut trials = sweep::trials(&profile, &baseline, &points.all);
+    trials.extend(special_trials(review, &baseline));
+    review.runner.assumes_timeout = assumes_timeout(review, &baseline);
+    review.profile = Some(profile);
+    review.points = points;
+
+    if review.request.is_filtered() {
+        narrow_to_filters(review, &mut trials);
+    }
+    let ids: Vec<String> = trials.iter().map(|trial| trial.id.clone()).collect();
+    add(review, trials);
+    if let Some(call) = undeclared_call_in_filters(&review.request, &profile) {
+        review.error = Some(errors::undeclared_call(call));
+    } else if review.extent == Extent::Sweep {
+        reject_unknown_filter(review, &ids);
+    }
+}
+
+/// Adds the variations of the trials that have run since the last call, and faults at the commands they revealed.
+pub(super) fn plan_follow_ups(review: &mut Review, profile: &LockProfile) {
+    let evictable_key =
+        if profile.is_single_redis() { review.baseline().and_then(|runs| runs.lease_key()) } else { None };
+    let mut trials = Vec::new();
+    for entry in review.entries[review.followed..].iter().filter(|entry| !entry.trial.is_search()) {
+        let Some(history) = entry.history() else { continue };
+        trials.extend(variations::variations(&entry.trial, history, profile, evictable_key.as_ref()));
+        // A program's further trials depend on the budget, so a point that they revealed could not be named again.
+        let always_runs = entry.trial.extent == Extent::Sweep || entry.trial.measurement.is_some();
+        if profile.is_simulated || always_runs {
+            for point in review.points.add_revealed(&entry.trial, history) {
+                trials.extend(point_faults::trials(profile, &point));
+            }
+        }
+    }
+    if !profile.is_simulated {
+        trials.retain(|trial| review.request.selects(&trial.id) || review.request.selects_variation_of(&trial.id));
+        trials = review.budget.select(trials);
+    }
+    review.followed = review.entries.len();
+    if trials.is_empty() {
+        reject_unknown_filter(review, &[]);
+    }
+    add(review, trials);
+}
+
+fn profile(review: &Review, baseline: &Baseline<'_>, points: &Points) -> LockProfile {
+    let lock = review.runner.simulated();
+    LockProfile {
+        settings: review.settings,
+        is_redis: review.runner.is_redis(),
+        is_simulated: lock.is_some(),
+        has_own_client: lock.is_none_or(|lock| lock.defaults.connection.is_active()),
+        renews: points.all.iter().any(|point| point.operation == Operation::Renew),
+        server: baseline.server(),
+        calls: review.runner.optional_calls(review.first_trial()),
+    }
+}
+
+/// Returns the trials that only some locks get: for manual extension, semaphores and shared mode, and the searches.
+fn special_trials(review: &Review, baseline: &Baseline<'_>) -> Vec<Trial> {
+    let mut trials = Vec::new();
+    if review.runner.extends_manually() {
+        trials.extend(workloads::extensions(review.settings));
+    }
+    if let Some(permits) = permits(&baseline.alone.header) {
+        trials.push(workloads::full_semaphore(review.settings, permits));
+    }
+    if review.runner.simulated().is_some_and(has_readers) {
+        trials.push(workloads::readers(review.settings));
+    }
+    if review.extent == Extent::Searches {
+        trials.extend(search::trials(review.settings));
+    }
+    trials
+}
+
+fn has_readers(lock: &LockSpec) -> bool {
+    !lock.is_no_op() && lock.has_shared_mode(&lock.default_params("lock".into(), Vec::new()))
+}
+
+/// Returns whether a simulated lock needs a read timeout that the user has not set.
+fn assumes_timeout(review: &Review, baseline: &Baseline<'_>) -> bool {
+    let is_set = review.request.overrides.iter().any(|setting| setting.key.ends_with("timeout"));
+    !is_set && review.runner.simulated().is_some_and(|lock| client_settings::needs_timeout(lock, baseline))
+}
+
+/// Avoids the work that the filters of `--only` make unnecessary. `trials` are about to be added.
+fn narrow_to_filters(review: &mut Review, trials: &mut Vec<Trial>) {
+    let filters = &review.request.only;
+    // A filter that selects none of these trials may name one that follows from them.
+    let known: Vec<&Trial> = review.entries.iter().map(|entry| &entry.trial).chain(trials.iter()).collect();
+    if filters.iter().all(|filter| known.iter().any(|trial| matches_filter(&trial.id, filter))) {
+        review.extent = Extent::Sweep;
+    }
+    // If every filter names a variation, only the trials that they vary have to run.
+    if filters.iter().all(|filter| trials.iter().any(|trial| names_variation(&trial.id, filter))) {
+        trials.retain(|trial| review.request.selects_variation_of(&trial.id));
+    }
+}
+
+/// Returns an optional call that a filter names, but that the program's adapter does not declare.
+fn undeclared_call_in_filters(request: &ReviewRequest, profile: &LockProfile) -> Option<&'static str> {
+    if profile.is_simulated {
+        return None;
+    }
+    let filter_parts: Vec<&str> = request.only.iter().flat_map(|filter| filter.split('/')).collect();
+    profile.calls.undeclared().into_iter().find(|call| filter_parts.contains(call))
+}
+
+/// Adds the selected trials, and those from which selected ones may follow.
+fn add(review: &mut Review, trials: Vec<Trial>) {
+    for trial in trials {
+        let may_have_follow_ups = review.extent > Extent::Sweep && !trial.is_search();
+        let entry = Entry::new(trial, &review.request);
+        if entry.is_selected || may_have_follow_ups {
+            review.entries.push(entry);
+        }
+    }
+}
+
+/// Ends the review if a filter matches neither one of its trials nor one of `other_ids`.
+fn reject_unknown_filter(review: &mut Review, other_ids: &[String]) {
+    let own_ids = review.entries.iter().map(|entry| &entry.trial.id);
+    let ids: Vec<&str> = own_ids.chain(other_ids).map(String::as_str).collect();
+    let unknown = review.request.only.iter().find(|filter| !ids.iter().any(|id| matches_filter(id, filter)));
+    review.error = unknown.map(|filter| errors::unknown_trial(filter, &ids));
+}

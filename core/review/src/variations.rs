@@ -1,0 +1,209 @@
+//! Varies what the other clients do during a fault, and lets the affected client lock again after it.
+
+use std::sync::Arc;
+
+use locklab_history::time::{Span, Time};
+use locklab_history::wire::ClientId;
+use locklab_history::{History, Machine};
+use locklab_i18n::{Text, tr};
+use locklab_scenario::{FaultKind, FaultTime, Trigger};
+
+use super::client::{Client, HOLDER};
+use super::extent::Extent;
+use super::profile::LockProfile;
+use super::situation::{Situation, window};
+use super::timing::{CONTENDED_WORK, LONG_WORK, NETWORK_LATENCY, RIVAL_LEAD, TIME_FOR_VARIATION};
+use super::trial::{Anchor, Trial, Variation};
+
+/// A pause or a delay, as it happened in the run of a trial. Its times are from the start of that run.
+#[derive(Clone, Copy)]
+struct Stall {
+    start: Span,
+    length: Span,
+    ttl: Span,
+}
+
+impl Stall {
+    fn middle(self) -> Span {
+        self.start + Span(self.length.0 / 2)
+    }
+
+    /// Returns the time by which the late rival arrives before the end.
+    fn lead(self) -> Span {
+        Span(self.length.0 / 2).min(RIVAL_LEAD.of(self.ttl))
+    }
+
+    /// Returns the time that separates an event from the start, so that their order is certain.
+    fn margin(self) -> Span {
+        Span(self.lead().0 / 4)
+    }
+
+    /// Returns a client that arrives just after the start, and works so briefly that it can leave before the end.
+    fn passing_rival(self) -> Client {
+        Client { starts: self.start + self.margin(), work: Span(self.margin().0 / 2), ..Client::waiter(self.ttl) }
+    }
+
+    /// Returns a client that arrives shortly before the end, and works past it.
+    fn late_rival(self) -> Client {
+        let starts = self.start + self.length - self.lead();
+        Client { starts, work: CONTENDED_WORK.of(self.ttl), ..Client::waiter(self.ttl) }
+    }
+}
+
+/// Returns the variations of a trial with a fault, which gave `history`. `key` is the key of the lease, or `None` if no
+/// single server can evict it.
+///
+/// Their ids add a third part: `renew-1/pause/passing-rival`.
+pub(super) fn variations(
+    trial: &Trial,
+    history: &History,
+    profile: &LockProfile,
+    key: Option<&Arc<str>>,
+) -> Vec<Trial> {
+    let is_planned_for_one_situation = trial.situation != Situation::Any;
+    if trial.variation.is_some() || is_planned_for_one_situation {
+        return Vec::new();
+    }
+    let Some(fault) = trial.faults.last() else { return Vec::new() };
+    let affected = affected_client(&fault.kind);
+    let mut base = with_second_cycle(trial, affected, profile);
+    let mut trials = vec![label(Variation::Again, Trial { latency: NETWORK_LATENCY, ..base.clone() })];
+    if profile.calls.skip_release && affected == HOLDER && Situation::LapsedBeforeRelease.check(history).is_ok() {
+        trials.push(unreleased(&base));
+    }
+
+    let Some(stall) = find_stall(&fault.kind, history, trial.settings.ttl) else { return trials };
+    trials.push(handover(&base, stall));
+    // In a real run, the time of a triggered fault varies, so the rivals time their start from the trigger.
+    if fault.at.trigger != Trigger::Start {
+        base.anchors.push(Anchor { planned: stall.start, event: fault.at.clone() });
+    }
+    // The waiter has no part in reaching one of the holder's baseline commands, so the remaining variations omit it.
+    if affected == HOLDER && !trial.needs_all_clients {
+        base = base.without_waiter();
+        trials.push(label(Variation::Alone, base.clone()));
+    }
+    trials.extend(rivals(&base, stall, affected));
+
+    let is_holder_paused = affected == HOLDER && matches!(fault.kind, FaultKind::Pause { .. });
+    if is_holder_paused && let Some(key) = key {
+        let evict = FaultKind::Evict { node: profile.server, key: key.clone() };
+        trials.extend(evictions(&base, stall, &fault.at, evict));
+    }
+    trials
+}
+
+/// Returns the length of a pause or a delay, or `None` for any other fault.
+pub(super) fn stall_length(fault: &FaultKind) -> Option<Span> {
+    match fault {
+        FaultKind::Pause { .. } | FaultKind::Message { .. } => fault.duration(),
+        _ => None,
+    }
+}
+
+/// Returns the client that a fault affects. The fault of a server affects the holder.
+pub(super) fn affected_client(fault: &FaultKind) -> ClientId {
+    match fault.machines().first() {
+        Some(Machine::Client(client)) => *client,
+        _ => HOLDER,
+    }
+}
+
+/// Returns a copy of a trial in which `client` locks a second time.
+fn with_second_cycle(trial: &Trial, client: ClientId, profile: &LockProfile) -> Trial {
+    let ttl = trial.settings.ttl;
+    let mut trial = Trial { measurement: None, extent: Extent::Coverage, ..trial.clone() };
+    trial.extra_time += TIME_FOR_VARIATION.of(ttl);
+    let client = trial.client_mut(client);
+    client.second_work = Some(profile.work_if_renewed(LONG_WORK).of(ttl));
+    client.retries = true;
+    trial
+}
+
+/// Returns when `fault` happened in `history`, if it is a pause or a delay.
+fn find_stall(fault: &FaultKind, history: &History, ttl: Span) -> Option<Stall> {
+    let is_stall = stall_length(fault).is_some();
+    if !is_stall {
+        return None;
+    }
+    let window = window(history)?;
+    Some(Stall { start: window.start.since(Time::START), length: window.end.since(window.start), ttl })
+}
+
+fn unreleased(base: &Trial) -> Trial {
+    let mut trial = base.clone().reaching(Situation::LapsedBeforeRelease);
+    trial.client_mut(HOLDER).skips_release = true;
+    label(Variation::Unreleased, trial)
+}
+
+fn handover(base: &Trial, stall: Stall) -> Trial {
+    let work = stall.middle() - base.client(HOLDER).starts;
+    label(Variation::Handover, base.clone().working_for(work).reaching(Situation::ReleaseInWindow))
+}
+
+fn rivals(base: &Trial, stall: Stall, stalled: ClientId) -> [Trial; 3] {
+    let passing = stall.passing_rival();
+    let late = stall.late_rival();
+    let rival_passes = Situation::RivalInWindow(stalled);
+    [
+        label(Variation::PassingRival, with_rivals(base, &[passing]).reaching(rival_passes)),
+        label(Variation::LateRival, with_rivals(base, &[late])),
+        label(Variation::TwoRivals, with_rivals(base, &[passing, late]).reaching(rival_passes)),
+    ]
+}
+
+/// Returns the variations in which the lease is evicted around the holder's pause, which starts at `paused`.
+///
+/// An eviction also ends a lease that no pause would outlast, because it is far too long or has no end.
+fn evictions(base: &Trial, stall: Stall, paused: &FaultTime, evict: FaultKind) -> Vec<Trial> {
+    let with_rival = with_rivals(base, &[stall.late_rival()]);
+    let during = paused.clone().plus(stall.margin());
+    let mut trials = vec![label(Variation::Evicted, with_rival.clone().with_faults([evict.clone()], &during))];
+    // An eviction before the command shows whether the client acts on what it reads.
+    if stall.start > stall.margin() {
+        let before = FaultTime::at(stall.start - stall.margin());
+        trials.push(label(Variation::EvictedBefore, with_rival.with_faults([evict], &before)));
+    }
+    trials
+}
+
+fn with_rivals(base: &Trial, rivals: &[Client]) -> Trial {
+    let mut trial = base.clone();
+    trial.clients.extend_from_slice(rivals);
+    trial
+}
+
+/// Adds a variation to the id and the title of a changed copy of a trial.
+fn label(variation: Variation, trial: Trial) -> Trial {
+    let id = format!("{}/{}", trial.id, name(variation));
+    let title = tr!("{title}; {others}", title = trial.title, others = description(variation));
+    Trial { id, title, variation: Some(variation), ..trial }
+}
+
+fn name(variation: Variation) -> &'static str {
+    match variation {
+        Variation::Again => "again",
+        Variation::Unreleased => "unreleased",
+        Variation::Handover => "handover",
+        Variation::Alone => "alone",
+        Variation::PassingRival => "passing-rival",
+        Variation::LateRival => "late-rival",
+        Variation::TwoRivals => "two-rivals",
+        Variation::Evicted => "evicted",
+        Variation::EvictedBefore => "evicted-before",
+    }
+}
+
+fn description(variation: Variation) -> Text {
+    match variation {
+        Variation::Again => tr!("the client then locks again"),
+        Variation::Unreleased => tr!("the client then locks again without having released"),
+        Variation::Handover => tr!("the holder releases meanwhile"),
+        Variation::Alone => tr!("nobody else wants the lock"),
+        Variation::PassingRival => tr!("a rival locks and unlocks meanwhile"),
+        Variation::LateRival => tr!("a rival arrives just before it ends"),
+        Variation::TwoRivals => tr!("two rivals arrive meanwhile"),
+        Variation::Evicted => tr!("the lock is evicted meanwhile, and a rival takes it"),
+        Variation::EvictedBefore => tr!("the lock is evicted just before, and a rival takes it"),
+    }
+}

@@ -1,0 +1,336 @@
+//! The wording of a report, which all output formats share.
+
+use std::collections::BTreeSet;
+
+use locklab_explain::CauseKind;
+use locklab_history::time::Span;
+use locklab_history::{Environment, Phase};
+use locklab_i18n::{Text, tr};
+
+use super::messages::TrialReasons;
+use super::report::{
+    Fencing, Finding, FindingClass, Repeats, ReviewReport, ReviewVerdict, TrialReport, TrialStatus, finding_key,
+};
+use super::search::MAX_STATES;
+use super::settings::Settings;
+use super::thresholds::Thresholds;
+
+/// The trials whose ids have the same first part.
+struct Place<'a> {
+    /// The first part, such as `release-1`.
+    id: &'a str,
+    /// The second parts, such as `pause`.
+    names: Vec<&'a str>,
+}
+
+impl ReviewReport {
+    /// Returns the verdict in one line.
+    pub fn headline(&self) -> Text {
+        let defects = self.count_unaccepted(FindingClass::Defect);
+        let warnings = self.count_unaccepted(FindingClass::Warning);
+        let has_accepted = self.findings_of(FindingClass::Defect).any(|finding| finding.accepted);
+        let verdict = match self.verdict {
+            ReviewVerdict::Defects => tr!("{count} defect" | "{count} defects", count = defects),
+            ReviewVerdict::Incomplete => tr!("Incomplete review"),
+            _ if has_accepted => tr!("No new defects"),
+            _ => tr!("No defects found"),
+        };
+        let mut clauses = vec![verdict];
+        if warnings > 0 {
+            clauses.push(tr!("{count} warning" | "{count} warnings", count = warnings));
+        }
+        tr!("{verdict}: {subject}", verdict = Text::join_clauses(clauses), subject = self.subject)
+    }
+
+    /// Returns the headline, followed by the ids of the defects that were not accepted.
+    pub(super) fn conclusion(&self) -> Text {
+        let defects = self.findings_of(FindingClass::Defect).filter(|finding| !finding.accepted);
+        let ids: Vec<String> = defects.map(Finding::key).collect();
+        let mut headline = self.headline();
+        if self.coverage.is_filtered {
+            headline = tr!("{headline} (in the selected trials only)", headline);
+        }
+        if ids.is_empty() {
+            return headline;
+        }
+        tr!("{headline}. To fix: {ids}", headline, ids = Text::list(ids))
+    }
+
+    /// Describes the workload and the servers.
+    pub fn setup(&self) -> Text {
+        let Settings { ttl, work, nodes, replicas, topology } = self.settings;
+        let count = self.trials_with(TrialStatus::Checked).count() as u64;
+        let mut parts = vec![tr!("TTL {ttl}, work {work}", ttl, work)];
+        if nodes > 1 {
+            parts.push(tr!("{nodes} node" | "{nodes} nodes", nodes = u32::from(nodes)));
+        }
+        if let Some(topology) = topology {
+            parts.push(Text::same(topology.name()));
+        }
+        if replicas > 0 {
+            parts.push(tr!("replicas: {count}", count = u32::from(replicas)));
+        }
+        tr!(
+            "{parts}. Trials: {count}, on {environment}.",
+            parts = Text::join_clauses(parts),
+            count,
+            environment = self.environment.description()
+        )
+    }
+
+    /// Returns the labelled sentences that follow the findings: margins, coverage and assumptions.
+    pub fn summary(&self) -> Vec<(Text, Text)> {
+        [self.scope(), self.assumptions()].concat()
+    }
+
+    /// Returns the margins, and what the trials did and did not cover.
+    pub(super) fn scope(&self) -> Vec<(Text, Text)> {
+        let mut fields = Vec::new();
+        if !self.coverage.is_filtered {
+            let margins = self.thresholds.iter().map(Thresholds::pause).chain([self.fencing.description()]);
+            fields.push((tr!("Margins"), sentences(margins)));
+            fields.push((tr!("Covered"), self.covered()));
+            fields.push((tr!("Not covered"), sentences(self.not_covered())));
+        }
+        fields
+    }
+
+    /// Returns the assumed settings and the notes, on which the findings depend.
+    pub(super) fn assumptions(&self) -> Vec<(Text, Text)> {
+        let mut fields = Vec::new();
+        if !self.client_settings.is_empty() {
+            let settings = Text::list(&self.client_settings);
+            fields.push((tr!("Assumed"), tr!("{settings}. Change these with --set.", settings)));
+        }
+        fields.extend(self.notes.iter().map(|note| (tr!("Note"), note.clone())));
+        fields
+    }
+
+    /// Returns the details for a verbose report: the thresholds and the trials.
+    pub fn sections(&self) -> Vec<(Text, Vec<Text>)> {
+        let thresholds = self.thresholds.map(|thresholds| thresholds.describe(self.settings.ttl));
+        let mut sections = vec![
+            (tr!("Thresholds"), thresholds.unwrap_or_default()),
+            (tr!("Tried"), self.tried()),
+            (tr!("Not tried"), self.not_tried()),
+        ];
+        sections.retain(|(_, items)| !items.is_empty());
+        sections
+    }
+
+    fn count_unaccepted(&self, class: FindingClass) -> u64 {
+        self.findings_of(class).filter(|finding| !finding.accepted).count() as u64
+    }
+
+    fn trials_with(&self, status: TrialStatus) -> impl Iterator<Item = &TrialReport> {
+        self.trials.iter().filter(move |trial| trial.status == status)
+    }
+
+    fn covered(&self) -> Text {
+        let points = self.coverage.points;
+        let revealed = self.coverage.revealed_points;
+        // Of the checked trials, only the searches have a note.
+        let searches = self.trials_with(TrialStatus::Checked).filter(|trial| trial.note.is_some()).count() as u64;
+        let mut parts = vec![tr!("{points} injection point" | "{points} injection points", points)];
+        if revealed > 0 {
+            parts.push(tr!("{revealed} of them revealed by another trial", revealed));
+        }
+        if searches > 0 {
+            parts.push(tr!(
+                "and {searches} search with three clients, up to {states} states"
+                    | "and {searches} searches with three clients, up to {states} states each",
+                searches,
+                states = MAX_STATES as u64
+            ));
+        }
+        tr!("{parts}. For the list, use -v.", parts = Text::join_clauses(parts))
+    }
+
+    fn not_covered(&self) -> Vec<Text> {
+        let mut items = vec![match self.environment {
+            Environment::Simulator => tr!("Reentrant locking, and faults in shared mode."),
+            _ => tr!("Shared mode, and server clock jumps."),
+        }];
+        if self.settings.topology.is_none() && self.settings.nodes == 1 {
+            items.push(tr!("Redis Sentinel and Cluster (see --topology)."));
+        }
+        if self.coverage.has_untried_points {
+            items.push(tr!("Further commands that only faults reveal."));
+        }
+        match self.settings.nodes {
+            0 | 1 => {}
+            2 => items.push(tr!("A node that stays down: with two nodes, a quorum requires both.")),
+            _ => items.push(tr!("Faults on the nodes between the first and the last.")),
+        }
+        if !self.coverage.undeclared_calls.is_empty() {
+            let calls = Text::list(&self.coverage.undeclared_calls);
+            items.push(tr!("Calls that the adapter does not declare: {calls}.", calls));
+        }
+        let count = self.trials_with(TrialStatus::NotTried).count() as u64;
+        if count > 0 && self.environment != Environment::Simulator {
+            items.push(tr!(
+                "{count} trial that could not be set up." | "{count} trials that could not be set up.",
+                count
+            ));
+        }
+        let count = self.coverage.skipped_trials;
+        if count > 0 {
+            items.push(tr!(
+                "{count} further trial (see --thorough)." | "{count} further trials (see --thorough).",
+                count
+            ));
+        }
+        items
+    }
+
+    /// Lists the checked trials as `place: name, name`, followed by their variations. Each search gets its own line.
+    fn tried(&self) -> Vec<Text> {
+        let mut places: Vec<Place<'_>> = Vec::new();
+        let mut variations = BTreeSet::new();
+        let mut searches = Vec::new();
+        for trial in self.trials_with(TrialStatus::Checked) {
+            if let Some(note) = &trial.note {
+                searches.push(row(Text::same(&trial.id), note.clone()));
+                continue;
+            }
+            match trial.id.split('/').collect::<Vec<_>>()[..] {
+                [id, name] => match places.iter_mut().find(|place| place.id == id) {
+                    Some(place) => place.names.push(name),
+                    None => places.push(Place { id, names: vec![name] }),
+                },
+                [.., variation] => {
+                    variations.insert(variation);
+                }
+                [] => {}
+            }
+        }
+        let mut rows = Vec::new();
+        // Consecutive places with the same trials share a row.
+        for group in places.chunk_by(|place, next| place.names == next.names) {
+            let shared_names = &group.first().expect("a chunk is not empty").names;
+            rows.push(row(Text::list(group.iter().map(|place| place.id)), Text::list(shared_names)));
+        }
+        if !variations.is_empty() {
+            rows.push(row(tr!("Variations"), Text::list(variations)));
+        }
+        rows.extend(searches);
+        rows
+    }
+
+    /// Lists the trials that gave no verdict, by reason.
+    fn not_tried(&self) -> Vec<Text> {
+        let mut reasons = TrialReasons::default();
+        for trial in self.trials.iter().filter(|trial| trial.status != TrialStatus::Checked) {
+            if let Some(reason) = &trial.note {
+                reasons.add(&trial.id, reason.clone());
+            }
+        }
+        reasons.sentences()
+    }
+}
+
+impl FindingClass {
+    /// Returns the heading of the findings of this class.
+    pub fn heading(self) -> Text {
+        match self {
+            FindingClass::Defect => tr!("Defects of this lock"),
+            FindingClass::Warning => tr!("Warnings"),
+            FindingClass::Inherent => tr!("Inherent limits, which the reference lock has too"),
+        }
+    }
+
+    /// Returns the class, the id and the title, as in `defect[no-expiry:acquire]: The lock has no TTL`.
+    pub fn label(self, cause: CauseKind, operation: Phase, title: &Text) -> Text {
+        let id = finding_key(cause, operation);
+        match self {
+            FindingClass::Defect => tr!("defect[{id}]: {title}", id, title),
+            FindingClass::Warning => tr!("warning[{id}]: {title}", id, title),
+            FindingClass::Inherent => tr!("{title} [{id}]", title, id = cause.id()),
+        }
+    }
+}
+
+impl Finding {
+    /// Returns the finding's first line, as in `defect[no-expiry:acquire]: The lock has no TTL`.
+    pub fn heading(&self) -> Text {
+        let heading = self.class.label(self.id, self.operation, &self.title);
+        if self.accepted { tr!("{heading} (accepted)", heading) } else { heading }
+    }
+
+    /// Returns the rule, the trial, the commands and the violations, each with its label.
+    pub fn details(&self) -> Vec<(Text, Text)> {
+        let mut trigger = self.history.header.title.clone();
+        if let Some(Repeats { seen, runs }) = self.repeats {
+            trigger = tr!(
+                "{trigger}; seen in {seen} of {runs} run" | "{trigger}; seen in {seen} of {runs} runs",
+                runs,
+                trigger,
+                seen
+            );
+        }
+        let rule = self.rule.map(|rule| tr!("{title} [{id}]", title = rule.title(), id = rule.id()));
+        let details = [
+            (tr!("Rule"), rule.unwrap_or_default()),
+            (tr!("Trigger"), trigger),
+            (tr!("Commands"), self.evidence.clone().unwrap_or_default()),
+            (tr!("Violations"), Text::join_clauses(self.properties.iter().map(|property| property.violation()))),
+        ];
+        details.into_iter().filter(|(_, detail)| !detail.english().is_empty()).collect()
+    }
+}
+
+impl Fencing {
+    fn description(self) -> Text {
+        match self {
+            Fencing::Needed => {
+                tr!("The resource needs fencing or a version check: this lock issues no fencing tokens.")
+            }
+            Fencing::Provided => {
+                tr!("This lock issues fencing tokens. The resource must check them, as it did in these trials.")
+            }
+            Fencing::Unreliable => {
+                tr!("This lock's fencing tokens do not always increase, so the resource cannot rely on them.")
+            }
+            Fencing::NotShown => {
+                tr!("This lock issues no fencing tokens. No trial showed that the resource needs them.")
+            }
+        }
+    }
+}
+
+impl Thresholds {
+    fn pause(&self) -> Text {
+        match self.longest_pause {
+            Some(Span::ZERO) => tr!("There is no margin for a pause: the work alone uses up the lease."),
+            Some(pause) => tr!("The lease survives a pause of up to {pause}.", pause),
+            None => {
+                tr!("The lock does not expire, so it survives any pause.")
+            }
+        }
+    }
+
+    fn describe(&self, ttl: Span) -> Vec<Text> {
+        let mut items = vec![self.pause()];
+        if let Some(lease) = self.lease {
+            items.push(tr!("The server granted a lease of {lease} for a TTL of {ttl}.", lease, ttl));
+            items.push(if self.renews {
+                tr!("The lease is renewed, so the work can take longer than the TTL.")
+            } else {
+                tr!("The work must take less than {lease}.", lease)
+            });
+        }
+        if let Some(time) = self.takeover {
+            items.push(tr!("After the holder crashed, the waiter got the lock in {time}.", time));
+        }
+        items
+    }
+}
+
+fn sentences(all: impl IntoIterator<Item = Text>) -> Text {
+    all.into_iter().reduce(|first, second| tr!("{first} {second}", first, second)).unwrap_or_default()
+}
+
+/// Returns one line of the list of trials.
+fn row(places: Text, names: Text) -> Text {
+    tr!("{places}: {names}", places, names)
+}

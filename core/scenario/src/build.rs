@@ -1,0 +1,213 @@
+//! Builds scenarios as values, with the same defaults as a scenario file.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use locklab_history::time::{Span, Time};
+use locklab_history::wire::{ClientId, LockId};
+use locklab_history::{CellId, Mode, ResourceKind, Step};
+use locklab_i18n::Text;
+use locklab_locks::LockSpec;
+use locklab_worker::Reaction;
+
+use super::{
+    ClientSettings, ConnectionSettings, Fault, FaultKind, FaultTime, LockSettings, Milestone, NetworkSettings,
+    ResourceSettings, ResourceStore, Scenario, ServerSettings, Trigger,
+};
+
+impl Scenario {
+    /// Creates a scenario for a built-in or custom lock, without clients or faults. Its title is its name.
+    ///
+    /// ```
+    /// use locklab_locks;
+    /// use locklab_scenario::{ClientSettings, FaultKind, FaultTime, Milestone, Scenario};
+    /// use locklab_history::time::Span;
+    ///
+    /// let secs = Span::from_secs;
+    /// let mut scenario = Scenario::new("gc-pause", locklab_locks::find("token-lua").expect("a built-in lock"));
+    /// scenario.lock.ttl = secs(5);
+    /// let holder = scenario.add_client(ClientSettings::new("A", secs(3)));
+    /// scenario.add_client(ClientSettings::new("B", secs(2)).starting_at(secs(1)));
+    /// scenario.add_fault(
+    ///     FaultKind::Pause { client: holder, worker_only: false, duration: Some(secs(15)) },
+    ///     FaultTime::milestone(holder, Milestone::Acquired).plus(secs(2)),
+    /// );
+    /// assert_eq!(Scenario::parse("gc-pause", &scenario.to_toml()), Ok(scenario));
+    /// ```
+    pub fn new(name: &str, lock: &LockSpec) -> Scenario {
+        Scenario {
+            name: Arc::from(name),
+            title: Text::same(name),
+            question: Text::default(),
+            takeaway: Text::default(),
+            source: None,
+            seed: None,
+            time_limit: None,
+            liveness_timeout: None,
+            skip_live: None,
+            servers: ServerSettings::default(),
+            lock: LockSettings::new(lock),
+            resource: ResourceSettings::default(),
+            clients: Vec::new(),
+            network: NetworkSettings::default(),
+            faults: Vec::new(),
+            expectations: Vec::new(),
+        }
+    }
+
+    /// Adds a client, and returns the id by which faults refer to it.
+    pub fn add_client(&mut self, client: ClientSettings) -> ClientId {
+        self.clients.push(client);
+        ClientId(self.clients.len() as u16 - 1)
+    }
+
+    /// Adds copies of the last client until there are `count` clients. Each gets the first name that is still free.
+    pub fn with_client_count(mut self, count: usize) -> Scenario {
+        let letters = ('A'..='Z').map(String::from);
+        let mut names = letters.chain((1..).map(|number| format!("client{number}")));
+        while let Some(last) = self.clients.last().filter(|_| self.clients.len() < count) {
+            let is_free = |name: &String| self.clients.iter().all(|client| *client.name != **name);
+            let name = names.find(is_free).expect("the names never run out").into();
+            self.clients.push(ClientSettings { name, ..last.clone() });
+        }
+        self
+    }
+
+    /// Adds a fault.
+    pub fn add_fault(&mut self, kind: FaultKind, at: FaultTime) {
+        self.faults.push(Fault { kind, at });
+    }
+
+    /// Makes `lock` the scenario's lock, and removes the expectations.
+    ///
+    /// The keys, the TTL and the retry delay stay. Parameters that `lock` does not have are dropped.
+    pub fn set_lock(&mut self, lock: &LockSpec) {
+        let (settings, defaults) = (&mut self.lock, LockSettings::new(lock));
+        (settings.kind, settings.definition) = (defaults.kind, defaults.definition);
+        settings.extra.retain(|name, _| lock.parameter(name).is_ok());
+        if !settings.connection.has_explicit_timeout {
+            settings.timeout = defaults.timeout;
+        }
+        let ignored = lock.ignored_params();
+        if !settings.has_explicit_token || ignored.contains(&"token") {
+            (settings.token, settings.has_explicit_token) = (defaults.token, false);
+        }
+        if ignored.contains(&"backoff") {
+            settings.backoff = defaults.backoff;
+        }
+        if ignored.contains(&"jitter") {
+            settings.jitter = defaults.jitter;
+        }
+        self.expectations.clear();
+    }
+}
+
+impl LockSettings {
+    /// Returns the defaults of a built-in or custom lock, with the single key `lock`.
+    pub fn new(lock: &LockSpec) -> LockSettings {
+        LockSettings {
+            kind: lock.name.clone(),
+            definition: locklab_locks::lookup(&lock.name).is_none().then(|| lock.source.clone()),
+            keys: vec![Arc::from(LockSettings::DEFAULT_KEY)],
+            ttl: lock.defaults.ttl,
+            retry: lock.defaults.retry,
+            backoff: Span::ZERO,
+            jitter: lock.defaults.jitter,
+            timeout: lock.defaults.timeout,
+            connection: ConnectionSettings::default(),
+            token: lock.defaults.token,
+            has_explicit_token: false,
+            extra: BTreeMap::new(),
+        }
+    }
+}
+
+impl ResourceSettings {
+    /// Returns a resource on its own server, with one cell that is named after its kind.
+    pub fn new(kind: ResourceKind) -> ResourceSettings {
+        ResourceSettings {
+            kind,
+            guard: None,
+            initial: 0,
+            cells: vec![Arc::from(super::parse::resource::kind_name(kind))],
+            stored_in: ResourceStore::Separate,
+            resolution: Span::from_millis(1),
+        }
+    }
+}
+
+impl Default for ResourceSettings {
+    fn default() -> ResourceSettings {
+        ResourceSettings::new(ResourceKind::Register)
+    }
+}
+
+impl ClientSettings {
+    /// Creates a client that locks, reads the resource, works for `work`, writes and unlocks.
+    ///
+    /// It runs once, at the start, and waits for the lock as long as it takes.
+    pub fn new(name: &str, work: Span) -> ClientSettings {
+        ClientSettings {
+            name: Arc::from(name),
+            process: None,
+            shares_token: false,
+            starts: Time::START,
+            runs: 1,
+            every: Span::ZERO,
+            steps: Step::read_modify_write(work).to_vec(),
+            locks: vec![(LockId(0), Mode::Exclusive)],
+            wait: None,
+            cell: CellId(0),
+            amount: 1,
+            on_acquire_failure: Reaction::Stop,
+            on_lock_lost: Reaction::Continue,
+            on_write_rejected: Reaction::Stop,
+            write_attempts: None,
+            on_resource_timeout: Reaction::Stop,
+        }
+    }
+
+    /// Replaces the client's steps.
+    pub fn with_steps(self, steps: impl IntoIterator<Item = Step>) -> ClientSettings {
+        ClientSettings { steps: steps.into_iter().collect(), ..self }
+    }
+
+    /// Starts the client `delay` after the start of the run.
+    pub fn starting_at(self, delay: Span) -> ClientSettings {
+        ClientSettings { starts: Time::START + delay, ..self }
+    }
+}
+
+/// An unnamed client whose work takes no time.
+impl Default for ClientSettings {
+    fn default() -> ClientSettings {
+        ClientSettings::new("", Span::ZERO)
+    }
+}
+
+impl FaultTime {
+    /// Returns the time `delay` after the start of the run.
+    pub fn at(delay: Span) -> FaultTime {
+        FaultTime::on(Trigger::Start).plus(delay)
+    }
+
+    /// Returns the first occurrence of an event.
+    pub fn on(trigger: Trigger) -> FaultTime {
+        FaultTime { trigger, occurrence: 1, delay: Span::ZERO }
+    }
+
+    /// Returns the first time that `client` reaches `milestone`.
+    pub fn milestone(client: ClientId, milestone: Milestone) -> FaultTime {
+        FaultTime::on(Trigger::Client { client, milestone })
+    }
+
+    /// Selects another occurrence of the event, starting at 1.
+    pub fn nth(self, occurrence: u32) -> FaultTime {
+        FaultTime { occurrence, ..self }
+    }
+
+    /// Returns the time `delay` later.
+    pub fn plus(self, delay: Span) -> FaultTime {
+        FaultTime { delay: self.delay + delay, ..self }
+    }
+}

@@ -1,0 +1,92 @@
+//! Loads user-defined locks from `.lock` files and inserts them into scenarios.
+
+use locklab_locks::LockSpec;
+use toml_edit::{DocumentMut, Item, Table, TomlError, Value};
+
+use super::parse::{is_valid_name, token_range};
+use crate::config::{Diagnostics, FileErrors};
+
+/// Parses a lock definition. The lock is named after the file's `stem`; `file` is the path shown in errors.
+///
+/// # Errors
+/// Returns every error in the definition.
+pub fn parse_custom_lock(file: &str, stem: &str, definition: &str) -> Result<LockSpec, FileErrors> {
+    LockSpec::from_definition(&lock_name(stem), definition).map_err(|errors| {
+        let mut diagnostics = Diagnostics::new(definition);
+        for error in errors {
+            diagnostics.add(token_range(definition, error.line, error.column), error.message()).hint = error.hint();
+        }
+        diagnostics.into_errors(file)
+    })
+}
+
+/// Replaces the lock in a scenario's source. The parameters in `[lock]` and a plain `[expect]` table then apply to the
+/// new lock.
+///
+/// # Errors
+/// Fails if `text` is not valid TOML.
+pub fn with_custom_lock(text: &str, lock: &LockSpec) -> Result<String, TomlError> {
+    let mut document: DocumentMut = text.parse()?;
+    let table = document.entry("lock").or_insert(Item::Table(Table::new()));
+    if let Some(table) = table.as_table_like_mut() {
+        table.insert("kind", Item::Value(Value::from(&*lock.name)));
+        table.insert("definition", Item::Value(Value::from(&*lock.source)));
+    }
+    Ok(document.to_string())
+}
+
+/// Derives a valid lock name from a file stem. Adds `my-` if the name is built in or does not start with a letter.
+fn lock_name(stem: &str) -> String {
+    let sanitize = |letter: char| if letter.is_ascii_alphanumeric() || letter == '_' { letter } else { '-' };
+    let name: String = stem.chars().map(sanitize).take(MAX_NAME_CHARS).collect();
+    let is_usable = is_valid_name(&name) && locklab_locks::lookup(&name).is_none();
+    if is_usable { name } else { format!("my-{name}").chars().take(MAX_NAME_CHARS).collect() }
+}
+
+const MAX_NAME_CHARS: usize = 24;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{Scenario, library};
+
+    const DEFINITION: &str = "acquire:\n    SET {key} \"x\" NX -> OK: next, nil: retry\nrelease:\n    DEL {key}\n";
+
+    #[test]
+    fn lock_names_are_derived_from_file_stems() {
+        for (stem, name) in [
+            ("mine", "mine"),
+            ("token-lua", "my-token-lua"),
+            ("2 of us", "my-2-of-us"),
+            ("", "my-"),
+            ("订单", "my---"),
+            ("a-name-that-is-longer-than-any", "a-name-that-is-longer-th"),
+        ] {
+            assert_eq!(lock_name(stem), name);
+            assert!(is_valid_name(&lock_name(stem)), "{stem}");
+        }
+    }
+
+    #[test]
+    fn most_built_in_scenarios_accept_a_custom_lock() {
+        let lock = parse_custom_lock("mine.lock", "mine", DEFINITION).expect("valid definition");
+        let mut accepted = 0;
+        for built_in in library::all() {
+            let text = with_custom_lock(built_in.text, &lock).expect("valid TOML");
+            // Some scenarios have parameters or expectations that only fit their original lock.
+            let Ok(scenario) = Scenario::parse(built_in.name, &text) else { continue };
+            accepted += 1;
+            assert_eq!(&*scenario.lock.kind, "mine", "{}", built_in.name);
+            assert_eq!(scenario.lock.definition.as_deref(), Some(DEFINITION), "{}", built_in.name);
+        }
+        assert!(accepted * 10 > library::all().len() * 9, "{accepted} of {}", library::all().len());
+    }
+
+    #[test]
+    fn definition_errors_have_source_locations() {
+        let errors =
+            parse_custom_lock("mine.lock", "mine", &DEFINITION.replace("SET", "STE")).expect_err("unknown command");
+        assert_eq!((errors.diagnostics[0].line, errors.diagnostics[0].column, errors.diagnostics[0].length), (2, 5, 3));
+        assert!(errors.to_string().contains("--> mine.lock:2:5"), "{errors}");
+    }
+}

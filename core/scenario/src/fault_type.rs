@@ -1,0 +1,219 @@
+//! The vocabulary of faults.
+//!
+//! A [`FaultType`] is the key of a `[[fault]]` table. The search, the comparison and the review inject particular cases
+//! of these types, and name each case by [adding a qualifier](FaultType::qualified) for its target or moment:
+//! `drop-reply`, `crash-holding`, `clock-majority`.
+
+use locklab_history::{FaultEvent, MessageFault};
+use locklab_i18n::{Text, tr};
+
+/// A type of fault, without its target and parameters.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum FaultType {
+    /// A client stops running for a while.
+    Pause,
+    /// A client or a server crashes, and may restart.
+    Crash,
+    /// The master crashes and a replica takes over.
+    Failover,
+    /// A replica is promoted beside a running master.
+    Promote,
+    /// Two machines cannot reach each other.
+    Partition,
+    /// A client's connections are reset.
+    Reset,
+    /// Redis rejects writes.
+    RefuseWrites,
+    /// One message is lost.
+    Drop,
+    /// One message arrives late.
+    Delay,
+    /// One message arrives twice.
+    Duplicate,
+    /// A wall clock jumps or drifts.
+    Clock,
+    /// A server answers slowly.
+    Slow,
+    /// A server evicts a key.
+    Evict,
+    /// A server's script cache is cleared.
+    FlushScripts,
+    /// An operator runs a command on a server.
+    Command,
+}
+
+impl FaultType {
+    /// All types, in display order.
+    pub const ALL: [FaultType; 15] = [
+        FaultType::Pause,
+        FaultType::Crash,
+        FaultType::Failover,
+        FaultType::Promote,
+        FaultType::Partition,
+        FaultType::Reset,
+        FaultType::RefuseWrites,
+        FaultType::Drop,
+        FaultType::Delay,
+        FaultType::Duplicate,
+        FaultType::Clock,
+        FaultType::Slow,
+        FaultType::Evict,
+        FaultType::FlushScripts,
+        FaultType::Command,
+    ];
+
+    /// Returns the key that selects this type in a `[[fault]]` table, such as `flush_scripts`.
+    pub const fn key(self) -> &'static str {
+        match self {
+            FaultType::Pause => "pause",
+            FaultType::Crash => "crash",
+            FaultType::Failover => "failover",
+            FaultType::Promote => "promote",
+            FaultType::Partition => "partition",
+            FaultType::Reset => "reset",
+            FaultType::RefuseWrites => "refuse_writes",
+            FaultType::Drop => "drop",
+            FaultType::Delay => "delay",
+            FaultType::Duplicate => "duplicate",
+            FaultType::Clock => "clock",
+            FaultType::Slow => "slow",
+            FaultType::Evict => "evict",
+            FaultType::FlushScripts => "flush_scripts",
+            FaultType::Command => "command",
+        }
+    }
+
+    /// Returns the key as it is written on the command line and in ids, such as `flush-scripts`.
+    pub fn name(self) -> String {
+        self.key().replace('_', "-")
+    }
+
+    /// Returns the name of a particular case, such as `drop-reply`. An empty qualifier gives the plain name.
+    pub fn qualified(self, qualifier: &str) -> String {
+        if qualifier.is_empty() { self.name() } else { format!("{}-{qualifier}", self.name()) }
+    }
+
+    /// Returns the type of the fault that an event records, or `None` for a recovery or a reaction to a fault.
+    pub fn of_event(event: &FaultEvent) -> Option<FaultType> {
+        Some(match event {
+            FaultEvent::Paused { .. } | FaultEvent::RenewalStarved { .. } => FaultType::Pause,
+            FaultEvent::Crashed { .. } | FaultEvent::Down { .. } => FaultType::Crash,
+            FaultEvent::Promoted { .. } => FaultType::Failover,
+            FaultEvent::Partitioned { .. } => FaultType::Partition,
+            FaultEvent::Reset { .. } => FaultType::Reset,
+            FaultEvent::WritesRefused { .. } => FaultType::RefuseWrites,
+            FaultEvent::Request { fault, .. } | FaultEvent::Reply { fault, .. } => match fault {
+                MessageFault::Lost => FaultType::Drop,
+                MessageFault::Delayed(_) => FaultType::Delay,
+                MessageFault::Duplicated => FaultType::Duplicate,
+            },
+            FaultEvent::ClockJumped { .. } | FaultEvent::ClockDrifted { .. } => FaultType::Clock,
+            FaultEvent::Slowed { .. } => FaultType::Slow,
+            FaultEvent::Evicted { .. } => FaultType::Evict,
+            FaultEvent::ScriptsFlushed { .. } => FaultType::FlushScripts,
+            FaultEvent::Operator { .. } => FaultType::Command,
+            FaultEvent::Resumed { .. }
+            | FaultEvent::Restarted { .. }
+            | FaultEvent::Up { .. }
+            | FaultEvent::FailureDetected { .. }
+            | FaultEvent::Demoted { .. }
+            | FaultEvent::Healed { .. } => return None,
+        })
+    }
+
+    /// Looks up a type by its key or its name.
+    pub fn from_name(name: &str) -> Option<FaultType> {
+        FaultType::ALL.into_iter().find(|fault| fault.key() == name || fault.name() == name)
+    }
+
+    /// Returns whether the fault exists only on Redis servers.
+    pub fn requires_redis(self) -> bool {
+        matches!(self, FaultType::RefuseWrites | FaultType::Evict | FaultType::FlushScripts)
+    }
+
+    /// Returns a short description.
+    pub fn description(self) -> Text {
+        match self {
+            FaultType::Pause => tr!(
+                "Pauses a client's whole process (as in a GC or VM pause), only its task, or only its renewal timer."
+            ),
+            FaultType::Crash => {
+                tr!("Crashes a client or server and optionally restarts it. A server may lose its data.")
+            }
+            FaultType::Failover => tr!("Crashes the master and promotes a replica."),
+            FaultType::Promote => tr!("Promotes a replica while the old master keeps running."),
+            FaultType::Partition => {
+                tr!("Blocks traffic between two machines. Connections fail immediately, or hang with silent = true.")
+            }
+            FaultType::Reset => {
+                tr!("Resets a client's connections. It cannot tell whether a command in flight was executed.")
+            }
+            FaultType::RefuseWrites => {
+                tr!("Makes Redis reject all writes (NOREPLICAS) or those that need memory (OOM).")
+            }
+            FaultType::Drop => tr!("Drops one request, or drops the reply after the server has executed the request."),
+            FaultType::Delay => tr!("Delays one message."),
+            FaultType::Duplicate => tr!("Delivers one message twice."),
+            FaultType::Clock => tr!("Makes a machine's wall clock jump or drift."),
+            FaultType::Slow => {
+                tr!("Increases the time that a server takes for each command.")
+            }
+            FaultType::Evict => {
+                tr!("Evicts a key, as a server does under memory pressure.")
+            }
+            FaultType::FlushScripts => tr!("Clears a server's script cache."),
+            FaultType::Command => {
+                tr!("Runs a command on a server, as an operator would.")
+            }
+        }
+    }
+
+    /// Returns the body of an example `[[fault]]` table.
+    pub fn example(self) -> &'static str {
+        match self {
+            FaultType::Pause => "pause = \"A\"\nat    = \"A.acquired + 2s\"\nfor   = \"15s\"",
+            FaultType::Crash => "crash         = \"A\"\nat            = \"A.acquired\"\nrestart_after = \"5s\"",
+            FaultType::Failover => "failover = \"replica-1\"\nat       = \"A.acquired\"\nafter    = \"1s\"",
+            FaultType::Promote => "promote = \"replica-1\"\nat      = \"A.acquired\"",
+            FaultType::Partition => {
+                "partition = \"redis\"\nfrom      = \"A\"\nat        = \"A.acquired\"\nfor       = \"20s\""
+            }
+            FaultType::Reset => "reset = \"A\"\nat    = \"A.acquire-executed\"",
+            FaultType::RefuseWrites => {
+                "refuse_writes = \"redis\"\nat            = \"A.acquired\"\nfor           = \"12s\""
+            }
+            FaultType::Drop => "drop = \"reply\"\nat   = \"A.acquire-executed\"",
+            FaultType::Delay => "delay = \"request\"\nat    = \"A.write-sent\"\nby    = \"12s\"",
+            FaultType::Duplicate => "duplicate = \"request\"\nat        = \"A.write-sent\"",
+            FaultType::Clock => "clock = \"redis\"\nstep  = \"+8s\"\nat    = \"A.acquired\"",
+            FaultType::Slow => "slow = \"redis\"\nby   = \"2s\"\nat   = \"A.acquired\"\nfor  = \"10s\"",
+            FaultType::Evict => "evict = \"lock\"\nat    = \"A.acquired\"",
+            FaultType::FlushScripts => "flush_scripts = \"redis\"\nat            = \"A.acquired\"",
+            FaultType::Command => "command = \"DEL lock\"\nat      = \"A.acquired\"",
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{Scenario, fault_keys};
+
+    #[test]
+    fn every_type_has_a_syntax() {
+        assert!(fault_keys().eq(FaultType::ALL.map(FaultType::key)));
+    }
+
+    #[test]
+    fn every_example_parses_as_its_type() {
+        let preamble = "title = \"an example\"\n[servers]\nredis = \"replicated\"\nreplicas = 1\n\
+            [lock]\nkind = \"token-lua\"\n\
+            [resource]\nkind = \"register\"\n[[client]]\nname = \"A\"\nwork = \"3s\"\n\
+            [expect]\nevents = [\"A.acquired\"]\n";
+        for fault in FaultType::ALL {
+            let text = format!("{preamble}[[fault]]\n{}\n", fault.example());
+            let scenario = Scenario::parse("example", &text).unwrap_or_else(|errors| panic!("{fault:?}:\n{errors}"));
+            assert_eq!(scenario.faults[0].kind.fault_type(), fault);
+        }
+    }
+}

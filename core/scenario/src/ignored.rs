@@ -1,0 +1,258 @@
+//! Finds the settings that have no effect on a job, so that its report can name them.
+//!
+//! A setting is ignored if it is not in force. One whose situation merely did not arise, such as `on_lock_lost` in a
+//! run that loses no lock, is a matter of coverage.
+
+use locklab_history::time::Span;
+use locklab_history::{Guard, Machine, Step};
+use locklab_i18n::{Text, tr};
+use locklab_locks::{LockSpec, Value};
+use serde::{Deserialize, Serialize};
+
+use super::{ClientSettings, ResourceStore, Scenario, Setting, Topology};
+
+/// A setting that has no effect on a job.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct IgnoredSetting {
+    /// The key, as `--set` takes it: `lock.backoff`.
+    pub setting: String,
+    /// Why it has no effect.
+    pub reason: IgnoreReason,
+}
+
+/// Why a setting has no effect.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum IgnoreReason {
+    /// The lock cannot run on the scenario's servers.
+    ServersReplaced,
+    /// The lock has no such parameter, or does not use that server.
+    NotUsedByLock,
+    /// The lock blocks or fails if it is taken, so the setting applies only after an error.
+    NoPolling,
+    /// No step of the clients involves the setting.
+    NotUsedBySteps,
+    /// The setting configures a feature that is off.
+    FeatureOff,
+    /// The setting is random, and the run has no seed.
+    NoSeed,
+    /// The run has a seed, but nothing in it is random.
+    NothingRandom,
+    /// A search makes this choice itself.
+    ReplacedByJob,
+}
+
+/// The way in which a job executes a scenario.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Execution {
+    /// One run with the default choices.
+    Unseeded,
+    /// One run with random choices.
+    Seeded,
+    /// One run with the choices that a search recorded.
+    Recorded,
+    /// A search. Its bounds say what replaces the faults and the start times.
+    Search,
+}
+
+impl IgnoredSetting {
+    /// Returns the label and the text of the note about `settings`. The text is empty if there are none.
+    pub fn labelled(settings: &[IgnoredSetting]) -> (Text, Text) {
+        let groups = settings.chunk_by(|left, right| left.reason == right.reason).map(|group| {
+            let names = Text::list(group.iter().map(|ignored| &ignored.setting));
+            tr!("{names} ({reason})", names, reason = group[0].reason.description())
+        });
+        (tr!("Ignored"), groups.reduce(|left, right| tr!("{left}; {right}", left, right)).unwrap_or_default())
+    }
+}
+
+impl IgnoreReason {
+    fn description(self) -> Text {
+        match self {
+            IgnoreReason::ServersReplaced => tr!("this lock runs on its default servers"),
+            IgnoreReason::NotUsedByLock => tr!("not used by this lock"),
+            IgnoreReason::NoPolling => tr!("this lock does not poll: it blocks in the server or fails at once"),
+            IgnoreReason::NotUsedBySteps => tr!("not used by any step"),
+            IgnoreReason::FeatureOff => tr!("part of a feature that is off"),
+            IgnoreReason::NoSeed => tr!("nothing is random without a seed"),
+            IgnoreReason::NothingRandom => tr!("nothing in this run is random"),
+            IgnoreReason::ReplacedByJob => tr!("this analysis chooses its own"),
+        }
+    }
+}
+
+impl Scenario {
+    /// Returns the settings that have no effect if the scenario is executed with `lock`.
+    pub fn ignored_settings(&self, lock: &LockSpec, execution: Execution) -> Vec<IgnoredSetting> {
+        let rules = Rules { scenario: self, lock, topology: self.topology_for(lock), execution };
+        let ignored =
+            |setting: Setting| Some(IgnoredSetting { reason: rules.reason(&setting)?, setting: setting.name() });
+        // The seed of a run need not come from the scenario.
+        let seed = self.seed.or((execution == Execution::Seeded).then_some(0));
+        let settings = Scenario { seed, ..self.clone() }.settings(lock);
+        let mut found: Vec<IgnoredSetting> = settings.into_iter().filter_map(ignored).collect();
+        found.sort_by_key(|ignored| ignored.reason);
+        found.dedup();
+        found
+    }
+}
+
+/// Returns whether `lock` cannot use a key of `[lock]` or `[servers]`. This is an error if it holds for all locks.
+pub(super) fn is_unsupported(lock: &LockSpec, topology: Option<&Topology>, section: &str, key: &str) -> bool {
+    let cannot_host = |topology: &Topology| !lock.is_no_op() && !topology.can_host(lock);
+    match (section, key) {
+        ("lock", _) => lock.ignored_params().contains(&key),
+        ("servers", "redis" | "service") => topology.is_some_and(cannot_host),
+        ("servers", "persistence" | "memory" | "version") => cannot_host(&Topology::Single),
+        _ => false,
+    }
+}
+
+struct Rules<'a> {
+    scenario: &'a Scenario,
+    lock: &'a LockSpec,
+    /// The servers on which the lock runs.
+    topology: Topology,
+    execution: Execution,
+}
+
+impl Rules<'_> {
+    fn reason(&self, setting: &Setting) -> Option<IgnoreReason> {
+        let (scenario, key) = (self.scenario, setting.key.as_str());
+        let is_search = self.execution == Execution::Search;
+        match (setting.section.as_str(), key) {
+            _ if setting.machines.iter().any(|machine| self.lacks(*machine)) => Some(IgnoreReason::NotUsedByLock),
+            ("", "seed") if is_search => Some(IgnoreReason::ReplacedByJob),
+            ("", "seed") => (!self.has_randomness()).then_some(IgnoreReason::NothingRandom),
+            ("", "time_limit") => is_search.then_some(IgnoreReason::ReplacedByJob),
+            ("", "fault") => None,
+            ("network", _) => self.needs_seed(self.is_random_network_key(key)),
+            ("clocks", _) => (setting.machines == [Machine::Resource]).then_some(IgnoreReason::NotUsedByLock),
+            ("servers", _) => self.server_key(key),
+            ("lock", _) => self.lock_key(key),
+            ("resource", "cells") => None,
+            ("resource", _) => (!scenario.clients.iter().any(uses_resource)).then_some(IgnoreReason::NotUsedBySteps),
+            (name, _) => {
+                let (_, members) = scenario.client_groups().into_iter().find(|(group, _)| *group == name)?;
+                self.client_key(&scenario.clients[members.start], key)
+            }
+        }
+    }
+
+    fn server_key(&self, key: &str) -> Option<IgnoreReason> {
+        let is_replaced = self.scenario.servers.topology.as_ref().is_some_and(|stated| *stated != self.topology);
+        match key {
+            _ if self.uses_no_server() => Some(IgnoreReason::NotUsedByLock),
+            "delayed_restart" => None,
+            "persistence" | "memory" | "version" => (!self.topology.is_redis()).then_some(IgnoreReason::NotUsedByLock),
+            _ if is_replaced => Some(IgnoreReason::ServersReplaced),
+            "min_replicas_max_lag" => {
+                (self.topology.replication().min_replicas_to_write == 0).then_some(IgnoreReason::FeatureOff)
+            }
+            _ => None,
+        }
+    }
+
+    fn lock_key(&self, key: &str) -> Option<IgnoreReason> {
+        let (lock, settings) = (self.lock, &self.scenario.lock);
+        let is_unused = match key {
+            // These also apply to requests to the resource.
+            "retry" | "timeout" => return None,
+            "read_timeout" | "reconnects" | "resends" | "reconnect_delay" => {
+                return self.uses_no_server().then_some(IgnoreReason::NotUsedByLock);
+            }
+            "kind" | "definition" => false,
+            // The writer states the TTL even if the user did not.
+            "ttl" if settings.spec().is_some_and(|own| own.defaults.ttl == settings.ttl) => return None,
+            // Without a lock, the TTL is only the time scale of the liveness timeout and of injected faults.
+            "ttl" => !lock.has_lease && !lock.is_no_op(),
+            _ if lock.is_no_op() => true,
+            "token" if !lock.sends_token() => true,
+            _ if settings.extra.contains_key(key) => lock.parameter(key).is_err(),
+            _ => is_unsupported(lock, None, "lock", key),
+        };
+        if is_unused {
+            return Some(IgnoreReason::NotUsedByLock);
+        }
+        if !lock.is_no_op() && !self.scenario.clients.iter().any(uses_lock) {
+            return Some(IgnoreReason::NotUsedBySteps);
+        }
+        if matches!(key, "backoff" | "jitter") && !lock.waits_in_client() {
+            return Some(IgnoreReason::NoPolling);
+        }
+        self.needs_seed(self.is_random_lock_key(key))
+    }
+
+    fn client_key(&self, client: &ClientSettings, key: &str) -> Option<IgnoreReason> {
+        let resource = &self.scenario.resource;
+        let extends = client.steps.iter().any(|step| matches!(step, Step::Extend { .. }));
+        let never_rejects =
+            resource.stored_in == ResourceStore::Separate && resource.guard_for(self.lock) == Guard::None;
+        match key {
+            "wait" | "on_acquire_failure" | "on_lock_lost" | "shares_token" if !uses_lock(client) => {
+                Some(IgnoreReason::NotUsedBySteps)
+            }
+            "wait" | "on_acquire_failure" | "on_lock_lost" | "shares_token" if self.lock.is_no_op() => {
+                Some(IgnoreReason::NotUsedByLock)
+            }
+            "wait" if !self.lock.waits_in_client() => Some(IgnoreReason::NoPolling),
+            "shares_token" if !self.lock.sends_token() => Some(IgnoreReason::NotUsedByLock),
+            "on_lock_lost" if !extends && !self.lock.reports_loss(&self.scenario.lock.extra) => {
+                Some(IgnoreReason::NotUsedByLock)
+            }
+            "amount" | "on_write_rejected" | "write_attempts" | "on_resource_timeout" if !uses_resource(client) => {
+                Some(IgnoreReason::NotUsedBySteps)
+            }
+            "on_write_rejected" | "write_attempts" if never_rejects => Some(IgnoreReason::FeatureOff),
+            _ => None,
+        }
+    }
+
+    fn uses_no_server(&self) -> bool {
+        self.lock.is_no_op() && self.scenario.resource.stored_in == ResourceStore::Separate
+    }
+
+    fn lacks(&self, machine: Machine) -> bool {
+        match machine {
+            Machine::Client(_) => false,
+            Machine::Node(node) => usize::from(node.0) >= self.topology.names().len(),
+            Machine::Resource => self.scenario.resource.stored_in != ResourceStore::Separate,
+        }
+    }
+
+    fn needs_seed(&self, is_random: bool) -> Option<IgnoreReason> {
+        (is_random && self.execution == Execution::Unseeded).then_some(IgnoreReason::NoSeed)
+    }
+
+    fn has_randomness(&self) -> bool {
+        let has_jitter = self.is_random_lock_key("jitter") && !is_unsupported(self.lock, None, "lock", "jitter");
+        has_jitter || self.is_random_lock_key("node_order") || self.scenario.network.is_random()
+    }
+
+    fn is_random_network_key(&self, key: &str) -> bool {
+        let network = &self.scenario.network;
+        match key {
+            "latency" => network.default.latency_max > network.default.latency,
+            "link" => network.links.iter().any(|(.., link)| link.is_random()),
+            _ => true,
+        }
+    }
+
+    fn is_random_lock_key(&self, key: &str) -> bool {
+        let settings = &self.scenario.lock;
+        let value = self.lock.parameter(key).ok().and_then(|known| settings.extra.get(key).or(known.default.as_ref()));
+        match key {
+            "jitter" => settings.jitter > Span::ZERO,
+            "node_order" => matches!(value, Some(Value::Keyword(order)) if order == "random-start"),
+            _ => false,
+        }
+    }
+}
+
+fn uses_lock(client: &ClientSettings) -> bool {
+    client.steps.iter().any(|step| step.slot().is_some())
+}
+
+fn uses_resource(client: &ClientSettings) -> bool {
+    client.steps.iter().any(|step| matches!(step, Step::Read | Step::Write | Step::Atomic | Step::Call))
+}

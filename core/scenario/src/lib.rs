@@ -1,0 +1,129 @@
+//! Scenarios: the servers, lock, resource, clients, network and faults of a run. See `docs/scenario.md`.
+
+mod build;
+mod complete;
+mod config;
+mod custom_lock;
+mod edit;
+mod expectation;
+mod fault;
+mod fault_type;
+mod ignored;
+pub mod library;
+mod milestone;
+mod parse;
+mod replication;
+mod set;
+mod settings;
+mod validate;
+mod variants;
+mod verify;
+mod write;
+
+pub use complete::{Completion, complete};
+pub use config::{Diagnostic, FileErrors, YEAR};
+pub use custom_lock::{parse_custom_lock, with_custom_lock};
+pub use edit::{fault_table_number, with_fault, without_fault};
+pub use expectation::Expectation;
+pub use fault::{Fault, FaultKind, FaultTime, MessageDirection, Trigger};
+pub use fault_type::FaultType;
+pub use ignored::{Execution, IgnoreReason, IgnoredSetting};
+pub use milestone::Milestone;
+pub use parse::{MAX_CLIENTS, MAX_LATENCY, decode, fault_keys, file_keys, json_schema};
+pub use replication::{FailoverMode, MAX_SHARDS, Replication};
+pub use set::{SetError, set};
+pub use settings::{
+    ClientSettings, ConnectionSettings, DatabaseSettings, LinkSettings, LockSettings, Memory, NetworkSettings,
+    Persistence, ResourceSettings, ResourceStore, ServerSettings, Topology,
+};
+pub use validate::InvalidScenario;
+pub use verify::ExpectationDiff;
+pub use write::{Setting, format_fault_time, format_faults, format_steps};
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use locklab_history::Mode;
+use locklab_history::time::{Span, Time};
+use locklab_i18n::Text;
+use locklab_locks::LockSpec;
+
+locklab_i18n::translations!();
+
+/// A scenario, from [`Scenario::parse`] or [`Scenario::new`]. Change it through its fields, and write it as a file with
+/// [`Scenario::to_toml`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Scenario {
+    /// Topic and file stem, such as `expiry/gc-pause`.
+    pub name: Arc<str>,
+    /// A short title.
+    pub title: Text,
+    /// The question that the scenario answers.
+    pub question: Text,
+    /// The main conclusion, which reports show after the result.
+    pub takeaway: Text,
+    /// The origin of the scenario, such as a case number and a URL.
+    pub source: Option<String>,
+    /// The seed for random choices. Without one, every choice takes its default.
+    pub seed: Option<u64>,
+    /// The time limit. Without one, the run ends when no events are pending.
+    pub time_limit: Option<Time>,
+    /// The time limit of the progress property: how long a lock with waiters may stay unused once faults have ended.
+    /// Defaults to three times the TTL.
+    pub liveness_timeout: Option<Span>,
+    /// The reason that the scenario cannot run against real servers, if any.
+    pub skip_live: Option<Text>,
+    /// The servers.
+    pub servers: ServerSettings,
+    /// The lock.
+    pub lock: LockSettings,
+    /// The resource.
+    pub resource: ResourceSettings,
+    /// The clients, in file order.
+    pub clients: Vec<ClientSettings>,
+    /// The network.
+    pub network: NetworkSettings,
+    /// The faults, in file order.
+    pub faults: Vec<Fault>,
+    /// The expected results, at most one per lock. Empty if the file has no `[expect]` table.
+    pub expectations: Vec<Expectation>,
+}
+
+impl Scenario {
+    /// Returns the servers on which `lock` runs: the scenario's if they suit it, and otherwise the lock's default.
+    /// A single-server lock gets the first of several independent nodes.
+    pub fn topology_for(&self, lock: &LockSpec) -> Topology {
+        let default = Topology::default_for(lock);
+        let Some(configured) = &self.servers.topology else { return default };
+        match (configured, &default) {
+            _ if lock.is_no_op() => configured.clone(),
+            (Topology::Single, Topology::Independent { .. }) => default,
+            // The other nodes would look like a quorum, and a fault on them like one that the lock survived.
+            (Topology::Independent { .. }, Topology::Single) => Topology::Independent { nodes: 1 },
+            _ if configured.can_host(lock) => configured.clone(),
+            _ => default,
+        }
+    }
+
+    /// Returns the name and the client indices of each `[[client]]` table.
+    ///
+    /// Consecutive clients `NAME-1`, `NAME-2` and so on are one table with a `count` if nothing else differs.
+    pub fn client_groups(&self) -> Vec<(&str, Range<usize>)> {
+        let (mut groups, mut start) = (Vec::new(), 0);
+        while let Some(first) = self.clients.get(start) {
+            let stem = first.name.strip_suffix("-1").unwrap_or(&first.name);
+            let copies =
+                (1..).map(|number| ClientSettings { name: format!("{stem}-{number}").into(), ..first.clone() });
+            let count = self.clients[start..].iter().zip(copies).take_while(|(client, copy)| *client == copy).count();
+            let (name, count) = if count > 1 { (stem, count) } else { (&*first.name, 1) };
+            groups.push((name, start..start + count));
+            start += count;
+        }
+        groups
+    }
+
+    /// Returns the first client that takes a lock in shared mode.
+    pub fn first_reader(&self) -> Option<&ClientSettings> {
+        self.clients.iter().find(|client| client.locks.iter().any(|(_, mode)| *mode == Mode::Shared))
+    }
+}

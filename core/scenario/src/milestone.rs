@@ -1,0 +1,134 @@
+//! Lock-independent client events that can trigger faults.
+
+use std::fmt;
+
+use locklab_history::Step;
+
+/// A point in a client's execution, as in `at = "A.acquired"`. A milestone has the same meaning for every lock.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Milestone {
+    /// The client started an iteration of its steps.
+    Started,
+    /// The client sent an acquire command.
+    AcquireSent,
+    /// A server executed an acquire command.
+    AcquireExecuted,
+    /// The client read its clock to check that the lease is still valid.
+    ValidityChecked,
+    /// The acquisition succeeded.
+    Acquired,
+    /// The acquisition failed.
+    AcquireFailed,
+    /// The client sent a renewal command.
+    RenewSent,
+    /// A server executed a renewal command.
+    RenewExecuted,
+    /// The client learned that a renewal succeeded.
+    Renewed,
+    /// The client learned that a renewal failed.
+    RenewFailed,
+    /// The client learned that it lost the lock.
+    Lost,
+    /// The client received the result of an ownership check.
+    OwnershipChecked,
+    /// The client is about to read the resource.
+    BeforeRead,
+    /// The read completed.
+    Read,
+    /// The client is about to write.
+    BeforeWrite,
+    /// The client sent its write.
+    WriteSent,
+    /// The client learned that its write was accepted.
+    Wrote,
+    /// The client is about to release the lock.
+    BeforeUnlock,
+    /// The client sent a release command.
+    ReleaseSent,
+    /// A server executed a release command.
+    ReleaseExecuted,
+    /// The release completed.
+    Released,
+    /// The client finished its steps or gave up.
+    Finished,
+}
+
+impl Milestone {
+    /// All milestones with their names in scenario files, in execution order.
+    pub const ALL: [(&'static str, Milestone); 22] = [
+        ("started", Milestone::Started),
+        ("acquire-sent", Milestone::AcquireSent),
+        ("acquire-executed", Milestone::AcquireExecuted),
+        ("validity-checked", Milestone::ValidityChecked),
+        ("acquired", Milestone::Acquired),
+        ("acquire-failed", Milestone::AcquireFailed),
+        ("renew-sent", Milestone::RenewSent),
+        ("renew-executed", Milestone::RenewExecuted),
+        ("renewed", Milestone::Renewed),
+        ("renew-failed", Milestone::RenewFailed),
+        ("lost", Milestone::Lost),
+        ("ownership-checked", Milestone::OwnershipChecked),
+        ("before-read", Milestone::BeforeRead),
+        ("read", Milestone::Read),
+        ("before-write", Milestone::BeforeWrite),
+        ("write-sent", Milestone::WriteSent),
+        ("wrote", Milestone::Wrote),
+        ("before-unlock", Milestone::BeforeUnlock),
+        ("release-sent", Milestone::ReleaseSent),
+        ("release-executed", Milestone::ReleaseExecuted),
+        ("released", Milestone::Released),
+        ("finished", Milestone::Finished),
+    ];
+
+    /// Returns the name used in scenario files, such as `before-write`.
+    pub fn name(self) -> &'static str {
+        Milestone::ALL.iter().find(|(_, milestone)| *milestone == self).map_or("", |(name, _)| name)
+    }
+
+    /// Looks up a milestone by name.
+    pub fn from_name(name: &str) -> Option<Milestone> {
+        Milestone::ALL.iter().find(|(known, _)| *known == name).map(|(_, milestone)| *milestone)
+    }
+
+    /// Returns the milestone that a client reaches when it begins `step`, if there is one.
+    pub fn before(step: Step) -> Option<Milestone> {
+        match step {
+            Step::Read => Some(Milestone::BeforeRead),
+            Step::Write | Step::Atomic | Step::Call => Some(Milestone::BeforeWrite),
+            Step::Unlock { .. } => Some(Milestone::BeforeUnlock),
+            Step::Lock { .. } | Step::Extend { .. } | Step::Check { .. } | Step::Work(_) => None,
+        }
+    }
+
+    /// Returns whether a client with these steps can reach the milestone.
+    pub fn is_reachable(self, steps: &[Step]) -> bool {
+        let any = |predicate: fn(&Step) -> bool| steps.iter().any(predicate);
+        match self {
+            Milestone::Started | Milestone::Finished => true,
+            Milestone::AcquireSent
+            | Milestone::AcquireExecuted
+            | Milestone::ValidityChecked
+            | Milestone::Acquired
+            | Milestone::AcquireFailed
+            | Milestone::RenewSent
+            | Milestone::RenewExecuted
+            | Milestone::Renewed
+            | Milestone::RenewFailed
+            | Milestone::Lost => any(|step| matches!(step, Step::Lock { .. })),
+            Milestone::OwnershipChecked => any(|step| matches!(step, Step::Check { .. })),
+            Milestone::BeforeRead | Milestone::Read => any(|step| matches!(step, Step::Read)),
+            Milestone::BeforeWrite | Milestone::WriteSent | Milestone::Wrote => any(|step| step.is_write()),
+            // A client that aborts releases its locks, even without an `unlock` step.
+            Milestone::ReleaseSent | Milestone::ReleaseExecuted | Milestone::Released => {
+                any(|step| matches!(step, Step::Lock { .. }))
+            }
+            Milestone::BeforeUnlock => any(|step| matches!(step, Step::Unlock { .. })),
+        }
+    }
+}
+
+impl fmt::Display for Milestone {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.name())
+    }
+}

@@ -1,0 +1,130 @@
+//! Resolves lock names and validates lock parameters.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use locklab_i18n::{msg, tr};
+use locklab_locks::{LockSpec, ParamError, Params};
+
+use super::key::key_names;
+use super::lock::ParsedLock;
+use crate::config::{Diagnostics, SpannedStr, excerpt, unknown_name};
+
+/// Resolves `kind` to a built-in lock, or compiles the scenario's inline definition under that name.
+pub(super) fn resolve(
+    kind: &SpannedStr,
+    definition: Option<&SpannedStr>,
+    diagnostics: &mut Diagnostics,
+) -> Option<LockSpec> {
+    let Some(definition) = definition else { return built_in(kind, diagnostics) };
+    let given = excerpt(kind.text);
+    if locklab_locks::lookup(kind.text).is_some() {
+        diagnostics
+            .add(kind.at.clone(), tr!("\"{given}\" is the name of a built-in lock", given))
+            .hint(tr!("choose a different name for a custom lock"));
+    } else if !super::is_valid_name(kind.text) {
+        diagnostics.add(kind.at.clone(), tr!("invalid name \"{given}\"", given)).allowed(super::NAME_RULE.text());
+    }
+    match LockSpec::from_definition(kind.text, definition.text) {
+        Ok(spec) => Some(spec),
+        Err(errors) => {
+            for error in errors {
+                let at = token_range(definition.text, error.line, error.column);
+                let diagnostic = diagnostics.add(definition.subrange(at, diagnostics), error.message());
+                diagnostic.hint = error.hint();
+            }
+            None
+        }
+    }
+}
+
+/// Looks up a built-in lock by name or alias.
+pub(super) fn built_in(input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<LockSpec> {
+    let found = locklab_locks::find(input.text);
+    if found.is_err() {
+        let names = locklab_locks::all_specs().iter().map(|spec| &*spec.name);
+        let diagnostic = unknown_name(input, msg!("lock"), names, diagnostics);
+        diagnostic
+            .hint
+            .get_or_insert_with(|| tr!("to define a custom lock, put its commands in `definition` in [lock]"));
+    }
+    found.ok().cloned()
+}
+
+/// Validates the parameters for the `selected` locks or, if there are none, for every lock that the scenario names.
+pub(super) fn validate_parameters(
+    lock: &ParsedLock,
+    others: &[LockSpec],
+    selected: &[&str],
+    diagnostics: &mut Diagnostics,
+) {
+    let named = || [&lock.spec].into_iter().chain(others.iter().filter(|spec| spec.name != lock.spec.name));
+    let lookup = |name: &&str| if **name == *lock.spec.name { Some(&lock.spec) } else { locklab_locks::lookup(name) };
+    let mut specs: Vec<&LockSpec> = selected.iter().filter_map(lookup).collect();
+    if selected.is_empty() {
+        specs.extend(named());
+    }
+    for spec in &specs {
+        let mut params = params(lock);
+        if let Err(error) = spec.check(&params) {
+            let at = lock.ranges.get(&error.name).cloned().unwrap_or(0..0);
+            report_param_error(at, spec, &error, diagnostics);
+        }
+        // `check` stops at the first error, so pass the parameters one at a time.
+        for (name, value) in lock.settings.extra.iter().filter(|(name, _)| spec.parameter(name).is_ok()) {
+            params.extra = [(name.clone(), value.clone())].into();
+            if let Err(error) = spec.check(&params) {
+                report_param_error(lock.ranges.get(name).cloned().unwrap_or(0..0), spec, &error, diagnostics);
+            }
+        }
+    }
+    // A parameter is unknown only if none of the named or selected locks accepts it.
+    for name in lock.settings.extra.keys() {
+        if named().chain(specs.iter().copied()).all(|spec| spec.parameter(name).is_err()) {
+            let spec = specs.first().copied().unwrap_or(&lock.spec);
+            unknown_parameter(lock.ranges.get(name).cloned().unwrap_or(0..0), name, spec, diagnostics);
+        }
+    }
+}
+
+fn params(lock: &ParsedLock) -> Params {
+    let settings = &lock.settings;
+    Params {
+        key: settings.keys.first().cloned().unwrap_or_else(|| Arc::from("lock")),
+        ttl: settings.ttl,
+        retry: settings.retry,
+        backoff: settings.backoff,
+        jitter: settings.jitter,
+        timeout: settings.timeout,
+        token: settings.token,
+        nodes: Vec::new(),
+        extra: Default::default(),
+    }
+}
+
+fn report_param_error(at: Range<usize>, spec: &LockSpec, error: &ParamError, diagnostics: &mut Diagnostics) {
+    let (name, message) = (&spec.name, error.message());
+    diagnostics.add(at, tr!("{message} (lock `{name}`)", message, name)).hint = error.hint();
+}
+
+fn unknown_parameter(at: Range<usize>, name: &str, spec: &LockSpec, diagnostics: &mut Diagnostics) {
+    let lock_specific = spec.parameters.iter().map(|parameter| parameter.name.as_str());
+    let given = excerpt(name);
+    let lock = &spec.name;
+    let diagnostic = diagnostics.add(at, tr!("the lock `{lock}` has no parameter `{given}`", lock, given));
+    diagnostic.names(&given, key_names(super::lock::KEYS).into_iter().chain(lock_specific));
+    if let Some(other) = locklab_locks::all_specs().iter().find(|spec| spec.parameter(name).is_ok()) {
+        diagnostic.hint(tr!("this parameter belongs to `{other}`; set `kind` to use that lock", other = other.name));
+    }
+}
+
+/// Returns the byte range of the token at a line and column (both starting at 1) of a lock definition.
+pub(crate) fn token_range(definition: &str, line: u32, column: u32) -> Range<usize> {
+    let start: usize = definition.split_inclusive('\n').take(line.saturating_sub(1) as usize).map(str::len).sum();
+    let rest = &definition[start.min(definition.len())..];
+    let before = rest.chars().take(column.saturating_sub(1) as usize).map(char::len_utf8).sum::<usize>();
+    let at = start + before;
+    let length =
+        rest[before..].find(|letter: char| letter.is_whitespace() || letter == ',').unwrap_or(rest.len() - before);
+    at..at + length
+}

@@ -1,0 +1,225 @@
+//! Parses the `[lock]` table.
+
+use std::collections::BTreeMap;
+use std::ops::{Range, RangeInclusive};
+use std::sync::Arc;
+
+use locklab_history::time::Span;
+use locklab_history::wire::hash_tag;
+use locklab_i18n::{msg, tr};
+use locklab_locks::{LockSpec, TokenFormat, Value};
+use toml::de::{DeTable, DeValue};
+
+use super::key::{FOREVER, Key, ValueType, has_key, keywords};
+use super::kind;
+use crate::config::{
+    Diagnostics, Fields, SpannedStr, Value as TomlValue, YEAR, excerpt, integer, span, string, wrong_type,
+};
+use crate::{ConnectionSettings, LockSettings};
+
+/// The keys common to all locks.
+pub(super) const KEYS: &[Key] = &[
+    Key::required("kind", ValueType::String, || tr!("A built-in lock, or a name for your own lock.")),
+    Key::optional("definition", ValueType::String, || tr!("The definition of your own lock.")),
+    Key::optional("key", ValueType::String, || {
+        tr!("The lock key. With {{cell}} in it, each resource cell has its own lock.")
+    }),
+    Key::optional("keys", ValueType::OneOrMore(&ValueType::String), || {
+        tr!("The keys of several locks. Steps select one by name.")
+    }),
+    Key::optional("ttl", ValueType::Duration, || tr!("The lease duration.")),
+    Key::optional("retry", ValueType::Duration, || tr!("The delay between attempts.")),
+    Key::optional("backoff", ValueType::Duration, || {
+        tr!("Enables exponential backoff, from the retry delay up to this value.")
+    }),
+    Key::optional("jitter", ValueType::Duration, || tr!("The maximum random time added to the retry delay.")),
+    Key::optional("timeout", ValueType::Duration, || {
+        tr!("The deadline for one command, including reconnects and resends.")
+    }),
+    Key::optional("wait", ValueType::DurationOrForever, || {
+        tr!("How long to wait for the lock. \"0s\" makes a single attempt.")
+    }),
+    Key::optional("token", ValueType::Keyword(|| keywords(&TOKEN_FORMATS)), || {
+        tr!("How the owner token is generated.")
+    }),
+    Key::optional("read_timeout", ValueType::DurationOrForever, || {
+        tr!("How long the Redis client waits for each reply.")
+    }),
+    Key::optional("reconnects", ValueType::Integer(RETRY_COUNTS), || {
+        tr!("How many times to retry after a refused connection.")
+    }),
+    Key::optional("resends", ValueType::Integer(RETRY_COUNTS), || {
+        tr!("How many times to resend a command after a reset or a read timeout.")
+    }),
+    Key::optional("reconnect_delay", ValueType::Duration, || tr!("A fixed delay before each reconnect or resend.")),
+];
+
+const RETRY_COUNTS: RangeInclusive<i64> = 0..=1_000;
+
+/// The minimum TTL, retry delay and timeout.
+const MIN_DURATION: Span = Span::from_millis(1);
+
+const MAX_TTL: Span = Span::from_secs(100 * 24 * 3_600);
+
+/// The maximum retry delay and timeout.
+const MAX_DELAY: Span = Span::from_secs(3_600);
+
+pub(crate) const TOKEN_FORMATS: [(&str, TokenFormat); 3] =
+    [("unique", TokenFormat::Unique), ("per-client", TokenFormat::PerClient), ("fixed", TokenFormat::Fixed)];
+
+const MAX_KEYS: usize = 15;
+
+/// The parsed `[lock]` table, with the context needed to parse the rest of the file.
+pub(super) struct ParsedLock {
+    pub(super) settings: LockSettings,
+    pub(super) spec: LockSpec,
+    pub(super) key_scheme: KeyScheme,
+    /// The default for a client's `wait`.
+    pub(super) wait: Option<Span>,
+    /// The byte range of each key in the table.
+    pub(super) ranges: BTreeMap<String, Range<usize>>,
+}
+
+/// The way in which lock keys are declared.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum KeyScheme {
+    /// One key for all clients.
+    One,
+    /// `key = "order:{cell}"`: one key per resource cell.
+    PerCell,
+    /// `keys = ["a", "b"]`: each step names its key.
+    Named,
+}
+
+/// Parses the table. `cells` are the names of the resource's cells.
+pub(super) fn lock(
+    table: &DeTable,
+    fields: &Fields,
+    cells: &[Arc<str>],
+    diagnostics: &mut Diagnostics,
+) -> Option<ParsedLock> {
+    let kind = match fields.value("kind") {
+        Some(value) => string(value, diagnostics),
+        None => {
+            fields.report_missing("kind", "kind = \"token-lua\"", diagnostics);
+            None
+        }
+    };
+    let definition = fields.string("definition", diagnostics);
+    let spec = kind.and_then(|kind| kind::resolve(&kind, definition.as_ref(), diagnostics));
+    let (keys, key_scheme) = keys(fields, cells, diagnostics);
+    let defaults = spec.as_ref().map(|spec| spec.defaults).unwrap_or_default();
+    let ttl = fields.span("ttl", MIN_DURATION..=MAX_TTL, diagnostics).unwrap_or(defaults.ttl);
+    let retry = fields.span("retry", MIN_DURATION..=MAX_DELAY, diagnostics).unwrap_or(defaults.retry);
+    let backoff = fields.span("backoff", retry..=MAX_DELAY, diagnostics).unwrap_or(Span::ZERO);
+    let jitter = fields.span("jitter", Span::ZERO..=MAX_DELAY, diagnostics).unwrap_or(defaults.jitter);
+    let timeout = fields.span("timeout", MIN_DURATION..=MAX_DELAY, diagnostics).or(defaults.timeout);
+    let token = fields.one_of("token", &TOKEN_FORMATS, diagnostics).unwrap_or(defaults.token);
+    let wait = wait(fields, diagnostics);
+    let connection = connection(fields, diagnostics);
+    let mut extra = BTreeMap::new();
+    for (key, value) in table.iter().filter(|(key, _)| !has_key(KEYS, key.get_ref())) {
+        extra.extend(extra_value(value, diagnostics).map(|value| (key.get_ref().to_string(), value)));
+    }
+    let spec = spec?;
+    let settings = LockSettings {
+        kind: spec.name.clone(),
+        definition: definition.map(|definition| Arc::from(definition.text)),
+        keys,
+        ttl,
+        retry,
+        backoff,
+        jitter,
+        timeout,
+        connection,
+        token,
+        has_explicit_token: fields.value("token").is_some(),
+        extra,
+    };
+    let ranges = table.keys().map(|key| (key.get_ref().to_string(), key.span())).collect();
+    Some(ParsedLock { settings, spec, key_scheme, wait, ranges })
+}
+
+fn connection(fields: &Fields, diagnostics: &mut Diagnostics) -> ConnectionSettings {
+    let read_timeout = fields.string("read_timeout", diagnostics).map(|input| match input.text {
+        FOREVER => None,
+        _ => span(&input, MIN_DURATION..=MAX_DELAY, diagnostics),
+    });
+    let mut count = |key| fields.integer(key, RETRY_COUNTS, diagnostics).map(|count| count as u16);
+    ConnectionSettings {
+        read_timeout,
+        reconnects: count("reconnects"),
+        resends: count("resends"),
+        reconnect_delay: fields.span("reconnect_delay", Span::ZERO..=MAX_DELAY, diagnostics),
+        has_explicit_timeout: fields.value("timeout").is_some(),
+        ..ConnectionSettings::default()
+    }
+}
+
+/// Parses `wait`, the acquisition timeout. `"forever"` yields `None`.
+pub(super) fn wait(fields: &Fields, diagnostics: &mut Diagnostics) -> Option<Span> {
+    let input = fields.string("wait", diagnostics).filter(|input| input.text != FOREVER)?;
+    span(&input, Span::ZERO..=YEAR, diagnostics)
+}
+
+fn keys(fields: &Fields, cells: &[Arc<str>], diagnostics: &mut Diagnostics) -> (Vec<Arc<str>>, KeyScheme) {
+    if let Some(items) = fields.strings("keys", diagnostics) {
+        if fields.value("key").is_some() {
+            diagnostics.add(fields.key_range("keys"), tr!("`key` and `keys` cannot be used together"));
+        }
+        if items.is_empty() || items.len() > MAX_KEYS {
+            diagnostics
+                .add(fields.key_range("keys"), tr!("invalid number of keys"))
+                .allowed(tr!("1 to {max}", max = MAX_KEYS.to_string()));
+        }
+        let mut keys: Vec<Arc<str>> = Vec::new();
+        for input in items.iter().take(MAX_KEYS) {
+            if validate_key(input, diagnostics) && keys.iter().any(|key| **key == *input.text) {
+                let given = excerpt(input.text);
+                diagnostics.add(input.at.clone(), tr!("duplicate key \"{given}\"", given));
+            }
+            keys.push(Arc::from(input.text));
+        }
+        return (keys, KeyScheme::Named);
+    }
+    let Some(input) = fields.string("key", diagnostics).filter(|input| validate_key(input, diagnostics)) else {
+        return (vec![Arc::from(LockSettings::DEFAULT_KEY)], KeyScheme::One);
+    };
+    if input.text.contains("{cell}") {
+        return (cells.iter().map(|cell| Arc::from(input.text.replace("{cell}", cell))).collect(), KeyScheme::PerCell);
+    }
+    (vec![Arc::from(input.text)], KeyScheme::One)
+}
+
+fn validate_key(input: &SpannedStr, diagnostics: &mut Diagnostics) -> bool {
+    let mut plain = input.text.replace("{cell}", "cell");
+    if hash_tag(plain.as_bytes()).is_some() {
+        plain = plain.replacen('{', "", 1).replacen('}', "", 1);
+    }
+    let is_valid = !input.text.is_empty()
+        && input.text.chars().count() <= 64
+        && !plain.contains(|letter: char| letter.is_whitespace() || letter.is_control() || "{}\"'".contains(letter));
+    if !is_valid {
+        let given = excerpt(input.text);
+        diagnostics.add(input.at.clone(), tr!("invalid key \"{given}\"", given)).allowed(tr!(
+            "1 to 64 characters without spaces or quotes, with braces only around a hash tag; `{{cell}}` expands to the client's cell"
+        ));
+    }
+    is_valid
+}
+
+/// Parses a lock-specific parameter. It is validated later, once the set of locks is known.
+fn extra_value(value: &TomlValue, diagnostics: &mut Diagnostics) -> Option<Value> {
+    match value.get_ref() {
+        DeValue::Boolean(flag) => Some(Value::Bool(*flag)),
+        DeValue::Integer(_) => integer(value, i64::MIN..=i64::MAX, diagnostics).map(Value::Integer),
+        DeValue::String(text) => Some(match text.parse::<Span>() {
+            Ok(span) => Value::Span(span),
+            Err(_) => Value::Keyword(text.to_string()),
+        }),
+        other => {
+            wrong_type(value.span(), msg!("a boolean, an integer or a string"), other, diagnostics);
+            None
+        }
+    }
+}

@@ -1,0 +1,337 @@
+//! Parses and validates scenario files. The format is described in `docs/scenario.md`.
+//!
+//! Parsing continues after an error so that all errors are reported together. A function that finds an invalid value
+//! adds a diagnostic and returns `None` or a default.
+
+mod amount;
+pub(super) mod client;
+mod clock;
+mod consistency;
+pub(super) mod expect;
+mod fault;
+mod ignored;
+mod key;
+mod kind;
+pub(super) mod lock;
+mod names;
+mod network;
+pub(super) mod resource;
+mod schema;
+pub(super) mod servers;
+mod steps;
+mod trigger;
+
+pub use fault::fault_keys;
+pub(super) use kind::token_range;
+pub use network::MAX_LATENCY;
+pub use schema::json_schema;
+
+use std::ops::{Range, RangeInclusive};
+use std::sync::Arc;
+
+use toml::de::DeTable;
+
+use self::client::Context;
+pub use self::client::MAX_CLIENTS;
+use locklab_history::time::{Span, Time};
+use locklab_history::wire::NodeId;
+use locklab_i18n::{Message, msg, tr};
+use locklab_locks::LockSpec;
+
+use self::key::{Key, ValueType, key_names};
+use self::lock::ParsedLock;
+use self::names::Names;
+use super::{ClientSettings, Fault, FileErrors, ResourceSettings, ResourceStore, Scenario, Topology};
+use crate::config::{Diagnostics, Fields, YEAR, excerpt, report_syntax_errors, table, tables};
+
+const MAX_FILE_BYTES: usize = 1 << 20;
+
+const MAX_FAULTS: usize = 100;
+
+const KEYS: &[Key] = &[
+    Key::required("title", ValueType::Text, || tr!("A short description.")),
+    Key::optional("question", ValueType::Text, || tr!("A question to consider before reading the result.")),
+    Key::optional("takeaway", ValueType::Text, || tr!("The main conclusion, shown after the result.")),
+    Key::optional("source", ValueType::String, || tr!("The origin of the scenario, such as a URL.")),
+    Key::optional("seed", ValueType::Integer(SEEDS), || {
+        tr!("The random seed for jitter, latency ranges and message loss.")
+    }),
+    Key::optional("time_limit", ValueType::Duration, || tr!("When the run ends.")),
+    Key::optional("liveness_timeout", ValueType::Duration, || {
+        tr!("How soon after the last fault a client must acquire the lock.")
+    }),
+    Key::optional("skip_live", ValueType::Text, || tr!("Disables live runs. The value is the reason.")),
+    Key::optional("servers", ValueType::Table(servers::KEYS), || {
+        tr!("The servers. By default, those that the lock requires.")
+    }),
+    Key::optional("clocks", ValueType::Map(&ValueType::String), || {
+        tr!("The initial clock offset and drift of each machine, such as \"-2s 50ppm\".")
+    }),
+    Key::required("lock", ValueType::Lock, || tr!("The lock and its parameters.")),
+    Key::optional("resource", ValueType::Table(resource::KEYS), || tr!("The data that the lock protects.")),
+    Key::required("client", ValueType::Array(&ValueType::Table(client::KEYS)), || tr!("A client that uses the lock.")),
+    Key::optional("network", ValueType::Table(network::KEYS), || tr!("The latency and reliability of the network.")),
+    Key::optional("fault", ValueType::Array(&ValueType::Fault), || tr!("A fault to inject.")),
+    Key::optional("expect", ValueType::Expect, || tr!("The expected results, which make the scenario a test.")),
+];
+
+const SEEDS: RangeInclusive<i64> = 0..=i64::MAX;
+
+/// Returns the keys of all tables except `[[fault]]`; for those, see [`fault_keys`].
+pub fn file_keys() -> impl Iterator<Item = &'static str> {
+    let tables = [
+        KEYS,
+        servers::KEYS,
+        lock::KEYS,
+        resource::KEYS,
+        client::KEYS,
+        network::KEYS,
+        network::LINK_KEYS,
+        expect::KEYS,
+    ];
+    tables.into_iter().flat_map(key_names)
+}
+
+/// Describes valid names.
+const NAME_RULE: Message = msg!("1 to 24 ASCII letters, digits, - and _, beginning with a letter");
+
+pub(super) fn is_valid_name(text: &str) -> bool {
+    text.len() <= 24
+        && text.starts_with(|first: char| first.is_ascii_alphabetic())
+        && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-' || byte == b'_')
+}
+
+/// Detects a lock definition that was passed as a scenario by mistake.
+fn is_lock_definition(text: &str) -> bool {
+    text.lines().any(|line| line.trim_end() == "acquire:")
+}
+
+impl Scenario {
+    /// Parses a scenario. `name` is a path or a built-in name such as `expiry/gc-pause`.
+    ///
+    /// # Errors
+    /// Returns all syntax errors or, if there are none, all validation errors. Input is limited to 1 MiB.
+    pub fn parse(name: &str, text: &str) -> Result<Scenario, FileErrors> {
+        Scenario::parse_for(name, text, &[])
+    }
+
+    /// Like [`Scenario::parse`], but validates the lock parameters for the `selected` locks instead of those that the
+    /// file names. An empty list selects the latter.
+    ///
+    /// # Errors
+    /// See [`Scenario::parse`].
+    pub fn parse_for(name: &str, text: &str, selected: &[&str]) -> Result<Scenario, FileErrors> {
+        if text.len() > MAX_FILE_BYTES {
+            let mut diagnostics = Diagnostics::new("");
+            diagnostics
+                .add(0..0, tr!("the file is too large"))
+                .allowed(tr!("at most {max} bytes", max = MAX_FILE_BYTES.to_string()));
+            return Err(diagnostics.into_errors(name));
+        }
+        let mut diagnostics = Diagnostics::new(text);
+        let (document, errors) = DeTable::parse_recoverable(text);
+        if let (false, Some(section)) = (errors.is_empty(), text.find("acquire:").filter(|_| is_lock_definition(text)))
+        {
+            diagnostics
+                .add(section..section + "acquire:".len(), tr!("expected a scenario, found a lock definition"))
+                .hint(tr!("specify a scenario, and pass this file with --lock"));
+            return Err(diagnostics.into_errors(name));
+        }
+        if !errors.is_empty() && text.trim_start().starts_with('{') {
+            diagnostics
+                .add(0..0, tr!("expected a scenario, found JSON"))
+                .hint(tr!("scenarios are TOML files; to check a recorded history, use locklab check-history FILE"));
+            return Err(diagnostics.into_errors(name));
+        }
+        report_syntax_errors(&errors, &mut diagnostics);
+        // Validating a partially parsed document would produce spurious errors.
+        if !diagnostics.is_empty() {
+            return Err(diagnostics.into_errors(name));
+        }
+        let scenario = scenario(name, document.get_ref(), selected, &mut diagnostics);
+        match scenario {
+            Some(scenario) if diagnostics.is_empty() => Ok(scenario),
+            _ => Err(diagnostics.into_errors(name)),
+        }
+    }
+}
+
+/// Decodes the contents of the scenario file `name`.
+///
+/// # Errors
+/// Fails if `bytes` is not valid UTF-8.
+pub fn decode<'b>(name: &str, bytes: &'b [u8]) -> Result<&'b str, FileErrors> {
+    std::str::from_utf8(bytes).map_err(|error| {
+        let valid_prefix = std::str::from_utf8(&bytes[..error.valid_up_to().min(MAX_FILE_BYTES)]).unwrap_or("");
+        let mut diagnostics = Diagnostics::new(valid_prefix);
+        diagnostics
+            .add(valid_prefix.len()..valid_prefix.len(), tr!("invalid UTF-8"))
+            .hint(tr!("a scenario is a TOML file"));
+        diagnostics.into_errors(name)
+    })
+}
+
+fn scenario(name: &str, document: &DeTable, selected: &[&str], diagnostics: &mut Diagnostics) -> Option<Scenario> {
+    let root = Fields::new(document, 0..0, "", &key_names(KEYS), diagnostics);
+    root.required("title", "title = \"A pause outlives the lease\"", diagnostics);
+    let title = root.text("title", diagnostics);
+    let question = root.text("question", diagnostics).unwrap_or_default();
+    let takeaway = root.text("takeaway", diagnostics).unwrap_or_default();
+    let source = root.string("source", diagnostics).map(|input| input.text.to_owned());
+    let seed = root.integer("seed", SEEDS, diagnostics).map(|seed| seed as u64);
+    let time_limit = root.span("time_limit", Span(1)..=YEAR, diagnostics).map(|time_limit| Time::START + time_limit);
+    let liveness_timeout = root.span("liveness_timeout", Span(1)..=YEAR, diagnostics);
+    let skip_live = root.text("skip_live", diagnostics);
+
+    let servers_table = root.section("servers", &key_names(servers::KEYS), diagnostics);
+    let resource_table = root.section("resource", &key_names(resource::KEYS), diagnostics);
+    let network_table = root.section("network", &key_names(network::KEYS), diagnostics);
+
+    let mut servers = servers::servers(servers_table.as_ref(), diagnostics);
+    let stored_in = resource_table.as_ref().map(|fields| fields.key_range("stored_in")).unwrap_or(0..0);
+    let resource = resource::resource(resource_table, diagnostics);
+    if resource.stored_in == ResourceStore::Database && servers.topology != Some(Topology::Database) {
+        consistency::resource_needs_database(stored_in.clone(), diagnostics);
+    }
+    if resource.stored_in == ResourceStore::Redis {
+        consistency::resource_needs_redis(servers.topology.as_ref(), stored_in, diagnostics);
+    }
+    let lock = lock(&root, &resource, diagnostics);
+    let (clients, names) = clients(&root, lock.as_ref(), &resource, servers.topology.as_ref(), diagnostics);
+    let network = network::network(network_table, &names, diagnostics);
+    if let Some(value) = root.value("clocks")
+        && let Some(table) = table(value, diagnostics)
+    {
+        servers.clocks = clock::clocks(table, &names, diagnostics);
+    }
+    let faults = faults(&root, &names, servers.topology.as_ref(), &clients, time_limit, diagnostics);
+    let (expectations, named_locks) = expect::expectations(&root, lock.as_ref(), &names, faults.len(), diagnostics);
+    if let Some(lock) = &lock {
+        kind::validate_parameters(lock, &named_locks, selected, diagnostics);
+        let selected = selected.iter().filter_map(|name| locklab_locks::lookup(name));
+        let mut specs: Vec<&LockSpec> = selected.collect();
+        specs.extend([&lock.spec].into_iter().chain(&named_locks));
+        ignored::keys(&root, servers.topology.as_ref(), &specs, diagnostics);
+        if servers.topology.as_ref().map_or_else(|| Topology::Single.can_host(&lock.spec), Topology::is_redis) {
+            ignored::mistyped_commands(&root, diagnostics);
+        }
+    }
+    Some(Scenario {
+        name: Arc::from(name),
+        title: title?,
+        question,
+        takeaway,
+        source,
+        seed,
+        time_limit,
+        liveness_timeout,
+        skip_live,
+        servers,
+        lock: lock?.settings,
+        resource,
+        clients,
+        network,
+        faults,
+        expectations,
+    })
+}
+
+fn lock(root: &Fields, resource: &ResourceSettings, diagnostics: &mut Diagnostics) -> Option<ParsedLock> {
+    let Some(value) = root.value("lock") else {
+        root.report_missing("[lock]", "[lock]", diagnostics);
+        return None;
+    };
+    let table = table(value, diagnostics)?;
+    // Accept any key here. Lock-specific parameters are validated after the expectations.
+    let keys: Vec<&str> = table.keys().map(|key| key.get_ref().as_ref()).collect();
+    let fields = Fields::new(table, value.span(), "[lock]", &keys, diagnostics);
+    lock::lock(table, &fields, &resource.cells, diagnostics)
+}
+
+fn clients(
+    root: &Fields,
+    lock: Option<&ParsedLock>,
+    resource: &ResourceSettings,
+    topology: Option<&Topology>,
+    diagnostics: &mut Diagnostics,
+) -> (Vec<ClientSettings>, Names) {
+    let Some(value) = root.value("client") else {
+        root.report_missing("[[client]]", "[[client]]", diagnostics);
+        return (Vec::new(), Names::new(Vec::new(), nodes(topology)));
+    };
+    let nodes = nodes(topology);
+    let mut names: Vec<Arc<str>> = Vec::new();
+    let mut settings = Vec::new();
+    for (table, at) in tables(value, "client", diagnostics) {
+        // The limit is reported once, after the loop.
+        if names.len() > MAX_CLIENTS || diagnostics.is_full() {
+            break;
+        }
+        for name in client::names(table, &at) {
+            let taken = names.contains(&name) || nodes.iter().any(|(node, _)| *node == name);
+            if taken {
+                let name = excerpt(&name);
+                diagnostics.add(at.clone(), tr!("the name \"{name}\" is already in use", name));
+            }
+            names.push(name);
+        }
+        settings.extend(client::clients(table, at, &Context { lock, resource }, diagnostics));
+    }
+    if names.len() > MAX_CLIENTS {
+        diagnostics
+            .add(root.key_range("client"), tr!("too many clients"))
+            .allowed(tr!("at most {max}", max = MAX_CLIENTS.to_string()));
+    }
+    // If a client failed to parse, ids no longer match positions in the list.
+    if settings.len() != names.len() {
+        settings.clear();
+    }
+    (settings, Names::new(names, nodes))
+}
+
+/// Returns the server names and ids. Without an explicit topology, the names of every default topology are valid.
+fn nodes(topology: Option<&Topology>) -> Vec<(Arc<str>, NodeId)> {
+    let numbered =
+        |names: Vec<Arc<str>>| names.into_iter().zip(0..).map(|(name, id)| (name, NodeId(id))).collect::<Vec<_>>();
+    match topology {
+        Some(topology) => numbered(topology.names()),
+        None => {
+            let mut nodes = numbered(Topology::Single.names());
+            nodes.extend(numbered(Topology::Independent { nodes: 5 }.names()));
+            for service in [Topology::ZooKeeper, Topology::Etcd, Topology::Kubernetes, Topology::Database] {
+                nodes.extend(numbered(service.names()));
+            }
+            nodes
+        }
+    }
+}
+
+fn faults(
+    root: &Fields,
+    names: &Names,
+    topology: Option<&Topology>,
+    clients: &[ClientSettings],
+    time_limit: Option<Time>,
+    diagnostics: &mut Diagnostics,
+) -> Vec<Fault> {
+    let Some(value) = root.value("fault") else { return Vec::new() };
+    let mut faults: Vec<(Fault, Range<usize>)> = Vec::new();
+    for (table, at) in tables(value, "fault", diagnostics) {
+        if faults.len() > MAX_FAULTS || diagnostics.is_full() {
+            break;
+        }
+        let range = table.get("at").map_or(at.clone(), toml::Spanned::span);
+        faults.extend(
+            fault::fault(table, at, names, topology, diagnostics).into_iter().map(|fault| (fault, range.clone())),
+        );
+    }
+    if faults.len() > MAX_FAULTS {
+        diagnostics
+            .add(root.key_range("fault"), tr!("too many faults"))
+            .allowed(tr!("at most {max}", max = MAX_FAULTS.to_string()));
+    }
+    if diagnostics.is_empty() {
+        consistency::faults(&faults, clients, time_limit, diagnostics);
+    }
+    faults.into_iter().map(|(fault, _)| fault).collect()
+}

@@ -1,0 +1,88 @@
+//! Resolves client and server names to ids.
+
+use std::sync::Arc;
+
+use locklab_history::Machine;
+use locklab_history::wire::{ClientId, NodeId};
+use locklab_i18n::msg;
+
+use crate::config::{Diagnostics, SpannedStr, unknown_name};
+
+/// The machine name of the resource.
+pub(super) const RESOURCE: &str = "resource";
+
+/// The machines of a scenario. The `find_*` methods only look up a name; the others also report unknown names.
+pub(super) struct Names {
+    clients: Vec<Arc<str>>,
+    nodes: Vec<(Arc<str>, NodeId)>,
+}
+
+impl Names {
+    pub(super) fn new(clients: Vec<Arc<str>>, nodes: Vec<(Arc<str>, NodeId)>) -> Names {
+        Names { clients, nodes }
+    }
+
+    /// Returns a valid `events` entry, for use in hints.
+    pub(super) fn example_event(&self) -> String {
+        format!("{}.finished", self.clients.last().map_or("B", |name| name))
+    }
+
+    pub(super) fn find_client(&self, name: &str) -> Option<ClientId> {
+        self.clients.iter().position(|known| &**known == name).map(|index| ClientId(index as u16))
+    }
+
+    pub(super) fn find_node(&self, name: &str) -> Option<NodeId> {
+        self.nodes.iter().find(|(known, _)| &**known == name).map(|(_, node)| *node)
+    }
+
+    pub(super) fn find_machine(&self, name: &str) -> Option<Machine> {
+        let resource = (name == RESOURCE).then_some(Machine::Resource);
+        resource.or(self.find_client(name).map(Machine::Client)).or(self.find_node(name).map(Machine::Node))
+    }
+
+    pub(super) fn first_node(&self) -> Option<NodeId> {
+        self.nodes.first().map(|(_, node)| *node)
+    }
+
+    pub(super) fn client(&self, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<ClientId> {
+        let found = self.find_client(input.text);
+        if found.is_none() {
+            unknown_name(input, msg!("client"), self.client_names(), diagnostics);
+        }
+        found
+    }
+
+    /// Resolves a client after a failed server lookup. The error lists both kinds of name.
+    pub(super) fn client_or_server(&self, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<ClientId> {
+        let found = self.find_client(input.text);
+        if found.is_none() {
+            unknown_name(input, msg!("client or server"), self.client_names().chain(self.node_names()), diagnostics);
+        }
+        found
+    }
+
+    pub(super) fn node(&self, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<NodeId> {
+        let found = self.find_node(input.text);
+        if found.is_none() {
+            unknown_name(input, msg!("server"), self.node_names(), diagnostics);
+        }
+        found
+    }
+
+    pub(super) fn machine(&self, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Machine> {
+        let found = self.find_machine(input.text);
+        if found.is_none() {
+            let names = self.client_names().chain(self.node_names()).chain([RESOURCE]);
+            unknown_name(input, msg!("machine"), names, diagnostics);
+        }
+        found
+    }
+
+    fn client_names(&self) -> impl Iterator<Item = &str> {
+        self.clients.iter().map(|name| &**name)
+    }
+
+    fn node_names(&self) -> impl Iterator<Item = &str> {
+        self.nodes.iter().map(|(name, _)| &**name)
+    }
+}

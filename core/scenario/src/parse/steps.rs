@@ -1,0 +1,269 @@
+//! Parses `steps = ["lock", "read", "3s", "write", "unlock"]` and its shorthand, `work = "3s"`.
+
+use std::ops::Range;
+
+use locklab_history::time::{Span, SpanError};
+use locklab_history::wire::LockId;
+use locklab_history::{Mode, Step};
+use locklab_i18n::{Text, nearest, tr};
+use locklab_locks::MAX_TTL;
+
+use super::client::MODES;
+use super::lock::{KeyScheme, ParsedLock};
+use crate::config::{Diagnostics, Fields, SpannedStr, YEAR, excerpt, span};
+
+const MAX_STEPS: usize = 100;
+
+const MAX_LOCKS: usize = 15;
+
+pub(super) const KEYWORDS: [&str; 8] = ["lock", "unlock", "extend", "check", "read", "write", "atomic", "call"];
+
+/// A client's steps.
+pub(super) struct Steps {
+    /// The steps, which refer to locks by their index in `slots`.
+    pub(super) steps: Vec<Step>,
+    /// The distinct lock and mode pairs, in order of first use. `None` is the client's default lock.
+    pub(super) slots: Vec<(Option<LockId>, Mode)>,
+}
+
+/// Parses `steps` or `work`. `mode` applies to steps that do not specify one.
+pub(super) fn steps(
+    fields: &Fields,
+    lock: Option<&ParsedLock>,
+    mode: Mode,
+    diagnostics: &mut Diagnostics,
+) -> Option<Steps> {
+    match (fields.value("steps"), fields.value("work")) {
+        (Some(_), Some(_)) => {
+            diagnostics.add(fields.key_range("work"), tr!("`work` and `steps` cannot be used together")).hint(tr!(
+                "`work = \"3s\"` is short for `steps = [\"lock\", \"read\", \"3s\", \"write\", \"unlock\"]`"
+            ));
+            None
+        }
+        (None, None) => {
+            fields.report_missing("work", "work = \"3s\"", diagnostics);
+            None
+        }
+        (None, Some(_)) => shorthand(fields, lock, mode, diagnostics),
+        (Some(_), None) => explicit_steps(fields, lock, mode, diagnostics),
+    }
+}
+
+fn shorthand(fields: &Fields, lock: Option<&ParsedLock>, mode: Mode, diagnostics: &mut Diagnostics) -> Option<Steps> {
+    let span = fields.span("work", Span::ZERO..=YEAR, diagnostics)?;
+    if lock.is_some_and(|lock| lock.key_scheme == KeyScheme::Named) {
+        diagnostics
+            .add(fields.key_range("work"), tr!("`work` cannot be used with named lock keys"))
+            .hint(tr!("list the steps explicitly: `steps = [\"lock a\", ...]`"));
+        return None;
+    }
+    Some(Steps { steps: Step::read_modify_write(span).to_vec(), slots: vec![(None, mode)] })
+}
+
+fn explicit_steps(
+    fields: &Fields,
+    lock: Option<&ParsedLock>,
+    mode: Mode,
+    diagnostics: &mut Diagnostics,
+) -> Option<Steps> {
+    let items = fields.strings("steps", diagnostics)?;
+    if items.is_empty() || items.len() > MAX_STEPS {
+        diagnostics.add(fields.key_range("steps"), tr!("invalid number of steps")).allowed(tr!(
+            "steps" => "1 to {max}",
+            max = MAX_STEPS.to_string()
+        ));
+        return None;
+    }
+    let mut parser = Parser { lock, mode, steps: Vec::new(), slots: Vec::new() };
+    for input in &items {
+        if let Some(step) = parser.step(input, diagnostics) {
+            check_order(&parser.steps, step, &input.at, diagnostics);
+            parser.steps.push(step);
+        }
+    }
+    if parser.slots.is_empty() && lock.is_none_or(|lock| lock.key_scheme != KeyScheme::Named) {
+        // A client needs a slot even if it never acquires the lock.
+        parser.slots.push((None, mode));
+    }
+    if parser.slots.len() > MAX_LOCKS {
+        diagnostics.add(fields.key_range("steps"), tr!("too many different locks")).allowed(tr!(
+            "at most {max}; a lock used in both shared and exclusive mode counts twice",
+            max = MAX_LOCKS.to_string()
+        ));
+        return None;
+    }
+    let complete = parser.steps.len() == items.len();
+    complete.then_some(Steps { steps: parser.steps, slots: parser.slots })
+}
+
+struct Parser<'a> {
+    lock: Option<&'a ParsedLock>,
+    mode: Mode,
+    steps: Vec<Step>,
+    slots: Vec<(Option<LockId>, Mode)>,
+}
+
+impl Parser<'_> {
+    fn step(&mut self, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Step> {
+        let (verb, argument) = match input.text.split_once(' ') {
+            Some((verb, argument)) => (verb, Some(argument.trim())),
+            None => (input.text, None),
+        };
+        let step = match verb {
+            "lock" | "unlock" | "extend" | "check" => return self.lock_step(input, verb, argument, diagnostics),
+            "read" => Step::Read,
+            "write" => Step::Write,
+            "atomic" => Step::Atomic,
+            "call" => Step::Call,
+            _ => return work_step(input, diagnostics),
+        };
+        if argument.is_some() {
+            let given = excerpt(input.text);
+            diagnostics
+                .add(input.at.clone(), tr!("invalid step \"{given}\"", given))
+                .hint(tr!("\"{verb}\" takes no argument; set the client's `cell` to choose a cell", verb));
+            return None;
+        }
+        Some(step)
+    }
+
+    /// Parses a step that uses a lock. Its options, such as `ttl=5s`, follow the key and the mode.
+    fn lock_step(
+        &mut self,
+        input: &SpannedStr,
+        verb: &str,
+        argument: Option<&str>,
+        diagnostics: &mut Diagnostics,
+    ) -> Option<Step> {
+        let is_key = |word: &str| self.lock.is_some_and(|lock| lock.settings.keys.iter().any(|key| **key == *word));
+        let is_option = |word: &&str| (word.contains('=') || word.parse::<Span>().is_ok()) && !is_key(word);
+        let (options, target): (Vec<&str>, Vec<&str>) = argument.unwrap_or("").split_whitespace().partition(is_option);
+        let (mut ttl, mut cancel) = (None, None);
+        for option in options {
+            let (name, text) = option.split_once('=').unwrap_or_default();
+            let value = SpannedStr { text, at: input.at.clone() };
+            match (verb, name) {
+                ("lock" | "extend", "ttl") if ttl.is_none() => {
+                    ttl = Some(span(&value, Span::from_millis(1)..=MAX_TTL, diagnostics)?)
+                }
+                ("lock" | "unlock", "cancel") if cancel.is_none() => {
+                    cancel = Some(span(&value, Span::ZERO..=YEAR, diagnostics)?)
+                }
+                _ => {
+                    let given = excerpt(option);
+                    let message = tr!("invalid option \"{given}\"", given);
+                    diagnostics.add(input.at.clone(), message).allowed(Text::list([
+                        "lock ttl=5s cancel=1s",
+                        "extend ttl=5s",
+                        "unlock cancel=1s",
+                    ]));
+                    return None;
+                }
+            }
+        }
+        let target = target.join(" ");
+        let slot = self.slot(input, Some(target.as_str()).filter(|target| !target.is_empty()), diagnostics)?;
+        Some(match verb {
+            "lock" => Step::Lock { slot, ttl, cancel },
+            "unlock" => Step::Unlock { slot, cancel },
+            "extend" => Step::Extend { slot, ttl },
+            _ => Step::Check { slot },
+        })
+    }
+
+    /// Resolves the argument of `lock`, `lock shared`, `lock NAME` or `lock NAME shared` to a slot.
+    fn slot(&mut self, input: &SpannedStr, argument: Option<&str>, diagnostics: &mut Diagnostics) -> Option<u8> {
+        let (argument, mode) = argument.map_or((None, None), split_mode);
+        let mode = mode.unwrap_or(self.mode);
+        let keys = self.lock.filter(|lock| lock.key_scheme == KeyScheme::Named).map(|lock| &lock.settings.keys);
+        match (keys, argument) {
+            (None, None) => Some(self.intern_slot(None, mode)),
+            // `[lock]` is invalid, which has already been reported.
+            (None, Some(_)) if self.lock.is_none() => None,
+            (None, Some(argument)) => {
+                let given = excerpt(argument);
+                diagnostics
+                    .add(input.at.clone(), tr!("unknown lock key \"{given}\"", given))
+                    .hint(tr!("declare the keys in [lock]: `keys = [\"a\", \"b\"]`"));
+                None
+            }
+            (Some(keys), argument) => {
+                let found = argument.and_then(|argument| keys.iter().position(|key| **key == *argument));
+                let Some(index) = found else {
+                    let given = excerpt(argument.unwrap_or(""));
+                    let message = match argument {
+                        Some(_) => {
+                            tr!("unknown lock key \"{given}\"", given)
+                        }
+                        None => {
+                            tr!("\"{step}\" needs a lock key", step = input.text)
+                        }
+                    };
+                    diagnostics.add(input.at.clone(), message).names(&given, keys.iter().map(|key| &**key));
+                    return None;
+                };
+                Some(self.intern_slot(Some(LockId(index as u8)), mode))
+            }
+        }
+    }
+
+    fn intern_slot(&mut self, lock: Option<LockId>, mode: Mode) -> u8 {
+        let slot = self.slots.iter().position(|known| *known == (lock, mode)).unwrap_or_else(|| {
+            self.slots.push((lock, mode));
+            self.slots.len() - 1
+        });
+        slot as u8
+    }
+}
+
+/// Reports a step whose prerequisite is missing from the `earlier` steps.
+fn check_order(earlier: &[Step], step: Step, at: &Range<usize>, diagnostics: &mut Diagnostics) {
+    let held = |slot: u8| {
+        let locks =
+            earlier.iter().filter(|step| matches!(step, Step::Lock { slot: other, .. } if *other == slot)).count();
+        let unlocks =
+            earlier.iter().filter(|step| matches!(step, Step::Unlock { slot: other, .. } if *other == slot)).count();
+        locks > unlocks
+    };
+    let (message, hint) = match step {
+        Step::Extend { slot, .. } if !held(slot) => {
+            (tr!("\"extend\" without a matching \"lock\""), tr!("put \"lock\" before it"))
+        }
+        Step::Unlock { slot, .. } if !held(slot) => {
+            (tr!("\"unlock\" without a matching \"lock\""), tr!("put \"lock\" before it"))
+        }
+        Step::Check { slot } if !held(slot) => {
+            (tr!("\"check\" without a matching \"lock\""), tr!("put \"lock\" before it"))
+        }
+        Step::Write if !earlier.contains(&Step::Read) => {
+            (tr!("\"write\" without a preceding \"read\""), tr!("put \"read\" before it, or use \"atomic\""))
+        }
+        _ => return,
+    };
+    diagnostics.add(at.clone(), message).hint(hint);
+}
+
+/// Splits a trailing `shared` or `exclusive` off a step's argument.
+fn split_mode(argument: &str) -> (Option<&str>, Option<Mode>) {
+    let (rest, last) = argument.rsplit_once(' ').map_or((None, argument), |(rest, last)| (Some(rest.trim()), last));
+    match MODES.iter().find(|(name, _)| *name == last) {
+        Some((_, mode)) => (rest, Some(*mode)),
+        None => (Some(argument), None),
+    }
+}
+
+fn work_step(input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Step> {
+    let starts_with_digit = input.text.starts_with(|first: char| first.is_ascii_digit());
+    if starts_with_digit
+        || matches!(input.text.parse::<Span>(), Ok(_) | Err(SpanError::TooLong | SpanError::TooPrecise))
+    {
+        return span(input, Span::ZERO..=YEAR, diagnostics).map(Step::Work);
+    }
+    let given = excerpt(input.text);
+    let diagnostic = diagnostics.add(input.at.clone(), tr!("invalid step \"{given}\"", given));
+    if let Some(closest) = nearest(&given, KEYWORDS) {
+        diagnostic.suggest(closest);
+    }
+    diagnostic.allowed(tr!("{keywords}, or a duration such as 3s", keywords = Text::list(KEYWORDS)));
+    None
+}

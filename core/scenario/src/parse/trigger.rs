@@ -1,0 +1,156 @@
+//! Parses the injection time of a fault, such as `"A.acquired #2 + 2s"`.
+
+use std::sync::Arc;
+
+use locklab_history::time::Span;
+use locklab_history::wire::NodeId;
+use locklab_i18n::{msg, tr};
+
+use super::names::Names;
+use crate::config::{self, Diagnostics, SpannedStr, YEAR};
+use crate::{FaultTime, Milestone, Trigger};
+
+const MAX_OCCURRENCE: u32 = 100_000;
+
+/// The client events that take a command name.
+const COMMAND_EVENTS: [&str; 2] = ["sent", "received"];
+
+/// Parses a duration since the start, or `MACHINE.EVENT [COMMAND] [by CLIENT] [#N] [+ DURATION]`.
+pub(super) fn fault_time(input: &SpannedStr, names: &Names, diagnostics: &mut Diagnostics) -> Option<FaultTime> {
+    let (head, delay) = match input.text.split_once('+') {
+        Some((head, delay)) => (head, Some(substring(input, delay, diagnostics))),
+        None => (input.text, None),
+    };
+    if head.trim().starts_with(|first: char| first.is_ascii_digit() || first == '-') {
+        let delay = config::span(input, Span::ZERO..=YEAR, diagnostics)?;
+        return Some(FaultTime::at(delay));
+    }
+    let delay = match delay {
+        Some(delay) => config::span(&delay, Span::ZERO..=YEAR, diagnostics),
+        None => Some(Span::ZERO),
+    };
+    let (head, occurrence) = match head.split_once('#') {
+        Some((head, count)) => (head, occurrence(&substring(input, count, diagnostics), diagnostics)),
+        None => (head, Some(1)),
+    };
+    let trigger = trigger(input, head, names, diagnostics);
+    Some(FaultTime { trigger: trigger?, occurrence: occurrence?, delay: delay? })
+}
+
+fn trigger(input: &SpannedStr, head: &str, names: &Names, diagnostics: &mut Diagnostics) -> Option<Trigger> {
+    let Some((machine, event)) = head.split_once('.') else {
+        report_invalid_trigger(input, diagnostics);
+        return None;
+    };
+    let machine = substring(input, machine, diagnostics);
+    let mut parts =
+        event.split_whitespace().map(|part| substring(input, part, diagnostics)).collect::<Vec<_>>().into_iter();
+    let Some(event) = parts.next() else {
+        report_invalid_trigger(input, diagnostics);
+        return None;
+    };
+    if let Some(node) = names.find_node(machine.text) {
+        return executed(node, &event, parts, names, diagnostics);
+    }
+    let client = names.client_or_server(&machine, diagnostics)?;
+    let trigger = match event.text {
+        "sent" => Trigger::Sent { client, command: command(&event, parts.next(), diagnostics)? },
+        "received" => Trigger::Received { client, command: command(&event, parts.next(), diagnostics)? },
+        _ => Trigger::Client { client, milestone: milestone(&event, diagnostics)? },
+    };
+    expect_end(parts.next(), diagnostics)?;
+    Some(trigger)
+}
+
+fn executed<'w>(
+    node: NodeId,
+    event: &SpannedStr,
+    mut parts: impl Iterator<Item = SpannedStr<'w>>,
+    names: &Names,
+    diagnostics: &mut Diagnostics,
+) -> Option<Trigger> {
+    if event.text != "executed" {
+        config::unknown_name(event, msg!("server event"), ["executed"], diagnostics);
+        return None;
+    }
+    let command = command(event, parts.next(), diagnostics)?;
+    let client = match parts.next() {
+        Some(by) if by.text == "by" => match parts.next() {
+            Some(client) => Some(names.client(&client, diagnostics)?),
+            None => {
+                diagnostics
+                    .add(by.at, tr!("missing client name after `by`"))
+                    .hint(tr!("for example: \"redis.executed SET by A\""));
+                return None;
+            }
+        },
+        Some(other) => {
+            expect_end(Some(other), diagnostics)?;
+            None
+        }
+        None => None,
+    };
+    expect_end(parts.next(), diagnostics)?;
+    Some(Trigger::Executed { node, command, client })
+}
+
+fn milestone(event: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Milestone> {
+    let milestone = Milestone::from_name(event.text);
+    if milestone.is_none() {
+        let names = Milestone::ALL.iter().map(|(name, _)| *name).chain(COMMAND_EVENTS);
+        config::unknown_name(event, msg!("milestone"), names, diagnostics);
+    }
+    milestone
+}
+
+/// Parses an uppercase command name. It is not checked against the server's command set.
+fn command(event: &SpannedStr, name: Option<SpannedStr>, diagnostics: &mut Diagnostics) -> Option<Arc<str>> {
+    let Some(name) = name else {
+        diagnostics
+            .add(event.at.clone(), tr!("missing command name after `{event}`", event = event.text))
+            .hint(tr!("for example: \"{event} SET\"", event = event.text));
+        return None;
+    };
+    if name.text.is_empty() || !name.text.bytes().all(|byte| byte.is_ascii_uppercase() || byte == b'_') {
+        let given = config::excerpt(name.text);
+        diagnostics
+            .add(name.at, tr!("invalid command name \"{given}\"", given))
+            .allowed(tr!("an uppercase name, such as SET or EVAL"));
+        return None;
+    }
+    Some(Arc::from(name.text))
+}
+
+fn occurrence(input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<u32> {
+    let count = input.text.parse::<u32>().ok().filter(|count| (1..=MAX_OCCURRENCE).contains(count));
+    if count.is_none() {
+        let given = config::excerpt(input.text);
+        diagnostics
+            .add(input.at.clone(), tr!("invalid occurrence \"#{given}\"", given))
+            .allowed(tr!("#1 to #{max}", max = MAX_OCCURRENCE.to_string()));
+    }
+    count
+}
+
+fn expect_end(input: Option<SpannedStr>, diagnostics: &mut Diagnostics) -> Option<()> {
+    let Some(input) = input else { return Some(()) };
+    let given = config::excerpt(input.text);
+    diagnostics
+        .add(input.at, tr!("unexpected \"{given}\"", given))
+        .allowed(tr!("\"A.sent SET #2 + 1s\", \"redis.executed SET by A\""));
+    None
+}
+
+fn report_invalid_trigger(input: &SpannedStr, diagnostics: &mut Diagnostics) {
+    let given = config::excerpt(input.text);
+    diagnostics.add(input.at.clone(), tr!("invalid trigger \"{given}\"", given)).allowed(tr!(
+        "a time such as \"5s\", or an event such as \"A.acquired + 2s\", \"A.sent SET\", \"redis.executed SET by A\""
+    ));
+}
+
+/// Trims `part`, which must be a slice of `input.text`, and computes its source location.
+fn substring<'w>(input: &SpannedStr<'w>, part: &'w str, diagnostics: &Diagnostics) -> SpannedStr<'w> {
+    let text = part.trim();
+    let start = text.as_ptr() as usize - input.text.as_ptr() as usize;
+    SpannedStr { text, at: input.subrange(start..start + text.len().max(1), diagnostics) }
+}

@@ -1,0 +1,373 @@
+//! The configuration of a scenario's servers, lock, resource, clients and network.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use locklab_history::time::{Span, Time};
+use locklab_history::wire::{LockId, NodeId, slot_shard};
+use locklab_history::{CellId, Guard, Machine, Mode, ResourceKind, Step};
+use locklab_locks::{ConnectionPolicy, LockSpec, ServerRequirement, TokenFormat, Value};
+use locklab_servers::redis::Version;
+use locklab_worker::Reaction;
+
+use super::{FailoverMode, Replication};
+
+/// The server configuration.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ServerSettings {
+    /// The topology. `None` selects the lock's default, such as five nodes for Redlock.
+    pub topology: Option<Topology>,
+    /// The Redis persistence mode.
+    pub persistence: Persistence,
+    /// The Redis or Valkey version.
+    pub version: Version,
+    /// The Redis memory state.
+    pub memory: Memory,
+    /// Initial clock errors, as `(machine, offset in microseconds, drift in ppm)`.
+    pub clocks: Vec<(Machine, i64, i64)>,
+    /// The database options.
+    pub database: DatabaseSettings,
+    /// The time for which a restarted node stays unavailable (Redlock's delayed restart).
+    pub delayed_restart: Span,
+}
+
+impl ServerSettings {
+    /// Returns whether data survives a restart by default. It always does for services other than Redis.
+    pub fn is_durable(&self, topology: Option<&Topology>) -> bool {
+        self.persistence == Persistence::Always || topology.is_some_and(|topology| !topology.is_redis())
+    }
+}
+
+/// The database options.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub struct DatabaseSettings {
+    /// The maximum session age in a transaction-mode connection pooler, or `None` if clients connect directly.
+    pub pool_lifetime: Option<Span>,
+    /// The time until the server closes the session of a partitioned client. Zero closes it immediately.
+    pub keep_alive: Span,
+}
+
+impl DatabaseSettings {
+    /// The default session age in a pooler, which is PgBouncer's default `server_lifetime`.
+    pub const DEFAULT_POOL_LIFETIME: Span = Span::from_secs(3_600);
+}
+
+/// The set of servers. Each variant documents the names that a scenario uses for them.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum Topology {
+    /// One Redis, `redis`.
+    Single,
+    /// A master, `redis`, and its replicas, `replica-1` and so on, with `sentinels` if Sentinel manages them.
+    /// A cluster has `master-1` with `replica-1`, `master-2` with `replica-2` and so on.
+    Replicated {
+        /// The lag of each replica of a master.
+        lags: Vec<Span>,
+        /// The way in which the servers are managed and used.
+        replication: Replication,
+    },
+    /// Independent Redis nodes: `node-1` and so on.
+    Independent {
+        /// The number of nodes, from 1 to 15.
+        nodes: u8,
+    },
+    /// A ZooKeeper ensemble, modelled as one server: `zookeeper`.
+    ZooKeeper,
+    /// An etcd cluster, modelled as one server: `etcd`.
+    Etcd,
+    /// A Kubernetes API server: `kubernetes`.
+    Kubernetes,
+    /// A relational database: `database`.
+    Database,
+}
+
+impl Topology {
+    /// Returns the servers of a scenario that does not specify any.
+    pub fn default_for(lock: &LockSpec) -> Topology {
+        match lock.requires {
+            ServerRequirement::Redis => Topology::Single,
+            ServerRequirement::IndependentRedis { nodes } => Topology::Independent { nodes },
+            ServerRequirement::ZooKeeper => Topology::ZooKeeper,
+            ServerRequirement::Etcd => Topology::Etcd,
+            ServerRequirement::Kubernetes => Topology::Kubernetes,
+            ServerRequirement::Database => Topology::Database,
+        }
+    }
+
+    /// Returns whether the servers are Redis.
+    pub fn is_redis(&self) -> bool {
+        matches!(self, Topology::Single | Topology::Replicated { .. } | Topology::Independent { .. })
+    }
+
+    /// Returns whether the topology consists of the kind of server that `lock` uses.
+    pub fn can_host(&self, lock: &LockSpec) -> bool {
+        let default = Topology::default_for(lock);
+        *self == default || self.is_redis() && default.is_redis()
+    }
+
+    /// Returns the replication settings, which are the defaults for a topology without replication.
+    pub fn replication(&self) -> Replication {
+        match self {
+            Topology::Replicated { replication, .. } => *replication,
+            _ => Replication::new(FailoverMode::Manual),
+        }
+    }
+
+    /// Returns the number of servers that hold the same data: a master and its replicas.
+    pub fn shard_size(&self) -> usize {
+        match self {
+            Topology::Replicated { lags, .. } => 1 + lags.len(),
+            _ => 1,
+        }
+    }
+
+    /// Returns the initial master of a hash slot. Outside a cluster, this is the first server.
+    pub fn slot_master(&self, slot: u16) -> NodeId {
+        NodeId((slot_shard(slot, self.replication().shards) * self.shard_size()) as u8)
+    }
+
+    /// Returns the server names, indexed by [`NodeId`].
+    pub fn names(&self) -> Vec<Arc<str>> {
+        match self {
+            Topology::Single => vec![Arc::from("redis")],
+            Topology::Replicated { lags, replication } => replication.names(lags.len()),
+            Topology::Independent { nodes } => (1..=*nodes).map(|number| Arc::from(format!("node-{number}"))).collect(),
+            Topology::ZooKeeper => vec![Arc::from("zookeeper")],
+            Topology::Etcd => vec![Arc::from("etcd")],
+            Topology::Kubernetes => vec![Arc::from("kubernetes")],
+            Topology::Database => vec![Arc::from("database")],
+        }
+    }
+}
+
+/// The persistence mode of a Redis server. Other services are always durable.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub enum Persistence {
+    /// A restart loses all data.
+    #[default]
+    None,
+    /// A restart loses nothing (AOF with `appendfsync always`).
+    Always,
+}
+
+/// The memory state of a Redis server.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub enum Memory {
+    /// Below `maxmemory`.
+    #[default]
+    Available,
+    /// At `maxmemory` with `noeviction`: writes that need memory fail.
+    Full,
+}
+
+/// The lock configuration. The parameters also apply when the scenario runs with a different lock.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LockSettings {
+    /// The canonical name of the scenario's default lock.
+    pub kind: Arc<str>,
+    /// The inline definition of `kind`, if it is a custom lock.
+    pub definition: Option<Arc<str>>,
+    /// The lock keys, indexed by [`LockId`].
+    pub keys: Vec<Arc<str>>,
+    /// The lease duration.
+    pub ttl: Span,
+    /// The delay between acquisition attempts.
+    pub retry: Span,
+    /// The upper limit for exponential backoff of the retry delay. Zero disables backoff.
+    pub backoff: Span,
+    /// The maximum random addition to `retry`.
+    pub jitter: Span,
+    /// The request timeout. Without one, a client waits until the connection closes.
+    pub timeout: Option<Span>,
+    /// Overrides for the Redis client under the lock.
+    pub connection: ConnectionSettings,
+    /// The way in which owner tokens are generated.
+    pub token: TokenFormat,
+    /// Whether the scenario sets `token`, rather than inheriting the default of `kind`.
+    pub has_explicit_token: bool,
+    /// Lock-specific parameters.
+    pub extra: BTreeMap<String, Value>,
+}
+
+impl LockSettings {
+    /// The key of a scenario that does not name one.
+    pub const DEFAULT_KEY: &str = "lock";
+
+    /// Returns the lock that `kind` and `definition` describe, or `None` if they are invalid.
+    pub fn spec(&self) -> Option<LockSpec> {
+        match &self.definition {
+            Some(definition) => LockSpec::from_definition(&self.kind, definition).ok(),
+            None => locklab_locks::lookup(&self.kind).cloned(),
+        }
+    }
+
+    /// Returns the `timeout` for `lock`. A library with its own Redis client does not inherit another lock's default.
+    pub fn timeout_for(&self, lock: &LockSpec) -> Option<Span> {
+        self.timeout.filter(|_| self.connection.has_explicit_timeout || !lock.defaults.connection.is_active())
+    }
+
+    /// Returns the defaults of the Redis client under `lock`, with the scenario's overrides.
+    pub fn connection_policy(&self, lock: &LockSpec) -> ConnectionPolicy {
+        let (settings, defaults) = (self.connection, lock.defaults.connection);
+        let scaled = |span: Span| Span(span.0 / settings.time_scale.max(1));
+        // A default read timeout must not cut a longer `timeout` short.
+        let default_timeout = defaults.read_timeout.filter(|_| !settings.has_explicit_timeout);
+        ConnectionPolicy {
+            read_timeout: settings.read_timeout.unwrap_or(default_timeout).map(scaled),
+            reconnects: settings.reconnects.unwrap_or(defaults.reconnects),
+            resends: settings.resends.unwrap_or(defaults.resends),
+            reconnect_delay: scaled(settings.reconnect_delay.unwrap_or(defaults.reconnect_delay)),
+            max_reconnect_delay: settings.reconnect_delay.map_or(scaled(defaults.max_reconnect_delay), scaled),
+            ..defaults
+        }
+    }
+}
+
+/// Overrides for the fields of a [`ConnectionPolicy`]. `None` keeps the default of whichever lock runs.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct ConnectionSettings {
+    /// The read timeout. `Some(None)` waits forever.
+    pub read_timeout: Option<Option<Span>>,
+    /// The number of retries after a refused connection, up to 1,000.
+    pub reconnects: Option<u16>,
+    /// The number of retries after a reset or a read timeout, up to 1,000.
+    pub resends: Option<u16>,
+    /// A constant delay before each retry.
+    pub reconnect_delay: Option<Span>,
+    /// Whether the scenario sets [`LockSettings::timeout`].
+    pub has_explicit_timeout: bool,
+    /// If above 1, divides all durations of the policy, including its defaults.
+    pub time_scale: u64,
+}
+
+impl ConnectionSettings {
+    /// Returns whether the scenario overrides any field of the policy.
+    pub fn has_overrides(&self) -> bool {
+        self.read_timeout.is_some() || self.reconnect_delay.is_some() || self.reconnects.or(self.resends).is_some()
+    }
+}
+
+/// The protected resource.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ResourceSettings {
+    /// The type of resource.
+    pub kind: ResourceKind,
+    /// The guard. Defaults to fencing if the lock issues fencing tokens, and to no guard otherwise.
+    pub guard: Option<Guard>,
+    /// The initial stock or balance.
+    pub initial: i64,
+    /// The cell names, indexed by [`CellId`]. Never empty.
+    pub cells: Vec<Arc<str>>,
+    /// The server that stores the resource.
+    pub stored_in: ResourceStore,
+    /// The precision to which the timestamp guard truncates timestamps.
+    pub resolution: Span,
+}
+
+impl ResourceSettings {
+    /// Returns the guard in a run with `lock`.
+    pub fn guard_for(&self, lock: &LockSpec) -> Guard {
+        self.guard.unwrap_or(if lock.guarantees.fencing { Guard::Fencing } else { Guard::None })
+    }
+}
+
+/// The server that stores the resource.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub enum ResourceStore {
+    /// A separate server with its own network links.
+    #[default]
+    Separate,
+    /// The lock's Redis, with one string key per cell. The `atomic` step is a Lua script.
+    Redis,
+    /// The lock's database, with one row per cell. The guard is part of the SQL statements.
+    Database,
+}
+
+/// The configuration of one client.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ClientSettings {
+    /// The client's name.
+    pub name: Arc<str>,
+    /// The process of which the client is a thread, or `None` if it has its own.
+    pub process: Option<Arc<str>>,
+    /// Whether the owner token is stored in a lock object that the threads of the process share.
+    pub shares_token: bool,
+    /// The start time: on the client's wall clock if `every` is set, and otherwise global.
+    pub starts: Time,
+    /// The number of iterations of `steps`.
+    pub runs: u32,
+    /// The interval between the starts of iterations. Zero runs them back to back.
+    pub every: Span,
+    /// The steps of one iteration.
+    pub steps: Vec<Step>,
+    /// The lock and mode of each slot that the steps refer to.
+    pub locks: Vec<(LockId, Mode)>,
+    /// The acquisition timeout. `None` waits forever, and zero makes a single attempt.
+    pub wait: Option<Span>,
+    /// The resource cell that the client uses.
+    pub cell: CellId,
+    /// The amount that each write adds to a ledger.
+    pub amount: i64,
+    /// The reaction to a failed acquisition. Defaults to [`Reaction::Stop`].
+    pub on_acquire_failure: Reaction,
+    /// The reaction to losing the lock. Defaults to [`Reaction::Continue`], as most libraries do not notify the caller.
+    pub on_lock_lost: Reaction,
+    /// The reaction to a rejected write. Defaults to [`Reaction::Stop`].
+    pub on_write_rejected: Reaction,
+    /// The maximum number of write attempts if rejected writes are retried. `None` is unlimited.
+    pub write_attempts: Option<u32>,
+    /// The reaction to a resource timeout. Defaults to [`Reaction::Stop`].
+    pub on_resource_timeout: Reaction,
+}
+
+impl ClientSettings {
+    /// Returns shared mode if the client takes all of its locks in that mode, and otherwise exclusive mode.
+    pub fn mode(&self) -> Mode {
+        let is_reader = !self.locks.is_empty() && self.locks.iter().all(|(_, mode)| *mode == Mode::Shared);
+        if is_reader { Mode::Shared } else { Mode::Exclusive }
+    }
+}
+
+/// The network configuration.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct NetworkSettings {
+    /// The configuration of all links not in `links`.
+    pub default: LinkSettings,
+    /// Overrides for the links between pairs of machines.
+    pub links: Vec<(Machine, Machine, LinkSettings)>,
+}
+
+impl NetworkSettings {
+    /// Returns whether any link has a latency range, loss or duplicates.
+    pub fn is_random(&self) -> bool {
+        self.default.is_random() || self.links.iter().any(|(.., link)| link.is_random())
+    }
+
+    /// Sets a constant latency for all links that have the default latency.
+    pub fn set_latency(&mut self, latency: Span) {
+        let range = |link: &LinkSettings| (link.latency, link.latency_max);
+        let default = range(&self.default);
+        let links = self.links.iter_mut().map(|(.., link)| link).chain([&mut self.default]);
+        for link in links.filter(|link| range(link) == default) {
+            (link.latency, link.latency_max) = (latency, latency);
+        }
+    }
+}
+
+/// The configuration of a link, for both directions.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub struct LinkSettings {
+    /// The minimum one-way latency.
+    pub latency: Span,
+    /// The maximum one-way latency. Each message's latency is chosen independently.
+    pub latency_max: Span,
+    /// The probability that a message is lost, in parts per million.
+    pub loss_ppm: u32,
+    /// The probability that a message is duplicated, in parts per million.
+    pub duplicate_ppm: u32,
+}
+
+impl LinkSettings {
+    pub(super) fn is_random(&self) -> bool {
+        self.latency_max > self.latency || self.loss_ppm + self.duplicate_ppm > 0
+    }
+}

@@ -1,0 +1,136 @@
+//! Copies of a scenario with one change each, for finding out what a violation depends on.
+
+use std::ops::Range;
+
+use locklab_history::Guard;
+use locklab_history::time::Span;
+
+use super::{ClientSettings, LockSettings, Replication, ResourceSettings, Scenario, ServerSettings, Topology};
+
+/// The lock parameters that say which lock is tested, like the TTL and the number of servers.
+const ESSENTIAL_PARAMETERS: [&str; 2] = ["quorum", "replicas"];
+
+/// A list of scenarios that each differ from `base` by one edit.
+struct Variants<'s> {
+    base: &'s Scenario,
+    scenarios: Vec<Scenario>,
+}
+
+impl Scenario {
+    /// Returns a copy of the scenario for each optional setting that it has, with that setting at its default.
+    ///
+    /// The settings that say what the scenario is, such as the topology, the TTL and the steps, are not optional.
+    pub fn without_each_setting(&self) -> Vec<Scenario> {
+        let mut variants = Variants::new(self);
+        for (machine, ..) in &self.servers.clocks {
+            variants.add(|scenario| scenario.servers.clocks.retain(|(other, ..)| other != machine));
+        }
+        variants.reset_lock_options();
+        variants.reset_server_options();
+        variants.reset_network_options();
+        variants.reset_resource_options();
+        for (_, clients) in self.client_groups() {
+            variants.reset_client_options(&clients);
+        }
+        variants.scenarios
+    }
+}
+
+impl<'s> Variants<'s> {
+    fn new(base: &'s Scenario) -> Variants<'s> {
+        Variants { base, scenarios: Vec::new() }
+    }
+
+    /// Adds an edited copy of the base, unless the edit changes nothing.
+    fn add(&mut self, edit: impl FnOnce(&mut Scenario)) {
+        let mut scenario = self.base.clone();
+        edit(&mut scenario);
+        if scenario != *self.base {
+            self.scenarios.push(scenario);
+        }
+    }
+
+    /// Adds a copy in which each of `clients` is edited.
+    fn add_for(&mut self, clients: &Range<usize>, edit: impl FnMut(&mut ClientSettings)) {
+        self.add(|scenario| scenario.clients[clients.clone()].iter_mut().for_each(edit));
+    }
+
+    /// Adds a copy for each option with which `clients` use the lock or react to failures.
+    fn reset_client_options(&mut self, clients: &Range<usize>) {
+        let default = ClientSettings::default();
+        if !self.base.clients[clients.start].shares_token {
+            self.add_for(clients, |client| client.process = None);
+        }
+        self.add_for(clients, |client| client.shares_token = default.shares_token);
+        if self.base.clients[clients.start].mode() != default.mode() {
+            self.add_for(clients, |client| client.locks.iter_mut().for_each(|(_, mode)| *mode = default.mode()));
+        }
+        self.add_for(clients, |client| client.wait = default.wait);
+        self.add_for(clients, |client| client.on_acquire_failure = default.on_acquire_failure);
+        self.add_for(clients, |client| client.on_lock_lost = default.on_lock_lost);
+        self.add_for(clients, |client| {
+            (client.on_write_rejected, client.write_attempts) = (default.on_write_rejected, None)
+        });
+        self.add_for(clients, |client| client.write_attempts = default.write_attempts);
+        self.add_for(clients, |client| client.on_resource_timeout = default.on_resource_timeout);
+    }
+
+    fn reset_lock_options(&mut self) {
+        let base = &self.base.lock;
+        let Some(default) = base.spec().as_ref().map(LockSettings::new) else { return };
+        let mut add = |edit: &dyn Fn(&mut LockSettings)| self.add(|scenario| edit(&mut scenario.lock));
+        add(&|lock| lock.backoff = default.backoff);
+        add(&|lock| lock.jitter = default.jitter);
+        add(&|lock| (lock.timeout, lock.connection.has_explicit_timeout) = (default.timeout, false));
+        add(&|lock| (lock.token, lock.has_explicit_token) = (default.token, false));
+        add(&|lock| lock.connection.read_timeout = None);
+        add(&|lock| lock.connection.reconnects = None);
+        add(&|lock| lock.connection.resends = None);
+        add(&|lock| lock.connection.reconnect_delay = None);
+        for name in base.extra.keys().filter(|name| !ESSENTIAL_PARAMETERS.contains(&name.as_str())) {
+            add(&|lock| lock.extra.retain(|other, _| other != name));
+        }
+    }
+
+    fn reset_server_options(&mut self) {
+        let mut add = |edit: &dyn Fn(&mut Vec<Span>, &mut Replication, Replication)| {
+            self.add(|scenario| {
+                if let Some(Topology::Replicated { lags, replication }) = &mut scenario.servers.topology {
+                    let default = Replication::new(replication.failover);
+                    edit(lags, replication, default);
+                }
+            });
+        };
+        add(&|lags, _, _| lags.fill(Replication::DEFAULT_LAG));
+        add(&|_, replication, default| replication.reads_from_replica = default.reads_from_replica);
+        add(&|_, replication, default| replication.down_after = default.down_after);
+        add(&|_, replication, default| replication.min_replicas_to_write = default.min_replicas_to_write);
+        add(&|_, replication, default| replication.min_replicas_max_lag = default.min_replicas_max_lag);
+
+        let default = ServerSettings::default();
+        let mut add = |edit: &dyn Fn(&mut ServerSettings)| self.add(|scenario| edit(&mut scenario.servers));
+        add(&|servers| servers.persistence = default.persistence);
+        add(&|servers| servers.memory = default.memory);
+        add(&|servers| servers.version = default.version);
+        add(&|servers| servers.delayed_restart = default.delayed_restart);
+        add(&|servers| servers.database.pool_lifetime = default.database.pool_lifetime);
+        add(&|servers| servers.database.keep_alive = default.database.keep_alive);
+    }
+
+    fn reset_network_options(&mut self) {
+        self.add(|scenario| scenario.network.set_latency(Span::ZERO));
+        self.add(|scenario| scenario.network.default.loss_ppm = 0);
+        self.add(|scenario| scenario.network.default.duplicate_ppm = 0);
+        self.add(|scenario| scenario.network.links.clear());
+    }
+
+    fn reset_resource_options(&mut self) {
+        let default = ResourceSettings::default();
+        self.add(|scenario| scenario.resource.guard = default.guard);
+        // Only a database has timestamps.
+        if self.base.resource.guard != Some(Guard::Timestamp) {
+            self.add(|scenario| scenario.resource.stored_in = default.stored_in);
+        }
+        self.add(|scenario| scenario.resource.resolution = default.resolution);
+    }
+}

@@ -1,0 +1,71 @@
+//! Writes `[[client]]` tables.
+
+use locklab_history::Step;
+use locklab_history::time::{Span, Time};
+
+use super::lock::{KeySyntax, time_limit};
+use super::table::{Table, ToToml, keyword};
+use crate::parse::client::{ACQUIRE_REACTIONS, MODES};
+use crate::{ClientSettings, Scenario};
+
+/// Returns a table for each group of clients, with its name.
+pub(super) fn clients(scenario: &Scenario, keys: &KeySyntax) -> Vec<(String, Table)> {
+    let tables = scenario.client_groups().into_iter().map(|(name, members)| {
+        let mut table = Table::default();
+        table.add("name", name);
+        table.add_or("count", members.len(), 1);
+        add_settings(&mut table, &scenario.clients[members.start], scenario, keys);
+        (name.to_owned(), table)
+    });
+    tables.collect()
+}
+
+fn add_settings(table: &mut Table, client: &ClientSettings, scenario: &Scenario, keys: &KeySyntax) {
+    let default = ClientSettings::default();
+    table.add_some("process", client.process.as_ref());
+    table.add_or("shares_token", client.shares_token, default.shares_token);
+    table.add_or("starts", client.starts.since(Time::START), Span::ZERO);
+    // `every` requires `runs`.
+    table.add_entry("runs", client.runs, client.runs == default.runs && client.every == default.every);
+    table.add_or("every", client.every, default.every);
+    let cell_name = |client: &ClientSettings| scenario.resource.cells.get(usize::from(client.cell.0));
+    table.add_or("cell", cell_name(client).map_or("?", |name| name), cell_name(&default).map_or("?", |name| name));
+    table.add_or("amount", client.amount, default.amount);
+    table.add_keyword("mode", &MODES, client.mode(), default.mode());
+    add_steps(table, client, scenario, keys);
+    table.add_or("wait", time_limit(client.wait), time_limit(default.wait));
+    table.add_keyword("on_acquire_failure", &ACQUIRE_REACTIONS, client.on_acquire_failure, default.on_acquire_failure);
+    table.add_keyword("on_lock_lost", &ACQUIRE_REACTIONS, client.on_lock_lost, default.on_lock_lost);
+    table.add_keyword("on_write_rejected", &ACQUIRE_REACTIONS, client.on_write_rejected, default.on_write_rejected);
+    table.add_some("write_attempts", client.write_attempts);
+    table.add_keyword(
+        "on_resource_timeout",
+        &ACQUIRE_REACTIONS,
+        client.on_resource_timeout,
+        default.on_resource_timeout,
+    );
+}
+
+/// Adds `steps`, and the shorthand `work` in their place if it applies.
+fn add_steps(table: &mut Table, client: &ClientSettings, scenario: &Scenario, keys: &KeySyntax) {
+    let has_one_lock = client.locks.len() == 1 && !matches!(keys, KeySyntax::List);
+    let shorthand = Step::usual_work(&client.steps).filter(|_| has_one_lock);
+    table.add_some("work", shorthand);
+    table.add_entry("steps", steps(client, scenario, keys), shorthand.is_some());
+}
+
+/// Formats the steps of one of the scenario's clients as a value for `--set NAME.steps`.
+pub fn format_steps(client: &ClientSettings, scenario: &Scenario) -> String {
+    steps(client, scenario, &KeySyntax::new(scenario)).to_toml().to_string()
+}
+
+fn steps(client: &ClientSettings, scenario: &Scenario, keys: &KeySyntax) -> Vec<String> {
+    let names_keys = matches!(keys, KeySyntax::List);
+    let format = |step: &Step| {
+        let slot = step.slot().and_then(|slot| client.locks.get(usize::from(slot)));
+        let key = slot.filter(|_| names_keys).and_then(|(lock, _)| scenario.lock.keys.get(usize::from(lock.0)));
+        let mode = slot.filter(|(_, mode)| *mode != client.mode()).map(|(_, mode)| keyword(&MODES, mode));
+        step.format(key.map(ToString::to_string).into_iter().chain(mode.map(str::to_owned)))
+    };
+    client.steps.iter().map(format).collect()
+}

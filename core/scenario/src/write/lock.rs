@@ -1,0 +1,76 @@
+//! Writes the `[lock]` table.
+
+use locklab_history::time::Span;
+use locklab_locks::{LockSpec, Value};
+
+use super::table::{Table, keyword};
+use crate::parse::lock::TOKEN_FORMATS;
+use crate::{ClientSettings, LockSettings, Scenario};
+
+const CELL: &str = "{cell}";
+
+/// The way in which a file declares the lock keys.
+pub(super) enum KeySyntax {
+    /// `key = "order:{cell}"`: one key, or one for each cell. Steps do not name it.
+    Template(String),
+    /// `keys = ["a", "b"]`: each step names its key.
+    List,
+}
+
+impl KeySyntax {
+    pub fn new(scenario: &Scenario) -> KeySyntax {
+        match &scenario.lock.keys[..] {
+            [key] => KeySyntax::Template(key.to_string()),
+            _ => per_cell_template(scenario).map_or(KeySyntax::List, KeySyntax::Template),
+        }
+    }
+}
+
+/// Returns the template that gives each cell its key, if every client locks only the key of its own cell.
+fn per_cell_template(Scenario { lock, resource, clients, .. }: &Scenario) -> Option<String> {
+    let locks_own_cell = |client: &ClientSettings| client.locks.iter().all(|(lock, _)| lock.0 == client.cell.0);
+    let (key, cell) = lock.keys.first().zip(resource.cells.first()).filter(|_| clients.iter().all(locks_own_cell))?;
+    let templates = key.match_indices(&**cell).map(|(at, _)| [&key[..at], CELL, &key[at + cell.len()..]].concat());
+    templates.chain([key.replace(&**cell, CELL)]).find(|template| {
+        resource.cells.iter().map(|cell| template.replace(CELL, cell)).eq(lock.keys.iter().map(ToString::to_string))
+    })
+}
+
+/// Builds the table. `spec` is the lock that `lock` names, if it is valid.
+pub(super) fn lock(lock: &LockSettings, keys: &KeySyntax, spec: Option<&LockSpec>) -> Table {
+    let (mut table, default) = (Table::default(), spec.map(|spec| spec.defaults).unwrap_or_default());
+    table.add("kind", &lock.kind);
+    match keys {
+        KeySyntax::Template(key) => table.add_or("key", key.as_str(), LockSettings::DEFAULT_KEY),
+        KeySyntax::List => table.add("keys", &lock.keys),
+    }
+    // A reader needs the length of the lease to follow a scenario, even if it is the default.
+    table.add_entry("ttl", lock.ttl, lock.ttl == default.ttl && spec.is_some_and(|spec| !spec.has_lease));
+    table.add_or("retry", lock.retry, default.retry);
+    table.add_or("backoff", lock.backoff, Span::ZERO);
+    table.add_or("jitter", lock.jitter, default.jitter);
+    let connection = lock.connection;
+    let states_timeout = connection.has_explicit_timeout || lock.timeout != default.timeout;
+    table.add_some("timeout", lock.timeout.filter(|_| states_timeout));
+    let states_token = lock.has_explicit_token || lock.token != default.token;
+    table.add_some("token", states_token.then(|| keyword(&TOKEN_FORMATS, &lock.token)));
+    table.add_some("read_timeout", connection.read_timeout.map(time_limit));
+    table.add_some("reconnects", connection.reconnects);
+    table.add_some("resends", connection.resends);
+    table.add_some("reconnect_delay", connection.reconnect_delay);
+    for (name, value) in &lock.extra {
+        match value {
+            Value::Bool(flag) => table.add(name, flag),
+            Value::Integer(number) => table.add(name, number),
+            Value::Span(span) => table.add(name, span),
+            Value::Keyword(word) => table.add(name, word),
+        }
+    }
+    table.add_some("definition", lock.definition.as_ref());
+    table
+}
+
+/// Formats the limit of a wait.
+pub(super) fn time_limit(limit: Option<Span>) -> String {
+    limit.map_or_else(|| "forever".to_owned(), |limit| limit.to_string())
+}

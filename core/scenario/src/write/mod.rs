@@ -1,0 +1,213 @@
+//! Writes a scenario as TOML: as a file, or as the `--set` overrides that derive it from another scenario.
+
+mod client;
+mod expect;
+mod fault;
+mod lock;
+mod names;
+mod servers;
+mod table;
+
+pub use client::format_steps;
+pub(super) use fault::fault_entries;
+pub use fault::{format_fault_time, format_faults};
+
+use std::fmt;
+
+use locklab_history::Machine;
+use locklab_history::time::Time;
+use locklab_i18n::Text;
+use locklab_locks::LockSpec;
+
+use self::lock::KeySyntax;
+use self::names::Names;
+use self::table::{Entry, Table, ToToml, keyword};
+use super::parse::resource::{GUARDS, KINDS, STORES};
+use super::{ResourceSettings, Scenario};
+
+/// A line of a scenario file, for display: `lock.backoff = "2s"`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Setting {
+    /// The name of the table or client. Empty at the top level.
+    pub(super) section: String,
+    pub(super) key: String,
+    /// The value, unless it is a list of tables.
+    value: Option<String>,
+    /// The machines of a clock or a link.
+    pub(super) machines: Vec<Machine>,
+}
+
+/// The tables of a scenario file.
+struct Document {
+    pub root: Table,
+    pub servers: Table,
+    pub clocks: Table,
+    pub lock: Table,
+    pub resource: Table,
+    pub network: Table,
+    pub links: Vec<Table>,
+    /// One table for each of [`Scenario::client_groups`], with its name.
+    pub clients: Vec<(String, Table)>,
+    pub faults: Vec<Table>,
+    /// Each table with its header.
+    pub expectations: Vec<(String, Table)>,
+}
+
+impl Scenario {
+    /// Writes a scenario file that parses to this value. Defaults are omitted.
+    pub fn to_toml(&self) -> String {
+        Document::new(self, None).to_string()
+    }
+
+    /// Returns the `--set` keys and values that turn `base` into this scenario, for a run with `lock`.
+    ///
+    /// They always include `fault`. Changes that `--set` cannot make, such as adding a client, are missing.
+    pub fn overrides_from(&self, base: &Scenario, lock: &LockSpec) -> Vec<(String, String)> {
+        let (base, changed) = (Document::new(base, Some(lock)), Document::new(self, Some(lock)));
+        let mut overrides = Vec::new();
+        for ((name, table), (_, base)) in changed.sections().zip(base.sections()) {
+            overrides.extend(differences(table, base).map(|(key, value)| (format!("{name}.{key}"), value)));
+        }
+        let links = changed.links.to_toml().to_string();
+        if links != base.links.to_toml().to_string() {
+            overrides.push(("network.link".to_owned(), links));
+        }
+        overrides.push(("fault".to_owned(), changed.faults.to_toml().to_string()));
+        overrides.extend(differences(&changed.root, &base.root).map(|(key, value)| (key.to_owned(), value)));
+        overrides
+    }
+
+    /// Returns the first setting in this scenario's file that `other` lacks, apart from faults.
+    pub fn setting_missing_from(&self, other: &Scenario) -> Option<Setting> {
+        let (own, other) = (Document::new(self, None), Document::new(other, None));
+        let missing = own.sections().zip(other.sections()).find_map(|((section, table), (_, other))| {
+            let entry = table.stated().find(|entry| other.stated().all(|kept| kept.key != entry.key))?;
+            Some(Setting::new(section, entry))
+        });
+        missing.or_else(|| (other.links.len() < own.links.len()).then(|| Setting::tables("network", "link")))
+    }
+
+    /// Returns the settings that this scenario's file states. Servers are named as for a run with `lock`.
+    pub(super) fn settings(&self, lock: &LockSpec) -> Vec<Setting> {
+        let document = Document::new(self, Some(lock));
+        let tables = document.sections().filter(|(name, _)| *name != "clocks").chain([("", &document.root)]);
+        let values = tables.flat_map(|(section, table)| table.stated().map(|entry| Setting::new(section, entry)));
+        let clocks = document.clocks.stated().zip(&self.servers.clocks);
+        let clocks =
+            clocks.map(|(entry, (machine, ..))| Setting { machines: vec![*machine], ..Setting::new("clocks", entry) });
+        let links = self.network.links.iter();
+        let links =
+            links.map(|(from, to, _)| Setting { machines: vec![*from, *to], ..Setting::tables("network", "link") });
+        values.chain(clocks).chain(links).chain(self.faults.first().map(|_| Setting::tables("", "fault"))).collect()
+    }
+}
+
+impl Setting {
+    fn new(section: &str, entry: &Entry) -> Setting {
+        Setting { value: Some(entry.value.to_string()), ..Setting::tables(section, &entry.key) }
+    }
+
+    fn tables(section: &str, key: &str) -> Setting {
+        Setting { section: section.to_owned(), key: key.to_owned(), value: None, machines: Vec::new() }
+    }
+
+    /// Returns the key as `--set` takes it.
+    pub(super) fn name(&self) -> String {
+        if self.section.is_empty() { self.key.clone() } else { format!("{}.{}", self.section, self.key) }
+    }
+}
+
+impl fmt::Display for Setting {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.name())?;
+        self.value.iter().try_for_each(|value| write!(f, " = {value}"))
+    }
+}
+
+impl Document {
+    /// Builds the tables. Unless the scenario specifies its servers, they are named as for `running` or its own lock.
+    pub fn new(scenario: &Scenario, running: Option<&LockSpec>) -> Document {
+        let own_lock = scenario.lock.spec();
+        let names = Names::from_scenario(scenario, running.or(own_lock.as_ref()));
+        let keys = KeySyntax::new(scenario);
+        Document {
+            root: root(scenario),
+            servers: servers::servers(&scenario.servers),
+            clocks: servers::clocks(&scenario.servers, &names),
+            lock: lock::lock(&scenario.lock, &keys, own_lock.as_ref()),
+            resource: resource(&scenario.resource),
+            network: servers::network(&scenario.network),
+            links: servers::links(&scenario.network, &names),
+            clients: client::clients(scenario, &keys),
+            faults: scenario.faults.iter().map(|each| fault::fault(each, &names)).collect(),
+            expectations: scenario.expectations.iter().map(expect::expectation).collect(),
+        }
+    }
+
+    /// Iterates over the tables whose keys `--set` addresses as `NAME.KEY`, with their names.
+    pub fn sections(&self) -> impl Iterator<Item = (&str, &Table)> {
+        self.single_tables().into_iter().chain(self.clients.iter().map(|(name, table)| (name.as_str(), table)))
+    }
+
+    fn single_tables(&self) -> [(&str, &Table); 5] {
+        [
+            ("servers", &self.servers),
+            ("clocks", &self.clocks),
+            ("lock", &self.lock),
+            ("resource", &self.resource),
+            ("network", &self.network),
+        ]
+    }
+}
+
+impl fmt::Display for Document {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}", self.root)?;
+        for (name, table) in self.single_tables().iter().filter(|(_, table)| table.stated().next().is_some()) {
+            write!(f, "\n[{name}]\n{table}")?;
+        }
+        self.links.iter().try_for_each(|table| write!(f, "\n[[network.link]]\n{table}"))?;
+        self.clients.iter().try_for_each(|(_, table)| write!(f, "\n[[client]]\n{table}"))?;
+        self.faults.iter().try_for_each(|table| write!(f, "\n[[fault]]\n{table}"))?;
+        self.expectations.iter().try_for_each(|(header, table)| write!(f, "\n[{header}]\n{table}"))
+    }
+}
+
+fn root(scenario: &Scenario) -> Table {
+    let mut table = Table::default();
+    table.add("title", &scenario.title);
+    table.add_or("question", &scenario.question, &Text::default());
+    table.add_or("takeaway", &scenario.takeaway, &Text::default());
+    table.add_some("source", scenario.source.as_ref());
+    table.add_some("seed", scenario.seed);
+    table.add_some("time_limit", scenario.time_limit.map(|limit| limit.since(Time::START)));
+    table.add_some("liveness_timeout", scenario.liveness_timeout);
+    table.add_some("skip_live", scenario.skip_live.as_ref());
+    table
+}
+
+fn resource(resource: &ResourceSettings) -> Table {
+    let (mut table, default) = (Table::default(), ResourceSettings::new(resource.kind));
+    table.add_keyword("kind", &KINDS, resource.kind, ResourceSettings::default().kind);
+    table.add_or("initial", resource.initial, default.initial);
+    table.add_or("cells", &resource.cells, &default.cells);
+    table.add_some("guard", resource.guard.map(|guard| keyword(&GUARDS, &guard)));
+    table.add_keyword("stored_in", &STORES, resource.stored_in, default.stored_in);
+    table.add_or("resolution", resource.resolution, default.resolution);
+    table
+}
+
+/// Iterates over the keys whose values differ from those in `base`, with strings unquoted.
+fn differences<'t>(table: &'t Table, base: &'t Table) -> impl Iterator<Item = (&'t str, String)> {
+    let differs = |entry: &&Entry| match base.entries.iter().find(|other| other.key == entry.key) {
+        Some(other) => other.value.to_string() != entry.value.to_string(),
+        None => !entry.is_default,
+    };
+    // A change of `work` is also a change of `steps`, which `--set` accepts for any client.
+    table
+        .entries
+        .iter()
+        .filter(differs)
+        .filter(|entry| entry.key != "work")
+        .map(|Entry { key, value, .. }| (key.as_str(), value.as_str().map_or_else(|| value.to_string(), str::to_owned)))
+}

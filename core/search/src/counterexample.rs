@@ -1,0 +1,182 @@
+//! Converts a violation found by a search into scenario faults and choices, and confirms it by replaying them.
+
+use std::sync::Arc;
+
+use locklab_checker::{Checker, Property, Verdict};
+use locklab_history::choices::{Choice, Choices};
+use locklab_history::time::{Span, Time};
+use locklab_history::{EndReason, History};
+use locklab_scenario::{Fault, FaultKind, FaultTime, Scenario, Trigger};
+use locklab_simulator::{InjectedFault, MAX_STEPS, Model, NotApplicable, Plan, Recorder, Sink, World, last_trigger};
+
+use super::Cost;
+use super::sink::CheckerSink;
+
+/// A run that violates a property.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Counterexample {
+    /// The violated property.
+    pub property: Property,
+    /// The run's cost. Its time is the start of the violation.
+    pub cost: Cost,
+    /// The faults, in injection order.
+    pub faults: Vec<Fault>,
+    /// The start time of each client's process. Empty if the run has the scenario's start times.
+    pub starts: Vec<Time>,
+    /// The non-default choices, numbered as in an ordinary run with these faults.
+    pub choices: Vec<Choice>,
+    /// The time at which to stop the run, or `None` if it terminates.
+    pub time_limit: Option<Time>,
+}
+
+/// The reason why a replay did not confirm a violation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Unconfirmed {
+    /// The replay does not violate the property.
+    NotReproduced,
+    /// The replay hit the step limit before the violation.
+    StepLimit,
+}
+
+/// A run that exceeds this number of steps is assumed not to terminate.
+const TERMINATION_STEPS: u64 = 50_000;
+
+/// The longest fault duration that a scenario can express.
+const FOREVER: Span = Span::from_secs(365 * 24 * 3_600);
+
+impl Counterexample {
+    /// Returns whether both describe the same run and their violations start at the same time.
+    pub fn is_same_run(&self, other: &Counterexample) -> bool {
+        (self.cost, &self.faults, &self.starts, &self.choices)
+            == (other.cost, &other.faults, &other.starts, &other.choices)
+    }
+
+    /// Extracts the counterexample from a world that violates `property`. `layer` gives its fault and choice counts.
+    pub(super) fn new(
+        plan: &Plan,
+        property: Property,
+        layer: Cost,
+        world: &World<Model, CheckerSink>,
+    ) -> Result<Counterexample, Unconfirmed> {
+        let (injected, choices) = (world.injected_faults(), world.choices().recorded());
+        let detected_at = world.now();
+        let rounded_up = Time((detected_at.0 / 1_000_000 + 2) * 1_000_000);
+        let starts = world.chosen_starts(rounded_up + Span::from_secs(1));
+        let plan = &plan.clone().with_starts(starts.iter().copied());
+        // The plan has faults only if the search uses scripted faults.
+        let mut faults = plan.faults.clone();
+        for fault in injected {
+            let at = match fault.is_timed {
+                true => FaultTime { trigger: Trigger::Start, occurrence: 1, delay: fault.at.since(Time::START) },
+                false => {
+                    let history = replay(plan, &faults, choices, Some(fault.at));
+                    let (trigger, occurrence) = history
+                        .events
+                        .get(..fault.event_count as usize)
+                        .and_then(last_trigger)
+                        .ok_or(Unconfirmed::NotReproduced)?;
+                    FaultTime { trigger, occurrence, delay: Span::ZERO }
+                }
+            };
+            faults.push(Fault { kind: with_duration(fault), at });
+        }
+        // Prefer a run that terminates, then one that stops at a whole second, then one that stops at the violation.
+        let time_limits = [None, Some(rounded_up), Some(detected_at.max(Time(1)))];
+        let confirm = |time_limit| Ok((time_limit, violation_start(plan, &faults, choices, time_limit, property)?));
+        let confirmed =
+            time_limits.into_iter().map(confirm).find(|confirmed| *confirmed != Err(Unconfirmed::NotReproduced));
+        let (time_limit, start) = confirmed.unwrap_or(Err(Unconfirmed::NotReproduced))?;
+        Ok(Counterexample {
+            property,
+            cost: layer.with_time(start),
+            faults,
+            starts,
+            choices: choices.to_vec(),
+            time_limit,
+        })
+    }
+
+    /// Returns the searched `scenario` with the faults and start times of this run.
+    ///
+    /// It gets a new time limit if the run must be stopped or the scenario's own limit might hide the violation.
+    pub fn apply_to(&self, mut scenario: Scenario, plan: &Plan) -> Scenario {
+        for ((client, planned), process_start) in scenario.clients.iter_mut().zip(&plan.clients).zip(&self.starts) {
+            client.starts = *process_start + planned.worker.start_delay;
+        }
+        let after_last_event = || self.replay(plan).events.last().map(|event| event.at + Span::from_secs(1));
+        let time_limit = self.time_limit.or_else(|| scenario.time_limit.and_then(|_| after_last_event()));
+        Scenario { faults: self.faults.clone(), time_limit, ..scenario }
+    }
+
+    /// Replays the run in the simulator.
+    pub fn replay(&self, plan: &Plan) -> History {
+        replay(&plan.clone().with_starts(self.starts.iter().copied()), &self.faults, &self.choices, self.time_limit)
+    }
+}
+
+impl AsRef<Cost> for Counterexample {
+    fn as_ref(&self) -> &Cost {
+        &self.cost
+    }
+}
+
+fn replay(plan: &Plan, faults: &[Fault], choices: &[Choice], time_limit: Option<Time>) -> History {
+    let (Recorder { events }, _) = replay_into(Recorder::default(), plan, faults, choices, time_limit);
+    History { header: plan.header.clone(), events }
+}
+
+fn replay_into<S: Sink>(
+    sink: S,
+    plan: &Plan,
+    faults: &[Fault],
+    choices: &[Choice],
+    time_limit: Option<Time>,
+) -> (S, Result<EndReason, NotApplicable>) {
+    // A run with a time limit gets more steps, because polling through a long lease can take very many.
+    let max_steps = if time_limit.is_some() { MAX_STEPS } else { TERMINATION_STEPS };
+    let plan = Arc::new(Plan { faults: faults.to_vec(), time_limit, reorders_events: true, ..plan.clone() });
+    let Ok(mut world) = World::new(plan.clone(), Model::new(plan), sink, Choices::replayed(choices.to_vec()));
+    let end = world.run_to_end(max_steps);
+    (world.into_sink(), end)
+}
+
+/// Replays a run and returns the start of its violation. Without `time_limit`, the run must terminate.
+fn violation_start(
+    plan: &Plan,
+    faults: &[Fault],
+    choices: &[Choice],
+    time_limit: Option<Time>,
+    property: Property,
+) -> Result<Time, Unconfirmed> {
+    let checker = Checker::new(&plan.header, [property]);
+    let (CheckerSink { checker, .. }, end) = replay_into(CheckerSink::new(checker), plan, faults, choices, time_limit);
+    let end = end.map_err(|_| Unconfirmed::NotReproduced)?;
+    let violation = match checker.verdict(property) {
+        Verdict::Violated { evidence } => evidence.into_iter().next(),
+        Verdict::Holds | Verdict::Unknown | Verdict::NotTested | Verdict::NotApplicable => None,
+    };
+    match violation {
+        Some(violation) if time_limit.is_some() || end == EndReason::Idle => Ok(violation.from),
+        None if time_limit.is_some() && end == EndReason::EventLimit => Err(Unconfirmed::StepLimit),
+        _ => Err(Unconfirmed::NotReproduced),
+    }
+}
+
+/// Fills in the duration of an injected fault. A fault that never ended becomes permanent, or lasts [`FOREVER`].
+fn with_duration(injected: &InjectedFault) -> FaultKind {
+    let duration = injected.ends.map(|ends| ends.since(injected.at));
+    match injected.kind.clone() {
+        FaultKind::Pause { client, worker_only, .. } => FaultKind::Pause { client, worker_only, duration },
+        FaultKind::StarveRenewal { client, .. } => FaultKind::StarveRenewal { client, duration },
+        FaultKind::Crash { client, .. } => FaultKind::Crash { client, restart: duration },
+        FaultKind::RefuseWrites { node, error, .. } => FaultKind::RefuseWrites { node, error, duration },
+        FaultKind::Partition { from, to, .. } => FaultKind::Partition { from, to, duration },
+        FaultKind::SilentPartition { from, to, .. } => FaultKind::SilentPartition { from, to, duration },
+        FaultKind::Failover { to, .. } => FaultKind::Failover { to, after: duration.unwrap_or(FOREVER) },
+        // `data_kept` has no meaning without a restart.
+        FaultKind::Down { node, data_kept: data_kept @ Some(_), .. } => {
+            FaultKind::Down { node, restart: Some(duration.unwrap_or(FOREVER)), data_kept }
+        }
+        kind => kind,
+    }
+}

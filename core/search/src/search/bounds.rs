@@ -1,0 +1,170 @@
+//! The bounds of a search, which define the runs that its verdict covers.
+
+use locklab_checker::Property;
+use locklab_history::time::Span;
+use locklab_simulator::{FaultBudget, FaultClass, FaultDurations, Plan, ProfileTruncation};
+use serde::{Deserialize, Serialize};
+
+use super::{FaultModel, SearchOptions};
+use crate::envelope::Axis;
+
+/// One limit on the runs that a search explores. See [`Bound::description`] for the precise meaning.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "bound", content = "value", rename_all = "kebab-case")]
+pub enum Bound {
+    /// Only these clients run, with the steps of the scenario.
+    Clients(Vec<String>),
+    /// The clients start at the scenario's times.
+    ScriptedStarts,
+    /// The clients also start at a finite set of candidate times.
+    FreeArrivals,
+    /// The threads of a process keep the distances between their start times.
+    ThreadStarts,
+    /// Simultaneous events on different machines occur in every order.
+    EventOrder,
+    /// The simultaneous messages of one client reach several servers in the order in which they were sent.
+    SendOrder,
+    /// Only the scenario's faults are injected.
+    ScriptedFaults,
+    /// No fault is injected.
+    NoFaults,
+    /// Each run has at most these faults.
+    Faults(FaultBudget),
+    /// Faults start next to events.
+    FaultStarts,
+    /// Faults end, and delayed messages arrive, at a finite set of candidate times.
+    FaultEnds,
+    /// Faults can also outlast all other activity.
+    PermanentFaults,
+    /// Scenarios can have some faults that a search cannot inject.
+    UnavailableFaults,
+    /// Partitions separate a client from a server.
+    ClientPartitions,
+    /// Partitions separate a client from a server, or a master from another server or the Sentinels.
+    ClientAndMasterPartitions,
+    /// Sentinel or Cluster fails over after this detection time.
+    AutomaticFailover(Span),
+    /// Clocks jump to lease expiries, or by this amount.
+    ClockSteps(Span),
+    /// Messages are delayed by at most this amount.
+    MaxDelay(Span),
+    /// Faults of this class have a fixed duration or size.
+    FixedDuration(FaultClass, Span),
+    /// Only the ends of latency ranges are tried.
+    LatencyExtremes,
+    /// Only the ends of jitter ranges are tried.
+    JitterExtremes,
+    /// A sweep fixes this parameter at each point.
+    Varied(Axis),
+    /// The timing profile covers only the start of the fault-free run.
+    ProfileStepsTruncated,
+    /// The timing profile omits some timer durations or lease margins.
+    ProfileTimingsTruncated,
+    /// A run that only retried or renewed, without revisiting a state, was abandoned after this many steps.
+    EndlessRunsTruncated(u32),
+    /// A suspected violation of this property was not confirmed.
+    Unconfirmed(Property),
+}
+
+impl Bound {
+    /// Appends the bounds in `more` that are not in `bounds` yet.
+    pub fn union(mut bounds: Vec<Bound>, mut more: Vec<Bound>) -> Vec<Bound> {
+        more.retain(|bound| !bounds.contains(bound));
+        bounds.append(&mut more);
+        bounds
+    }
+}
+
+/// Lists the bounds of a search, with the warnings last.
+pub(super) fn bounds(
+    plan: &Plan,
+    options: SearchOptions,
+    truncations: impl Iterator<Item = ProfileTruncation>,
+) -> Vec<Bound> {
+    let mut bounds = vec![Bound::Clients(plan.names.iter().map(ToString::to_string).collect())];
+    let is_free = options.has_free_arrivals(plan);
+    bounds.push(if is_free { Bound::FreeArrivals } else { Bound::ScriptedStarts });
+    bounds.extend((is_free && plan.has_threads()).then_some(Bound::ThreadStarts));
+    bounds.push(Bound::EventOrder);
+    bounds.extend(plan.params.iter().any(|params| params.nodes.len() > 1).then_some(Bound::SendOrder));
+    match options.faults {
+        FaultModel::Scripted => bounds.push(Bound::ScriptedFaults),
+        FaultModel::Searched(budget, _) if budget.is_empty() => bounds.push(Bound::NoFaults),
+        FaultModel::Searched(budget, durations) => bounds.extend(fault_bounds(plan, budget, durations)),
+    }
+    bounds.extend((options.faults != FaultModel::Scripted).then_some(Bound::UnavailableFaults));
+    let mut links = std::iter::once(&plan.network.default).chain(plan.network.links.iter().map(|(_, _, link)| link));
+    if links.any(|link| link.latency_max > link.latency) {
+        bounds.push(Bound::LatencyExtremes);
+    }
+    if plan.params.iter().any(|params| params.jitter > Span::ZERO) {
+        bounds.push(Bound::JitterExtremes);
+    }
+    if bounds.contains(&Bound::FaultStarts) || is_free {
+        let truncations: Vec<ProfileTruncation> = truncations.collect();
+        bounds.extend(truncations.iter().any(|hit| hit.steps).then_some(Bound::ProfileStepsTruncated));
+        bounds.extend(truncations.iter().any(|hit| hit.waits || hit.margins).then_some(Bound::ProfileTimingsTruncated));
+    }
+    bounds
+}
+
+fn fault_bounds(plan: &Plan, budget: FaultBudget, durations: FaultDurations) -> Vec<Bound> {
+    use FaultClass::{
+        ClockStep, CrashDataLoss, CrashRestart, CrashServer, Delay, Failover, Partition, PartitionSilent, Pause,
+        PauseRenewal, PauseWork, RefuseWrites,
+    };
+    let allows = |class| budget.count(class) > 0;
+    let varies = |class| allows(class) && durations.bounds(class).is_none();
+    let is_automatic = plan.is_replicated && plan.replication.is_automatic();
+    let lasting = [
+        Pause,
+        PauseWork,
+        PauseRenewal,
+        CrashRestart,
+        CrashServer,
+        CrashDataLoss,
+        Partition,
+        PartitionSilent,
+        RefuseWrites,
+    ];
+    let end_varies = lasting.into_iter().any(varies) || (varies(Failover) && !is_automatic);
+    let partitions =
+        if is_automatic && allows(Partition) { Bound::ClientAndMasterPartitions } else { Bound::ClientPartitions };
+    let general = [
+        Some(Bound::Faults(budget)),
+        Some(Bound::FaultStarts),
+        (end_varies || varies(Delay)).then_some(Bound::FaultEnds),
+        end_varies.then_some(Bound::PermanentFaults),
+        (allows(Partition) || allows(PartitionSilent)).then_some(partitions),
+        is_automatic.then_some(Bound::AutomaticFailover(plan.replication.down_after)),
+        varies(ClockStep).then_some(Bound::ClockSteps(plan.max_delay_and_clock_step())),
+        varies(Delay).then_some(Bound::MaxDelay(plan.max_delay_and_clock_step())),
+    ];
+    let fixed = durations.iter().filter(|(class, _)| allows(*class));
+    general.into_iter().flatten().chain(fixed.map(|(class, duration)| Bound::FixedDuration(class, duration))).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use locklab_scenario::{Scenario, library, set};
+
+    use super::*;
+    use crate::Search;
+
+    fn gc_pause(setting: &str) -> Scenario {
+        let text = set(library::find("expiry/gc-pause").unwrap().text, setting).unwrap();
+        Scenario::parse("gc-pause", &text).unwrap()
+    }
+
+    fn search_bounds(scenario: &Scenario, lock: &str) -> Vec<Bound> {
+        let budget = FaultBudget::default().with(FaultClass::Pause, 1);
+        Search::new(scenario, locklab_locks::find(lock).unwrap(), budget, &[]).unwrap().bounds()
+    }
+
+    #[test]
+    fn warns_if_the_timing_profile_is_truncated() {
+        let warns = |setting| search_bounds(&gc_pause(setting), "token-lua").contains(&Bound::ProfileStepsTruncated);
+        assert!(warns("retry=1ms"));
+        assert!(!warns("retry=1s"));
+    }
+}

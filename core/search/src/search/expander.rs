@@ -1,0 +1,363 @@
+//! Expands frontier entries: takes each alternative, follows the run and checks its states.
+
+use locklab_checker::Property;
+use locklab_history::choices::ChoicePoint;
+use locklab_history::{EndReason, Event, EventKind};
+use locklab_simulator::{Progress as StepStatus, idle_limit};
+
+use super::answer::PropertyState;
+use super::frontier::{BranchKind, BranchPoints, PathSuffix};
+use super::lane::Lane;
+use super::races::RaceFreeSteps;
+use super::replayer::{CheckedWorld, Position, RunId, RunTree};
+use super::state::StateHash;
+use super::{FaultModel, Reductions, Search};
+use crate::{Cost, Counterexample};
+
+/// A lane during a round. It reads the shared state of the search and writes only to the lane.
+pub(super) struct Expander<'a> {
+    pub search: &'a Search,
+    pub lane: &'a mut Lane,
+    pub runs: RunTree<'a>,
+}
+
+/// A run yields to the rest of its layer after this many steps, and again at each power of two.
+const FIRST_YIELD_STEP: u32 = 256;
+
+/// A run also yields at each multiple of this many steps, to keep cancellation prompt.
+const YIELD_INTERVAL: u32 = 4_096;
+
+/// A run that is known to be endless is abandoned at this step. Nearly all such runs revisit a state earlier.
+pub(super) const MAX_ENDLESS_STEPS: u32 = 4_096;
+
+/// The most steps to look ahead for the end of an instant. A client can repeat a command forever without waiting.
+const MAX_INSTANT_STEPS: u32 = 512;
+
+impl Expander<'_> {
+    /// Follows the run that makes only default choices.
+    pub fn start(&mut self) {
+        let start = Position { run: RunId::ROOT, step: 0 };
+        let mut world = self.lane.replayer.world_at(&self.runs, start);
+        self.follow(&mut world, StepStatus::Running, PathSuffix::new(start), false);
+    }
+
+    /// Records a visit. Returns `false` if the state is known to have been visited at the same or a lower cost.
+    fn visit(&mut self, fingerprint: u64, cost: Cost) -> bool {
+        self.search.visited.cost(fingerprint).is_none_or(|best| cost < best)
+            && self.lane.visited.insert(fingerprint, cost)
+    }
+
+    /// Returns the cost of the current run so far.
+    fn cost(&self, world: &CheckedWorld) -> Cost {
+        self.lane.frontier.layer().with_time(world.now())
+    }
+
+    /// Returns the cost for one property. A violation counts from its start, which can be long before it is detected.
+    fn property_cost(&self, tracked: &PropertyState, world: &CheckedWorld) -> Cost {
+        let start = world.sink().checker.first_violation_time(tracked.property, EndReason::Idle);
+        self.lane.frontier.layer().with_time(start.unwrap_or(world.now()))
+    }
+
+    /// Returns whether this run can no longer give a cheaper counterexample for a property.
+    fn exceeds_best_cost_for(&self, tracked: &PropertyState, world: &CheckedWorld) -> bool {
+        tracked.has_counterexample_within(self.cost(world))
+            && tracked.has_counterexample_within(self.property_cost(tracked, world))
+    }
+
+    /// Returns whether this run can no longer improve the result for any property.
+    fn exceeds_best_cost(&self, world: &CheckedWorld) -> bool {
+        self.lane.properties.iter().all(|tracked| self.exceeds_best_cost_for(tracked, world))
+    }
+
+    /// Explores all alternatives at the first of the given branch points.
+    pub fn expand(&mut self, branches: BranchPoints) {
+        let position = branches.first();
+        let base = self.lane.replayer.world_at(&self.runs, position);
+        if self.exceeds_best_cost(&base) {
+            return;
+        }
+        if branches.kind == BranchKind::Continue {
+            return self.resume(base, position);
+        }
+        let mut ahead = self.lane.replayer.copy(&base);
+        let options = self.list_branches(&mut ahead, position, branches.kind);
+        match branches.rest() {
+            Some(rest) => {
+                self.lane.frontier.put_back(rest);
+                self.lane.replayer.save(position.next(), ahead);
+            }
+            None => self.lane.replayer.set_last_used(position.next(), ahead),
+        }
+        // The first counterexample wins a tie. Reverse order prefers a fault triggered by an event, which is easier to
+        // read than one at a fixed time.
+        let Some((first, others)) = options.split_first() else { return };
+        for other in others.iter().rev() {
+            let base = self.lane.replayer.copy(&base);
+            self.take_branch(base, position, branches.kind, *other);
+        }
+        self.take_branch(base, position, branches.kind, *first);
+    }
+
+    /// Advances the world by one step and returns its branches of one kind as `(choice point, alternative)`.
+    fn list_branches(&mut self, world: &mut CheckedWorld, position: Position, kind: BranchKind) -> Vec<(u32, u32)> {
+        let explicit = self.runs.choices(position);
+        self.lane.replayer.step(world, &explicit);
+        let points = world.choices().choice_points().iter().zip(0..).skip(explicit.len());
+        let points = points.filter(|(point, _)| BranchKind::for_choice(point) == kind);
+        points.flat_map(|(point, index)| point.alternatives().map(move |alternative| (index, alternative))).collect()
+    }
+
+    /// Takes one alternative and follows the resulting run.
+    fn take_branch(
+        &mut self,
+        mut world: CheckedWorld,
+        at: Position,
+        kind: BranchKind,
+        (choice_point, alternative): (u32, u32),
+    ) {
+        for tracked in self.lane.properties.iter().filter(|tracked| tracked.is_final) {
+            world.sink_mut().checker.remove_property(tracked.property);
+        }
+        let frontier_len = self.lane.frontier.len();
+        let start = Position { run: self.runs.push(at, choice_point, alternative), step: 0 };
+        let choices = self.runs.choices(start);
+        let progress = self.lane.replayer.step(&mut world, &choices);
+        let mut suffix = PathSuffix::new(start);
+        suffix.push(self.open_choice_points(&world, choices.len()));
+        if world.last_step_was_redundant() {
+            // More requests may overtake at the step's later choice points.
+            self.lane.frontier.add(&suffix);
+            self.lane.replayer.recycle(world);
+        } else if kind.is_order() && self.search.options.reductions == Reductions::On && world.last_step_was_local() {
+            // Moving a local step earlier matters only if its client goes on, so the run continues only with that
+            // client. The order is the first choice of its next step.
+            if world.local_client_has_next_event() {
+                self.lane.frontier.add(&suffix);
+                self.take_branch(world, suffix.end(), kind, (0, alternative));
+            }
+        } else {
+            self.follow(&mut world, progress, suffix, false);
+            self.lane.replayer.recycle(world);
+        }
+        if self.lane.frontier.len() == frontier_len {
+            self.runs.pop();
+        }
+    }
+
+    /// Resumes a long run that yielded to the rest of its layer.
+    fn resume(&mut self, mut world: CheckedWorld, position: Position) {
+        let mut suffix = PathSuffix::new(position);
+        let progress = self.lane.replayer.step(&mut world, &[]);
+        suffix.push(self.open_choice_points(&world, 0));
+        self.follow(&mut world, progress, suffix, true);
+        self.lane.replayer.recycle(world);
+    }
+
+    /// Follows a run with default choices until it ends or reaches a visited state.
+    fn follow(
+        &mut self,
+        world: &mut CheckedWorld,
+        mut progress: StepStatus,
+        mut suffix: PathSuffix,
+        mut last_step_was_default: bool,
+    ) {
+        let mut fingerprinted_at = None;
+        let mut has_snapshot = false;
+        let mut late_snapshot = None;
+        let mut is_endless = None;
+        let mut race_free = RaceFreeSteps::default();
+        loop {
+            if self.search.options.reductions == Reductions::On {
+                race_free.push(world.last_footprint());
+                if !world.is_mid_instant() {
+                    suffix.remove_order_branches_in_last(race_free.len());
+                    race_free.clear();
+                }
+            }
+            if self.lane.replayer.unsupported.is_some() {
+                return;
+            }
+            self.record_coverage(world);
+            let cost = self.cost(world);
+            if let StepStatus::Finished(_) = progress {
+                self.lane.frontier.add(&suffix);
+                return self.check_end(world, EndReason::Idle);
+            }
+            // Skip fingerprinting after a forced step: nothing branches there, and runs that converge will still match
+            // at the next instant. Clock jumps are the exception, because they create enough similar runs to justify
+            // the check.
+            let was_forced = self.open_choice_points(world, 0).next().is_none() && !world.follows_clock_step();
+            if self.search.options.reductions == Reductions::Off || !was_forced || fingerprinted_at != Some(world.now())
+            {
+                fingerprinted_at = world.has_dispatched_now().then_some(world.now());
+                let state = StateHash::new(world, false);
+                if self.is_dominated(state, world) {
+                    return self.add_branches(suffix, world, &race_free);
+                }
+                let fingerprint = state.fingerprint(world);
+                if !self.visit(fingerprint, cost) {
+                    self.add_branches(suffix, world, &race_free);
+                    if last_step_was_default {
+                        self.check_if_endless(world, fingerprint);
+                    }
+                    return;
+                }
+            }
+            self.check_state(world, false);
+            if self.exceeds_best_cost(world) {
+                return self.add_branches(suffix, world, &race_free);
+            }
+            let position = suffix.end();
+            // A cycle can be very long, so look ahead as soon as the run appears idle.
+            if is_endless.is_none()
+                && world.now().since(world.sink().last_activity) > idle_limit(self.lane.plan.header.liveness_timeout)
+            {
+                let state = StateHash::new(world, false).fingerprint(world);
+                is_endless = Some(self.lane.is_endless(world, state) == Some(true));
+                if is_endless == Some(true) {
+                    self.check_end(&mut world.clone(), EndReason::TimeLimit);
+                }
+            }
+            if is_endless == Some(true) && position.step >= MAX_ENDLESS_STEPS {
+                self.lane.truncated_a_run = true;
+                return self.add_branches(suffix, world, &race_free);
+            }
+            let should_yield = position.step.is_power_of_two() || position.step.is_multiple_of(YIELD_INTERVAL);
+            if position.step >= FIRST_YIELD_STEP && should_yield {
+                // Yield, because the run might neither end nor revisit a state.
+                self.add_branches(suffix, world, &race_free);
+                self.lane.replayer.save(position, world.clone());
+                return self.lane.frontier.defer(position);
+            }
+            if suffix.is_full() {
+                // Take a snapshot to avoid replaying a long sequence of steps without branches.
+                late_snapshot =
+                    (has_snapshot && !suffix.has_cheap_branch()).then(|| (position, self.lane.replayer.copy(world)));
+                self.add_branches(suffix, world, &race_free);
+                suffix = PathSuffix::new(position);
+            }
+            // A snapshot is worth its memory only at the first branch point that will be explored soon.
+            let wants_snapshot = !has_snapshot
+                && (world.has_open_times() || (world.has_order_choice() && self.lane.replayer.has_room()));
+            let before = wants_snapshot.then(|| self.lane.replayer.copy(world));
+            progress = self.lane.replayer.step(world, &[]);
+            let has_branch = suffix.push(self.open_choice_points(world, 0));
+            if let Some(before) = before {
+                if has_branch {
+                    self.lane.replayer.save(position, before);
+                    has_snapshot = true;
+                } else {
+                    self.lane.replayer.recycle(before);
+                }
+            }
+            if let Some((position, world)) = late_snapshot.take_if(|_| has_branch) {
+                self.lane.replayer.save(position, world);
+            }
+            last_step_was_default = true;
+        }
+    }
+
+    /// Adds the branches of a run's latest steps to the frontier. `race_free` are the last of them.
+    ///
+    /// Their order branches are needed only if a later step of this instant conflicts with them, so it looks ahead.
+    fn add_branches(&mut self, mut suffix: PathSuffix, world: &CheckedWorld, race_free: &RaceFreeSteps) {
+        if suffix.has_order_branch_in_last(race_free.len()) {
+            let (mut ahead, mut race_free, mut steps_ahead) = (self.lane.replayer.copy(world), race_free.clone(), 0);
+            let mut undecided = race_free.len();
+            while ahead.is_mid_instant()
+                && suffix.has_order_branch_in_last(undecided)
+                && steps_ahead < MAX_INSTANT_STEPS
+            {
+                self.lane.replayer.step(&mut ahead, &[]);
+                race_free.push(ahead.last_footprint());
+                steps_ahead += 1;
+                undecided = race_free.len().saturating_sub(steps_ahead);
+            }
+            if !ahead.is_mid_instant() {
+                suffix.remove_order_branches_in_last(undecided);
+            }
+            self.lane.replayer.recycle(ahead);
+        }
+        self.lane.frontier.add(&suffix);
+    }
+
+    /// Checks the end-of-run properties at a revisited state, if the run repeats forever from there.
+    fn check_if_endless(&mut self, world: &mut CheckedWorld, fingerprint: u64) {
+        let layer = self.lane.frontier.layer();
+        if self.lane.properties.iter().any(|tracked| tracked.would_improve_at_end(world, layer)) {
+            match self.lane.is_endless(world, fingerprint) {
+                Some(true) => self.check_end(world, EndReason::TimeLimit),
+                Some(false) => {}
+                None => self.lane.mark_undecided(world),
+            }
+        }
+    }
+
+    /// Checks the end-of-run properties of a run that has terminated or repeats forever.
+    fn check_end(&mut self, world: &mut CheckedWorld, reason: EndReason) {
+        let at = world.now();
+        world.sink_mut().checker.step(&Event { at, kind: EventKind::End(reason) });
+        self.record_coverage(world);
+        let state = StateHash::new(world, true);
+        let cost =
+            self.lane.properties.iter().map(|tracked| self.property_cost(tracked, world)).min().unwrap_or_default();
+        if !self.is_dominated(state, world) && self.visit(state.fingerprint(world), cost) {
+            self.check_state(world, true);
+        }
+    }
+
+    /// Records what a run has reached. The state hash omits coverage, so a run that is about to be pruned counts too.
+    fn record_coverage(&mut self, world: &CheckedWorld) {
+        let coverage = &mut self.lane.coverage;
+        world.sink().checker.add_coverage_to(&mut coverage.runs);
+        if let (FaultModel::Searched(budget, _), Some(left)) = (self.search.options.faults, world.remaining_budget())
+            && left != budget
+        {
+            let used = budget.iter().filter(|(class, count)| left.count(*class) < *count);
+            coverage.faults.extend(used.map(|(class, _)| class));
+        }
+    }
+
+    /// Records the properties that this state violates.
+    fn check_state(&mut self, world: &mut CheckedWorld, is_finished: bool) {
+        self.lane.expanded += 1;
+        for index in 0..self.lane.properties.len() {
+            let tracked = &self.lane.properties[index];
+            let is_violated = world.sink().checker.is_violated(tracked.property);
+            // A later write can restore a lost update, so that property is decided at the end.
+            let is_final = is_finished || tracked.property != Property::NoLostUpdate;
+            let is_cheaper = || !tracked.has_counterexample_within(self.property_cost(tracked, world));
+            let found = (is_violated && is_final && !tracked.is_abandoned() && is_cheaper())
+                .then(|| Counterexample::new(&self.lane.plan, tracked.property, self.lane.frontier.layer(), world));
+            if let Some(counterexample) = found {
+                self.lane.properties[index].record(counterexample);
+            }
+        }
+        // Stop tracking properties for which the rest of this run cannot give a cheaper counterexample.
+        for tracked in self.lane.properties.iter().filter(|tracked| tracked.counterexample.is_some()) {
+            if self.exceeds_best_cost_for(tracked, world) {
+                world.sink_mut().checker.remove_property(tracked.property);
+            }
+        }
+    }
+
+    /// Returns the choice points of the last step that need exploring, skipping the first `explicit`.
+    fn open_choice_points<'a>(
+        &self,
+        world: &'a CheckedWorld,
+        explicit: usize,
+    ) -> impl Iterator<Item = &'a ChoicePoint> + use<'a> {
+        let is_order_irrelevant = self.search.options.reductions == Reductions::On && world.last_step_was_local();
+        let points = world.choices().choice_points().iter().skip(explicit);
+        points.filter(move |point| !(is_order_irrelevant && BranchKind::for_choice(point).is_order()))
+    }
+
+    fn is_dominated(&self, state: StateHash, world: &CheckedWorld) -> bool {
+        match self.search.options.faults {
+            FaultModel::Searched(budget, _) if self.search.options.reductions == Reductions::On => {
+                state.is_dominated(world, budget, &self.search.visited)
+            }
+            FaultModel::Searched(..) | FaultModel::Scripted => false,
+        }
+    }
+}

@@ -1,0 +1,284 @@
+//! A bounded, explicit-state model checker.
+//!
+//! A state is a [`World`] with an adversary that injects faults and a checker that evaluates properties. Each step has
+//! choice points: the order of simultaneous events, whether to inject a fault or to end one, and whether a client
+//! arrives. The search
+//! follows a run with default choices and records the alternatives in a `frontier`. Fingerprints use relative times, so
+//! an endless retry loop has finitely many states.
+//!
+//! Alternatives are explored in layers of increasing [`Cost`]: fewest faults first, then fewest scheduling changes.
+//! The earliest violation in the first layer that has any is a minimal counterexample.
+//!
+//! # Parallelism
+//!
+//! [`Search::advance`] searches on the calling thread. [`Search::start_round`] divides the work into [`Lane`]s that
+//! share the visited set. [`Search::keep_shard`] divides it among machines, which do not, and [`Summary::merge`]
+//! combines their results.
+//!
+//! # Limits
+//!
+//! A property holds only within [`Search::bounds`]. A fingerprint collision can also hide states. For an ideal 64-bit
+//! hash and n states, its probability is about n²/2⁶⁵, or one in 40 million for a million states.
+
+mod answer;
+mod bounds;
+mod expander;
+mod frontier;
+mod lane;
+mod options;
+mod races;
+mod replayer;
+mod state;
+mod summary;
+mod termination;
+mod visited;
+
+pub use answer::Answer;
+pub use bounds::Bound;
+pub use lane::Lane;
+pub(super) use options::AdversarySetup;
+pub use options::{Arrivals, FaultModel, Reductions, SearchOptions};
+pub use summary::{SearchCoverage, Summary};
+
+use std::sync::Arc;
+
+use answer::PropertyState;
+use lane::LANES;
+use locklab_checker::{Checker, Property};
+use locklab_history::choices::Choices;
+use locklab_i18n::Text;
+use locklab_locks::LockSpec;
+use locklab_scenario::Scenario;
+use locklab_simulator::{FaultBudget, Model, NotApplicable, Plan, World};
+use replayer::{Branch, CheckedWorld};
+use visited::Visited;
+
+use super::{Cost, Counterexample};
+use crate::sink::CheckerSink;
+
+/// A resumable, exhaustive search over event orders and fault timings, within [`Search::bounds`].
+#[derive(Clone, Debug)]
+pub struct Search {
+    scenario: Scenario,
+    lock: LockSpec,
+    plan: Arc<Plan>,
+    options: SearchOptions,
+    adversary: AdversarySetup,
+    /// The runs that each lane has added.
+    runs: [Vec<Branch>; LANES],
+    /// The lanes that are not handed out.
+    lanes: Vec<Lane>,
+    lane_count: usize,
+    /// The cheapest layer that was unexplored at the start of the last round.
+    reached: Cost,
+    visited: Visited,
+    properties: Vec<PropertyState>,
+}
+
+/// The status of a search.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Progress {
+    /// Unexplored states remain.
+    Running,
+    /// The frontier is empty, or every property has a minimal counterexample.
+    Done,
+}
+
+impl Search {
+    /// Creates a search with a fault budget and the scenario's start times. Its faults and `time_limit` are ignored.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the lock or the faults are incompatible with the scenario.
+    pub fn new(
+        scenario: &Scenario,
+        lock: &LockSpec,
+        budget: FaultBudget,
+        properties: &[Property],
+    ) -> Result<Search, NotApplicable> {
+        Search::with_options(scenario, lock, SearchOptions::with_budget(budget, Arrivals::Scripted), properties)
+    }
+
+    /// Creates a search with any options. The scenario's `time_limit` is ignored.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the lock or the faults are incompatible with the scenario.
+    pub fn with_options(
+        scenario: &Scenario,
+        lock: &LockSpec,
+        options: SearchOptions,
+        properties: &[Property],
+    ) -> Result<Search, NotApplicable> {
+        let mut scenario = Scenario { time_limit: None, ..scenario.clone() };
+        if let FaultModel::Searched(..) = options.faults {
+            scenario.faults.clear();
+        }
+        let plan = search_plan(&scenario, lock)?;
+        let adversary = AdversarySetup::new(&plan, options)?;
+        let mut lane = Lane::new(0, plan.clone(), initial_world(&plan, &adversary, properties));
+        let properties = properties.iter().map(|property| PropertyState::new(*property, &plan.header)).collect();
+        let mut search = Search {
+            scenario,
+            lock: lock.clone(),
+            plan,
+            options,
+            adversary,
+            runs: Default::default(),
+            lanes: Vec::new(),
+            lane_count: 1,
+            reached: Cost::ZERO,
+            visited: Visited::new(),
+            properties,
+        };
+        search.with_expander(&mut lane, |expander| expander.start());
+        search.merge_lane(lane);
+        Ok(search)
+    }
+
+    /// Expands roughly `states` more states, or fewer if the search finishes or mostly revisits known states.
+    ///
+    /// The search pauses only between frontier entries, so the size of the increments does not affect the result.
+    pub fn advance(&mut self, states: usize) -> Progress {
+        let mut remaining = states as u64;
+        while remaining > 0 && self.frontier_len() > 0 {
+            for mut lane in self.take_lanes() {
+                remaining = remaining.saturating_sub(self.expand_entries(&mut lane, remaining));
+                self.merge_lane(lane);
+            }
+        }
+        if self.frontier_len() == 0 { Progress::Done } else { Progress::Running }
+    }
+
+    /// Accepts the counterexamples found so far, even though cheaper ones may exist.
+    pub fn accept_best(&mut self) {
+        for tracked in &mut self.properties {
+            tracked.is_final = tracked.counterexample.is_some();
+        }
+    }
+
+    /// Returns the number of distinct states visited.
+    pub fn states(&self) -> usize {
+        self.visited.count()
+    }
+
+    /// Returns the number of steps simulated, including repeats. It measures work independently of the machine.
+    pub fn steps(&self) -> u64 {
+        self.lanes.iter().map(|lane| lane.replayer.steps).sum()
+    }
+
+    /// Keeps only share `index` (from 0) of `count` shares that together cover the frontier.
+    pub fn keep_shard(&mut self, index: u32, count: u32) {
+        let mut owners = (0..count).cycle();
+        for Lane { frontier, replayer, .. } in &mut self.lanes {
+            frontier.retain(|branches| {
+                let is_kept = owners.next() == Some(index);
+                if !is_kept {
+                    replayer.forget(branches.first());
+                }
+                is_kept
+            });
+        }
+        self.finalize_minimal();
+    }
+
+    /// Returns the results so far.
+    pub fn summary(&self) -> Summary {
+        Summary {
+            answers: self.answers().collect(),
+            states: self.states() as u64,
+            frontier_len: self.frontier_len() as u64,
+            reached: self.reached(),
+            unsupported: self.unsupported().cloned(),
+            caps: self.caps(),
+            coverage: self.coverage(),
+        }
+    }
+
+    /// Returns the number of frontier entries. Each stands for one or more unexplored branches.
+    pub fn frontier_len(&self) -> usize {
+        self.lanes.iter().map(|lane| lane.frontier.len()).sum()
+    }
+
+    /// Returns the current cost layer. All cheaper layers have been explored.
+    pub fn reached(&self) -> Cost {
+        self.reached
+    }
+
+    /// Returns the approximate memory use in bytes.
+    pub fn bytes(&self) -> usize {
+        let runs: usize = self.runs.iter().map(Vec::capacity).sum();
+        self.visited.bytes() + runs * size_of::<Branch>() + self.lanes.iter().map(Lane::bytes).sum::<usize>()
+    }
+
+    /// Returns the current answers, in the order in which the properties were given.
+    pub fn answers(&self) -> impl Iterator<Item = (Property, Answer)> + '_ {
+        let is_complete = self.frontier_len() == 0 && self.unsupported().is_none();
+        let coverage = self.coverage().runs;
+        self.properties.iter().map(move |tracked| (tracked.property, tracked.answer(is_complete, &coverage)))
+    }
+
+    /// Returns the fault model.
+    pub fn fault_model(&self) -> FaultModel {
+        self.options.faults
+    }
+
+    /// Returns the plan on which a [`Counterexample`] can be replayed.
+    pub fn plan(&self) -> &Plan {
+        &self.plan
+    }
+
+    /// Returns the bounds known in advance. [`Answer::Holds`] covers only runs within them and [`Summary::caps`].
+    pub fn bounds(&self) -> Vec<Bound> {
+        bounds::bounds(&self.plan, self.options, self.adversary.truncations())
+    }
+
+    fn coverage(&self) -> SearchCoverage {
+        self.lanes.iter().fold(SearchCoverage::default(), |total, lane| total.union(&lane.coverage))
+    }
+
+    fn caps(&self) -> Vec<Bound> {
+        let is_truncated = self.lanes.iter().any(|lane| lane.truncated_a_run);
+        let truncated = is_truncated.then_some(Bound::EndlessRunsTruncated(expander::MAX_ENDLESS_STEPS));
+        let unconfirmed = self
+            .properties
+            .iter()
+            .filter(|tracked| tracked.unconfirmed > 0 && !tracked.property.is_untracked(&self.plan.header));
+        truncated.into_iter().chain(unconfirmed.map(|tracked| Bound::Unconfirmed(tracked.property))).collect()
+    }
+
+    fn unsupported(&self) -> Option<&Text> {
+        self.lanes.iter().find_map(|lane| lane.replayer.unsupported.as_ref())
+    }
+
+    fn min_cost(&self) -> Option<Cost> {
+        self.lanes.iter().filter_map(|lane| lane.frontier.min_cost()).min()
+    }
+
+    /// Finalizes the counterexamples that no remaining branch can beat. Ends the search if every property has one.
+    fn finalize_minimal(&mut self) {
+        let min_cost = self.min_cost();
+        for tracked in &mut self.properties {
+            let is_final =
+                |counterexample: &Counterexample| min_cost.is_none_or(|min_cost| counterexample.cost < min_cost);
+            tracked.is_final |= tracked.counterexample.as_deref().is_some_and(is_final);
+        }
+        if self.unsupported().is_some() || self.properties.iter().all(|tracked| tracked.is_final) {
+            self.lanes.iter_mut().for_each(|lane| lane.frontier.clear());
+        }
+    }
+}
+
+fn search_plan(scenario: &Scenario, lock: &LockSpec) -> Result<Arc<Plan>, NotApplicable> {
+    Ok(Arc::new(Plan { reorders_events: true, ..Plan::new(scenario, lock)? }))
+}
+
+fn initial_world(plan: &Arc<Plan>, adversary: &AdversarySetup, properties: &[Property]) -> CheckedWorld {
+    let sink = CheckerSink::new(Checker::new(&plan.header, properties.iter().copied()));
+    let Ok(mut world) = World::new(plan.clone(), Model::new(plan.clone()), sink, Choices::enumerated());
+    adversary.attach(&mut world);
+    if adversary.reductions == Reductions::On {
+        world.allow_node_symmetry();
+    }
+    Box::new(world)
+}

@@ -1,0 +1,119 @@
+//! The options of a search.
+
+use std::sync::Arc;
+
+use locklab_simulator::{
+    ClientPlan, FaultBudget, FaultDurations, Model, NotApplicable, Plan, ProfileTruncation, TimingProfile, World,
+};
+use serde::{Deserialize, Serialize};
+
+use crate::sink::CheckerSink;
+
+/// What a search chooses, and how.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct SearchOptions {
+    /// The faults.
+    pub faults: FaultModel,
+    /// The start times. Scripted faults refer to the scenario's start times, so they always keep them.
+    pub arrivals: Arrivals,
+    /// The reductions, which do not affect the answers.
+    pub reductions: Reductions,
+}
+
+/// When the clients of a search start.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Arrivals {
+    /// At the scenario's times, or at any time that the search chooses.
+    #[default]
+    Free,
+    /// Only at the scenario's times.
+    Scripted,
+}
+
+/// Whether to reduce the state space.
+///
+/// The reductions skip dominated states, reorderings of independent steps (partial-order reduction), states that
+/// differ only in the numbering of the nodes, states between forced steps, and fault end times in repeated rounds of a
+/// retry loop.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Reductions {
+    /// Applies all reductions.
+    On,
+    /// Applies none. Several times slower, and used to test the reductions.
+    Off,
+}
+
+/// The faults that a search considers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[expect(clippy::large_enum_variant, reason = "there is only one value per search")]
+pub enum FaultModel {
+    /// The search injects faults up to a budget, and chooses every duration that is not fixed.
+    Searched(FaultBudget, FaultDurations),
+    /// The scenario's faults occur at their scripted times.
+    Scripted,
+}
+
+impl SearchOptions {
+    /// Creates the options for a search with all reductions.
+    pub fn new(faults: FaultModel, arrivals: Arrivals) -> SearchOptions {
+        SearchOptions { faults, arrivals, reductions: Reductions::On }
+    }
+
+    /// Creates the options for a search that injects up to `budget` and chooses every duration.
+    pub fn with_budget(budget: FaultBudget, arrivals: Arrivals) -> SearchOptions {
+        SearchOptions::new(FaultModel::Searched(budget, FaultDurations::default()), arrivals)
+    }
+
+    /// Returns whether the search chooses the start times. It does not for schedules that follow skewed clocks,
+    /// because a scenario cannot express every start time for them.
+    pub fn has_free_arrivals(&self, plan: &Plan) -> bool {
+        self.arrivals == Arrivals::Free
+            && self.faults != FaultModel::Scripted
+            && !plan.clients.iter().any(ClientPlan::has_skewed_schedule)
+    }
+}
+
+/// The options of a search, with the timings that its adversary needs.
+#[derive(Clone, Debug)]
+pub(crate) struct AdversarySetup {
+    faults: FaultModel,
+    pub reductions: Reductions,
+    scripted_profile: TimingProfile,
+    free_profile: Option<TimingProfile>,
+}
+
+impl AdversarySetup {
+    /// Measures the timings of `plan`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the faults are incompatible with the plan, or if it sends a command that is not modelled.
+    pub fn new(plan: &Arc<Plan>, options: SearchOptions) -> Result<AdversarySetup, NotApplicable> {
+        let measure = |plan: &Arc<Plan>| {
+            TimingProfile::measure(plan)
+                .map(|profile| profile.with_polling_reduction(options.reductions == Reductions::On))
+        };
+        let scripted_profile = measure(plan)?;
+        if let FaultModel::Searched(budget, _) = options.faults {
+            plan.check_budget(budget)?;
+        }
+        let free_profile =
+            options.has_free_arrivals(plan).then(|| measure(&Arc::new(plan.with_simultaneous_starts()))).transpose()?;
+        Ok(AdversarySetup { faults: options.faults, reductions: options.reductions, scripted_profile, free_profile })
+    }
+
+    /// Attaches the adversary to a new world, unless the faults are scripted.
+    pub fn attach(&self, world: &mut World<Model, CheckerSink>) {
+        let FaultModel::Searched(budget, durations) = self.faults else { return };
+        world.set_adversary(budget, durations, self.scripted_profile.clone());
+        if let Some(profile) = &self.free_profile {
+            world.allow_free_arrivals(profile.clone());
+        }
+    }
+
+    /// Returns the limits that the measurements hit.
+    pub fn truncations(&self) -> impl Iterator<Item = ProfileTruncation> {
+        self.free_profile.iter().chain([&self.scripted_profile]).map(TimingProfile::truncation)
+    }
+}

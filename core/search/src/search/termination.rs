@@ -1,0 +1,57 @@
+//! Decides whether a run terminates, which end-of-run properties such as deadlock freedom depend on.
+
+use locklab_simulator::Progress;
+
+use super::lane::Lane;
+use super::replayer::CheckedWorld;
+use super::state::StateHash;
+use crate::sink::IdleDetector;
+
+/// The number of steps to look ahead when deciding whether a run is endless.
+const MAX_LOOKAHEAD_STEPS: usize = 20_000;
+
+impl Lane {
+    /// Marks properties as unknown if their verdict depends on a run whose termination could not be decided.
+    pub(super) fn mark_undecided(&mut self, world: &CheckedWorld) {
+        let layer = self.frontier.layer();
+        for tracked in self.properties.iter_mut().filter(|tracked| tracked.would_improve_at_end(world, layer)) {
+            tracked.unconfirmed += 1;
+        }
+    }
+
+    /// Returns whether the run only repeats itself from here on, under default choices, or `None` if the lookahead
+    /// limit is reached. Only such a run can be judged as if it had ended.
+    ///
+    /// That is the case if it returns to `start`, or if it does nothing but routine steps until it becomes idle or
+    /// reaches another such state.
+    pub(super) fn is_endless(&mut self, world: &CheckedWorld, start: u64) -> Option<bool> {
+        let mut ahead = world.clone();
+        let mut idle = IdleDetector::new(&ahead, self.plan.header.liveness_timeout);
+        let mut path = vec![start];
+        // The number of states at the start of the path that still have activity ahead of them.
+        let mut unsettled = 0;
+        let mut endless = self.endless_cache.get(&start).copied();
+        while endless.is_none() && path.len() < MAX_LOOKAHEAD_STEPS {
+            let activity_count = ahead.sink().activity_count;
+            let progress = self.replayer.step(&mut ahead, &[]);
+            if ahead.sink().activity_count > activity_count {
+                unsettled = path.len();
+            }
+            if progress != Progress::Running {
+                endless = Some(false);
+            } else if idle.is_idle(&ahead) {
+                endless = Some(true);
+            } else {
+                let current = StateHash::new(&mut ahead, false).fingerprint(&ahead);
+                endless = self.endless_cache.get(&current).copied();
+                if current == start {
+                    (endless, unsettled) = (Some(true), 0);
+                }
+                path.push(current);
+            }
+        }
+        let endless = endless?;
+        self.endless_cache.extend((0..).zip(path).map(|(index, state)| (state, endless && index >= unsettled)));
+        Some(endless && unsettled == 0)
+    }
+}

@@ -1,0 +1,255 @@
+//! Checks that state-space reductions preserve verdicts and counterexample costs.
+
+use locklab_checker::Property;
+use locklab_history::time::Span;
+use locklab_i18n::Language;
+use locklab_locks::{LockSpec, ServerRequirement};
+use locklab_scenario::{ClientSettings, Scenario, Topology};
+use locklab_search::{Answer, Arrivals, Cost, Progress, Reductions, Search, SearchOptions};
+use locklab_simulator::parse_budget;
+
+/// A scenario template with two clients and one Redis node. Placeholders start with `@`.
+const SINGLE_NODE: &str = r#"
+title = "one node"
+[lock]
+kind = "@lock"
+ttl = "@ttl"
+retry = "@retry"
+[resource]
+kind = "register"
+[network]
+latency = "@latency"
+[[client]]
+name = "A"
+work = "4ms"
+[[client]]
+name = "B"
+starts = "@starts"
+work = "2ms"
+[expect.@lock]
+violated = []
+events = ["A.acquired"]
+"#;
+
+/// A scenario template with two clients and three Redis nodes.
+const THREE_NODES: &str = r#"
+title = "three nodes"
+[servers]
+redis = "independent"
+nodes = 3
+[lock]
+kind = "redlock"
+ttl = "6ms"
+retry = "3ms"
+drift = "1ms"
+timeout = "2ms"
+@sends
+@clocks
+[[client]]
+name = "A"
+work = "4ms"
+[[client]]
+name = "B"
+starts = "@starts"
+work = "2ms"
+[expect.redlock]
+violated = []
+events = ["A.acquired"]
+"#;
+
+const MAX_STATES: usize = 60_000;
+
+/// Returns the state count and the verdict for each property.
+fn run_search(scenario: &Scenario, lock: &LockSpec, options: SearchOptions) -> (usize, Vec<(Property, Verdict)>) {
+    let mut search = Search::with_options(scenario, lock, options, &Property::ALL).expect("compatible lock");
+    while search.advance(1_000) == Progress::Running {
+        assert!(search.states() < MAX_STATES, "too large for a test: {options:?} in {}", scenario.to_toml());
+    }
+    let verdicts = search.answers().map(|(property, answer)| match answer {
+        Answer::Violated(counterexample) => (property, Verdict::Violated(counterexample.cost)),
+        Answer::Holds => (property, Verdict::Holds),
+        Answer::NotTested => (property, Verdict::NotApplicable),
+        Answer::Unknown => (property, Verdict::Unknown),
+    });
+    (search.states(), verdicts.collect())
+}
+
+#[derive(Debug, PartialEq, Eq)]
+enum Verdict {
+    Violated(Cost),
+    Holds,
+    NotApplicable,
+    Unknown,
+}
+
+/// Asserts that both searches agree. Returns the unreduced and reduced state counts and the number of violations.
+fn compare(text: &str, lock: &str, faults: &str) -> [usize; 3] {
+    let scenario = Scenario::parse("small", text).map_err(|errors| errors.render(Language::English));
+    compare_in(
+        &scenario.expect("valid input"),
+        locklab_locks::find(lock).expect("built-in lock"),
+        faults,
+        Arrivals::Scripted,
+    )
+}
+
+fn compare_in(scenario: &Scenario, lock: &LockSpec, faults: &str, arrivals: Arrivals) -> [usize; 3] {
+    let options = SearchOptions::with_budget(parse_budget(faults).expect("valid budget"), arrivals);
+    let (full_states, unreduced) = run_search(scenario, lock, SearchOptions { reductions: Reductions::Off, ..options });
+    let (reduced_states, reduced) = run_search(scenario, lock, options);
+    let text = scenario.to_toml();
+    assert_eq!(unreduced, reduced, "{faults} in {text}");
+    assert!(reduced_states <= full_states, "{reduced_states} of {full_states} with {faults} in {text}");
+    [
+        full_states,
+        reduced_states,
+        unreduced.iter().filter(|(_, verdict)| matches!(verdict, Verdict::Violated(_))).count(),
+    ]
+}
+
+#[test]
+#[ignore = "slow; run by cargo xtask test --all"]
+fn reductions_change_no_answer_on_one_node() {
+    const FAULTS: [&str; 10] = [
+        "none",
+        "pause=1",
+        "crash=1",
+        "clock-step=1",
+        "drop-reply=1",
+        "duplicate=1",
+        "partition=1",
+        "partition-silent=1",
+        "reset=1",
+        "crash-data-loss=1",
+    ];
+    let (mut full_states, mut reduced_states, mut violated) = (0, 0, 0);
+    // Redisson publishes its release, so one client's step can wake another.
+    for (lock, latency, faults) in [
+        ("token-lua", "0ms", &FAULTS[..]),
+        ("token-lua", "1ms", &FAULTS),
+        ("fenced", "1ms", &FAULTS),
+        ("redisson", "1ms", &FAULTS[..2]),
+    ] {
+        for starts in ["0ms", "2500us"] {
+            for faults in faults {
+                let text = SINGLE_NODE.replace("@lock", lock).replace("@latency", latency).replace("@starts", starts);
+                let text = text.replace("@ttl", "6ms").replace("@retry", "3ms");
+                let [unreduced, reduced, violations] = compare(&text, lock, faults);
+                (full_states, reduced_states, violated) =
+                    (full_states + unreduced, reduced_states + reduced, violated + violations);
+            }
+        }
+    }
+    assert!(
+        reduced_states < full_states && violated > 0,
+        "{reduced_states} of {full_states} states, {violated} violations"
+    );
+}
+
+#[test]
+fn reductions_change_no_answer_with_frequent_polling() {
+    let (mut full_states, mut reduced_states) = (0, 0);
+    for (lock, faults) in [
+        ("get-then-del", "pause=1"),
+        ("get-then-del", "partition=1"),
+        ("fenced", "pause=1"),
+        ("redisson", "delay=1"),
+        ("watchdog", "crash-server=1"),
+    ] {
+        let text = SINGLE_NODE.replace("@lock", lock).replace("@latency", "300us").replace("@starts", "2500us");
+        let [unreduced, reduced, violations] =
+            compare(&text.replace("@ttl", "15ms").replace("@retry", "1ms"), lock, faults);
+        assert!(violations > 0, "{lock} with {faults}");
+        (full_states, reduced_states) = (full_states + unreduced, reduced_states + reduced);
+    }
+    assert!(reduced_states * 3 < full_states * 2, "{reduced_states} of {full_states} states");
+}
+
+/// With one client paused and one polling, the next step of a third client affects both.
+#[test]
+fn reductions_change_no_answer_with_three_clients() {
+    let third = "[[client]]\nname = \"C\"\nstarts = \"3100us\"\nwork = \"1ms\"\n[expect";
+    let text = SINGLE_NODE.replace("[expect", third).replace("@lock", "get-then-del").replace("@latency", "300us");
+    let text = text.replace("@starts", "2500us").replace("@ttl", "8ms").replace("@retry", "1ms");
+    let [full_states, reduced_states, violations] = compare(&text, "get-then-del", "pause=1");
+    assert!(
+        reduced_states < full_states && violations > 0,
+        "{reduced_states} of {full_states} states, {violations} violations"
+    );
+}
+
+#[test]
+#[ignore = "slow; run by cargo xtask test --all"]
+fn reductions_change_no_answer_on_three_nodes() {
+    let sequential = "dispatch = \"sequential\"";
+    let (mut full_states, mut reduced_states, mut violated) = (0, 0, 0);
+    let skewed_clock = "[clocks]\nnode-2 = \"+1s\"";
+    for (sends, clocks) in [("", ""), (sequential, ""), ("", skewed_clock)] {
+        for faults in ["none", "clock-step=1", "crash=1", "drop-request=1"] {
+            let text = THREE_NODES.replace("@sends", sends).replace("@clocks", clocks).replace("@starts", "0ms");
+            let [unreduced, reduced, violations] = compare(&text, "redlock", faults);
+            (full_states, reduced_states, violated) =
+                (full_states + unreduced, reduced_states + reduced, violated + violations);
+        }
+    }
+    assert!(
+        reduced_states < full_states && violated > 0,
+        "{reduced_states} of {full_states} states, {violated} violations"
+    );
+}
+
+#[test]
+#[ignore = "slow; run by cargo xtask test --all"]
+fn node_symmetry_hides_no_planted_mistake() {
+    for (mistake, faults) in [
+        ("check_validity = false", "pause=1"),
+        ("rollback = \"never\"", "drop-reply=2"),
+        ("rollback = \"granted-nodes\"", "drop-reply=2"),
+        ("quorum = \"responding\"", "drop-request=2"),
+        ("renew = \"recreate\"", "evict=2"),
+        ("", "evict=1"),
+    ] {
+        let text = THREE_NODES.replace("@sends", mistake).replace("@clocks", "").replace("@starts", "0ms");
+        let text = text.replace("work = \"", "wait = \"3ms\"\nwork = \"");
+        let [full, reduced, violations] = compare(&text, "redlock", faults);
+        assert!(violations > 0 && reduced < full, "{mistake}: {violations} violations, {reduced} of {full} states");
+    }
+}
+
+/// Clients that start together and retry in lock-step, on three nodes if the lock needs several.
+fn lock_step(lock: &LockSpec, clients: usize) -> Scenario {
+    let mut scenario = Scenario::new("lock-step", lock);
+    if let ServerRequirement::IndependentRedis { .. } = lock.requires {
+        scenario.servers.topology = Some(Topology::Independent { nodes: 3 });
+    }
+    (scenario.lock.retry, scenario.lock.jitter) = (Span::from_secs(1), Span::ZERO);
+    scenario
+        .add_client(ClientSettings { wait: Some(Span::from_secs(2)), ..ClientSettings::new("A", Span::from_secs(2)) });
+    scenario.with_client_count(clients)
+}
+
+#[test]
+#[ignore = "slow; run by cargo xtask test --all"]
+fn reductions_change_no_answer_for_any_built_in_lock() {
+    for lock in locklab_locks::all_specs() {
+        compare_in(&lock_step(lock, 2), lock, "crash=1", Arrivals::Scripted);
+        compare_in(&lock_step(lock, 2), lock, "none", Arrivals::Free);
+    }
+}
+
+#[test]
+fn reductions_hide_no_planted_race() {
+    const SET: &str = "SET {key} {token} NX PX {ttl_ms} -> OK: next, nil: retry";
+    const CHECK_THEN_SET: &str = "EXISTS {key} -> 0: next, *: retry\n    SET {key} {token} PX {ttl_ms}";
+    for (header, acquire, clients) in [
+        ("acquire", CHECK_THEN_SET, 3),
+        ("acquire, on a quorum", CHECK_THEN_SET, 2),
+        // The rollback of a failed attempt deletes the winner's keys.
+        ("acquire, on a quorum", SET, 2),
+    ] {
+        let definition = format!("{header}:\n    {acquire}\nrelease:\n    DEL {{key}}\n");
+        let lock = LockSpec::from_definition("planted", &definition).expect("a valid definition");
+        let [full, reduced, violations] = compare_in(&lock_step(&lock, clients), &lock, "none", Arrivals::Scripted);
+        assert!(violations > 0 && reduced < full, "{definition}: {violations} violations, {reduced} of {full} states");
+    }
+}

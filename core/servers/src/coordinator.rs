@@ -1,0 +1,99 @@
+//! What etcd and ZooKeeper have in common: keys that end with a lease, and watches on their deletion.
+
+use std::hash::{Hash, Hasher};
+
+use locklab_history::time::{LocalClock, LocalTime, Time};
+use locklab_history::wire::{ClientId, Command, Records, Reply};
+
+use super::lease::{LeaseId, Leases};
+use super::service::{Delivery, Execution, Outcome, Service};
+use super::watch::Watches;
+
+/// A coordination service with the keys and commands of `S`.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Coordinator<S> {
+    pub(super) store: S,
+    pub(super) leases: Leases,
+    pub(super) watches: Watches,
+}
+
+/// The keys of a coordination service. Revisions are hashed unchanged, because clients and the resource compare them
+/// with values that they hold.
+pub trait KeyStore: Default + Hash {
+    /// The name of the event that completes a watch.
+    const DELETE_EVENT: &str;
+
+    /// Executes a command.
+    fn run(service: &mut Coordinator<Self>, now: LocalTime, client: Option<ClientId>, command: &Command) -> Outcome;
+
+    /// Deletes the keys that are attached to a lease, in a single write.
+    fn end_lease(&mut self, lease: LeaseId);
+
+    fn contains(&self, key: &str) -> bool;
+
+    /// Returns all keys, given the expiry of each lease.
+    fn records(&self, expiry: impl Fn(LeaseId) -> Option<Time>) -> Records;
+}
+
+impl<S: KeyStore> Coordinator<S> {
+    fn expire_leases(&mut self, now: LocalTime) {
+        self.leases.remove_expired(now.monotonic).into_iter().for_each(|lease| self.store.end_lease(lease));
+    }
+
+    /// Completes the watches on deleted keys.
+    fn notify_watchers(&mut self) -> Vec<Delivery> {
+        self.watches.notify_deleted(S::DELETE_EVENT, |key| self.store.contains(key))
+    }
+}
+
+impl<S: KeyStore> Service for Coordinator<S> {
+    fn execute(&mut self, now: LocalTime, client: Option<ClientId>, command: &Command) -> Execution {
+        self.expire_leases(now);
+        let outcome = S::run(self, now, client, command);
+        Execution { outcome, deliveries: self.notify_watchers() }
+    }
+
+    fn time_out(&mut self, _now: LocalTime, client: ClientId) -> Reply {
+        self.watches.cancel(client);
+        Reply::Nil
+    }
+
+    /// A lease outlives its connection; a watch does not.
+    fn disconnect(&mut self, _now: LocalTime, client: ClientId) -> Vec<Delivery> {
+        self.watches.cancel(client);
+        Vec::new()
+    }
+
+    fn expire(&mut self, now: LocalTime) -> Vec<Delivery> {
+        self.expire_leases(now);
+        self.notify_watchers()
+    }
+
+    /// Leases do not expire while there is no leader.
+    fn stop(&mut self, _now: LocalTime) {
+        self.watches.clear();
+        self.leases.suspend_expiry();
+    }
+
+    /// A new leader resets every lease to its full TTL.
+    fn restart(&mut self, now: LocalTime, data_kept: bool) {
+        if !data_kept {
+            *self = Coordinator::default();
+        }
+        self.leases.renew_all(now.monotonic);
+    }
+
+    fn records(&self, clock: &LocalClock, now: Time) -> Records {
+        self.store.records(|lease| Some(clock.time_at_monotonic(now, self.leases.expiry(lease)?)))
+    }
+
+    fn hidden_expiries(&self, clock: &LocalClock, now: Time) -> Vec<Time> {
+        self.leases.expiries().map(|expiry| clock.time_at_monotonic(now, expiry)).collect()
+    }
+
+    fn hash_state<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
+        let Coordinator { store, leases, watches } = self;
+        (store, watches).hash(hasher);
+        leases.hash_state(now.monotonic, hasher);
+    }
+}

@@ -1,0 +1,301 @@
+//! The lifecycle of sessions and transactions.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use locklab_history::time::LocalTime;
+use locklab_history::wire::{Command, Reply};
+
+use super::locks::LockTarget;
+use super::session::{LockWait, Peer, Progress, Session, SessionId, Transaction, TransactionKind};
+use super::sql::Statement;
+use super::table::Row;
+use super::{ConnectionMode, Database, SqlError};
+use crate::{Delivery, Execution, Outcome};
+
+/// Processes one event (a statement, disconnect or timer) and resumes the statements that it unblocks.
+pub(super) struct Executor<'a> {
+    pub database: &'a mut Database,
+    pub now: LocalTime,
+    /// Sessions that have been granted a lock and are ready to resume.
+    pub woken: VecDeque<SessionId>,
+    deliveries: Vec<Delivery>,
+}
+
+/// The state of a statement after it has run as far as it can.
+pub(super) enum Step {
+    Done(Reply),
+    /// Queued for a lock that another session holds.
+    Wait(LockTarget),
+}
+
+impl<'a> Executor<'a> {
+    pub fn new(database: &'a mut Database, now: LocalTime) -> Executor<'a> {
+        Executor { database, now, woken: VecDeque::new(), deliveries: Vec::new() }
+    }
+
+    /// Parses and executes a statement.
+    pub fn execute(mut self, peer: Peer, command: &Command) -> Execution {
+        if let Some(error) = self.database.terminated.remove(&peer) {
+            return error.to_reply().into();
+        }
+        let args: Vec<_> = command.args().iter().map(|arg| String::from_utf8_lossy(arg)).collect();
+        let session = self.session_for(peer);
+        let started = match Statement::parse(&args.join(" ")) {
+            Ok(statement) => self.start(session, Arc::new(statement)),
+            Err(error) => Err(error),
+        };
+        let reply = self.finish_statement(session, started);
+        let deliveries = self.resume_woken();
+        let outcome = reply.map_or(Outcome::Blocked { timeout: None }, Outcome::Reply);
+        Execution { outcome, deliveries }
+    }
+
+    /// Resumes all woken sessions and returns their replies.
+    pub fn resume_woken(&mut self) -> Vec<Delivery> {
+        while let Some(session) = self.woken.pop_front() {
+            let waiting = self.session_mut(session).and_then(|state| state.waiting.take());
+            let Some(LockWait { mut progress, target, .. }) = waiting else { continue };
+            if matches!(target, LockTarget::Advisory(_)) {
+                progress.processed = 1;
+            }
+            let step = self.run_or_block(session, progress);
+            self.deliver_result(session, step);
+        }
+        std::mem::take(&mut self.deliveries)
+    }
+
+    /// Fails a blocked statement with `error`.
+    pub fn cancel(&mut self, session: SessionId, error: SqlError) {
+        self.database.locks.dequeue(session);
+        if let Some(state) = self.session_mut(session) {
+            state.waiting = None;
+        }
+        self.deliver_result(session, Err(error));
+    }
+
+    /// Ends a session, rolling back its transaction and releasing its locks.
+    pub fn end_session(&mut self, session: SessionId) {
+        self.roll_back(session);
+        let woken = self.database.locks.end_session(session);
+        self.woken.extend(woken);
+        self.database.sessions.remove(&session);
+        self.database.peer_sessions.retain(|_, bound| *bound != session);
+        self.database.idle.retain(|idle| *idle != session);
+    }
+
+    /// Handles a closed connection. A blocked session does not detect it until the lock wait ends.
+    pub fn disconnect(&mut self, session: SessionId) {
+        self.database.peer_sessions.retain(|_, bound| *bound != session);
+        match self.session_mut(session) {
+            Some(state) if state.waiting.is_some() => state.orphaned = true,
+            Some(_) => self.end_session(session),
+            None => {}
+        }
+    }
+
+    pub fn session_mut(&mut self, session: SessionId) -> Option<&mut Session> {
+        self.database.sessions.get_mut(&session)
+    }
+
+    /// Returns the peer's session, taking one from the pool or opening one if necessary.
+    fn session_for(&mut self, peer: Peer) -> SessionId {
+        if let Some(session) = self.database.peer_sessions.get(&peer) {
+            return *session;
+        }
+        let session = self.database.idle.pop().unwrap_or_else(|| {
+            self.database.sessions_opened += 1;
+            let session = SessionId(self.database.sessions_opened);
+            self.database.sessions.insert(session, Session::new(self.now.monotonic, peer));
+            session
+        });
+        self.database.peer_sessions.insert(peer, session);
+        if let Some(state) = self.session_mut(session) {
+            state.peer = peer;
+        }
+        session
+    }
+
+    fn start(&mut self, session: SessionId, statement: Arc<Statement>) -> Result<Step, SqlError> {
+        let (now, wall) = (self.now.monotonic, self.now.wall);
+        let Some(state) = self.session_mut(session) else { return Err(SqlError::aborted()) };
+        let kind = state.transaction.as_ref().map(|transaction| transaction.kind);
+        if let Some(transaction) = &mut state.transaction {
+            transaction.idle_since = None;
+        }
+        let done = |tag: &str| Ok(Step::Done(Reply::Status(tag.into())));
+        match (&*statement, kind) {
+            (Statement::Rollback, _) => {
+                self.roll_back(session);
+                done("ROLLBACK")
+            }
+            (Statement::Commit, Some(TransactionKind::Aborted)) => {
+                self.roll_back(session);
+                done("ROLLBACK")
+            }
+            (Statement::Commit, _) => {
+                self.commit(session);
+                done("COMMIT")
+            }
+            (_, Some(TransactionKind::Aborted)) => Err(SqlError::aborted()),
+            (Statement::Begin, None) => {
+                state.transaction = Some(Transaction::new(TransactionKind::Explicit, wall));
+                done("BEGIN")
+            }
+            // A nested `BEGIN` is only a warning in PostgreSQL.
+            (Statement::Begin, Some(_)) => done("BEGIN"),
+            (Statement::Set(..) | Statement::Create { .. }, Some(_)) => {
+                Err(SqlError::unsupported("SET or CREATE TABLE inside a transaction"))
+            }
+            (Statement::Set(setting, span), None) => {
+                state.set(*setting, *span);
+                done("SET")
+            }
+            (Statement::Create { table, columns, primary }, None) => {
+                self.create_table(table, columns, *primary)?;
+                done("CREATE TABLE")
+            }
+            _ => {
+                state.transaction.get_or_insert_with(|| Transaction::new(TransactionKind::Implicit, wall));
+                let snapshot = self.snapshot(session, &statement)?;
+                let progress =
+                    Progress { statement, snapshot, processed: 0, rows_affected: 0, rows: Vec::new(), started: now };
+                self.run_or_block(session, progress)
+            }
+        }
+    }
+
+    /// Advances a statement, and saves its progress in the session if it blocks.
+    fn run_or_block(&mut self, session: SessionId, mut progress: Progress) -> Result<Step, SqlError> {
+        let step = self.advance(session, &mut progress)?;
+        if let Step::Wait(target) = &step {
+            let waiting =
+                LockWait { progress, target: target.clone(), since: self.now.monotonic, deadlock_checked: false };
+            if let Some(state) = self.session_mut(session) {
+                state.waiting = Some(waiting);
+            }
+        }
+        Ok(step)
+    }
+
+    fn deliver_result(&mut self, session: SessionId, step: Result<Step, SqlError>) {
+        let Some(state) = self.session_mut(session) else { return };
+        let (peer, is_reachable) = (state.peer, !state.orphaned && state.partitioned_at.is_none());
+        if let (Some(message), Some(client), true) = (self.finish_statement(session, step), peer, is_reachable) {
+            self.deliveries.push(Delivery { client, message, is_reply: true });
+        }
+    }
+
+    /// Updates the transaction after a statement and returns the reply, or `None` if the statement is blocked.
+    fn finish_statement(&mut self, session: SessionId, step: Result<Step, SqlError>) -> Option<Reply> {
+        let reply = match step {
+            Ok(Step::Wait(_)) => return None,
+            Ok(Step::Done(reply)) => {
+                self.after_success(session);
+                reply
+            }
+            Err(error) => {
+                self.after_failure(session);
+                error.to_reply()
+            }
+        };
+        self.release_session(session);
+        Some(reply)
+    }
+
+    fn after_success(&mut self, session: SessionId) {
+        let now = self.now.monotonic;
+        match self.session_mut(session).and_then(|state| state.transaction.as_mut()) {
+            Some(transaction) if transaction.kind == TransactionKind::Implicit => self.commit(session),
+            Some(transaction) => transaction.idle_since = Some(now),
+            None => {}
+        }
+    }
+
+    /// PostgreSQL rolls back and releases locks at the error, without waiting for the client's `ROLLBACK`.
+    fn after_failure(&mut self, session: SessionId) {
+        let (now, wall) = (self.now.monotonic, self.now.wall);
+        let in_block = self.session_mut(session).is_some_and(|state| state.is_in_transaction_block());
+        self.roll_back(session);
+        if in_block && let Some(state) = self.session_mut(session) {
+            let mut transaction = Transaction::new(TransactionKind::Aborted, wall);
+            transaction.idle_since = Some(now);
+            state.transaction = Some(transaction);
+        }
+    }
+
+    /// Ends an orphaned session, or returns a pooled session to the pool if it has no open transaction.
+    fn release_session(&mut self, session: SessionId) {
+        let now = self.now.monotonic;
+        let Some(state) = self.session_mut(session) else { return };
+        if state.orphaned {
+            return self.end_session(session);
+        }
+        let ConnectionMode::Pooled { lifetime } = self.database.settings.connection_mode else { return };
+        let Some(state) = self.session_mut(session) else { return };
+        if state.transaction.is_some() {
+            return;
+        }
+        let is_expired = now - state.opened >= lifetime.micros() as i64;
+        self.database.peer_sessions.retain(|_, bound| *bound != session);
+        if is_expired {
+            self.end_session(session);
+        } else {
+            self.database.idle.push(session);
+        }
+    }
+
+    fn commit(&mut self, session: SessionId) {
+        let wall = self.now.wall;
+        let Some(state) = self.session_mut(session) else { return };
+        let Some(transaction) = state.transaction.take() else { return };
+        let peer = state.peer;
+        for (table, key) in &transaction.touched {
+            let Some(table) = self.database.tables.get_mut(table) else { continue };
+            let lease = table.lease();
+            let Some(row) = table.rows.get_mut(key) else { continue };
+            let Some(pending) = row.pending.take() else { continue };
+            let is_created = match (&row.committed, &pending.values) {
+                (None, Some(_)) => true,
+                (Some(old), Some(new)) => {
+                    pending.is_new || lease.is_some_and(|lease| lease.is_taken_over(old, new, wall))
+                }
+                (_, None) => false,
+            };
+            row.committed = pending.values;
+            if is_created {
+                self.database.rows_created += 1;
+                (row.created_by, row.created) = (peer, self.database.rows_created);
+            }
+            if pending.is_new {
+                row.row_id = row.created;
+            }
+        }
+        self.clean_up_transaction(session, &transaction);
+    }
+
+    pub(super) fn roll_back(&mut self, session: SessionId) {
+        let Some(state) = self.session_mut(session) else { return };
+        let Some(transaction) = state.transaction.take() else { return };
+        for (table, key) in &transaction.touched {
+            let row = self.database.tables.get_mut(table).and_then(|table| table.rows.get_mut(key));
+            if let Some(row) = row {
+                row.pending = None;
+            }
+        }
+        self.clean_up_transaction(session, &transaction);
+    }
+
+    fn clean_up_transaction(&mut self, session: SessionId, transaction: &Transaction) {
+        for (table, key) in &transaction.touched {
+            if let Some(table) = self.database.tables.get_mut(table) {
+                let empty = |row: &Row| row.committed.is_none() && row.pending.is_none();
+                if table.rows.get(key).is_some_and(empty) {
+                    table.rows.remove(key);
+                }
+            }
+        }
+        let woken = self.database.locks.end_transaction(session);
+        self.woken.extend(woken);
+    }
+}

@@ -1,0 +1,94 @@
+//! Models the locking behavior of one PostgreSQL server.
+//!
+//! [`Database`] is a pure state machine. A statement either returns a reply or blocks on another session's lock.
+//!
+//! - Each connection has a session. A transaction ends on `COMMIT`, `ROLLBACK`, an error or the end of its session. Its
+//!   row locks then pass to the waiters in FIFO order.
+//! - The isolation level is `READ COMMITTED`: a statement sees the rows committed before it began, plus its own
+//!   transaction's changes. After waiting for a row, it re-evaluates `WHERE` and skips the row if it no longer matches.
+//! - A waiter checks for a deadlock once, after `deadlock_timeout`, and fails with 40P01 if it is part of a cycle.
+//! - A session-level advisory lock belongs to the session. A connection pooler in transaction mode can hand that
+//!   session, with the lock, to another client.
+//! - A session ends when the *server* detects the disconnect: immediately if the connection is closed, or after the TCP
+//!   keepalive timeout during a partition.
+//!
+//! # Example
+//!
+//! ```
+//! use locklab_servers::Service;
+//! use locklab_servers::database::Database;
+//! use locklab_history::time::LocalTime;
+//! use locklab_history::wire::{ClientId, Command, Reply};
+//!
+//! let mut database = Database::default();
+//! let mut sql = |client, text: &str| {
+//!     database.execute(LocalTime::default(), Some(ClientId(client)), &Command::sql(text)).reply().cloned()
+//! };
+//! assert_eq!(sql(0, "SELECT pg_try_advisory_lock(hashtext('lock'))"), Some(Reply::bulk("t")));
+//! assert_eq!(sql(1, "SELECT pg_try_advisory_lock(hashtext('lock'))"), Some(Reply::bulk("f")));
+//! // The statement blocks, so there is no reply yet.
+//! assert_eq!(sql(1, "SELECT pg_advisory_lock(hashtext('lock'))"), None);
+//! ```
+//!
+//! # Limitations
+//!
+//! Only the grammar in [`sql`] is supported. Only primary keys are unique, and rows are scanned in key order. There are
+//! no foreign keys, triggers, savepoints, prepared transactions or replication.
+//!
+//! Sources: "Concurrency Control", "Explicit Locking", "Client Connection Defaults" and "Lock Management" in the
+//! PostgreSQL 15 manual. The conformance tests in `locklab-live` compare the model with a real server.
+
+mod calendar;
+mod datum;
+mod error;
+mod executor;
+mod locks;
+mod records;
+mod run;
+mod service;
+mod session;
+mod settings;
+pub mod sql;
+mod state_hash;
+mod table;
+mod timers;
+
+#[cfg(test)]
+mod tests;
+
+pub use datum::{Datum, Type};
+pub use error::SqlError;
+pub use settings::{ConnectionMode, Settings};
+
+use std::sync::Arc;
+
+use litemap::LiteMap;
+use locks::LockTable;
+use session::{Peer, Session, SessionId};
+use table::Table;
+
+/// One PostgreSQL server: its tables, sessions and locks.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Database {
+    settings: Settings,
+    tables: LiteMap<Arc<str>, Table>,
+    sessions: LiteMap<SessionId, Session>,
+    /// The number of sessions opened so far.
+    sessions_opened: u32,
+    /// The session that runs each peer's next statement.
+    peer_sessions: LiteMap<Peer, SessionId>,
+    /// The pooler's idle sessions, most recently used last.
+    idle: Vec<SessionId>,
+    /// The error that each peer receives next, because the server terminated its session.
+    terminated: LiteMap<Peer, SqlError>,
+    locks: LockTable,
+    /// The number of rows created so far.
+    rows_created: u64,
+}
+
+impl Database {
+    /// Creates an empty database.
+    pub fn new(settings: Settings) -> Database {
+        Database { settings, ..Database::default() }
+    }
+}

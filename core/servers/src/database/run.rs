@@ -1,0 +1,383 @@
+//! Statement execution: scanning, locking and modifying rows.
+
+use std::sync::Arc;
+
+use litemap::LiteMap;
+use locklab_history::wire::Reply;
+
+use super::SqlError;
+use super::datum::Datum;
+use super::executor::{Executor, Step};
+use super::locks::{LockTarget, Scope as LockScope};
+use super::session::{Progress, SessionId, SnapshotRow};
+use super::sql::{Advisory, AdvisoryCall, AdvisoryKey, Column, Condition, Expression, Locking, Output, Statement};
+use super::table::{EvalContext, Pending, Table, Values};
+
+/// The per-row work of an `UPDATE`, a `DELETE` or a `SELECT ... FOR UPDATE`.
+struct Scan<'a> {
+    table: &'a Arc<str>,
+    filter: &'a [Condition],
+    locking: Locking,
+    change: Change<'a>,
+    output: &'a Output,
+}
+
+/// The modification to apply to each locked row.
+enum Change<'a> {
+    Nothing,
+    Delete,
+    Set(&'a [(Arc<str>, Expression)]),
+}
+
+/// The result of trying to lock a row.
+enum RowLock {
+    /// The row is locked and still matches the filter. Contains its current values.
+    Locked(Values),
+    Skipped,
+    Wait(LockTarget),
+}
+
+impl Executor<'_> {
+    pub(super) fn create_table(&mut self, name: &Arc<str>, columns: &[Column], primary: usize) -> Result<(), SqlError> {
+        if self.database.tables.contains_key(name) {
+            return Err(SqlError::new("42P07", format!("relation \"{name}\" already exists")));
+        }
+        let table = Table { name: name.clone(), columns: columns.to_vec(), primary, rows: LiteMap::new() };
+        for check in columns.iter().filter_map(|column| column.check.as_ref()) {
+            table.column(&check.column)?;
+        }
+        self.database.tables.insert(name.clone(), table);
+        Ok(())
+    }
+
+    /// Returns the rows that match a statement when it starts, or the new row of an `INSERT`.
+    pub(super) fn snapshot(&mut self, session: SessionId, statement: &Statement) -> Result<Vec<SnapshotRow>, SqlError> {
+        let (table, filter) = match statement {
+            Statement::Update { table, assignments, filter, returning } => {
+                let relation = self.table(table)?;
+                for (column, expression) in assignments {
+                    if relation.column(column)? == relation.primary {
+                        return Err(SqlError::unsupported("updating a primary key"));
+                    }
+                    check_names(relation, expression)?;
+                }
+                check_output(relation, returning)?;
+                (table, filter)
+            }
+            Statement::Delete { table, filter, returning: output }
+            | Statement::Select { table, output, filter, .. } => {
+                check_output(self.table(table)?, output)?;
+                (table, filter)
+            }
+            Statement::Insert { table, columns, values, returning, .. } => {
+                check_output(self.table(table)?, returning)?;
+                return Ok(vec![self.new_row(session, table, columns, values)?]);
+            }
+            _ => return Ok(Vec::new()),
+        };
+        let relation = self.table(table)?;
+        for Condition { column, expression, .. } in filter {
+            relation.column(column)?;
+            check_names(relation, expression)?;
+        }
+        let mut rows = Vec::new();
+        for key in relation.rows.keys() {
+            let Some(values) = relation.visible_row(key, session) else { continue };
+            if self.eval_context(session, relation, Some(values)).matches(filter)? {
+                rows.push(SnapshotRow { key: key.clone(), values: values.clone(), row_id: relation.row_id(key) });
+            }
+        }
+        Ok(rows)
+    }
+
+    /// Executes a statement until it completes or blocks.
+    pub(super) fn advance(&mut self, session: SessionId, progress: &mut Progress) -> Result<Step, SqlError> {
+        let statement = progress.statement.clone();
+        match &*statement {
+            Statement::Insert { table, ignore_conflict, returning, .. } => {
+                self.insert(session, progress, table, *ignore_conflict, returning)
+            }
+            Statement::Update { table, assignments, filter, returning } => {
+                let change = Change::Set(assignments);
+                self.scan(session, progress, &Scan { table, filter, locking: Locking::Wait, change, output: returning })
+            }
+            Statement::Delete { table, filter, returning } => {
+                let change = Change::Delete;
+                self.scan(session, progress, &Scan { table, filter, locking: Locking::Wait, change, output: returning })
+            }
+            Statement::Select { table, output, filter, locking: Some(locking) } => {
+                let change = Change::Nothing;
+                self.scan(session, progress, &Scan { table, filter, locking: *locking, change, output })
+            }
+            Statement::Select { table, output, locking: None, .. } => {
+                let relation = self.table(table)?;
+                let projected = progress.snapshot.iter().map(|row| project(relation, output, &row.values));
+                let rows = projected.collect::<Result<Vec<_>, _>>()?;
+                Ok(Step::Done(reply(output, progress.snapshot.len() as i64, &rows)))
+            }
+            // The statement was blocked and has now been granted the lock.
+            Statement::Advisory(_) if progress.processed > 0 => Ok(Step::Done(Reply::bulk(""))),
+            Statement::Advisory(advisory) => Ok(self.advisory(session, advisory)),
+            Statement::Begin
+            | Statement::Commit
+            | Statement::Rollback
+            | Statement::Set(..)
+            | Statement::Create { .. } => Ok(Step::Done(Reply::ok())),
+        }
+    }
+
+    /// Locks and modifies the remaining rows of the snapshot, in order.
+    fn scan(&mut self, session: SessionId, progress: &mut Progress, scan: &Scan<'_>) -> Result<Step, SqlError> {
+        while let Some(row) = progress.snapshot.get(progress.processed).cloned() {
+            // PostgreSQL computes and validates the new row before it waits for the lock.
+            self.new_values(session, scan, &row.values)?;
+            match self.lock_row(session, scan, &row)? {
+                RowLock::Wait(target) => return Ok(Step::Wait(target)),
+                RowLock::Skipped => {}
+                RowLock::Locked(values) => {
+                    let new_values = self.new_values(session, scan, &values)?;
+                    let returned = new_values.as_ref().unwrap_or(&values);
+                    progress.rows.push(project(self.table(scan.table)?, scan.output, returned)?);
+                    progress.rows_affected += 1;
+                    match scan.change {
+                        Change::Nothing => {}
+                        Change::Delete | Change::Set(_) => self.write_row(session, scan.table, &row.key, new_values),
+                    }
+                }
+            }
+            progress.processed += 1;
+        }
+        Ok(Step::Done(reply(scan.output, progress.rows_affected, &progress.rows)))
+    }
+
+    /// Returns the row's values after the change, or `None` if it is deleted.
+    fn new_values(&self, session: SessionId, scan: &Scan<'_>, values: &Values) -> Result<Option<Values>, SqlError> {
+        match scan.change {
+            Change::Nothing => Ok(Some(values.clone())),
+            Change::Delete => Ok(None),
+            Change::Set(assignments) => self.apply_assignments(session, scan.table, assignments, values).map(Some),
+        }
+    }
+
+    /// Locks a row and re-evaluates the filter, because the row may have changed since the snapshot.
+    fn lock_row(&mut self, session: SessionId, scan: &Scan<'_>, row: &SnapshotRow) -> Result<RowLock, SqlError> {
+        let target = LockTarget::Row(scan.table.clone(), row.key.clone());
+        if !self.try_lock(&target, session, LockScope::Transaction) {
+            return match scan.locking {
+                Locking::SkipLocked => Ok(RowLock::Skipped),
+                Locking::NoWait => Err(SqlError::row_locked(scan.table)),
+                Locking::Wait => Ok(self.wait(target, session, LockScope::Transaction)),
+            };
+        }
+        let relation = self.table(scan.table)?;
+        // A row that was deleted and reinserted with the same key is a different row.
+        let exists = relation.row_id(&row.key) == row.row_id;
+        let Some(values) = relation.visible_row(&row.key, session).filter(|_| exists).cloned() else {
+            let woken = self.database.locks.release_row(&target, session);
+            self.woken.extend(woken);
+            return Ok(RowLock::Skipped);
+        };
+        // As in PostgreSQL, a row that no longer matches stays locked until the transaction ends.
+        let matches = self.eval_context(session, relation, Some(&values)).matches(scan.filter)?;
+        Ok(if matches { RowLock::Locked(values) } else { RowLock::Skipped })
+    }
+
+    fn insert(
+        &mut self,
+        session: SessionId,
+        progress: &mut Progress,
+        table: &Arc<str>,
+        ignore_conflict: bool,
+        output: &Output,
+    ) -> Result<Step, SqlError> {
+        let SnapshotRow { key, values, .. } =
+            progress.snapshot.first().cloned().expect("the snapshot of an INSERT holds its new row");
+        let relation = self.table(table)?;
+        let target = LockTarget::Row(table.clone(), key.clone());
+        let has_other_writer = relation
+            .rows
+            .get(&key)
+            .and_then(|row| row.pending.as_ref())
+            .is_some_and(|pending| pending.session != session);
+        // A row that is merely locked conflicts immediately. With an uncommitted write, the insert must wait.
+        let exists = relation.visible_row(&key, session).is_some() && !has_other_writer;
+        if !exists && !self.try_lock(&target, session, LockScope::Transaction) {
+            self.wait(target.clone(), session, LockScope::Transaction);
+            return Ok(Step::Wait(target));
+        }
+        let relation = self.table(table)?;
+        if relation.visible_row(&key, session).is_none() {
+            progress.rows.push(project(relation, output, &values)?);
+            progress.rows_affected = 1;
+            self.write_row(session, table, &key, Some(values));
+        } else if !ignore_conflict {
+            return Err(SqlError::unique_violation(table));
+        } else if !exists {
+            let woken = self.database.locks.release_row(&target, session);
+            self.woken.extend(woken);
+        }
+        Ok(Step::Done(reply(output, progress.rows_affected, &progress.rows)))
+    }
+
+    fn new_row(
+        &self,
+        session: SessionId,
+        table: &str,
+        columns: &[Arc<str>],
+        values: &[Expression],
+    ) -> Result<SnapshotRow, SqlError> {
+        let relation = self.table(table)?;
+        let context = self.eval_context(session, relation, None);
+        for column in columns {
+            relation.column(column)?;
+        }
+        let mut row = Vec::new();
+        for column in &relation.columns {
+            let position = columns.iter().position(|name| *name == column.name);
+            let expression = position.map_or(&column.default, |index| &values[index]);
+            let value = context.eval(expression, Some(column.kind))?;
+            row.push(column.kind.cast(value, &column.name)?);
+        }
+        relation.check_constraints(&row)?;
+        Ok(SnapshotRow { key: row[relation.primary].clone(), values: row.into(), row_id: 0 })
+    }
+
+    fn apply_assignments(
+        &self,
+        session: SessionId,
+        table: &str,
+        assignments: &[(Arc<str>, Expression)],
+        values: &Values,
+    ) -> Result<Values, SqlError> {
+        let relation = self.table(table)?;
+        let context = self.eval_context(session, relation, Some(values));
+        let mut row = values.to_vec();
+        for (name, expression) in assignments {
+            let index = relation.column(name)?;
+            let kind = relation.columns[index].kind;
+            row[index] = kind.cast(context.eval(expression, Some(kind))?, name)?;
+        }
+        relation.check_constraints(&row)?;
+        Ok(row.into())
+    }
+
+    fn write_row(&mut self, session: SessionId, table: &Arc<str>, key: &Datum, values: Option<Values>) {
+        if let Some(relation) = self.database.tables.get_mut(table) {
+            let is_absent = relation.visible_row(key, session).is_none();
+            let row = relation.rows.entry(key.clone()).or_default();
+            let is_new = is_absent || row.pending.as_ref().is_some_and(|pending| pending.is_new);
+            row.pending = Some(Pending { session, values, is_new });
+        }
+        if let Some(transaction) = self.session_mut(session).and_then(|state| state.transaction.as_mut()) {
+            transaction.touched.insert((table.clone(), key.clone()));
+        }
+    }
+
+    fn advisory(&mut self, session: SessionId, advisory: &Advisory) -> Step {
+        let boolean = |value: bool| Step::Done(Reply::bulk(if value { "t" } else { "f" }));
+        let void = Step::Done(Reply::bulk(""));
+        match advisory {
+            Advisory::Count => Step::Done(Reply::Integer(self.database.locks.advisory_count(session))),
+            Advisory::UnlockAll => {
+                let woken = self.database.locks.end_session(session);
+                self.woken.extend(woken);
+                void
+            }
+            Advisory::Call(call, key) => {
+                let target = LockTarget::Advisory(key.clone());
+                let scope = match call {
+                    AdvisoryCall::TransactionLock | AdvisoryCall::TryTransactionLock => LockScope::Transaction,
+                    _ => LockScope::Session,
+                };
+                match call {
+                    AdvisoryCall::Lock | AdvisoryCall::TransactionLock => {
+                        if self.try_lock(&target, session, scope) {
+                            return void;
+                        }
+                        self.wait(target.clone(), session, scope);
+                        Step::Wait(target)
+                    }
+                    AdvisoryCall::TryLock | AdvisoryCall::TryTransactionLock => {
+                        boolean(self.try_lock(&target, session, scope))
+                    }
+                    AdvisoryCall::Unlock => {
+                        let woken = self.database.locks.unlock(&target, session);
+                        let held = woken.is_some();
+                        self.woken.extend(woken.unwrap_or_default());
+                        boolean(held)
+                    }
+                }
+            }
+        }
+    }
+
+    fn try_lock(&mut self, target: &LockTarget, session: SessionId, scope: LockScope) -> bool {
+        let client = self.session_mut(session).and_then(|state| state.peer);
+        self.database.locks.try_acquire(target, session, scope, client)
+    }
+
+    fn wait(&mut self, target: LockTarget, session: SessionId, scope: LockScope) -> RowLock {
+        let client = self.session_mut(session).and_then(|state| state.peer);
+        self.database.locks.enqueue(&target, session, scope, client);
+        RowLock::Wait(target)
+    }
+
+    fn table(&self, name: &str) -> Result<&Table, SqlError> {
+        self.database.tables.get(name).ok_or_else(|| SqlError::undefined_table(name))
+    }
+
+    fn eval_context<'a>(&'a self, session: SessionId, table: &'a Table, row: Option<&'a Values>) -> EvalContext<'a> {
+        let transaction = self.database.sessions.get(&session).and_then(|state| state.transaction.as_ref());
+        let began = transaction.map_or(self.now.wall, |transaction| transaction.began);
+        EvalContext { table, row: row.map(|values| &**values), began, clock: self.now.wall }
+    }
+}
+
+fn check_names(table: &Table, expression: &Expression) -> Result<(), SqlError> {
+    match expression {
+        Expression::Column(name) => table.column(name).map(|_| ()),
+        Expression::Trim(inner) => check_names(table, inner),
+        Expression::Binary(left, _, right) => check_names(table, left).and_then(|()| check_names(table, right)),
+        Expression::Literal(_) | Expression::Quoted(_) | Expression::Now | Expression::ClockTimestamp => Ok(()),
+    }
+}
+
+fn check_output(table: &Table, output: &Output) -> Result<(), SqlError> {
+    match output {
+        Output::RowsAffected | Output::CountStar => Ok(()),
+        Output::Columns(columns) => columns.iter().try_for_each(|column| table.column(column).map(|_| ())),
+    }
+}
+
+/// Returns the output columns of a row.
+fn project(table: &Table, output: &Output, values: &Values) -> Result<Vec<Datum>, SqlError> {
+    match output {
+        Output::RowsAffected | Output::CountStar => Ok(Vec::new()),
+        Output::Columns(columns) => {
+            columns.iter().map(|column| table.column(column).map(|index| values[index].clone())).collect()
+        }
+    }
+}
+
+/// Builds the reply: a row count, nil, a single value, a single row or an array of rows.
+fn reply(output: &Output, count: i64, rows: &[Vec<Datum>]) -> Reply {
+    let Output::Columns(_) = output else { return Reply::Integer(count) };
+    let row = |values: &Vec<Datum>| match &values[..] {
+        [value] => value.to_reply(),
+        values => Reply::Array(values.iter().map(Datum::to_reply).collect()),
+    };
+    match rows {
+        [] => Reply::Nil,
+        [only] => row(only),
+        rows => Reply::Array(rows.iter().map(row).collect()),
+    }
+}
+
+impl std::fmt::Display for AdvisoryKey {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            AdvisoryKey::Number(number) => number.fmt(f),
+            AdvisoryKey::Text(text) => f.write_str(text),
+        }
+    }
+}

@@ -1,0 +1,121 @@
+//! Session and transaction state. Times are in microseconds on the server's monotonic clock unless noted.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use locklab_history::time::Span;
+use locklab_history::wire::ClientId;
+
+use super::datum::Datum;
+use super::locks::LockTarget;
+use super::sql::{Setting, Statement};
+use super::table::Values;
+
+/// A session id, starting at 1.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(super) struct SessionId(pub u32);
+
+/// The connected client, or `None` for an operator.
+pub(super) type Peer = Option<ClientId>;
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Session {
+    pub opened: i64,
+    /// The current or most recent user of the session.
+    pub peer: Peer,
+    pub timeouts: Timeouts,
+    pub transaction: Option<Transaction>,
+    pub waiting: Option<LockWait>,
+    /// The connection was closed while a statement was blocked. The session ends when that statement completes.
+    pub orphaned: bool,
+    /// The start of a partition, which the server detects after its keepalive timeout.
+    pub partitioned_at: Option<i64>,
+}
+
+/// A zero duration disables the timeout.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) struct Timeouts {
+    pub lock: Span,
+    pub statement: Span,
+    pub idle: Span,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Transaction {
+    pub kind: TransactionKind,
+    /// The wall-clock start time, as returned by `now()`.
+    pub began: i64,
+    /// The table and key of each modified row.
+    pub touched: BTreeSet<(Arc<str>, Datum)>,
+    pub idle_since: Option<i64>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) enum TransactionKind {
+    /// Wraps a single statement.
+    Implicit,
+    /// Started with `BEGIN`.
+    Explicit,
+    /// Rolled back after an error. The client must still send `COMMIT` or `ROLLBACK`.
+    Aborted,
+}
+
+/// The execution state of a statement.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Progress {
+    pub statement: Arc<Statement>,
+    /// The matching rows in key order, or the new row of an `INSERT`.
+    pub snapshot: Vec<SnapshotRow>,
+    /// The number of rows or advisory locks processed so far.
+    pub processed: usize,
+    /// The number of rows affected.
+    pub rows_affected: i64,
+    /// The result rows.
+    pub rows: Vec<Vec<Datum>>,
+    pub started: i64,
+}
+
+/// A row as it was when the statement started.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct SnapshotRow {
+    pub key: Datum,
+    pub values: Values,
+    /// Distinguishes this row from a later row with the same key.
+    pub row_id: u64,
+}
+
+/// A statement that is blocked on a lock.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct LockWait {
+    pub progress: Progress,
+    pub target: LockTarget,
+    pub since: i64,
+    /// The deadlock check runs only once per wait.
+    pub deadlock_checked: bool,
+}
+
+impl Session {
+    pub fn new(opened: i64, peer: Peer) -> Session {
+        let timeouts = Timeouts::default();
+        Session { opened, peer, timeouts, transaction: None, waiting: None, orphaned: false, partitioned_at: None }
+    }
+
+    pub fn set(&mut self, setting: Setting, span: Span) {
+        match setting {
+            Setting::LockTimeout => self.timeouts.lock = span,
+            Setting::StatementTimeout => self.timeouts.statement = span,
+            Setting::IdleInTransaction => self.timeouts.idle = span,
+        }
+    }
+
+    /// Returns whether a transaction block is open, including an aborted one.
+    pub fn is_in_transaction_block(&self) -> bool {
+        self.transaction.as_ref().is_some_and(|transaction| transaction.kind != TransactionKind::Implicit)
+    }
+}
+
+impl Transaction {
+    pub fn new(kind: TransactionKind, began: i64) -> Transaction {
+        Transaction { kind, began, touched: BTreeSet::new(), idle_since: None }
+    }
+}

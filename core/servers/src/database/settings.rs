@@ -1,0 +1,38 @@
+//! Database configuration.
+
+use locklab_history::time::Span;
+
+/// The configuration of the server and its optional connection pooler.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct Settings {
+    /// Whether clients connect directly or through a pooler.
+    pub connection_mode: ConnectionMode,
+    /// The time that a statement waits for a lock before it checks for a deadlock.
+    pub deadlock_timeout: Span,
+    /// The time until the server detects a dead connection (`tcp_keepalives_idle` plus the probes).
+    pub keep_alive: Span,
+}
+
+/// The mapping from client connections to server sessions.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum ConnectionMode {
+    /// Each connection has a dedicated session.
+    Direct,
+    /// Each transaction gets the most recently used idle session, or a new one. This matches PgBouncer with `pool_mode
+    /// = transaction` and `server_round_robin = 0`.
+    Pooled {
+        /// The age at which the pooler closes a session (`server_lifetime`).
+        lifetime: Span,
+    },
+}
+
+/// PostgreSQL's defaults, except that dead connections are detected immediately.
+impl Default for Settings {
+    fn default() -> Settings {
+        Settings {
+            connection_mode: ConnectionMode::Direct,
+            deadlock_timeout: Span::from_secs(1),
+            keep_alive: Span::ZERO,
+        }
+    }
+}

@@ -1,0 +1,504 @@
+//! A recursive-descent parser for the SQL subset.
+
+use std::sync::Arc;
+
+use locklab_history::time::Span;
+
+use super::super::SqlError;
+use super::super::datum::{Datum, Type};
+use super::lexer::{Token, tokenize};
+use super::statement::{
+    Advisory, AdvisoryCall, AdvisoryKey, Column, Comparison, Condition, Expression, Locking, Operator, Output, Setting,
+    Statement,
+};
+
+impl Statement {
+    /// Parses one statement.
+    ///
+    /// # Errors
+    ///
+    /// Returns 42601 at the first unexpected token, or 0A000 for a PostgreSQL feature that the model lacks.
+    pub fn parse(text: &str) -> Result<Statement, SqlError> {
+        let tokens = tokenize(text)?;
+        let mut parser = Parser { tokens: &tokens, depth: 0 };
+        let statement = parser.statement()?;
+        match parser.tokens {
+            [] => Ok(statement),
+            [next, ..] => Err(SqlError::syntax(next.text())),
+        }
+    }
+}
+
+/// The maximum number of binary operators and `trim` calls in one statement. This bounds the depth of expressions, so
+/// that recursion cannot overflow the stack.
+const MAX_DEPTH: usize = 20;
+
+struct Parser<'a> {
+    tokens: &'a [Token],
+    depth: usize,
+}
+
+impl<'a> Parser<'a> {
+    fn statement(&mut self) -> Result<Statement, SqlError> {
+        match self.word()?.as_str() {
+            "begin" => Ok(Statement::Begin),
+            "commit" => Ok(Statement::Commit),
+            "rollback" => Ok(Statement::Rollback),
+            "set" => self.set(),
+            "create" => self.create(),
+            "insert" => self.insert(),
+            "update" => self.update(),
+            "delete" => self.delete(),
+            "select" => self.select(),
+            other => Err(SqlError::syntax(other)),
+        }
+    }
+
+    fn set(&mut self) -> Result<Statement, SqlError> {
+        let setting = match self.word()?.as_str() {
+            "lock_timeout" => Setting::LockTimeout,
+            "statement_timeout" => Setting::StatementTimeout,
+            "idle_in_transaction_session_timeout" => Setting::IdleInTransaction,
+            other => return Err(SqlError::unsupported(&format!("the setting {other}"))),
+        };
+        if !self.eat_keyword("to") {
+            self.expect_punct("=")?;
+        }
+        let millis = self.integer()?;
+        let millis = u64::try_from(millis).ok().filter(|millis| *millis <= i32::MAX as u64);
+        let millis = millis.ok_or_else(|| SqlError::new("22023", "timeout must be between 0 and 2147483647 ms"))?;
+        Ok(Statement::Set(setting, Span::from_millis(millis)))
+    }
+
+    fn create(&mut self) -> Result<Statement, SqlError> {
+        self.expect_keyword("table")?;
+        let table = self.name()?;
+        self.expect_punct("(")?;
+        let mut columns = Vec::new();
+        let mut primary = None;
+        loop {
+            let (column, is_primary) = self.column()?;
+            if is_primary && primary.replace(columns.len()).is_some() {
+                return Err(SqlError::new(
+                    "42P16",
+                    format!("multiple primary keys for table \"{table}\" are not allowed"),
+                ));
+            }
+            columns.push(column);
+            if !self.eat_punct(",") {
+                break;
+            }
+        }
+        self.expect_punct(")")?;
+        let primary = primary.ok_or_else(|| SqlError::unsupported("a table without a primary key"))?;
+        Ok(Statement::Create { table, columns, primary })
+    }
+
+    fn column(&mut self) -> Result<(Column, bool), SqlError> {
+        let name = self.name()?;
+        let kind = match self.word()?.as_str() {
+            "bigint" => Type::Integer,
+            "text" => Type::Text,
+            "timestamptz" => Type::Timestamp,
+            other => return Err(SqlError::unsupported(&format!("the type {other}"))),
+        };
+        let default = Expression::Literal(Datum::Null);
+        let mut column = Column { name, kind, not_null: false, default, check: None };
+        let mut primary = false;
+        loop {
+            if self.eat_keyword("primary") {
+                self.expect_keyword("key")?;
+                (primary, column.not_null) = (true, true);
+            } else if self.eat_keyword("not") {
+                self.expect_keyword("null")?;
+                column.not_null = true;
+            } else if self.eat_keyword("default") {
+                column.default = self.term()?;
+            } else if self.eat_keyword("check") {
+                self.expect_punct("(")?;
+                column.check = Some(self.condition()?);
+                self.expect_punct(")")?;
+            } else {
+                return Ok((column, primary));
+            }
+        }
+    }
+
+    fn insert(&mut self) -> Result<Statement, SqlError> {
+        self.expect_keyword("into")?;
+        let table = self.name()?;
+        self.expect_punct("(")?;
+        let columns = self.comma_separated(Parser::name)?;
+        self.expect_punct(")")?;
+        self.expect_keyword("values")?;
+        self.expect_punct("(")?;
+        let values = self.comma_separated(Parser::expression)?;
+        self.expect_punct(")")?;
+        if columns.len() != values.len() {
+            let more = if values.len() > columns.len() {
+                "expressions than target columns"
+            } else {
+                "target columns than expressions"
+            };
+            return Err(SqlError::new("42601", format!("INSERT has more {more}")));
+        }
+        let ignore_conflict = self.eat_keyword("on");
+        if ignore_conflict {
+            self.expect_keyword("conflict")?;
+            self.expect_keyword("do")?;
+            self.expect_keyword("nothing")?;
+        }
+        Ok(Statement::Insert { table, columns, values, ignore_conflict, returning: self.returning()? })
+    }
+
+    fn update(&mut self) -> Result<Statement, SqlError> {
+        let table = self.name()?;
+        self.expect_keyword("set")?;
+        let assignments = self.comma_separated(|parser| {
+            let column = parser.name()?;
+            parser.expect_punct("=")?;
+            Ok((column, parser.expression()?))
+        })?;
+        let filter = self.filter()?;
+        Ok(Statement::Update { table, assignments, filter, returning: self.returning()? })
+    }
+
+    fn delete(&mut self) -> Result<Statement, SqlError> {
+        self.expect_keyword("from")?;
+        let table = self.name()?;
+        let filter = self.filter()?;
+        Ok(Statement::Delete { table, filter, returning: self.returning()? })
+    }
+
+    fn select(&mut self) -> Result<Statement, SqlError> {
+        if let Some(Token::Word(name)) = self.tokens.first()
+            && name.starts_with("pg_")
+        {
+            return self.advisory();
+        }
+        let output = if self.eat_keyword("count") {
+            self.expect_punct("(")?;
+            self.expect_punct("*")?;
+            self.expect_punct(")")?;
+            Output::CountStar
+        } else {
+            Output::Columns(self.comma_separated(Parser::name)?)
+        };
+        self.expect_keyword("from")?;
+        let table = self.name()?;
+        if *table == *"pg_locks" {
+            return self.pg_locks_query(&output);
+        }
+        let filter = self.filter()?;
+        let locking = if self.eat_keyword("for") {
+            self.expect_keyword("update")?;
+            Some(self.locking()?)
+        } else {
+            None
+        };
+        if locking.is_some() && output == Output::CountStar {
+            return Err(SqlError::new("0A000", "FOR UPDATE is not allowed with aggregate functions"));
+        }
+        Ok(Statement::Select { table, output, filter, locking })
+    }
+
+    fn locking(&mut self) -> Result<Locking, SqlError> {
+        if self.eat_keyword("nowait") {
+            return Ok(Locking::NoWait);
+        }
+        if self.eat_keyword("skip") {
+            self.expect_keyword("locked")?;
+            return Ok(Locking::SkipLocked);
+        }
+        Ok(Locking::Wait)
+    }
+
+    fn advisory(&mut self) -> Result<Statement, SqlError> {
+        let function = self.word()?;
+        let call = match function.as_str() {
+            "pg_advisory_lock" => AdvisoryCall::Lock,
+            "pg_try_advisory_lock" => AdvisoryCall::TryLock,
+            "pg_advisory_unlock" => AdvisoryCall::Unlock,
+            "pg_advisory_xact_lock" => AdvisoryCall::TransactionLock,
+            "pg_try_advisory_xact_lock" => AdvisoryCall::TryTransactionLock,
+            "pg_advisory_unlock_all" => {
+                self.expect_punct("(")?;
+                self.expect_punct(")")?;
+                return Ok(Statement::Advisory(Advisory::UnlockAll));
+            }
+            other => return Err(SqlError::new("42883", format!("function {other} does not exist"))),
+        };
+        self.expect_punct("(")?;
+        let key = if self.eat_keyword("hashtext") {
+            self.expect_punct("(")?;
+            let text = self.string_literal()?;
+            self.expect_punct(")")?;
+            AdvisoryKey::Text(text)
+        } else {
+            AdvisoryKey::Number(self.integer()?)
+        };
+        self.expect_punct(")")?;
+        Ok(Statement::Advisory(Advisory::Call(call, key)))
+    }
+
+    /// Parses the only supported `pg_locks` query, which counts the session's advisory locks.
+    fn pg_locks_query(&mut self, output: &Output) -> Result<Statement, SqlError> {
+        self.expect_keyword("where")?;
+        self.expect_keyword("locktype")?;
+        self.expect_punct("=")?;
+        let advisory = *self.string_literal()? == *"advisory";
+        self.expect_keyword("and")?;
+        self.expect_keyword("pid")?;
+        self.expect_punct("=")?;
+        self.expect_keyword("pg_backend_pid")?;
+        self.expect_punct("(")?;
+        self.expect_punct(")")?;
+        if !advisory || *output != Output::CountStar {
+            return Err(SqlError::unsupported("this pg_locks query"));
+        }
+        Ok(Statement::Advisory(Advisory::Count))
+    }
+
+    fn returning(&mut self) -> Result<Output, SqlError> {
+        if self.eat_keyword("returning") {
+            Ok(Output::Columns(self.comma_separated(Parser::name)?))
+        } else {
+            Ok(Output::RowsAffected)
+        }
+    }
+
+    /// Parses the `WHERE` clause. It is mandatory, so that a statement cannot lock or modify every row by accident.
+    fn filter(&mut self) -> Result<Vec<Condition>, SqlError> {
+        self.expect_keyword("where")?;
+        let mut conditions = vec![self.condition()?];
+        while self.eat_keyword("and") {
+            conditions.push(self.condition()?);
+        }
+        Ok(conditions)
+    }
+
+    fn condition(&mut self) -> Result<Condition, SqlError> {
+        let column = self.name()?;
+        let comparison = match self.next()? {
+            Token::Punct("=") => Comparison::Equal,
+            Token::Punct("<>") => Comparison::NotEqual,
+            Token::Punct("<") => Comparison::Less,
+            Token::Punct("<=") => Comparison::LessOrEqual,
+            Token::Punct(">") => Comparison::Greater,
+            Token::Punct(">=") => Comparison::GreaterOrEqual,
+            other => return Err(SqlError::syntax(other.text())),
+        };
+        Ok(Condition { column, comparison, expression: self.expression()? })
+    }
+
+    fn expression(&mut self) -> Result<Expression, SqlError> {
+        let mut left = self.term()?;
+        loop {
+            let operator = match self.tokens.first() {
+                Some(Token::Punct("+")) => Operator::Plus,
+                Some(Token::Punct("-")) => Operator::Minus,
+                Some(Token::Punct("||")) => Operator::Concat,
+                _ => return Ok(left),
+            };
+            self.next()?;
+            self.descend()?;
+            left = Expression::Binary(Box::new(left), operator, Box::new(self.term()?));
+        }
+    }
+
+    fn term(&mut self) -> Result<Expression, SqlError> {
+        match self.next()?.clone() {
+            Token::Number(digits) => Ok(Expression::Literal(Datum::Integer(parse_integer(&digits, false)?))),
+            Token::Punct("-") => match self.next()? {
+                Token::Number(digits) => Ok(Expression::Literal(Datum::Integer(parse_integer(digits, true)?))),
+                other => Err(SqlError::syntax(other.text())),
+            },
+            Token::Quoted(text) => Ok(Expression::Quoted(Arc::from(text))),
+            Token::Word(word) => self.identifier_term(&word),
+            other => Err(SqlError::syntax(other.text())),
+        }
+    }
+
+    fn identifier_term(&mut self, word: &str) -> Result<Expression, SqlError> {
+        let is_call = matches!(self.tokens.first(), Some(Token::Punct("(")));
+        match (word, is_call) {
+            ("null", false) => Ok(Expression::Literal(Datum::Null)),
+            ("interval", false) => {
+                let text = self.string_literal()?;
+                interval(&text).map(|micros| Expression::Literal(Datum::Interval(micros))).ok_or_else(|| {
+                    SqlError::unsupported(&format!("the interval format '{text}' (use '250 ms' or '5 seconds')"))
+                })
+            }
+            (_, false) if !is_reserved(word) => Ok(Expression::Column(Arc::from(word))),
+            (_, false) => Err(SqlError::syntax(word)),
+            ("now" | "clock_timestamp", true) => {
+                self.expect_punct("(")?;
+                self.expect_punct(")")?;
+                Ok(if word == "now" { Expression::Now } else { Expression::ClockTimestamp })
+            }
+            ("to_timestamp", true) => {
+                self.expect_punct("(")?;
+                let negative = self.eat_punct("-");
+                let micros = match self.next()? {
+                    Token::Number(digits) => micros(digits)?,
+                    other => return Err(SqlError::syntax(other.text())),
+                };
+                let micros = match self.eat_punct("/").then(|| self.next()).transpose()? {
+                    None => micros,
+                    Some(divisor) if divisor.text() == "1000.0" => micros / 1_000,
+                    Some(other) => return Err(SqlError::syntax(other.text())),
+                };
+                self.expect_punct(")")?;
+                let micros = if negative { -micros } else { micros };
+                Ok(Expression::Literal(Datum::Timestamp(micros)))
+            }
+            ("trim", true) => {
+                self.descend()?;
+                self.expect_punct("(")?;
+                let inner = self.expression()?;
+                self.expect_punct(")")?;
+                Ok(Expression::Trim(Box::new(inner)))
+            }
+            (other, true) => Err(SqlError::new("42883", format!("function {other} does not exist"))),
+        }
+    }
+
+    fn descend(&mut self) -> Result<(), SqlError> {
+        self.depth += 1;
+        if self.depth > MAX_DEPTH { Err(SqlError::new("54001", "stack depth limit exceeded")) } else { Ok(()) }
+    }
+
+    fn comma_separated<T>(
+        &mut self,
+        mut parse_item: impl FnMut(&mut Self) -> Result<T, SqlError>,
+    ) -> Result<Vec<T>, SqlError> {
+        let mut items = vec![parse_item(self)?];
+        while self.eat_punct(",") {
+            items.push(parse_item(self)?);
+        }
+        Ok(items)
+    }
+
+    fn next(&mut self) -> Result<&'a Token, SqlError> {
+        let (next, rest) = self.tokens.split_first().ok_or_else(|| SqlError::syntax(""))?;
+        self.tokens = rest;
+        Ok(next)
+    }
+
+    fn word(&mut self) -> Result<String, SqlError> {
+        match self.next()? {
+            Token::Word(word) => Ok(word.clone()),
+            other => Err(SqlError::syntax(other.text())),
+        }
+    }
+
+    /// Parses a table or column name.
+    fn name(&mut self) -> Result<Arc<str>, SqlError> {
+        let word = self.word()?;
+        if is_reserved(&word) { Err(SqlError::syntax(&word)) } else { Ok(Arc::from(word)) }
+    }
+
+    fn string_literal(&mut self) -> Result<Arc<str>, SqlError> {
+        match self.next()? {
+            Token::Quoted(text) => Ok(Arc::from(text.as_str())),
+            other => Err(SqlError::syntax(other.text())),
+        }
+    }
+
+    fn integer(&mut self) -> Result<i64, SqlError> {
+        let negative = self.eat_punct("-");
+        match self.next()? {
+            Token::Number(digits) => parse_integer(digits, negative),
+            other => Err(SqlError::syntax(other.text())),
+        }
+    }
+
+    fn expect_keyword(&mut self, expected: &str) -> Result<(), SqlError> {
+        match self.next()? {
+            Token::Word(word) if word == expected => Ok(()),
+            other => Err(SqlError::syntax(other.text())),
+        }
+    }
+
+    fn expect_punct(&mut self, expected: &str) -> Result<(), SqlError> {
+        match self.next()? {
+            Token::Punct(punct) if *punct == expected => Ok(()),
+            other => Err(SqlError::syntax(other.text())),
+        }
+    }
+
+    fn eat_keyword(&mut self, expected: &str) -> bool {
+        let found = matches!(self.tokens.first(), Some(Token::Word(word)) if word == expected);
+        if found {
+            self.tokens = &self.tokens[1..];
+        }
+        found
+    }
+
+    fn eat_punct(&mut self, expected: &str) -> bool {
+        let found = matches!(self.tokens.first(), Some(Token::Punct(punct)) if *punct == expected);
+        if found {
+            self.tokens = &self.tokens[1..];
+        }
+        found
+    }
+}
+
+/// Parses a single-unit interval such as `5 seconds` into microseconds.
+fn interval(text: &str) -> Option<i64> {
+    let (number, unit) = text.split_once(' ')?;
+    let unit_micros = match unit {
+        "ms" | "millisecond" | "milliseconds" => 1_000,
+        "s" | "sec" | "secs" | "second" | "seconds" => 1_000_000,
+        "min" | "mins" | "minute" | "minutes" => 60_000_000,
+        "h" | "hour" | "hours" => 3_600_000_000,
+        _ => return None,
+    };
+    number.parse::<i64>().ok()?.checked_mul(unit_micros)
+}
+
+/// Covers the PostgreSQL reserved words that are relevant to this grammar.
+fn is_reserved(word: &str) -> bool {
+    const RESERVED: [&str; 21] = [
+        "and",
+        "check",
+        "create",
+        "default",
+        "do",
+        "for",
+        "from",
+        "into",
+        "not",
+        "null",
+        "on",
+        "or",
+        "order",
+        "primary",
+        "returning",
+        "select",
+        "table",
+        "to",
+        "limit",
+        "union",
+        "where",
+    ];
+    RESERVED.contains(&word)
+}
+
+fn parse_integer(digits: &str, negative: bool) -> Result<i64, SqlError> {
+    if digits.contains('.') {
+        return Err(SqlError::unsupported("a fractional number"));
+    }
+    let signed = if negative { format!("-{digits}") } else { digits.to_owned() };
+    signed.parse().map_err(|_| SqlError::new("22003", "bigint out of range"))
+}
+
+/// Parses seconds with up to six decimal places into microseconds.
+fn micros(digits: &str) -> Result<i64, SqlError> {
+    let (seconds, fraction) = digits.split_once('.').unwrap_or((digits, ""));
+    let is_valid = fraction.len() <= 6 && fraction.bytes().all(|byte| byte.is_ascii_digit());
+    let fraction = if is_valid { format!("{fraction:0<6}").parse::<i64>().ok() } else { None };
+    let seconds = seconds.parse::<i64>().ok().and_then(|seconds| seconds.checked_mul(1_000_000));
+    let total = seconds.zip(fraction).and_then(|(seconds, fraction)| seconds.checked_add(fraction));
+    total.filter(|total| *total < i64::MAX / 4).ok_or_else(|| SqlError::new("22008", "timestamp out of range"))
+}

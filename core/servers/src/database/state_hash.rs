@@ -1,0 +1,103 @@
+//! Hashes the database state with relative times, so that the search can merge states that differ by a time shift.
+
+use std::hash::{Hash, Hasher};
+
+use locklab_history::time::LocalTime;
+
+use super::datum::Datum;
+use super::session::{LockWait, Progress, Session, SnapshotRow, Transaction};
+use super::sql::Statement;
+use super::table::{Pending, Row, Table, Values};
+use super::{ConnectionMode, Database};
+
+impl Database {
+    pub(super) fn hash_relative(&self, now: LocalTime, hasher: &mut impl Hasher) {
+        // The settings are constant during a run. The row counter only supplies unique ids.
+        let Database {
+            settings,
+            tables,
+            sessions,
+            sessions_opened,
+            peer_sessions,
+            idle,
+            terminated,
+            locks,
+            rows_created: _,
+        } = self;
+        (tables.len(), sessions.len(), terminated.len()).hash(hasher);
+        // The name equals the map key.
+        for (name, Table { name: _, columns, primary, rows }) in tables.iter() {
+            (name, columns, primary, rows.len()).hash(hasher);
+            // Row ids matter only when compared with a snapshot, which `hash_snapshot` covers.
+            for (key, Row { committed, pending, created_by, created: _, row_id: _ }) in rows.iter() {
+                (key, created_by).hash(hasher);
+                hash_values(committed.as_ref(), now, hasher);
+                let (writer, values) = pending
+                    .as_ref()
+                    .map(|Pending { session, values, is_new }| ((session, is_new), values.as_ref()))
+                    .unzip();
+                writer.hash(hasher);
+                hash_values(values.flatten(), now, hasher);
+            }
+        }
+        for (id, session) in sessions.iter() {
+            id.hash(hasher);
+            session.hash_relative(now, settings.connection_mode, hasher);
+            self.hash_snapshot(session, now, hasher);
+        }
+        (sessions_opened, peer_sessions, idle).hash(hasher);
+        // The stored error is always the idle-in-transaction timeout.
+        terminated.keys().for_each(|peer| peer.hash(hasher));
+        locks.hash_state(hasher);
+    }
+
+    /// Hashes the rows that a blocked statement has yet to visit, and whether each has been replaced since.
+    fn hash_snapshot(&self, session: &Session, now: LocalTime, hasher: &mut impl Hasher) {
+        let Some(LockWait { progress, .. }) = &session.waiting else { return };
+        let (Statement::Insert { table, .. }
+        | Statement::Update { table, .. }
+        | Statement::Delete { table, .. }
+        | Statement::Select { table, .. }) = &*progress.statement
+        else {
+            return;
+        };
+        let table = self.tables.get(table);
+        for SnapshotRow { key, values, row_id } in progress.snapshot.iter().skip(progress.processed) {
+            (key, table.map(|table| table.row_id(key) == *row_id)).hash(hasher);
+            hash_values(Some(values), now, hasher);
+        }
+    }
+}
+
+impl Session {
+    fn hash_relative(&self, now: LocalTime, mode: ConnectionMode, hasher: &mut impl Hasher) {
+        let Session { opened, peer, timeouts, transaction, waiting, orphaned, partitioned_at } = self;
+        (peer, timeouts, orphaned, transaction.is_some(), waiting.is_some()).hash(hasher);
+        partitioned_at.map(|at| now.monotonic - at).hash(hasher);
+        if let Some(Transaction { kind, began, touched, idle_since }) = transaction {
+            (kind, now.wall - began, touched).hash(hasher);
+            idle_since.map(|at| now.monotonic - at).hash(hasher);
+        }
+        if let Some(LockWait { progress, target, since, deadlock_checked }) = waiting {
+            // `Database::hash_snapshot` covers the snapshot.
+            let Progress { statement, snapshot: _, processed, rows_affected, rows, started } = progress;
+            (target, now.monotonic - since, deadlock_checked).hash(hasher);
+            (statement, processed, rows_affected, rows).hash(hasher);
+            (now.monotonic - started).hash(hasher);
+        }
+        // Only a pooler acts on the age of a session.
+        if matches!(mode, ConnectionMode::Pooled { .. }) {
+            (now.monotonic - opened).hash(hasher);
+        }
+    }
+}
+
+fn hash_values(values: Option<&Values>, now: LocalTime, hasher: &mut impl Hasher) {
+    values.is_some().hash(hasher);
+    for value in values.iter().flat_map(|values| values.iter()) {
+        match value {
+            Datum::Timestamp(at) => (at - now.wall).hash(hasher),
+            value => value.hash(hasher),
+        }
+    }
+}

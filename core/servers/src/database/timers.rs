@@ -1,0 +1,104 @@
+//! Server timers: timeouts, deadlock checks, TCP keepalive and the pooler's session lifetime.
+
+use locklab_history::time::{LocalTime, Span};
+
+use super::executor::Executor;
+use super::session::{Session, SessionId, TransactionKind};
+use super::{ConnectionMode, Database, SqlError};
+use crate::Delivery;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Timer {
+    Deadlock,
+    LockTimeout,
+    StatementTimeout,
+    Idle,
+    KeepAlive,
+    PoolLifetime,
+}
+
+impl Database {
+    /// Returns the earliest deadline, in microseconds on the server's monotonic clock.
+    pub(super) fn earliest_timer(&self) -> Option<i64> {
+        self.timers().map(|(at, ..)| at).min()
+    }
+
+    /// Fires all due timers.
+    pub(super) fn fire_timers(&mut self, now: LocalTime) -> Vec<Delivery> {
+        let mut deliveries = Vec::new();
+        // Firing one timer can cancel another, so the set is recomputed each time.
+        while let Some((at, session, timer)) = self.timers().min()
+            && at <= now.monotonic
+        {
+            let mut executor = Executor::new(self, now);
+            executor.on_timer(session, timer);
+            deliveries.extend(executor.resume_woken());
+        }
+        deliveries
+    }
+
+    fn timers(&self) -> impl Iterator<Item = (i64, SessionId, Timer)> {
+        self.sessions.iter().flat_map(|(id, session)| {
+            let is_in_pool = self.idle.contains(id);
+            self.session_timers(session, is_in_pool).into_iter().flatten().map(|(at, timer)| (at, *id, timer))
+        })
+    }
+
+    fn session_timers(&self, session: &Session, is_in_pool: bool) -> [Option<(i64, Timer)>; 5] {
+        let Session { timeouts, waiting, .. } = session;
+        let after = |from: i64, span: Span| from.saturating_add(span.micros() as i64);
+        let is_enabled = |span: Span| span > Span::ZERO;
+        let (mut deadlock, mut lock, mut statement) = (None, None, None);
+        if let Some(waiting) = waiting {
+            let check = (after(waiting.since, self.settings.deadlock_timeout), Timer::Deadlock);
+            deadlock = (!waiting.deadlock_checked).then_some(check);
+            lock = is_enabled(timeouts.lock).then(|| (after(waiting.since, timeouts.lock), Timer::LockTimeout));
+            let end = after(waiting.progress.started, timeouts.statement);
+            statement = is_enabled(timeouts.statement).then_some((end, Timer::StatementTimeout));
+        }
+        let idle = session.transaction.as_ref().filter(|_| is_enabled(timeouts.idle) && waiting.is_none());
+        let idle =
+            idle.and_then(|transaction| transaction.idle_since).map(|at| (after(at, timeouts.idle), Timer::Idle));
+        let keep_alive = session
+            .partitioned_at
+            .filter(|_| !session.orphaned)
+            .map(|at| (after(at, self.settings.keep_alive), Timer::KeepAlive));
+        let pool_lifetime = match self.settings.connection_mode {
+            ConnectionMode::Pooled { lifetime } if is_in_pool => {
+                Some((after(session.opened, lifetime), Timer::PoolLifetime))
+            }
+            ConnectionMode::Pooled { .. } | ConnectionMode::Direct => None,
+        };
+        // The lock and idle timeouts are never active together.
+        [deadlock, lock.or(idle), statement, keep_alive, pool_lifetime]
+    }
+}
+
+impl Executor<'_> {
+    fn on_timer(&mut self, session: SessionId, timer: Timer) {
+        match timer {
+            Timer::Deadlock => {
+                if self.database.locks.is_deadlocked(session) {
+                    return self.cancel(session, SqlError::deadlock());
+                }
+                if let Some(waiting) = self.session_mut(session).and_then(|state| state.waiting.as_mut()) {
+                    waiting.deadlock_checked = true;
+                }
+            }
+            Timer::LockTimeout => self.cancel(session, SqlError::lock_timeout()),
+            Timer::StatementTimeout => self.cancel(session, SqlError::statement_timeout()),
+            Timer::Idle => {
+                let Some(state) = self.session_mut(session) else { return };
+                let (peer, is_reachable) = (state.peer, state.partitioned_at.is_none());
+                let open =
+                    state.transaction.as_ref().is_some_and(|transaction| transaction.kind != TransactionKind::Implicit);
+                self.end_session(session);
+                if open && is_reachable {
+                    self.database.terminated.insert(peer, SqlError::idle_in_transaction());
+                }
+            }
+            Timer::KeepAlive => self.disconnect(session),
+            Timer::PoolLifetime => self.end_session(session),
+        }
+    }
+}

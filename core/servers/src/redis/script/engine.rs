@@ -1,0 +1,253 @@
+//! Runs a script in a sandboxed Lua 5.1 interpreter.
+//!
+//! Each call gets a new interpreter, so a script is a pure function of its keys, arguments and command replies. The
+//! limits count instructions and bytes rather than time, so a script is stopped at the same point on every platform.
+
+use std::cell::{Cell, RefCell};
+use std::sync::OnceLock;
+
+use locklab_history::wire::{Bytes, Reply};
+use omnilua::{Function, Lua, LuaVersion, SandboxConfig, Table, TripReason, Value, Variadic};
+
+use super::convert::{MAX_DEPTH, lua_to_arg, lua_to_reply, reply_to_lua, string_array};
+use super::libraries::{self, MissingFeature};
+use crate::redis::version::{Feature, Version};
+
+/// The resource limits for one script call.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct ScriptBudget {
+    /// The maximum number of Lua VM instructions. The surcharge for large values has the same limit: see `meter.lua`.
+    pub instructions: u64,
+    /// The maximum number of bytes allocated in total.
+    pub memory: usize,
+}
+
+/// Allows 64 MiB and five million instructions, which take well under a second and far exceed any lock's needs.
+impl Default for ScriptBudget {
+    fn default() -> ScriptBudget {
+        ScriptBudget { instructions: 5_000_000, memory: 64 << 20 }
+    }
+}
+
+/// The maximum number of bytes that a script can allocate at once, which bounds the size of a string or table.
+pub const MAX_SCRIPT_VALUE: usize = 2 << 20;
+
+/// The maximum depth of a script's call stack. The interpreter fails at 200 levels, and a call can take two.
+pub const MAX_SCRIPT_NESTING: u32 = 90;
+
+/// The number of instructions between checks of the limits. A string can double in three.
+const CHECK_INTERVAL: u32 = 3;
+
+/// Executes the commands that a script calls.
+pub(super) trait Host {
+    /// Runs one command and returns its reply, which may be an error.
+    fn run(&mut self, args: Vec<Bytes>) -> Reply;
+}
+
+/// A script with its keys and arguments.
+pub(super) struct Program<'a> {
+    pub(super) source: &'a [u8],
+    pub(super) keys: &'a [Bytes],
+    pub(super) arguments: &'a [Bytes],
+    pub(super) version: Version,
+}
+
+/// The result of running a script.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum ScriptResult {
+    /// The script returned a value.
+    Reply(Reply),
+    /// The script raised an error.
+    Failed {
+        /// The error message, starting with its code.
+        error: String,
+        /// The line in the script, if known.
+        line: Option<i64>,
+    },
+    /// The script failed to compile, with this message.
+    CompileError(String),
+    /// The script used a Lua feature that the model lacks, whether or not it caught the error.
+    Unsupported(String),
+}
+
+/// The error that Redis returns after SCRIPT KILL.
+pub(super) const KILLED: &str = "ERR Script killed by user with SCRIPT KILL...";
+
+/// The error of a script that exceeds its memory limit.
+pub(super) const OUT_OF_MEMORY: &str = "ERR not enough memory";
+
+const PRELUDE: &str = concat!(include_str!("meter.lua"), include_str!("prelude.lua"));
+
+/// Returns the prelude's bytecode. It is cached because compiling it takes longer than running most scripts.
+fn prelude() -> &'static [u8] {
+    static COMPILED: OnceLock<Vec<u8>> = OnceLock::new();
+    COMPILED.get_or_init(|| {
+        let lua = Lua::new_versioned(LuaVersion::V51);
+        let compiled = lua.load(PRELUDE).set_name("=prelude").into_function().and_then(|prelude| prelude.dump(false));
+        compiled.expect("the prelude compiles")
+    })
+}
+
+/// Compiles a script without running it.
+pub(super) fn compile(source: &[u8]) -> Result<(), String> {
+    let lua = Lua::new_versioned(LuaVersion::V51);
+    match lua.load(source).set_name("@user_script").into_function() {
+        Ok(_) => Ok(()),
+        Err(error) => Err(error.to_string()),
+    }
+}
+
+/// Runs a script to completion. Also returns its cost in instructions, which is 0 if it was stopped.
+pub(super) fn run(program: &Program<'_>, budget: ScriptBudget, host: &mut dyn Host) -> (ScriptResult, u64) {
+    let lua = Lua::new_versioned(LuaVersion::V51);
+    run_in(&lua, program, budget, host).unwrap_or_else(|(error, trip_reason)| {
+        (ScriptResult::Failed { error: error_message(&error.to_string(), trip_reason), line: None }, 0)
+    })
+}
+
+type SandboxError = (omnilua::Error, Option<TripReason>);
+
+fn run_in(
+    lua: &Lua,
+    program: &Program<'_>,
+    budget: ScriptBudget,
+    host: &mut dyn Host,
+) -> Result<(ScriptResult, u64), SandboxError> {
+    let limits = SandboxConfig {
+        instruction_limit: Some(budget.instructions),
+        memory_limit_bytes: Some(budget.memory),
+        check_interval: CHECK_INTERVAL,
+        remove_globals: Vec::new(),
+    };
+    let without_reason = |error| (error, None);
+    let prelude = lua.load(prelude()).set_name("=prelude").into_function().map_err(without_reason)?;
+    let exhausted = SandboxConfig { instruction_limit: Some(0), ..limits.clone() };
+    let sandbox = lua.install_sandbox(limits).map_err(without_reason)?;
+    let (host, meter_trip) = (RefCell::new(host), Cell::new(None));
+    let missing_feature = MissingFeature::default();
+    let outcome = lua.scope(|scope| {
+        let prelude_args = libraries::prelude_args(lua, &missing_feature)?;
+        let redis = libraries::redis(lua, program.version, &missing_feature)?;
+        redis.set(
+            "call",
+            scope.create_function(lua, |lua, args: Variadic<Value>| {
+                let reply = call(lua, &host, program.version, args)?;
+                match as_error_table(&reply) {
+                    Some(failure) => Err(raise(lua, failure)),
+                    None => Ok(reply),
+                }
+            })?,
+        )?;
+        redis.set(
+            "pcall",
+            scope.create_function(lua, |lua, args: Variadic<Value>| call(lua, &host, program.version, args))?,
+        )?;
+        let libraries: Table = prelude_args.get("libraries")?;
+        if program.version.has(Feature::ServerGlobal) {
+            libraries.set("server", &redis)?;
+        }
+        libraries.set("redis", redis)?;
+        prelude_args.set("source", lua.create_string(program.source)?)?;
+        prelude_args.set("keys", string_array(lua, program.keys)?)?;
+        prelude_args.set("arguments", string_array(lua, program.arguments)?)?;
+        // The interpreter ignores errors in hooks, so the meter stops a script by taking its instructions away.
+        let stop = |lua: &Lua, is_too_large: bool| {
+            let reason = if is_too_large { TripReason::Memory } else { TripReason::Instructions };
+            meter_trip.set(sandbox.tripped().or(Some(reason)));
+            lua.install_sandbox(exhausted.clone()).map(drop)
+        };
+        prelude_args.set("stop", scope.create_function(lua, stop)?)?;
+        prelude_args.set("has_tripped", scope.create_function(lua, |_, ()| Ok(sandbox.tripped().is_some()))?)?;
+        let inputs = program.keys.iter().chain(program.arguments).map(|input| input.len());
+        for (name, value) in [
+            ("instructions", budget.instructions),
+            ("check_interval", CHECK_INTERVAL.into()),
+            ("max_nesting", MAX_SCRIPT_NESTING.into()),
+            ("max_value", MAX_SCRIPT_VALUE as u64),
+            ("max_depth", MAX_DEPTH as u64 + 1),
+            ("largest_input", inputs.fold(program.source.len(), usize::max) as u64),
+            ("surcharge", 0),
+        ] {
+            prelude_args.set(name, value as f64)?;
+        }
+        let results: Variadic<Value> = prelude.call(&prelude_args)?;
+        let cost = sandbox.instructions_used().unwrap_or(0) + prelude_args.get::<_, f64>("surcharge")? as u64;
+        Ok((parse_result(results.into_vec())?, cost))
+    });
+    if let Some(message) = missing_feature.message() {
+        return Ok((ScriptResult::Unsupported(message), 0));
+    }
+    outcome.map_err(|error| (error, meter_trip.get().or(sandbox.tripped())))
+}
+
+/// Implements `redis.pcall`: validates the arguments and executes the command.
+fn call(lua: &Lua, host: &RefCell<&mut dyn Host>, version: Version, args: Variadic<Value>) -> omnilua::Result<Value> {
+    let args = args.into_vec();
+    if args.is_empty() {
+        return reply_to_lua(
+            lua,
+            &Reply::Error("ERR Please specify at least one argument for this redis lib call".into()),
+        );
+    }
+    let args: omnilua::Result<Option<Vec<Bytes>>> = args.iter().map(|arg| lua_to_arg(arg, version)).collect();
+    let Some(args) = args? else {
+        return reply_to_lua(
+            lua,
+            &Reply::Error("ERR Lua redis lib command arguments must be strings or integers".into()),
+        );
+    };
+    let reply = host.borrow_mut().run(args);
+    reply_to_lua(lua, &reply)
+}
+
+/// Returns `value` as a table if it is an error reply.
+fn as_error_table(value: &Value) -> Option<&Table> {
+    let Value::Table(table) = value else { return None };
+    matches!(table.raw_get("err"), Ok(Value::String(_))).then_some(table)
+}
+
+/// Creates a Lua error whose value is the given table.
+fn raise(lua: &Lua, failure: &Table) -> omnilua::Error {
+    let raised = lua.globals().get::<_, Function>("error").and_then(|error| error.call::<_, Value>((failure, 0)));
+    raised.expect_err("`error` never returns")
+}
+
+/// Parses the prelude's return values.
+fn parse_result(results: Vec<Value>) -> omnilua::Result<ScriptResult> {
+    let mut results = results.into_iter();
+    let kind = match results.next() {
+        Some(Value::String(kind)) => kind.as_bytes()?,
+        _ => Vec::new(),
+    };
+    let result = results.next().unwrap_or(Value::Nil);
+    Ok(match (kind.as_slice(), &result) {
+        (b"done", _) => ScriptResult::Reply(lua_to_reply(&result, 0)?),
+        (b"failed", Value::Table(failure)) => {
+            let error = text(&failure.raw_get("err")?)?;
+            let line = match failure.raw_get("line")? {
+                Value::Integer(line) => Some(line),
+                Value::Number(line) => Some(line as i64),
+                _ => None,
+            };
+            ScriptResult::Failed { error, line }
+        }
+        (b"failed", _) => ScriptResult::Failed { error: "ERR unknown error".into(), line: None },
+        _ => ScriptResult::CompileError(text(&result)?),
+    })
+}
+
+fn text(value: &Value) -> omnilua::Result<String> {
+    match value {
+        Value::String(text) => Ok(String::from_utf8_lossy(&text.as_bytes()?).into_owned()),
+        _ => Ok("unknown error".into()),
+    }
+}
+
+/// Formats an interpreter error. Real Redis replies BUSY until SCRIPT KILL; the instruction limit simulates that kill.
+fn error_message(error: &str, trip_reason: Option<TripReason>) -> String {
+    match trip_reason {
+        Some(TripReason::Instructions) => KILLED.into(),
+        Some(TripReason::Memory) => OUT_OF_MEMORY.into(),
+        None => format!("ERR {error}"),
+    }
+}

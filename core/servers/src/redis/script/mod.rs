@@ -1,0 +1,239 @@
+//! Lua scripting: EVAL, EVALSHA and SCRIPT.
+
+mod cjson;
+mod convert;
+mod engine;
+mod failure;
+mod libraries;
+mod memo;
+mod pattern;
+mod run;
+
+pub use engine::{MAX_SCRIPT_NESTING, MAX_SCRIPT_VALUE, ScriptBudget};
+pub use failure::ScriptFailure;
+pub use run::{MAX_SCRIPT_COMMANDS, MAX_SCRIPT_DATA};
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use engine::ScriptResult;
+use locklab_history::wire::{Reply, key_slots, script_digest};
+use memo::Memo;
+use run::{Run, ScriptState};
+
+use super::Role;
+use super::call::{Args, Call, CommandResult};
+use super::command_table::Verb;
+use super::data::Bytes;
+use super::error::CommandError;
+use super::number;
+use super::settings::Memory;
+
+/// The Lua runtime: resource limits and a memoization cache. Clones share the cache, which never affects results
+/// as long as their servers have the same version.
+#[derive(Clone, Debug)]
+pub struct Scripting {
+    budget: ScriptBudget,
+    /// `None` disables memoization.
+    cache: Option<Arc<Mutex<Cache>>>,
+}
+
+#[derive(Debug, Default)]
+struct Cache {
+    digests: BTreeMap<Bytes, Bytes>,
+    /// The result of [`pattern::literals`] for each script digest.
+    literals: BTreeMap<Bytes, Option<Vec<Bytes>>>,
+    memo: Memo,
+}
+
+/// The size at which per-script caches are cleared, in case a lock generates a new script for each acquisition.
+const MAX_CACHED_SCRIPTS: usize = 1_000;
+
+impl Default for Scripting {
+    fn default() -> Scripting {
+        Scripting { budget: ScriptBudget::default(), cache: Some(Arc::default()) }
+    }
+}
+
+/// Always equal, because the runtime is not part of a server's state.
+impl PartialEq for Scripting {
+    fn eq(&self, _: &Scripting) -> bool {
+        true
+    }
+}
+
+impl Eq for Scripting {}
+
+impl Scripting {
+    /// Creates a runtime with memoization.
+    pub fn new(budget: ScriptBudget) -> Scripting {
+        Scripting { budget, ..Scripting::default() }
+    }
+
+    /// Creates a runtime that interprets every call. Tests use it as the reference for memoization.
+    pub fn without_memoization(budget: ScriptBudget) -> Scripting {
+        Scripting { budget, cache: None }
+    }
+
+    fn cache(&self) -> Option<MutexGuard<'_, Cache>> {
+        // Poisoning is harmless because only complete runs are inserted.
+        self.cache.as_ref().map(|cache| cache.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+
+    /// Returns the script's SHA-1 digest in hexadecimal.
+    fn digest(&self, source: &[u8]) -> Bytes {
+        let Some(mut cache) = self.cache() else { return script_digest(source).into() };
+        if let Some(digest) = cache.digests.get(source) {
+            return digest.clone();
+        }
+        if cache.digests.len() >= MAX_CACHED_SCRIPTS {
+            cache.digests.clear();
+        }
+        let digest = Bytes::from(script_digest(source));
+        cache.digests.insert(source.into(), digest.clone());
+        digest
+    }
+}
+
+/// A script's optional `#!lua flags=...` line.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+struct Shebang<'a> {
+    /// The source after the shebang. It keeps the newline to preserve line numbers.
+    body: &'a [u8],
+    /// Whether there is a shebang. If so, write checks happen before the script starts instead of at its first write.
+    is_present: bool,
+    no_writes: bool,
+    allow_oom: bool,
+    no_cluster: bool,
+    allow_cross_slot: bool,
+}
+
+impl Shebang<'_> {
+    fn parse(source: &[u8]) -> Result<Shebang<'_>, CommandError> {
+        let mut shebang = Shebang { body: source, ..Shebang::default() };
+        let Some(rest) = source.strip_prefix(b"#!") else { return Ok(shebang) };
+        let Some(end) = rest.iter().position(|byte| *byte == b'\n') else {
+            return Err("ERR Invalid script shebang".into());
+        };
+        let line = String::from_utf8_lossy(&rest[..end]);
+        let mut args = line.split_whitespace();
+        let engine = args.next().unwrap_or_default();
+        if engine != "lua" {
+            return Err(format!("ERR Unexpected engine in script shebang: {engine}").into());
+        }
+        for arg in args {
+            let Some(flags) = arg.strip_prefix("flags=") else {
+                return Err(format!("ERR Unknown lua shebang option: {arg}").into());
+            };
+            for flag in flags.split(',').filter(|flag| !flag.is_empty()) {
+                match flag {
+                    "no-writes" => shebang.no_writes = true,
+                    "allow-oom" => shebang.allow_oom = true,
+                    "no-cluster" => shebang.no_cluster = true,
+                    "allow-cross-slot-keys" => shebang.allow_cross_slot = true,
+                    "allow-stale" => {}
+                    _ => return Err(format!("ERR Unexpected flag in script shebang: {flag}").into()),
+                }
+            }
+        }
+        shebang.body = &rest[end..];
+        shebang.is_present = true;
+        Ok(shebang)
+    }
+}
+
+impl Call<'_> {
+    pub(super) fn eval(&mut self, verb: Verb, args: Args<'_>) -> CommandResult {
+        let by_digest = matches!(verb, Verb::Evalsha | Verb::EvalshaRo);
+        if by_digest && args[1].len() != 40 {
+            return Err(CommandError::NO_SCRIPT);
+        }
+        let key_count = number::parse_integer(&args[2]).ok_or(CommandError::NOT_INTEGER)?;
+        if key_count > args.len() as i64 - 3 {
+            return Err("ERR Number of keys can't be greater than number of args".into());
+        }
+        let key_count = usize::try_from(key_count).map_err(|_| "ERR Number of keys can't be negative")?;
+        let (digest, source) = if by_digest {
+            let digest = Bytes::from(args[1].to_ascii_lowercase());
+            let source = self.redis.scripts.get(&digest).cloned().ok_or(CommandError::NO_SCRIPT)?;
+            (digest, Some(source))
+        } else {
+            (self.redis.scripting.digest(&args[1]), None)
+        };
+        let shebang = Shebang::parse(source.as_deref().unwrap_or(&args[1]))?;
+        let is_read_only = matches!(verb, Verb::EvalRo | Verb::EvalshaRo);
+        if shebang.is_present {
+            self.check_flags(&shebang, is_read_only)?;
+        }
+        let mut state = ScriptState::new(&shebang, is_read_only);
+        if shebang.is_present && !shebang.allow_cross_slot && self.redis.settings.cluster.is_some() {
+            state.only_slot = key_slots(args).next();
+        }
+        let run = Run { digest: &digest, body: shebang.body, args: &args[2..], key_count, state };
+        let reply = match self.run_script(run) {
+            ScriptResult::Reply(reply) => reply,
+            ScriptResult::Failed { error, line } => {
+                let digest = digest.to_string_lossy();
+                let location = line.map_or(String::new(), |line| format!(" script: {digest}, on @user_script:{line}."));
+                Reply::Error(error + &location)
+            }
+            ScriptResult::Unsupported(message) => return Err(CommandError::unsupported(format!("ERR {message}"))),
+            ScriptResult::CompileError(message) => return Err(compile_error(&message)),
+        };
+        if source.is_none() && !self.redis.scripts.contains_key(&digest) {
+            Arc::make_mut(&mut self.redis.scripts).insert(digest, args[1].clone());
+        }
+        Ok(reply)
+    }
+
+    /// Checks a script's declared flags against the server state.
+    fn check_flags(&self, shebang: &Shebang<'_>, is_read_only: bool) -> Result<(), CommandError> {
+        if shebang.no_cluster && self.redis.settings.cluster.is_some() {
+            return Err("ERR Can not run script on cluster, 'no-cluster' flag is set.".into());
+        }
+        if !shebang.no_writes {
+            if is_read_only {
+                return Err("ERR Can not execute a script with write flag using *_ro command.".into());
+            }
+            if self.redis.role != Role::Master {
+                return Err("READONLY Can not run script with write flag on readonly replica.".into());
+            }
+            self.check_write()?;
+        }
+        if self.redis.settings.memory == Memory::Full && !shebang.allow_oom && !shebang.no_writes {
+            return Err(
+                "OOM allow-oom flag is not set on the script, can not run it when used memory > 'maxmemory'".into()
+            );
+        }
+        Ok(())
+    }
+
+    pub(super) fn script(&mut self, args: Args<'_>) -> CommandResult {
+        match args[1].to_ascii_uppercase().as_slice() {
+            b"LOAD" => {
+                let shebang = Shebang::parse(&args[2])?;
+                engine::compile(shebang.body).map_err(|message| compile_error(&message))?;
+                let digest = self.redis.scripting.digest(&args[2]);
+                Arc::make_mut(&mut self.redis.scripts).insert(digest.clone(), args[2].clone());
+                Ok(Reply::bulk(&*digest))
+            }
+            b"EXISTS" => {
+                let known = |digest: &[u8]| self.redis.scripts.contains_key(digest.to_ascii_lowercase().as_slice());
+                Ok(Reply::Array(args[2..].iter().map(|digest| Reply::Integer(known(digest).into())).collect()))
+            }
+            b"FLUSH" => match args.get(2).map(|arg| arg.to_ascii_uppercase()).as_deref() {
+                None | Some(b"ASYNC" | b"SYNC") if args.len() <= 3 => {
+                    self.redis.flush_scripts();
+                    Ok(Reply::ok())
+                }
+                _ => Err("ERR SCRIPT FLUSH only support SYNC|ASYNC option".into()),
+            },
+            b"KILL" => Err("NOTBUSY No scripts in execution right now.".into()),
+            _ => Err(CommandError::unsupported("ERR SCRIPT HELP is not modelled")),
+        }
+    }
+}
+
+fn compile_error(message: &str) -> CommandError {
+    format!("ERR Error compiling script (new function): {message}").into()
+}

@@ -1,0 +1,166 @@
+//! Lets the adversary choose when each client process starts.
+//!
+//! The first choice of a run is between the scenario's start times and free arrival. With free arrival, every process
+//! is *absent* until the adversary starts it, at one of the candidate times at which a fault could end, or so
+//! that one of its later steps meets a step or a lease expiry of another client. The first one
+//! starts at time zero, because shifting a whole run changes nothing.
+
+use std::sync::Arc;
+
+use locklab_history::Step;
+use locklab_history::choices::ChoiceKind;
+use locklab_history::time::{Span, Time};
+use locklab_history::wire::ClientId;
+use smallvec::SmallVec;
+
+use super::{EndTimes, TimingProfile};
+use crate::queue::Rank;
+use crate::sink::Sink;
+use crate::state::{Pending, Recovery};
+use crate::world::World;
+use crate::{Backend, Plan};
+
+/// The adversary's state for arrivals. A process is identified by its first client.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ArrivalState {
+    /// The timing profile for free arrival, until the run has made its first choice.
+    pub offer: Option<TimingProfile>,
+    pub absent: SmallVec<[ClientId; 4]>,
+    /// The processes that the adversary has started, with their times.
+    pub started: Arc<Vec<(ClientId, Time)>>,
+}
+
+impl<B: Backend, S: Sink> World<B, S> {
+    /// Lets the adversary choose the start times. Call this after [`World::set_adversary`], before the first step.
+    ///
+    /// `profile` must be measured with [`Plan::with_simultaneous_starts`], so that the runs with free arrival do not
+    /// depend on the scenario's start times.
+    pub fn allow_free_arrivals(&mut self, profile: TimingProfile) {
+        self.adversary.as_mut().expect("an adversary is attached").arrivals.offer = Some(profile);
+    }
+
+    /// Returns the start time of each client's process if the adversary chooses them, and otherwise nothing. A process
+    /// that is still absent starts at `later`.
+    pub fn chosen_starts(&self, later: Time) -> Vec<Time> {
+        let arrivals = self.adversary.as_ref().map(|adversary| &adversary.arrivals);
+        let Some(ArrivalState { started, .. }) = arrivals.filter(|arrivals| !arrivals.started.is_empty()) else {
+            return Vec::new();
+        };
+        let start = |process| started.iter().find(|(other, _)| *other == process).map_or(later, |(_, at)| *at);
+        self.plan.clients.iter().map(|client| start(client.threads[0])).collect()
+    }
+
+    /// Makes the first choice of a run: whether to keep the scenario's start times.
+    pub(super) fn choose_arrival_mode(&mut self) {
+        let Some(adversary) = &mut self.adversary else { return };
+        let Some(profile) = adversary.arrivals.offer.take() else { return };
+        if self.choices.choose(ChoiceKind::Arrival, 2) == 0 {
+            return;
+        }
+        adversary.profile = profile;
+        adversary.arrivals.absent = self.plan.processes().collect();
+        self.queue.retain(|item| !matches!(item, Pending::Recovery(Recovery::Restart(_))));
+    }
+
+    /// Returns whether the adversary has yet to start the process of `client`.
+    pub(super) fn is_absent(&self, client: ClientId) -> bool {
+        let process = self.plan.clients[usize::from(client.0)].threads[0];
+        self.adversary.as_ref().is_some_and(|adversary| adversary.arrivals.absent.contains(&process))
+    }
+
+    /// Chooses which absent processes start next, all at one of `times`. Returns that time, if any do.
+    ///
+    /// With `must_arrive`, the last process that could start does so unless another one has.
+    pub(super) fn choose_arrivals(&mut self, times: &[Time], must_arrive: bool) -> Option<Time> {
+        let absent = self.adversary.as_ref()?.arrivals.absent.clone();
+        let forced = absent.iter().copied().rfind(|process| must_arrive && self.may_arrive(*process));
+        let mut chosen: Option<Time> = None;
+        for process in absent {
+            if !self.may_arrive(process) {
+                continue;
+            }
+            // An earlier or later time is offered again in the branch in which the other process stays absent.
+            let times = if chosen.is_some() { chosen.as_slice() } else { times };
+            let may_wait = chosen.is_some() || forced != Some(process);
+            let index = self.choices.choose(ChoiceKind::Duration, times.len() as u32 + u32::from(may_wait));
+            let Some(at) = index.checked_sub(may_wait.into()).map(|index| times[index as usize]) else { continue };
+            let arrivals = &mut self.adversary.as_mut()?.arrivals;
+            arrivals.absent.retain(|other| *other != process);
+            Arc::make_mut(&mut arrivals.started).push((process, at));
+            self.queue.push(at, Rank::client(process), Pending::Recovery(Recovery::Restart(process)));
+            chosen = Some(at);
+        }
+        chosen
+    }
+
+    /// Adds the arrival times before `until` at which a step of an absent client, after all the work before it, meets
+    /// another client's lease expiry or step. That lease need not exist yet.
+    pub(super) fn add_aligned_arrivals(&self, until: Time, times: &mut EndTimes) {
+        let clients = || (0..).map(ClientId).zip(&self.plan.clients);
+        if !clients().any(|(id, _)| self.is_absent(id)) {
+            return;
+        }
+        let mut targets: Vec<Time> = self.lease_expiries().collect();
+        for (id, client) in clients().filter(|(id, _)| self.is_running(*id)) {
+            let Some(wake_at) = self.backend.busy_until(id) else { continue };
+            let wake_at = self.clients[usize::from(id.0)].clock.time_at_monotonic(self.now, wake_at);
+            // The client may be in any of its work steps, or before its next run.
+            let steps = &client.worker.steps;
+            let after_work = (1..steps.len()).filter(|next| matches!(steps[next - 1], Step::Work(_)));
+            let resumes_at = after_work.chain((client.worker.runs > 1).then_some(0));
+            for (offset, step) in resumes_at.flat_map(|next| offsets(&steps[next..])) {
+                let lease = matches!(step, Step::Lock { .. }).then(|| step.ttl().unwrap_or(client.worker.ttl));
+                targets.extend([Span::ZERO].into_iter().chain(lease).map(|lease| wake_at + offset + lease));
+            }
+        }
+        for (_, client) in clients().filter(|(id, _)| self.is_absent(*id)) {
+            for (offset, step) in offsets(&client.worker.steps) {
+                // A server rounds an expiry up to the next millisecond, and only an acquire can race.
+                let slack: &[u64] = if matches!(step, Step::Lock { .. }) { &[0, 1, 1_001] } else { &[1] };
+                let lead = offset + client.worker.start_delay;
+                let aligned =
+                    targets.iter().flat_map(|target| slack.iter().map(move |late| *target + Span(*late) - lead));
+                for at in aligned.filter(|at| *at > self.now && *at < until) {
+                    if !times.contains(&at) {
+                        times.push(at);
+                    }
+                }
+            }
+        }
+    }
+
+    /// Of clients that differ only in name, the one listed first is the first to arrive.
+    fn may_arrive(&self, process: ClientId) -> bool {
+        self.plan.clients[usize::from(process.0)].previous_twin.is_none_or(|twin| !self.is_absent(twin))
+    }
+}
+
+/// Returns each step that is not work, with the total duration of the work before it.
+fn offsets(steps: &[Step]) -> impl Iterator<Item = (Span, Step)> {
+    let mut elapsed = Span::ZERO;
+    steps.iter().filter_map(move |step| match step {
+        Step::Work(work) => {
+            elapsed += *work;
+            None
+        }
+        _ => Some((elapsed, *step)),
+    })
+}
+
+impl Plan {
+    /// Returns the first client of each process.
+    pub fn processes(&self) -> impl Iterator<Item = ClientId> {
+        (0..).map(ClientId).zip(&self.clients).filter(|(id, client)| client.threads[0] == *id).map(|(id, _)| id)
+    }
+
+    /// Returns the plan with the start time of each client's process replaced. Missing times stay as they are.
+    pub fn with_starts(mut self, starts: impl IntoIterator<Item = Time>) -> Plan {
+        self.clients.iter_mut().zip(starts).for_each(|(client, at)| client.starts = at);
+        self
+    }
+
+    /// Returns the plan with all processes starting at time zero.
+    pub fn with_simultaneous_starts(&self) -> Plan {
+        self.clone().with_starts(std::iter::repeat(Time::START))
+    }
+}

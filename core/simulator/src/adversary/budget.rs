@@ -1,0 +1,189 @@
+//! Fault classes and the fault budget of a search.
+
+use locklab_i18n::tr;
+use locklab_scenario::FaultType;
+use serde::{Deserialize, Serialize};
+
+use crate::{NotApplicable, Plan};
+
+/// A case of a [`FaultType`] that a search can inject.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum FaultClass {
+    /// A client process is paused.
+    Pause,
+    /// A client crashes and does not restart.
+    Crash,
+    /// A machine's wall clock jumps.
+    ClockStep,
+    /// The master crashes and a replica is promoted.
+    Failover,
+    /// A request is lost.
+    DropRequest,
+    /// A reply is lost.
+    DropReply,
+    /// A request arrives twice.
+    Duplicate,
+    /// A request or a reply is delayed.
+    Delay,
+    /// A server crashes and restarts with its data.
+    CrashServer,
+    /// A server crashes and restarts without its data.
+    CrashDataLoss,
+    /// A client is partitioned from one server.
+    Partition,
+    /// All packets between a client and one server are dropped, without a reset.
+    PartitionSilent,
+    /// A client's connection to one server is reset.
+    Reset,
+    /// A client's work is paused, while its watchdog keeps running.
+    PauseWork,
+    /// A client's watchdog is stalled, while its work goes on.
+    PauseRenewal,
+    /// A client crashes and restarts.
+    CrashRestart,
+    /// Redis evicts a key.
+    Evict,
+    /// Redis forgets its cached scripts.
+    FlushScripts,
+    /// Redis rejects writes for a while.
+    RefuseWrites,
+}
+
+impl FaultClass {
+    /// Every class, in declaration order.
+    pub const ALL: [FaultClass; 19] = [
+        FaultClass::Pause,
+        FaultClass::Crash,
+        FaultClass::ClockStep,
+        FaultClass::Failover,
+        FaultClass::DropRequest,
+        FaultClass::DropReply,
+        FaultClass::Duplicate,
+        FaultClass::Delay,
+        FaultClass::CrashServer,
+        FaultClass::CrashDataLoss,
+        FaultClass::Partition,
+        FaultClass::PartitionSilent,
+        FaultClass::Reset,
+        FaultClass::PauseWork,
+        FaultClass::PauseRenewal,
+        FaultClass::CrashRestart,
+        FaultClass::Evict,
+        FaultClass::FlushScripts,
+        FaultClass::RefuseWrites,
+    ];
+
+    /// Returns the name used on the command line, such as `clock-step`.
+    pub fn name(self) -> String {
+        let (fault, qualifier) = self.case();
+        fault.qualified(qualifier)
+    }
+
+    /// Returns the fault type, and the qualifier that tells this class from the type's other cases.
+    pub fn case(self) -> (FaultType, &'static str) {
+        match self {
+            FaultClass::Pause => (FaultType::Pause, ""),
+            FaultClass::Crash => (FaultType::Crash, ""),
+            FaultClass::ClockStep => (FaultType::Clock, "step"),
+            FaultClass::Failover => (FaultType::Failover, ""),
+            FaultClass::DropRequest => (FaultType::Drop, "request"),
+            FaultClass::DropReply => (FaultType::Drop, "reply"),
+            FaultClass::Duplicate => (FaultType::Duplicate, ""),
+            FaultClass::Delay => (FaultType::Delay, ""),
+            FaultClass::CrashServer => (FaultType::Crash, "server"),
+            FaultClass::CrashDataLoss => (FaultType::Crash, "data-loss"),
+            FaultClass::Partition => (FaultType::Partition, ""),
+            FaultClass::PartitionSilent => (FaultType::Partition, "silent"),
+            FaultClass::Reset => (FaultType::Reset, ""),
+            FaultClass::PauseWork => (FaultType::Pause, "work"),
+            FaultClass::PauseRenewal => (FaultType::Pause, "renewal"),
+            FaultClass::CrashRestart => (FaultType::Crash, "restart"),
+            FaultClass::Evict => (FaultType::Evict, ""),
+            FaultClass::FlushScripts => (FaultType::FlushScripts, ""),
+            FaultClass::RefuseWrites => (FaultType::RefuseWrites, ""),
+        }
+    }
+
+    /// Looks up a class by its name.
+    pub fn from_name(name: &str) -> Option<FaultClass> {
+        FaultClass::ALL.into_iter().find(|class| class.name() == name)
+    }
+}
+
+/// The maximum number of faults of each class in one run. The default allows none.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub struct FaultBudget([u8; FaultClass::ALL.len()]);
+
+impl FaultBudget {
+    /// Returns the number of allowed faults of `class`.
+    pub fn count(&self, class: FaultClass) -> u8 {
+        self.0[class as usize]
+    }
+
+    /// Sets the number of allowed faults of `class`.
+    pub fn with(mut self, class: FaultClass, count: u8) -> FaultBudget {
+        self.0[class as usize] = count;
+        self
+    }
+
+    /// Iterates over the classes with a non-zero count.
+    pub fn iter(&self) -> impl Iterator<Item = (FaultClass, u8)> + '_ {
+        FaultClass::ALL.into_iter().map(|class| (class, self.count(class))).filter(|(_, count)| *count > 0)
+    }
+
+    /// Iterates over every other budget whose count for each class lies between this budget's and `max`'s.
+    pub fn supersets(self, max: FaultBudget) -> impl Iterator<Item = FaultBudget> {
+        let radix = move |class: usize| usize::from(max.0[class].saturating_sub(self.0[class])) + 1;
+        let count: usize = (0..self.0.len()).map(radix).product();
+        (1..count).map(move |combination| {
+            let (mut superset, mut rest) = (self, combination);
+            for class in 0..superset.0.len() {
+                superset.0[class] += (rest % radix(class)) as u8;
+                rest /= radix(class);
+            }
+            superset
+        })
+    }
+
+    /// Returns whether the budget allows no faults.
+    pub fn is_empty(&self) -> bool {
+        self.0.iter().all(|count| *count == 0)
+    }
+}
+
+impl Plan {
+    /// Checks that the lock and its servers support every fault class in the budget.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`NotApplicable`] if a class needs a replica, a watchdog or Redis, and there is none.
+    pub fn check_budget(&self, budget: FaultBudget) -> Result<(), NotApplicable> {
+        let lock = &self.lock.name;
+        let problem = budget.iter().find_map(|(class, _)| match class {
+            FaultClass::Failover if !self.is_replicated => {
+                Some(tr!("failover requires a replica, but lock {lock} has none in this scenario", lock))
+            }
+            FaultClass::PauseRenewal if !self.header.has_watchdog => {
+                Some(tr!("pause-renewal requires a watchdog, but lock {lock} has none", lock))
+            }
+            _ if class.case().0.requires_redis() && !self.topology.is_redis() => {
+                Some(tr!("`{key}` requires Redis", key = class.name()))
+            }
+            _ => None,
+        });
+        problem.map_or(Ok(()), |reason| Err(NotApplicable { reason }))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn json_uses_the_command_line_names() {
+        for class in FaultClass::ALL {
+            assert_eq!(serde_json::json!(class), class.name());
+        }
+    }
+}

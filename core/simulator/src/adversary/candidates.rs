@@ -1,0 +1,303 @@
+//! Enumerates the faults that the adversary may inject at a choice point.
+
+use locklab_history::time::{Span, Time};
+use locklab_history::wire::{ClientId, NodeId};
+use locklab_history::{Machine, MessageFault, WriteError};
+use locklab_scenario::{FaultKind, MessageDirection};
+use smallvec::SmallVec;
+
+use super::budget::FaultClass;
+use super::{FaultEnd, InjectionPoint, Offer};
+use crate::Backend;
+use crate::sink::Sink;
+use crate::state::{ClientItem, Paused, Pending, Recovery};
+use crate::world::World;
+
+impl<B: Backend, S: Sink> World<B, S> {
+    /// Offers the timed faults that could affect the next event. `expiry_first` is set if that event is an expiry.
+    pub(crate) fn offer_timed_faults(&self, expiry_first: bool, offer: &mut Offer<'_>) {
+        // Fast path: there is rarely a scheduled fault to conflict with.
+        let has_scheduled_fault =
+            self.injected_faults().last().is_some_and(|last| last.is_timed && last.at >= self.now);
+        if !has_scheduled_fault {
+            return self.offer_faults_affecting_next(expiry_first, offer);
+        }
+        self.offer_faults_affecting_next(expiry_first, &mut |class, kind| {
+            if !self.conflicts_with_scheduled(&kind) {
+                offer(class, kind);
+            }
+        });
+    }
+
+    fn offer_faults_affecting_next(&self, expiry_first: bool, offer: &mut Offer<'_>) {
+        let any_next = |predicate: &dyn Fn(&Pending) -> bool| !expiry_first && self.queue.at_next_time().any(predicate);
+        for client in (0..self.clients.len()).map(|client| ClientId(client as u16)) {
+            if any_next(&|item| matches!(item, Pending::Client { client: target, .. } if *target == client)) {
+                self.offer_client_faults(client, offer);
+            }
+        }
+        for node in (0..self.nodes.len()).map(|node| NodeId(node as u8)) {
+            if expiry_first || any_next(&|item| self.involves_node(node, item)) {
+                self.offer_node_faults(node, offer);
+            } else if any_next(&|item| self.may_reach_immediately(node, item)) {
+                self.offer_node_failures(node, offer);
+            }
+        }
+    }
+
+    /// Returns whether `kind` and a scheduled fault target the same machine and either of them kills it. Scenarios
+    /// reject such a pair, so the counterexample could not be replayed.
+    fn conflicts_with_scheduled(&self, kind: &FaultKind) -> bool {
+        self.queue.iter().any(|(_, _, item)| match item {
+            Pending::Inject(index) => self.injected_kind(*index).is_some_and(|scheduled| {
+                scheduled.target() == kind.target()
+                    && kind.target().is_some()
+                    && (scheduled.is_crash() || kind.is_crash())
+            }),
+            _ => false,
+        })
+    }
+
+    /// Returns whether the pending event involves `node`.
+    fn involves_node(&self, node: NodeId, item: &Pending) -> bool {
+        match item {
+            Pending::Client { item: ClientItem::Reply { node: target, .. }, .. }
+            | Pending::Request { node: target, .. }
+            | Pending::CloseConnection { node: target, .. }
+            | Pending::BlockTimeout { node: target, .. }
+            | Pending::ServerDeadline(target) => *target == node,
+            Pending::Recovery(Recovery::Failover(_)) => true,
+            Pending::Replicate { replica, .. } => node == *replica || Some(node) == self.master_of(*replica),
+            Pending::Client { .. } | Pending::ResourceRequest { .. } | Pending::Inject(_) | Pending::Recovery(_) => {
+                false
+            }
+        }
+    }
+
+    /// Returns whether the pending event can make a client reach `node` at the same instant, over a zero-latency link.
+    fn may_reach_immediately(&self, node: NodeId, item: &Pending) -> bool {
+        let (Pending::Client { client, .. } | Pending::Recovery(Recovery::Restart(client) | Recovery::Resume(client))) =
+            item
+        else {
+            return false;
+        };
+        self.plan.link(Machine::Client(*client), Machine::Node(node)).latency == Span::ZERO
+    }
+
+    /// Offers the faults that may be injected immediately after an event.
+    pub(crate) fn offer_faults_at(&self, point: InjectionPoint, offer: &mut Offer<'_>) {
+        match point {
+            InjectionPoint::None => {}
+            InjectionPoint::Client(client) => {
+                self.offer_client_faults(client, offer);
+                // With network latency, a server can fail long before the next request reaches it.
+                self.faultable_nodes().for_each(|node| self.offer_node_faults(node, offer));
+            }
+            InjectionPoint::Received(client) => self.offer_client_faults(client, offer),
+            InjectionPoint::BeforeResourceRequest(client) => {
+                self.offer_client_faults(client, offer);
+                if self.plan.resource_observer.is_none() {
+                    self.offer_message_faults(client, offer);
+                }
+            }
+            InjectionPoint::Sent(client) => {
+                self.offer_client_faults(client, offer);
+                self.offer_message_faults(client, offer);
+                // Skip server clock steps: they are equivalent to a step just before the message arrives.
+                self.faultable_nodes().for_each(|node| self.offer_node_failures(node, offer));
+            }
+            InjectionPoint::Executed(client, node) => {
+                self.offer_client_faults(client, offer);
+                self.offer_node_faults(node, offer);
+            }
+        }
+    }
+
+    fn fixed_size(&self, class: FaultClass) -> Option<Span> {
+        self.adversary.as_ref().and_then(|adversary| adversary.durations.bounds(class)).map(|(_, max)| max)
+    }
+
+    fn allows(&self, class: FaultClass) -> bool {
+        self.adversary.as_ref().is_some_and(|adversary| adversary.budget.count(class) > 0)
+    }
+
+    /// Returns whether a fault that ends with `recovery` is in effect.
+    fn awaits(&self, recovery: Recovery) -> bool {
+        let mut active = self.adversary.iter().flat_map(|adversary| &adversary.active);
+        active.any(|fault| matches!(fault.end, FaultEnd::Recovery(end) if end == recovery))
+            || self.queue.iter().any(|(_, _, item)| matches!(item, Pending::Recovery(end) if *end == recovery))
+    }
+
+    fn offer_client_faults(&self, client: ClientId, offer: &mut Offer<'_>) {
+        if !self.is_running(client) {
+            return;
+        }
+        let is_working =
+            || self.threads(client).iter().all(|thread| self.clients[usize::from(thread.0)].paused == Paused::No);
+        for (class, worker_only) in [(FaultClass::Pause, false), (FaultClass::PauseWork, true)] {
+            if self.allows(class) && is_working() {
+                offer(class, FaultKind::Pause { client, worker_only, duration: None });
+            }
+        }
+        if self.allows(FaultClass::PauseRenewal) && !self.awaits(Recovery::EndStarvation(self.threads(client)[0])) {
+            offer(FaultClass::PauseRenewal, FaultKind::StarveRenewal { client, duration: None });
+        }
+        for class in [FaultClass::Crash, FaultClass::CrashRestart].into_iter().filter(|class| self.allows(*class)) {
+            offer(class, FaultKind::Crash { client, restart: None });
+        }
+        self.offer_link_faults(client, offer);
+        self.offer_clock_steps(Machine::Client(client), offer);
+    }
+
+    fn offer_link_faults(&self, client: ClientId, offer: &mut Offer<'_>) {
+        let classes = [FaultClass::Partition, FaultClass::PartitionSilent, FaultClass::Reset];
+        for class in classes.into_iter().filter(|class| self.allows(*class)) {
+            for node in (0..self.nodes.len()).map(|node| NodeId(node as u8)) {
+                let (from, to) = (Machine::Client(client), Machine::Node(node));
+                let kind = match class {
+                    _ if self.is_partitioned(from, to) => continue,
+                    FaultClass::Partition => FaultKind::Partition { from, to, duration: None },
+                    FaultClass::PartitionSilent => FaultKind::SilentPartition { from, to, duration: None },
+                    _ => FaultKind::Reset { client, node: Some(node) },
+                };
+                offer(class, kind);
+            }
+        }
+    }
+
+    fn offer_message_faults(&self, client: ClientId, offer: &mut Offer<'_>) {
+        if !self.is_running(client) {
+            return;
+        }
+        let mut message = |class, direction, fault| {
+            if self.allows(class) {
+                offer(class, FaultKind::Message { client, direction, fault });
+            }
+        };
+        message(FaultClass::DropRequest, MessageDirection::Request, MessageFault::Lost);
+        message(FaultClass::DropReply, MessageDirection::Reply, MessageFault::Lost);
+        message(FaultClass::Duplicate, MessageDirection::Request, MessageFault::Duplicated);
+        let by = self.fixed_size(FaultClass::Delay).unwrap_or(self.plan.max_delay_and_clock_step());
+        if self.allows(FaultClass::Delay) && by > Span::ZERO {
+            message(FaultClass::Delay, MessageDirection::Request, MessageFault::Delayed(by));
+            message(FaultClass::Delay, MessageDirection::Reply, MessageFault::Delayed(by));
+        }
+    }
+
+    /// Returns all servers, or none if the budget has no server faults left.
+    fn faultable_nodes(&self) -> impl Iterator<Item = NodeId> + use<B, S> {
+        use FaultClass::{ClockStep, CrashDataLoss, CrashServer, Evict, Failover, FlushScripts, RefuseWrites};
+        let classes = [ClockStep, Failover, CrashServer, CrashDataLoss, Evict, FlushScripts, RefuseWrites];
+        let may_partition = self.plan.replication.is_automatic() && self.allows(FaultClass::Partition);
+        let count =
+            if may_partition || classes.into_iter().any(|class| self.allows(class)) { self.nodes.len() } else { 0 };
+        (0..count).map(|node| NodeId(node as u8))
+    }
+
+    fn offer_node_faults(&self, node: NodeId, offer: &mut Offer<'_>) {
+        self.offer_clock_steps(Machine::Node(node), offer);
+        self.offer_node_failures(node, offer);
+    }
+
+    fn offer_node_failures(&self, node: NodeId, offer: &mut Offer<'_>) {
+        if !self.nodes[usize::from(node.0)].up {
+            return;
+        }
+        for (class, data_kept) in [(FaultClass::CrashServer, true), (FaultClass::CrashDataLoss, false)] {
+            if self.allows(class) {
+                offer(class, FaultKind::Down { node, restart: None, data_kept: Some(data_kept) });
+            }
+        }
+        if self.plan.is_replicated && node == self.shard(node).master {
+            self.offer_master_failures(node, offer);
+        }
+        if self.master_of(node).is_none() && self.plan.sentinels() != Some(node) {
+            self.offer_redis_faults(node, offer);
+        }
+    }
+
+    fn offer_redis_faults(&self, node: NodeId, offer: &mut Offer<'_>) {
+        if self.allows(FaultClass::Evict) {
+            for key in self.nodes[usize::from(node.0)].records.keys() {
+                offer(FaultClass::Evict, FaultKind::Evict { node, key: key.clone() });
+            }
+        }
+        if self.allows(FaultClass::FlushScripts) {
+            offer(FaultClass::FlushScripts, FaultKind::FlushScripts { node });
+        }
+        if self.allows(FaultClass::RefuseWrites) && !self.awaits(Recovery::AcceptWrites(node)) {
+            for error in [WriteError::NoReplicas, WriteError::OutOfMemory] {
+                offer(FaultClass::RefuseWrites, FaultKind::RefuseWrites { node, error, duration: None });
+            }
+        }
+    }
+
+    fn offer_master_failures(&self, master: NodeId, offer: &mut Offer<'_>) {
+        let can_take_over = |node: &NodeId| {
+            self.allows(FaultClass::Failover)
+                && self.master_of(*node) == Some(master)
+                && self.nodes[usize::from(node.0)].up
+        };
+        let mut replicas = self.node_ids().filter(can_take_over);
+        if !self.plan.replication.is_automatic() {
+            return replicas.for_each(|to| offer(FaultClass::Failover, FaultKind::Failover { to, after: Span::ZERO }));
+        }
+        if replicas.next().is_some() {
+            offer(FaultClass::Failover, FaultKind::Down { node: master, restart: None, data_kept: None });
+        }
+        // In a cluster, the replicas of other shards have no say in this master's failover.
+        let matters = |node: &NodeId| *node != master && self.master_of(*node).is_none_or(|other| other == master);
+        for to in self.node_ids().filter(matters).map(Machine::Node) {
+            let from = Machine::Node(master);
+            if self.allows(FaultClass::Partition) && !self.is_partitioned(from, to) {
+                offer(FaultClass::Partition, FaultKind::Partition { from, to, duration: None });
+            }
+        }
+    }
+
+    /// Offers clock steps for `machine`: the maximum step in both directions and, unless the size is fixed, steps that
+    /// land 1 ms before, exactly at and 1 ms after each pending lease expiry.
+    fn offer_clock_steps(&self, machine: Machine, offer: &mut Offer<'_>) {
+        if !self.allows(FaultClass::ClockStep) || self.plan.sentinels().map(Machine::Node) == Some(machine) {
+            return;
+        }
+        let is_observable = self.adversary.as_ref().is_some_and(|adversary| adversary.wall_clocks_observable);
+        let last_expiry = self.last_record_expiry(machine);
+        // If wall-clock values are not observable, a step can only affect the expiry of a server's records.
+        if !is_observable && last_expiry.is_none() {
+            return;
+        }
+        let fixed_size = self.fixed_size(FaultClass::ClockStep);
+        let max_step = fixed_size.unwrap_or(self.plan.max_delay_and_clock_step()).0 as i64;
+        // In that case, every step beyond the last expiry is equivalent to the maximum step.
+        let max =
+            last_expiry.filter(|_| !is_observable).map_or(i64::MAX, |last_expiry| last_expiry.since(self.now).0 as i64);
+        let mut steps: SmallVec<[i64; 8]> = SmallVec::new();
+        let mut add = |by: i64| {
+            // Keep the steps unique and sorted by magnitude.
+            let position = steps.iter().position(|other| (other.unsigned_abs(), *other) >= (by.unsigned_abs(), by));
+            if by != 0 && position.is_none_or(|position| steps[position] != by) {
+                steps.insert(position.unwrap_or(steps.len()), by);
+            }
+        };
+        add(max_step);
+        add(-max_step);
+        for expiry in self.lease_expiries().filter(|_| fixed_size.is_none()) {
+            let remaining = expiry.since(self.now).0 as i64;
+            [remaining - 1_000, remaining, remaining + 1_000].into_iter().filter(|by| *by < max).for_each(&mut add);
+        }
+        steps.into_iter().for_each(|by| offer(FaultClass::ClockStep, FaultKind::ClockJump { machine, by }));
+    }
+
+    /// Returns the latest record expiry on `machine`, or `None` if there is none or the machine is not a server.
+    fn last_record_expiry(&self, machine: Machine) -> Option<Time> {
+        let Machine::Node(node) = machine else { return None };
+        self.nodes[usize::from(node.0)].records.values().filter_map(|record| record.expires_at).max()
+    }
+
+    pub(crate) fn lease_expiries(&self) -> impl Iterator<Item = Time> + '_ {
+        let leases =
+            self.grants.iter().flat_map(|grants| grants.active().filter_map(|(_, ownership)| ownership.expires_at));
+        leases.filter(|expiry| *expiry > self.now)
+    }
+}

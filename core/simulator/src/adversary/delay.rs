@@ -1,0 +1,98 @@
+//! Message delays whose duration is chosen by the adversary.
+//!
+//! A delayed message is parked in the queue at [`Time::NEVER`] until the adversary chooses its arrival time.
+
+use std::sync::Arc;
+
+use locklab_history::MessageFault;
+use locklab_history::time::{Span, Time};
+use locklab_history::wire::{ClientId, RequestId};
+use locklab_scenario::{FaultKind, MessageDirection, Topology};
+
+use super::budget::FaultClass;
+use super::durations::EndWindow;
+use super::{ActiveFault, FaultEnd};
+use crate::Backend;
+use crate::sink::Sink;
+use crate::state::{ClientItem, Pending};
+use crate::world::World;
+
+/// Identifies a delayed request, or the delayed reply to that request.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct DelayedMessage {
+    pub client: ClientId,
+    pub request: RequestId,
+}
+
+impl<B: Backend, S: Sink> World<B, S> {
+    /// Returns the arrival time of a message that is delayed `by` a span.
+    ///
+    /// If the adversary injected the delay and its size is not fixed, `by` is only an upper bound. The fault then
+    /// becomes active and the result is [`Time::NEVER`].
+    pub(crate) fn delay_message(
+        &mut self,
+        delayed: DelayedMessage,
+        is_request: bool,
+        normal_arrival: Time,
+        by: Span,
+    ) -> Time {
+        let direction = if is_request { MessageDirection::Request } else { MessageDirection::Reply };
+        let kind = FaultKind::Message { client: delayed.client, direction, fault: MessageFault::Delayed(by) };
+        let adversary =
+            self.adversary.as_mut().filter(|adversary| adversary.durations.bounds(FaultClass::Delay).is_none());
+        let Some(adversary) = adversary else { return normal_arrival + by };
+        let Some(index) = adversary.injected.iter().rposition(|fault| fault.kind == kind) else {
+            return normal_arrival + by;
+        };
+        let window =
+            EndWindow { from: normal_arrival + Span(1), to: normal_arrival + by, earliest_start: normal_arrival };
+        adversary.active.push(ActiveFault {
+            index: index as u8,
+            end: FaultEnd::Arrival(delayed),
+            window: Some(window),
+        });
+        Time::NEVER
+    }
+
+    /// Returns the client's requests for which the adversary has yet to choose an arrival time.
+    pub(crate) fn delayed_requests(&self, client: ClientId) -> Vec<RequestId> {
+        let active = self.adversary.iter().flat_map(|adversary| &adversary.active);
+        let requests = active.filter_map(|active| match active.end {
+            FaultEnd::Arrival(delayed) if delayed.client == client => Some(delayed.request),
+            _ => None,
+        });
+        requests.collect()
+    }
+
+    /// Schedules a parked message to arrive `at` the given time, and records the resulting delay in its fault.
+    ///
+    /// Database connections are FIFO, so this also releases the messages queued after it, up to the next delayed one.
+    pub(crate) fn deliver_delayed(&mut self, fault_index: u8, delayed: DelayedMessage, at: Time, by: Span) {
+        let Some(adversary) = &mut self.adversary else { return };
+        if let FaultKind::Message { fault, .. } =
+            &mut Arc::make_mut(&mut adversary.injected)[usize::from(fault_index)].kind
+        {
+            *fault = MessageFault::Delayed(by);
+        }
+        let next = self.delayed_requests(delayed.client).into_iter().filter(|request| *request > delayed.request).min();
+        let has_sessions = self.plan.topology == Topology::Database;
+        let is_queued_after =
+            |request: RequestId| has_sessions && request > delayed.request && next.is_none_or(|next| request < next);
+        let is_released = |client: ClientId, request| {
+            client == delayed.client && (request == delayed.request || is_queued_after(request))
+        };
+        self.queue.unpark(at, |item| match item {
+            Pending::Request { client, message, .. } => is_released(*client, message.request),
+            Pending::ResourceRequest { client, request, .. } => {
+                (*client, *request) == (delayed.client, delayed.request)
+            }
+            Pending::CloseConnection { client, .. } => *client == delayed.client && next.is_none(),
+            Pending::Client {
+                client,
+                item: ClientItem::Reply { request, .. } | ClientItem::ResourceReply { request, .. },
+                ..
+            } => is_released(*client, *request),
+            _ => false,
+        });
+    }
+}

@@ -1,0 +1,522 @@
+//! Fault injection for model checking.
+//!
+//! In a search, an adversary injects the faults instead of the scenario. Each of its decisions is a *choice point* in
+//! [`Choices`](locklab_history::choices::Choices), which an exhaustive search enumerates. A "holds" verdict
+//! means that no combination of the choices below violates the property for the given clients and parameters.
+//!
+//! # Faults
+//!
+//! The [`FaultBudget`] limits the number of faults of each [`FaultClass`] in one run. A partition separates one client
+//! from one server or, with Sentinel and Cluster, a master from one other machine.
+//! Message delays and clock steps are limited by
+//! [`Plan::max_delay_and_clock_step`](super::Plan::max_delay_and_clock_step).
+//!
+//! # Start times
+//!
+//! A fault can start wherever a scenario could trigger it, so every counterexample can be written as a scenario:
+//!
+//! - immediately after a client milestone, a send, the execution of a command or a reply ([`InjectionPoint`]), or
+//! - just before the next event that it could affect (a *timed* fault).
+//!
+//! # End times
+//!
+//! The duration of a pause, outage, partition or delay is not chosen up front. The fault stays *active*, and whenever
+//! time is about to advance, the adversary either keeps it or ends it at one of these *candidate end times*:
+//!
+//! - 1 µs after the previous event;
+//! - at the next event and, if that is the expiry of a lease or record, also 1 µs before it;
+//! - at the times derived from the [`timing_profile`];
+//! - 1 ms after the last event, if nothing else is scheduled.
+//!
+//! Other end times are not explored. A delayed message always arrives; other faults may last forever unless
+//! [`FaultDurations`] bounds them. The [`arrivals`] of clients are chosen from the same times.
+//!
+//! # Reductions
+//!
+//! [`partial_order`] and [`footprint`] identify equivalent orders of simultaneous events, and [`polling`] skips end
+//! times inside retry loops. [`symmetry`] identifies states that differ only in the numbering of the nodes.
+
+mod arrivals;
+mod budget;
+mod budget_syntax;
+mod candidates;
+mod delay;
+mod durations;
+mod footprint;
+mod partial_order;
+mod polling;
+mod symmetry;
+mod timing_profile;
+
+pub(super) use arrivals::ArrivalState;
+pub use budget::{FaultBudget, FaultClass};
+pub use budget_syntax::{BudgetError, MAX_FAULTS_PER_CLASS, parse_budget};
+pub(super) use delay::DelayedMessage;
+pub(super) use durations::EndWindow;
+pub use durations::FaultDurations;
+pub use footprint::Footprint;
+pub use polling::POLLING_ROUNDS;
+use polling::PollCounts;
+use symmetry::Symmetry;
+pub use timing_profile::{ProfileTruncation, TimingProfile};
+
+use std::sync::Arc;
+
+use locklab_history::choices::ChoiceKind;
+use locklab_history::time::{Span, Time};
+use locklab_history::wire::{ClientId, NodeId};
+use locklab_history::{ClientEvent, EndReason, Machine, Step};
+use locklab_scenario::FaultKind;
+use smallvec::{SmallVec, smallvec};
+
+use super::Backend;
+use super::queue::Rank;
+use super::sink::Sink;
+use super::state::{Pending, Recovery};
+use super::trigger;
+use super::world::{Progress, World};
+
+/// A fault injected by the adversary.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct InjectedFault {
+    /// The fault. Its duration is not filled in (see `ends`), except for a message delay.
+    pub kind: FaultKind,
+    /// The start time.
+    pub at: Time,
+    /// Whether the fault is scheduled ahead of the other events at its start time, rather than triggered by an event.
+    pub is_timed: bool,
+    /// The number of events emitted before the fault was chosen.
+    pub event_count: u32,
+    /// The end time. Until it is chosen, this is the latest allowed time, or `None` if the duration is unbounded.
+    /// Always `None` for instantaneous faults and message faults.
+    pub ends: Option<Time>,
+}
+
+/// The adversary's state within one run.
+#[derive(Clone, Debug)]
+pub(super) struct Adversary {
+    pub budget: FaultBudget,
+    pub durations: FaultDurations,
+    pub profile: TimingProfile,
+    pub arrivals: ArrivalState,
+    pub injected: Arc<Vec<InjectedFault>>,
+    /// The faults whose end time has not been chosen yet.
+    pub active: SmallVec<[ActiveFault; 1]>,
+    /// The time of each client's last event, which bounds how early an equivalent pause could have started. Empty
+    /// unless pause durations are bounded.
+    pub last_event_at: SmallVec<[Time; 4]>,
+    pub polls: PollCounts,
+    /// The time of the last event taken from the queue.
+    pub last_dispatch: Option<Time>,
+    /// That time, if several clients had events then.
+    pub last_race: Option<Time>,
+    /// Caches [`Plan::wall_clocks_observable`](super::Plan::wall_clocks_observable).
+    pub wall_clocks_observable: bool,
+    /// The effects of the current or last search step.
+    pub footprint: Footprint,
+    /// The machine that handled the last search step.
+    pub last_machine: Option<Machine>,
+    /// The client that handled the last search step, if that step was local.
+    pub local_client: Option<ClientId>,
+    /// `None` unless node symmetry is enabled.
+    pub symmetry: Option<Symmetry>,
+}
+
+impl Adversary {
+    /// Returns whether the end of a fault or the arrival of a client has yet to be chosen.
+    pub fn has_open_times(&self) -> bool {
+        !self.active.is_empty() || !self.arrivals.absent.is_empty()
+    }
+}
+
+/// An injected fault whose end time has not been chosen yet.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct ActiveFault {
+    /// An index into [`Adversary::injected`].
+    pub index: u8,
+    pub end: FaultEnd,
+    /// The allowed end times, or `None` if the duration is unbounded.
+    pub window: Option<EndWindow>,
+}
+
+/// The action that ends an active fault.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum FaultEnd {
+    /// Schedule a recovery event.
+    Recovery(Recovery),
+    /// Deliver a delayed message.
+    Arrival(DelayedMessage),
+}
+
+/// A position, immediately after an event, at which a fault can be injected.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum InjectionPoint {
+    /// No scenario trigger matches the event, so no fault is injected.
+    None,
+    /// A client reached a milestone.
+    Client(ClientId),
+    /// A client is about to send a request to the resource.
+    BeforeResourceRequest(ClientId),
+    /// A client's command is about to go on the wire.
+    Sent(ClientId),
+    /// A client received a reply.
+    Received(ClientId),
+    /// A server executed a client's command but has not sent the reply yet.
+    Executed(ClientId, NodeId),
+}
+
+impl InjectionPoint {
+    /// Returns the injection point that follows a client event.
+    pub fn after(client: ClientId, event: &ClientEvent) -> InjectionPoint {
+        match event {
+            ClientEvent::Step { step } if *step == Step::Read || step.is_write() => {
+                InjectionPoint::BeforeResourceRequest(client)
+            }
+            event if trigger::is_milestone(event) => InjectionPoint::Client(client),
+            _ => InjectionPoint::None,
+        }
+    }
+}
+
+/// A callback that receives each candidate fault.
+pub(super) type Offer<'a> = dyn FnMut(FaultClass, FaultKind) + 'a;
+
+/// Candidate end times for a fault. There are usually two.
+pub(super) type EndTimes = SmallVec<[Time; 4]>;
+
+/// The offset of the final candidate end time from the last event of a run.
+const AFTER_LAST_EVENT: Span = Span::from_millis(1);
+
+impl<B: Backend, S: Sink> World<B, S> {
+    /// Attaches an adversary that injects faults from now on. Advance the world with [`World::search_step`].
+    pub fn set_adversary(&mut self, budget: FaultBudget, durations: FaultDurations, profile: TimingProfile) {
+        self.adversary = Some(Adversary {
+            budget,
+            durations,
+            profile,
+            arrivals: ArrivalState::default(),
+            injected: Arc::default(),
+            active: SmallVec::new(),
+            last_event_at: match durations.bounds(FaultClass::Pause) {
+                Some(_) => smallvec![Time::START; self.clients.len()],
+                None => SmallVec::new(),
+            },
+            polls: PollCounts::default(),
+            last_dispatch: None,
+            last_race: None,
+            wall_clocks_observable: self.plan.wall_clocks_observable(),
+            footprint: Footprint::default(),
+            last_machine: None,
+            local_client: None,
+            symmetry: None,
+        });
+    }
+
+    /// Returns the remaining fault budget, or `None` if there is no adversary.
+    pub fn remaining_budget(&self) -> Option<FaultBudget> {
+        self.adversary.as_ref().map(|adversary| adversary.budget)
+    }
+
+    /// Returns the faults that the adversary has injected so far.
+    pub fn injected_faults(&self) -> &[InjectedFault] {
+        self.adversary.as_ref().map_or(&[], |adversary| &adversary.injected)
+    }
+
+    /// Returns whether the latest fault is a clock step on the machine that handled the last search step. Such a fault
+    /// could also have been injected slightly later.
+    pub fn follows_clock_step(&self) -> bool {
+        let Some(adversary) = &self.adversary else { return false };
+        let stepped = |fault: &InjectedFault| match fault.kind {
+            FaultKind::ClockJump { machine, .. } => adversary.last_machine == Some(machine),
+            _ => false,
+        };
+        adversary.injected.last().is_some_and(stepped)
+    }
+
+    /// Returns whether any event other than an expiry has been dispatched at the current time.
+    pub fn has_dispatched_now(&self) -> bool {
+        self.adversary.as_ref().is_some_and(|adversary| adversary.last_dispatch == Some(self.now))
+    }
+
+    /// Returns the time of the last pending event, including expiries, the end of client work and fault deadlines.
+    /// Returns the current time if nothing is pending.
+    pub fn last_pending_time(&self) -> Time {
+        let queued = self.queue.iter().map(|(at, _, _)| at);
+        let active = self.adversary.iter().flat_map(|adversary| &adversary.active);
+        let queued = queued.chain(active.filter_map(|active| Some(active.window?.to)));
+        let records = self.nodes.iter().flat_map(|node| node.records.values().filter_map(|record| record.expires_at));
+        queued
+            .chain(self.lease_expiries())
+            .chain(records)
+            .chain(self.busy_until())
+            .filter(|at| *at != Time::NEVER)
+            .max()
+            .unwrap_or(self.now)
+    }
+
+    /// Returns whether the end of a fault or the arrival of a client has yet to be chosen.
+    pub fn has_open_times(&self) -> bool {
+        self.adversary.as_ref().is_some_and(Adversary::has_open_times)
+    }
+
+    /// Returns whether more events are due at the current time.
+    pub fn is_mid_instant(&self) -> bool {
+        self.queue.next_time() == Some(self.now)
+    }
+
+    /// Returns whether several machines have an event at the next instant, which makes their order a choice point.
+    pub fn has_order_choice(&self) -> bool {
+        self.queue.simultaneous_ranks() > 1
+    }
+
+    /// Implements [`World::search_step`].
+    pub(super) fn step_with_adversary(&mut self) -> Result<Progress, B::Error> {
+        self.choose_arrival_mode();
+        let expiry = self.next_expiry;
+        let queued = self.queue.next_time();
+        let expiry_first = queued.is_none_or(|queued| expiry <= queued);
+        let next = expiry.min(queued.unwrap_or(Time::NEVER));
+        let is_new_instant = self.adversary.as_ref().is_some_and(|adversary| adversary.last_dispatch != Some(next));
+        if is_new_instant && next != Time::NEVER {
+            self.choose_faults_before(next, expiry_first);
+        } else if is_new_instant {
+            self.choose_final_end_times();
+        }
+        let queued = self.queue.next_time();
+        match queued {
+            None if expiry == Time::NEVER => {
+                self.end_step(None);
+                return Ok(Progress::Finished(EndReason::Idle));
+            }
+            Some(queued) if queued < expiry => {
+                self.advance_to(queued)?;
+                let is_race = self.has_order_choice()
+                    || self.adversary.as_ref().is_some_and(|adversary| adversary.last_race == Some(queued));
+                let commands = self.command_count;
+                let item = self.pop_with_symmetry()?;
+                let was_overtaken = self.command_count > commands;
+                self.count_polls(&item);
+                if let Some(adversary) = &mut self.adversary {
+                    adversary.last_dispatch = Some(queued);
+                    adversary.last_race = is_race.then_some(queued);
+                    adversary.last_machine = target_machine(&item);
+                    if let Some(Machine::Client(client)) = adversary.last_machine
+                        && let Some(last_event_at) = adversary.last_event_at.get_mut(usize::from(client.0))
+                    {
+                        *last_event_at = queued;
+                    }
+                }
+                let start = self.begin_step(&item, is_race).filter(|_| !was_overtaken);
+                self.dispatch(item)?;
+                self.inject_triggered()?;
+                self.end_step(start);
+            }
+            _ => {
+                self.advance_to(expiry)?;
+                self.end_step(None);
+            }
+        }
+        Ok(Progress::Running)
+    }
+
+    /// Lets the adversary inject faults at `point`. Without an adversary, injects the triggered scenario faults.
+    pub(super) fn inject_at(&mut self, point: InjectionPoint) -> Result<(), B::Error> {
+        if self.adversary.is_some() { self.choose_faults_at(point) } else { self.inject_triggered() }
+    }
+
+    fn choose_faults_at(&mut self, point: InjectionPoint) -> Result<(), B::Error> {
+        while let Some((class, kind)) = self.choose_fault(|world, offer| world.offer_faults_at(point, offer)) {
+            let (at, event_count) = (self.now, self.event_count);
+            self.record_fault(
+                class,
+                InjectedFault { kind: kind.clone(), at, is_timed: false, event_count, ends: None },
+            );
+            self.apply_fault(&kind)?;
+        }
+        Ok(())
+    }
+
+    /// Returns the adversary's fault at `index`, or `None` if there is no adversary.
+    pub(super) fn injected_kind(&self, index: usize) -> Option<FaultKind> {
+        self.adversary.as_ref().map(|adversary| adversary.injected[index].kind.clone())
+    }
+
+    /// Chooses at most one of the candidate faults and deducts it from the budget.
+    ///
+    /// The usual choice is no fault, so the candidates are counted first instead of being collected.
+    fn choose_fault(&mut self, candidates: impl Fn(&Self, &mut Offer<'_>)) -> Option<(FaultClass, FaultKind)> {
+        if self.adversary.as_ref().is_none_or(|adversary| adversary.budget.is_empty()) {
+            return None;
+        }
+        let mut count = 0;
+        candidates(self, &mut |_, _| count += 1);
+        let mut to_skip = self.choices.choose(ChoiceKind::Fault, count + 1).checked_sub(1)?;
+        let mut chosen = None;
+        candidates(self, &mut |class, kind| match to_skip.checked_sub(1) {
+            None if chosen.is_none() => chosen = Some((class, kind)),
+            None => {}
+            Some(fewer) => to_skip = fewer,
+        });
+        let chosen = chosen.expect("the chosen index is below the candidate count");
+        let adversary = self.adversary.as_mut().expect("an adversary is attached");
+        adversary.budget = adversary.budget.with(chosen.0, adversary.budget.count(chosen.0) - 1);
+        Some(chosen)
+    }
+
+    fn record_fault(&mut self, class: FaultClass, mut fault: InjectedFault) {
+        let recovery = match &fault.kind {
+            FaultKind::Pause { client, .. } => Some(Recovery::Resume(*client)),
+            FaultKind::Crash { client, .. } if class == FaultClass::CrashRestart => Some(Recovery::Restart(*client)),
+            FaultKind::StarveRenewal { client, .. } => Some(Recovery::EndStarvation(self.threads(*client)[0])),
+            FaultKind::RefuseWrites { node, .. } => Some(Recovery::AcceptWrites(*node)),
+            FaultKind::Down { node, data_kept, .. } => {
+                data_kept.map(|data_kept| Recovery::Up { node: *node, data_kept })
+            }
+            FaultKind::Failover { to, .. } => Some(Recovery::Promote(*to)),
+            FaultKind::Partition { from, to, .. } | FaultKind::SilentPartition { from, to, .. } => {
+                Some(Recovery::Heal(*from, *to))
+            }
+            _ => None,
+        };
+        let start_lower_bound = self.start_lower_bound(&fault);
+        let adversary = self.adversary.as_mut().expect("an adversary is attached");
+        if let Some(recovery) = recovery {
+            let earliest_start = if fault.is_timed { (start_lower_bound + Span(1)).min(fault.at) } else { fault.at };
+            let window = adversary.durations.bounds(class).map(|(min, max)| {
+                let to = fault.at + max;
+                EndWindow { from: (earliest_start + min).max(fault.at).min(to), to, earliest_start }
+            });
+            fault.ends = window.map(|window| window.to);
+            adversary.active.push(ActiveFault {
+                index: adversary.injected.len() as u8,
+                end: FaultEnd::Recovery(recovery),
+                window,
+            });
+        }
+        Arc::make_mut(&mut adversary.injected).push(fault);
+    }
+
+    /// Returns the time of the last event that the fault could have affected. Later start times are equivalent.
+    fn start_lower_bound(&self, fault: &InjectedFault) -> Time {
+        match (&fault.kind, &self.adversary) {
+            _ if !fault.is_timed => fault.at,
+            (FaultKind::Pause { client, .. }, Some(adversary)) => {
+                adversary.last_event_at.get(usize::from(client.0)).copied().unwrap_or(self.now)
+            }
+            _ => self.now,
+        }
+    }
+
+    /// Chooses the timed faults that start, the active faults that end and the clients that arrive, up to `next`.
+    fn choose_faults_before(&mut self, next: Time, expiry_first: bool) {
+        let latest = if expiry_first { next - Span(1) } else { next };
+        if latest > self.now || (!expiry_first && latest == self.now) {
+            while let Some((class, kind)) =
+                self.choose_fault(|world, offer| world.offer_timed_faults(expiry_first, offer))
+            {
+                let index = self.injected_faults().len();
+                let event_count = self.event_count;
+                // Fail a server 1 µs early, so that it can be back up in time for the next event.
+                let earlier = next - Span(1);
+                let at = if kills_server(&kind) && earlier > self.now { earlier } else { latest };
+                self.record_fault(class, InjectedFault { kind, at, is_timed: true, event_count, ends: None });
+                self.queue.push(at, Rank::FAULT, Pending::Inject(index));
+            }
+        }
+        if !self.has_open_times() {
+            return;
+        }
+        let earliest = self.now + Span(1);
+        let mut end_times: EndTimes = SmallVec::new();
+        if expiry_first || !self.all_clients_polling() {
+            if earliest <= next {
+                end_times.push(earliest);
+            }
+            if latest > earliest || (latest == self.now && !expiry_first) {
+                end_times.push(latest);
+            }
+            if expiry_first && next > earliest {
+                end_times.push(next);
+            }
+        }
+        self.add_profile_end_times(latest, &mut end_times);
+        self.choose_open_times(&end_times, latest);
+    }
+
+    /// Chooses whether active faults end, and which clients arrive, after the last scheduled event.
+    fn choose_final_end_times(&mut self) {
+        let mut end_times: EndTimes = smallvec![self.now + Span(1), self.now + AFTER_LAST_EVENT];
+        self.add_profile_end_times(Time::NEVER, &mut end_times);
+        if self.adversary.as_ref().is_some_and(|adversary| adversary.last_dispatch.is_none()) {
+            end_times = smallvec![self.now];
+        }
+        self.choose_open_times(&end_times, Time::NEVER);
+        // A run does not end while a client is absent.
+        if self.queue.next_time().is_none() {
+            self.choose_arrivals(&end_times[end_times.len().min(2) - 1..][..1], true);
+        }
+    }
+
+    /// Chooses the arrivals and the ends of faults up to `latest`, among `times`.
+    ///
+    /// With an arrival, a fault can only end at the same time. Any other end follows from choosing them one by one.
+    fn choose_open_times(&mut self, times: &[Time], latest: Time) {
+        let mut arrival_times = EndTimes::from_slice(times);
+        self.add_aligned_arrivals(latest, &mut arrival_times);
+        match self.choose_arrivals(&arrival_times, false) {
+            Some(arrival) => self.choose_end_times(&[arrival], latest.min(arrival)),
+            None => self.choose_end_times(times, latest),
+        }
+    }
+
+    /// Chooses, for each active fault, whether it ends by `latest` and when. A fault with a bounded duration is
+    /// restricted to its window.
+    fn choose_end_times(&mut self, end_times: &[Time], latest: Time) {
+        let mut position = 0;
+        while let Some(active) = self.adversary.as_ref().and_then(|adversary| adversary.active.get(position).copied()) {
+            let started = self.injected_faults()[usize::from(active.index)].at;
+            let bounded = active.window.map(|window| window.candidates(self.now, latest, end_times));
+            let (ends, must_end) =
+                bounded.as_ref().map_or((end_times, false), |(ends, must_end)| (&ends[..], *must_end));
+            let ends = || ends.iter().filter(|at| bounded.is_some() || **at > started);
+            let count = ends().count() as u32 + u32::from(!must_end);
+            let chosen = self.choices.choose(ChoiceKind::Duration, count) as usize + usize::from(must_end);
+            let Some(at) = chosen.checked_sub(1).and_then(|index| ends().nth(index).copied()) else {
+                position += 1;
+                continue;
+            };
+            let adversary = self.adversary.as_mut().expect("active faults imply an adversary");
+            adversary.active.remove(position);
+            match (active.end, active.window) {
+                (FaultEnd::Recovery(recovery), window) => {
+                    let fault = &mut Arc::make_mut(&mut adversary.injected)[usize::from(active.index)];
+                    fault.ends = Some(at);
+                    if let Some(EndWindow { to, earliest_start, .. }) = window {
+                        fault.at = (at - to.since(fault.at)).max(earliest_start);
+                    }
+                    self.queue.push(at, Rank::FAULT, Pending::Recovery(recovery));
+                }
+                (FaultEnd::Arrival(message), window) => {
+                    let normal_arrival = window.map_or(at, |window| window.earliest_start);
+                    self.deliver_delayed(active.index, message, at, at.since(normal_arrival));
+                }
+            }
+        }
+    }
+}
+
+/// Returns whether the fault kills a server and therefore all its connections.
+fn kills_server(kind: &FaultKind) -> bool {
+    matches!(kind, FaultKind::Down { .. } | FaultKind::Failover { .. })
+}
+
+/// Returns the machine that handles a pending event.
+fn target_machine(item: &Pending) -> Option<Machine> {
+    match item {
+        Pending::Client { client, .. } | Pending::Recovery(Recovery::Resume(client) | Recovery::Restart(client)) => {
+            Some(Machine::Client(*client))
+        }
+        Pending::Request { node, .. } => Some(Machine::Node(*node)),
+        _ => None,
+    }
+}

@@ -1,0 +1,141 @@
+//! Partial-order reduction for simultaneous events.
+//!
+//! A step is *local* if a client only wakes up, receives a reply or sends a request, and emits no event that is
+//! *visible* to the property checkers. No other machine reads the client's state, and the new request has no effect
+//! until a server executes it, which is a separate choice point. A local step therefore commutes with the steps of
+//! other machines at the same instant, and the search explores only one of those orders:
+//!
+//! - If the local step is first in the default order, no other step is tried before it.
+//! - Otherwise it is moved forward only together with the client's next visible step.
+//!
+//! The search also tries no other event before a scheduled pause, resume or crash. Events of other machines commute
+//! with it, and handling one of the client's own events first is equivalent to a later fault, which is explored
+//! separately. The exceptions are pauses with a bounded duration, and crashes that affect other clients.
+
+use locklab_history::choices::ChoiceKind;
+use locklab_history::wire::{ClientId, NodeId};
+use locklab_scenario::{FaultKind, Topology};
+
+use super::Footprint;
+use super::budget::{FaultBudget, FaultClass};
+use crate::queue::Rank;
+use crate::sink::Sink;
+use crate::state::{NodeState, Pending, Recovery};
+use crate::world::World;
+use crate::{Backend, NodeContext};
+
+/// What is needed from before a step to classify it afterwards.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct StepStart {
+    /// The number of choice points before the step.
+    choice_count: usize,
+    budget: FaultBudget,
+    /// The digest of the server that executes a command, if the instant is shared with another client.
+    digest: Option<u64>,
+    /// Whether a fault may yet change what happens to a message that is sent at this instant.
+    affects_delivery: bool,
+}
+
+/// The fault classes that leave the order of sends irrelevant.
+const NON_DELIVERY_FAULTS: [FaultClass; 9] = [
+    FaultClass::Pause,
+    FaultClass::Crash,
+    FaultClass::ClockStep,
+    FaultClass::DropRequest,
+    FaultClass::DropReply,
+    FaultClass::Duplicate,
+    FaultClass::Evict,
+    FaultClass::FlushScripts,
+    FaultClass::RefuseWrites,
+];
+
+impl<B: Backend, S: Sink> World<B, S> {
+    /// Returns whether the last search step was local, so that it commutes with the steps of other machines.
+    pub fn last_step_was_local(&self) -> bool {
+        self.local_client().is_some()
+    }
+
+    /// Returns whether the last search step was local and its client has another event at this instant.
+    pub fn local_client_has_next_event(&self) -> bool {
+        self.local_client().is_some_and(|client| self.queue.contains(self.now, Rank::client(client)))
+    }
+
+    /// Returns the effects of the last search step.
+    pub fn last_footprint(&self) -> Footprint {
+        self.adversary.as_ref().map_or(Footprint::default(), |adversary| adversary.footprint)
+    }
+
+    /// Records that the current step affects another client directly.
+    pub(crate) fn mark_step_global(&mut self) {
+        self.adversary.iter_mut().for_each(|adversary| adversary.footprint = Footprint::default());
+    }
+
+    fn local_client(&self) -> Option<ClientId> {
+        self.adversary.as_ref().and_then(|adversary| adversary.local_client)
+    }
+
+    /// Returns whether the next event is a pause, resume or crash that needs no ordering choice.
+    pub(crate) fn next_is_local_fault(&self) -> bool {
+        let Some(adversary) = &self.adversary else { return false };
+        let is_unbounded = adversary.durations.bounds(FaultClass::Pause).is_none();
+        match self.queue.peek() {
+            Some(Pending::Inject(index)) => match &adversary.injected[*index].kind {
+                FaultKind::Pause { worker_only: false, .. } => is_unbounded,
+                FaultKind::Crash { client, .. } => !self.disconnect_affects_others(*client),
+                _ => false,
+            },
+            Some(Pending::Recovery(Recovery::Resume(client))) => is_unbounded && !self.is_running(*client),
+            _ => false,
+        }
+    }
+
+    /// Returns whether a disconnect of `client` could release session locks or a position in a wait queue.
+    fn disconnect_affects_others(&self, client: ClientId) -> bool {
+        let waits = |node: &NodeState| node.blocked.iter().any(|blocked| blocked.client == client);
+        self.plan.topology == Topology::Database || self.nodes.iter().any(waits)
+    }
+
+    /// Starts tracking the step that dispatches `item`, or returns `None` if it may conflict with any other.
+    ///
+    /// `is_race` is set if several sequences have or had events at this instant.
+    pub(super) fn begin_step(&mut self, item: &Pending, is_race: bool) -> Option<StepStart> {
+        let adversary = self.adversary.as_mut()?;
+        // A disabled sink suppresses events. Threads share their state, and a closed connection ends a transaction.
+        if !S::ENABLED || self.plan.has_threads() || self.plan.topology == Topology::Database {
+            return None;
+        }
+        adversary.footprint = Footprint::new(item);
+        let (budget, node) = (adversary.budget, adversary.footprint.node);
+        let is_fault =
+            |item: &Pending| matches!(item, Pending::Inject(_) | Pending::Recovery(_) | Pending::Replicate { .. });
+        let is_start = |item: &Pending| matches!(item, Pending::Recovery(Recovery::Restart(_)));
+        let affects_delivery = is_race
+            && (budget.iter().any(|(class, _)| !NON_DELIVERY_FAULTS.contains(&class))
+                || self.is_mid_instant() && self.queue.at_next_time().any(|item| is_fault(item) && !is_start(item)));
+        let digest = node.filter(|_| is_race).and_then(|node| self.server_digest(node));
+        Some(StepStart { choice_count: self.choices.choice_points().len(), budget, digest, affects_delivery })
+    }
+
+    /// Completes the footprint of the finished step, and records whether it was local.
+    pub(super) fn end_step(&mut self, start: Option<StepStart>) {
+        let mut footprint = start.map_or(Footprint::default(), |_| self.last_footprint());
+        let mut local_client = None;
+        if let Some(StepStart { choice_count, budget, digest, affects_delivery }) = start {
+            let points = self.choices.choice_points().get(choice_count..).unwrap_or_default();
+            let is_local = footprint.node.is_none() && !footprint.is_visible && !affects_delivery;
+            local_client =
+                footprint.client.filter(|_| is_local && points.iter().all(|point| point.kind == ChoiceKind::Fault));
+            // Subscriptions, watched keys and cached scripts change without an event.
+            let may_have_changed = |node| digest.is_none() || self.server_digest(node) != digest;
+            footprint.writes = footprint.writes || footprint.node.is_some_and(may_have_changed);
+            footprint.add_choices(points, budget);
+        }
+        if let Some(adversary) = &mut self.adversary {
+            (adversary.footprint, adversary.local_client) = (footprint, local_client);
+        }
+    }
+
+    fn server_digest(&self, node: NodeId) -> Option<u64> {
+        self.backend.server_digest(NodeContext { node, now: self.now, clock: &self.nodes[usize::from(node.0)].clock })
+    }
+}

@@ -1,0 +1,262 @@
+//! Drives the clients: inputs, outputs and timers.
+
+use std::sync::Arc;
+
+use locklab_history::time::{Span, Time};
+use locklab_history::wire::{ClientId, Command, Reply, RequestId};
+use locklab_history::{ClientEvent, EventKind, LossReason, Machine, Operation, Phase};
+use locklab_resource::{ResourceRequest, operation_of_statement};
+use locklab_worker::{Input, Output};
+
+use super::Backend;
+use super::adversary::InjectionPoint;
+use super::sink::Sink;
+use super::state::{ClientItem, Message, Paused, Pending};
+use super::world::World;
+
+impl<B: Backend, S: Sink> World<B, S> {
+    /// Delivers an item to a client. Buffers it during a pause, and drops it if that incarnation has crashed.
+    pub(super) fn deliver_to_client(
+        &mut self,
+        client: ClientId,
+        incarnation: u32,
+        item: ClientItem,
+    ) -> Result<(), B::Error> {
+        let state = self.client(client);
+        if !state.up || state.incarnation != incarnation {
+            return Ok(());
+        }
+        if state.paused == Paused::Process {
+            state.backlog.push(item);
+            return Ok(());
+        }
+        self.handle_client_item(client, item)
+    }
+
+    fn handle_client_item(&mut self, client: ClientId, item: ClientItem) -> Result<(), B::Error> {
+        let state = self.client(client);
+        let input = match item {
+            ClientItem::Timer { generation } if generation == state.timer_generation => {
+                state.wake_at = None;
+                state.has_queued_timer = false;
+                Input::Timer
+            }
+            ClientItem::Timer { .. } => return Ok(()),
+            ClientItem::Reply { request, .. }
+            | ClientItem::ResourceReply { request, .. }
+            | ClientItem::Disconnected { request }
+            | ClientItem::Refused { request }
+                if !state.complete_request(request) =>
+            {
+                return Ok(());
+            }
+            ClientItem::Reply { node, request, phase, reply } => {
+                self.emit(|| EventKind::Received { client, node, request, phase, reply: reply.clone() });
+                if self.follow_redirect(client, node, request, phase) {
+                    return Ok(());
+                }
+                self.inject_at(InjectionPoint::Received(client))?;
+                if !self.is_running(client) {
+                    // A fault hit between the reply's arrival and its handling. Defer the reply until the client
+                    // resumes.
+                    self.client(client).backlog.push(ClientItem::DeferredReply { node, phase, request, reply });
+                    return Ok(());
+                }
+                // The server's reply cache usually holds a reference, so trying to unwrap the `Arc` is pointless.
+                Input::Reply { request, reply: Reply::clone(&reply) }
+            }
+            ClientItem::ResourceReply { request, outcome } => Input::ResourceReply { request, outcome },
+            ClientItem::Push { node, message } => {
+                self.emit(|| EventKind::Pushed { client, node, message: message.clone() });
+                Input::Push { from: node, message: Arc::unwrap_or_clone(message) }
+            }
+            ClientItem::Disconnected { request } => Input::Disconnected { request },
+            ClientItem::Refused { request } => Input::Refused { request },
+            ClientItem::Local(input) => Arc::unwrap_or_clone(input),
+            ClientItem::DeferredReply { request, reply, .. } => {
+                Input::Reply { request, reply: Arc::unwrap_or_clone(reply) }
+            }
+        };
+        self.feed_input(client, input)
+    }
+
+    /// Passes an input to a running client and processes all of its outputs.
+    pub(super) fn feed_input(&mut self, client: ClientId, input: Input) -> Result<(), B::Error> {
+        assert!(self.is_running(client), "only a running client receives input");
+        self.drain(client, Some(input))
+    }
+
+    pub(super) fn drain(&mut self, client: ClientId, mut input: Option<Input>) -> Result<(), B::Error> {
+        loop {
+            if !self.is_running(client) {
+                self.client(client).interrupted = true;
+                return Ok(());
+            }
+            // Matching the `Result` in place avoids the copy of the output that `?` makes on this hot path.
+            match self.backend.drive(client, self.local_time(client), input.take()) {
+                Err(error) => return Err(error),
+                Ok(Output::Send { to, request, phase, code: location, command }) => {
+                    let node = self.route(client, to, phase, &command);
+                    self.emit(|| EventKind::Sent { client, node, request, phase, location, command: command.clone() });
+                    if phase == Phase::Resource {
+                        self.emit_resource_request(client, request, operation_of(&command));
+                    }
+                    self.client(client).just_reset = 0;
+                    self.inject_at(InjectionPoint::Sent(client))?;
+                    self.send(client, node, Message { request, phase, command });
+                }
+                Ok(Output::ResourceRequest { request, resource_request }) => {
+                    self.emit_resource_request(client, request, resource_request.operation);
+                    self.inject_triggered()?;
+                    self.send_to_resource(client, request, resource_request);
+                }
+                Ok(Output::Cancel { request, reason }) => self.cancel(client, request, reason)?,
+                Ok(Output::ShareToken { lock, token }) => self.share_token(client, lock, token)?,
+                Ok(Output::Event(event)) => {
+                    self.track_client_event(client, &event);
+                    let point = self.adversary.is_some().then(|| InjectionPoint::after(client, &event));
+                    self.emit(|| EventKind::Client { client, event });
+                    self.inject_at(point.unwrap_or(InjectionPoint::None))?;
+                }
+                Ok(Output::Choose { label, count }) => {
+                    input = Some(Input::Chosen(self.choices.choose(label, count)));
+                }
+                Ok(Output::Wait { until }) => {
+                    self.set_timer(client, until);
+                    return Ok(());
+                }
+            }
+        }
+    }
+
+    fn emit_resource_request(&mut self, client: ClientId, request: RequestId, operation: Operation) {
+        let cell = self.plan.clients[usize::from(client.0)].cell;
+        self.emit(|| EventKind::Client { client, event: ClientEvent::ResourceRequest { request, operation, cell } });
+    }
+
+    fn cancel(&mut self, client: ClientId, request: RequestId, reason: LossReason) -> Result<(), B::Error> {
+        let outstanding = self.client(client).outstanding.iter().find(|(id, _)| *id == request);
+        let Some((_, node)) = outstanding.copied() else { return Ok(()) };
+        self.client(client).complete_request(request);
+        self.drop_abandoned_messages(client);
+        let Some(node) = node else { return Ok(()) };
+        self.emit(|| EventKind::RequestFailed { client, node, request, reason });
+        // Closing the connection ends a session, and keeps an abandoned BLPOP from taking an element.
+        // A real program has already closed that connection, and keeps its others.
+        let mut pops = self.nodes[usize::from(node.0)].blocked.iter().filter(|blocked| blocked.replicas.is_none());
+        let is_popping =
+            self.plan.topology.is_redis() && pops.any(|pop| (pop.client, pop.request) == (client, request));
+        if self.plan.has_sessions || (is_popping && !self.backend.runs_programs()) {
+            self.client(client).connected.retain(|connected| *connected != node);
+            self.close_connection(client, node)?;
+        }
+        Ok(())
+    }
+
+    /// Tracks the client's critical sections and whether it has finished.
+    fn track_client_event(&mut self, client: ClientId, event: &ClientEvent) {
+        let state = self.client(client);
+        match event {
+            ClientEvent::Entered { lock, hold, .. } => {
+                state.critical_sections.push((*lock, *hold));
+                state.holds = state.holds.max(*hold);
+            }
+            ClientEvent::Left { lock, hold, .. } => {
+                state.critical_sections.retain(|section| section != &(*lock, *hold))
+            }
+            ClientEvent::Started { .. } => state.finished = false,
+            ClientEvent::Finished { .. } => state.finished = true,
+            _ => {}
+        }
+    }
+
+    fn set_timer(&mut self, client: ClientId, until: Option<i64>) {
+        let now = self.now;
+        let state = self.client(client);
+        if state.wake_at == until {
+            return;
+        }
+        state.wake_at = until;
+        state.timer_generation += 1;
+        let (generation, clock) = (state.timer_generation, state.clock);
+        if std::mem::replace(&mut state.has_queued_timer, until.is_some()) {
+            // Remove the superseded timer.
+            self.queue.retain(|item| !is_timer_of(item, client));
+        }
+        if let Some(until) = until {
+            let at = clock.time_at_monotonic(now, until);
+            self.schedule_for_client(client, at, ClientItem::Timer { generation });
+        }
+    }
+
+    /// Returns the times at which running clients finish their current work or sleep.
+    pub(super) fn busy_until(&self) -> impl Iterator<Item = Time> + '_ {
+        let running = (0..).map(ClientId).zip(&self.clients).filter(|(client, _)| self.is_running(*client));
+        running.filter_map(|(client, state)| {
+            Some(state.clock.time_at_monotonic(self.now, self.backend.busy_until(client)?))
+        })
+    }
+
+    /// Reschedules a client's timer after its clock has changed. A periodic client wakes to read its wall clock.
+    pub(super) fn reset_timer(&mut self, client: ClientId) {
+        let is_periodic = self.plan.clients[usize::from(client.0)].worker.every > Span::ZERO;
+        let now = self.local_time(client).monotonic;
+        let until = self.client(client).wake_at.take().map(|until| if is_periodic { now } else { until });
+        self.set_timer(client, until);
+    }
+
+    fn send_to_resource(&mut self, client: ClientId, request: RequestId, resource_request: Arc<ResourceRequest>) {
+        self.client(client).outstanding.push((request, None));
+        if self.refuses_connections(client, Machine::Resource) {
+            self.schedule_for_client(client, self.now, ClientItem::Disconnected { request });
+            return;
+        }
+        let message_fault = self.client(client).request_fault.take();
+        let Some(arrivals) = self.transmit(client, Machine::Resource, request, message_fault, true) else { return };
+        let incarnation = self.client(client).incarnation;
+        self.schedule_arrivals(
+            client,
+            arrivals,
+            Pending::ResourceRequest { client, incarnation, request, resource_request },
+        );
+    }
+
+    /// Executes a request on the resource and sends the reply.
+    pub(super) fn arrive_at_resource(
+        &mut self,
+        client: ClientId,
+        incarnation: u32,
+        request: RequestId,
+        resource_request: Arc<ResourceRequest>,
+    ) -> Result<(), B::Error> {
+        let outcome = self.backend.execute_on_resource(client, request, &resource_request)?;
+        let effect = resource_request.effect(client, request, outcome.clone());
+        self.emit(|| EventKind::Effect(Arc::new(effect)));
+        self.inject_triggered()?;
+        if self.client(client).incarnation != incarnation || self.refuses_connections(client, Machine::Resource) {
+            return Ok(());
+        }
+        let message_fault = self.client(client).reply_fault.take();
+        if let Some(arrivals) = self.transmit(client, Machine::Resource, request, message_fault, false) {
+            let item = ClientItem::ResourceReply { request, outcome };
+            self.schedule_arrivals(client, arrivals, Pending::Client { client, incarnation, item });
+        }
+        Ok(())
+    }
+}
+
+fn is_timer_of(item: &Pending, client: ClientId) -> bool {
+    matches!(item, Pending::Client { client: owner, item: ClientItem::Timer { .. }, .. } if *owner == client)
+}
+
+/// Classifies a command for a colocated resource.
+fn operation_of(command: &Command) -> Operation {
+    if let Some(operation) = operation_of_statement(command) {
+        return operation;
+    }
+    match command.arg(0) {
+        Some("GET") => Operation::Read,
+        Some("SET") => Operation::Write,
+        _ => Operation::Atomic,
+    }
+}

@@ -1,0 +1,252 @@
+//! Fault injection and recovery.
+
+use std::sync::Arc;
+
+use locklab_history::time::{LocalClock, Span, Time};
+use locklab_history::wire::{Command, NodeId};
+use locklab_history::{EventKind, FaultEvent, Machine, WriteError};
+use locklab_locks::ChangeCause;
+use locklab_scenario::{FaultKind, MessageDirection};
+use locklab_servers::redis::Memory;
+
+use super::Backend;
+use super::queue::Rank;
+use super::server::DisconnectKind;
+use super::sink::Sink;
+use super::state::{Pending, Recovery};
+use super::world::World;
+
+impl<B: Backend, S: Sink> World<B, S> {
+    /// Injects the fault with this index: the adversary's if there is one, otherwise the scenario's.
+    pub(super) fn inject(&mut self, fault: usize) -> Result<(), B::Error> {
+        if let Some(kind) = self.injected_kind(fault) {
+            return self.apply_fault(&kind).map(drop);
+        }
+        let plan = self.plan.clone();
+        let kind = &plan.faults[fault].kind;
+        if self.targets_finished_client(kind) || !self.apply_fault(kind)? {
+            self.report_ineffective(fault, true);
+        }
+        Ok(())
+    }
+
+    /// Returns whether the fault can no longer matter, because its target has finished all its runs.
+    fn targets_finished_client(&self, kind: &FaultKind) -> bool {
+        match kind {
+            FaultKind::Pause { client, .. }
+            | FaultKind::Crash { client, restart: None }
+            | FaultKind::StarveRenewal { client, .. }
+            | FaultKind::Reset { client, .. } => {
+                self.threads(*client).iter().all(|thread| self.clients[usize::from(thread.0)].is_done())
+            }
+            _ => false,
+        }
+    }
+
+    /// Applies a fault. Returns `false` if it had no effect, for example because its target was already down.
+    pub(super) fn apply_fault(&mut self, kind: &FaultKind) -> Result<bool, B::Error> {
+        match kind {
+            FaultKind::Pause { client, worker_only, duration } => return self.pause(*client, *worker_only, *duration),
+            FaultKind::Crash { client, restart } => return self.crash(*client, *restart),
+            FaultKind::Down { node, restart, data_kept } => {
+                let data_kept = data_kept.unwrap_or(self.plan.data_kept);
+                if !self.node(*node).up {
+                    return Ok(false);
+                }
+                self.schedule_recovery(*restart, Recovery::Up { node: *node, data_kept });
+                // Whether the locks of a monitored master survive is only known at its failover or restart.
+                let may_fail_over = self.plan.is_replicated
+                    && self.plan.replication.is_automatic()
+                    && self.shard(*node).master == *node;
+                let may_restart = restart.is_some() || self.adversary.is_some();
+                self.stop_server(*node, may_fail_over || (data_kept && may_restart))?;
+            }
+            FaultKind::Failover { to, after } => self.fail_over(*to, *after)?,
+            FaultKind::Promote { to } => return self.promote(*to),
+            FaultKind::Partition { from, to, duration } | FaultKind::SilentPartition { from, to, duration } => {
+                if self.is_partitioned(*from, *to) {
+                    return Ok(false);
+                }
+                self.schedule_recovery(*duration, Recovery::Heal(*from, *to));
+                let silent = matches!(kind, FaultKind::SilentPartition { .. });
+                self.links(*from, *to).into_iter().try_for_each(|(from, to)| self.partition(from, to, silent))?;
+            }
+            FaultKind::Reset { client, node } => return self.reset(*client, *node),
+            FaultKind::StarveRenewal { client, .. } if !self.clients[usize::from(client.0)].up => return Ok(false),
+            FaultKind::StarveRenewal { client, duration } => {
+                self.replace_recovery(*duration, Recovery::EndStarvation(self.threads(*client)[0]));
+                return self.starve_renewal(*client, true);
+            }
+            FaultKind::RefuseWrites { node, error, duration } => {
+                self.replace_recovery(*duration, Recovery::AcceptWrites(*node));
+                return self.refuse_writes(*node, Some(*error));
+            }
+            FaultKind::Message { client, direction, fault } => {
+                let state = self.client(*client);
+                match direction {
+                    MessageDirection::Request => state.request_fault = Some(*fault),
+                    MessageDirection::Reply => state.reply_fault = Some(*fault),
+                }
+            }
+            FaultKind::ClockJump { machine, by } => {
+                for machine in self.colocated(*machine) {
+                    self.emit(|| EventKind::Fault(FaultEvent::ClockJumped { machine, by: *by }));
+                    self.set_clock(machine, |clock, _| clock.step(*by))?;
+                }
+            }
+            FaultKind::ClockDrift { machine, ppm, duration } => {
+                self.replace_recovery(*duration, Recovery::EndDrift(*machine));
+                self.drift(*machine, *ppm)?;
+            }
+            FaultKind::Slow { node, by, duration } => {
+                self.replace_recovery(*duration, Recovery::EndSlowdown(*node));
+                self.slow(*node, *by);
+            }
+            FaultKind::Evict { node, key } => {
+                self.emit(|| EventKind::Fault(FaultEvent::Evicted { node: *node, key: key.clone() }));
+                let changes = self.with_backend(*node, |backend, at| backend.evict(at, key))?;
+                self.apply_changes(*node, changes, ChangeCause::DataLoss);
+            }
+            FaultKind::FlushScripts { node } => {
+                self.emit(|| EventKind::Fault(FaultEvent::ScriptsFlushed { node: *node }));
+                self.with_backend(*node, |backend, at| backend.flush_scripts(at))?;
+            }
+            FaultKind::Operator { node, command } => {
+                let (node, command) = (*node, Arc::clone(command));
+                self.emit(|| EventKind::Fault(FaultEvent::Operator { node, command: command.clone() }));
+                self.execute_as_operator(node, &command, true)?;
+            }
+        }
+        Ok(true)
+    }
+
+    /// Ends a fault.
+    pub(super) fn recover(&mut self, recovery: Recovery) -> Result<(), B::Error> {
+        match recovery {
+            Recovery::Resume(client) => self.resume(client),
+            Recovery::Restart(client) => self.start_client(client),
+            Recovery::Up { node, data_kept } => {
+                let quarantine = self.plan.delayed_restart;
+                if quarantine > Span::ZERO {
+                    self.node(node).quarantined = true;
+                    self.queue.push(
+                        self.now + quarantine,
+                        Rank::FAULT,
+                        Pending::Recovery(Recovery::EndQuarantine(node)),
+                    );
+                }
+                self.start_server(node, data_kept)
+            }
+            Recovery::EndQuarantine(node) => {
+                self.node(node).quarantined = false;
+                Ok(())
+            }
+            Recovery::Promote(node) => self.promote(node).map(drop),
+            Recovery::Failover(step) => self.take_failover_step(step),
+            Recovery::PollFailover => self.poll_failover(),
+            Recovery::Heal(from, to) => self.links(from, to).into_iter().try_for_each(|(from, to)| self.heal(from, to)),
+            Recovery::EndStarvation(client) => self.starve_renewal(client, false).map(drop),
+            Recovery::AcceptWrites(node) => self.refuse_writes(node, None).map(drop),
+            Recovery::EndSession(client, node) => {
+                self.break_connection(client, Machine::Node(node), DisconnectKind::Reset)
+            }
+            Recovery::EndDrift(machine) => self.drift(machine, 0),
+            Recovery::EndSlowdown(node) => {
+                self.slow(node, Span::ZERO);
+                Ok(())
+            }
+        }
+    }
+
+    fn schedule_recovery(&mut self, duration: Option<Span>, recovery: Recovery) {
+        if let Some(duration) = duration {
+            self.queue.push(self.now + duration, Rank::FAULT, Pending::Recovery(recovery));
+        }
+    }
+
+    /// Schedules the end of a fault that overrides an earlier one, whose own end must no longer apply.
+    fn replace_recovery(&mut self, duration: Option<Span>, recovery: Recovery) {
+        // An adversary's faults do not overlap, and it may have scheduled the end of this one already.
+        if self.adversary.is_none() {
+            self.queue.retain(|pending| !matches!(pending, Pending::Recovery(earlier) if *earlier == recovery));
+        }
+        self.schedule_recovery(duration, recovery);
+    }
+
+    /// Kills the master and schedules the promotion of a replica, unless the adversary chooses that time. Unreplicated
+    /// writes are lost immediately: the replica's records now determine the lock holder.
+    fn fail_over(&mut self, to: NodeId, after: Span) -> Result<(), B::Error> {
+        let old_master = self.shard(to).master;
+        if self.node(old_master).up {
+            self.stop_server(old_master, true)?;
+        }
+        self.shards[self.plan.shard_of(to)].authority = to;
+        self.update_grants(to, ChangeCause::DataLoss);
+        if self.adversary.is_none() {
+            self.schedule_recovery(Some(after), Recovery::Promote(to));
+        }
+        Ok(())
+    }
+
+    fn drift(&mut self, machine: Machine, ppm: i64) -> Result<(), B::Error> {
+        self.colocated(machine).into_iter().try_for_each(|machine| {
+            self.emit(|| EventKind::Fault(FaultEvent::ClockDrifted { machine, ppm }));
+            self.set_clock(machine, |clock, now| clock.set_drift(now, ppm))
+        })
+    }
+
+    /// Returns the link between two machines, once for each thread of a client process.
+    fn links(&self, from: Machine, to: Machine) -> Vec<(Machine, Machine)> {
+        let targets = self.colocated(to);
+        self.colocated(from).into_iter().flat_map(|from| targets.iter().map(move |to| (from, *to))).collect()
+    }
+
+    /// Reconfigures a server to reject writes, or to accept them again. Returns `false` if it is down.
+    pub(super) fn refuse_writes(&mut self, node: NodeId, error: Option<WriteError>) -> Result<bool, B::Error> {
+        let state = self.node(node);
+        if !state.up || state.write_error == error {
+            return Ok(state.up);
+        }
+        state.write_error = error;
+        self.emit(|| EventKind::Fault(FaultEvent::WritesRefused { node, error }));
+        let settings = &self.plan.redis_settings;
+        let max_bytes = u8::from(error == Some(WriteError::OutOfMemory) || settings.memory == Memory::Full);
+        let min_replicas = if error == Some(WriteError::NoReplicas) { u8::MAX } else { settings.min_replicas_to_write };
+        for (name, value) in [("maxmemory", max_bytes), ("min-replicas-to-write", min_replicas)] {
+            let command = Arc::new(Command::new(["CONFIG", "SET", name, &value.to_string()]));
+            self.execute_as_operator(node, &command, false)?;
+        }
+        Ok(true)
+    }
+
+    fn slow(&mut self, node: NodeId, by: Span) {
+        self.emit(|| EventKind::Fault(FaultEvent::Slowed { node, by }));
+        self.node(node).slowdown = by;
+    }
+
+    /// Changes a machine's clock and updates the timers or expiries that depend on it.
+    fn set_clock(&mut self, machine: Machine, change: impl FnOnce(&mut LocalClock, Time)) -> Result<(), B::Error> {
+        let now = self.now;
+        let clock = match machine {
+            Machine::Client(client) => &mut self.client(client).clock,
+            Machine::Node(node) => &mut self.node(node).clock,
+            Machine::Resource => return Ok(()),
+        };
+        change(clock, now);
+        let offset = clock.offset_at(now);
+        self.emit(|| EventKind::Clock { machine, offset });
+        match machine {
+            Machine::Client(client) => {
+                self.reset_timer(client);
+                Ok(())
+            }
+            Machine::Node(node) => {
+                self.reload_records(node, ChangeCause::Expired)?;
+                // An expiry that is stored in a value moves with the clock, although no record changes.
+                self.update_grants(node, ChangeCause::Expired);
+                self.expire(node)
+            }
+            Machine::Resource => Ok(()),
+        }
+    }
+}

@@ -1,0 +1,145 @@
+//! Gives each lock of a plan its holder rule, inferring it from trial runs if the lock is a user's own.
+
+use std::sync::Arc;
+
+use locklab_checker::Property;
+use locklab_history::time::Time;
+use locklab_history::wire::{Bytes, LockId};
+use locklab_history::{EventKind, Mode};
+use locklab_i18n::{Text, tr};
+use locklab_locks::dsl::Definition;
+use locklab_locks::{EntryRule, ExpiryClock, HolderRule, Implementation, Mismatch, Trial};
+use locklab_scenario::{FaultKind, Scenario};
+
+use super::trials::Trials;
+use super::{ClientPlan, NotApplicable, Plan};
+
+impl Plan {
+    /// Checks that the holders are known if any of `properties` depends on them.
+    ///
+    /// # Errors
+    ///
+    /// Names the properties that are unknown, and says why.
+    pub fn check_decidable(&self, properties: &[Property]) -> Result<(), NotApplicable> {
+        let unknown = properties.iter().filter(|property| property.is_untracked(&self.header));
+        let names: Vec<&str> = unknown.map(|property| property.name()).collect();
+        let Some(reason) = self.header.untracked().filter(|_| !names.is_empty()) else { return Ok(()) };
+        let names = Text::list(names);
+        Err(NotApplicable {
+            reason: tr!(
+                "the verdict for {names} is unknown; select other properties with --property. {reason}",
+                names,
+                reason
+            ),
+        })
+    }
+
+    /// Sets the holder rules. The header records the reason for each lock whose holders cannot be determined.
+    pub(super) fn with_holder_rules(mut self, scenario: &Scenario) -> Result<Plan, NotApplicable> {
+        self.check_modes(scenario)?;
+        for index in 0..self.params.len() {
+            let rule = match (self.lock.holder_rule(&self.params[index]), self.lock.implementation.clone()) {
+                (None, Implementation::Interpreted(definition)) => self.infer_rule(scenario, &definition, index),
+                (known, _) => Ok(known.unwrap_or(HolderRule::NoHolder)),
+            };
+            match rule {
+                Ok(rule) => self.holder_rules[index] = rule,
+                Err(reason) => self.header.locks[index].untracked = Some(reason),
+            }
+        }
+        Ok(self)
+    }
+
+    fn check_modes(&self, scenario: &Scenario) -> Result<(), NotApplicable> {
+        let Some(reader) = scenario.first_reader() else { return Ok(()) };
+        if self.params.iter().all(|params| self.lock.has_shared_mode(params)) {
+            return Ok(());
+        }
+        Err(NotApplicable {
+            reason: tr!(
+                "client {client} uses the mode \"shared\", but lock {lock} is always exclusive; use redisson-read-write or a lock definition with a `shared acquire:` section",
+                client = reader.name,
+                lock = self.lock.name
+            ),
+        })
+    }
+
+    fn infer_rule(&mut self, scenario: &Scenario, definition: &Definition, index: usize) -> Result<HolderRule, Text> {
+        let params = &self.params[index];
+        let uses = |client: &ClientPlan, mode| client.worker.locks.contains(&(LockId(index as u8), mode));
+        let only_mode = |client: &ClientPlan| match (uses(client, Mode::Exclusive), uses(client, Mode::Shared)) {
+            (true, true) => None,
+            (false, true) => Some(Mode::Shared),
+            (_, false) => Some(Mode::Exclusive),
+        };
+        let modes: Vec<Option<Mode>> = self.clients.iter().map(only_mode).collect();
+        let mut trials = Trials::new(scenario, self, index);
+        // A lock that the simulator cannot run may still run live. Its declaration is then taken on trust.
+        let mut run_trials = |mode, definition: &Definition| match trials.run_all(mode) {
+            Err(_) if definition.holder.layout(params).lease.is_some() => Ok(Vec::new()),
+            result => result,
+        };
+        let mut runs = run_trials(Mode::Exclusive, definition)?;
+        let mut rule = EntryRule::new(Vec::new(), &params.nodes)
+            .with_inferred_layout(Mode::Exclusive, &definition.holder.layout(params), &runs)
+            .map_err(|mismatch| advice(mismatch, "holder"))?;
+        if let Some(shared) = &definition.shared
+            && self.clients.iter().any(|client| uses(client, Mode::Shared))
+        {
+            let shared_runs = run_trials(Mode::Shared, shared)?;
+            let advice = |mismatch| advice(mismatch, "shared holder");
+            rule =
+                rule.with_inferred_layout(Mode::Shared, &shared.holder.layout(params), &shared_runs).map_err(advice)?;
+            runs.extend(shared_runs);
+            // For a client that uses both modes, the entries themselves must tell which is which.
+            if modes.contains(&None) {
+                runs.iter().try_for_each(|run| rule.check(run)).map_err(advice)?;
+            }
+        }
+        let clock = if self.lock.reads_clock() { self.client_clock() } else { ExpiryClock::Server };
+        self.redirect_faults(index, &rule, &runs);
+        Ok(HolderRule::Entries(EntryRule { modes, clock, ..rule }))
+    }
+
+    fn client_clock(&self) -> ExpiryClock {
+        let errors = self.clients.iter().map(|client| client.clock.offset_at(Time::START));
+        ExpiryClock::Clients { offset: 0.clamp(errors.clone().min().unwrap_or(0), errors.max().unwrap_or(0)) }
+    }
+
+    /// Makes a fault that names the lock's key, such as `evict = "lock"`, strike the key that the lock uses instead.
+    fn redirect_faults(&mut self, index: usize, rule: &EntryRule, runs: &[Trial]) {
+        let name = &self.params[index].key;
+        let mut events = runs.iter().flat_map(|run| &run.history.events);
+        let is_stored = events.any(|event| matches!(&event.kind, EventKind::Key { key, .. } if key == name));
+        let Some(actual) = rule.layouts[0].lease.key.as_literal().filter(|_| !is_stored) else { return };
+        for fault in &mut self.faults {
+            match &mut fault.kind {
+                FaultKind::Evict { key, .. } if **key == **name => *key = actual.into(),
+                FaultKind::Operator { command, .. } if command.arg(1) == Some(&**name) => {
+                    let mut args = command.args().to_vec();
+                    args[1] = Bytes::from(actual);
+                    *command = Arc::new(args.into_iter().collect());
+                }
+                _ => {}
+            }
+        }
+    }
+}
+
+/// Says why the holders are unknown and what to declare in `section`.
+fn advice(mismatch: Mismatch, section: &str) -> Text {
+    let declaration = match mismatch {
+        Mismatch::HolderWithoutLease | Mismatch::LeaseWithoutHolder => tr!(
+            "the entry that stands for one lease, such as `lease = {{key}} member {{token}}`, and `permits = N` for a semaphore. A bare counter does not identify its holders"
+        ),
+        Mismatch::UnseenExpiry | Mismatch::UnseenLease => tr!(
+            "where a lease and its end are stored, such as `lease = {{key}} field owner value {{token}}` and `expiry = {{key}} field deadline value {{until_ms}}`"
+        ),
+    };
+    tr!(
+        "{reason} In the `{section}:` section of the lock definition, declare {declaration}.",
+        reason = mismatch.message(),
+        section,
+        declaration
+    )
+}

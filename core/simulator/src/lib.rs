@@ -1,0 +1,59 @@
+//! A deterministic discrete-event simulator that turns a scenario, a lock and a sequence of choices into a history.
+//!
+//! A [`Plan`] resolves a scenario for one lock. A [`World`] executes the plan: it owns time, the network and faults,
+//! drives clients and servers through a [`Backend`], and emits events to a [`Sink`]. [`run()`] combines these steps.
+//!
+//! For model checking, the `adversary` module injects faults and `state_hash` identifies equivalent states.
+
+mod adversary;
+mod backend;
+mod capabilities;
+mod client;
+mod failover;
+mod fault;
+mod fingerprint;
+mod holders;
+mod ineffective;
+mod lock_spec;
+mod model;
+mod network;
+mod partition;
+mod plan;
+pub mod planner;
+mod process;
+mod program;
+mod queue;
+mod replication;
+mod routing;
+mod run;
+mod server;
+mod service;
+mod shards;
+mod sink;
+mod state;
+mod state_hash;
+mod symmetric_hasher;
+mod trials;
+mod trigger;
+mod unsupported;
+mod world;
+
+pub use adversary::{
+    BudgetError, FaultBudget, FaultClass, FaultDurations, Footprint, InjectedFault, MAX_FAULTS_PER_CLASS,
+    POLLING_ROUNDS, ProfileTruncation, TimingProfile, parse_budget,
+};
+pub use backend::{Backend, Call, Delivery, Executed, NodeContext, RecordChange, Response};
+pub use failover::FailoverStep;
+pub use fingerprint::Fingerprint;
+pub use lock_spec::{InvalidLock, resolve_lock};
+pub use model::Model;
+pub use plan::{ClientPlan, NotApplicable, Plan};
+pub use program::{ProgramView, Route};
+pub use run::{MAX_STEPS, Run, idle_limit, is_significant, run, run_with, simulate, simulate_once};
+pub use sink::{NullSink, Recorder, Sink};
+pub use symmetric_hasher::SymmetricHasher;
+pub use trigger::{last_trigger, occurrences, triggers};
+pub use unsupported::first_unsupported;
+pub use world::{Progress, World};
+
+locklab_i18n::translations!();

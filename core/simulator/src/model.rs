@@ -1,0 +1,418 @@
+//! The simulated backend.
+
+use std::convert::Infallible;
+use std::hash::{Hash, Hasher};
+use std::sync::Arc;
+
+use educe::Educe;
+use locklab_history::time::{LocalTime, Time};
+use locklab_history::wire::{ClientId, Command, NodeId, Records, Reply, RequestId};
+use locklab_history::{KeyChange, Outcome};
+use locklab_locks::Client;
+use locklab_resource::{Resource, ResourceRequest};
+use locklab_servers::Unsupported;
+use locklab_servers::redis::{self, ClusterView, Effect, Persisted, Redis};
+use locklab_worker::{Input, Output, RequestAge, Worker};
+
+use super::backend::{Call, Delivery, Executed, RecordChange, Response};
+use super::plan::Plan;
+use super::service::{Action, Service};
+use super::{Backend, Fingerprint, NodeContext};
+
+/// A [`Backend`] made of in-memory models of the clients, the servers and the resource.
+#[derive(Educe, Debug)]
+#[educe(Clone)]
+pub struct Model {
+    plan: Arc<Plan>,
+    /// Copy-on-write, like the servers and the resource, because a search clones the model for every branch.
+    workers: Vec<Arc<Worker<Client>>>,
+    servers: Vec<Arc<Service>>,
+    /// Indexed by node. Empty if there are no replicas.
+    streams: Vec<Stream>,
+    resource: Arc<Resource>,
+    /// The first command that a server could not execute.
+    pub(super) unsupported: Option<Arc<Unsupported>>,
+    /// The total cost of the Redis commands so far.
+    cost: u64,
+}
+
+/// A server's end of a replication stream.
+#[derive(Clone, Debug, Default)]
+struct Stream {
+    /// The server that a replica reads from.
+    master: Option<NodeId>,
+    /// The offset before the first of the `effects`.
+    start: u64,
+    /// A master's writes since its promotion.
+    effects: Vec<Effect>,
+}
+
+impl Model {
+    /// Creates the models for `plan` in their initial state.
+    pub fn new(plan: Arc<Plan>) -> Model {
+        let servers = plan.nodes.iter().map(|_| Arc::new(Service::new(&plan))).collect();
+        let resource = &plan.header.resource;
+        let resource = Arc::new(Resource::new(resource.kind, resource.guard, resource.initial, resource.cells.len()));
+        let workers = plan.clients.iter().map(|client| client.initial_worker.clone()).collect();
+        let streams = vec![Stream::default(); if plan.is_replicated { plan.nodes.len() } else { 0 }];
+        let mut model = Model { workers, servers, streams, resource, unsupported: None, cost: 0, plan };
+        (0..model.servers.len() as u8).for_each(|node| model.join_shard(NodeId(node)));
+        model
+    }
+
+    /// Gives a server its initial role.
+    fn join_shard(&mut self, node: NodeId) {
+        let (replication, shard) = (self.plan.replication, self.plan.shard_of(node));
+        if replication.is_cluster() {
+            let masters = (0..replication.shards).map(|shard| self.plan.first_master(shard)).collect();
+            let view =
+                ClusterView { shard, masters, is_down: false, reads_from_replica: replication.reads_from_replica };
+            if let Some(redis) = self.redis(node) {
+                redis.settings_mut().cluster = Some(Arc::new(view));
+            }
+        }
+        if let Some(master) = self.plan.first_master_of(node) {
+            self.follow(node, master);
+            self.copy_data(node, master);
+        }
+    }
+
+    /// Connects a replica to its master and replaces its data.
+    fn copy_data(&mut self, node: NodeId, master: NodeId) {
+        let Some(snapshot) = self.redis(master).map(|master| master.snapshot()) else { return };
+        if let Some(replica) = self.redis(node) {
+            replica.load(&snapshot);
+            replica.set_link(redis::Link::Up);
+        }
+        // The master only tracks the write offsets that WAIT needs while it has a replica attached.
+        self.set_good_replica(master, node, true);
+    }
+
+    fn cluster_view(&mut self, node: NodeId) -> Option<&mut ClusterView> {
+        self.redis(node)?.settings_mut().cluster.as_mut().map(Arc::make_mut)
+    }
+
+    fn server(&self, node: NodeId) -> &Service {
+        &self.servers[usize::from(node.0)]
+    }
+
+    fn server_mut(&mut self, node: NodeId) -> &mut Service {
+        Arc::make_mut(&mut self.servers[usize::from(node.0)])
+    }
+
+    /// Returns the server if it is Redis, the only model with replication, eviction and a script cache.
+    fn redis(&mut self, node: NodeId) -> Option<&mut Redis> {
+        self.server_mut(node).redis()
+    }
+
+    /// See [`Worker::request_age`].
+    pub(super) fn request_age(&self, client: ClientId, request: RequestId) -> RequestAge {
+        self.workers[usize::from(client.0)].request_age(request)
+    }
+
+    /// Hashes a client's state. `now` is the client's local time.
+    pub(super) fn hash_worker<H: Hasher>(&self, client: ClientId, now: LocalTime, hasher: &mut H) {
+        self.workers[usize::from(client.0)].hash_state(now, hasher);
+    }
+
+    /// Hashes a server's state. For the master, this includes the effects that a replica has yet to apply.
+    pub(super) fn hash_server<H: Hasher>(&self, at: NodeContext<'_>, hasher: &mut H) {
+        // Workers and the resource are hashed by `hash_worker` and `hash_resource`. An unsupported command or an
+        // excessive cost ends the search.
+        let Model { plan, workers: _, servers, streams, resource: _, unsupported: _, cost: _ } = self;
+        servers[usize::from(at.node.0)].hash_state(at, hasher);
+        if plan.reads_script_cache
+            && let Service::Redis(redis) = self.server(at.node)
+        {
+            redis.hash_script_cache(hasher);
+        }
+        // The world hashes each server's master.
+        if let Some(Stream { master: None, start, effects }) = streams.get(usize::from(at.node.0)) {
+            let replicas = servers.iter().zip(streams).filter(|(_, stream)| stream.master == Some(at.node));
+            let min_offset = replicas.map(|(server, _)| server.offset()).min().unwrap_or(u64::MAX);
+            let first_pending = min_offset.saturating_sub(*start).min(effects.len() as u64) as usize;
+            for effect in &effects[first_pending..] {
+                effect.hash_state(at.local(), hasher);
+            }
+        }
+    }
+
+    /// Hashes the resource's state.
+    pub(super) fn hash_resource<H: Hasher>(&self, hasher: &mut H) {
+        self.resource.hash(hasher);
+    }
+
+    fn append_to_stream(&mut self, node: NodeId, effects: Vec<Effect>) {
+        if let Some(stream) = self.streams.get_mut(usize::from(node.0)) {
+            stream.effects.extend(effects);
+        }
+    }
+}
+
+impl Backend for Model {
+    type Error = Infallible;
+
+    fn spawn(&mut self, client: ClientId, incarnation: u32, holds: u32) -> Result<(), Infallible> {
+        self.workers[usize::from(client.0)] = self.plan.worker(client, incarnation, holds);
+        Ok(())
+    }
+
+    fn kill(&mut self, _client: ClientId) -> Result<(), Infallible> {
+        Ok(())
+    }
+
+    fn set_paused(&mut self, _client: ClientId, _paused: bool) -> Result<(), Infallible> {
+        Ok(())
+    }
+
+    fn drive(&mut self, client: ClientId, now: LocalTime, input: Option<Input>) -> Result<Output, Infallible> {
+        let worker = Arc::make_mut(&mut self.workers[usize::from(client.0)]);
+        if let Some(input) = input {
+            worker.handle(now, input);
+        }
+        Ok(worker.poll(now))
+    }
+
+    fn busy_until(&self, client: ClientId) -> Option<i64> {
+        self.workers[usize::from(client.0)].busy_until()
+    }
+
+    fn execute(&mut self, call: Call<'_>) -> Result<Executed, Infallible> {
+        let Call { at, client, command } = call;
+        // The run has no verdict any more, and every retry of a script that hits a limit would take as long again.
+        if let Some(broken) = self.unsupported.as_ref().filter(|first| first.script_failure.is_some()) {
+            return Ok(Executed {
+                response: Response::Reply(Reply::Error(broken.error.clone())),
+                ..Executed::default()
+            });
+        }
+        let server = self.server_mut(at.node);
+        let Some(redis) = server.redis() else {
+            let executed = server.apply(at, Action::Execute(client, command));
+            if let (None, Response::Reply(reply)) = (&self.unsupported, &executed.response) {
+                self.unsupported = Unsupported::from_reply(command, reply).map(Arc::new);
+            }
+            return Ok(executed);
+        };
+        let execution = redis.execute(at.local(), client, command);
+        let changes = if execution.effects.is_empty() { Vec::new() } else { changes(redis, at, &execution) };
+        let offset = redis.offset();
+        let redis::Execution { outcome, effects, deliveries, unsupported, cost } = execution;
+        self.unsupported = self.unsupported.take().or(unsupported);
+        if let (None, Some(_), redis::Outcome::Reply(reply)) = (&self.unsupported, client, &outcome) {
+            self.unsupported = Unsupported::from_script_reply(command, reply).map(Arc::new);
+        }
+        self.cost += cost;
+        if self.cost > redis::MAX_RUN_COST
+            && self.unsupported.as_ref().is_none_or(|first| first.script_failure.is_none())
+        {
+            let script_failure = Some(redis::ScriptFailure::RunTooCostly);
+            self.unsupported =
+                Some(Arc::new(Unsupported { script_failure, ..Unsupported::new(command.args(), "BUSY") }));
+        }
+        self.append_to_stream(at.node, effects);
+        let response = match outcome {
+            redis::Outcome::Reply(reply) => Response::Reply(reply),
+            redis::Outcome::Subscribed(replies) => Response::Reply(Reply::Array(replies)),
+            redis::Outcome::Blocked(redis::Blocked::Wait { replicas, timeout, offset }) => {
+                Response::Replicas { count: replicas, offset, timeout }
+            }
+            redis::Outcome::Blocked(redis::Blocked::List { timeout }) => Response::Blocked { timeout },
+        };
+        let deliveries = deliveries.into_iter().map(|(client, delivery)| convert_delivery(client, delivery)).collect();
+        Ok(Executed { response, changes, deliveries, offset })
+    }
+
+    fn unblock(
+        &mut self,
+        at: NodeContext<'_>,
+        client: ClientId,
+        acknowledged: Option<u64>,
+    ) -> Result<Reply, Infallible> {
+        if let Some(count) = acknowledged {
+            return Ok(Reply::Integer(i64::try_from(count).unwrap_or(i64::MAX)));
+        }
+        if let Some(redis) = self.redis(at.node) {
+            return Ok(redis.time_out(client).unwrap_or(Reply::NilArray));
+        }
+        match self.server_mut(at.node).apply(at, Action::TimeOut(client)).response {
+            Response::Reply(reply) => Ok(reply),
+            Response::Replicas { .. } | Response::Blocked { .. } => unreachable!("a timeout always produces a reply"),
+        }
+    }
+
+    fn disconnect(&mut self, at: NodeContext<'_>, client: ClientId) -> Result<Executed, Infallible> {
+        let Some(redis) = self.redis(at.node) else {
+            return Ok(self.server_mut(at.node).apply(at, Action::Disconnect(client)));
+        };
+        redis.disconnect(client);
+        Ok(Executed::default())
+    }
+
+    fn partition(&mut self, at: NodeContext<'_>, client: ClientId) -> Result<Executed, Infallible> {
+        match self.redis(at.node) {
+            Some(_) => self.disconnect(at, client),
+            None => Ok(self.server_mut(at.node).apply(at, Action::Partition(client))),
+        }
+    }
+
+    fn next_deadline(&mut self, at: NodeContext<'_>) -> Result<Option<Time>, Infallible> {
+        Ok(self.server(at.node).next_deadline(at))
+    }
+
+    fn hidden_expiries(&self, at: NodeContext<'_>) -> Vec<Time> {
+        self.server(at.node).hidden_expiries(at)
+    }
+
+    fn server_digest(&self, at: NodeContext<'_>) -> Option<u64> {
+        let mut hasher = Fingerprint::default();
+        self.hash_server(at, &mut hasher);
+        Some(hasher.finish())
+    }
+
+    fn dry_run(&self, at: NodeContext<'_>, calls: &[(ClientId, &Arc<Command>)]) -> Option<(u64, Vec<Reply>)> {
+        let mut copy = self.clone();
+        let reply = |&(client, command): &(ClientId, &Arc<Command>)| {
+            let Ok(executed) = copy.execute(Call { at, client: Some(client), command });
+            if let Response::Reply(reply) = executed.response { Some(reply) } else { None }
+        };
+        let replies = calls.iter().map(reply).collect::<Option<_>>()?;
+        Some((copy.server_digest(at)?, replies))
+    }
+
+    fn expire(&mut self, at: NodeContext<'_>) -> Result<Executed, Infallible> {
+        let Some(redis) = self.redis(at.node) else { return Ok(self.server_mut(at.node).apply(at, Action::Expire)) };
+        let execution = redis.active_expire(at.local());
+        let changes = changes(redis, at, &execution);
+        let offset = redis.offset();
+        self.append_to_stream(at.node, execution.effects);
+        Ok(Executed { changes, offset, ..Executed::default() })
+    }
+
+    fn records(&mut self, at: NodeContext<'_>) -> Result<Records, Infallible> {
+        Ok(self.server(at.node).records(at))
+    }
+
+    fn replicate(&mut self, at: NodeContext<'_>, master: NodeId, up_to: u64) -> Result<Vec<RecordChange>, Infallible> {
+        let stream = &self.streams[usize::from(master.0)];
+        let start = self.server(at.node).offset().saturating_sub(stream.start) as usize;
+        let end = (up_to.saturating_sub(stream.start) as usize).min(stream.effects.len());
+        let effects: Vec<Effect> = stream.effects.get(start..end).unwrap_or_default().to_vec();
+        let Some(replica) = self.redis(at.node) else { return Ok(Vec::new()) };
+        for effect in &effects {
+            replica.apply(at.local(), effect);
+        }
+        let execution = redis::Execution {
+            outcome: redis::Outcome::Reply(Reply::ok()),
+            effects,
+            deliveries: Vec::new(),
+            unsupported: None,
+            cost: 0,
+        };
+        Ok(changes(replica, at, &execution))
+    }
+
+    fn promote(&mut self, at: NodeContext<'_>) -> Result<(), Infallible> {
+        let Some(replica) = self.redis(at.node) else { return Ok(()) };
+        replica.promote();
+        let start = replica.offset();
+        self.streams[usize::from(at.node.0)] = Stream { start, ..Stream::default() };
+        let shard = self.plan.shard_of(at.node);
+        for node in 0..self.servers.len() as u8 {
+            if let Some(view) = self.cluster_view(NodeId(node)) {
+                view.masters[shard] = at.node;
+            }
+        }
+        Ok(())
+    }
+
+    fn follow(&mut self, node: NodeId, master: NodeId) {
+        self.streams[usize::from(node.0)] = Stream { master: Some(master), ..Stream::default() };
+        if let Some(redis) = self.redis(node) {
+            redis.replicate_from(master);
+        }
+    }
+
+    fn full_sync(&mut self, at: NodeContext<'_>, master: NodeId) -> Result<(), Infallible> {
+        self.copy_data(at.node, master);
+        Ok(())
+    }
+
+    fn set_cluster_down(&mut self, node: NodeId, is_down: bool) {
+        if let Some(view) = self.cluster_view(node) {
+            view.is_down = is_down;
+        }
+    }
+
+    fn set_good_replica(&mut self, master: NodeId, replica: NodeId, is_good: bool) {
+        let Some(master) = self.redis(master) else { return };
+        if is_good { master.attach(replica, 0) } else { master.detach(replica) }
+    }
+
+    fn stop_server(&mut self, at: NodeContext<'_>) -> Result<Vec<RecordChange>, Infallible> {
+        match self.redis(at.node) {
+            Some(_) => Ok(Vec::new()),
+            None => Ok(self.server_mut(at.node).apply(at, Action::Down).changes),
+        }
+    }
+
+    fn start_server(&mut self, at: NodeContext<'_>, data_kept: bool) -> Result<(), Infallible> {
+        match self.redis(at.node) {
+            Some(redis) => redis.restart(if data_kept { Persisted::Everything } else { Persisted::Nothing }),
+            None => drop(self.server_mut(at.node).apply(at, Action::Up(data_kept))),
+        }
+        Ok(())
+    }
+
+    fn evict(&mut self, at: NodeContext<'_>, key: &str) -> Result<Vec<RecordChange>, Infallible> {
+        let Some(redis) = self.redis(at.node) else { return Ok(Vec::new()) };
+        let execution = redis.evict(at.local(), key.as_bytes());
+        let changes = changes(redis, at, &execution);
+        self.append_to_stream(at.node, execution.effects);
+        Ok(changes)
+    }
+
+    fn flush_scripts(&mut self, at: NodeContext<'_>) -> Result<(), Infallible> {
+        if let Some(redis) = self.redis(at.node) {
+            redis.flush_scripts();
+        }
+        Ok(())
+    }
+
+    fn execute_on_resource(
+        &mut self,
+        client: ClientId,
+        _request: RequestId,
+        resource_request: &ResourceRequest,
+    ) -> Result<Outcome, Infallible> {
+        let name = &self.plan.clients[usize::from(client.0)].worker.name;
+        Ok(Arc::make_mut(&mut self.resource).execute(name, resource_request))
+    }
+}
+
+fn convert_delivery(client: ClientId, delivery: redis::Delivery) -> Delivery {
+    match delivery {
+        redis::Delivery::Message(message) => Delivery { client, message, is_reply: false },
+        redis::Delivery::Reply(message) => Delivery { client, message, is_reply: true },
+    }
+}
+
+/// Converts Redis effects into record changes for the history.
+fn changes(redis: &Redis, at: NodeContext<'_>, execution: &redis::Execution) -> Vec<RecordChange> {
+    let mut changes: Vec<RecordChange> = Vec::new();
+    for effect in &execution.effects {
+        let Some(key) = effect.change.key() else { continue };
+        let record = redis.record(at.clock, at.now, key.as_slice());
+        let change = match (&effect.change, &record) {
+            (_, Some(_)) => KeyChange::Changed,
+            (redis::Change::Delete { cause: redis::DeleteCause::Expired, .. }, None) => KeyChange::Expired,
+            (redis::Change::Delete { cause: redis::DeleteCause::Evicted, .. }, None) => KeyChange::Evicted,
+            (_, None) => KeyChange::Deleted,
+        };
+        let key: Arc<str> = String::from_utf8_lossy(key).into();
+        // Report only the last change to each key.
+        changes.retain(|earlier| earlier.key != key);
+        changes.push(RecordChange { key, change, record });
+    }
+    changes
+}

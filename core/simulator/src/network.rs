@@ -1,0 +1,231 @@
+//! The simulated network: latency, message faults and partitions.
+
+use locklab_history::choices::ChoiceKind;
+use locklab_history::time::{Span, Time};
+use locklab_history::wire::{ClientId, NodeId, RequestId};
+use locklab_history::{EventKind, FaultEvent, LossReason, Machine, MessageFault};
+use locklab_scenario::{LinkSettings, Topology};
+
+use super::Backend;
+use super::adversary::DelayedMessage;
+use super::queue::Rank;
+use super::server::DisconnectKind;
+use super::sink::Sink;
+use super::state::{ClientItem, Message, Pending};
+use super::world::World;
+
+impl<B: Backend, S: Sink> World<B, S> {
+    /// Sends a command to a server.
+    pub(super) fn send(&mut self, client: ClientId, node: NodeId, message: Message) {
+        // The message is still sent if a fault crashed the sender at this injection point.
+        let request = message.request;
+        if self.client(client).up {
+            self.client(client).outstanding.push((request, Some(node)));
+        }
+        let peer = Machine::Node(node);
+        let broken = self.detect_broken_connection(client, node);
+        let is_refused = self.refuses_connections(client, peer);
+        if broken || is_refused || self.client(client).was_just_reset(node) {
+            self.emit(|| EventKind::RequestFailed { client, node, request, reason: LossReason::Disconnected });
+            let item = if is_refused { ClientItem::Refused { request } } else { ClientItem::Disconnected { request } };
+            self.schedule_for_client(client, self.now, item);
+            return;
+        }
+        let message_fault = self.client(client).request_fault.take();
+        let Some(arrivals) = self.transmit(client, peer, request, message_fault, true) else { return };
+        let arrivals = self.enforce_fifo(client, node, arrivals);
+        let incarnation = self.client(client).incarnation;
+        let boot = self.nodes[usize::from(node.0)].boot;
+        self.schedule_arrivals(
+            client,
+            arrivals,
+            Pending::Request { client, incarnation, node, boot, message, delay_elapsed: false },
+        );
+        if !self.client(client).up {
+            self.schedule_close(client, node);
+        }
+    }
+
+    /// Keeps a session FIFO: a command cannot overtake a delayed one. Clients without sessions retry on
+    /// a new connection, so their messages may be reordered.
+    fn enforce_fifo(&self, client: ClientId, node: NodeId, Arrivals { at, duplicate_at }: Arrivals) -> Arrivals {
+        let earliest = self.last_session_arrival(client, node).unwrap_or(at);
+        Arrivals { at: at.max(earliest), duplicate_at: duplicate_at.map(|duplicate_at| duplicate_at.max(earliest)) }
+    }
+
+    /// Returns the arrival time of the last in-flight message of a client's session, if any.
+    fn last_session_arrival(&self, client: ClientId, node: NodeId) -> Option<Time> {
+        if !self.plan.has_sessions {
+            return None;
+        }
+        if self.is_silent(client, Machine::Node(node)) {
+            return Some(Time::NEVER);
+        }
+        let sent = self.queue.iter().filter_map(|(at, _, item)| match item {
+            Pending::Request { client: sender, node: to, .. }
+            | Pending::CloseConnection { client: sender, node: to } => ((*sender, *to) == (client, node)).then_some(at),
+            _ => None,
+        });
+        sent.max()
+    }
+
+    /// Closes a client's connection. The server processes a session's in-flight commands before it ends it.
+    pub(super) fn close_connection(&mut self, client: ClientId, node: NodeId) -> Result<(), B::Error> {
+        if self.schedule_close(client, node) {
+            Ok(())
+        } else {
+            self.handle_disconnect(client, node, DisconnectKind::Closed)
+        }
+    }
+
+    /// Schedules the close after the connection's in-flight messages. Returns `false` if there are none.
+    fn schedule_close(&mut self, client: ClientId, node: NodeId) -> bool {
+        let last = self.last_session_arrival(client, node);
+        if let Some(at) = last {
+            self.queue.push(at, Rank::client(client), Pending::CloseConnection { client, node });
+        }
+        last.is_some()
+    }
+
+    /// Returns `true` once if the client's database connection broke while idle; otherwise makes sure it is connected.
+    /// Clients of other services reconnect transparently, which a transaction cannot survive.
+    fn detect_broken_connection(&mut self, client: ClientId, node: NodeId) -> bool {
+        if self.plan.topology != Topology::Database {
+            return false;
+        }
+        let state = self.client(client);
+        let broken = state.broken.iter().position(|other| *other == node);
+        match broken {
+            Some(position) => drop(state.broken.remove(position)),
+            None if !state.connected.contains(&node) => state.connected.push(node),
+            None => {}
+        }
+        broken.is_some()
+    }
+
+    /// Applies latency and faults to a message between `client` and `peer`. Returns `None` if the message is lost.
+    pub(super) fn transmit(
+        &mut self,
+        client: ClientId,
+        peer: Machine,
+        request: RequestId,
+        message_fault: Option<MessageFault>,
+        is_request: bool,
+    ) -> Option<Arrivals> {
+        let link = self.plan.link(Machine::Client(client), peer);
+        let mut at = self.now + self.choose_latency(link);
+        if let Some(fault) = message_fault {
+            self.emit(|| {
+                EventKind::Fault(if is_request {
+                    FaultEvent::Request { client, to: peer, request, fault }
+                } else {
+                    FaultEvent::Reply { client, to: peer, request, fault }
+                })
+            });
+        }
+        let by_chance = |world: &mut Self, ppm: u32, kind| ppm > 0 && world.chance(ppm, kind);
+        match message_fault {
+            Some(MessageFault::Lost) => return self.drop_message(client, peer, request, is_request),
+            Some(MessageFault::Delayed(delay)) => {
+                at = self.delay_message(DelayedMessage { client, request }, is_request, at, delay)
+            }
+            Some(MessageFault::Duplicated) => {
+                return Some(Arrivals { at, duplicate_at: Some(at + self.choose_latency(link)) });
+            }
+            None if by_chance(self, link.loss_ppm, ChoiceKind::Loss) => {
+                return self.drop_message(client, peer, request, is_request);
+            }
+            None if by_chance(self, link.duplicate_ppm, ChoiceKind::Duplicate) => {
+                return Some(Arrivals { at, duplicate_at: Some(at + self.choose_latency(link)) });
+            }
+            None => {}
+        }
+        Some(Arrivals { at, duplicate_at: None })
+    }
+
+    /// Enqueues a message once for each arrival time.
+    pub(super) fn schedule_arrivals(&mut self, client: ClientId, arrivals: Arrivals, message: Pending) {
+        let rank = Rank::client(client);
+        if let Some(duplicate_at) = arrivals.duplicate_at {
+            self.queue.push(duplicate_at, rank, message.clone());
+        }
+        self.queue.push(arrivals.at, rank, message);
+    }
+
+    fn drop_message(
+        &mut self,
+        client: ClientId,
+        peer: Machine,
+        request: RequestId,
+        is_request: bool,
+    ) -> Option<Arrivals> {
+        let reason = if is_request { LossReason::RequestLost } else { LossReason::ReplyLost };
+        if let Machine::Node(node) = peer {
+            self.emit(|| EventKind::RequestFailed { client, node, request, reason });
+        }
+        None
+    }
+
+    fn choose_latency(&mut self, link: LinkSettings) -> Span {
+        let range = link.latency_max.0.saturating_sub(link.latency.0);
+        if range == 0 {
+            return link.latency;
+        }
+        let count = u32::try_from(range).unwrap_or(u32::MAX - 1) + 1;
+        link.latency + Span(u64::from(self.choices.choose(ChoiceKind::Delay, count)))
+    }
+
+    /// Returns `true` with a probability of `ppm` parts per million. The highest indices mean `true`, so that the
+    /// default choice causes no fault.
+    fn chance(&mut self, ppm: u32, kind: ChoiceKind) -> bool {
+        const MILLION: u32 = 1_000_000;
+        self.choices.choose(kind, MILLION) >= MILLION - ppm.min(MILLION)
+    }
+
+    /// Returns whether two machines are partitioned. Partitions are symmetric.
+    pub(super) fn is_partitioned(&self, from: Machine, to: Machine) -> bool {
+        !self.partitions.is_empty()
+            && self.partitions.iter().any(|partition| *partition == (from, to) || *partition == (to, from))
+    }
+
+    /// Partitions two connected machines.
+    pub(super) fn partition(&mut self, from: Machine, to: Machine, silent: bool) -> Result<(), B::Error> {
+        self.emit(|| EventKind::Fault(FaultEvent::Partitioned { from, to, silent }));
+        self.partitions.push((from, to));
+        match (from, to) {
+            (Machine::Client(client), peer) | (peer, Machine::Client(client)) => match silent {
+                true => self.silence(client, peer),
+                false => self.break_connection(client, peer, DisconnectKind::Partitioned)?,
+            },
+            (Machine::Node(from), Machine::Node(to)) => self.set_server_link(from, to, false)?,
+            _ => {}
+        }
+        Ok(())
+    }
+
+    /// Heals a partition and lets replicas catch up.
+    pub(super) fn heal(&mut self, from: Machine, to: Machine) -> Result<(), B::Error> {
+        let before = self.partitions.len();
+        self.partitions.retain(|partition| *partition != (from, to) && *partition != (to, from));
+        if self.partitions.len() == before {
+            return Ok(());
+        }
+        self.emit(|| EventKind::Fault(FaultEvent::Healed { from, to }));
+        match (from, to) {
+            (Machine::Node(from), Machine::Node(to)) => self.set_server_link(from, to, true),
+            (Machine::Client(client), peer) | (peer, Machine::Client(client)) => self.end_silence(client, peer),
+            _ => Ok(()),
+        }
+    }
+
+    fn set_server_link(&mut self, from: NodeId, to: NodeId, is_up: bool) -> Result<(), B::Error> {
+        self.backend.set_server_link(from, to, is_up)?;
+        self.on_topology_change()
+    }
+}
+
+/// The arrival times of a message and of its duplicate, if any.
+pub(super) struct Arrivals {
+    at: Time,
+    duplicate_at: Option<Time>,
+}

@@ -1,0 +1,168 @@
+//! Connection resets, and the effect of partitions on a client's connections.
+//!
+//! An ordinary partition resets the connections and refuses new ones. A silent partition only drops packets. TCP
+//! retransmits them, so its messages are parked at `Time::NEVER` and arrive when it heals,
+//! unless the client has closed their connection by then.
+
+use locklab_history::time::Span;
+use locklab_history::wire::{ClientId, NodeId, RequestId};
+use locklab_history::{EventKind, FaultEvent, LossReason, Machine};
+use locklab_scenario::Topology;
+
+use super::Backend;
+use super::queue::Rank;
+use super::server::DisconnectKind;
+use super::sink::Sink;
+use super::state::{ClientItem, Pending, Recovery, SilentLink};
+use super::world::World;
+
+impl<B: Backend, S: Sink> World<B, S> {
+    /// Returns whether a silent partition separates `client` from `peer`.
+    pub(super) fn is_silent(&self, client: ClientId, peer: Machine) -> bool {
+        self.clients[usize::from(client.0)].silent_links.iter().any(|link| link.peer == peer)
+    }
+
+    /// Returns whether the client's attempt to connect to `peer` fails immediately.
+    pub(super) fn refuses_connections(&self, client: ClientId, peer: Machine) -> bool {
+        (self.is_down(peer) || self.is_partitioned(Machine::Client(client), peer)) && !self.is_silent(client, peer)
+    }
+
+    fn is_down(&self, peer: Machine) -> bool {
+        matches!(peer, Machine::Node(node) if !self.nodes[usize::from(node.0)].is_available())
+    }
+
+    /// Returns the client of a message that a silent partition keeps from arriving.
+    pub(super) fn silenced_client(&self, item: &Pending) -> Option<ClientId> {
+        if self.partitions.is_empty() {
+            return None;
+        }
+        let (client, peer, _) = in_flight(item)?;
+        self.is_silent(client, peer).then_some(client)
+    }
+
+    /// Starts to drop the packets between a client and `peer`.
+    pub(super) fn silence(&mut self, client: ClientId, peer: Machine) {
+        let is_broken = self.is_down(peer);
+        self.client(client).silent_links.push(SilentLink { peer, is_broken });
+        let keep_alive = self.plan.database_settings.keep_alive;
+        if let Machine::Node(node) = peer
+            && self.plan.topology == Topology::Database
+            && keep_alive > Span::ZERO
+        {
+            self.queue.push(self.now + keep_alive, Rank::FAULT, Pending::Recovery(Recovery::EndSession(client, node)));
+        }
+    }
+
+    /// Delivers the messages that a silent partition held back, or the reset if the connection is gone.
+    pub(super) fn end_silence(&mut self, client: ClientId, peer: Machine) -> Result<(), B::Error> {
+        let links = &mut self.client(client).silent_links;
+        let Some(index) = links.iter().position(|link| link.peer == peer) else { return Ok(()) };
+        let is_broken = links.remove(index).is_broken;
+        if let Machine::Node(node) = peer {
+            let keep_alive = Recovery::EndSession(client, node);
+            self.queue.retain(|item| !matches!(item, Pending::Recovery(recovery) if *recovery == keep_alive));
+        }
+        if is_broken {
+            return self.break_connection(client, peer, DisconnectKind::Reset);
+        }
+        let delayed = self.delayed_requests(client);
+        self.queue.unpark(self.now, |item| {
+            in_flight(item).is_some_and(|(from, to, request)| {
+                (from, to) == (client, peer) && request.is_none_or(|request| !delayed.contains(&request))
+            })
+        });
+        Ok(())
+    }
+
+    /// Stops retransmitting the messages of requests that a silently partitioned client no longer waits for.
+    pub(super) fn drop_abandoned_messages(&mut self, client: ClientId) {
+        let state = &self.clients[usize::from(client.0)];
+        for link in &state.silent_links {
+            self.queue.retain(|item| match in_flight(item) {
+                Some((from, to, Some(request))) if (from, to) == (client, link.peer) => {
+                    state.outstanding.iter().any(|(id, _)| *id == request)
+                }
+                _ => true,
+            });
+        }
+    }
+
+    /// Resets the connections of a client's process to `node`, or to every server. Returns `false` if it is down.
+    pub(super) fn reset(&mut self, client: ClientId, node: Option<NodeId>) -> Result<bool, B::Error> {
+        if !self.client(client).up {
+            return Ok(false);
+        }
+        for client in self.threads(client) {
+            self.emit(|| EventKind::Fault(FaultEvent::Reset { client, node }));
+            for peer in (0..self.nodes.len() as u8).map(NodeId).filter(|peer| node.is_none_or(|node| node == *peer)) {
+                self.break_connection(client, Machine::Node(peer), DisconnectKind::Reset)?;
+            }
+        }
+        Ok(true)
+    }
+
+    /// Breaks the connection between a client and `peer`. Drops in-flight messages and fails outstanding requests.
+    pub(super) fn break_connection(
+        &mut self,
+        client: ClientId,
+        peer: Machine,
+        kind: DisconnectKind,
+    ) -> Result<(), B::Error> {
+        let target = match peer {
+            Machine::Node(node) => Some(node),
+            Machine::Resource | Machine::Client(_) => None,
+        };
+        self.queue.retain(|item| in_flight(item).is_none_or(|(from, to, _)| (from, to) != (client, peer)));
+        match self.client(client).silent_links.iter_mut().find(|link| link.peer == peer) {
+            Some(link) => link.is_broken = true,
+            None => self.fail_outstanding(client, target),
+        }
+        target.map_or(Ok(()), |node| self.handle_disconnect(client, node, kind))
+    }
+
+    /// Tells a client that its connection to `target` is gone. `None` is the resource.
+    fn fail_outstanding(&mut self, client: ClientId, target: Option<NodeId>) {
+        let failed: Vec<RequestId> = self
+            .client(client)
+            .outstanding
+            .iter()
+            .filter(|(_, to)| *to == target)
+            .map(|(request, _)| *request)
+            .collect();
+        if let Some(node) = target {
+            let state = self.client(client);
+            state.just_reset |= 1 << node.0;
+            let connection = state.connected.iter().position(|connected| *connected == node);
+            // Without an outstanding request, the client only detects the failure on its next command.
+            if connection.map(|position| state.connected.remove(position)).is_some()
+                && failed.is_empty()
+                && !state.broken.contains(&node)
+            {
+                state.broken.push(node);
+            }
+        }
+        for request in failed {
+            if let Some(node) = target {
+                self.emit(|| EventKind::RequestFailed { client, node, request, reason: LossReason::Disconnected });
+            }
+            self.schedule_for_client(client, self.now, ClientItem::Disconnected { request });
+        }
+    }
+}
+
+/// Returns the client, its peer and the request of a message on the network. Returns `None` for any other event.
+fn in_flight(item: &Pending) -> Option<(ClientId, Machine, Option<RequestId>)> {
+    Some(match item {
+        Pending::Request { client, node, message, .. } => (*client, Machine::Node(*node), Some(message.request)),
+        Pending::Client { client, item: ClientItem::Reply { node, request, .. }, .. } => {
+            (*client, Machine::Node(*node), Some(*request))
+        }
+        Pending::CloseConnection { client, node }
+        | Pending::Client { client, item: ClientItem::Push { node, .. }, .. } => (*client, Machine::Node(*node), None),
+        Pending::ResourceRequest { client, request, .. }
+        | Pending::Client { client, item: ClientItem::ResourceReply { request, .. }, .. } => {
+            (*client, Machine::Resource, Some(*request))
+        }
+        _ => return None,
+    })
+}

@@ -1,0 +1,561 @@
+//! Resolves a scenario for one lock, filling in names and defaults.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use locklab_history::time::{EPOCH, LocalClock, Span, Time, add_span};
+use locklab_history::wire::{ClientId, Command, NodeId};
+use locklab_history::{
+    CellId, ClientInfo, Environment, Header, LockInfo, Machine, NodeInfo, NodeRole, ResourceInfo, Step, VERSION,
+};
+use locklab_i18n::{Text, tr};
+use locklab_locks::{
+    Capability, Client, HolderRule, Identity, LockClient, LockSpec, Params, ServerRequirement, TokenFormat, Value,
+};
+use locklab_resource::{DatabaseObserver, Observer, RedisObserver, Statements};
+use locklab_scenario::{
+    ClientSettings, Fault, FaultKind, FaultTime, LinkSettings, Memory, NetworkSettings, Replication, ResourceStore,
+    Scenario, Topology, Trigger,
+};
+use locklab_servers::{database, redis};
+use locklab_worker::Worker;
+
+use super::process::Threads;
+use super::shards::assign_shard;
+
+/// The number of owner tokens reserved for each incarnation of a client. The second incarnation starts at 1001.
+const TOKENS_PER_INCARNATION: u32 = 1_000;
+
+/// The scenario cannot be run with the given lock.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct NotApplicable {
+    /// The reason.
+    pub reason: Text,
+}
+
+/// The immutable configuration of a run: a scenario resolved for one lock.
+#[derive(Clone, Debug)]
+pub struct Plan {
+    /// The header of the run's history.
+    pub header: Header,
+    /// The lock.
+    pub lock: LockSpec,
+    /// The lock parameters, indexed by lock id.
+    pub params: Vec<Params>,
+    /// The rules that derive the holder from server records, indexed by lock id.
+    pub holder_rules: Vec<HolderRule>,
+    /// The clients.
+    pub clients: Vec<ClientPlan>,
+    /// The client names, which holder rules look for in server records.
+    pub names: Vec<Arc<str>>,
+    /// The type and arrangement of the servers.
+    pub topology: Topology,
+    /// The servers.
+    pub nodes: Vec<NodePlan>,
+    /// Whether any server starts as a replica.
+    pub is_replicated: bool,
+    /// The topology's replication settings.
+    pub replication: Replication,
+    /// The configuration of each Redis server.
+    pub redis_settings: redis::Settings,
+    /// The Lua runtime. All runs of the plan share its memoized results.
+    pub scripting: redis::Scripting,
+    /// Whether a command may depend on which scripts are cached. If not, a search can ignore the difference.
+    pub reads_script_cache: bool,
+    /// Whether a restarted server keeps its data by default.
+    pub data_kept: bool,
+    /// How long a restarted server rejects clients (Redlock's delayed restart).
+    pub delayed_restart: Span,
+    /// The initial observer, if the resource is stored in the lock service.
+    pub resource_observer: Option<Observer>,
+    /// The database configuration.
+    pub database_settings: database::Settings,
+    /// The commands that create tables and initial values before the run.
+    pub setup_commands: Vec<Arc<Command>>,
+    /// The network.
+    pub network: NetworkSettings,
+    /// The faults.
+    pub faults: Vec<Fault>,
+    /// The time limit of the run.
+    pub time_limit: Option<Time>,
+    /// Whether the order of simultaneous events is a choice point. Otherwise faults come first, then servers, then
+    /// clients in scenario order.
+    pub reorders_events: bool,
+    /// Whether the lock keeps state in its connections, as with a database or a Redis transaction. A connection then
+    /// delivers its commands and its end in order, and a timeout closes it.
+    pub has_sessions: bool,
+}
+
+/// The configuration of one client.
+#[derive(Clone, Debug)]
+pub struct ClientPlan {
+    /// The global start time of the client's process.
+    pub starts: Time,
+    /// An event that the start follows instead. It keeps the order of a run whose timing varies.
+    pub start_trigger: Option<FaultTime>,
+    /// The clients in that process, including this one.
+    pub threads: Threads,
+    /// The last client before this one that differs from it only in name and start time.
+    pub previous_twin: Option<ClientId>,
+    /// The initial clock.
+    pub clock: LocalClock,
+    /// The resource cell that the client accesses.
+    pub cell: CellId,
+    /// The client's steps and error handling.
+    pub worker: Arc<locklab_worker::Plan>,
+    /// The initial state of the first incarnation, shared copy-on-write by all worlds.
+    pub initial_worker: Arc<Worker<Client>>,
+}
+
+impl ClientPlan {
+    /// Returns whether the client runs on a schedule by a clock that starts out wrong. For every other client,
+    /// [`ClientSettings::starts`] is a global time.
+    pub fn has_skewed_schedule(&self) -> bool {
+        self.worker.every > Span::ZERO && self.clock != LocalClock::default()
+    }
+}
+
+/// The configuration of one server.
+#[derive(Clone, Copy, Debug)]
+pub struct NodePlan {
+    /// The initial clock.
+    pub clock: LocalClock,
+    /// Whether the server starts as a replica.
+    pub is_replica: bool,
+    /// The replication lag.
+    pub lag: Span,
+}
+
+impl Plan {
+    /// Returns whether any client has a `lock` step.
+    pub fn uses_lock(&self) -> bool {
+        let steps = self.clients.iter().flat_map(|client| &client.worker.steps);
+        steps.into_iter().any(|step| matches!(step, Step::Lock { .. }))
+    }
+
+    /// Returns whether any clients share a process.
+    pub fn has_threads(&self) -> bool {
+        self.clients.iter().any(|client| client.threads.len() > 1)
+    }
+
+    /// Resolves `scenario` for a lock.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`NotApplicable`] if the scenario is invalid, the lock rejects the parameters, its servers cannot store
+    /// the resource, or a fault refers to a server or command that the lock does not use.
+    pub fn new(scenario: &Scenario, spec: &LockSpec) -> Result<Plan, NotApplicable> {
+        Plan::without_holder_rules(scenario, spec)?.with_holder_rules(scenario)
+    }
+
+    /// Like [`Plan::new`], but runs of the plan have no grants.
+    pub(super) fn without_holder_rules(scenario: &Scenario, spec: &LockSpec) -> Result<Plan, NotApplicable> {
+        scenario.validate().map_err(|error| NotApplicable { reason: error.reason })?;
+        let topology = scenario.topology_for(spec);
+        let names = topology.names();
+        check_faults(scenario, spec, &topology)?;
+        let mut params = params(scenario, spec, &topology);
+        for params in &mut params {
+            spec.check(params).map_err(|error| NotApplicable { reason: error.message() })?;
+            assign_shard(spec, params, &topology);
+            super::capabilities::check(scenario, spec, params)?;
+        }
+        let holder_rules = vec![HolderRule::NoHolder; params.len()];
+        let replica_lags = match &topology {
+            Topology::Replicated { lags, .. } => lags.clone(),
+            _ => Vec::new(),
+        };
+        let nodes = (0..names.len())
+            .map(|index| {
+                let lag = (index % topology.shard_size()).checked_sub(1).map(|replica| replica_lags[replica]);
+                let clock = clock(scenario, Machine::Node(NodeId(index as u8)));
+                NodePlan { clock, is_replica: lag.is_some(), lag: lag.unwrap_or(Span::ZERO) }
+            })
+            .collect();
+        let resource_observer = resource_observer(scenario, spec, &topology)?;
+        let tables = if spec.requires == ServerRequirement::Database {
+            locklab_locks::tables(&scenario.lock.keys)
+        } else {
+            Vec::new()
+        };
+        let cells = resource_observer.iter().flat_map(|observer| observer.setup_commands(&scenario.resource.cells));
+        let setup_commands = tables.into_iter().chain(cells).map(Arc::new).collect();
+        let memory = match scenario.servers.memory {
+            Memory::Available => redis::Memory::Available,
+            Memory::Full => redis::Memory::Full,
+        };
+        let replication = topology.replication();
+        let plan = Plan {
+            header: header(scenario, spec, &topology, &names, &params),
+            lock: spec.clone(),
+            holder_rules,
+            clients: scenario
+                .clients
+                .iter()
+                .enumerate()
+                .map(|(id, client)| client_plan(scenario, spec, client, id, &params))
+                .collect(),
+            names: scenario.clients.iter().map(|client| client.name.clone()).collect(),
+            nodes,
+            is_replicated: !replica_lags.is_empty(),
+            redis_settings: redis::Settings {
+                memory,
+                version: scenario.servers.version,
+                min_replicas_to_write: replication.min_replicas_to_write,
+                ..redis::Settings::default()
+            },
+            scripting: redis::Scripting::default(),
+            reads_script_cache: reads_script_cache(scenario, spec),
+            data_kept: scenario.servers.is_durable(Some(&topology)),
+            delayed_restart: scenario.servers.delayed_restart,
+            resource_observer,
+            database_settings: database_settings(scenario),
+            setup_commands,
+            network: scenario.network.clone(),
+            faults: scenario.faults.clone(),
+            time_limit: scenario.time_limit,
+            reorders_events: false,
+            has_sessions: topology == Topology::Database || spec.uses_redis_transactions(),
+            params,
+            topology,
+            replication,
+        };
+        plan.check_replication()?;
+        Ok(plan)
+    }
+
+    /// Returns the initial worker for an incarnation of a client. See [`Backend::spawn`](super::Backend::spawn).
+    pub fn worker(&self, client: ClientId, incarnation: u32, holds: u32) -> Arc<Worker<Client>> {
+        let client_plan = &self.clients[usize::from(client.0)];
+        if (incarnation, holds) == (1, 0) {
+            return client_plan.initial_worker.clone();
+        }
+        Arc::new(worker(&self.lock, &self.params, client_plan.worker.clone(), incarnation, holds))
+    }
+
+    /// Returns whether absolute wall-clock values may be sent, stored or compared between machines.
+    ///
+    /// Otherwise only elapsed time matters. That is the case for unreplicated Redis, unless a lock, a schedule or an
+    /// operator reads the clock.
+    pub fn wall_clocks_observable(&self) -> bool {
+        let is_unreplicated_redis = matches!(self.topology, Topology::Single | Topology::Independent { .. });
+        let reads_wall_clock = |client: &ClientPlan| {
+            client.worker.every > Span::ZERO || client.initial_worker.locks().any(Client::depends_on_wall_clock)
+        };
+        !is_unreplicated_redis
+            || self.faults.iter().any(|fault| matches!(fault.kind, FaultKind::Operator { .. }))
+            || self.clients.iter().any(reads_wall_clock)
+    }
+
+    /// Returns twice the TTL, which outlasts any lease. Unless a search is given a fixed size, this is its longest
+    /// message delay and the size of its large clock step, forwards or backwards.
+    pub fn max_delay_and_clock_step(&self) -> Span {
+        let requested = self.clients.iter().flat_map(|client| &client.worker.steps).filter_map(|step| step.ttl());
+        let longest = self.params.iter().map(|params| params.ttl).chain(requested).max().unwrap_or_default();
+        Span(longest.0.saturating_mul(2))
+    }
+
+    /// Returns the settings of the link between two machines.
+    pub fn link(&self, from: Machine, to: Machine) -> LinkSettings {
+        let configured = self.network.links.iter().find(|(a, b, _)| (*a, *b) == (from, to) || (*b, *a) == (from, to));
+        configured.map_or(self.network.default, |(_, _, link)| *link)
+    }
+
+    /// Returns the machines whose clocks are initially skewed, with the offset in microseconds.
+    pub fn initial_clock_offsets(&self) -> Vec<(Machine, i64)> {
+        let clients =
+            self.clients.iter().enumerate().map(|(id, client)| (Machine::Client(ClientId(id as u16)), client.clock));
+        let nodes = self.nodes.iter().enumerate().map(|(id, node)| (Machine::Node(NodeId(id as u8)), node.clock));
+        clients
+            .chain(nodes)
+            .map(|(machine, clock)| (machine, clock.offset_at(Time::START)))
+            .filter(|(_, error)| *error != 0)
+            .collect()
+    }
+}
+
+/// Creates the observer for a colocated resource.
+fn resource_observer(
+    scenario: &Scenario,
+    spec: &LockSpec,
+    topology: &Topology,
+) -> Result<Option<Observer>, NotApplicable> {
+    let resource = &scenario.resource;
+    let cells = resource.cells.len();
+    match resource.stored_in {
+        ResourceStore::Separate => Ok(None),
+        ResourceStore::Redis if topology.is_redis() => {
+            Ok(Some(Observer::Redis(RedisObserver::new(resource.kind, resource.initial, cells))))
+        }
+        ResourceStore::Database if *topology == Topology::Database => {
+            let statements = statements(scenario, spec);
+            Ok(Some(Observer::Database(DatabaseObserver::new(statements, resource.initial, cells))))
+        }
+        ResourceStore::Redis | ResourceStore::Database => {
+            Err(NotApplicable { reason: tr!("the resource is stored in a service that this lock does not use") })
+        }
+    }
+}
+
+fn statements(scenario: &Scenario, spec: &LockSpec) -> Statements {
+    let resolution = scenario.resource.resolution.as_millis() as u32;
+    Statements { kind: scenario.resource.kind, guard: scenario.resource.guard_for(spec), resolution }
+}
+
+fn database_settings(scenario: &Scenario) -> database::Settings {
+    let settings = scenario.servers.database;
+    let connection_mode = match settings.pool_lifetime {
+        Some(lifetime) => database::ConnectionMode::Pooled { lifetime },
+        None => database::ConnectionMode::Direct,
+    };
+    database::Settings { connection_mode, keep_alive: settings.keep_alive, ..database::Settings::default() }
+}
+
+/// Rejects faults that cannot occur with this lock and topology.
+fn check_faults(scenario: &Scenario, spec: &LockSpec, topology: &Topology) -> Result<(), NotApplicable> {
+    let nodes = topology.names().len();
+    let missing_node = |node: NodeId| usize::from(node.0) >= nodes;
+    for fault in &scenario.faults {
+        let fault_type = fault.kind.fault_type();
+        if fault_type.requires_redis() && !topology.is_redis() {
+            let reason = tr!("`{key}` requires Redis", key = fault_type.key());
+            return Err(NotApplicable { reason });
+        }
+        if fault.kind.machines().iter().any(|machine| matches!(machine, Machine::Node(node) if missing_node(*node))) {
+            return Err(NotApplicable { reason: tr!("a fault targets a server that this lock does not use") });
+        }
+        let trigger_command = match &fault.at.trigger {
+            Trigger::Sent { command, .. } | Trigger::Received { command, .. } => Some(command),
+            Trigger::Executed { command, .. } => Some(command),
+            Trigger::Start | Trigger::Client { .. } => None,
+        };
+        if let Some(command) = trigger_command
+            && !spec.may_send(command)
+            && scenario.resource.stored_in == ResourceStore::Separate
+        {
+            return Err(NotApplicable {
+                reason: tr!(
+                    "a fault is triggered by {command}, which lock {lock} never sends",
+                    command,
+                    lock = spec.name
+                ),
+            });
+        }
+    }
+    Ok(())
+}
+
+/// Returns whether the lock or an injected command may be one whose reply depends on the script cache.
+fn reads_script_cache(scenario: &Scenario, spec: &LockSpec) -> bool {
+    const COMMANDS: [&str; 3] = ["EVALSHA", "EVALSHA_RO", "SCRIPT"];
+    let reads = |name: &str| COMMANDS.iter().any(|command| command.eq_ignore_ascii_case(name));
+    let mut faults = scenario.faults.iter().map(|fault| &fault.kind);
+    // Errs on the side of `true` for the locks written in Rust.
+    matches!(spec.implementation, locklab_locks::Implementation::Native { .. })
+        || COMMANDS.iter().any(|command| spec.may_send(command))
+        || faults.any(|kind| matches!(kind, FaultKind::Operator { command, .. } if command.arg(0).is_some_and(reads)))
+}
+
+fn params(scenario: &Scenario, spec: &LockSpec, topology: &Topology) -> Vec<Params> {
+    let ignores_replicas =
+        matches!(scenario.lock.extra.get("locks_on"), Some(Value::Keyword(servers)) if servers == "masters");
+    let nodes: Vec<NodeId> = match (spec.requires, topology) {
+        (ServerRequirement::IndependentRedis { .. }, Topology::Independent { nodes }) => {
+            (0..*nodes).map(NodeId).collect()
+        }
+        (ServerRequirement::IndependentRedis { .. }, Topology::Replicated { lags, .. }) if !ignores_replicas => {
+            (0..=lags.len() as u8).map(NodeId).collect()
+        }
+        _ => vec![NodeId(0)],
+    };
+    let lock = &scenario.lock;
+    let known: BTreeMap<String, Value> = lock
+        .extra
+        .iter()
+        .filter(|(name, _)| spec.parameter(name).is_ok())
+        .map(|(name, value)| (name.clone(), value.clone()))
+        .collect();
+    lock.keys
+        .iter()
+        .map(|key| Params {
+            key: key.clone(),
+            ttl: lock.ttl,
+            retry: lock.retry,
+            backoff: lock.backoff,
+            jitter: lock.jitter,
+            timeout: lock.timeout_for(spec),
+            token: lock.token,
+            nodes: nodes.clone(),
+            extra: known.clone(),
+        })
+        .collect()
+}
+
+/// Returns the clients in the same process as `client`, including itself.
+fn threads(scenario: &Scenario, client: ClientId) -> Threads {
+    let process = scenario.clients.get(usize::from(client.0)).and_then(|client| client.process.as_ref());
+    let clients = (0..).map(ClientId).zip(&scenario.clients);
+    let threads = clients.filter(|(id, other)| *id == client || process.is_some() && other.process.as_ref() == process);
+    threads.map(|(id, _)| id).collect()
+}
+
+fn clock(scenario: &Scenario, machine: Machine) -> LocalClock {
+    let mut clock = LocalClock::default();
+    for (owner, offset, ppm) in &scenario.servers.clocks {
+        let is_same_process = matches!((*owner, machine), (Machine::Client(one), Machine::Client(other)) if threads(scenario, one).contains(&other));
+        if *owner == machine || is_same_process {
+            clock.step(*offset);
+            clock.set_drift(Time::START, *ppm);
+        }
+    }
+    clock
+}
+
+fn header(scenario: &Scenario, spec: &LockSpec, topology: &Topology, names: &[Arc<str>], params: &[Params]) -> Header {
+    let role = |index: usize| match topology {
+        Topology::Replicated { replication, .. } if index == replication.shards * topology.shard_size() => {
+            NodeRole::Sentinel
+        }
+        Topology::Replicated { .. } if !index.is_multiple_of(topology.shard_size()) => NodeRole::Replica,
+        Topology::Independent { .. } => NodeRole::Independent,
+        _ => NodeRole::Master,
+    };
+    let ttl =
+        params.first().and_then(|params| spec.explicit_lease(params)).or(spec.has_lease.then_some(scenario.lock.ttl));
+    let requested = scenario.clients.iter().flat_map(|client| &client.steps).filter_map(|step| step.ttl());
+    let longest_ttl = requested.fold(scenario.lock.ttl, Span::max);
+    Header {
+        version: VERSION,
+        scenario: scenario.name.to_string(),
+        title: scenario.title.clone(),
+        question: scenario.question.clone(),
+        lock: spec.name.to_string(),
+        definition: spec.source.to_string(),
+        ttl,
+        has_watchdog: params.iter().any(|params| spec.build(params, Identity::new("")).supports(Capability::Watchdog)),
+        guarantees: spec.guarantees,
+        liveness_timeout: scenario.liveness_timeout.unwrap_or(Span(longest_ttl.0.saturating_mul(3))),
+        clients: scenario.clients.iter().map(client_info).collect(),
+        nodes: names
+            .iter()
+            .enumerate()
+            .map(|(index, name)| NodeInfo { name: name.to_string(), role: role(index) })
+            .collect(),
+        locks: params
+            .iter()
+            .map(|params| LockInfo { permits: spec.permits(params), ..LockInfo::new(&*params.key) })
+            .collect(),
+        resource: ResourceInfo {
+            kind: scenario.resource.kind,
+            guard: scenario.resource.guard_for(spec),
+            initial: scenario.resource.initial,
+            cells: scenario.resource.cells.iter().map(ToString::to_string).collect(),
+        },
+        environment: Environment::Simulator,
+        scripts: Vec::new(),
+        timing_margin: Span::ZERO,
+    }
+}
+
+fn client_info(client: &ClientSettings) -> ClientInfo {
+    ClientInfo { name: client.name.to_string(), cell: (client.cell != CellId(0)).then_some(client.cell) }
+}
+
+fn client_plan(
+    scenario: &Scenario,
+    spec: &LockSpec,
+    client: &ClientSettings,
+    id: usize,
+    params: &[Params],
+) -> ClientPlan {
+    let first_lock_params = client.locks.first().and_then(|(lock, _)| params.get(usize::from(lock.0)));
+    let cell_name = scenario.resource.cells[usize::from(client.cell.0)].clone();
+    let threads = threads(scenario, ClientId(id as u16));
+    let clock = clock(scenario, Machine::Client(ClientId(id as u16)));
+    let global_start = |client: &ClientSettings| match client.every {
+        Span::ZERO => client.starts,
+        _ => clock.time_at_wall(Time::START, EPOCH + client.starts.0 as i64),
+    };
+    let starts =
+        threads.iter().map(|id| global_start(&scenario.clients[usize::from(id.0)])).fold(Time::NEVER, Time::min);
+    let start_delay = global_start(client).since(starts);
+    let plan = locklab_worker::Plan {
+        name: client.name.clone(),
+        steps: client.steps.clone(),
+        runs: client.runs,
+        every: client.every,
+        schedule_shift: EPOCH + client.starts.0 as i64 - add_span(clock.read(starts).monotonic, start_delay),
+        locks: client.locks.clone(),
+        wait: client.wait,
+        retry: scenario.lock.retry,
+        timeout: scenario.lock.timeout,
+        connection: scenario.lock.connection_policy(spec),
+        ttl: scenario.lock.ttl,
+        process: client.process.clone(),
+        start_delay,
+        shares_token: client.shares_token,
+        cell: (client.cell, cell_name),
+        kind: scenario.resource.kind,
+        amount: client.amount,
+        location: match scenario.resource.stored_in {
+            ResourceStore::Separate => locklab_worker::ResourceLocation::Standalone,
+            ResourceStore::Redis => {
+                locklab_worker::ResourceLocation::Redis(first_lock_params.map_or(NodeId(0), |params| params.nodes[0]))
+            }
+            ResourceStore::Database => {
+                locklab_worker::ResourceLocation::Database(NodeId(0), statements(scenario, spec))
+            }
+        },
+        on_acquire_failure: client.on_acquire_failure,
+        on_lock_lost: client.on_lock_lost,
+        on_write_rejected: client.on_write_rejected,
+        write_attempts: client.write_attempts,
+        on_resource_timeout: client.on_resource_timeout,
+    };
+    let plan = Arc::new(plan);
+    let initial_worker = Arc::new(worker(spec, params, plan.clone(), 1, 0));
+    let previous_twin = previous_twin(scenario, id);
+    ClientPlan {
+        starts,
+        start_trigger: None,
+        threads,
+        previous_twin,
+        clock,
+        cell: client.cell,
+        worker: plan,
+        initial_worker,
+    }
+}
+
+fn previous_twin(scenario: &Scenario, id: usize) -> Option<ClientId> {
+    let anonymous = |id: usize| {
+        let machine = Machine::Client(ClientId(id as u16));
+        let is_named = scenario.servers.clocks.iter().any(|(owner, ..)| *owner == machine)
+            || scenario.network.links.iter().any(|(from, to, _)| [*from, *to].contains(&machine));
+        let client = ClientSettings { name: Arc::default(), starts: Time::START, ..scenario.clients[id].clone() };
+        (!is_named && client.process.is_none()).then_some(client)
+    };
+    let own = anonymous(id)?;
+    (0..id).rfind(|other| anonymous(*other).as_ref() == Some(&own)).map(|other| ClientId(other as u16))
+}
+
+fn worker(
+    spec: &LockSpec,
+    params: &[Params],
+    plan: Arc<locklab_worker::Plan>,
+    incarnation: u32,
+    holds: u32,
+) -> Worker<Client> {
+    // A restarted client must not reuse its earlier owner tokens.
+    let acquisitions = (incarnation - 1) * TOKENS_PER_INCARNATION;
+    let locks = plan.locks.iter().map(|(lock, mode)| {
+        let params = &params[usize::from(lock.0)];
+        let build = |name: &Arc<str>| spec.build(params, Identity { name: name.clone(), acquisitions, mode: *mode });
+        let client = build(&plan.name);
+        // A per-client token stands for a host name or process id, which threads have in common.
+        let names_process = params.token == TokenFormat::PerClient && client.supports(Capability::SharedToken);
+        plan.process.as_ref().filter(|_| names_process).map_or(client, build)
+    });
+    let locks = locks.collect();
+    Worker::new(plan, locks, holds)
+}

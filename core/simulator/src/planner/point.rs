@@ -1,0 +1,99 @@
+//! Finds the injection points of a run: the events of a client that a fault trigger can refer to.
+
+use locklab_history::time::{Span, Time};
+use locklab_history::wire::ClientId;
+use locklab_history::{ClientEvent, EventKind, History, LockEvent, Operation};
+use locklab_scenario::{FaultKind, FaultTime, MessageDirection};
+
+/// An event at which a fault can be injected.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct InjectionPoint {
+    /// The trigger that selects the event.
+    pub at: FaultTime,
+    /// The time of the event in the fault-free run.
+    pub time: Time,
+    /// The client's progress.
+    pub phase: ClientPhase,
+    /// The message that is in flight, if any.
+    pub activity: Activity,
+}
+
+/// The client's progress at an injection point.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ClientPhase {
+    /// Before the critical section.
+    Acquiring,
+    /// In the critical section.
+    Holding,
+    /// In the critical section, between an ownership check and the write.
+    Checked,
+    /// After the start of the release.
+    Releasing,
+}
+
+/// The message activity at an injection point, which determines the message faults that apply.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Activity {
+    /// The client sent a command to a server.
+    Sent,
+    /// The client sent an update to the resource.
+    SentToResource,
+    /// A server executed the client's command and has not yet replied.
+    Executed,
+    /// Any other event.
+    Other,
+}
+
+impl InjectionPoint {
+    /// Returns whether `fault` can be injected here. A fault in a message needs such a message to be in flight.
+    pub fn admits(&self, fault: &FaultKind) -> bool {
+        let FaultKind::Message { direction, .. } = fault else { return true };
+        match self.activity {
+            Activity::Sent => *direction == MessageDirection::Request,
+            Activity::Executed => *direction == MessageDirection::Reply,
+            Activity::SentToResource => true,
+            Activity::Other => false,
+        }
+    }
+}
+
+/// Returns the injection points of a client, in order.
+pub fn injection_points(history: &History, client: ClientId) -> Vec<InjectionPoint> {
+    let mut points = Vec::new();
+    let mut phase = ClientPhase::Acquiring;
+    for (event, trigger) in history.events.iter().zip(crate::triggers(&history.events)) {
+        let Some(activity) = activity(&event.kind, client) else { continue };
+        phase = next_phase(phase, &event.kind);
+        if let Some((trigger, occurrence)) = trigger {
+            let at = FaultTime { trigger, occurrence, delay: Span::ZERO };
+            points.push(InjectionPoint { at, time: event.at, phase, activity });
+        }
+    }
+    points
+}
+
+/// Classifies an event, or returns `None` if it does not involve `target`.
+fn activity(kind: &EventKind, target: ClientId) -> Option<Activity> {
+    match kind {
+        EventKind::Sent { client, .. } if *client == target => Some(Activity::Sent),
+        EventKind::Executed { client: Some(client), .. } if *client == target => Some(Activity::Executed),
+        EventKind::Received { client, .. } if *client == target => Some(Activity::Other),
+        EventKind::Client { client, event } if *client == target => Some(match event {
+            ClientEvent::ResourceRequest { operation, .. } if *operation != Operation::Read => Activity::SentToResource,
+            _ => Activity::Other,
+        }),
+        _ => None,
+    }
+}
+
+fn next_phase(phase: ClientPhase, kind: &EventKind) -> ClientPhase {
+    let EventKind::Client { event, .. } = kind else { return phase };
+    match event {
+        ClientEvent::Entered { .. } => ClientPhase::Holding,
+        ClientEvent::Lock { event: LockEvent::OwnershipChecked { .. }, .. } => ClientPhase::Checked,
+        // Once the write is sent, a pause no longer separates it from the check.
+        ClientEvent::ResourceRequest { operation, .. } if *operation != Operation::Read => ClientPhase::Holding,
+        ClientEvent::Left { .. } => ClientPhase::Releasing,
+        _ => phase,
+    }
+}

@@ -1,0 +1,168 @@
+//! The life cycle of a client process. Starts, pauses and crashes affect all the clients that are its threads.
+
+use std::sync::Arc;
+
+use locklab_history::time::Span;
+use locklab_history::wire::{ClientId, LockId, NodeId};
+use locklab_history::{ClientEvent, EventKind, FaultEvent, LeaveReason, Machine};
+use locklab_worker::Input;
+
+use super::Backend;
+use super::queue::Rank;
+use super::sink::Sink;
+use super::state::{ClientItem, Paused, Pending, Recovery};
+use super::world::World;
+
+/// The clients in one process, in scenario order.
+pub(super) type Threads = smallvec::SmallVec<[ClientId; 4]>;
+
+impl<B: Backend, S: Sink> World<B, S> {
+    /// Returns the clients in the same process as `client`, including itself.
+    pub(super) fn threads(&self, client: ClientId) -> Threads {
+        self.plan.clients[usize::from(client.0)].threads.clone()
+    }
+
+    /// Returns `machine` and the other threads that share its clock and network links.
+    pub(super) fn colocated(&self, machine: Machine) -> Vec<Machine> {
+        match machine {
+            Machine::Client(client) => self.threads(client).into_iter().map(Machine::Client).collect(),
+            Machine::Node(_) | Machine::Resource => vec![machine],
+        }
+    }
+
+    /// Starts or restarts a client's process.
+    pub(super) fn start_client(&mut self, client: ClientId) -> Result<(), B::Error> {
+        if self.client(client).up {
+            return Ok(());
+        }
+        for client in self.threads(client) {
+            let state = self.client(client);
+            state.up = true;
+            state.incarnation += 1;
+            state.paused = Paused::No;
+            state.interrupted = false;
+            state.finished = false;
+            let (incarnation, holds) = (state.incarnation, state.holds);
+            self.discover_masters(client);
+            self.backend.spawn(client, incarnation, holds)?;
+            if incarnation > 1 {
+                self.emit(|| EventKind::Fault(FaultEvent::Restarted { client }));
+            }
+        }
+        self.threads(client).into_iter().try_for_each(|thread| self.notify(thread, Input::Start))
+    }
+
+    /// Crashes a client's process. Returns `false` if it was not up.
+    pub(super) fn crash(&mut self, client: ClientId, restart: Option<Span>) -> Result<bool, B::Error> {
+        if !self.client(client).up {
+            return Ok(false);
+        }
+        self.threads(client).into_iter().try_for_each(|thread| self.kill_thread(thread))?;
+        if let Some(restart) = restart {
+            self.queue.push(self.now + restart, Rank::FAULT, Pending::Recovery(Recovery::Restart(client)));
+        }
+        Ok(true)
+    }
+
+    fn kill_thread(&mut self, client: ClientId) -> Result<(), B::Error> {
+        self.emit(|| EventKind::Fault(FaultEvent::Crashed { client }));
+        let state = self.client(client);
+        state.up = false;
+        state.backlog.clear();
+        state.outstanding.clear();
+        state.connected.clear();
+        state.broken.clear();
+        state.wake_at = None;
+        for (lock, hold) in std::mem::take(&mut state.critical_sections) {
+            let event = ClientEvent::Left { lock, hold, reason: LeaveReason::Crashed };
+            self.emit(|| EventKind::Client { client, event });
+        }
+        self.backend.kill(client)?;
+        self.drop_abandoned_messages(client);
+        (0..self.nodes.len()).try_for_each(|node| self.close_connection(client, NodeId(node as u8)))
+    }
+
+    /// Pauses a client's process, or only its own work. Returns `false` if it is down or already paused.
+    pub(super) fn pause(
+        &mut self,
+        client: ClientId,
+        worker_only: bool,
+        duration: Option<Span>,
+    ) -> Result<bool, B::Error> {
+        let affected = if worker_only { Threads::from_slice(&[client]) } else { self.threads(client) };
+        if !self.client(client).up || affected.iter().any(|thread| self.client(*thread).paused != Paused::No) {
+            return Ok(false);
+        }
+        if let Some(duration) = duration {
+            self.queue.push(self.now + duration, Rank::FAULT, Pending::Recovery(Recovery::Resume(client)));
+        }
+        for client in affected {
+            self.client(client).paused = if worker_only { Paused::Task } else { Paused::Process };
+            self.emit(|| EventKind::Fault(FaultEvent::Paused { client, worker_only, duration }));
+            if worker_only {
+                self.feed_input(client, Input::Suspend(true))?;
+            } else {
+                self.backend.set_paused(client, true)?;
+            }
+        }
+        Ok(true)
+    }
+
+    /// Ends the pause of a client's process or work.
+    pub(super) fn resume(&mut self, client: ClientId) -> Result<(), B::Error> {
+        let state = self.client(client);
+        let paused = std::mem::replace(&mut state.paused, Paused::No);
+        if !state.up || paused == Paused::No {
+            return Ok(());
+        }
+        if paused == Paused::Task {
+            self.emit(|| EventKind::Fault(FaultEvent::Resumed { client }));
+            return self.feed_input(client, Input::Suspend(false));
+        }
+        for client in self.threads(client) {
+            self.client(client).paused = Paused::No;
+            self.emit(|| EventKind::Fault(FaultEvent::Resumed { client }));
+            self.backend.set_paused(client, false)?;
+        }
+        // The thread that the fault names runs first, so that a search can try each of them.
+        let others = self.threads(client).into_iter().filter(|thread| *thread != client);
+        std::iter::once(client).chain(others).try_for_each(|thread| self.catch_up(thread))
+    }
+
+    /// Lets a client finish its interrupted step and then handle the buffered inputs.
+    fn catch_up(&mut self, client: ClientId) -> Result<(), B::Error> {
+        if std::mem::take(&mut self.client(client).interrupted) {
+            self.drain(client, None)?;
+        }
+        let incarnation = self.client(client).incarnation;
+        for item in std::mem::take(&mut self.client(client).backlog) {
+            // If the client is paused again, this buffers the remaining items.
+            self.deliver_to_client(client, incarnation, item)?;
+        }
+        Ok(())
+    }
+
+    /// Stops or resumes the renewal timers of a client's process. Returns `false` if it is down.
+    pub(super) fn starve_renewal(&mut self, client: ClientId, active: bool) -> Result<bool, B::Error> {
+        if !self.client(client).up {
+            return Ok(false);
+        }
+        for client in self.threads(client) {
+            self.emit(|| EventKind::Fault(FaultEvent::RenewalStarved { client, active }));
+            self.notify(client, Input::StarveRenewal(active))?;
+        }
+        Ok(true)
+    }
+
+    /// Passes a client's new owner token to the other threads of its process.
+    pub(super) fn share_token(&mut self, client: ClientId, lock: LockId, token: Arc<str>) -> Result<(), B::Error> {
+        let mut others = self.threads(client).into_iter().filter(|thread| *thread != client);
+        others.try_for_each(|thread| self.notify(thread, Input::SharedToken { lock, token: token.clone() }))
+    }
+
+    /// Delivers an input now or, if the client is paused, when it resumes.
+    fn notify(&mut self, client: ClientId, input: Input) -> Result<(), B::Error> {
+        let incarnation = self.client(client).incarnation;
+        self.deliver_to_client(client, incarnation, ClientItem::Local(Arc::new(input)))
+    }
+}

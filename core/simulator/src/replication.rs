@@ -1,0 +1,194 @@
+//! Replication between Redis servers, and the role changes of a failover.
+
+use locklab_history::wire::{ClientId, NodeId};
+use locklab_history::{EventKind, FaultEvent, Machine};
+use locklab_locks::ChangeCause;
+use locklab_scenario::FailoverMode;
+
+use super::Backend;
+use super::queue::Rank;
+use super::server::DisconnectKind;
+use super::sink::Sink;
+use super::state::Pending;
+use super::world::World;
+
+/// The state of a master with its replicas.
+#[derive(Clone, Copy, Debug, Hash)]
+pub(super) struct Shard {
+    /// The most recently promoted master. An earlier one may still accept writes.
+    pub master: NodeId,
+    /// The server whose records determine the lock holder: the master or, during a scripted failover, its successor.
+    pub authority: NodeId,
+    /// Whether the Sentinels or the cluster have agreed that the master has failed.
+    pub has_failed: bool,
+}
+
+impl Shard {
+    pub fn new(master: NodeId) -> Shard {
+        Shard { master, authority: master, has_failed: false }
+    }
+}
+
+impl<B: Backend, S: Sink> World<B, S> {
+    pub(super) fn node_ids(&self) -> impl Iterator<Item = NodeId> + use<B, S> {
+        (0..self.nodes.len() as u8).map(NodeId)
+    }
+
+    pub(super) fn shard(&self, member: NodeId) -> Shard {
+        self.shards[self.plan.shard_of(member)]
+    }
+
+    /// Returns the server that `node` is configured to replicate, or `None` if it acts as a master.
+    pub(super) fn master_of(&self, node: NodeId) -> Option<NodeId> {
+        self.nodes[usize::from(node.0)].master
+    }
+
+    /// Returns whether two servers are up and can communicate.
+    pub(super) fn are_connected(&self, from: NodeId, to: NodeId) -> bool {
+        let is_up = |node: NodeId| self.nodes[usize::from(node.0)].up;
+        is_up(from) && is_up(to) && !self.is_partitioned(Machine::Node(from), Machine::Node(to))
+    }
+
+    /// Returns the master of `replica` if their link is up.
+    pub(super) fn linked_master(&self, replica: NodeId) -> Option<NodeId> {
+        let master = self.master_of(replica)?;
+        (self.master_of(master).is_none() && self.are_connected(master, replica)).then_some(master)
+    }
+
+    /// Records a server's replication offset and replicates any new writes.
+    pub(super) fn update_offset(&mut self, node: NodeId, offset: u64) {
+        if std::mem::replace(&mut self.node(node).offset, offset) != offset && self.plan.is_replicated {
+            self.schedule_replication();
+        }
+    }
+
+    /// Schedules the unsent part of the replication stream for each reachable replica, after its lag.
+    fn schedule_replication(&mut self) {
+        for replica in self.node_ids() {
+            let Some(master) = self.linked_master(replica) else { continue };
+            let up_to = self.node(master).offset;
+            let state = self.node(replica);
+            if !state.needs_full_sync && state.sent_offset < up_to {
+                state.sent_offset = up_to;
+                let lag = state.lag;
+                self.queue.push(self.now + lag, Rank::SERVER, Pending::Replicate { replica, up_to });
+            }
+        }
+    }
+
+    /// Applies the stream on a replica and completes the WAIT commands that this satisfies.
+    pub(super) fn replicate(&mut self, replica: NodeId, up_to: u64) -> Result<(), B::Error> {
+        let master = self.linked_master(replica);
+        let state = self.node(replica);
+        let Some(master) = master else {
+            // The data in flight is lost. It is sent again when the partition heals.
+            state.sent_offset = state.applied_offset;
+            return Ok(());
+        };
+        state.applied_offset = up_to;
+        let changes = self.with_backend(replica, |backend, at| backend.replicate(at, master, up_to))?;
+        self.apply_changes(replica, changes, ChangeCause::Command(None));
+        self.complete_waits(master)
+    }
+
+    /// Returns the number of connected replicas that have reached `offset`.
+    pub(super) fn count_acks(&self, master: NodeId, offset: u64) -> u64 {
+        let replicas = self.node_ids().filter(|replica| self.linked_master(*replica) == Some(master));
+        let states = replicas.map(|replica| &self.nodes[usize::from(replica.0)]);
+        states.filter(|state| !state.needs_full_sync && state.applied_offset >= offset).count() as u64
+    }
+
+    /// Resynchronizes a restarted replica, or the replicas of a restarted master.
+    pub(super) fn rejoin_after_restart(&mut self, node: NodeId, data_kept: bool) -> Result<(), B::Error> {
+        self.node(node).good_replicas = 0;
+        if !data_kept {
+            self.node(node).applied_offset = 0;
+        }
+        for replica in self.node_ids() {
+            if self.master_of(replica).is_some_and(|master| node == master || node == replica) {
+                self.reset_link(replica, self.master_of(replica));
+            }
+        }
+        self.delay_restarted_cluster_master(node);
+        self.on_topology_change()
+    }
+
+    /// Must be called whenever a server goes down, comes up or changes its role, or a link between servers changes.
+    pub(super) fn on_topology_change(&mut self) -> Result<(), B::Error> {
+        for replica in self.node_ids() {
+            if let Some(master) = self.linked_master(replica)
+                && std::mem::take(&mut self.node(replica).needs_full_sync)
+            {
+                self.full_sync(replica, master)?;
+            }
+        }
+        self.schedule_replication();
+        self.update_failover_timers();
+        Ok(())
+    }
+
+    /// Replaces the data of `replica` with the master's. It loses any writes that the master lacks.
+    fn full_sync(&mut self, replica: NodeId, master: NodeId) -> Result<(), B::Error> {
+        let offset = self.node(master).offset;
+        self.node(replica).applied_offset = offset;
+        self.node(replica).sent_offset = offset;
+        self.node(master).good_replicas |= 1 << replica.0;
+        self.with_backend(replica, |backend, at| backend.full_sync(at, master))?;
+        self.reload_records(replica, ChangeCause::DataLoss)?;
+        self.complete_waits(master)
+    }
+
+    /// Sets the master of `node` and discards the stream that is on its way to it.
+    fn reset_link(&mut self, node: NodeId, master: Option<NodeId>) {
+        self.queue.retain(|item| !matches!(item, Pending::Replicate { replica, .. } if *replica == node));
+        let state = self.node(node);
+        state.master = master;
+        state.needs_full_sync = master.is_some();
+        state.good_replicas = 0;
+    }
+
+    /// Makes a replica the master of its shard. Returns `false` if the node is down or not a replica.
+    pub(super) fn promote(&mut self, node: NodeId) -> Result<bool, B::Error> {
+        if !self.node(node).up || self.master_of(node).is_none() {
+            return Ok(false);
+        }
+        self.emit(|| EventKind::Fault(FaultEvent::Promoted { node }));
+        self.with_backend(node, |backend, at| backend.promote(at))?;
+        self.reset_link(node, None);
+        self.node(node).offset = self.node(node).applied_offset;
+        self.shards[self.plan.shard_of(node)] = Shard::new(node);
+        self.reload_records(node, ChangeCause::DataLoss)?;
+        self.update_grants(node, ChangeCause::DataLoss);
+        self.disconnect_after_role_change(node)?;
+        for replica in self.node_ids() {
+            if !self.plan.replication.is_automatic() && self.master_of(replica).is_some() {
+                self.follow(replica, node)?;
+            }
+        }
+        self.on_topology_change()?;
+        Ok(true)
+    }
+
+    /// Makes a replica or a former master replicate `master`. It keeps its data until the two can communicate.
+    pub(super) fn follow(&mut self, node: NodeId, master: NodeId) -> Result<(), B::Error> {
+        if self.master_of(node).is_none() {
+            self.emit(|| EventKind::Fault(FaultEvent::Demoted { node, master }));
+            self.node(node).applied_offset = 0;
+            self.node(node).is_isolated = false;
+        }
+        self.reset_link(node, Some(master));
+        self.backend.follow(node, master);
+        self.disconnect_after_role_change(node)
+    }
+
+    /// Sentinel disconnects all clients of a server that it reconfigures. Redis itself only drops the blocked ones.
+    fn disconnect_after_role_change(&mut self, node: NodeId) -> Result<(), B::Error> {
+        for client in (0..self.clients.len() as u16).map(ClientId) {
+            let is_blocked = self.node(node).blocked.iter().any(|blocked| blocked.client == client);
+            if is_blocked || self.plan.replication.failover == FailoverMode::Sentinel {
+                self.break_connection(client, Machine::Node(node), DisconnectKind::Reset)?;
+            }
+        }
+        Ok(())
+    }
+}

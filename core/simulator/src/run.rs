@@ -1,0 +1,179 @@
+//! Runs a scenario to completion. A simulated run is a pure function of the scenario, the lock and the choices.
+
+use std::sync::Arc;
+
+use locklab_history::choices::{Choice, Choices};
+use locklab_history::time::{Span, Time};
+use locklab_history::{ClientEvent, EndReason, EventKind, GrantEnd, GrantEvent, History, LockEvent};
+use locklab_locks::LockSpec;
+use locklab_scenario::Scenario;
+
+use super::{Backend, Model, NotApplicable, Plan, Recorder, World};
+
+/// The default step limit. A run that reaches it is assumed not to terminate.
+pub const MAX_STEPS: u64 = 200_000;
+
+/// A completed run.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Run {
+    /// The recorded events.
+    pub history: History,
+    /// The non-default choices. Together with the scenario and the lock, they reproduce the run.
+    pub choices: Vec<Choice>,
+    /// The reason the run ended.
+    pub end: EndReason,
+}
+
+/// Simulates a scenario with a lock.
+///
+/// # Errors
+///
+/// Returns [`NotApplicable`] if the scenario is incompatible with the lock or uses an unsupported command.
+pub fn run(scenario: &Scenario, lock: &LockSpec, choices: Choices) -> Result<Run, NotApplicable> {
+    simulate(Arc::new(Plan::new(scenario, lock)?), choices, MAX_STEPS)
+}
+
+/// Simulates a plan for at most `max_steps` steps.
+///
+/// If the run hits the limit while clients are only waiting, it is repeated with a time limit of [`idle_limit`] after
+/// the last significant event, so that it can still be checked. If a client is still working, the outcome is unknown
+/// and the run ends with [`EndReason::EventLimit`].
+///
+/// # Errors
+///
+/// Returns [`NotApplicable`] if a client sends a command that the server model does not support.
+pub fn simulate(plan: Arc<Plan>, choices: Choices, max_steps: u64) -> Result<Run, NotApplicable> {
+    let (run, is_busy) = simulate_once(plan.clone(), choices.clone(), max_steps)?;
+    let is_endless = run.end == EndReason::EventLimit && plan.time_limit.is_none() && !is_busy;
+    let Some(until) = is_endless.then(|| idle_cutoff(&run.history)).flatten() else { return Ok(run) };
+    Ok(simulate_once(Arc::new(Plan { time_limit: Some(until), ..Plan::clone(&plan) }), choices, max_steps)?.0)
+}
+
+/// Runs a plan on any backend for at most [`MAX_STEPS`] steps. Also returns the backend.
+///
+/// # Errors
+///
+/// Propagates backend errors.
+pub fn run_with<B: Backend>(plan: Arc<Plan>, backend: B, choices: Choices) -> Result<(Run, B), B::Error> {
+    let mut world = World::new(plan, backend, Recorder::default(), choices)?;
+    let end = world.run_steps(MAX_STEPS)?;
+    Ok((take_run(&mut world, end), world.backend))
+}
+
+/// Returns the run and whether any client was still working at its end.
+pub fn simulate_once(plan: Arc<Plan>, choices: Choices, max_steps: u64) -> Result<(Run, bool), NotApplicable> {
+    let Ok(mut world) = World::new(plan.clone(), Model::new(plan), Recorder::default(), choices);
+    let end = world.run_to_end(max_steps)?;
+    let is_busy = world.busy_until().next().is_some();
+    Ok((take_run(&mut world, end), is_busy))
+}
+
+fn take_run<B: Backend>(world: &mut World<B, Recorder>, end: EndReason) -> Run {
+    let header = world.plan.header.clone();
+    let choices = world.choices().recorded().to_vec();
+    Run { history: History { header, events: std::mem::take(&mut world.sink_mut().events) }, choices, end }
+}
+
+/// Returns the time of the last significant event plus the idle limit, rounded up to a second, if the run got that far.
+fn idle_cutoff(history: &History) -> Option<Time> {
+    let last = history.events.iter().rev().find(|event| is_significant(&event.kind))?.at;
+    let until = last + idle_limit(history.header.liveness_timeout);
+    let until = Time(until.0.div_ceil(SECOND) * SECOND);
+    history.events.last().filter(|end| end.at > until).map(|_| until)
+}
+
+/// Returns the time without a significant event after which a run is assumed to repeat forever. This is twice the
+/// liveness timeout, which leaves the liveness checks time to fail.
+pub fn idle_limit(liveness_timeout: Span) -> Span {
+    liveness_timeout + liveness_timeout
+}
+
+const SECOND: u64 = 1_000_000;
+
+/// Returns whether an event represents progress, as opposed to another iteration of a retry or renewal loop.
+///
+/// Grants and releases on the server do not count, since a retrying client may briefly take the lock and roll back.
+/// Entering a critical section or losing the lock produces a client event, which does count.
+pub fn is_significant(kind: &EventKind) -> bool {
+    match kind {
+        EventKind::Client { event: ClientEvent::Lock { event, .. }, .. } => {
+            !matches!(event, LockEvent::Renewed { .. } | LockEvent::RenewFailed { .. } | LockEvent::ValidityChecked)
+        }
+        EventKind::Grant { event, .. } => {
+            matches!(event, GrantEvent::Ended { reason: GrantEnd::Expired | GrantEnd::Lost, .. })
+        }
+        EventKind::Client { .. } | EventKind::Effect(_) | EventKind::Fault(_) => true,
+        _ => false,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use locklab_checker::Property;
+
+    use super::*;
+
+    const CRASH_BEFORE_EXPIRE: &str = r#"
+title = "a worker dies between SETNX and EXPIRE"
+[lock]
+kind = "setnx-expire"
+ttl = "10s"
+[[client]]
+name = "A"
+work = "3s"
+[[client]]
+name = "B"
+starts = "1s"
+work = "2s"
+[[fault]]
+crash = "A"
+at = "A.received SETNX"
+[expect.setnx-expire]
+violated = ["no-deadlock", "progress"]
+"#;
+
+    #[test]
+    fn endless_wait_stops_at_the_idle_limit() {
+        let scenario = Scenario::parse("endless-wait", CRASH_BEFORE_EXPIRE).expect("valid scenario");
+        let lock = locklab_locks::find("setnx-expire").expect("built-in lock");
+        let run = run(&scenario, lock, Choices::defaults()).expect("compatible lock");
+        assert_eq!(
+            (run.end, run.history.events.last().map(|end| end.at)),
+            (EndReason::TimeLimit, Some(Time(61 * SECOND)))
+        );
+        let violated: Vec<Property> = locklab_checker::check(&run.history).violated().collect();
+        assert_eq!(violated, [Property::NoDeadlock, Property::Progress]);
+    }
+
+    const CRASHED_WAITER: &str = r#"
+title = "the first waiter dies in the queue"
+[lock]
+kind = "redisson-fair"
+waiter_timeout = "20s"
+[[client]]
+name = "A"
+work = "4s"
+[[client]]
+name = "B"
+starts = "1s"
+work = "1s"
+[[client]]
+name = "C"
+starts = "2s"
+work = "1s"
+[[fault]]
+crash = "B"
+at = "3s"
+[expect.redisson-fair]
+events = ["C.acquired"]
+"#;
+
+    #[test]
+    fn client_queued_after_a_crashed_waiter_does_not_busy_poll() {
+        let scenario = Scenario::parse("crashed-waiter", CRASHED_WAITER).expect("valid scenario");
+        let lock = locklab_locks::find("redisson-fair").expect("built-in lock");
+        let run = run(&scenario, lock, Choices::defaults()).expect("compatible lock");
+        assert_eq!(run.end, EndReason::Idle);
+        assert!(run.history.events.len() < 2_000, "{} events", run.history.events.len());
+    }
+}

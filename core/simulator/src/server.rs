@@ -1,0 +1,525 @@
+//! Drives the servers: command execution, record tracking, expiry and blocking commands.
+
+use std::sync::Arc;
+
+use locklab_history::time::{Span, Time};
+use locklab_history::wire::{ClientId, Command, LockId, NodeId, Reply, RequestId};
+use locklab_history::{EventKind, FaultEvent, GrantEvent, KeyChange, Machine, Phase};
+use locklab_locks::{ChangeCause, KeyWrite, NodeRecords, Observation};
+use locklab_resource::ObservedCommand;
+
+use super::adversary::InjectionPoint;
+use super::backend::{Call, Delivery, Executed, RecordChange, Response};
+use super::queue::Rank;
+use super::sink::Sink;
+use super::state::{Blocked, ClientItem, Message, Pending};
+use super::world::World;
+use super::{Backend, NodeContext};
+
+/// The way a connection ends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum DisconnectKind {
+    /// The client closed it or crashed, and the server is notified.
+    Closed,
+    /// The network drops all traffic, and the server is not notified.
+    Partitioned,
+    /// It was reset, and the server is notified.
+    Reset,
+}
+
+impl<B: Backend, S: Sink> World<B, S> {
+    /// Handles a command that arrives at a server.
+    pub(super) fn handle_request(
+        &mut self,
+        client: ClientId,
+        incarnation: u32,
+        node: NodeId,
+        boot: u32,
+        message: Message,
+        delay_elapsed: bool,
+    ) -> Result<(), B::Error> {
+        let state = self.node(node);
+        if !state.is_available() || state.boot != boot {
+            return Ok(());
+        }
+        if state.slowdown > Span::ZERO && !delay_elapsed {
+            let at = self.now + self.node(node).slowdown;
+            let item = Pending::Request { client, incarnation, node, boot, message, delay_elapsed: true };
+            self.queue.push(at, Rank::client(client), item);
+            return Ok(());
+        }
+        self.command_count += 1;
+        let Message { request, phase, command } = message;
+        let executed = self
+            .with_backend(node, |backend, at| backend.execute(Call { at, client: Some(client), command: &command }))?;
+        let Executed { response, changes, deliveries, offset } = executed;
+        if self.backend.has_running_clocks() {
+            self.catch_up_with_expiries(node, &changes);
+        }
+        let (reply, blocks) = match response {
+            Response::Reply(reply) => (Some(self.node(node).intern_reply(reply)), None),
+            Response::Replicas { count, offset, timeout } => (None, Some((Some((count, offset)), timeout))),
+            Response::Blocked { timeout } => (None, Some((None, timeout))),
+        };
+        self.emit(|| EventKind::Executed {
+            client: Some(client),
+            node,
+            request: Some(request),
+            phase,
+            command: command.clone(),
+            reply: reply.clone(),
+        });
+        let is_moved = reply.as_ref().is_some_and(|reply| reply.error_code() == Some("MOVED"));
+        if let Some(reply) = reply.as_ref().filter(|_| !is_moved) {
+            self.observe_resource(client, request, phase, &command, reply);
+        }
+        self.apply_changes(node, changes, ChangeCause::Command(Some(client)));
+        self.update_offset(node, offset);
+        self.client(client).just_reset = 0;
+        let is_connected = |world: &Self| {
+            world.clients[usize::from(client.0)].up && !world.refuses_connections(client, Machine::Node(node))
+        };
+        let was_connected = blocks.is_some() && self.plan.topology.is_redis() && is_connected(self);
+        self.inject_at(InjectionPoint::Executed(client, node))?;
+        // Redis forgets a blocked command if the fault has just closed its connection.
+        let blocks = blocks.filter(|_| !was_connected || is_connected(self));
+        if let Some(reply) = reply {
+            if is_moved && self.plan.replication.is_cluster() && !self.clients_choose_servers() {
+                self.client(client).redirected.push((request, command.clone()));
+            }
+            self.send_reply(client, incarnation, node, request, phase, reply);
+        }
+        if let Some((replicas, timeout)) = blocks
+            && !self.client(client).was_just_reset(node)
+        {
+            self.block(node, Blocked { client, incarnation, request, phase, command, replicas }, timeout);
+            self.complete_waits(node)?;
+        }
+        self.deliver(node, deliveries);
+        self.schedule_deadline(node)
+    }
+
+    /// A real server runs a command a moment late. If a key had expired by then, that much time has passed.
+    fn catch_up_with_expiries(&mut self, node: NodeId, changes: &[RecordChange]) {
+        let records = &self.nodes[usize::from(node.0)].records;
+        let expired = changes.iter().filter(|change| change.change == KeyChange::Expired);
+        let expiries = expired.filter_map(|change| records.get(change.key.as_ref())?.expires_at);
+        self.now = expiries.fold(self.now, Time::max);
+    }
+
+    /// Executes an operator command. `reported` is `false` for setup commands, which the history omits.
+    pub(super) fn execute_as_operator(
+        &mut self,
+        node: NodeId,
+        command: &Arc<Command>,
+        reported: bool,
+    ) -> Result<(), B::Error> {
+        let executed = self.with_backend(node, |backend, at| backend.execute(Call { at, client: None, command }))?;
+        if reported && let Response::Reply(reply) = executed.response {
+            let reply = Some(Arc::new(reply));
+            let (command, phase) = (command.clone(), Phase::Check);
+            self.emit(|| EventKind::Executed { client: None, node, request: None, phase, command, reply });
+        }
+        // An operator command such as FLUSHALL can affect any key.
+        self.reload_records(node, ChangeCause::Command(None))?;
+        self.update_offset(node, executed.offset);
+        self.deliver(node, executed.deliveries);
+        self.schedule_deadline(node)
+    }
+
+    fn observe_resource(
+        &mut self,
+        client: ClientId,
+        request: RequestId,
+        phase: Phase,
+        command: &Command,
+        reply: &Reply,
+    ) {
+        let Some(observer) = &mut self.observer else { return };
+        let cell = self.plan.clients[usize::from(client.0)].cell;
+        let hold = self.clients[usize::from(client.0)].critical_sections.last().map_or(0, |(_, hold)| *hold);
+        for effect in observer.observe(ObservedCommand { client, hold, request, phase, cell, command, reply }) {
+            self.emit(|| EventKind::Effect(Arc::new(effect)));
+        }
+    }
+
+    /// Sends a reply, unless the client has stopped waiting for it.
+    pub(super) fn send_reply(
+        &mut self,
+        client: ClientId,
+        incarnation: u32,
+        node: NodeId,
+        request: RequestId,
+        phase: Phase,
+        reply: Arc<Reply>,
+    ) {
+        let state = self.client(client);
+        let is_outstanding = state.incarnation == incarnation && state.outstanding.iter().any(|(id, _)| *id == request);
+        if !is_outstanding {
+            return;
+        }
+        let message_fault = state.reply_fault.take();
+        if let Some(arrivals) = self.transmit(client, Machine::Node(node), request, message_fault, false) {
+            let item = ClientItem::Reply { node, request, phase, reply };
+            self.schedule_arrivals(client, arrivals, Pending::Client { client, incarnation, item });
+        }
+    }
+
+    fn deliver(&mut self, node: NodeId, deliveries: Vec<Delivery>) {
+        for Delivery { client, message, is_reply } in deliveries {
+            self.mark_step_global();
+            if is_reply {
+                let blocked = &mut self.node(node).blocked;
+                if let Some(position) = blocked.iter().position(|blocked| blocked.client == client) {
+                    let Blocked { incarnation, request, phase, command, .. } = blocked.remove(position);
+                    self.observe_resource(client, request, phase, &command, &message);
+                    self.send_reply(client, incarnation, node, request, phase, Arc::new(message));
+                }
+                continue;
+            }
+            if let Some(arrivals) = self.transmit(client, Machine::Node(node), RequestId::default(), None, false) {
+                let incarnation = self.client(client).incarnation;
+                let item = ClientItem::Push { node, message: Arc::new(message) };
+                self.schedule_arrivals(client, arrivals, Pending::Client { client, incarnation, item });
+            }
+        }
+    }
+
+    /// Applies record changes to the world's view of a server, emits them and updates the grants.
+    pub(super) fn apply_changes(&mut self, node: NodeId, mut changes: Vec<RecordChange>, cause: ChangeCause) {
+        if let ChangeCause::Command(_) = cause {
+            // Do not attribute lazy expiry to the command.
+            let expired = changes.extract_if(.., |change| change.change == KeyChange::Expired).collect();
+            self.apply_changes(node, expired, ChangeCause::Expired);
+        }
+        if changes.is_empty() {
+            return;
+        }
+        // Use a canonical order, since a live run cannot observe the order of writes within a script.
+        changes.sort_by(|a, b| a.key.cmp(&b.key));
+        let by = match cause {
+            ChangeCause::Command(by) => by,
+            ChangeCause::Expired | ChangeCause::DataLoss => None,
+        };
+        for RecordChange { key, change, record } in changes {
+            let record = record.map(Arc::new);
+            let records = Arc::make_mut(&mut self.nodes[usize::from(node.0)].records);
+            let before = match &record {
+                Some(record) => records.insert(key.clone(), record.clone()),
+                None => records.remove(key.as_ref()),
+            };
+            let write = KeyWrite { node, key: &key, before: before.as_deref(), after: record.as_deref(), by };
+            for (grants, rule) in self.grants.iter_mut().zip(&self.plan.holder_rules) {
+                grants.writers.record(rule, write, &self.plan.names);
+            }
+            let change = match (before, &record) {
+                (None, Some(_)) => KeyChange::Created,
+                (None, None) => continue,
+                // Overwriting a record with an identical one is not observable.
+                (Some(before), Some(record)) if before == *record => continue,
+                (Some(_), _) => change,
+            };
+            self.emit(|| EventKind::Key { node, key, change, record, by });
+        }
+        self.update_grants(node, cause);
+    }
+
+    /// Reloads all records of a server after a restart, promotion or clock change. Removals are attributed to `cause`.
+    pub(super) fn reload_records(&mut self, node: NodeId, cause: ChangeCause) -> Result<(), B::Error> {
+        let removal = match cause {
+            ChangeCause::Command(_) => KeyChange::Deleted,
+            ChangeCause::Expired => KeyChange::Expired,
+            ChangeCause::DataLoss => KeyChange::Lost,
+        };
+        let records = self.with_backend(node, |backend, at| backend.records(at))?;
+        let old = std::mem::take(&mut self.node(node).records);
+        let mut changes = Vec::new();
+        for key in old.keys().filter(|key| !records.contains_key(key.as_ref())) {
+            changes.push(RecordChange { key: key.clone(), change: removal, record: None });
+        }
+        for (key, record) in records {
+            let change = match old.get(key.as_str()) {
+                Some(before) if **before == record => continue,
+                Some(_) => KeyChange::Changed,
+                None => KeyChange::Created,
+            };
+            changes.push(RecordChange { key: key.into(), change, record: Some(record) });
+        }
+        self.node(node).records = old;
+        self.apply_changes(node, changes, cause);
+        Ok(())
+    }
+
+    /// Recomputes the holders of every lock from the server records.
+    pub(super) fn update_grants(&mut self, node: NodeId, cause: ChangeCause) {
+        let state = self.node(node);
+        state.next_expiry = state.records.values().filter_map(|record| record.expires_at).min().unwrap_or(Time::NEVER);
+        let mut events = Vec::new();
+        for lock in 0..self.grants.len() {
+            let records: Vec<NodeRecords> = self
+                .nodes
+                .iter()
+                .enumerate()
+                .map(|(index, state)| {
+                    let node = NodeId(index as u8);
+                    NodeRecords {
+                        node,
+                        clock: &state.clock,
+                        serves_clients: node == self.shard(node).authority,
+                        records: &state.records,
+                    }
+                })
+                .collect();
+            let seen =
+                Observation { now: self.now, epoch: self.backend.epoch(), nodes: &records, names: &self.plan.names };
+            self.grants[lock].update(&self.plan.holder_rules[lock], seen, cause, &mut events);
+            self.emit_grant_events(lock, &mut events);
+        }
+        self.update_next_expiry();
+    }
+
+    /// Must be called after every change to a grant or record.
+    fn update_next_expiry(&mut self) {
+        let record_expiry = self.nodes.iter().map(|node| node.next_expiry).min().unwrap_or(Time::NEVER);
+        let lease_expiry = self.grants.iter().filter_map(|grants| grants.next_expiry()).min().unwrap_or(Time::NEVER);
+        self.next_expiry = record_expiry.min(lease_expiry);
+    }
+
+    fn emit_grant_events(&mut self, lock: usize, events: &mut Vec<GrantEvent>) {
+        for event in events.drain(..) {
+            self.emit(|| EventKind::Grant { lock: LockId(lock as u8), event });
+        }
+    }
+
+    /// Advances time to `to`, processing expiries in order. Stops early if an expiry schedules an earlier event.
+    pub(super) fn advance_to(&mut self, mut to: Time) -> Result<(), B::Error> {
+        loop {
+            let next = self.next_expiry;
+            if next > to {
+                self.now = self.backend.advance_to(self.now.max(to))?;
+                if next > self.now {
+                    return Ok(());
+                }
+                // A real-time backend overshot the next expiry.
+                to = self.now;
+            }
+            self.now = self.backend.advance_to(self.now.max(next))?;
+            for lock in 0..self.grants.len() {
+                let mut events = Vec::new();
+                self.grants[lock].advance(self.now, &mut events);
+                self.emit_grant_events(lock, &mut events);
+            }
+            if self.plan.holder_rules.iter().any(|rule| rule.has_queue()) {
+                self.update_grants(NodeId(0), ChangeCause::Expired);
+            }
+            self.update_next_expiry();
+            for index in 0..self.nodes.len() {
+                if self.nodes[index].next_expiry <= self.now {
+                    self.expire(NodeId(index as u8))?;
+                }
+            }
+            // The expiry may have unblocked a client, whose reply comes first.
+            to = self.queue.next_time().map_or(to, |queued| to.min(queued).max(self.now));
+        }
+    }
+
+    pub(super) fn expire(&mut self, node: NodeId) -> Result<(), B::Error> {
+        // A server that is down cannot delete anything. Its expired records are dropped below.
+        if self.node(node).up {
+            let executed = self.with_backend(node, |backend, at| backend.expire(at))?;
+            // A record without an expiry was ended by the server, with its session or transaction. For real servers,
+            // the expiry is an upper bound.
+            let records = &self.node(node).records;
+            let has_expiry = |change: &RecordChange| {
+                let record = records.get(change.key.as_ref());
+                record.is_some_and(|record| record.expires_at.is_some())
+            };
+            let (expired, ended): (Vec<RecordChange>, Vec<RecordChange>) =
+                executed.changes.into_iter().partition(has_expiry);
+            self.apply_changes(node, expired, ChangeCause::Expired);
+            self.apply_changes(node, ended, ChangeCause::DataLoss);
+            self.update_offset(node, executed.offset);
+            self.deliver(node, executed.deliveries);
+        }
+        // Drop overdue records even if the server still has them, or the same expiry would be scheduled forever.
+        let now = self.now;
+        let state = self.node(node);
+        let overdue: Vec<Arc<str>> = state
+            .records
+            .iter()
+            .filter(|(_, record)| record.expires_at.is_some_and(|at| at <= now))
+            .map(|(key, _)| key.clone())
+            .collect();
+        let changes =
+            overdue.into_iter().map(|key| RecordChange { key, change: KeyChange::Expired, record: None }).collect();
+        self.apply_changes(node, changes, ChangeCause::Expired);
+        self.schedule_deadline(node)
+    }
+
+    /// Schedules the server's [next deadline](Backend::next_deadline), replacing the previous one.
+    pub(super) fn schedule_deadline(&mut self, node: NodeId) -> Result<(), B::Error> {
+        let deadline = self
+            .with_backend(node, |backend, at| backend.next_deadline(at))?
+            .filter(|_| self.nodes[usize::from(node.0)].up);
+        if deadline == self.node(node).deadline {
+            return Ok(());
+        }
+        self.node(node).deadline = deadline;
+        self.queue.retain(|item| !matches!(item, Pending::ServerDeadline(owner) if *owner == node));
+        if let Some(at) = deadline {
+            self.queue.push(at.max(self.now), Rank::SERVER, Pending::ServerDeadline(node));
+        }
+        Ok(())
+    }
+
+    fn block(&mut self, node: NodeId, blocked: Blocked, timeout: Option<Span>) {
+        /// About 9,000 years. A longer timeout never fires, because its deadline could overflow the clock.
+        const MAX_TIMEOUT: Span = Span(1 << 58);
+        if let Some(timeout) = timeout.filter(|timeout| *timeout <= MAX_TIMEOUT) {
+            // Servers compare whole milliseconds and time out only once the timeout is exceeded.
+            let state = self.node(node);
+            let clock = state.clock;
+            let deadline = (clock.read(self.now).monotonic.div_euclid(1_000) + timeout.as_millis() as i64 + 1) * 1_000;
+            let at = clock.time_at_monotonic(self.now, deadline);
+            let (client, request) = (blocked.client, blocked.request);
+            self.queue.push(at, Rank::SERVER, Pending::BlockTimeout { node, client, request });
+        }
+        self.node(node).blocked.push(blocked);
+    }
+
+    /// Completes the WAIT commands that have enough acknowledgements.
+    pub(super) fn complete_waits(&mut self, node: NodeId) -> Result<(), B::Error> {
+        let mut position = 0;
+        while position < self.node(node).blocked.len() {
+            let enough = match self.node(node).blocked[position].replicas {
+                Some((count, offset)) => self.count_acks(node, offset) >= count,
+                None => false,
+            };
+            if enough {
+                let blocked = self.node(node).blocked.remove(position);
+                self.unblock(node, blocked)?;
+            } else {
+                position += 1;
+            }
+        }
+        Ok(())
+    }
+
+    fn unblock(&mut self, node: NodeId, blocked: Blocked) -> Result<(), B::Error> {
+        let Blocked { client, incarnation, request, phase, replicas, .. } = blocked;
+        let acknowledged = replicas.map(|(_, offset)| self.count_acks(node, offset));
+        let reply = self.with_backend(node, |backend, at| backend.unblock(at, client, acknowledged))?;
+        self.send_reply(client, incarnation, node, request, phase, Arc::new(reply));
+        Ok(())
+    }
+
+    pub(super) fn time_out_blocked(
+        &mut self,
+        node: NodeId,
+        client: ClientId,
+        request: RequestId,
+    ) -> Result<(), B::Error> {
+        let blocked = &mut self.node(node).blocked;
+        let Some(position) = blocked.iter().position(|blocked| blocked.client == client && blocked.request == request)
+        else {
+            return Ok(());
+        };
+        let blocked = blocked.remove(position);
+        self.unblock(node, blocked)
+    }
+
+    /// Handles a lost connection on the server side. Blocked commands, subscriptions and session state are released,
+    /// although a service may take time to detect a partition.
+    pub(super) fn handle_disconnect(
+        &mut self,
+        client: ClientId,
+        node: NodeId,
+        kind: DisconnectKind,
+    ) -> Result<(), B::Error> {
+        self.node(node).blocked.retain(|blocked| blocked.client != client);
+        if let Some(observer) = &mut self.observer {
+            observer.on_disconnect(client);
+        }
+        let executed = self.with_backend(node, |backend, at| match kind {
+            DisconnectKind::Closed | DisconnectKind::Reset => backend.disconnect(at, client),
+            DisconnectKind::Partitioned => backend.partition(at, client),
+        })?;
+        let cause = match kind {
+            DisconnectKind::Closed => ChangeCause::Command(Some(client)),
+            DisconnectKind::Partitioned | DisconnectKind::Reset => ChangeCause::DataLoss,
+        };
+        self.apply_changes(node, executed.changes, cause);
+        self.deliver(node, executed.deliveries);
+        self.schedule_deadline(node)
+    }
+
+    /// Kills a server and resets its connections. Unless its data is kept, its records vanish immediately.
+    pub(super) fn stop_server(&mut self, node: NodeId, data_kept: bool) -> Result<(), B::Error> {
+        self.refuse_writes(node, None)?;
+        self.emit(|| EventKind::Fault(FaultEvent::Down { node }));
+        self.node(node).up = false;
+        self.node(node).blocked.clear();
+        self.node(node).deadline = None;
+        self.queue.retain(|item| !matches!(item, Pending::ServerDeadline(owner) if *owner == node));
+        let changes = self.with_backend(node, |backend, at: NodeContext<'_>| backend.stop_server(at))?;
+        self.apply_changes(node, changes, ChangeCause::DataLoss);
+        for client in 0..self.clients.len() {
+            self.break_connection(ClientId(client as u16), Machine::Node(node), DisconnectKind::Partitioned)?;
+        }
+        self.on_topology_change()?;
+        if data_kept {
+            return Ok(());
+        }
+        let keys = self.node(node).records.keys();
+        let changes =
+            keys.map(|key| RecordChange { key: key.clone(), change: KeyChange::Lost, record: None }).collect();
+        self.apply_changes(node, changes, ChangeCause::DataLoss);
+        Ok(())
+    }
+
+    /// Restarts a server that is down.
+    pub(super) fn start_server(&mut self, node: NodeId, data_kept: bool) -> Result<(), B::Error> {
+        if self.node(node).up {
+            return Ok(());
+        }
+        self.emit(|| EventKind::Fault(FaultEvent::Up { node, data_kept }));
+        self.with_backend(node, |backend, at| backend.start_server(at, data_kept))?;
+        let state = self.node(node);
+        state.up = true;
+        state.boot += 1;
+        self.reload_records(node, ChangeCause::DataLoss)?;
+        self.schedule_deadline(node)?;
+        self.rejoin_after_restart(node, data_kept)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use locklab_history::GrantEnd;
+    use locklab_history::choices::Choices;
+    use locklab_scenario::{Scenario, library};
+
+    use super::*;
+    use crate::{Model, Plan, Recorder};
+
+    #[test]
+    fn lazy_expiry_is_not_attributed_to_the_command() {
+        let text = library::find("expiry/gc-pause").expect("built-in scenario").text;
+        let scenario = Scenario::parse("a lease", text).expect("valid scenario");
+        let lock = locklab_locks::find("token-lua").expect("built-in lock");
+        let plan = Arc::new(Plan::new(&scenario, lock).expect("compatible lock"));
+        let Ok(mut world) = World::new(plan.clone(), Model::new(plan), Recorder::default(), Choices::defaults());
+        while world.grants[0].active().count() == 0 {
+            let Ok(_) = world.step();
+        }
+        let key = world.nodes[0].records.keys().next().expect("a lease has a record").clone();
+        let expired = RecordChange { key, change: KeyChange::Expired, record: None };
+        world.apply_changes(NodeId(0), vec![expired], ChangeCause::Command(Some(ClientId(1))));
+        let ends = |event: &locklab_history::Event| match event.kind {
+            EventKind::Grant { event: GrantEvent::Ended { reason, by, .. }, .. } => Some((reason, by)),
+            _ => None,
+        };
+        let ended: Vec<_> = world.into_sink().events.iter().filter_map(ends).collect();
+        assert_eq!(ended, [(GrantEnd::Expired, None)]);
+    }
+}

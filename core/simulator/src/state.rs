@@ -1,0 +1,336 @@
+//! Pending events, and the world's bookkeeping for each client and server.
+
+use std::sync::Arc;
+
+use locklab_history::time::{LocalClock, Span, Time};
+use locklab_history::wire::{ClientId, Command, LockId, NodeId, Reply, RequestId, SharedRecords};
+use locklab_history::{Machine, MessageFault, Outcome, Phase, WriteError};
+use locklab_resource::ResourceRequest;
+use locklab_worker::Input;
+use smallvec::SmallVec;
+
+use super::plan::NodePlan;
+use super::routing::Routes;
+use super::{FailoverStep, Plan};
+
+/// A scheduled event.
+#[derive(Clone, Debug)]
+pub(super) enum Pending {
+    /// An input for one incarnation of a client.
+    Client { client: ClientId, incarnation: u32, item: ClientItem },
+    /// A command arrives at a server, unless the server has restarted since `boot`. `delay_elapsed` is set once a slow
+    /// server's extra delay has been applied.
+    Request { client: ClientId, incarnation: u32, node: NodeId, boot: u32, message: Message, delay_elapsed: bool },
+    /// A client's connection closes after its in-flight messages.
+    CloseConnection { client: ClientId, node: NodeId },
+    /// A request arrives at the resource.
+    ResourceRequest { client: ClientId, incarnation: u32, request: RequestId, resource_request: Arc<ResourceRequest> },
+    /// A replica applies its master's stream.
+    Replicate { replica: NodeId, up_to: u64 },
+    /// A server reaches its [next deadline](super::Backend::next_deadline).
+    ServerDeadline(NodeId),
+    /// A blocked command times out.
+    BlockTimeout { node: NodeId, client: ClientId, request: RequestId },
+    /// A fault is injected. Indexes the adversary's faults if there is an adversary, otherwise the plan's.
+    Inject(usize),
+    /// A fault ends.
+    Recovery(Recovery),
+}
+
+const _: () =
+    assert!(size_of::<Pending>() <= 48, "pending events are moved on every step; put large payloads in an Arc");
+
+/// An input on its way to a client.
+#[derive(Clone, Debug)]
+pub(super) enum ClientItem {
+    Timer {
+        generation: u32,
+    },
+    Reply {
+        node: NodeId,
+        request: RequestId,
+        phase: Phase,
+        reply: Arc<Reply>,
+    },
+    ResourceReply {
+        request: RequestId,
+        outcome: Outcome,
+    },
+    Push {
+        node: NodeId,
+        message: Arc<Reply>,
+    },
+    Disconnected {
+        request: RequestId,
+    },
+    Refused {
+        request: RequestId,
+    },
+    /// An input from within the process, which refers to no request.
+    Local(Arc<Input>),
+    /// A reply whose arrival was already reported when the client was paused.
+    DeferredReply {
+        node: NodeId,
+        phase: Phase,
+        request: RequestId,
+        reply: Arc<Reply>,
+    },
+}
+
+impl Pending {
+    /// Returns the node and the phase of a command or a reply.
+    pub fn route(&self) -> Option<(NodeId, Phase)> {
+        match self {
+            Pending::Request { node, message, .. } => Some((*node, message.phase)),
+            Pending::Client { item, .. } => item.route(),
+            _ => None,
+        }
+    }
+}
+
+impl ClientItem {
+    /// Returns the node and the phase of a reply.
+    pub fn route(&self) -> Option<(NodeId, Phase)> {
+        match *self {
+            ClientItem::Reply { node, phase, .. } | ClientItem::DeferredReply { node, phase, .. } => {
+                Some((node, phase))
+            }
+            _ => None,
+        }
+    }
+}
+
+/// An in-flight command.
+#[derive(Clone, Debug)]
+pub(super) struct Message {
+    pub request: RequestId,
+    pub phase: Phase,
+    pub command: Arc<Command>,
+}
+
+/// The end of a fault.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Recovery {
+    Resume(ClientId),
+    /// Also used for a client's first start.
+    Restart(ClientId),
+    Up {
+        node: NodeId,
+        data_kept: bool,
+    },
+    EndQuarantine(NodeId),
+    Promote(NodeId),
+    /// The model of Sentinel or Cluster reacts.
+    Failover(FailoverStep),
+    /// Real Sentinels or a real cluster may have reacted.
+    PollFailover,
+    Heal(Machine, Machine),
+    EndDrift(Machine),
+    EndSlowdown(NodeId),
+    EndStarvation(ClientId),
+    AcceptWrites(NodeId),
+    /// A database gives up on the session of a silently partitioned client.
+    EndSession(ClientId, NodeId),
+}
+
+/// A client's link on which all packets are dropped.
+#[derive(Clone, Copy, Debug, Hash)]
+pub(super) struct SilentLink {
+    pub peer: Machine,
+    /// Whether the peer has lost the connection. The client finds out when the partition heals.
+    pub is_broken: bool,
+}
+
+/// The part of a client that is paused.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Paused {
+    No,
+    /// Only the application's work. Background tasks such as a watchdog keep running.
+    Task,
+    /// The whole process.
+    Process,
+}
+
+/// The world's bookkeeping for one client.
+#[derive(Clone, Debug)]
+pub(super) struct ClientState {
+    pub clock: LocalClock,
+    /// The number of times the process has started.
+    pub incarnation: u32,
+    pub up: bool,
+    pub paused: Paused,
+    /// Whether a pause interrupted the processing of outputs, which must continue on resume.
+    pub interrupted: bool,
+    /// The inputs that arrived during a pause.
+    pub backlog: Vec<ClientItem>,
+    /// The requests awaiting a reply, with their destination (`None` for the resource).
+    pub outstanding: SmallVec<[(RequestId, Option<NodeId>); 2]>,
+    pub routes: Routes,
+    /// The commands whose MOVED reply is on its way.
+    pub redirected: Vec<(RequestId, Arc<Command>)>,
+    /// Timers of an older generation are ignored.
+    pub timer_generation: u32,
+    /// The timer's deadline, in microseconds on the client's monotonic clock.
+    pub wake_at: Option<i64>,
+    /// Whether the queue may contain a timer for this client, possibly from an earlier incarnation.
+    pub has_queued_timer: bool,
+    /// The open database connections.
+    pub connected: Vec<NodeId>,
+    /// The database connections that broke while idle. The next statement on each fails.
+    pub broken: Vec<NodeId>,
+    pub silent_links: Vec<SilentLink>,
+    /// One bit for each node whose connection broke at the current injection point.
+    pub just_reset: u64,
+    /// Whether the client has finished its current run.
+    pub finished: bool,
+    /// The critical sections that the client is in, as lock id and hold number.
+    pub critical_sections: SmallVec<[(LockId, u32); 2]>,
+    /// The number of critical sections entered by all incarnations.
+    pub holds: u32,
+    /// The fault to apply to the client's next request.
+    pub request_fault: Option<MessageFault>,
+    /// The fault to apply to the client's next reply.
+    pub reply_fault: Option<MessageFault>,
+}
+
+impl ClientState {
+    pub fn new(clock: LocalClock) -> ClientState {
+        ClientState {
+            clock,
+            incarnation: 0,
+            up: false,
+            paused: Paused::No,
+            interrupted: false,
+            backlog: Vec::new(),
+            outstanding: SmallVec::new(),
+            routes: Routes::default(),
+            redirected: Vec::new(),
+            timer_generation: 0,
+            wake_at: None,
+            has_queued_timer: false,
+            connected: Vec::new(),
+            broken: Vec::new(),
+            silent_links: Vec::new(),
+            just_reset: 0,
+            finished: false,
+            critical_sections: SmallVec::new(),
+            holds: 0,
+            request_fault: None,
+            reply_fault: None,
+        }
+    }
+
+    /// Returns whether the client has finished and has no further run scheduled.
+    pub fn is_done(&self) -> bool {
+        self.finished && self.wake_at.is_none()
+    }
+
+    /// Returns whether the client is paused, crashed or done.
+    pub fn is_inactive(&self) -> bool {
+        self.paused == Paused::Process || self.is_done() || (!self.up && self.incarnation > 0)
+    }
+
+    /// Returns whether the connection to `node` broke at the current injection point.
+    pub fn was_just_reset(&self, node: NodeId) -> bool {
+        self.just_reset & (1 << node.0) != 0
+    }
+
+    /// Removes an outstanding request. Returns `false` if it was not outstanding.
+    pub fn complete_request(&mut self, request: RequestId) -> bool {
+        let position = self.outstanding.iter().position(|(id, _)| *id == request);
+        position.map(|position| self.outstanding.swap_remove(position)).is_some()
+    }
+}
+
+/// A command that is blocked on a server.
+#[derive(Clone, Debug)]
+pub(super) struct Blocked {
+    pub client: ClientId,
+    pub incarnation: u32,
+    pub request: RequestId,
+    pub phase: Phase,
+    pub command: Arc<Command>,
+    /// For WAIT, the required replica count and offset.
+    pub replicas: Option<(u64, u64)>,
+}
+
+/// The world's bookkeeping for one server.
+#[derive(Clone, Debug)]
+pub(super) struct NodeState {
+    pub clock: LocalClock,
+    pub up: bool,
+    /// Whether the server is up but rejects clients because of a delayed restart.
+    pub quarantined: bool,
+    /// The number of restarts.
+    pub boot: u32,
+    /// The extra delay before each command is executed.
+    pub slowdown: Span,
+    /// The error with which a fault makes the server reject writes.
+    pub write_error: Option<WriteError>,
+    /// The replication offset that a replica has applied.
+    pub applied_offset: u64,
+    /// The replication offset up to which the stream has been sent to a replica.
+    pub sent_offset: u64,
+    pub lag: Span,
+    /// A master's replication offset.
+    pub offset: u64,
+    /// The server that this one replicates, or `None` if it acts as a master.
+    pub master: Option<NodeId>,
+    /// Whether a replica must copy all data when it next reaches its master.
+    pub needs_full_sync: bool,
+    /// The replicas that a master counts towards `min-replicas-to-write`, as one bit per node id.
+    pub good_replicas: u16,
+    /// Whether a cluster node rejects commands because it is out of touch with the majority.
+    pub is_isolated: bool,
+    pub blocked: Vec<Blocked>,
+    /// Reused for identical replies, which are common while clients poll a held lock.
+    pub last_reply: Arc<Reply>,
+    /// The server's records as last observed.
+    pub records: Arc<SharedRecords>,
+    /// The earliest expiry among the records.
+    pub next_expiry: Time,
+    /// The time of the scheduled [`Pending::ServerDeadline`].
+    pub deadline: Option<Time>,
+}
+
+impl NodeState {
+    pub fn new(plan: &Plan, node: NodeId) -> NodeState {
+        let NodePlan { clock, lag, .. } = plan.nodes[usize::from(node.0)];
+        let replicas =
+            plan.shard_members(plan.shard_of(node)).filter(|other| plan.first_master_of(*other) == Some(node));
+        NodeState {
+            clock,
+            up: true,
+            quarantined: false,
+            boot: 0,
+            slowdown: Span::ZERO,
+            write_error: None,
+            applied_offset: 0,
+            sent_offset: 0,
+            lag,
+            offset: 0,
+            master: plan.first_master_of(node),
+            needs_full_sync: false,
+            good_replicas: replicas.map(|replica| 1_u16 << replica.0).sum(),
+            is_isolated: false,
+            blocked: Vec::new(),
+            last_reply: Arc::new(Reply::Nil),
+            records: Arc::default(),
+            next_expiry: Time::NEVER,
+            deadline: None,
+        }
+    }
+
+    /// Wraps a reply in an `Arc`, reusing the previous allocation if the reply is the same.
+    pub fn intern_reply(&mut self, reply: Reply) -> Arc<Reply> {
+        if *self.last_reply != reply {
+            self.last_reply = Arc::new(reply);
+        }
+        self.last_reply.clone()
+    }
+
+    /// Returns whether the server accepts client requests.
+    pub fn is_available(&self) -> bool {
+        self.up && !self.quarantined
+    }
+}

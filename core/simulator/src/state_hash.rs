@@ -1,0 +1,348 @@
+//! Canonical state hashing, which lets a search recognize a state that it has already visited.
+//!
+//! Times are hashed relative to now, and counters (requests, holds, replication offsets) relative to their latest
+//! value. Two worlds with the same hash input must behave identically up to a time shift and renumbering. The sink's
+//! state is hashed separately by its owner.
+//!
+//! A missing field would merge distinct states and could produce a false "holds". Every struct is therefore
+//! destructured without `..`, with a reason for each ignored field. `tests/it/explore/state_hash.rs` tests the result.
+
+use std::hash::{Hash, Hasher};
+use std::mem::discriminant;
+
+use locklab_history::Phase;
+use locklab_history::time::{LocalClock, Time};
+use locklab_history::wire::{ClientId, NodeId, Record, RequestId};
+use locklab_locks::Ownership;
+use locklab_resource::ResourceRequest;
+use locklab_scenario::Topology;
+
+use super::adversary::{
+    ActiveFault, Adversary, ArrivalState, DelayedMessage, EndWindow, FaultBudget, FaultClass, FaultEnd,
+};
+use super::sink::Sink;
+use super::state::{Blocked, ClientItem, ClientState, Message, NodeState, Pending};
+use super::world::World;
+use super::{Model, NodeContext};
+
+impl<S: Sink> World<Model, S> {
+    /// Hashes all state that determines the world's future behavior.
+    pub fn hash_state<H: Hasher>(&self, hasher: &mut H) {
+        self.hash_state_without_budget(hasher);
+        if let Some(adversary) = &self.adversary {
+            self.hash_budget(adversary.budget, hasher);
+        }
+    }
+
+    /// Hashes the state without the remaining fault budget. Worlds with equal hashes behave identically until the next
+    /// fault is injected.
+    pub fn hash_state_without_budget<H: Hasher>(&self, hasher: &mut H) {
+        let World {
+            plan: _, // Constant during a search.
+            backend,
+            sink: _,    // Hashed by the caller.
+            choices: _, // The path to this state.
+            now,
+            queue,
+            clients,
+            nodes,
+            shards,
+            partitions,
+            grants,
+            next_expiry: _, // Derived from grants and records.
+            observer,
+            armed,
+            matcher,
+            triggered: _,     // Empty between steps.
+            command_count: _, // Only compared within a step.
+            event_count: _,   // Only reported.
+            reordered_at,
+            adversary,
+        } = self;
+        // Further changes to the order of this instant cost nothing.
+        (*reordered_at == Some(*now) && self.is_mid_instant()).hash(hasher);
+        // Servers truncate time to milliseconds, so the offset within a millisecond affects when a new lease expires.
+        ((now.0 % 1_000) as u16).hash(hasher);
+        for (index, client) in clients.iter().enumerate() {
+            self.hash_client(ClientId(index as u16), client, hasher);
+        }
+        for (index, node) in nodes.iter().enumerate() {
+            let id = NodeId(index as u8);
+            id.hash_part(hasher, |hasher| self.hash_node(id, node, hasher));
+        }
+        let events = queue
+            .iter()
+            .map(|(at, rank, item)| ((self.micros_until(Some(at)), rank, discriminant(item)), item.route(), item));
+        hash_in_batches(events, hasher, |item, hasher| self.hash_pending(item, hasher));
+        // Without replication, a lease never moves and no master changes.
+        let is_replicated = matches!(self.plan.topology, Topology::Replicated { .. });
+        for tracker in grants {
+            // Grant ids and creation numbers are only labels.
+            for (_, Ownership { holder, mode, expires_at, lease_id: (node, _) }) in tracker.active() {
+                (holder, mode, self.micros_until(*expires_at), is_replicated.then_some(node)).hash(hasher);
+            }
+            tracker.writers.hash(hasher);
+            hasher.write_u8(0xfe);
+        }
+        (is_replicated.then_some(shards), partitions, observer).hash(hasher);
+        if let Some(adversary) = adversary {
+            self.hash_adversary(adversary, hasher);
+        }
+        armed.iter().for_each(|armed| armed.hash(hasher));
+        if !armed.is_empty() {
+            let age = |client: ClientId, request| {
+                let request = RequestId(request);
+                let outstanding = &clients[usize::from(client.0)].outstanding;
+                outstanding.iter().any(|(id, _)| *id == request).then(|| backend.request_age(client, request))
+            };
+            matcher.hash_state(age, hasher);
+        }
+        backend.hash_resource(hasher);
+    }
+
+    /// Hashes the budget-dependent part of the state, as if the remaining fault budget were `budget`.
+    pub fn hash_budget<H: Hasher>(&self, budget: FaultBudget, hasher: &mut H) {
+        budget.hash(hasher);
+        let Some(adversary) = &self.adversary else { return };
+        let pauses = adversary.durations.bounds(FaultClass::Pause).filter(|_| budget.count(FaultClass::Pause) > 0);
+        if pauses.is_some() {
+            adversary.last_event_at.iter().for_each(|last_event_at| self.now.since(*last_event_at).hash(hasher));
+        }
+    }
+
+    fn hash_adversary<H: Hasher>(&self, adversary: &Adversary, hasher: &mut H) {
+        let Adversary {
+            active,
+            polls,
+            last_dispatch,
+            // The start times that were chosen are part of the path.
+            arrivals: ArrivalState { offer, absent, started },
+            // Hashed by `hash_budget`.
+            budget: _,
+            last_event_at: _,
+            // Constant during a search.
+            durations: _,
+            wall_clocks_observable: _,
+            // The path to this state. Faults that have not started yet are hashed with the queue.
+            injected: _,
+            footprint: _,
+            last_race: _,
+            last_machine: _,
+            local_client: _,
+            symmetry: _, // See `completing_client`.
+            // Depends only on whether the arrivals are free.
+            profile: _,
+        } = adversary;
+        // The index and the earliest start only serve to describe the fault in a counterexample.
+        for ActiveFault { index: _, end, window } in active {
+            let window =
+                window.map(|EndWindow { from, to, earliest_start: _ }| (from.since(self.now), to.since(self.now)));
+            match *end {
+                FaultEnd::Recovery(recovery) => (recovery, window).hash(hasher),
+                FaultEnd::Arrival(DelayedMessage { client, request }) => {
+                    (client, self.backend.request_age(client, request), window).hash(hasher)
+                }
+            }
+        }
+        (*last_dispatch == Some(self.now), self.completing_client()).hash(hasher);
+        (offer.is_some(), absent, started.is_empty()).hash(hasher);
+        if adversary.has_open_times() {
+            polls.hash(hasher);
+        }
+    }
+
+    fn micros_until(&self, at: Option<Time>) -> Option<u64> {
+        at.map(|at| if at == Time::NEVER { u64::MAX } else { at.since(self.now).0 })
+    }
+
+    fn hash_client<H: Hasher>(&self, id: ClientId, client: &ClientState, hasher: &mut H) {
+        let ClientState {
+            clock,
+            incarnation,
+            up,
+            paused,
+            interrupted,
+            backlog,
+            outstanding,
+            routes,
+            redirected: _,       // Implied by the pending replies and the worker.
+            timer_generation: _, // Compared with each pending timer in `hash_client_item`.
+            wake_at: _,          // Implied by the pending timer.
+            has_queued_timer: _, // Only avoids a scan of the queue.
+            connected,
+            broken,
+            silent_links,
+            just_reset: _, // Cleared before each use.
+            finished: _,   // Implied by the worker's state.
+            critical_sections,
+            holds,
+            request_fault,
+            reply_fault,
+        } = client;
+        (connected, broken, silent_links, up, paused, interrupted, incarnation).hash(hasher);
+        if matches!(self.plan.topology, Topology::Replicated { .. }) {
+            routes.hash(hasher);
+        }
+        self.hash_clock(clock, hasher);
+        (request_fault, reply_fault, critical_sections.len()).hash(hasher);
+        for (lock, hold) in critical_sections {
+            (lock, holds - hold).hash(hasher);
+        }
+        for (request, node) in outstanding {
+            let request = self.backend.request_age(id, *request);
+            match node {
+                Some(node) => node.hash_part(hasher, |hasher| request.hash(hasher)),
+                None => request.hash(hasher),
+            }
+        }
+        hasher.write_u8(0xfd);
+        let backlog = backlog.iter().map(|item| ((), item.route(), item));
+        hash_in_batches(backlog, hasher, |item, hasher| self.hash_client_item(id, item, hasher));
+        if *up {
+            self.backend.hash_worker(id, clock.read(self.now), hasher);
+        }
+    }
+
+    fn hash_node<H: Hasher>(&self, id: NodeId, node: &NodeState, hasher: &mut H) {
+        let NodeState {
+            clock,
+            up,
+            quarantined,
+            boot: _, // Compared with each in-flight message in `hash_pending`.
+            slowdown,
+            write_error,
+            applied_offset,
+            sent_offset,
+            lag: _,    // Constant during a search.
+            offset: _, // The origin for relative offsets.
+            master,
+            needs_full_sync,
+            good_replicas: _, // A copy of the server model's state.
+            is_isolated,
+            blocked,
+            last_reply: _, // A cache.
+            records,
+            next_expiry: _, // Derived from the records.
+            deadline: _,    // Implied by the queue.
+        } = node;
+        let master_offset = self.nodes[usize::from(master.unwrap_or(id).0)].offset;
+        (up, quarantined, slowdown, write_error, is_isolated, master.is_some()).hash(hasher);
+        self.hash_clock(clock, hasher);
+        if let Some(master) = master {
+            (master, needs_full_sync).hash(hasher);
+            (master_offset.wrapping_sub(*applied_offset), master_offset.wrapping_sub(*sent_offset)).hash(hasher);
+        }
+        // The ignored fields follow from the state of the waiting worker and of the server model.
+        for Blocked { client, incarnation: _, request, phase: _, command: _, replicas } in blocked {
+            // Without replicas no offset is ever acknowledged, so its value is irrelevant.
+            let behind = |offset| if self.plan.is_replicated { master_offset.wrapping_sub(offset) } else { 0 };
+            let replicas = replicas.map(|(count, offset)| (count, behind(offset)));
+            (client, self.backend.request_age(*client, *request), replicas).hash(hasher);
+        }
+        for (key, record) in records.iter() {
+            // The ignored fields are copies of the server model's state.
+            let Record { value: _, expires_at, created_by: _, generation: _ } = &**record;
+            (key, self.micros_until(*expires_at)).hash(hasher);
+        }
+        hasher.write_u8(0xfc);
+        self.backend.hash_server(NodeContext { node: id, now: self.now, clock }, hasher);
+    }
+
+    fn hash_clock<H: Hasher>(&self, clock: &LocalClock, hasher: &mut H) {
+        let error = clock.offset_at(self.now);
+        let is_observable = self.adversary.as_ref().is_none_or(|adversary| adversary.wall_clocks_observable);
+        // An unobservable clock only measures durations, so only its offset within a millisecond matters.
+        let error = if is_observable || clock.drift_ppm() != 0 { error } else { error.rem_euclid(1_000) };
+        (error, clock.drift_ppm()).hash(hasher);
+    }
+
+    fn hash_pending<H: Hasher>(&self, item: &Pending, hasher: &mut H) {
+        match item {
+            Pending::Client { client, incarnation, item } => {
+                (*client, self.is_current_incarnation(*client, *incarnation)).hash(hasher);
+                self.hash_client_item(*client, item, hasher);
+            }
+            Pending::Request { client, incarnation, node, boot, message, delay_elapsed } => {
+                let same_boot = self.nodes[usize::from(node.0)].boot == *boot;
+                (*client, self.is_current_incarnation(*client, *incarnation), *node, same_boot, *delay_elapsed)
+                    .hash(hasher);
+                let Message { request, phase, command } = message;
+                (self.backend.request_age(*client, *request), phase, command).hash(hasher);
+            }
+            Pending::CloseConnection { client, node } => (*client, *node).hash(hasher),
+            Pending::ResourceRequest { client, incarnation, request, resource_request } => {
+                (
+                    *client,
+                    self.is_current_incarnation(*client, *incarnation),
+                    self.backend.request_age(*client, *request),
+                )
+                    .hash(hasher);
+                let holds = self.clients[usize::from(client.0)].holds;
+                let ResourceRequest { hold, cell, operation, token, write, amount, idempotency_key } =
+                    &**resource_request;
+                (holds.saturating_sub(*hold), cell, operation, token, write, amount, idempotency_key).hash(hasher);
+            }
+            Pending::Replicate { replica, up_to } => {
+                let master = self.master_of(*replica).unwrap_or(*replica);
+                let master_offset = self.nodes[usize::from(master.0)].offset;
+                (*replica, master_offset.wrapping_sub(*up_to)).hash(hasher);
+            }
+            Pending::ServerDeadline(node) => node.hash(hasher),
+            Pending::BlockTimeout { node, client, request } => {
+                (*node, *client, self.backend.request_age(*client, *request)).hash(hasher);
+            }
+            Pending::Inject(index) => match self.injected_kind(*index) {
+                Some(kind) => kind.hash(hasher),
+                None => index.hash(hasher),
+            },
+            Pending::Recovery(recovery) => recovery.hash(hasher),
+        }
+    }
+
+    fn is_current_incarnation(&self, client: ClientId, incarnation: u32) -> bool {
+        self.clients[usize::from(client.0)].incarnation == incarnation
+    }
+
+    fn hash_client_item<H: Hasher>(&self, client: ClientId, item: &ClientItem, hasher: &mut H) {
+        discriminant(item).hash(hasher);
+        match item {
+            ClientItem::Timer { generation } => {
+                (self.clients[usize::from(client.0)].timer_generation == *generation).hash(hasher);
+            }
+            ClientItem::Reply { node, request, phase, reply }
+            | ClientItem::DeferredReply { node, request, phase, reply } => {
+                (*node, self.backend.request_age(client, *request), *phase, reply).hash(hasher);
+            }
+            ClientItem::ResourceReply { request, outcome } => {
+                (self.backend.request_age(client, *request), outcome).hash(hasher)
+            }
+            ClientItem::Push { node, message } => (*node, message).hash(hasher),
+            ClientItem::Local(input) => input.hash(hasher),
+            ClientItem::Disconnected { request } | ClientItem::Refused { request } => {
+                self.backend.request_age(client, *request).hash(hasher)
+            }
+        }
+    }
+}
+
+/// Hashes a sequence of `(key, route, item)`. Consecutive messages with the same key and phase form a batch, in which
+/// each message is a [part](NodeId::hash_part) of its node.
+fn hash_in_batches<K: Hash + PartialEq, T, H: Hasher>(
+    items: impl Iterator<Item = (K, Option<(NodeId, Phase)>, T)>,
+    hasher: &mut H,
+    hash_item: impl Fn(T, &mut H),
+) {
+    let mut previous = None;
+    for (key, route, item) in items {
+        let batch = Some((key, route.map(|(_, phase)| phase)));
+        if route.is_none() || batch != previous {
+            batch.hash(hasher);
+        }
+        previous = batch;
+        match route {
+            Some((node, _)) => node.hash_part(hasher, |hasher| hash_item(item, hasher)),
+            None => hash_item(item, hasher),
+        }
+    }
+    hasher.write_u8(0xfb);
+}

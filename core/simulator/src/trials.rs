@@ -1,0 +1,245 @@
+//! The short runs from which the holder rule of a lock definition is inferred, and on which it checks itself.
+//!
+//! They use the scenario's lock and topology, with their own clients, correct clocks and an instant network. In each,
+//! some holders take all the permits and one more client, the contender, tries to get in.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use locklab_history::choices::Choices;
+use locklab_history::time::{EPOCH, Span, Time};
+use locklab_history::wire::{ClientId, Command, LockId};
+use locklab_history::{ClientEvent, Event, EventKind, History, Mode, Step};
+use locklab_i18n::{Text, tr};
+use locklab_locks::{TokenFormat, Trial};
+use locklab_scenario::{ClientSettings, Fault, FaultKind, FaultTime, Memory, Scenario};
+
+use super::{Model, Plan, Progress, Recorder, World};
+
+/// The gap between holders. All of them start, and a contender retries, within one millisecond of the server's clock.
+const GAP: Span = Span(5);
+
+/// A lock that admits this many clients more than it declares is taken to exclude nobody.
+const MAX_UNDECLARED_PERMITS: usize = 16;
+
+const MAX_STEPS: u32 = 20_000;
+
+/// Runs the trials for one lock of a plan.
+pub(super) struct Trials<'a> {
+    plan: &'a Plan,
+    /// The common settings, without clients.
+    base: Scenario,
+    permits: usize,
+    /// The time that an uncontended acquire takes. It is zero unless a command blocks, like `WAIT`.
+    latency: Span,
+    /// Whether the tokens in the scenario name a process. The rule must then work without knowing any names.
+    hides_names: bool,
+}
+
+impl<'a> Trials<'a> {
+    pub fn new(scenario: &Scenario, plan: &'a Plan, lock: usize) -> Trials<'a> {
+        let mut base = Scenario::new("trial", &plan.lock);
+        (base.servers, base.lock) = (scenario.servers.clone(), scenario.lock.clone());
+        (base.servers.clocks, base.servers.memory) = (Vec::new(), Memory::Available);
+        base.lock.keys = vec![plan.params[lock].key.clone()];
+        (base.lock.retry, base.lock.backoff, base.lock.jitter) = (Span(1), Span::ZERO, Span::ZERO);
+        let has_threads = scenario.clients.iter().any(|client| client.process.is_some());
+        let hides_names = has_threads && scenario.lock.token == TokenFormat::PerClient;
+        Trials {
+            plan,
+            base,
+            hides_names,
+            latency: Span::ZERO,
+            permits: plan.header.locks[lock].permits.unwrap_or(1) as usize,
+        }
+    }
+
+    /// Runs all trials with holders in `mode`, or says why the lock cannot run at all.
+    pub fn run_all(&mut self, mode: Mode) -> Result<Vec<Trial>, Text> {
+        let alone = self.alone(mode)?;
+        let Some(latency) = waits(&alone).pop() else { return Ok(vec![alone]) };
+        self.latency = latency;
+        let (crowd, capacity) = self.crowd(mode)?;
+        let mut trials = vec![alone, crowd, self.nested(mode)?];
+        let Some(holders) = capacity else { return Ok(trials) };
+        trials.push(self.handover(mode, holders)?);
+        // Only this trial renews. A scenario that never does is not affected by an unsupported command there.
+        trials.extend(self.long_work(mode, holders));
+        let abandoned = self.abandoned(mode, holders, &[], self.horizon())?;
+        trials.push(self.earliest_takeover(mode, holders, &abandoned)?);
+        trials.push(abandoned);
+        Ok(trials)
+    }
+
+    /// One client. If it fails, the scenario's operator commands may be what sets the lock up (`SCRIPT LOAD`).
+    fn alone(&mut self, mode: Mode) -> Result<Trial, Text> {
+        let trial = self.run(self.scenario(mode, 1, GAP))?;
+        if !waits(&trial).is_empty() {
+            return Ok(trial);
+        }
+        let commands = self.plan.faults.iter().filter(|fault| matches!(fault.kind, FaultKind::Operator { .. }));
+        self.base.faults = commands.map(|fault| fault_at(Span::ZERO, fault.kind.clone())).collect();
+        self.run(self.scenario(mode, 1, GAP))
+    }
+
+    /// More clients than permits. Also returns how many it takes to keep the contender out, if any number does.
+    fn crowd(&self, mode: Mode) -> Result<(Trial, Option<usize>), Text> {
+        let run = |holders: usize| {
+            let trial = self.run(self.contended(mode, holders, gaps(holders + 2), self.latency + gaps(holders)))?;
+            let capacity = Some(self.admitted(&trial)).filter(|admitted| *admitted <= holders);
+            Ok::<_, Text>((trial, capacity))
+        };
+        match (run(if mode == Mode::Shared { 2 } else { self.permits })?, mode) {
+            ((_, None), Mode::Exclusive) => run(self.permits + MAX_UNDECLARED_PERMITS),
+            (result, _) => Ok(result),
+        }
+    }
+
+    /// A holder acquires again.
+    fn nested(&self, mode: Mode) -> Result<Trial, Text> {
+        let mut scenario = self.scenario(mode, 1, GAP);
+        scenario.clients[0].steps.splice(1..1, [Step::lock(0), Step::unlock(0)]);
+        self.run(scenario)
+    }
+
+    /// The contender waits until the holders release.
+    fn handover(&self, mode: Mode, holders: usize) -> Result<Trial, Text> {
+        let ttl = self.base.lock.ttl;
+        let tick = Span(ttl.0 / 16).max(gaps(holders + 1));
+        let mut scenario = self.contended(mode, holders, Span(tick.0 * 4), tick);
+        (scenario.lock.retry, scenario.clients[holders].wait) =
+            ((tick + tick).min(Span::from_secs(3_600)), Some(ttl + ttl));
+        self.run(scenario)
+    }
+
+    /// The contender arrives when the leases have either expired or been renewed.
+    fn long_work(&self, mode: Mode, holders: usize) -> Result<Trial, Text> {
+        let ttl = self.base.lock.ttl.0;
+        self.run(self.contended(mode, holders, Span(ttl * 2), Span(ttl / 4 * 7)))
+    }
+
+    /// The holders crash, after `commands` have run, and the contender arrives `millis` after the start.
+    fn abandoned(&self, mode: Mode, holders: usize, commands: &[FaultKind], millis: u64) -> Result<Trial, Text> {
+        let mut scenario = self.contended(mode, holders, gaps(holders + 1), Span::from_millis(millis) + gaps(holders));
+        let crashes = (0..holders).map(|id| FaultKind::Crash { client: ClientId(id as u16), restart: None });
+        scenario
+            .faults
+            .extend(commands.iter().cloned().chain(crashes).map(|kind| fault_at(self.latency + gaps(holders), kind)));
+        self.run(scenario)
+    }
+
+    /// Keeps the keys from expiring, and finds the first millisecond at which the contender gets in all the same. This
+    /// reveals an expiry in a value or score, even if the key has a TTL too.
+    fn earliest_takeover(&self, mode: Mode, holders: usize, abandoned: &Trial) -> Result<Trial, Text> {
+        let expiring = abandoned.history.events.iter().filter_map(|event| match &event.kind {
+            EventKind::Key { node, key, record: Some(record), by: Some(_), .. } => {
+                record.expires_at.map(|_| (*node, key))
+            }
+            _ => None,
+        });
+        let lifetime = (self.horizon() * 2).to_string();
+        let commands: Vec<FaultKind> = BTreeSet::from_iter(expiring)
+            .into_iter()
+            .map(|(node, key)| FaultKind::Operator {
+                node,
+                command: Arc::new(Command::new(["PEXPIRE", &**key, &*lifetime])),
+            })
+            .collect();
+        let (mut refused_at, mut admitted_at) = (self.latency.as_millis(), self.horizon());
+        let mut earliest = self.abandoned(mode, holders, &commands, admitted_at)?;
+        let ttl = self.base.lock.ttl.as_millis();
+        while self.admitted(&earliest) > holders && admitted_at - refused_at > 1 {
+            let likely =
+                [ttl, ttl + 1, ttl - 1].into_iter().find(|millis| (refused_at + 1..admitted_at).contains(millis));
+            let millis = likely.unwrap_or(u64::midpoint(refused_at, admitted_at));
+            match self.abandoned(mode, holders, &commands, millis)? {
+                trial if self.admitted(&trial) > holders => (admitted_at, earliest) = (millis, trial),
+                _ => refused_at = millis,
+            }
+        }
+        Ok(earliest)
+    }
+
+    /// Returns the milliseconds after which any lease has ended, even one with a hard-coded length or a wrong unit.
+    fn horizon(&self) -> u64 {
+        self.base.lock.ttl.as_millis() * 2_000 + 86_400_000
+    }
+
+    /// Returns the number of clients that entered the critical section without waiting for another.
+    fn admitted(&self, trial: &Trial) -> usize {
+        waits(trial).into_iter().filter(|wait| *wait < self.latency + GAP).count()
+    }
+
+    fn contended(&self, mode: Mode, holders: usize, work: Span, arrival: Span) -> Scenario {
+        let mut scenario = self.scenario(mode, holders, work);
+        scenario.clients.push(self.client(holders, Mode::Exclusive, arrival, GAP));
+        scenario
+    }
+
+    fn scenario(&self, mode: Mode, holders: usize, work: Span) -> Scenario {
+        Scenario {
+            clients: (0..holders).map(|id| self.client(id, mode, gaps(id), work)).collect(),
+            ..self.base.clone()
+        }
+    }
+
+    fn client(&self, id: usize, mode: Mode, delay: Span, work: Span) -> ClientSettings {
+        let client = ClientSettings::default().with_steps([Step::lock(0), Step::Work(work), Step::unlock(0)]);
+        // Numbered names would look alike, so a pattern could match them all without recognizing them as names.
+        let [first, second] = [id / 26, id % 26].map(|letter| char::from(b'a' + letter as u8));
+        // One retry lets a client clear an expired lease and then take the lock.
+        let (name, wait) = (format!("Trial{first}{second}").into(), Some(Span(1)));
+        ClientSettings { name, starts: Time::START + delay, locks: vec![(LockId(0), mode)], wait, ..client }
+    }
+
+    fn run(&self, scenario: Scenario) -> Result<Trial, Text> {
+        let failed = |reason: Text| {
+            tr!(
+                "Locklab cannot tell who holds this lock, because a simulated trial run failed ({reason}). For a live run, declare `lease = ...` in the `holder:` section of the lock definition.",
+                reason
+            )
+        };
+        let mut plan = Plan::without_holder_rules(&scenario, &self.plan.lock).map_err(|error| failed(error.reason))?;
+        plan.nodes.iter_mut().for_each(|node| node.lag = Span::ZERO);
+        plan.scripting = self.plan.scripting.clone();
+        plan.time_limit = scenario.clients.last().map(|last| last.starts + Span(scenario.lock.ttl.0 * 3));
+        if self.hides_names {
+            plan.header.clients.iter_mut().for_each(|client| client.name.insert_str(0, "hidden "));
+        }
+        let plan = Arc::new(plan);
+        let Ok(mut world) =
+            World::new(plan.clone(), Model::new(plan.clone()), Recorder::default(), Choices::defaults());
+        for _ in 0..MAX_STEPS {
+            let Ok(progress) = world.step();
+            world.check_supported().map_err(|error| failed(error.reason))?;
+            if progress != Progress::Running {
+                break;
+            }
+        }
+        Ok(Trial { history: History { header: plan.header.clone(), events: world.into_sink().events }, epoch: EPOCH })
+    }
+}
+
+/// Returns how long each client that entered the critical section had waited.
+fn waits(trial: &Trial) -> Vec<Span> {
+    let mut started = vec![Time::START; trial.history.header.clients.len()];
+    let mut waits = Vec::new();
+    for Event { at, kind } in &trial.history.events {
+        let EventKind::Client { client, event } = kind else { continue };
+        let started = &mut started[usize::from(client.0)];
+        match event {
+            ClientEvent::Started { .. } => *started = *at,
+            ClientEvent::Entered { .. } => waits.push(at.since(*started)),
+            _ => {}
+        }
+    }
+    waits
+}
+
+fn gaps(count: usize) -> Span {
+    Span(GAP.0 * count as u64)
+}
+
+fn fault_at(at: Span, kind: FaultKind) -> Fault {
+    Fault { kind, at: FaultTime::at(at) }
+}

@@ -1,0 +1,303 @@
+//! Matches events against fault triggers, and derives a trigger from an event.
+
+use std::collections::VecDeque;
+use std::hash::{Hash, Hasher};
+
+use locklab_history::wire::{ClientId, Command};
+use locklab_history::{ClientEvent, Event, EventKind, LockEvent, Operation, Phase, Step};
+use locklab_scenario::{FaultTime, Milestone, Trigger};
+use locklab_worker::RequestAge;
+
+use super::Plan;
+
+/// What a trigger sets off.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Action {
+    /// Injects the plan's fault with this index.
+    Inject(usize),
+    /// Starts a client's process.
+    Start(ClientId),
+}
+
+impl Action {
+    /// Returns when `plan` has the action happen, unless it is a start at a fixed time.
+    pub fn time(self, plan: &Plan) -> Option<&FaultTime> {
+        match self {
+            Action::Inject(fault) => Some(&plan.faults[fault].at),
+            Action::Start(client) => plan.clients[usize::from(client.0)].start_trigger.as_ref(),
+        }
+    }
+}
+
+/// An action that is waiting for its trigger.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Armed {
+    pub action: Action,
+    /// The number of trigger matches left until it fires.
+    pub remaining: u32,
+}
+
+/// Matches events against triggers. Tracks in-flight requests, because a reply event does not name its command.
+#[derive(Clone, Debug, Default)]
+pub(super) struct TriggerMatcher {
+    sent: VecDeque<(ClientId, u32, Box<str>)>,
+    resource_requests: Vec<(ClientId, u32, Operation)>,
+}
+
+/// The maximum number of in-flight commands that are tracked. The oldest is dropped first.
+const MAX_IN_FLIGHT: usize = 4_096;
+
+impl TriggerMatcher {
+    /// Returns whether `event` matches `trigger`.
+    pub fn matches(&self, trigger: &Trigger, event: &Event) -> bool {
+        match (trigger, &event.kind) {
+            (Trigger::Client { client, milestone }, kind) => self.matches_milestone(*client, *milestone, kind),
+            (Trigger::Sent { client, command }, EventKind::Sent { client: actor, command: sent, .. }) => {
+                client == actor && has_name(sent, command)
+            }
+            (Trigger::Received { client, command }, EventKind::Received { client: actor, request, .. }) => {
+                let key = (*actor, request.0);
+                client == actor
+                    && self
+                        .sent
+                        .iter()
+                        .any(|(sender, id, name)| (*sender, *id) == key && name.eq_ignore_ascii_case(command))
+            }
+            (
+                Trigger::Executed { node, command, client },
+                EventKind::Executed { client: actor, node: server, command: executed, .. },
+            ) => node == server && has_name(executed, command) && client.is_none_or(|client| Some(client) == *actor),
+            (Trigger::Start | Trigger::Sent { .. } | Trigger::Received { .. } | Trigger::Executed { .. }, _) => false,
+        }
+    }
+
+    /// Updates the in-flight requests. Call this after matching `event`.
+    pub fn record(&mut self, event: &Event) {
+        match &event.kind {
+            EventKind::Sent { client, request, command, .. } => {
+                if self.sent.len() == MAX_IN_FLIGHT {
+                    self.sent.pop_front();
+                }
+                self.sent.push_back((*client, request.0, command.name().into()));
+            }
+            EventKind::Received { client, request, .. } => {
+                self.sent.retain(|(sender, id, _)| (*sender, *id) != (*client, request.0))
+            }
+            EventKind::Client { client, event: ClientEvent::ResourceRequest { request, operation, .. } } => {
+                self.resource_requests.push((*client, request.0, *operation));
+            }
+            EventKind::Client {
+                client,
+                event: ClientEvent::ResourceReply { request, .. } | ClientEvent::ResourceTimeout { request },
+            } => {
+                self.resource_requests.retain(|(sender, id, _)| (*sender, *id) != (*client, request.0));
+            }
+            _ => {}
+        }
+    }
+
+    /// Hashes the in-flight requests. `age` returns a request's canonical id, or `None` if it can no longer get a
+    /// reply.
+    pub fn hash_state<H: Hasher>(&self, age: impl Fn(ClientId, u32) -> Option<RequestAge>, hasher: &mut H) {
+        let TriggerMatcher { sent, resource_requests } = self;
+        for (client, request, name) in sent {
+            if let Some(age) = age(*client, *request) {
+                (*client, age, name).hash(hasher);
+            }
+        }
+        for (client, request, operation) in resource_requests {
+            if let Some(age) = age(*client, *request) {
+                (*client, age, *operation).hash(hasher);
+            }
+        }
+    }
+
+    fn matches_milestone(&self, client: ClientId, milestone: Milestone, kind: &EventKind) -> bool {
+        match kind {
+            EventKind::Sent { client: actor, phase, .. } => {
+                *actor == client
+                    && match milestone {
+                        Milestone::AcquireSent => *phase == Phase::Acquire,
+                        Milestone::RenewSent => *phase == Phase::Renew,
+                        Milestone::ReleaseSent => *phase == Phase::Release,
+                        _ => false,
+                    }
+            }
+            EventKind::Executed { client: actor, phase, .. } => {
+                *actor == Some(client)
+                    && match milestone {
+                        Milestone::AcquireExecuted => *phase == Phase::Acquire,
+                        Milestone::RenewExecuted => *phase == Phase::Renew,
+                        Milestone::ReleaseExecuted => *phase == Phase::Release,
+                        _ => false,
+                    }
+            }
+            EventKind::Client { client: actor, event } => {
+                *actor == client && self.matches_client_event(client, milestone, event)
+            }
+            _ => false,
+        }
+    }
+
+    fn matches_client_event(&self, client: ClientId, milestone: Milestone, event: &ClientEvent) -> bool {
+        let is_reply_to =
+            |request: u32, operation: Operation| self.resource_requests.contains(&(client, request, operation));
+        match (milestone, event) {
+            (Milestone::Started, ClientEvent::Started { .. })
+            | (Milestone::Acquired, ClientEvent::Entered { .. })
+            | (Milestone::Finished, ClientEvent::Finished { .. }) => true,
+            (_, ClientEvent::Step { step }) => Milestone::before(*step) == Some(milestone),
+            (Milestone::WriteSent, ClientEvent::ResourceRequest { operation, .. }) => *operation != Operation::Read,
+            (Milestone::Read, ClientEvent::ResourceReply { request, accepted: true }) => {
+                is_reply_to(request.0, Operation::Read)
+            }
+            (Milestone::Wrote, ClientEvent::ResourceReply { request, accepted: true }) => {
+                [Operation::Write, Operation::Atomic, Operation::Call].iter().any(|kind| is_reply_to(request.0, *kind))
+            }
+            (_, ClientEvent::Lock { event, .. }) => matches_lock_event(milestone, event),
+            _ => false,
+        }
+    }
+}
+
+/// Returns whether a scenario trigger can refer to `event`. The steps that access the resource are handled by the
+/// caller.
+pub(super) fn is_milestone(event: &ClientEvent) -> bool {
+    match event {
+        ClientEvent::Lock { event, .. } => lock_milestone(event).is_some(),
+        ClientEvent::Started { .. } | ClientEvent::Entered { .. } | ClientEvent::Finished { .. } => true,
+        ClientEvent::Step { step } => matches!(step, Step::Unlock { .. }),
+        ClientEvent::ResourceRequest { operation, .. } => *operation != Operation::Read,
+        ClientEvent::ResourceReply { accepted, .. } => *accepted,
+        ClientEvent::Left { .. } | ClientEvent::ResourceTimeout { .. } => false,
+    }
+}
+
+/// Returns the trigger and occurrence number (from 1) of the last event that a trigger can refer to, if any.
+///
+/// `events` must start at the beginning of the run.
+pub fn last_trigger(events: &[Event]) -> Option<(Trigger, u32)> {
+    let trigger = events.iter().rev().find_map(|event| trigger_of(event, events))?;
+    let count = occurrences(&trigger, events);
+    Some((trigger, count))
+}
+
+/// Returns the trigger and occurrence number (from 1) of each event, or `None` if no trigger can refer to it.
+///
+/// `events` must start at the beginning of the run.
+pub fn triggers(events: &[Event]) -> Vec<Option<(Trigger, u32)>> {
+    let own: Vec<_> = (0..events.len()).map(|index| trigger_of(&events[index], &events[..=index])).collect();
+    // An event can also match the trigger of a later one, so every trigger is counted from the start.
+    let mut counts: Vec<(&Trigger, u32)> = Vec::new();
+    for trigger in own.iter().flatten() {
+        if counts.iter().all(|(known, _)| *known != trigger) {
+            counts.push((trigger, 0));
+        }
+    }
+    let mut matcher = TriggerMatcher::default();
+    let mut numbered = vec![None; events.len()];
+    for (index, event) in events.iter().enumerate() {
+        for (trigger, count) in counts.iter_mut().filter(|(trigger, _)| matcher.matches(trigger, event)) {
+            *count += 1;
+            if own[index].as_ref() == Some(*trigger) {
+                numbered[index] = Some((Trigger::clone(trigger), *count));
+            }
+        }
+        matcher.record(event);
+    }
+    numbered
+}
+
+/// Counts the matches of `trigger` in `events`, which must start at the beginning of the run.
+pub fn occurrences(trigger: &Trigger, events: &[Event]) -> u32 {
+    let mut matcher = TriggerMatcher::default();
+    let mut count = 0;
+    for event in events {
+        count += u32::from(matcher.matches(trigger, event));
+        matcher.record(event);
+    }
+    count
+}
+
+fn trigger_of(event: &Event, events: &[Event]) -> Option<Trigger> {
+    let at = |client: ClientId, milestone| Some(Trigger::Client { client, milestone });
+    match &event.kind {
+        EventKind::Sent { client, phase, command, .. } => match phase {
+            Phase::Acquire => at(*client, Milestone::AcquireSent),
+            Phase::Renew => at(*client, Milestone::RenewSent),
+            Phase::Release => at(*client, Milestone::ReleaseSent),
+            Phase::Check | Phase::Resource => Some(Trigger::Sent { client: *client, command: command.name().into() }),
+        },
+        EventKind::Executed { client: Some(client), node, phase, command, .. } => match phase {
+            Phase::Acquire => at(*client, Milestone::AcquireExecuted),
+            Phase::Renew => at(*client, Milestone::RenewExecuted),
+            Phase::Release => at(*client, Milestone::ReleaseExecuted),
+            Phase::Check | Phase::Resource => {
+                Some(Trigger::Executed { node: *node, command: command.name().into(), client: Some(*client) })
+            }
+        },
+        EventKind::Received { client, request, .. } => {
+            let command = events.iter().rev().find_map(|event| match &event.kind {
+                EventKind::Sent { client: actor, request: id, command, .. } if (actor, id) == (client, request) => {
+                    Some(command.name())
+                }
+                _ => None,
+            })?;
+            Some(Trigger::Received { client: *client, command: command.into() })
+        }
+        EventKind::Client { client, event } => at(*client, client_milestone(event, *client, events)?),
+        _ => None,
+    }
+}
+
+fn client_milestone(event: &ClientEvent, client: ClientId, events: &[Event]) -> Option<Milestone> {
+    Some(match event {
+        ClientEvent::Started { .. } => Milestone::Started,
+        ClientEvent::Entered { .. } => Milestone::Acquired,
+        ClientEvent::Finished { .. } => Milestone::Finished,
+        ClientEvent::Step { step } => Milestone::before(*step)?,
+        ClientEvent::ResourceRequest { operation, .. } if *operation != Operation::Read => Milestone::WriteSent,
+        ClientEvent::ResourceReply { request, accepted: true } => {
+            let operation = events.iter().rev().find_map(|event| match &event.kind {
+                EventKind::Client {
+                    client: actor,
+                    event: ClientEvent::ResourceRequest { request: id, operation, .. },
+                } if (*actor, id) == (client, request) => Some(*operation),
+                _ => None,
+            })?;
+            if operation == Operation::Read { Milestone::Read } else { Milestone::Wrote }
+        }
+        ClientEvent::Lock { event, .. } => lock_milestone(event)?,
+        _ => return None,
+    })
+}
+
+fn lock_milestone(event: &LockEvent) -> Option<Milestone> {
+    let all = [
+        Milestone::ValidityChecked,
+        Milestone::AcquireFailed,
+        Milestone::Renewed,
+        Milestone::RenewFailed,
+        Milestone::Lost,
+        Milestone::OwnershipChecked,
+        Milestone::Released,
+    ];
+    all.into_iter().find(|milestone| matches_lock_event(*milestone, event))
+}
+
+fn matches_lock_event(milestone: Milestone, event: &LockEvent) -> bool {
+    matches!(
+        (milestone, event),
+        (Milestone::ValidityChecked, LockEvent::ValidityChecked)
+            | (Milestone::AcquireFailed, LockEvent::AcquireFailed { .. })
+            | (Milestone::Renewed, LockEvent::Renewed { .. })
+            | (Milestone::RenewFailed, LockEvent::RenewFailed { .. })
+            | (Milestone::Lost, LockEvent::Lost)
+            | (Milestone::OwnershipChecked, LockEvent::OwnershipChecked { .. })
+            | (Milestone::Released, LockEvent::Released)
+    )
+}
+
+fn has_name(command: &Command, name: &str) -> bool {
+    command.arg(0).is_some_and(|word| word.eq_ignore_ascii_case(name))
+}

@@ -1,0 +1,305 @@
+//! Maps between run time and horizontal pixel positions.
+//!
+//! Runs consist of short bursts of events separated by long gaps. The linear axis is to scale. The adaptive axis gives
+//! each significant event its own space, keeps simultaneous events in order, and scales gaps logarithmically. Both are
+//! monotonic and use only integers.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use locklab_history::time::Time;
+
+use super::{BarKind, Element, MarkKind, Point, Prominence, Scene};
+
+/// The scale of the time axis.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub enum AxisMode {
+    /// Proportional to time.
+    #[default]
+    Linear,
+    /// Expands bursts and compresses gaps. The legend says that it is not to scale.
+    Adaptive,
+}
+
+impl AxisMode {
+    /// Returns the linear scale, unless it would draw a fault on top of an earlier or later start or end of a lease.
+    pub fn suited_to(scene: &Scene) -> AxisMode {
+        let leases = scene.bars.iter().filter(|bar| bar.kind == BarKind::Lease);
+        let changes: BTreeSet<Time> = leases.flat_map(|bar| [bar.from.time, bar.until.time]).collect();
+        let resolution = scene.end.0 / 500;
+        let is_crowded = |at: Time| {
+            let mut near = changes.range(Time(at.0.saturating_sub(resolution))..=Time(at.0.saturating_add(resolution)));
+            // A key outlives its TTL by a millisecond, which is of no interest.
+            near.any(|change| change.0.abs_diff(at.0) > 1_000)
+        };
+        let mut faults = scene.marks.iter().filter(|mark| mark.kind == MarkKind::Fault);
+        if faults.any(|fault| is_crowded(fault.at.time)) { AxisMode::Adaptive } else { AxisMode::Linear }
+    }
+}
+
+/// A monotonic mapping between run time and pixels in `0..=width`. Cheap to clone and resize.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Axis {
+    knots: Arc<[Knot]>,
+    times: Arc<[Time]>,
+    /// The `x` of the last knot, at least 1.
+    unscaled_width: i64,
+    width: i64,
+}
+
+/// A control point. The mapping is linear between consecutive knots.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Knot {
+    event: u32,
+    at: Time,
+    /// The position before scaling to the axis width.
+    x: i64,
+}
+
+impl Axis {
+    /// Creates an axis that is `width` pixels wide (at least 1).
+    pub fn new(scene: &Scene, mode: AxisMode, width: u32) -> Axis {
+        match mode {
+            AxisMode::Adaptive => Axis::adaptive(scene, width),
+            AxisMode::Linear => Axis::linear(scene, scene.end, width),
+        }
+    }
+
+    /// Creates a linear axis that ends at `end`, so that runs of different lengths can share a scale.
+    pub fn linear(scene: &Scene, end: Time, width: u32) -> Axis {
+        let first = Knot { event: 0, at: Time::START, x: 0 };
+        let last = Knot { event: scene.times.len() as u32, at: end, x: 1 };
+        Axis {
+            knots: [first, last].into(),
+            times: scene.times.as_slice().into(),
+            unscaled_width: 1,
+            width: i64::from(width.max(1)),
+        }
+    }
+
+    fn adaptive(scene: &Scene, width: u32) -> Axis {
+        let events = scene.times.len() as u32;
+        let mut knots = vec![Knot { event: 0, at: Time::START, x: 0 }];
+        let mut unscaled_x = 0;
+        let mut spacing = 0;
+        for (event, next_spacing) in anchors(scene) {
+            let last = knots[knots.len() - 1];
+            let at = scene.times[event as usize];
+            unscaled_x += spacing + gap_width(at.since(last.at).micros());
+            spacing = next_spacing;
+            match event {
+                0 => knots[0] = Knot { event, at, x: unscaled_x },
+                _ => knots.push(Knot { event, at, x: unscaled_x }),
+            }
+        }
+        let last = knots[knots.len() - 1];
+        let unscaled_width = (unscaled_x + spacing + gap_width(scene.end.since(last.at).micros())).max(1);
+        knots.push(Knot { event: events, at: scene.end, x: unscaled_width });
+        let times = scene.times.as_slice().into();
+        Axis { knots: knots.into(), times, unscaled_width, width: i64::from(width.max(1)) }
+    }
+
+    /// Returns a copy scaled to `width` pixels (at least 1).
+    pub fn resized(&self, width: u32) -> Axis {
+        Axis { width: i64::from(width.max(1)), ..self.clone() }
+    }
+
+    /// Returns the time at the right edge.
+    pub fn end(&self) -> Time {
+        self.knots.last().map_or(Time::START, |knot| knot.at)
+    }
+
+    fn scaled_x(&self, knot: Knot) -> i64 {
+        knot.x * self.width / self.unscaled_width
+    }
+
+    /// Returns the width in pixels.
+    pub fn width(&self) -> i64 {
+        self.width
+    }
+
+    /// Returns the position of `point`.
+    pub fn x(&self, point: Point) -> i64 {
+        let next = self.knots.partition_point(|knot| knot.event <= point.event).max(1);
+        let knot = self.knots[next - 1];
+        match self.knots.get(next) {
+            Some(_) if knot.event == point.event && self.knots.len() > 2 => self.scaled_x(knot),
+            Some(following) => self.interpolate(point.time, knot, *following),
+            None => self.scaled_x(knot),
+        }
+    }
+
+    /// Returns the position of an event, or the right edge if the index is out of range.
+    pub fn x_of_event(&self, event: u32) -> i64 {
+        match self.times.get(event as usize) {
+            Some(at) => self.x(Point { time: *at, event }),
+            None => self.width,
+        }
+    }
+
+    /// Returns the position of time `at`, after all its events.
+    pub fn x_of_time(&self, at: Time) -> i64 {
+        let next = self.knots.partition_point(|knot| knot.at <= at).max(1);
+        let knot = self.knots[next - 1];
+        self.knots.get(next).map_or(self.scaled_x(knot), |following| self.interpolate(at, knot, *following))
+    }
+
+    /// Returns the position of time `at`, before any of its events.
+    pub fn start_of_time(&self, at: Time) -> i64 {
+        let first = self.knots.partition_point(|knot| knot.at < at);
+        match self.knots.get(first) {
+            Some(knot) if knot.at == at => self.scaled_x(*knot),
+            _ => self.x_of_time(at),
+        }
+    }
+
+    /// Returns the time at pixel `x`. This inverts [`Axis::x_of_time`] to pixel precision.
+    pub fn time_at(&self, x: i64) -> Time {
+        let next = self.knots.partition_point(|knot| self.scaled_x(*knot) <= x).max(1);
+        let knot = self.knots[next - 1];
+        let Some(following) = self.knots.get(next) else { return knot.at };
+        let from = self.scaled_x(knot);
+        let (span, length) = (following.at.0 - knot.at.0, (self.scaled_x(*following) - from).max(1));
+        // Round up to get the earliest time drawn at this pixel.
+        let offset = (u128::from(span) * (x - from).max(0) as u128).div_ceil(length as u128);
+        Time(knot.at.0 + offset as u64)
+    }
+
+    /// Returns the index of the last event at or before pixel `x`, if any.
+    pub fn event_at(&self, x: i64) -> Option<u32> {
+        let (mut low, mut high) = (0, self.times.len() as u32);
+        while low < high {
+            let middle = low + (high - low) / 2;
+            match self.x_of_event(middle) <= x {
+                true => low = middle + 1,
+                false => high = middle,
+            }
+        }
+        low.checked_sub(1)
+    }
+
+    fn interpolate(&self, at: Time, before: Knot, after: Knot) -> i64 {
+        let (from, to) = (self.scaled_x(before), self.scaled_x(after));
+        let span = after.at.0.saturating_sub(before.at.0);
+        if span == 0 {
+            return from;
+        }
+        let offset = at.0.saturating_sub(before.at.0).min(span);
+        from + (i128::from(to - from) * i128::from(offset) / i128::from(span)) as i64
+    }
+}
+
+/// Returns the unscaled width of a gap between events, which is logarithmic in its duration.
+fn gap_width(micros: u64) -> i64 {
+    match micros {
+        0 => 0,
+        1..1_000 => 8,
+        _ => 16 + 11 * i64::from((micros / 1_000 + 1).ilog2()),
+    }
+}
+
+/// Returns `(event index, spacing after it)` for each event that gets a knot, in order.
+fn anchors(scene: &Scene) -> Vec<(u32, i64)> {
+    let mut anchors: Vec<(u32, i64)> = Vec::new();
+    let mut attached = BTreeSet::new();
+    for (index, exchange) in scene.exchanges.iter().enumerate() {
+        // Immediate effects share the exchange's position, so the spacing follows them.
+        let last_effect = scene.last_immediate_effect(Element::Exchange(index as u32), exchange.anchor());
+        attached.extend(exchange.anchor().event + 1..=last_effect);
+        anchors.push((last_effect, 26));
+        anchors.push((exchange.anchor().event, 0));
+        anchors.extend(
+            [Some(exchange.sent), exchange.received, exchange.failure.map(|(at, _)| at)]
+                .into_iter()
+                .flatten()
+                .map(|at| (at.event, 0)),
+        );
+    }
+    anchors.extend(scene.folds.iter().flat_map(|fold| [(fold.from.event, 30), (fold.until.event, 6)]));
+    anchors.extend(scene.marks.iter().map(|mark| {
+        let spacing = match mark.prominence {
+            Prominence::Low => 0,
+            Prominence::Normal => 8,
+            Prominence::High => 16,
+        };
+        (mark.at.event, spacing)
+    }));
+    for bar in &scene.bars {
+        let spacing = |event| if attached.contains(&event) { 0 } else { 4 };
+        anchors.push((bar.from.event, if bar.kind == BarKind::Work { 24 } else { spacing(bar.from.event) }));
+        anchors.push((bar.until.event, spacing(bar.until.event)));
+    }
+    let events = scene.times.len() as u32;
+    anchors.retain(|(event, _)| *event < events && !is_inside_fold(scene, *event));
+    anchors.sort_unstable();
+    // Keep the largest spacing for each event.
+    anchors.reverse();
+    anchors.dedup_by_key(|(event, _)| *event);
+    anchors.reverse();
+    anchors
+}
+
+/// Returns whether an event belongs to a fold and is not one of its endpoints.
+fn is_inside_fold(scene: &Scene, event: u32) -> bool {
+    match scene.owners.get(event as usize) {
+        Some(Element::Fold(index)) => {
+            let fold = &scene.folds[*index as usize];
+            event != fold.from.event && event != fold.until.event
+        }
+        _ => false,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+    use crate::scene;
+    use crate::test_support::{failover, gc_pause};
+
+    fn axes(width: u32) -> Vec<Axis> {
+        let scenes = [scene(&gc_pause(), Vec::new()), scene(&failover(), Vec::new())];
+        let modes = [AxisMode::Adaptive, AxisMode::Linear];
+        scenes.iter().flat_map(|scene| modes.map(|mode| Axis::new(scene, mode, width))).collect()
+    }
+
+    #[test]
+    fn orders_simultaneous_events_and_compresses_gaps() {
+        let scene = scene(&gc_pause(), Vec::new());
+        let axis = Axis::new(&scene, AxisMode::Adaptive, 1_000);
+        let entered = scene.marks.iter().find(|mark| mark.label.english() == "enters").expect("A enters");
+        assert!(axis.x(entered.at) > axis.x(scene.exchanges[0].anchor()));
+        let gap_width = axis.x_of_time(Time(16_000_000)) - axis.x_of_time(Time(13_000_000));
+        assert!(gap_width < 150, "a 3 s gap takes {gap_width} pixels");
+    }
+
+    proptest! {
+        #[test]
+        fn positions_are_monotonic(width in 1_u32..3_000, times in prop::collection::vec(0_u64..18_000_000, 2)) {
+            for axis in axes(width) {
+                let (early, late) = (Time(times[0].min(times[1])), Time(times[0].max(times[1])));
+                prop_assert!(axis.x_of_time(early) <= axis.x_of_time(late));
+                let positions: Vec<i64> = (0..axis.times.len() as u32).map(|event| axis.x_of_event(event)).collect();
+                prop_assert!(positions.is_sorted());
+                prop_assert!(positions.iter().all(|x| (0..=axis.width()).contains(x)));
+            }
+        }
+
+        #[test]
+        fn pixel_lookup_inverts_positions(width in 1_u32..3_000, part in 0_u32..1_000) {
+            for axis in axes(width) {
+                let x = i64::from(part) * axis.width() / 1_000;
+                let time = axis.time_at(x);
+                prop_assert!(axis.time_at(x + 1) >= time);
+                prop_assert!(axis.start_of_time(time) <= x + 1);
+                prop_assert!(axis.x_of_time(time) >= x);
+                for event in 0..axis.times.len() as u32 {
+                    let found = axis.event_at(axis.x_of_event(event)).expect("an event is drawn here");
+                    prop_assert!(found >= event);
+                    prop_assert_eq!(axis.x_of_event(found), axis.x_of_event(event));
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,229 @@
+//! The contents of each machine's card.
+
+use locklab_explain::names::{self, clock_offset};
+use locklab_history::time::{Short, Span};
+use locklab_history::wire::{ClientId, NodeId, Record, RecordValue};
+use locklab_history::{CellId, Guard, Machine, NodeRole, ResourceKind};
+use locklab_i18n::{Text, tr};
+
+use super::Diagram;
+use crate::scene::value;
+use crate::state::{highest_token, record_value};
+use crate::{Belief, ClientSnapshot, LaneOwner, NodeSnapshot, Tone};
+
+/// The maximum number of keys or resource cells on a card.
+const MAX_ENTRIES: usize = 3;
+
+pub(super) struct Card {
+    pub machine: Machine,
+    pub name: Text,
+    /// The CSS class of the machine's condition.
+    pub condition: &'static str,
+    /// The number of rows stays the same throughout a run.
+    pub rows: Vec<Row>,
+}
+
+#[derive(Clone)]
+pub(super) enum Row {
+    Blank,
+    /// Alternative texts, longest first. The first that fits is drawn.
+    Note(Tone, Vec<Text>),
+    /// The contents of a resource cell, with alternatives as in a note.
+    Value(Vec<Text>),
+    /// A key, with a bar that drains with its TTL. `names` are alternatives, as in a note.
+    Key {
+        tone: Tone,
+        names: Vec<Text>,
+        ttl: Text,
+        percent_left: i64,
+    },
+}
+
+impl Diagram<'_> {
+    /// Returns the cards of the servers, the clients and the resource.
+    pub(super) fn tiers(&self) -> [Vec<Card>; 3] {
+        let nodes = (0..=u8::MAX).map(NodeId).zip(&self.snapshot.nodes);
+        // Like the timeline, omit the idle shards of a cluster.
+        let is_used = |id| self.scene.lane_of(LaneOwner::Node(id)).is_some_and(|lane| self.scene.is_used(lane));
+        let shards: Vec<NodeId> = nodes.clone().filter(|(id, _)| is_used(*id)).map(|(_, node)| node.shard).collect();
+        let nodes = nodes.filter(|(_, node)| shards.contains(&node.shard)).map(|(id, node)| self.node_card(id, node));
+        let clients =
+            self.snapshot.clients.iter().enumerate().map(|(id, client)| self.client_card(ClientId(id as u16), client));
+        [nodes.collect(), clients.collect(), vec![self.resource_card()]]
+    }
+
+    fn node_card(&self, id: NodeId, node: &NodeSnapshot) -> Card {
+        let mut records: Vec<_> = node.records.iter().collect();
+        records.sort_by_key(|(key, _)| !self.is_lock_key(key));
+        let keys = records.into_iter().map(|(key, record)| self.key_row(id, node, key, record)).collect();
+        let mut rows = fixed_rows(keys, self.max_records);
+        if node.records.is_empty() && !self.is_sentinel(id) {
+            rows[0] = Row::Note(Tone::Plain, vec![tr!("no keys")]);
+        }
+        rows.push(self.node_status(id, node));
+        Card {
+            machine: Machine::Node(id),
+            name: self.lane_name(LaneOwner::Node(id)),
+            condition: if self.snapshot.is_down(id) { "stopped" } else { "running" },
+            rows,
+        }
+    }
+
+    fn node_status(&self, id: NodeId, node: &NodeSnapshot) -> Row {
+        if self.snapshot.is_down(id) {
+            return Row::Note(Tone::Violation, vec![tr!("down")]);
+        }
+        if node.clock_offset != 0 {
+            return clock_row(node.clock_offset);
+        }
+        if self.is_replaced_master(id) {
+            return Row::Note(Tone::Violation, vec![tr!("still a master"), tr!("old master")]);
+        }
+        let has_replicas = self.header.has_role(NodeRole::Replica);
+        let contents = |node: &NodeSnapshot| -> Vec<_> {
+            node.records.iter().map(|(key, record)| (key.clone(), record.value.clone())).collect()
+        };
+        Row::Note(
+            Tone::Plain,
+            match self.master_of(id).map(|master| &self.snapshot.nodes[usize::from(master.0)]) {
+                Some(master) if contents(master) != contents(node) => {
+                    vec![tr!("replica, behind"), tr!("replica" => "behind")]
+                }
+                Some(_) => vec![tr!("replica")],
+                None if self.snapshot.is_master(id) && has_replicas => vec![tr!("master")],
+                None => Vec::new(),
+            },
+        )
+    }
+
+    fn is_lock_key(&self, key: &str) -> bool {
+        self.header.locks.iter().any(|lock| lock.key == key)
+    }
+
+    fn key_row(&self, id: NodeId, node: &NodeSnapshot, key: &str, record: &Record) -> Row {
+        let value = record_value(record);
+        let remaining = self.snapshot.remaining(record);
+        let is_number = matches!(&record.value, RecordValue::Text(stored) if stored.parse::<i64>().is_ok());
+        let is_counter = remaining.is_none() && !self.is_lock_key(key) && is_number;
+        // A client can take over a key that another one created.
+        let mut leases = self.snapshot.leases.iter();
+        let lease =
+            leases.find(|lease| self.header.locks.get(usize::from(lease.lock.0)).is_some_and(|lock| lock.key == key));
+        let holder = lease.filter(|_| self.snapshot.is_master(id)).map(|lease| lease.holder);
+        let owner = holder.or(record.created_by).filter(|_| !is_counter);
+        let names = match owner.map(|owner| names::client(self.header, owner)) {
+            Some(owner) if value.contains(&owner) => vec![format!("{key} = {value}"), format!("{key}: {owner}"), owner],
+            Some(owner) => vec![format!("{key} = {value} ({owner})"), format!("{key}: {owner}"), owner],
+            None => vec![format!("{key} = {value}"), value],
+        };
+        let (ttl, percent_left) = match remaining.zip(node.full_ttls.get(key)) {
+            Some((left, full)) => (
+                tr!("{left}", left = Short(rounded(left))),
+                (u128::from(left.0) * 100 / u128::from(full.0.max(1))).min(100) as i64,
+            ),
+            None if is_counter => (Text::default(), 0),
+            None => (tr!("no expiry"), 100),
+        };
+        Row::Key {
+            tone: owner.map_or(Tone::Plain, Tone::Client),
+            names: names.into_iter().map(Text::same).collect(),
+            ttl,
+            percent_left,
+        }
+    }
+
+    fn client_card(&self, id: ClientId, client: &ClientSnapshot) -> Card {
+        let (is_inside, is_paused) = (client.sections > 0, self.snapshot.paused_since(id).is_some());
+        let status = match client.belief {
+            Belief::Crashed => vec![tr!("state" => "crashed")],
+            _ if is_paused && is_inside => {
+                vec![tr!("paused in critical section"), tr!("paused")]
+            }
+            _ if is_paused => vec![tr!("paused")],
+            Belief::Idle => vec![tr!("idle")],
+            Belief::Waiting => vec![tr!("waiting for the lock"), tr!("waiting")],
+            Belief::Holding => match client.awaited.and_then(|lock| self.header.locks.get(usize::from(lock.0))) {
+                Some(lock) => vec![tr!("waiting for {key}", key = lock.key), tr!("waiting")],
+                None => vec![tr!("in critical section"), tr!("working")],
+            },
+            Belief::Lost => vec![tr!("knows it lost the lock"), tr!("lock lost")],
+        };
+        let has_lease = self.snapshot.leases.held_by(id).next().is_some();
+        let lease = match (is_inside, has_lease) {
+            (true, false) if self.header.guarantees.exclusion && self.header.untracked().is_none() => {
+                Row::Note(Tone::Violation, vec![tr!("no lease")])
+            }
+            _ if client.clock_offset != 0 => clock_row(client.clock_offset),
+            (_, true) if client.belief == Belief::Waiting => {
+                Row::Note(Tone::Plain, vec![tr!("granted, not confirmed"), tr!("granted")])
+            }
+            (_, true) if self.header.locks.len() > 1 => {
+                Row::Note(Tone::Plain, vec![tr!("holds {keys}", keys = self.keys_held_by(id)), tr!("holder")])
+            }
+            (_, true) => Row::Note(Tone::Plain, vec![tr!("holds the lock"), tr!("holder")]),
+            (_, false) => Row::Blank,
+        };
+        let name = names::client(self.header, id);
+        let name = match client.token.filter(|_| is_inside) {
+            Some(token) => tr!("{name} · token {token}", name, token = token.to_string()),
+            None => Text::same(name),
+        };
+        let condition = match (is_inside, is_paused || client.belief == Belief::Crashed) {
+            (true, true) => "inside stopped",
+            (true, false) => "inside",
+            (false, true) => "stopped",
+            (false, false) => "running",
+        };
+        Card { machine: Machine::Client(id), name, condition, rows: vec![Row::Note(Tone::Plain, status), lease] }
+    }
+
+    fn resource_card(&self) -> Card {
+        let resource = &self.header.resource;
+        let rows = resource.cells.iter().enumerate().map(|(index, name)| {
+            let cell = self.snapshot.cells.get(&CellId(index as u8));
+            let initial =
+                if resource.kind == ResourceKind::Register { String::new() } else { resource.initial.to_string() };
+            let value = value(cell.map_or(&initial, |cell| &cell.value));
+            let value = if resource.cells.len() > 1 { tr!("{name} = {value}", name, value) } else { value };
+            let checked = match resource.guard {
+                Guard::Fencing => cell.and_then(highest_token),
+                Guard::Version => Some(tr!("version {version}", version = cell.map_or(0, |cell| cell.version))),
+                Guard::None | Guard::Timestamp | Guard::UniqueKey | Guard::StateMachine => None,
+            };
+            let detailed = checked.map(|checked| tr!("{value} · {checked}", value, checked));
+            Row::Value(detailed.into_iter().chain([value]).collect())
+        });
+        Card {
+            machine: Machine::Resource,
+            name: self.lane_name(LaneOwner::Resource),
+            condition: "running",
+            rows: fixed_rows(rows.collect(), resource.cells.len()),
+        }
+    }
+
+    fn lane_name(&self, owner: LaneOwner) -> Text {
+        self.scene.lane_of(owner).map(|lane| self.scene.lanes[usize::from(lane.0)].name.clone()).unwrap_or_default()
+    }
+}
+
+/// Pads or shortens `rows` to the space reserved for `capacity` entries.
+fn fixed_rows(mut rows: Vec<Row>, capacity: usize) -> Vec<Row> {
+    let count = capacity.clamp(1, MAX_ENTRIES);
+    if rows.len() > count {
+        let more = (rows.len() - count + 1) as u64;
+        rows[count - 1] = Row::Note(Tone::Plain, vec![tr!("{more} more", more)]);
+    }
+    rows.resize(count, Row::Blank);
+    rows
+}
+
+fn clock_row(offset: i64) -> Row {
+    let offset = clock_offset(offset);
+    Row::Note(Tone::Violation, vec![tr!("clock {offset}", offset), offset])
+}
+
+/// Rounds a TTL down to a precision that is readable while it counts down.
+fn rounded(span: Span) -> Span {
+    let unit = if span >= Span::from_secs(1) { 100_000 } else { 1_000 };
+    Span(span.0 / unit * unit)
+}

@@ -1,0 +1,215 @@
+//! Lays out and draws the diagram. All sizes are in the units of its view box.
+
+use std::collections::BTreeMap;
+
+use locklab_history::{Machine, NodeRole};
+use locklab_i18n::{Language, Text};
+
+use super::Diagram;
+use super::cards::{Card, Row};
+use super::links::{Link, LinkKind, Progress};
+use crate::Tone;
+use crate::markup::Markup;
+use crate::svg::{arrowhead, cross, fit_text, text_width, tone_class};
+
+const WIDTH: i64 = 400;
+const FONT_SIZE: i64 = 12;
+const BOLD_FONT_SIZE: i64 = 14;
+const ROW_HEIGHT: i64 = 18;
+const TITLE_HEIGHT: i64 = 22;
+const CARD_GAP: i64 = 6;
+const TIER_GAP: i64 = 38;
+const MAX_CARDS_PER_ROW: usize = 5;
+
+/// The height of a link between neighbouring servers above their cards. Longer links pass over shorter ones.
+const ARCH_HEIGHT: i64 = 12;
+const MAX_ARCH_LEVELS: i64 = 3;
+
+#[derive(Clone, Copy)]
+struct Frame {
+    x: i64,
+    y: i64,
+    width: i64,
+    height: i64,
+}
+
+impl Diagram<'_> {
+    /// Renders an SVG element that scales to its container. It is hidden from screen readers; see
+    /// [`Diagram::describe`].
+    pub fn svg(&self, language: Language) -> String {
+        let tiers = self.tiers();
+        let has_replicas = self.header.has_role(NodeRole::Replica);
+        let levels = if has_replicas { MAX_ARCH_LEVELS.min(self.header.nodes.len() as i64 - 1) } else { 0 };
+        let (frames, height) = arrange(&tiers, TITLE_HEIGHT + levels * ARCH_HEIGHT);
+        let mut painter = Painter { out: Markup::default(), language };
+        painter.out.open(
+            "svg",
+            &[("class", &"diagram"), ("viewBox", &format!("0 0 {WIDTH} {height}")), ("aria-hidden", &"true")],
+        );
+        painter.title(&self.heading(), WIDTH / 2, 13, WIDTH);
+        let mut last_messages = BTreeMap::new();
+        for link in self.links() {
+            let (Some(from), Some(to)) = (frames.get(&link.from), frames.get(&link.to)) else { continue };
+            let center = painter.link(&link, *from, *to);
+            if let LinkKind::Message { tone, label, .. } = link.kind {
+                last_messages.insert([link.from, link.to].contains(&Machine::Resource), (tone, label, center));
+            }
+        }
+        for card in tiers.iter().flatten() {
+            painter.card(card, frames[&card.machine]);
+        }
+        // Several labels between the same two tiers would overlap.
+        for (tone, label, center) in last_messages.into_values() {
+            painter.message_label(tone, &label, center);
+        }
+        painter.out.finish()
+    }
+}
+
+/// Spreads each tier's cards over centered rows. Returns their frames and the total height.
+fn arrange(tiers: &[Vec<Card>; 3], mut y: i64) -> (BTreeMap<Machine, Frame>, i64) {
+    let mut frames = BTreeMap::new();
+    for (cards, max_width) in tiers.iter().zip([260, 176, 320]).filter(|(cards, _)| !cards.is_empty()) {
+        let per_row = cards.len().div_ceil(cards.len().div_ceil(MAX_CARDS_PER_ROW));
+        let slot = WIDTH / per_row as i64;
+        let (width, height) =
+            ((slot - CARD_GAP).min(max_width), TITLE_HEIGHT + cards[0].rows.len() as i64 * ROW_HEIGHT + 2);
+        for row in cards.chunks(per_row) {
+            let left = (WIDTH - slot * row.len() as i64 + slot - width) / 2;
+            frames.extend(
+                row.iter()
+                    .zip(0..)
+                    .map(|(card, index)| (card.machine, Frame { x: left + index * slot, y, width, height })),
+            );
+            y += height + CARD_GAP;
+        }
+        y += TIER_GAP - CARD_GAP;
+    }
+    (frames, y - TIER_GAP + 2)
+}
+
+struct Painter {
+    out: Markup,
+    language: Language,
+}
+
+impl Painter {
+    fn card(&mut self, card: &Card, frame: Frame) {
+        let tone = if let Machine::Client(client) = card.machine { Tone::Client(client) } else { Tone::Plain };
+        self.out.open("g", &[("class", &format!("machine {} {}", tone_class(tone), card.condition))]);
+        self.rect("body", frame, 7);
+        let center = frame.x + frame.width / 2;
+        self.title(&card.name, center, frame.y + 16, frame.width - 4);
+        for (row, index) in card.rows.iter().zip(0..) {
+            let frame = Frame {
+                x: frame.x + 4,
+                y: frame.y + TITLE_HEIGHT + index * ROW_HEIGHT,
+                width: frame.width - 8,
+                height: ROW_HEIGHT - 1,
+            };
+            match row {
+                Row::Blank => {}
+                Row::Note(tone, texts) => {
+                    let class = format!("note {}", tone_class(*tone));
+                    self.text(&class, center, frame.y + 12, &self.choose(texts, frame.width + 4));
+                }
+                Row::Value(texts) => {
+                    self.text("note value", center, frame.y + 13, &self.choose(texts, frame.width * 3 / 4))
+                }
+                Row::Key { tone, names, ttl, percent_left } => {
+                    let ttl = ttl.in_language(self.language);
+                    self.out.open("g", &[("class", &format!("stored-key {}", tone_class(*tone)))]);
+                    self.rect("remaining", Frame { width: frame.width * percent_left / 100, ..frame }, 3);
+                    self.rect("outline", frame, 3);
+                    let name = self.choose(names, (frame.width - 6 - text_width(ttl, FONT_SIZE)).max(FONT_SIZE));
+                    self.text("owner", frame.x + 4, frame.y + 13, &name);
+                    self.text("ttl", frame.x + frame.width - 3, frame.y + 13, ttl);
+                    self.out.close();
+                }
+            }
+        }
+        self.out.close();
+    }
+
+    /// Draws a link between the facing edges of two cards, or as an arch if they are on one row. Returns its center.
+    fn link(&mut self, link: &Link, from: Frame, to: Frame) -> (i64, i64) {
+        let level = (from.y == to.y).then(|| ((from.x - to.x).abs() / from.width.max(1)).clamp(1, MAX_ARCH_LEVELS));
+        let port = |card: Frame, other: Frame| {
+            let (x, other_x) = (card.x + card.width / 2, other.x + other.width / 2);
+            let offset = match level {
+                Some(level) => (other_x - x).signum() * card.width * (MAX_ARCH_LEVELS + 1 - level) / 10,
+                None => (other_x - x) * card.width / (2 * WIDTH),
+            };
+            (x + offset, if other.y > card.y { card.y + card.height } else { card.y })
+        };
+        let (start, end) = (port(from, to), port(to, from));
+        let rise = level.unwrap_or(0) * ARCH_HEIGHT;
+        let along = |percent: i64| {
+            (start.0 + (end.0 - start.0) * percent / 100, start.1 + (end.1 - start.1) * percent / 100 - rise)
+        };
+        let class = match &link.kind {
+            LinkKind::Connection => "link".to_owned(),
+            LinkKind::Replication => "link active plain".to_owned(),
+            LinkKind::Partition => "link active dashed broken".to_owned(),
+            LinkKind::Message { tone, progress: Progress::Arrived, .. } => format!("link active {}", tone_class(*tone)),
+            LinkKind::Message { tone, .. } => format!("link active dashed {}", tone_class(*tone)),
+        };
+        self.out.open("g", &[("class", &class)]);
+        self.path("wire", &format!("M{},{} v-{rise} L{},{} v{rise}", start.0, start.1, end.0, end.1 - rise));
+        let head = arrowhead(if rise > 0 { along(100) } else { start }, end);
+        match link.kind {
+            LinkKind::Connection => {}
+            LinkKind::Partition | LinkKind::Message { progress: Progress::Lost, .. } => {
+                self.path("cut", &cross(along(65).0, along(65).1, if rise > 0 { 5 } else { 9 }))
+            }
+            LinkKind::Replication | LinkKind::Message { progress: Progress::Arrived, .. } => self.path("tip", &head),
+            LinkKind::Message { progress: Progress::InFlight(percent), .. } => {
+                // Keep the packet clear of both cards.
+                let (x, y) = along(15 + percent * 70 / 100);
+                self.path("tip", &head);
+                self.out.leaf("circle", &[("class", &"packet"), ("cx", &x), ("cy", &y), ("r", &5)]);
+            }
+        }
+        self.out.close();
+        along(50)
+    }
+
+    /// Draws a label beside a link, on the side that has more room.
+    fn message_label(&mut self, tone: Tone, label: &Text, (x, y): (i64, i64)) {
+        const DISTANCE: i64 = 28;
+        let text = fit_text(label.in_language(self.language), FONT_SIZE, WIDTH / 2 - DISTANCE - 12);
+        let width = text_width(&text, FONT_SIZE) + 10;
+        let left = if x <= WIDTH / 2 { x + DISTANCE } else { x - DISTANCE - width };
+        self.out.open("g", &[("class", &format!("message {}", tone_class(tone)))]);
+        self.rect("body", Frame { x: left, y: y - 9, width, height: 18 }, 9);
+        self.text("note", left + width / 2, y + 4, &text);
+        self.out.close();
+    }
+
+    /// Returns the first alternative that fits in `width`, or else shortens the last.
+    fn choose(&self, alternatives: &[Text], width: i64) -> String {
+        let fitting = alternatives.iter().find(|text| text_width(text.in_language(self.language), FONT_SIZE) <= width);
+        fitting
+            .or(alternatives.last())
+            .map_or_else(String::new, |text| fit_text(text.in_language(self.language), FONT_SIZE, width))
+    }
+
+    fn title(&mut self, text: &Text, x: i64, y: i64, width: i64) {
+        self.text("name", x, y, &fit_text(text.in_language(self.language), BOLD_FONT_SIZE, width));
+    }
+
+    fn text(&mut self, class: &str, x: i64, y: i64, text: &str) {
+        self.out.text("text", &[("class", &class), ("x", &x), ("y", &y)], text);
+    }
+
+    fn path(&mut self, class: &str, path: &str) {
+        self.out.leaf("path", &[("class", &class), ("d", &path)]);
+    }
+
+    fn rect(&mut self, class: &str, Frame { x, y, width, height }: Frame, radius: i64) {
+        self.out.leaf(
+            "rect",
+            &[("class", &class), ("x", &x), ("y", &y), ("width", &width), ("height", &height), ("rx", &radius)],
+        );
+    }
+}

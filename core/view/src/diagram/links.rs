@@ -1,0 +1,132 @@
+//! The lines between machines: connections, replication, partitions and messages.
+
+use locklab_explain::names;
+use locklab_history::wire::{ClientId, NodeId};
+use locklab_history::{ActiveFault, Header, Machine};
+use locklab_i18n::{Text, tr};
+
+use super::Diagram;
+use crate::{Element, Exchange, ExchangeTarget, LaneId, LaneOwner, Point, Tone};
+
+pub(super) struct Link {
+    pub from: Machine,
+    pub to: Machine,
+    pub kind: LinkKind,
+}
+
+pub(super) enum LinkKind {
+    Connection,
+    Replication,
+    Partition,
+    Message { tone: Tone, label: Text, progress: Progress },
+}
+
+#[derive(Clone, Copy)]
+pub(super) enum Progress {
+    /// The percentage of its latency that has passed.
+    InFlight(i64),
+    Arrived,
+    Lost,
+}
+
+impl Link {
+    pub fn describe(&self, header: &Header) -> Option<Text> {
+        let state = match &self.kind {
+            LinkKind::Connection => return None,
+            LinkKind::Replication => tr!("replication"),
+            LinkKind::Partition => tr!("network partition"),
+            LinkKind::Message { label, progress: Progress::Arrived, .. } => label.clone(),
+            LinkKind::Message { label, progress: Progress::InFlight(_), .. } => {
+                tr!("{label} (in flight)", label)
+            }
+            LinkKind::Message { label, progress: Progress::Lost, .. } => {
+                tr!("{label} (not delivered)", label)
+            }
+        };
+        let (from, to) = (names::machine(header, self.from), names::machine(header, self.to));
+        Some(tr!("{from} to {to}: {state}", from, to, state))
+    }
+}
+
+impl Diagram<'_> {
+    /// Returns the links from back to front. The message of the current step is last.
+    pub(super) fn links(&self) -> Vec<Link> {
+        let clients = (0..self.header.clients.len()).map(|id| Machine::Client(ClientId(id as u16)));
+        let connect = |to| clients.clone().map(move |from| Link { from, to, kind: LinkKind::Connection });
+        let mut links: Vec<Link> = connect(Machine::Resource).collect();
+        for id in (0..=u8::MAX).map(NodeId).take(self.header.nodes.len()).filter(|id| !self.snapshot.is_down(*id)) {
+            match self.master_of(id) {
+                Some(master) if self.snapshot.is_down(master) => {}
+                Some(master) => {
+                    links.push(Link { from: Machine::Node(master), to: Machine::Node(id), kind: LinkKind::Replication })
+                }
+                None => links.extend(connect(Machine::Node(id))),
+            }
+        }
+        links.retain(|link| !self.snapshot.faults.contains(ActiveFault::partition(link.from, link.to)));
+        for fault in self.snapshot.faults.iter() {
+            if let ActiveFault::Partition(from, to) = fault {
+                links.push(Link { from, to, kind: LinkKind::Partition });
+            }
+        }
+        links.extend(self.scene.exchanges.iter().filter_map(|exchange| self.in_flight(exchange)));
+        links.extend(self.current_exchanges().into_iter().filter_map(|exchange| self.arrived(exchange)));
+        links
+    }
+
+    /// Returns the node that `id` replicates, if it is a replica.
+    pub(super) fn master_of(&self, id: NodeId) -> Option<NodeId> {
+        self.snapshot.faults.master(id).filter(|_| self.snapshot.nodes[usize::from(id.0)].is_replica)
+    }
+
+    /// Returns the request or reply of `exchange` if it has been sent and arrives later.
+    fn in_flight(&self, exchange: &Exchange) -> Option<Link> {
+        let progress = |from: Point, until: Point| {
+            let is_under_way = (from.event as usize) < self.snapshot.events && self.snapshot.at < until.time;
+            let (elapsed, latency) = (self.snapshot.at.since(from.time).0, until.time.since(from.time).0);
+            is_under_way.then(|| Progress::InFlight((u128::from(elapsed) * 100 / u128::from(latency.max(1))) as i64))
+        };
+        let executed = exchange.executed?;
+        if let Some(progress) = progress(exchange.sent, executed) {
+            // The label of a resource request is its result, which is not known yet.
+            let label =
+                if matches!(exchange.target, ExchangeTarget::Service(_)) { &exchange.label } else { &exchange.request };
+            return self.message((exchange.client, exchange.server), exchange.tone, label.clone(), progress);
+        }
+        let progress = progress(executed, exchange.received?)?;
+        self.message((exchange.server, exchange.client), exchange.tone, exchange.reply.clone()?, progress)
+    }
+
+    /// Returns the request that the current step describes, after the resource request that led up to it in no time.
+    fn current_exchanges(&self) -> Vec<&Exchange> {
+        let step = self.step.filter(|step| step.at.time == self.snapshot.at);
+        let Some(Element::Exchange(index)) = step.and_then(|step| step.element) else { return Vec::new() };
+        let Some((current, earlier)) = self.scene.exchanges[..=index as usize].split_last() else { return Vec::new() };
+        let is_access = |exchange: &&Exchange| !matches!(exchange.target, ExchangeTarget::Service(_));
+        let same_instant = earlier.iter().rev().take_while(|other| other.sent.time == self.snapshot.at);
+        same_instant.filter(is_access).take(usize::from(!is_access(&current))).chain([current]).collect()
+    }
+
+    /// Returns the request of `exchange` if it has just arrived or is lost.
+    fn arrived(&self, exchange: &Exchange) -> Option<Link> {
+        let (label, progress) = match (exchange.executed, exchange.target, &exchange.reply) {
+            (None, ..) => (exchange.label.clone(), Progress::Lost),
+            (Some(executed), ..) if executed.time != self.snapshot.at => return None,
+            (_, ExchangeTarget::Service(_), Some(reply)) if exchange.blocked_description.is_none() => {
+                (tr!("{label} → {reply}", label = exchange.label, reply), Progress::Arrived)
+            }
+            _ => (exchange.label.clone(), Progress::Arrived),
+        };
+        self.message((exchange.client, exchange.server), exchange.tone, label, progress)
+    }
+
+    fn message(&self, (from, to): (LaneId, LaneId), tone: Tone, label: Text, progress: Progress) -> Option<Link> {
+        let machine = |lane: LaneId| match self.scene.lanes[usize::from(lane.0)].owner {
+            LaneOwner::Client(client) => Some(Machine::Client(client)),
+            LaneOwner::Node(node) => Some(Machine::Node(node)),
+            LaneOwner::Resource => Some(Machine::Resource),
+            LaneOwner::Faults | LaneOwner::Lock(_) => None,
+        };
+        Some(Link { from: machine(from)?, to: machine(to)?, kind: LinkKind::Message { tone, label, progress } })
+    }
+}

@@ -1,0 +1,226 @@
+//! Finds the visible differences between two runs of a scenario with different locks.
+//!
+//! Compares waits, critical sections, leases, pauses, crashes, failures and resource replies. Lock commands are ignored
+//! because they always differ, as are small time shifts such as an extra round trip.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use locklab_history::Outcome;
+use locklab_history::time::Time;
+use locklab_history::wire::ClientId;
+
+use super::{Bar, BarKind, Element, Exchange, ExchangeTarget, LaneId, LaneOwner, Mark, MarkKind, Scene, Tone};
+
+/// An element of one run that has no match in the other.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Difference {
+    /// The time at which the runs diverge: the element's start, or the earlier end if only the ends differ.
+    pub at: Time,
+    /// The element in the first run.
+    pub element: Element,
+}
+
+/// Returns the elements of `one` that have no match in `other`, in time order.
+///
+/// Elements of the same kind and client match if their start and end times differ by at most 1% of the longer run.
+pub fn differences(one: &Scene, other: &Scene) -> Vec<Difference> {
+    let tolerance = one.end.max(other.end).0 / 100;
+    let near = |one: Time, other: Time| one.0.abs_diff(other.0) <= tolerance;
+    let mut others = occurrences(other);
+    let mut found = Vec::new();
+    for (key, ours) in occurrences(one) {
+        let theirs = others.remove(&key).unwrap_or_default();
+        let (ours, theirs) =
+            unmatched(ours, theirs, |one, other| near(one.from, other.from) && near(one.until, other.until));
+        let same_start = |one: &Occurrence, other: &Occurrence| near(one.from, other.from);
+        // If the starts match, the runs diverge at the earlier end.
+        let mut candidates = theirs.iter();
+        for occurrence in ours {
+            let other = candidates
+                .clone()
+                .position(|other| same_start(&occurrence, other))
+                .and_then(|index| candidates.nth(index));
+            let at = other.map_or(occurrence.from, |other| occurrence.until.min(other.until));
+            found.push(Difference { at, element: occurrence.element });
+        }
+    }
+    found.sort_unstable();
+    found
+}
+
+/// Merges two time-ordered lists and returns the unmatched entries of each.
+fn unmatched(
+    ours: Vec<Occurrence>,
+    theirs: Vec<Occurrence>,
+    is_match: impl Fn(&Occurrence, &Occurrence) -> bool,
+) -> (Vec<Occurrence>, Vec<Occurrence>) {
+    let (mut ours, mut theirs) = (ours.into_iter().peekable(), theirs.into_iter().peekable());
+    let (mut only_ours, mut only_theirs) = (Vec::new(), Vec::new());
+    while let (Some(one), Some(other)) = (ours.peek(), theirs.peek()) {
+        if is_match(one, other) {
+            ours.next();
+            theirs.next();
+        } else if (one.from, one.until) < (other.from, other.until) {
+            only_ours.extend(ours.next());
+        } else {
+            only_theirs.extend(theirs.next());
+        }
+    }
+    (only_ours.into_iter().chain(ours).collect(), only_theirs.into_iter().chain(theirs).collect())
+}
+
+/// The time-independent identity of an element.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Key {
+    client: Option<ClientId>,
+    kind: Kind,
+}
+
+/// An element and its time interval.
+#[derive(Clone, Copy, Debug)]
+struct Occurrence {
+    from: Time,
+    until: Time,
+    element: Element,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Kind {
+    Bar(BarKind),
+    Failure(MarkKind),
+    /// A request that did not reach the resource.
+    Unanswered(ExchangeTarget),
+    /// A request that the resource accepted, and the resulting value.
+    Accepted(ExchangeTarget, Arc<str>),
+    Rejected(ExchangeTarget),
+    SoldOut(ExchangeTarget),
+}
+
+/// Groups the scene's elements by key, each group in time order.
+fn occurrences(scene: &Scene) -> BTreeMap<Key, Vec<Occurrence>> {
+    let bars = scene.bars.iter().enumerate().filter_map(|(index, bar)| {
+        // Bars that are still open at the end match even if the runs differ in length.
+        let until = if bar.open { Time(u64::MAX) } else { bar.until.time };
+        Some((bar_key(scene, bar)?, Occurrence { from: bar.from.time, until, element: Element::Bar(index as u32) }))
+    });
+    let exchanges = scene.exchanges.iter().enumerate().filter_map(|(index, exchange)| {
+        let at = exchange.anchor().time;
+        let occurrence = Occurrence { from: at, until: at, element: Element::Exchange(index as u32) };
+        Some((exchange_key(scene, exchange)?, occurrence))
+    });
+    let marks = scene.marks.iter().enumerate().filter_map(|(index, mark)| {
+        let occurrence = Occurrence { from: mark.at.time, until: mark.at.time, element: Element::Mark(index as u32) };
+        Some((mark_key(scene, mark)?, occurrence))
+    });
+    let mut occurrences: BTreeMap<Key, Vec<Occurrence>> = BTreeMap::new();
+    for (key, occurrence) in bars.chain(exchanges).chain(marks) {
+        occurrences.entry(key).or_default().push(occurrence);
+    }
+    for group in occurrences.values_mut() {
+        group.sort_by_key(|occurrence| (occurrence.from, occurrence.until, occurrence.element));
+    }
+    occurrences
+}
+
+fn bar_key(scene: &Scene, bar: &Bar) -> Option<Key> {
+    let client = match bar.kind {
+        BarKind::Waiting | BarKind::Section | BarKind::Paused | BarKind::Crashed => client_of(scene, bar.lane),
+        // Compare leases by holder, regardless of the server.
+        BarKind::Lease => match bar.tone {
+            Tone::Client(client) => Some(client),
+            Tone::Plain | Tone::Fault | Tone::Violation | Tone::Rejected => None,
+        },
+        BarKind::Work | BarKind::Record | BarKind::Down | BarKind::Slow | BarKind::Partition | BarKind::ClockOffset => {
+            return None;
+        }
+    };
+    // Zero-length waits and leases are not drawn.
+    let is_drawn = bar.from.time < bar.until.time || bar.kind == BarKind::Section;
+    is_drawn.then_some(Key { client, kind: Kind::Bar(bar.kind) })
+}
+
+fn exchange_key(scene: &Scene, exchange: &Exchange) -> Option<Key> {
+    let kind = match (exchange.target, &exchange.outcome) {
+        (ExchangeTarget::Service(_), _) => return None,
+        (target, None) => Kind::Unanswered(target),
+        (target, Some(Outcome::Accepted(result))) => Kind::Accepted(target, result.value.clone()),
+        (target, Some(Outcome::Rejected { .. })) => Kind::Rejected(target),
+        (target, Some(Outcome::SoldOut)) => Kind::SoldOut(target),
+    };
+    Some(Key { client: client_of(scene, exchange.client), kind })
+}
+
+fn mark_key(scene: &Scene, mark: &Mark) -> Option<Key> {
+    let client = client_of(scene, mark.lane).filter(|_| matches!(mark.kind, MarkKind::Failed(_)))?;
+    Some(Key { client: Some(client), kind: Kind::Failure(mark.kind) })
+}
+
+fn client_of(scene: &Scene, lane: LaneId) -> Option<ClientId> {
+    match scene.lanes.get(usize::from(lane.0))?.owner {
+        LaneOwner::Client(client) => Some(client),
+        LaneOwner::Faults | LaneOwner::Lock(_) | LaneOwner::Node(_) | LaneOwner::Resource => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::scene;
+    use crate::test_support::gc_pause;
+
+    #[test]
+    fn a_run_does_not_differ_from_itself() {
+        let scene = scene(&gc_pause(), Vec::new());
+        assert_eq!(differences(&scene, &scene), []);
+    }
+
+    #[test]
+    fn reports_time_of_divergence() {
+        let original = scene(&gc_pause(), Vec::new());
+        let mut modified = original.clone();
+        let section = original.bars.iter().rposition(|bar| bar.kind == BarKind::Section).expect("a critical section");
+        modified.bars[section].until.time = Time(modified.bars[section].until.time.0 - 500_000);
+        let write = original.exchanges.iter().position(|exchange| matches!(exchange.target, ExchangeTarget::Write(_)));
+        let write = write.expect("a write");
+        modified.exchanges[write].target = ExchangeTarget::Write(Some(false));
+        let found = differences(&original, &modified);
+        let expected = [
+            (modified.bars[section].until.time, Element::Bar(section as u32)),
+            (original.exchanges[write].anchor().time, Element::Exchange(write as u32)),
+        ];
+        assert_eq!(found.len(), 2, "{found:?}");
+        assert!(expected.iter().all(|(at, element)| found.contains(&Difference { at: *at, element: *element })));
+        // The reverse comparison reports the same times.
+        let reversed = differences(&modified, &original);
+        assert!(reversed.iter().map(|difference| difference.at).eq(found.iter().map(|difference| difference.at)));
+    }
+
+    #[test]
+    fn ignores_shifts_within_tolerance() {
+        let original = scene(&gc_pause(), Vec::new());
+        let later = |by: u64| {
+            let mut modified = original.clone();
+            for bar in &mut modified.bars {
+                (bar.from.time, bar.until.time) = (Time(bar.from.time.0 + by), Time(bar.until.time.0 + by));
+            }
+            modified
+        };
+        let tolerance = original.end.0 / 100;
+        assert_eq!(differences(&original, &later(1)), []);
+        assert_eq!(differences(&original, &later(tolerance)), []);
+        assert_ne!(differences(&original, &later(tolerance + 1)), []);
+    }
+
+    #[test]
+    fn ignores_lock_commands() {
+        let original = scene(&gc_pause(), Vec::new());
+        let mut modified = original.clone();
+        for exchange in &mut modified.exchanges {
+            if matches!(exchange.target, ExchangeTarget::Service(_)) {
+                exchange.label = locklab_i18n::Text::same("EVAL");
+            }
+        }
+        assert_eq!(differences(&original, &modified), []);
+    }
+}

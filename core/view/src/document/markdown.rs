@@ -1,0 +1,109 @@
+//! Writes a document as GitHub-flavored Markdown.
+
+use locklab_i18n::{Language, Localize, tr};
+
+use super::inline::{Span, map_code_spans};
+use super::table::Grid;
+use super::{Block, Document, Inline, Item, ListKind, Table, Tone};
+
+/// The width of a timeline, in characters.
+const TIMELINE_WIDTH: usize = 110;
+
+/// The most lines that a timeline takes.
+const TIMELINE_LINES: usize = 150;
+
+/// The width, in characters, above which a table is split.
+const TABLE_WIDTH: usize = 180;
+
+impl Document {
+    /// Renders the document as Markdown.
+    pub fn markdown(&self, language: Language) -> String {
+        let blocks: Vec<String> = self.blocks.iter().filter_map(|block| render(block, language)).collect();
+        blocks.join("\n")
+    }
+}
+
+/// Returns the lines of a block, each with its newline.
+fn render(block: &Block, language: Language) -> Option<String> {
+    let plain = |text: &Inline| escape(&text.plain(language));
+    Some(match block {
+        Block::Title(text) => format!("# {}\n", plain(text)),
+        Block::Heading(text) => format!("## {}\n", plain(text)),
+        Block::Section { heading, body } | Block::Details { heading, body, .. } => {
+            format!("## {}\n\n{}", plain(heading), body.markdown(language))
+        }
+        Block::Paragraph(text) | Block::Line(text) => inline(text, language) + "\n",
+        Block::List { kind, items } => items.iter().map(|entry| item(*kind, entry, language)).collect(),
+        Block::Table(content) => table(content, language),
+        Block::Code(text) | Block::Figure(text) => fenced("text", text),
+        Block::Command(command) => fenced("sh", command),
+        Block::Timeline(scene) | Block::Player(scene, _) => fenced(
+            "text",
+            crate::abridged_timeline(scene, language, TIMELINE_WIDTH, TIMELINE_LINES).to_string().trim_end(),
+        ),
+        Block::Shortenable { full, .. } => full.markdown(language),
+        Block::Anchor(_) | Block::Gap => return None,
+    })
+}
+
+fn item(kind: ListKind, Item { label, body }: &Item, language: Language) -> String {
+    let marker = if kind == ListKind::Steps { "1. " } else { "- " };
+    let mut text = body.markdown(language);
+    if kind == ListKind::Fields {
+        let label = tr!("**{label}**: ", label = escape(&label.plain(language))).localize(language);
+        text = match body.blocks.first() {
+            Some(Block::Paragraph(_)) => label + &text,
+            _ => format!("{}\n{text}", label.trim_end()),
+        };
+    }
+    let indent = " ".repeat(marker.len());
+    let margins = [marker].into_iter().chain(std::iter::repeat(indent.as_str()));
+    margins.zip(text.lines()).map(|(margin, line)| format!("{margin}{line}").trim_end().to_owned() + "\n").collect()
+}
+
+fn table(table: &Table, language: Language) -> String {
+    let cell = |text: &Inline| inline(text, language).replace('|', "\\|");
+    let rows: Vec<Vec<String>> = table.rows.iter().map(|row| row.columns().iter().map(cell).collect()).collect();
+    // Markdown requires exactly one line of headings.
+    let heading = |column: usize| {
+        let lines: Vec<String> = table.header.iter().map(|headings| cell(&headings[column])).collect();
+        lines.join(" ").trim().to_owned()
+    };
+    let header = (0..rows[0].len()).map(heading).collect();
+    let part = |Grid(mut rows): Grid| -> String {
+        rows.insert(1, vec!["---".to_owned(); rows[0].len()]);
+        rows.iter().map(|row| format!("| {} |\n", row.join(" | "))).collect()
+    };
+    let parts: Vec<String> = Grid([vec![header], rows].concat()).split(TABLE_WIDTH).into_iter().map(part).collect();
+    parts.join("\n")
+}
+
+/// Returns a fenced block that its content cannot close.
+fn fenced(syntax: &str, content: &str) -> String {
+    let longest = content.split(|char| char != '`').map(str::len).max().unwrap_or(0);
+    let fence = "`".repeat(longest.max(2) + 1);
+    format!("{fence}{syntax}\n{content}\n{fence}\n")
+}
+
+fn inline(text: &Inline, language: Language) -> String {
+    let span = |span: &Span| {
+        let text = escape(span.text.in_language(language));
+        if matches!(span.tone, Tone::Strong | Tone::Error) { format!("**{text}**") } else { text }
+    };
+    text.spans.iter().map(span).collect()
+}
+
+/// Escapes everything outside code spans.
+fn escape(text: &str) -> String {
+    let prose = |text: &str| {
+        let special = ["\\", "*", "<", "`", "~", "&"].into_iter();
+        let text = special.fold(text.to_owned(), |text, char| text.replace(char, &format!("\\{char}")));
+        // An underscore inside a word, as in `renew_every`, cannot open emphasis.
+        let escape_underscore = |part: &str| match part.strip_suffix('_') {
+            Some(before) if !before.ends_with(char::is_alphanumeric) => format!("{before}\\_"),
+            _ => part.to_owned(),
+        };
+        text.split_inclusive('_').map(escape_underscore).collect::<String>().replace("](", "]\\(")
+    };
+    map_code_spans(&text.replace(['\n', '\r'], " "), prose, |code| format!("`{code}`"))
+}

@@ -1,0 +1,289 @@
+//! A report as a tree of blocks, and its writers for terminals, Markdown and HTML.
+//!
+//! A report builds its [`Document`] once, without markup or escaping, and each writer lays it out. Backticks in a text
+//! mark code. Empty paragraphs, list items and sections are left out, so a report need not check for them.
+//!
+//! A command's default output is a document of [`Extent::Screen`]. Its author says which parts can be
+//! [shortened](Document::shortenable), and the terminal writer keeps as much as fits in [`SCREEN_LINES`].
+//!
+//! ```
+//! use locklab_i18n::Language;
+//! use locklab_view::document::{Document, Tone};
+//!
+//! let mut doc = Document::default();
+//! doc.title(Tone::Error.text("1 defect"));
+//! doc.section("No expiry", |doc| doc.field("Fix", "Use `SET` with `PX`."));
+//! doc.section("Warnings", |_| {});
+//! assert_eq!(doc.markdown(Language::English), "# 1 defect\n\n## No expiry\n\n- **Fix**: Use `SET` with `PX`.\n");
+//! ```
+
+mod fit;
+mod html;
+mod inline;
+mod markdown;
+mod player;
+mod table;
+mod terminal;
+#[cfg(test)]
+mod tests;
+
+pub use fit::SCREEN_LINES;
+pub use inline::{Inline, Tone};
+pub use table::Table;
+pub use terminal::escape_controls;
+
+use locklab_history::History;
+
+use super::Scene;
+
+/// A sequence of blocks, in every language.
+#[derive(Clone, Debug, Default)]
+pub struct Document {
+    blocks: Vec<Block>,
+    extent: Extent,
+    /// Whether the full report, here or in a nested document, would have more.
+    has_omissions: bool,
+    conclusion: Inline,
+}
+
+/// How much of a report to show.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Extent {
+    /// What fits on one screen of a terminal.
+    Screen,
+    /// Everything.
+    #[default]
+    Full,
+}
+
+impl Extent {
+    /// Returns the extent that the flag `-v` selects.
+    pub fn from_verbose(is_verbose: bool) -> Extent {
+        if is_verbose { Extent::Full } else { Extent::Screen }
+    }
+}
+
+/// The order in which the parts of a report get the room that is left on a screen.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Priority {
+    /// A part of the answer, such as the cause and the fix of a second defect.
+    High,
+    /// Background.
+    Low,
+}
+
+/// Each variant is described at the method of [`Document`] that adds it.
+#[derive(Clone, Debug)]
+enum Block {
+    Title(Inline),
+    Heading(Inline),
+    Section { heading: Inline, body: Document },
+    Details { heading: Inline, body: Document, is_open: bool },
+    Paragraph(Inline),
+    Line(Inline),
+    List { kind: ListKind, items: Vec<Item> },
+    Table(Table),
+    Code(String),
+    Command(String),
+    Figure(String),
+    Timeline(Box<Scene>),
+    Player(Box<Scene>, Box<History>),
+    Anchor(String),
+    Gap,
+    Shortenable { priority: Priority, short: Document, full: Document },
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum ListKind {
+    Bullets,
+    Steps,
+    Fields,
+}
+
+#[derive(Clone, Debug)]
+struct Item {
+    /// Empty except in a list of fields.
+    label: Inline,
+    body: Document,
+}
+
+impl Document {
+    /// Creates an empty document. The default extent is [`Extent::Full`].
+    pub fn new(extent: Extent) -> Document {
+        Document { extent, ..Document::default() }
+    }
+
+    /// Returns the document that `build` writes.
+    pub fn build(build: impl FnOnce(&mut Document)) -> Document {
+        let mut document = Document::default();
+        build(&mut document);
+        document
+    }
+
+    /// Returns whether the document shows everything.
+    pub fn is_full(&self) -> bool {
+        self.extent == Extent::Full
+    }
+
+    /// Sets the last line in a terminal, where the title may have scrolled out of view.
+    pub fn conclude(&mut self, text: impl Into<Inline>) {
+        self.conclusion = text.into();
+    }
+
+    /// Adds a part that has a short form, for a screen without room for the full one.
+    pub fn shortenable(
+        &mut self,
+        priority: Priority,
+        short: impl FnOnce(&mut Document),
+        full: impl FnOnce(&mut Document),
+    ) {
+        if self.is_full() {
+            return full(self);
+        }
+        let full = self.nested(full);
+        if !full.blocks.is_empty() {
+            let short = self.nested(short);
+            self.blocks.push(Block::Shortenable { priority, short, full });
+        }
+    }
+
+    /// Adds a part that a screen shows only if it has room.
+    pub fn if_room(&mut self, priority: Priority, body: impl FnOnce(&mut Document)) {
+        self.shortenable(priority, |_| {}, body);
+    }
+
+    /// Adds a part that only the full report has.
+    pub fn in_full(&mut self, body: impl FnOnce(&mut Document)) {
+        match self.extent {
+            Extent::Full => body(self),
+            Extent::Screen => self.has_omissions = true,
+        }
+    }
+
+    /// Adds the first line of a report, which is usually its conclusion. It also names an HTML page.
+    pub fn title(&mut self, text: impl Into<Inline>) {
+        self.blocks.push(Block::Title(text.into()));
+    }
+
+    /// Adds a heading for the blocks that follow.
+    pub fn heading(&mut self, text: impl Into<Inline>) {
+        self.blocks.push(Block::Heading(text.into()));
+    }
+
+    /// Adds a heading with a body, which a terminal indents.
+    pub fn section(&mut self, heading: impl Into<Inline>, body: impl FnOnce(&mut Document)) {
+        let body = self.nested(body);
+        if !body.blocks.is_empty() {
+            self.blocks.push(Block::Section { heading: heading.into(), body });
+        }
+    }
+
+    /// Adds a section that the reader of an HTML page can expand and collapse.
+    pub fn details(&mut self, heading: impl Into<Inline>, is_open: bool, body: impl FnOnce(&mut Document)) {
+        let body = self.nested(body);
+        self.blocks.push(Block::Details { heading: heading.into(), body, is_open });
+    }
+
+    /// Adds a paragraph.
+    pub fn paragraph(&mut self, text: impl Into<Inline>) {
+        let text = text.into();
+        if !text.is_empty() {
+            self.blocks.push(Block::Paragraph(text));
+        }
+    }
+
+    /// Adds a paragraph that a terminal does not wrap.
+    pub fn line(&mut self, text: impl Into<Inline>) {
+        self.blocks.push(Block::Line(text.into()));
+    }
+
+    /// Adds a bullet for each text. Consecutive bullets form one list, as do steps and fields.
+    pub fn bullets(&mut self, texts: impl IntoIterator<Item = impl Into<Inline>>) {
+        texts.into_iter().for_each(|text| self.bullet(|doc| doc.paragraph(text)));
+    }
+
+    /// Adds an item of a bulleted list.
+    pub fn bullet(&mut self, body: impl FnOnce(&mut Document)) {
+        self.item(ListKind::Bullets, Inline::default(), body);
+    }
+
+    /// Adds an item of a numbered list.
+    pub fn step(&mut self, body: impl FnOnce(&mut Document)) {
+        self.item(ListKind::Steps, Inline::default(), body);
+    }
+
+    /// Adds a labeled paragraph, such as `Fix: ...`. The writers supply the colon.
+    pub fn field(&mut self, label: impl Into<Inline>, text: impl Into<Inline>) {
+        self.field_with(label, |doc| doc.paragraph(text));
+    }
+
+    /// Adds a field that holds any blocks.
+    pub fn field_with(&mut self, label: impl Into<Inline>, body: impl FnOnce(&mut Document)) {
+        self.item(ListKind::Fields, label.into(), body);
+    }
+
+    /// Adds a table.
+    pub fn table(&mut self, table: Table) {
+        if !table.rows.is_empty() {
+            self.blocks.push(Block::Table(table));
+        }
+    }
+
+    /// Adds source code or a log, which a terminal indents.
+    pub fn code(&mut self, code: &str) {
+        self.blocks.push(Block::Code(code.trim_end().to_owned()));
+    }
+
+    /// Adds a shell command. It is never wrapped, so that it can be pasted.
+    pub fn command(&mut self, command: &str) {
+        self.blocks.push(Block::Command(command.to_owned()));
+    }
+
+    /// Adds a picture that is drawn with characters, such as a chart.
+    pub fn figure(&mut self, figure: &str) {
+        self.blocks.push(Block::Figure(figure.trim_end().to_owned()));
+    }
+
+    /// Adds a timeline: an image in HTML, and text otherwise.
+    pub fn timeline(&mut self, scene: Scene) {
+        self.blocks.push(Block::Timeline(Box::new(scene)));
+    }
+
+    /// Adds a timeline that has playback controls in HTML. A page supports only one.
+    pub fn player(&mut self, scene: Scene, history: History) {
+        self.blocks.push(Block::Player(Box::new(scene), Box::new(history)));
+    }
+
+    /// Makes the next block the target of an [`Inline::link`].
+    pub fn anchor(&mut self, name: String) {
+        self.blocks.push(Block::Anchor(name));
+    }
+
+    /// Ends a list, and adds a blank line in a terminal, where only headings have one by default.
+    pub fn gap(&mut self) {
+        self.blocks.push(Block::Gap);
+    }
+
+    /// Returns the document that `build` writes at this document's extent.
+    fn nested(&mut self, build: impl FnOnce(&mut Document)) -> Document {
+        let mut document = Document::new(self.extent);
+        build(&mut document);
+        self.has_omissions |= document.has_omissions;
+        document
+    }
+
+    fn item(&mut self, kind: ListKind, label: Inline, body: impl FnOnce(&mut Document)) {
+        let body = self.nested(body);
+        self.push_item(kind, Item { label, body });
+    }
+
+    fn push_item(&mut self, kind: ListKind, item: Item) {
+        if item.body.blocks.is_empty() {
+            return;
+        }
+        match self.blocks.last_mut() {
+            Some(Block::List { kind: last_kind, items }) if *last_kind == kind => items.push(item),
+            _ => self.blocks.push(Block::List { kind, items: vec![item] }),
+        }
+    }
+}

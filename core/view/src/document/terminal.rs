@@ -1,0 +1,283 @@
+//! Writes a document as wrapped text with ANSI styles.
+
+use std::mem::{replace, take};
+
+use anstyle::{AnsiColor, Style};
+use locklab_i18n::{Language, tr};
+use unicode_width::UnicodeWidthStr;
+
+use super::fit::{Selection, fit};
+use super::table::{GAP, Grid, Layout, Row};
+use super::{Block, Document, Inline, Item, ListKind, Table, Tone};
+use crate::Scene;
+use crate::wrap::segments;
+
+const INDENT: &str = "  ";
+
+/// The minimum width of the labels of a list of fields, so that most such lists line up with each other.
+const MIN_LABEL_WIDTH: usize = 11;
+
+/// In a listing, a longer value does not widen its column.
+const MAX_VALUE_WIDTH: usize = 24;
+
+/// Client colors, assigned in rotation. They remain distinguishable with red-green color blindness.
+const CLIENT_COLORS: [AnsiColor; 4] = [AnsiColor::Blue, AnsiColor::Yellow, AnsiColor::Magenta, AnsiColor::Cyan];
+
+impl Document {
+    /// Renders the document for a terminal of `width` columns. The text is complete without its ANSI styles.
+    pub fn terminal(&self, language: Language, width: usize) -> String {
+        if self.is_full() {
+            return render(self, usize::MAX, language, width);
+        }
+        let render = |selection: &Selection| render(&selection.document, selection.timeline_lines, language, width);
+        render(&fit(self, |selection| height(&render(selection), width)))
+    }
+}
+
+fn render(document: &Document, timeline_lines: usize, language: Language, width: usize) -> String {
+    let mut writer = Writer {
+        language,
+        width,
+        timeline_lines,
+        has_omissions: document.has_omissions,
+        output: String::new(),
+        margin: String::new(),
+        indent: 0,
+    };
+    writer.document(document);
+    writer.ending(&document.conclusion);
+    writer.output
+}
+
+/// Returns the number of lines that `text` takes on a terminal, which breaks the lines that are wider than `width`.
+fn height(text: &str, width: usize) -> usize {
+    text.lines().map(|line| visible_width(line).div_ceil(width.max(1)).max(1)).sum()
+}
+
+struct Writer {
+    language: Language,
+    width: usize,
+    /// The most lines that a timeline may take.
+    timeline_lines: usize,
+    has_omissions: bool,
+    output: String,
+    /// The start of the next line, such as a bullet.
+    margin: String,
+    /// The indentation of the lines after that.
+    indent: usize,
+}
+
+impl Writer {
+    fn document(&mut self, document: &Document) {
+        for block in &document.blocks {
+            match block {
+                Block::Title(text) => self.line(&self.paint(text, Tone::Strong)),
+                Block::Heading(text) => self.heading(text),
+                Block::Section { heading, body } | Block::Details { heading, body, .. } => {
+                    self.heading(heading);
+                    self.nested(INDENT, |writer| writer.document(body));
+                }
+                Block::Paragraph(text) => self.wrap(&self.paint(text, Tone::Plain)),
+                Block::Line(text) => self.line(&self.paint(text, Tone::Plain)),
+                Block::List { kind, items } => self.list(*kind, items),
+                Block::Table(table) => self.table(table),
+                Block::Code(code) => {
+                    // Code stands out from the body of a section, even where it is not in one.
+                    let levels = if self.indent == 0 { 2 } else { 1 };
+                    self.nested(&INDENT.repeat(levels), |writer| writer.verbatim(code));
+                }
+                Block::Command(text) | Block::Figure(text) => self.verbatim(text),
+                Block::Timeline(scene) | Block::Player(scene, _) => self.timeline(scene),
+                Block::Anchor(_) => {}
+                Block::Gap => self.gap(),
+                Block::Shortenable { full, .. } => self.document(full),
+            }
+        }
+    }
+
+    /// Says how to see what was left out, and writes the conclusion.
+    fn ending(&mut self, conclusion: &Inline) {
+        if self.has_omissions || !conclusion.is_empty() {
+            self.gap();
+        }
+        if self.has_omissions {
+            self.line(&self.paint(&tr!("For more details, add -v.").into(), Tone::Muted));
+        }
+        if !conclusion.is_empty() {
+            self.line(&self.paint(conclusion, Tone::Strong));
+        }
+    }
+
+    fn heading(&mut self, text: &Inline) {
+        self.gap();
+        self.line(&self.paint(text, Tone::Strong));
+    }
+
+    fn list(&mut self, kind: ListKind, items: &[Item]) {
+        let colon = tr!(":");
+        let label = |item: &Item| self.paint(&(item.label.clone() + &colon), Tone::Strong);
+        let labels: Vec<String> = items.iter().map(label).collect();
+        let label_width = labels.iter().map(|label| visible_width(label) + 1).fold(MIN_LABEL_WIDTH, usize::max);
+        for ((number, item), label) in (1_u32..).zip(items).zip(labels) {
+            let marker = match kind {
+                ListKind::Bullets => "- ".to_owned(),
+                ListKind::Steps => {
+                    // Further digits extend into the margin, so that the texts line up.
+                    (0..number.ilog10()).for_each(|_| _ = self.margin.pop());
+                    format!("{number}. ")
+                }
+                ListKind::Fields => pad(&label, label_width),
+            };
+            self.nested(&marker, |writer| writer.document(&item.body));
+        }
+    }
+
+    fn table(&mut self, table: &Table) {
+        let id_width = table.rows.iter().filter_map(|row| Some(row.id.as_ref()?.width())).max().unwrap_or(0);
+        let id = |row: &Row| row.id.clone().map(Inline::from);
+        let described = |row: &Row| match &row.id {
+            Some(id) => Inline::from(pad(id, id_width)) + GAP + row.label.clone(),
+            None => row.label.clone(),
+        };
+        let grid = self.grid(table, described);
+        if let Layout::Listing = table.layout {
+            return self.rows(&grid, table.layout);
+        }
+        let available = self.width.saturating_sub(self.indent);
+        let wide = grid.split(available);
+        let narrow = self.grid(table, |row| id(row).unwrap_or_else(|| row.label.clone())).split(available);
+        // The labels move below the table if they would split it.
+        let has_legend = narrow.len() < wide.len();
+        for part in if has_legend { narrow } else { wide } {
+            self.rows(&part, table.layout);
+            self.gap();
+        }
+        for row in table.rows.iter().filter(|row| has_legend && row.id.is_some()) {
+            self.line(&self.paint(&described(row), Tone::Muted));
+        }
+        self.gap();
+    }
+
+    fn grid(&self, table: &Table, label: impl Fn(&Row) -> Inline) -> Grid {
+        let paint = |cells: &[Inline], tone| cells.iter().map(|cell| self.paint(cell, tone)).collect();
+        let header = table.header.iter().map(|headings| paint(headings, Tone::Strong));
+        let rows = table.rows.iter().map(|row| paint(&[&[label(row)], &row.cells[..]].concat(), Tone::Plain));
+        Grid(header.chain(rows).collect())
+    }
+
+    fn rows(&mut self, grid: &Grid, layout: Layout) {
+        let mut widths = grid.widths();
+        if let Layout::Listing = layout {
+            widths.iter_mut().skip(1).for_each(|width| *width = MAX_VALUE_WIDTH.min(*width));
+        }
+        for (last, leading) in grid.0.iter().filter_map(|row| row.split_last()) {
+            let margin: String = leading.iter().zip(&widths).map(|(cell, width)| pad(cell, *width) + GAP).collect();
+            self.nested(&margin, |writer| match layout {
+                Layout::Listing => writer.wrap(last),
+                Layout::Matrix => writer.line(last),
+            });
+        }
+    }
+
+    /// Timelines ignore the margin, because they need the full width.
+    fn timeline(&mut self, scene: &Scene) {
+        let timeline = crate::abridged_timeline(scene, self.language, self.width, self.timeline_lines);
+        self.has_omissions |= timeline.is_abridged;
+        for line in timeline.lines {
+            self.output.extend(line.fragments.iter().map(|part| styled(&part.text, timeline_style(part.style))));
+            self.output.push('\n');
+        }
+    }
+
+    /// Calls `write` with a hanging indent after `marker`.
+    fn nested(&mut self, marker: &str, write: impl FnOnce(&mut Writer)) {
+        self.margin += marker;
+        let outer = replace(&mut self.indent, visible_width(&self.margin));
+        write(self);
+        (self.margin, self.indent) = (" ".repeat(outer), outer);
+    }
+
+    /// Writes styled text in lines that fit. Words are never split, so that ids and paths can be copied.
+    fn wrap(&mut self, text: &str) {
+        for unwrapped in text.split('\n') {
+            let mut line = String::new();
+            for segment in segments(unwrapped) {
+                let end = self.indent + visible_width(&line) + visible_width(segment.trim_end());
+                if end > self.width && !line.is_empty() {
+                    self.line(&take(&mut line));
+                }
+                line += segment;
+            }
+            self.line(&line);
+        }
+    }
+
+    fn verbatim(&mut self, text: &str) {
+        text.lines().for_each(|line| self.line(&escape_controls(line)));
+    }
+
+    fn line(&mut self, text: &str) {
+        let line = replace(&mut self.margin, " ".repeat(self.indent)) + text;
+        self.output.extend([line.trim_end(), "\n"]);
+    }
+
+    fn gap(&mut self) {
+        if !self.output.is_empty() && !self.output.ends_with("\n\n") {
+            self.output.push('\n');
+        }
+    }
+
+    /// Returns the text with its styles. Plain spans get the tone `base`.
+    fn paint(&self, text: &Inline, base: Tone) -> String {
+        let style = |tone| tone_style(if tone == Tone::Plain { base } else { tone });
+        text.spans.iter().map(|span| styled(span.text.in_language(self.language), style(span.tone))).collect()
+    }
+}
+
+/// Escapes control and bidirectional formatting characters as `\u{..}`, so that untrusted text is safe to print.
+pub fn escape_controls(text: &str) -> String {
+    let is_bidi_control =
+        |char: char| matches!(char, '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+    let needs_escape = |char: char| (char.is_control() && char != '\n' && char != '\t') || is_bidi_control(char);
+    let escape = |char: char| if needs_escape(char) { char.escape_unicode().to_string() } else { char.to_string() };
+    text.chars().map(escape).collect()
+}
+
+/// Returns the number of columns that text takes. A style, from `ESC` to `m`, takes none.
+pub(super) fn visible_width(text: &str) -> usize {
+    let mut parts = text.split('\u{1b}');
+    let unstyled = parts.next().unwrap_or_default().width();
+    unstyled + parts.filter_map(|part| part.split_once('m')).map(|(_, text)| text.width()).sum::<usize>()
+}
+
+fn pad(text: &str, width: usize) -> String {
+    format!("{text}{}", " ".repeat(width.saturating_sub(visible_width(text))))
+}
+
+fn styled(text: &str, style: Style) -> String {
+    if text.is_empty() { String::new() } else { format!("{style}{}{style:#}", escape_controls(text)) }
+}
+
+fn tone_style(tone: Tone) -> Style {
+    match tone {
+        Tone::Plain => Style::new(),
+        Tone::Strong => Style::new().bold(),
+        Tone::Muted => Style::new().dimmed(),
+        Tone::Success => AnsiColor::Green.on_default().bold(),
+        Tone::Warning => AnsiColor::Yellow.on_default().bold(),
+        Tone::Error => AnsiColor::Red.on_default().bold(),
+        Tone::Hint => AnsiColor::Cyan.on_default().bold(),
+    }
+}
+
+fn timeline_style(style: crate::Style) -> Style {
+    match style {
+        crate::Style::Plain => tone_style(Tone::Plain),
+        crate::Style::Faint => tone_style(Tone::Muted),
+        crate::Style::Heading => tone_style(Tone::Strong),
+        crate::Style::Client(client) => CLIENT_COLORS[usize::from(client.0) % CLIENT_COLORS.len()].on_default(),
+        crate::Style::Fault => tone_style(Tone::Warning),
+        crate::Style::Violation => tone_style(Tone::Error),
+        crate::Style::Rejected => tone_style(Tone::Success),
+    }
+}

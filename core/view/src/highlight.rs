@@ -1,0 +1,136 @@
+//! Converts violations into timeline highlights.
+
+use locklab_checker::{Manner, Property, Report, Violation};
+use locklab_explain::names;
+use locklab_history::Header;
+use locklab_history::time::{Rounded, Short, Time};
+use locklab_i18n::{Text, tr};
+
+use super::{BarKind, ExchangeTarget, Highlight, Point, Scene};
+
+impl Highlight {
+    /// Returns a highlight for each violation in `report`, in the same order.
+    pub fn from_report(report: &Report, header: &Header) -> Vec<Highlight> {
+        report.violations.iter().map(|violation| highlight(violation, header)).collect()
+    }
+
+    /// Returns the point at which the highlight starts.
+    pub fn start(&self, scene: &Scene) -> Point {
+        let at = self.from;
+        let event = self.event.unwrap_or_else(|| scene.times.partition_point(|time| *time < at) as u32);
+        Point { time: at, event }
+    }
+
+    /// Returns the point at which an observer can tell that there is a violation.
+    ///
+    /// That is its start, except for a wait: only its end shows that it was too long.
+    pub fn evident_at(&self, scene: &Scene) -> Point {
+        if is_overlap(self.property) || self.from == self.until {
+            return self.start(scene);
+        }
+        let time = self.until_in(scene);
+        Point { time, event: scene.times.partition_point(|at| *at <= time).saturating_sub(1) as u32 }
+    }
+
+    /// Returns the end time, clamped to the end of the scene.
+    pub fn until_in(&self, scene: &Scene) -> Time {
+        self.until.min(scene.end)
+    }
+}
+
+/// Anchors each highlight to an event at its start time: the one that the checker reported, or else the last write,
+/// critical section entry or lease end.
+pub(super) fn anchor_to_events(scene: &mut Scene) {
+    let entered = scene.bars.iter().filter(|bar| bar.kind == BarKind::Section).map(|bar| bar.from);
+    let ended = scene.bars.iter().filter(|bar| bar.kind == BarKind::Lease).map(|bar| bar.until);
+    let mut transitions: Vec<Point> = entered.chain(ended).collect();
+    let write_exchanges = scene.exchanges.iter().filter(|exchange| matches!(exchange.target, ExchangeTarget::Write(_)));
+    let mut writes: Vec<Point> = write_exchanges.filter_map(|exchange| exchange.executed).collect();
+    transitions.sort_unstable();
+    writes.sort_unstable();
+    for highlight in &mut scene.highlights {
+        let at = highlight.from;
+        let points = if highlight.involves_resource { &writes } else { &transitions };
+        let latest = points[..points.partition_point(|point| point.time <= at)].last().filter(|point| point.time == at);
+        let reported = highlight.event.filter(|event| scene.times.get(*event as usize) == Some(&at));
+        highlight.event = reported.or(latest.map(|point| point.event));
+    }
+}
+
+/// Returns whether a violation of `property` is a time spent in the critical section.
+fn is_overlap(property: Property) -> bool {
+    matches!(property, Property::MutualExclusion | Property::NoOverrun)
+}
+
+fn highlight(violation: &Violation, header: &Header) -> Highlight {
+    let name = violation.property.violation();
+    let [duration, rounded] = match violation.duration() {
+        Some(span) if violation.until > violation.from => {
+            [tr!(" for {span}", span = Short(span)), tr!(" for {span}", span = Rounded(span))]
+        }
+        Some(_) => Default::default(),
+        None if violation.open => [tr!(", still open at the end"), Text::default()],
+        None => [tr!(" forever"), tr!(" forever")],
+    };
+    let clients = names::clients(header, &violation.clients);
+    let involved = if clients.is_empty() { Text::default() } else { tr!(" ({clients})", clients) };
+    let detail = tr!("{summary}{duration}", summary = describe(violation, &clients), duration);
+    Highlight {
+        property: violation.property,
+        from: violation.from,
+        until: violation.until,
+        event: (!is_overlap(violation.property)).then_some(violation.event as u32),
+        clients: violation.clients.clone(),
+        involves_resource: violation.cell.is_some(),
+        label: tr!("{name}{involved}{duration}", name, involved, duration = rounded),
+        description: tr!("{name}: {detail}", name, detail),
+        detail,
+    }
+}
+
+fn describe(violation: &Violation, clients: &[String]) -> Text {
+    let [first, second] = [0, 1].map(|index| clients.get(index).map_or("", String::as_str));
+    match violation.property {
+        Property::MutualExclusion => tr!("{clients} overlap", clients),
+        Property::NoOverrun | Property::NoFalseSuccess | Property::Continuity => {
+            tr!("{first} has no lease", first)
+        }
+        Property::NoStaleWrite => {
+            tr!("accepted from {first} after {second} took over", first, second)
+        }
+        Property::NoLostUpdate => {
+            tr!("{first} overwrites {second}'s update", first, second)
+        }
+        Property::NoForeignRelease if clients.len() == 1 => {
+            tr!("{first}'s lock is deleted while in use", first)
+        }
+        Property::NoForeignRelease => {
+            let verb = match violation.manner {
+                Some(Manner::Extended) => tr!("extends"),
+                Some(Manner::Shortened) => tr!("shortens"),
+                _ => tr!("deletes"),
+            };
+            tr!("{first} {verb} {second}'s lock", first, verb, second)
+        }
+        Property::NoLeak if violation.manner == Some(Manner::OwnKey) => {
+            tr!("{first}'s own key blocks it", first)
+        }
+        Property::NoLeak => tr!("{first}'s unused lease stays", first),
+        Property::NoDeadlock if violation.grant.is_some() => {
+            tr!("{first}'s abandoned lock stays held", first)
+        }
+        Property::NoDeadlock if clients.len() == 1 => {
+            tr!("{first} waits for its own lock", first)
+        }
+        Property::NoDeadlock => tr!("{clients} wait for each other", clients),
+        Property::Progress => tr!("clients wait on an unused lock"),
+        Property::Available => tr!("clients fail to acquire the lock"),
+        Property::FencingMonotonic => {
+            tr!("{first}'s token is not higher than {second}'s", first, second)
+        }
+        Property::NoOversell => tr!("{first}'s sale exceeds the stock", first),
+        Property::ExactlyOnce if clients.is_empty() => tr!("a scheduled run never takes effect"),
+        Property::ExactlyOnce => tr!("{first} runs the job again", first),
+        Property::Fairness => tr!("{first} overtakes {second}", first, second),
+    }
+}

@@ -1,0 +1,49 @@
+//! Renders a history as a text timeline or an SVG image, and a report as text, Markdown or HTML.
+//!
+//! ```text
+//! History --- scene ---> Scene (lanes, bars, marks and exchanges)
+//!    |                     +-- text ---> swimlanes for terminals and golden files
+//!    |                     +-- axis ---> mapping between time and pixels
+//!    |                     +-- svg  ---> an image styled by CSS classes
+//!    |                     +-- document --> a report that includes the timeline
+//!    +-- snapshot -----> the state of every machine at one instant --- diagram ---> an image of that state
+//! ```
+//!
+//! Rendering depends only on the history and its report, so simulated and live runs are drawn the same way.
+
+mod axis;
+pub mod chart;
+mod code;
+mod diagram;
+mod difference;
+pub mod document;
+mod highlight;
+mod markup;
+pub mod mermaid;
+mod moment;
+mod scene;
+mod snapshot;
+mod state;
+mod step;
+pub mod svg;
+#[cfg(test)]
+mod test_support;
+mod text;
+mod wrap;
+
+pub use axis::{Axis, AxisMode};
+pub use code::translate_code;
+pub use diagram::Diagram;
+pub use difference::{Difference, differences};
+pub use markup::escape;
+pub use moment::{Moment, key_moments};
+pub use scene::{
+    Bar, BarKind, Element, Exchange, ExchangeTarget, Fan, Fold, Highlight, Lane, LaneId, LaneOwner, Mark, MarkKind,
+    ParseElementError, Point, Prominence, Replication, Scene, Tone, scene,
+};
+pub use snapshot::{Belief, CellSnapshot, ClientSnapshot, NodeSnapshot, Snapshot, Snapshots};
+pub use state::StateLine;
+pub use step::{Step, steps};
+pub use text::{Fragment, Line, Style, Timeline, abridged_timeline, timeline};
+
+locklab_i18n::translations!();

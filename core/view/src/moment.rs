@@ -1,0 +1,88 @@
+//! The key moments of a run, at which playback stops.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use locklab_history::time::Time;
+use locklab_i18n::{Text, tr};
+
+use super::{ExchangeTarget, Highlight, LaneId, MarkKind, Point, Prominence, Scene};
+
+/// The number of simultaneous events that one sentence names.
+const MAX_CLAUSES: usize = 3;
+
+/// An instant at which something important happens.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Moment {
+    /// The time.
+    pub at: Time,
+    /// What happens, without a word about later events.
+    pub sentence: Text,
+    /// Whether this moment settles the result. Exactly one does.
+    pub is_decisive: bool,
+}
+
+/// Returns the faults, entries, lost leases, writes, rejections and violations in order.
+///
+/// An event that repeats an earlier one on its lane does not count, so retries and renewals add no moments.
+pub fn key_moments(scene: &Scene) -> Vec<Moment> {
+    let mut clauses: BTreeMap<Time, Vec<Text>> = BTreeMap::new();
+    let mut events: Vec<(Point, Text)> = marks(scene).chain(accesses(scene)).collect();
+    events.sort_by_key(|(point, _)| *point);
+    for (point, clause) in events {
+        clauses.entry(point.time).or_default().push(clause);
+    }
+    let mut violated = BTreeSet::new();
+    let violations: Vec<_> = scene.highlights.iter().filter(|highlight| violated.insert(highlight.property)).collect();
+    let evident = |violation: &&Highlight| violation.evident_at(scene).time;
+    for violation in &violations {
+        let name = violation.property.violation();
+        clauses.entry(evident(violation)).or_insert_with(|| vec![tr!("the run shows a violation: {name}", name)]);
+    }
+    let rejected = scene.exchanges.iter().find(|exchange| exchange.target == ExchangeTarget::Write(Some(false)));
+    let decisive = (violations.iter().find(|violation| violation.involves_resource).map(evident))
+        .or(rejected.map(|exchange| exchange.anchor().time))
+        .or(violations.iter().map(evident).min())
+        .or(clauses.keys().next_back().copied());
+    let moment = |(at, clauses): (Time, Vec<Text>)| Moment {
+        at,
+        sentence: sentence(&Text::join_clauses(clauses.into_iter().take(MAX_CLAUSES))),
+        is_decisive: Some(at) == decisive,
+    };
+    clauses.into_iter().map(moment).collect()
+}
+
+fn sentence(clauses: &Text) -> Text {
+    let (mut english, chinese) = (clauses.english().to_owned(), clauses.chinese());
+    english.get_mut(..1).into_iter().for_each(str::make_ascii_uppercase);
+    tr!("{clauses}.", clauses = Text::new(english, chinese))
+}
+
+fn marks(scene: &Scene) -> impl Iterator<Item = (Point, Text)> {
+    let mut seen = BTreeSet::new();
+    let prominent = scene.marks.iter().filter(|mark| mark.prominence == Prominence::High);
+    // All faults share one lane, so their labels tell them apart.
+    let first = prominent.filter(move |mark| seen.insert((mark.lane, mark.kind, mark.label.english())));
+    first.map(|mark| match mark.kind {
+        MarkKind::Entered => (mark.at, tr!("{name} enters the critical section", name = name(scene, mark.lane))),
+        _ => (mark.at, mark.description.clone()),
+    })
+}
+
+fn accesses(scene: &Scene) -> impl Iterator<Item = (Point, Text)> {
+    let mut seen = BTreeSet::new();
+    scene.exchanges.iter().filter_map(move |exchange| {
+        let name = name(scene, exchange.client);
+        let clause = match exchange.target {
+            ExchangeTarget::Write(Some(true)) => tr!("{name}'s write is accepted", name),
+            ExchangeTarget::Write(Some(false)) => tr!("{name}'s write is rejected", name),
+            ExchangeTarget::Read if exchange.is_rejected() => tr!("{name}'s read is rejected", name),
+            ExchangeTarget::Read | ExchangeTarget::Write(None) | ExchangeTarget::Service(_) => return None,
+        };
+        let is_read = exchange.target == ExchangeTarget::Read;
+        seen.insert((exchange.client, is_read, exchange.is_rejected())).then(|| (exchange.anchor(), clause))
+    })
+}
+
+fn name(scene: &Scene, lane: LaneId) -> &Text {
+    &scene.lanes[usize::from(lane.0)].name
+}

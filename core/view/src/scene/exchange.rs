@@ -1,0 +1,332 @@
+//! Combines the send, execute and reply events of a request into one exchange.
+
+use std::collections::BTreeMap;
+
+use locklab_explain::names;
+use locklab_history::time::Time;
+use locklab_history::wire::{ClientId, Command, NodeId, RequestId};
+use locklab_history::{CellId, CodeLocation, Effect, EventKind, LossReason, Operation, Outcome, Phase};
+use locklab_i18n::{Text, tr};
+
+use super::build::Builder;
+use super::command::CommandKind;
+use super::messages;
+use super::{Element, Exchange, ExchangeTarget, LaneOwner, MarkKind, Point, Prominence, Tone};
+
+/// Indexes into [`Scene::exchanges`](super::Scene::exchanges).
+#[derive(Default)]
+pub(super) struct Exchanges {
+    by_request: BTreeMap<(ClientId, RequestId), u32>,
+    last_by_node: BTreeMap<NodeId, (Time, u32)>,
+    last_by_client: BTreeMap<ClientId, (Time, u32)>,
+    /// The number of exchanges at each client's last restart. Request ids are reused after a restart.
+    restart_boundary: BTreeMap<ClientId, u32>,
+}
+
+impl Exchanges {
+    /// Returns the last exchange that `node` executed, if that was at time `at`.
+    pub(super) fn just_executed(&self, at: Time, node: NodeId) -> Option<u32> {
+        self.last_by_node.get(&node).filter(|(when, _)| *when == at).map(|(_, index)| *index)
+    }
+
+    /// Returns the client's last executed exchange, if that was at time `at`.
+    pub(super) fn just_executed_by(&self, at: Time, client: ClientId) -> Option<u32> {
+        self.last_by_client.get(&client).filter(|(when, _)| *when == at).map(|(_, index)| *index)
+    }
+
+    fn executed(&mut self, at: Time, client: ClientId, node: Option<NodeId>, index: u32) {
+        self.last_by_client.insert(client, (at, index));
+        if let Some(node) = node {
+            self.last_by_node.insert(node, (at, index));
+        }
+    }
+}
+
+impl Builder<'_> {
+    /// Handles a network event.
+    pub(super) fn on_network_event(&mut self, point: Point, kind: &EventKind) -> Element {
+        match kind {
+            EventKind::Sent { client, node, request, phase, location, command } => {
+                let index = self.begin_command(point, *client, *node, *phase, *location, command);
+                self.exchanges.by_request.insert((*client, *request), index);
+                Element::Exchange(index)
+            }
+            EventKind::Executed { client: None, node, command, .. } => {
+                let (node_name, command) =
+                    (names::node(self.header, *node), names::command(self.header, command, None));
+                let description = tr!("{node_name} executes {command}", node_name, command);
+                self.exchanges.last_by_node.remove(node);
+                self.add_note(LaneOwner::Node(*node), point, Prominence::Low, description)
+            }
+            EventKind::Executed { client: Some(client), node, request, phase, command, reply } => {
+                let existing = request.and_then(|request| self.exchanges.by_request.get(&(*client, request)).copied());
+                let index =
+                    existing.unwrap_or_else(|| self.begin_command(point, *client, *node, *phase, None, command));
+                if self.targets_resource(index) {
+                    // This server hosts the resource. The effect event describes the result.
+                    return Element::Exchange(index);
+                }
+                self.exchanges.executed(point.time, *client, Some(*node), index);
+                let reply_text = reply.as_ref().map(|reply| Text::same(names::reply(reply)));
+                let exchange = &mut self.scene.exchanges[index as usize];
+                let is_duplicate = exchange.executed.is_some() && exchange.reply.is_some();
+                if is_duplicate {
+                    let description = tr!(
+                        "{request_text} is delivered again: {reply_text}",
+                        request_text = exchange.request,
+                        reply_text = reply_text.unwrap_or_default()
+                    );
+                    return self.add_duplicate(LaneOwner::Node(*node), point, description);
+                }
+                exchange.executed.get_or_insert(point);
+                let blocks = reply_text.is_none();
+                exchange.reply = reply_text;
+                self.describe(index);
+                let exchange = &mut self.scene.exchanges[index as usize];
+                exchange.blocked_description =
+                    blocks.then(|| tr!("{request_text} (blocks)", request_text = exchange.description.clone()));
+                Element::Exchange(index)
+            }
+            EventKind::Received { client, request, node, reply, .. } => {
+                let Some(index) = self.exchanges.by_request.get(&(*client, *request)).copied() else {
+                    let (client_name, node_name) =
+                        (names::client(self.header, *client), names::node(self.header, *node));
+                    let description = tr!(
+                        "{client_name} receives a reply from {node_name}: {reply}",
+                        client_name,
+                        node_name,
+                        reply = reply.to_string()
+                    );
+                    return self.add_note(LaneOwner::Client(*client), point, Prominence::Low, description);
+                };
+                let exchange = &mut self.scene.exchanges[index as usize];
+                exchange.received.get_or_insert(point);
+                if !self.targets_resource(index) {
+                    self.scene.exchanges[index as usize].reply = Some(Text::same(names::reply(reply)));
+                    self.describe(index);
+                }
+                Element::Exchange(index)
+            }
+            EventKind::RequestFailed { client, request, reason, .. } => {
+                self.on_no_reply(point, *client, *request, *reason)
+            }
+            EventKind::Pushed { client, node, message } => {
+                let (client_name, node_name, message) =
+                    (names::client(self.header, *client), names::node(self.header, *node), names::reply(message));
+                let description = tr!("{node_name} notifies {client_name}: {message}", node_name, client_name, message);
+                self.add_mark(
+                    LaneOwner::Client(*client),
+                    point,
+                    MarkKind::Note,
+                    Tone::Plain,
+                    Prominence::Normal,
+                    tr!("notified"),
+                    description,
+                )
+            }
+            _ => unreachable!("not a network event"),
+        }
+    }
+
+    pub(super) fn on_restart(&mut self, client: ClientId) {
+        self.exchanges.restart_boundary.insert(client, self.scene.exchanges.len() as u32);
+    }
+
+    /// Handles a client's request to the resource.
+    pub(super) fn on_resource_request(
+        &mut self,
+        point: Point,
+        client: ClientId,
+        request: RequestId,
+        operation: Operation,
+        cell: CellId,
+    ) -> Element {
+        let restart_boundary = self.exchanges.restart_boundary.get(&client).copied().unwrap_or(0);
+        let existing = self.exchanges.by_request.get(&(client, request)).copied();
+        if let Some(index) = existing.filter(|index| *index >= restart_boundary) {
+            self.redirect_to_resource(index, operation, cell);
+            return Element::Exchange(index);
+        }
+        let index = self.begin_resource_request(point, client, operation, cell);
+        self.exchanges.by_request.insert((client, request), index);
+        Element::Exchange(index)
+    }
+
+    fn targets_resource(&self, index: u32) -> bool {
+        matches!(self.scene.exchanges[index as usize].target, ExchangeTarget::Read | ExchangeTarget::Write(_))
+    }
+
+    /// Handles the resource's execution of a request.
+    pub(super) fn on_effect(&mut self, point: Point, effect: &Effect) -> Element {
+        let existing = self.exchanges.by_request.get(&(effect.client, effect.request)).copied();
+        let index = existing
+            .unwrap_or_else(|| self.begin_resource_request(point, effect.client, effect.operation, effect.cell));
+        self.exchanges.executed(point.time, effect.client, None, index);
+        let accepted = matches!(effect.outcome, Outcome::Accepted(_));
+        let reply_text = messages::outcome(self.header.resource.guard, effect);
+        let token = self.display_token(effect.token.as_ref());
+        let exchange = &mut self.scene.exchanges[index as usize];
+        if exchange.executed.is_some() {
+            let description = tr!("the request is delivered again: {reply_text}", reply_text);
+            return self.add_duplicate(LaneOwner::Resource, point, description);
+        }
+        (exchange.executed, exchange.outcome) = (Some(point), Some(effect.outcome.clone()));
+        if let (Some(token), false) = (&token, effect.operation == Operation::Call) {
+            exchange.request = tr!("{request_text} with token {token}", request_text = exchange.request, token);
+        }
+        if let ExchangeTarget::Write(outcome) = &mut exchange.target {
+            *outcome = Some(accepted);
+        }
+        if !accepted {
+            exchange.tone = Tone::Rejected;
+        }
+        exchange.reply = Some(reply_text);
+        let label = messages::effect_label(effect.operation, &effect.outcome);
+        exchange.label = match token.filter(|_| effect.operation != Operation::Read) {
+            Some(token) => tr!("{label} (token {token})", label, token),
+            None => label,
+        };
+        self.describe(index);
+        Element::Exchange(index)
+    }
+
+    /// Handles the resource's reply, or a timeout if `received` is false.
+    pub(super) fn on_resource_reply(
+        &mut self,
+        point: Point,
+        client: ClientId,
+        request: RequestId,
+        received: bool,
+    ) -> Element {
+        if !received {
+            return self.on_no_reply(point, client, request, LossReason::TimedOut);
+        }
+        let Some(index) = self.exchanges.by_request.get(&(client, request)).copied() else {
+            let name = names::client(self.header, client);
+            let description = tr!("{name} receives the resource's reply", name);
+            return self.add_note(LaneOwner::Client(client), point, Prominence::Low, description);
+        };
+        self.scene.exchanges[index as usize].received.get_or_insert(point);
+        Element::Exchange(index)
+    }
+
+    fn on_no_reply(&mut self, point: Point, client: ClientId, request: RequestId, reason: LossReason) -> Element {
+        let Some(index) = self.exchanges.by_request.get(&(client, request)).copied() else {
+            let (name, reason) = (names::client(self.header, client), messages::loss(reason));
+            return self.add_note(
+                LaneOwner::Client(client),
+                point,
+                Prominence::Normal,
+                tr!("{name}: {reason}", name, reason),
+            );
+        };
+        // A lost message is followed by a timeout. Keep the first reason and the last time.
+        let failure = &mut self.scene.exchanges[index as usize].failure;
+        *failure = Some((point, failure.map_or(reason, |(_, first)| first)));
+        self.describe(index);
+        Element::Exchange(index)
+    }
+
+    /// Adds the mark for the second delivery of a request.
+    fn add_duplicate(&mut self, owner: LaneOwner, at: Point, description: Text) -> Element {
+        self.add_mark(owner, at, MarkKind::Note, Tone::Fault, Prominence::Normal, Text::default(), description)
+    }
+
+    fn begin_command(
+        &mut self,
+        sent: Point,
+        client: ClientId,
+        node: NodeId,
+        phase: Phase,
+        location: Option<CodeLocation>,
+        command: &Command,
+    ) -> u32 {
+        let request_text = Text::same(names::command(self.header, command, location));
+        let label = Text::same(CommandKind::new(self.header, command, location).label());
+        self.begin(sent, client, LaneOwner::Node(node), ExchangeTarget::Service(phase), label, request_text)
+    }
+
+    fn begin_resource_request(&mut self, sent: Point, client: ClientId, operation: Operation, cell: CellId) -> u32 {
+        let request_text = messages::operation(self.header, operation, cell);
+        self.begin(sent, client, LaneOwner::Resource, target(operation), request_text.clone(), request_text)
+    }
+
+    /// Redirects a command's exchange to the resource lane, for a resource that the server hosts.
+    fn redirect_to_resource(&mut self, index: u32, operation: Operation, cell: CellId) {
+        let resource = self.lane(LaneOwner::Resource);
+        let label = messages::operation(self.header, operation, cell);
+        let exchange = &mut self.scene.exchanges[index as usize];
+        exchange.server = resource;
+        exchange.target = target(operation);
+        exchange.request = tr!("{label} via {request_text}", label, request_text = exchange.request);
+        exchange.label = label;
+        self.describe(index);
+    }
+
+    fn begin(
+        &mut self,
+        sent: Point,
+        client: ClientId,
+        server: LaneOwner,
+        target: ExchangeTarget,
+        label: Text,
+        request_text: Text,
+    ) -> u32 {
+        let index = self.scene.exchanges.len() as u32;
+        self.scene.exchanges.push(Exchange {
+            client: self.lane(LaneOwner::Client(client)),
+            server: self.lane(server),
+            sent,
+            executed: None,
+            received: None,
+            failure: None,
+            target,
+            outcome: None,
+            tone: Tone::Client(client),
+            label,
+            request: request_text,
+            reply: None,
+            blocked_description: None,
+            effects: Vec::new(),
+            changed_holder: false,
+            changed_key: false,
+            fan: None,
+            description: Text::default(),
+        });
+        self.describe(index);
+        index
+    }
+
+    /// Rebuilds the description of an exchange.
+    fn describe(&mut self, index: u32) {
+        let exchange = &self.scene.exchanges[index as usize];
+        let client = &self.scene.lanes[usize::from(exchange.client.0)].name;
+        let server = &self.scene.lanes[usize::from(exchange.server.0)].name;
+        let needs_server_name = matches!(exchange.target, ExchangeTarget::Service(_)) && self.header.nodes.len() > 1;
+        let route = match needs_server_name {
+            true => tr!("{client} to {server}", client, server),
+            false => client.clone(),
+        };
+        let reply_text =
+            exchange.reply.as_ref().map_or_else(Text::default, |reply_text| tr!(" → {reply_text}", reply_text));
+        let failure = exchange.failure.map_or_else(Text::default, |(_, reason)| {
+            let reason = messages::loss(reason);
+            tr!("; {reason}", reason)
+        });
+        let description = tr!(
+            "{route}: {request_text}{reply_text}{failure}",
+            route,
+            request_text = exchange.request,
+            reply_text,
+            failure
+        );
+        self.scene.exchanges[index as usize].description = description;
+    }
+}
+
+fn target(operation: Operation) -> ExchangeTarget {
+    match operation {
+        Operation::Read => ExchangeTarget::Read,
+        Operation::Write | Operation::Atomic | Operation::Call => ExchangeTarget::Write(None),
+    }
+}

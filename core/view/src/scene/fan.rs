@@ -1,0 +1,75 @@
+//! Groups the copies of a request that a client sends to the nodes of a quorum.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use locklab_history::wire::Command;
+use locklab_history::{CodeLocation, EventKind, History};
+use locklab_i18n::{Text, tr};
+
+use super::command::CommandKind;
+use super::{Exchange, ExchangeTarget, Point, Scene};
+
+/// One request to several independent nodes, sent in parallel or one after another.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Fan {
+    /// The point at which the first copy was sent.
+    pub sent: Point,
+    /// The command and its count, such as `SET NX 3/5 OK`.
+    pub label: Text,
+}
+
+/// Fills [`Scene::fans`]. Must run before folding, which can hide part of a fan.
+///
+/// A copy counts as OK if it changed a key and its reply was not lost. The reply itself cannot decide, because its
+/// meaning depends on the lock: nil is a failure for `SET NX` and a success for Redisson.
+pub(super) fn group(scene: &mut Scene, history: &History) {
+    let header = &history.header;
+    if !header.uses_quorum() {
+        return;
+    }
+    let kind =
+        |exchange: &Exchange| command(history, exchange).map(|(command, at)| CommandKind::new(header, command, at));
+    let writes: BTreeSet<_> = scene.exchanges.iter().filter(|exchange| exchange.changed_key).map(kind).collect();
+    for members in copies(&scene.exchanges, history).into_iter().filter(|members| members.len() > 1) {
+        let first @ Exchange { sent, label, .. } = &scene.exchanges[members[0]];
+        let exchanges = members.iter().map(|index| &scene.exchanges[*index]);
+        let ok = exchanges.filter(|exchange| exchange.changed_key && !exchange.is_lost()).count() as u64;
+        let (total, asked) = (header.nodes.len() as u64, members.len() as u64);
+        let label = match writes.contains(&kind(first)) {
+            true => tr!("{label} {ok}/{total} OK", label, ok, total),
+            false => tr!("{label} ×{asked}", label, asked),
+        };
+        scene.fans.push(Fan { sent: *sent, label });
+        for index in members {
+            scene.exchanges[index].fan = Some(scene.fans.len() as u32 - 1);
+        }
+    }
+}
+
+/// Returns the indices of each client's consecutive requests that are equal but go to different nodes.
+fn copies(exchanges: &[Exchange], history: &History) -> Vec<Vec<usize>> {
+    let request = |index: usize| command(history, &exchanges[index]).map(|(command, _)| command);
+    let mut groups: Vec<Vec<usize>> = Vec::new();
+    let mut latest: BTreeMap<_, usize> = BTreeMap::new();
+    for (index, exchange) in exchanges.iter().enumerate() {
+        let ExchangeTarget::Service(phase) = exchange.target else { continue };
+        let is_copy = |other: &usize| request(*other) == request(index) && exchanges[*other].server != exchange.server;
+        match latest.get(&(exchange.client, phase)) {
+            Some(group) if groups[*group].iter().all(is_copy) => groups[*group].push(index),
+            _ => {
+                latest.insert((exchange.client, phase), groups.len());
+                groups.push(vec![index]);
+            }
+        }
+    }
+    groups
+}
+
+/// Returns the command of an exchange with a server, and the line that sent it.
+fn command<'h>(history: &'h History, exchange: &Exchange) -> Option<(&'h Command, Option<CodeLocation>)> {
+    match &history.events[exchange.sent.event as usize].kind {
+        EventKind::Sent { command, location, .. } => Some((command, *location)),
+        EventKind::Executed { command, .. } => Some((command, None)),
+        _ => None,
+    }
+}

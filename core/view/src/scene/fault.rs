@@ -1,0 +1,117 @@
+//! Scene elements for faults and clock offsets.
+
+use locklab_explain::fault_wording::{FaultWording, pause_label};
+use locklab_explain::names;
+use locklab_history::wire::{LockId, NodeId};
+use locklab_history::{ActiveFault, FaultChange, FaultEvent, Machine, NodeRole};
+use locklab_i18n::{Text, tr};
+
+use super::build::{BarKey, Builder};
+use super::lanes::lane_owner;
+use super::{BarKind, Element, LaneId, LaneOwner, MarkKind, Point, Prominence, Scene, Tone};
+
+impl Builder<'_> {
+    pub(super) fn on_fault(&mut self, point: Point, fault: &FaultEvent) -> Element {
+        let FaultWording { label, present: description, .. } = FaultWording::new(self.header, fault);
+        let has_ended = |key: &BarKey| matches!(key, BarKey::Fault(fault) if !self.faults.contains(*fault));
+        for key in self.open.keys().copied().filter(has_ended).collect::<Vec<_>>() {
+            self.close(key, point);
+        }
+        let mut owner = LaneOwner::Faults;
+        let mut kind = match fault.change() {
+            Some(FaultChange::Begin(active)) => {
+                let (owner, kind, label) = bar(active, fault, &label);
+                self.open(BarKey::Fault(active), owner, 0, kind, Tone::Fault, point, label, description.clone());
+                MarkKind::Fault
+            }
+            Some(FaultChange::End(_)) => MarkKind::Recovery,
+            None => MarkKind::Fault,
+        };
+        match *fault {
+            FaultEvent::Crashed { client } => {
+                self.close(BarKey::Work(client), point);
+                for lock in 0..self.header.locks.len() as u8 {
+                    self.close(BarKey::Waiting(client, LockId(lock)), point);
+                }
+            }
+            FaultEvent::Restarted { client } => self.on_restart(client),
+            FaultEvent::FailureDetected { node } => {
+                let sentinels = self.header.nodes.iter().position(|node| node.role == NodeRole::Sentinel);
+                owner = LaneOwner::Node(sentinels.map_or(node, |index| NodeId(index as u8)));
+            }
+            FaultEvent::Demoted { .. } => kind = MarkKind::Recovery,
+            FaultEvent::Promoted { node } => {
+                self.promote(point, node);
+                kind = MarkKind::Promoted;
+            }
+            FaultEvent::ClockJumped { .. } | FaultEvent::ClockDrifted { .. } => kind = MarkKind::ClockFault,
+            _ => {}
+        }
+        self.add_mark(owner, point, kind, Tone::Fault, Prominence::High, label, description)
+    }
+
+    pub(super) fn on_clock_change(&mut self, point: Point, machine: Machine, error: i64) -> Element {
+        self.close(BarKey::Clock(machine), point);
+        let name = names::machine(self.header, machine);
+        if error == 0 {
+            let description = tr!("{name}'s clock is accurate", name);
+            return self.add_note(lane_owner(machine), point, Prominence::Low, description);
+        }
+        let offset = names::clock_offset(error);
+        let description = tr!("{name}'s clock is off by {offset}", name, offset);
+        let label = tr!("clock {offset}", offset);
+        self.open(
+            BarKey::Clock(machine),
+            lane_owner(machine),
+            0,
+            BarKind::ClockOffset,
+            Tone::Fault,
+            point,
+            label,
+            description,
+        )
+    }
+}
+
+/// Returns the lane, kind and label of the bar of the fault that `event` begins. `label` is that of the event's mark.
+fn bar(fault: ActiveFault, event: &FaultEvent, label: &Text) -> (LaneOwner, BarKind, Text) {
+    match (fault, event) {
+        (ActiveFault::Paused(client), FaultEvent::Paused { duration, .. }) => {
+            (LaneOwner::Client(client), BarKind::Paused, pause_label(*duration))
+        }
+        (ActiveFault::Crashed(client), _) => (LaneOwner::Client(client), BarKind::Crashed, tr!("crashed")),
+        (ActiveFault::Down(node), _) => (LaneOwner::Node(node), BarKind::Down, tr!("down")),
+        (ActiveFault::Partition(..), _) => (LaneOwner::Faults, BarKind::Partition, label.clone()),
+        // The machine keeps running under any other fault.
+        _ => (LaneOwner::Faults, BarKind::Slow, label.clone()),
+    }
+}
+
+/// Assigns overlapping bars in the fault lane to separate rows.
+pub(super) fn assign_rows(scene: &mut Scene) {
+    let mut free_from: Vec<Point> = Vec::new();
+    for bar in scene.bars.iter_mut().filter(|bar| bar.lane == LaneId(0)) {
+        let row = free_from.iter().position(|free| *free <= bar.from).unwrap_or(free_from.len()).min(7);
+        if row == free_from.len() {
+            free_from.push(bar.until);
+        }
+        free_from[row] = bar.until;
+        bar.row = row as u8;
+    }
+    scene.lanes[0].rows = free_from.len().max(1) as u8;
+}
+
+#[cfg(test)]
+mod tests {
+    use locklab_history::time::Span;
+
+    use super::*;
+    use crate::test_support::HistoryBuilder;
+
+    #[test]
+    fn the_end_of_a_slowdown_is_labelled_as_a_recovery() {
+        let header = HistoryBuilder::new(&["A"], &[("redis", NodeRole::Master)]).history.header;
+        let label = FaultWording::new(&header, &FaultEvent::Slowed { node: NodeId(0), by: Span::ZERO }).label;
+        assert_eq!(label.english(), "redis recovers");
+    }
+}

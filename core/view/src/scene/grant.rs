@@ -1,0 +1,204 @@
+//! Scene elements for leases and for lock keys on individual servers.
+
+use locklab_explain::names;
+use locklab_history::wire::{ClientId, LockId, NodeId};
+use locklab_history::{EventKind, GrantEnd, GrantEvent, Guard, KeyChange, Phase, Token};
+use locklab_i18n::{Text, tr};
+
+use super::build::{BarKey, Builder};
+use super::messages::{self, Remover};
+use super::{BarKind, Element, LaneOwner, MarkKind, Point, Prominence, Tone};
+
+impl Builder<'_> {
+    pub(super) fn on_grant_event(&mut self, point: Point, lock: LockId, event: &GrantEvent) -> Element {
+        let (owner, key) = (self.lease_lane(lock), BarKey::Lease(lock, event.grant()));
+        let holder = self.leases.find(lock, event.grant()).map(|lease| lease.holder);
+        let name = holder.map_or_else(String::new, |holder| names::client(self.header, holder));
+        let tone = holder.map_or(Tone::Plain, Tone::Client);
+        let lease = match self.lock_key(lock) {
+            Some(key) => tr!("{name}'s lease on {key}", name, key),
+            None => tr!("{name}'s lease", name),
+        };
+        match *event {
+            GrantEvent::Granted { expires_at, .. } => {
+                let expiry = messages::lease_expiry(expires_at);
+                let description = tr!("{lease} {expiry}", lease, expiry);
+                match self.attach_effect(point, holder, description.clone()) {
+                    Some(exchange) => self.scene.exchanges[exchange as usize].changed_holder = true,
+                    None => {
+                        let (label, description) = (Text::default(), description.clone());
+                        self.add_mark(owner, point, MarkKind::Note, tone, Prominence::Normal, label, description);
+                    }
+                }
+                self.open(key, owner, lock.0, BarKind::Lease, tone, point, Text::same(name), description)
+            }
+            GrantEvent::ExpiryChanged { expires_at, by, .. } => {
+                let expiry = messages::lease_expiry(expires_at);
+                let description = tr!("{lease} now {expiry}", lease, expiry);
+                if let Some(exchange) = self.attach_effect(point, by, description.clone()) {
+                    return Element::Exchange(exchange);
+                }
+                self.add_mark(owner, point, MarkKind::Renewed, tone, Prominence::Normal, Text::default(), description)
+            }
+            GrantEvent::Ended { reason, by, .. } => {
+                let bar_lane = self.open.get(&key).map(|index| self.scene.bars[*index as usize].lane);
+                let owner = bar_lane.map_or(owner, |lane| self.scene.lanes[usize::from(lane.0)].owner);
+                self.close(key, point);
+                let other = by.map(|by| names::client(self.header, by));
+                let remover = self.remover(point, by == holder, other.as_deref());
+                let description = messages::lease_ended(&lease, reason, remover);
+                if (reason, remover) == (GrantEnd::Removed, Remover::Holder)
+                    && let Some(exchange) = self.attach_effect(point, by, description.clone())
+                {
+                    self.scene.exchanges[exchange as usize].changed_holder = true;
+                    return Element::Exchange(exchange);
+                }
+                let (kind, prominence, label) = match (reason, remover) {
+                    (GrantEnd::Expired, _) => (MarkKind::Expired, Prominence::High, tr!("expired")),
+                    (GrantEnd::Lost, _) => (MarkKind::Lost, Prominence::High, tr!("lost")),
+                    (_, Remover::Holder | Remover::Server) => (MarkKind::Removed, Prominence::Normal, Text::default()),
+                    (_, Remover::Successor(_)) => (MarkKind::Removed, Prominence::High, tr!("taken over")),
+                    (_, Remover::Client(_) | Remover::Operator) => {
+                        (MarkKind::Removed, Prominence::High, tr!("deleted"))
+                    }
+                };
+                self.add_mark(owner, point, kind, tone, prominence, label, description)
+            }
+        }
+    }
+
+    /// Attributes the removal of a lease to the last command executed at that instant.
+    fn remover<'a>(&self, point: Point, by_holder: bool, other: Option<&'a str>) -> Remover<'a> {
+        let before = self.history.events[..point.event as usize].iter().rev();
+        let command = before.take_while(|event| event.at == point.time).find_map(|event| match &event.kind {
+            EventKind::Executed { client, phase, .. } => Some((*client, *phase)),
+            _ => None,
+        });
+        match (other, command) {
+            _ if by_holder => Remover::Holder,
+            (Some(name), Some((Some(_), Phase::Acquire | Phase::Renew))) => Remover::Successor(name),
+            (Some(name), _) => Remover::Client(name),
+            (None, Some((None, _))) => Remover::Operator,
+            (None, _) => Remover::Server,
+        }
+    }
+
+    pub(super) fn on_key_change(
+        &mut self,
+        point: Point,
+        node: NodeId,
+        key: &str,
+        change: KeyChange,
+        creator: Option<ClientId>,
+    ) -> Element {
+        let lock = self.header.locks.iter().position(|lock| key.starts_with(&lock.key) || key.ends_with(&lock.key));
+        let owner = LaneOwner::Node(node);
+        let tone = creator.map_or(Tone::Plain, Tone::Client);
+        let description = messages::key_changed(&names::node(self.header, node), key, change);
+        let causing_exchange = self.exchanges.just_executed(point.time, node);
+        self.changed_shard = self.header.shard_of(node);
+        let is_authoritative = self.lease_lane(LockId(0)) == owner;
+        if let (Some(lock), false) = (lock, is_authoritative) {
+            let bar_key = BarKey::Record(node, lock as u8);
+            if !matches!(change, KeyChange::Created | KeyChange::Changed) {
+                self.close(bar_key, point);
+            } else if !self.open.contains_key(&bar_key) {
+                let name = creator.map_or_else(String::new, |client| names::client(self.header, client));
+                // Only a master lets a client create a key, so this one does not know that it has been replaced.
+                let is_old_master = causing_exchange.is_some() && self.faults.has_other_master(node);
+                let kind = if is_old_master { BarKind::Lease } else { BarKind::Record };
+                self.open(bar_key, owner, lock as u8, kind, tone, point, Text::same(name), description.clone());
+                if let Some(bar) = self.scene.bars.last_mut().filter(|_| is_old_master) {
+                    bar.note = tr!("from the old master");
+                }
+            }
+        }
+        match causing_exchange {
+            Some(exchange) => {
+                self.scene.exchanges[exchange as usize].changed_key |=
+                    matches!(change, KeyChange::Created | KeyChange::Changed | KeyChange::Deleted);
+                Element::Exchange(exchange)
+            }
+            None => {
+                let prominence = if lock.is_some() && !is_authoritative && change != KeyChange::Changed {
+                    Prominence::Normal
+                } else {
+                    Prominence::Low
+                };
+                let kind = match change {
+                    KeyChange::Created | KeyChange::Changed => MarkKind::Note,
+                    KeyChange::Deleted => MarkKind::Removed,
+                    KeyChange::Expired => MarkKind::Expired,
+                    KeyChange::Evicted | KeyChange::Lost => MarkKind::Lost,
+                };
+                self.add_mark(owner, point, kind, tone, prominence, Text::default(), description)
+            }
+        }
+    }
+
+    /// Switches to a new master. The remaining events of this instant determine which leases survive.
+    pub(super) fn promote(&mut self, point: Point, node: NodeId) {
+        if self.header.uses_quorum() {
+            return;
+        }
+        self.changed_shard = self.header.shard_of(node);
+        if let Some((earlier, master)) = self.promoted.replace((point, node)) {
+            self.move_leases(earlier, master);
+        }
+        for lock in 0..self.header.locks.len() as u8 {
+            self.close(BarKey::Record(node, lock), point);
+        }
+    }
+
+    /// Continues the leases that survived a failover on the new master's lane.
+    pub(super) fn move_leases(&mut self, promoted: Point, master: NodeId) {
+        let header = self.header;
+        let leases: Vec<BarKey> =
+            self.open.keys().copied().filter(|bar_key| matches!(bar_key, BarKey::Lease(..))).collect();
+        for lease in leases {
+            let Some(index) = self.open.get(&lease).copied() else { continue };
+            let bar = self.scene.bars[index as usize].clone();
+            let LaneOwner::Node(node) = self.scene.lanes[usize::from(bar.lane.0)].owner else { continue };
+            if bar.from.event < promoted.event && header.shard_of(node) == header.shard_of(master) {
+                self.close(lease, promoted);
+                self.open(
+                    lease,
+                    LaneOwner::Node(master),
+                    bar.row,
+                    BarKind::Lease,
+                    bar.tone,
+                    promoted,
+                    bar.label,
+                    bar.description,
+                );
+            }
+        }
+    }
+
+    /// Returns the lane that shows the leases of `lock`.
+    fn lease_lane(&self, lock: LockId) -> LaneOwner {
+        match self.header.uses_quorum() {
+            true => LaneOwner::Lock(lock),
+            false => LaneOwner::Node(self.faults.master(self.changed_shard).unwrap_or(self.changed_shard)),
+        }
+    }
+
+    /// Returns the key of `lock` if the run has several locks to tell apart.
+    pub(super) fn lock_key(&self, lock: LockId) -> Option<&str> {
+        let locks = &self.header.locks;
+        locks.get(usize::from(lock.0)).filter(|_| locks.len() > 1).map(|info| info.key.as_str())
+    }
+
+    /// Attaches an effect to the exchange just executed for client `by`, if any, and returns its index.
+    fn attach_effect(&mut self, point: Point, by: Option<ClientId>, description: Text) -> Option<u32> {
+        let index = self.exchanges.just_executed_by(point.time, by?)?;
+        self.scene.exchanges[index as usize].effects.push(description);
+        Some(index)
+    }
+
+    /// Formats `token` if it is numeric or the resource checks fencing tokens.
+    pub(super) fn display_token(&self, token: Option<&Token>) -> Option<String> {
+        let guarded = self.header.resource.guard == Guard::Fencing;
+        token.filter(|token| guarded || matches!(token, Token::Fencing(_))).map(messages::token)
+    }
+}

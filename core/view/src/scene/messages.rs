@@ -1,0 +1,155 @@
+//! Labels and descriptions for scene elements.
+
+use locklab_explain::names::shorten;
+use locklab_history::time::Time;
+use locklab_history::{
+    CellId, Effect, EndReason, GrantEnd, Guard, Header, KeyChange, LeaveReason, LossReason, Operation, Outcome, Token,
+};
+use locklab_i18n::{Text, tr};
+
+pub(super) fn token(token: &Token) -> String {
+    match token {
+        Token::Fencing(number) => number.to_string(),
+        Token::Opaque(text) => shorten(text),
+    }
+}
+
+/// Names a resource operation and, if the resource has several, its cell.
+pub(super) fn operation(header: &Header, operation: Operation, cell: CellId) -> Text {
+    let verb = match operation {
+        Operation::Read => tr!("read"),
+        Operation::Write => tr!("write"),
+        Operation::Atomic => tr!("atomic update"),
+        Operation::Call => tr!("call"),
+    };
+    let cells = &header.resource.cells;
+    match cells.get(usize::from(cell.0)).filter(|_| cells.len() > 1) {
+        Some(cell) => tr!("{verb} {cell}", verb, cell),
+        None => verb,
+    }
+}
+
+/// Formats a resource value, which may be empty.
+pub(crate) fn value(text: &str) -> Text {
+    match text {
+        "" => tr!("(empty)"),
+        text => Text::same(shorten(text)),
+    }
+}
+
+/// Describes the resource's reply.
+pub(super) fn outcome(guard: Guard, effect: &Effect) -> Text {
+    let operation = effect.operation;
+    match &effect.outcome {
+        Outcome::Accepted(result) => {
+            let value = value(&result.value);
+            let version = result.version;
+            match operation {
+                Operation::Read => tr!("{value} (version {version})", value, version = version.to_string()),
+                _ => tr!("accepted: {value} (version {version})", value, version = version.to_string(),),
+            }
+        }
+        Outcome::Rejected { conflict } => {
+            let conflict = shorten(conflict);
+            match guard {
+                Guard::Fencing if effect.token.is_none() => {
+                    tr!("rejected: no fencing token")
+                }
+                Guard::Fencing => {
+                    tr!("rejected: already saw token {conflict}", conflict)
+                }
+                Guard::Version => {
+                    tr!("rejected: current version is {conflict}", conflict)
+                }
+                Guard::Timestamp => tr!("rejected: last modified at {conflict} (writer's clock)", conflict),
+                Guard::UniqueKey => {
+                    tr!("rejected: {conflict} already exists", conflict)
+                }
+                Guard::StateMachine | Guard::None => tr!("rejected: {conflict}", conflict),
+            }
+        }
+        Outcome::SoldOut => tr!("sold out"),
+    }
+}
+
+/// Returns a short label for the resource's reply.
+pub(super) fn effect_label(operation: Operation, outcome: &Outcome) -> Text {
+    match (outcome, operation) {
+        (Outcome::Accepted(result), Operation::Read) => {
+            tr!("reads {value}", value = value(&result.value))
+        }
+        (Outcome::Accepted(result), _) => tr!("writes {value}", value = value(&result.value)),
+        (Outcome::Rejected { .. }, _) => tr!("rejected"),
+        (Outcome::SoldOut, _) => tr!("sold out"),
+    }
+}
+
+pub(crate) fn loss(reason: LossReason) -> Text {
+    match reason {
+        LossReason::RequestLost => tr!("request lost"),
+        LossReason::ReplyLost => tr!("reply lost"),
+        LossReason::Cancelled => tr!("cancelled"),
+        LossReason::Disconnected => tr!("connection lost"),
+        LossReason::TimedOut => tr!("timed out"),
+    }
+}
+
+pub(super) fn left_section(client: &str, reason: LeaveReason) -> Text {
+    match reason {
+        LeaveReason::Releasing => tr!("{client} leaves the critical section", client),
+        LeaveReason::Crashed => tr!("{client} crashes in the critical section", client),
+        LeaveReason::Aborted => tr!("{client} stops working", client),
+    }
+}
+
+/// The party that removed a lease.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Remover<'a> {
+    Holder,
+    /// Another client that deleted it.
+    Client(&'a str),
+    /// Another client whose acquire or renewal overwrote it.
+    Successor(&'a str),
+    Operator,
+    /// No command, as when a replica applies its master's deletion.
+    Server,
+}
+
+/// Describes the end of `lease`, which is a phrase such as "A's lease".
+pub(super) fn lease_ended(lease: &Text, reason: GrantEnd, by: Remover<'_>) -> Text {
+    match (reason, by) {
+        (GrantEnd::Expired, _) => tr!("{lease} expires", lease),
+        (GrantEnd::Lost, _) => tr!("{lease} is lost", lease),
+        (GrantEnd::Removed, Remover::Holder) => tr!("{lease} is released", lease),
+        (GrantEnd::Removed, Remover::Successor(by)) => tr!("{by} takes over {lease}", by, lease),
+        (GrantEnd::Removed, Remover::Client(by)) => tr!("{by} deletes {lease}", by, lease),
+        (GrantEnd::Removed, Remover::Server) => tr!("{lease} is deleted", lease),
+        (GrantEnd::Removed, Remover::Operator) => tr!("an operator deletes {lease}", lease),
+    }
+}
+
+pub(super) fn lease_expiry(expires_at: Option<Time>) -> Text {
+    match expires_at {
+        Some(expires_at) => tr!("expires at {expires_at}", expires_at),
+        None => tr!("has no TTL"),
+    }
+}
+
+pub(super) fn key_changed(node: &str, key: &str, change: KeyChange) -> Text {
+    match change {
+        KeyChange::Created => tr!("{key} is created on {node}", key, node),
+        KeyChange::Changed => tr!("{key} changes on {node}", key, node),
+        KeyChange::Deleted => tr!("{key} is deleted on {node}", key, node),
+        KeyChange::Expired => tr!("{key} expires on {node}", key, node),
+        KeyChange::Evicted => tr!("{node} evicts {key}", node, key),
+        KeyChange::Lost => tr!("{key} is lost on {node}", key, node),
+    }
+}
+
+pub(super) fn run_ended(reason: EndReason) -> Text {
+    match reason {
+        EndReason::Idle => tr!("the run ends: no events remain"),
+        EndReason::TimeLimit => tr!("the run ends: time limit reached"),
+        EndReason::EventLimit => tr!("the run is truncated: limit reached"),
+    }
+}

@@ -1,0 +1,444 @@
+//! The scene, a format-independent model of a timeline.
+//!
+//! Every event belongs to exactly one element, so a viewer can map between events and the shapes that show them.
+
+mod build;
+mod client;
+mod command;
+mod exchange;
+mod fan;
+mod fault;
+mod fold;
+mod grant;
+mod lanes;
+mod messages;
+mod replication;
+mod signature;
+
+pub use build::scene;
+pub use fan::Fan;
+pub(super) use messages::{loss, value};
+pub use replication::Replication;
+
+use locklab_checker::Property;
+use locklab_history::time::Time;
+use locklab_history::wire::{ClientId, LockId, NodeId};
+use locklab_history::{LossReason, Outcome, Phase};
+use locklab_i18n::Text;
+
+/// A run as lanes, bars, marks and exchanges.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Scene {
+    /// The scenario's title.
+    pub title: Text,
+    /// The lock's canonical name.
+    pub lock: String,
+    /// The time of the last event.
+    pub end: Time,
+    /// The lanes from top to bottom. The first is the fault lane, which may be empty.
+    pub lanes: Vec<Lane>,
+    /// Intervals, such as leases and pauses.
+    pub bars: Vec<Bar>,
+    /// Instantaneous events.
+    pub marks: Vec<Mark>,
+    /// Requests with their replies.
+    pub exchanges: Vec<Exchange>,
+    /// Requests that were sent to several nodes of a quorum.
+    pub fans: Vec<Fan>,
+    /// Lock keys on their way from a master to its replicas.
+    pub replications: Vec<Replication>,
+    /// Collapsed repetitions.
+    pub folds: Vec<Fold>,
+    /// Violations.
+    pub highlights: Vec<Highlight>,
+    /// The time of each event, by event index.
+    pub times: Vec<Time>,
+    /// The element that each event belongs to, by its index.
+    pub owners: Vec<Element>,
+    /// The elements that an explanation cites as evidence, which an abridged timeline keeps.
+    pub cited: Vec<Element>,
+    /// Whether the axis shows only round times, as in a lesson, even where it is not to scale.
+    pub has_round_times: bool,
+}
+
+impl Scene {
+    /// Returns the lane of `owner`, if there is one.
+    pub fn lane_of(&self, owner: LaneOwner) -> Option<LaneId> {
+        self.lanes.iter().position(|lane| lane.owner == owner).map(|index| LaneId(index as u16))
+    }
+
+    /// Returns whether anything is drawn on `lane`.
+    pub fn is_used(&self, lane: LaneId) -> bool {
+        self.bars.iter().any(|bar| bar.lane == lane)
+            || self.marks.iter().any(|mark| mark.lane == lane && mark.prominence > Prominence::Low)
+            || self.exchanges.iter().any(|exchange| exchange.client == lane || exchange.server == lane)
+            || self.replications.iter().any(|replication| replication.target == lane)
+            || self.folds.iter().any(|fold| fold.client == lane)
+    }
+
+    /// Returns the index of the last event that `element` caused at the same instant, such as its reply or a new lease.
+    pub fn last_immediate_effect(&self, element: Element, at: Point) -> u32 {
+        let mut event = at.event;
+        loop {
+            let next = event as usize + 1;
+            let belongs = match self.owners.get(next) {
+                Some(owner) if *owner == element => true,
+                Some(Element::Bar(bar)) => {
+                    let bar = &self.bars[*bar as usize];
+                    matches!(bar.kind, BarKind::Lease | BarKind::Record) && bar.from.event as usize == next
+                }
+                _ => false,
+            };
+            if !belongs || self.times[next] != at.time {
+                return event;
+            }
+            event = next as u32;
+        }
+    }
+
+    /// Returns the element's one-sentence description.
+    pub fn description(&self, element: Element) -> &Text {
+        match element {
+            Element::Bar(index) => &self.bars[index as usize].description,
+            Element::Mark(index) => &self.marks[index as usize].description,
+            Element::Exchange(index) => &self.exchanges[index as usize].description,
+            Element::Fold(index) => &self.folds[index as usize].description,
+        }
+    }
+}
+
+/// An index into [`Scene::lanes`].
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct LaneId(pub u16);
+
+/// A swimlane.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Lane {
+    /// The participant that the lane shows.
+    pub owner: LaneOwner,
+    /// The display name.
+    pub name: Text,
+    /// A one-sentence description.
+    pub description: Text,
+    /// The number of rows of bars, at least 1.
+    pub rows: u8,
+}
+
+/// The participant that a lane shows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum LaneOwner {
+    /// Injected faults.
+    Faults,
+    /// A client.
+    Client(ClientId),
+    /// A lock whose holder is determined by a quorum of servers.
+    Lock(LockId),
+    /// A server.
+    Node(NodeId),
+    /// The protected resource.
+    Resource,
+}
+
+/// A position in the history. The event index orders simultaneous events.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Point {
+    /// The time since the start of the run.
+    pub time: Time,
+    /// The event index, or the number of events for the end of the run.
+    pub event: u32,
+}
+
+/// A reference to a scene element. Displays as its SVG id, such as `bar-3`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Element {
+    /// One of [`Scene::bars`].
+    Bar(u32),
+    /// One of [`Scene::marks`].
+    Mark(u32),
+    /// One of [`Scene::exchanges`].
+    Exchange(u32),
+    /// One of [`Scene::folds`].
+    Fold(u32),
+}
+
+impl std::fmt::Display for Element {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Element::Bar(index) => write!(f, "bar-{index}"),
+            Element::Mark(index) => write!(f, "mark-{index}"),
+            Element::Exchange(index) => write!(f, "exchange-{index}"),
+            Element::Fold(index) => write!(f, "fold-{index}"),
+        }
+    }
+}
+
+/// A semantic color. Renderers also convey it by shape or text.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Tone {
+    /// Neutral.
+    Plain,
+    /// Belongs to this client.
+    Client(ClientId),
+    /// A fault.
+    Fault,
+    /// A violation.
+    Violation,
+    /// A request that the resource rejected.
+    Rejected,
+}
+
+/// The prominence of a mark.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Prominence {
+    /// Implied by its context, and shown only at the cursor.
+    Low,
+    /// Drawn normally.
+    Normal,
+    /// A key event, which gets extra space and label priority.
+    High,
+}
+
+/// An interval on a lane.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Bar {
+    /// The lane.
+    pub lane: LaneId,
+    /// The 0-based row within the lane.
+    pub row: u8,
+    /// The state that the bar represents.
+    pub kind: BarKind,
+    /// The color.
+    pub tone: Tone,
+    /// The start.
+    pub from: Point,
+    /// The end.
+    pub until: Point,
+    /// Whether the interval is still in progress when the run ends.
+    pub open: bool,
+    /// A short label, which may be empty.
+    pub label: Text,
+    /// A remark to show after the label if there is room. It may be empty.
+    pub note: Text,
+    /// A one-sentence description.
+    pub description: Text,
+}
+
+/// The state that a bar represents.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum BarKind {
+    /// A client is acquiring the lock.
+    Waiting,
+    /// A client is in the critical section.
+    Section,
+    /// A client is working.
+    Work,
+    /// A client is paused.
+    Paused,
+    /// A client has crashed.
+    Crashed,
+    /// The lock service records a client as the holder.
+    Lease,
+    /// A replica or quorum node stores the lock's key.
+    Record,
+    /// A server is down.
+    Down,
+    /// A server is slow.
+    Slow,
+    /// Two machines cannot reach each other.
+    Partition,
+    /// A clock is offset from the true time.
+    ClockOffset,
+}
+
+/// An instantaneous event on a lane.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Mark {
+    /// The lane.
+    pub lane: LaneId,
+    /// The 0-based row within the lane.
+    pub row: u8,
+    /// The position.
+    pub at: Point,
+    /// The kind of event.
+    pub kind: MarkKind,
+    /// The color.
+    pub tone: Tone,
+    /// The prominence.
+    pub prominence: Prominence,
+    /// A short label, which may be empty.
+    pub label: Text,
+    /// A one-sentence description.
+    pub description: Text,
+}
+
+/// The kind of event that a mark represents, which determines its shape.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum MarkKind {
+    /// A client step or other informational event.
+    Note,
+    /// A client enters the critical section.
+    Entered,
+    /// A client leaves the critical section.
+    Left,
+    /// The lock operation of this phase fails or, without a phase, a client gives up.
+    Failed(Option<Phase>),
+    /// A lease is renewed.
+    Renewed,
+    /// A key or lease expires.
+    Expired,
+    /// A key or lease is deleted.
+    Removed,
+    /// A key or lease is lost, for example in a failover.
+    Lost,
+    /// A fault is injected.
+    Fault,
+    /// A fault ends.
+    Recovery,
+    /// A clock jumps or changes its drift rate.
+    ClockFault,
+    /// A server becomes the master.
+    Promoted,
+    /// The run ends.
+    End,
+}
+
+/// A request and its reply.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Exchange {
+    /// The sender's lane.
+    pub client: LaneId,
+    /// The lane of the receiving server or resource.
+    pub server: LaneId,
+    /// The point at which the request was sent, or first observed.
+    pub sent: Point,
+    /// The point at which it was executed, if it was.
+    pub executed: Option<Point>,
+    /// The point at which the client received the reply, if it did.
+    pub received: Option<Point>,
+    /// The point at which the request failed without a reply, and the reason.
+    pub failure: Option<(Point, LossReason)>,
+    /// The kind of request.
+    pub target: ExchangeTarget,
+    /// The result of a request that reached the resource.
+    pub outcome: Option<Outcome>,
+    /// The color.
+    pub tone: Tone,
+    /// A short label.
+    pub label: Text,
+    /// The full request, with any script replaced by its name.
+    pub request: Text,
+    /// The reply, if any.
+    pub reply: Option<Text>,
+    /// For a blocking command, the description to show until the reply arrives.
+    pub blocked_description: Option<Text>,
+    /// Descriptions of immediate effects on the lock service, such as a new lease.
+    pub effects: Vec<Text>,
+    /// Whether the request changed a lock's holder.
+    pub changed_holder: bool,
+    /// Whether the request created, changed or deleted a key.
+    pub changed_key: bool,
+    /// The index in [`Scene::fans`], if the same request was also sent to other nodes.
+    pub fan: Option<u32>,
+    /// A one-sentence description.
+    pub description: Text,
+}
+
+impl Exchange {
+    /// Returns whether the resource rejected this read or write.
+    pub fn is_rejected(&self) -> bool {
+        self.target == ExchangeTarget::Write(Some(false))
+            || (self.target == ExchangeTarget::Read && self.tone == Tone::Rejected)
+    }
+
+    /// Returns the exchange's last known point.
+    pub fn last(&self) -> Point {
+        [self.executed, self.received, self.failure.map(|(point, _)| point)]
+            .into_iter()
+            .flatten()
+            .fold(self.sent, Point::max)
+    }
+
+    /// Returns whether the request or its reply never arrived.
+    pub fn is_lost(&self) -> bool {
+        self.executed.is_none() || self.failure.is_some() && self.received.is_none()
+    }
+
+    /// Returns the point at which the exchange is displayed: its execution, or else its sending.
+    pub fn anchor(&self) -> Point {
+        self.executed.unwrap_or(self.sent)
+    }
+}
+
+/// The kind of request in an exchange.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum ExchangeTarget {
+    /// A command to a server.
+    Service(Phase),
+    /// A read of the resource.
+    Read,
+    /// A write to the resource, and whether it was accepted (`None` if unknown).
+    Write(Option<bool>),
+}
+
+impl std::str::FromStr for Element {
+    type Err = ParseElementError;
+
+    fn from_str(text: &str) -> Result<Element, ParseElementError> {
+        let (kind, index) = text.split_once('-').ok_or(ParseElementError)?;
+        let index = index.parse().map_err(|_| ParseElementError)?;
+        match kind {
+            "bar" => Ok(Element::Bar(index)),
+            "mark" => Ok(Element::Mark(index)),
+            "exchange" => Ok(Element::Exchange(index)),
+            "fold" => Ok(Element::Fold(index)),
+            _ => Err(ParseElementError),
+        }
+    }
+}
+
+/// The error for a string that is not an element id.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("invalid element id")]
+pub struct ParseElementError;
+
+/// A sequence of repeated client actions, displayed as one element.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Fold {
+    /// The client's lane.
+    pub client: LaneId,
+    /// The lane that receives the first request, or the client's lane if there are no requests.
+    pub server: LaneId,
+    /// The start of the first folded repetition.
+    pub from: Point,
+    /// The end of the last repetition.
+    pub until: Point,
+    /// The number of folded repetitions, at least 2.
+    pub count: u32,
+    /// A short label.
+    pub label: Text,
+    /// A one-sentence description.
+    pub description: Text,
+}
+
+/// A violation, as shown on the timeline.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Highlight {
+    /// The violated property.
+    pub property: Property,
+    /// The start time.
+    pub from: Time,
+    /// The exclusive end time, or `from` for an instantaneous violation.
+    pub until: Time,
+    /// The index of the event that starts the violation, if there is one.
+    pub event: Option<u32>,
+    /// The clients involved.
+    pub clients: Vec<ClientId>,
+    /// Whether the resource is involved.
+    pub involves_resource: bool,
+    /// A short label.
+    pub label: Text,
+    /// A one-sentence description.
+    pub description: Text,
+    /// The description without the name of the violation, such as "A and B overlap for 2s".
+    pub detail: Text,
+}

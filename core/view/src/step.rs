@@ -1,0 +1,75 @@
+//! Playback steps.
+
+use locklab_i18n::Text;
+
+use super::text::Style;
+use super::text::rows::rows;
+use super::{BarKind, Element, LaneOwner, MarkKind, Point, Prominence, Scene, Tone};
+
+/// A playback step, which corresponds to one row of the text timeline.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Step {
+    /// The position in the history.
+    pub at: Point,
+    /// The number of events applied after this step. It never decreases.
+    pub events: usize,
+    /// The element that shows the step.
+    pub element: Option<Element>,
+    /// A one-sentence description.
+    pub description: Text,
+    /// Whether the step reports a violation.
+    pub is_violation: bool,
+}
+
+/// Returns the scene's steps in order.
+pub fn steps(scene: &Scene) -> Vec<Step> {
+    let mut events = 0;
+    let step = |row: super::text::rows::Row| {
+        events = events.max(row.last_event as usize + 1).min(scene.times.len());
+        let is_violation = row.style == Style::Violation;
+        while is_side_effect(scene, events, is_violation) {
+            events += 1;
+        }
+        let element = scene.owners.get(row.at.event as usize).copied();
+        Step { at: row.at, events, element, description: row.description, is_violation }
+    };
+    rows(scene).into_iter().map(step).collect()
+}
+
+/// Returns whether `event` only updates the state at the instant of the previous event.
+///
+/// One change can take several events, such as the end of a lease and the removal of its key. A step includes them all,
+/// so that the state agrees with its description. A violation also includes a client that starts to wait or enters.
+fn is_side_effect(scene: &Scene, event: usize, is_violation: bool) -> bool {
+    let is_effect = match scene.owners.get(event) {
+        Some(Element::Mark(index)) => {
+            let mark = &scene.marks[*index as usize];
+            let owner = scene.lanes[usize::from(mark.lane.0)].owner;
+            matches!(owner, LaneOwner::Node(_) | LaneOwner::Lock(_)) && mark.tone != Tone::Fault
+                || is_violation && (mark.prominence == Prominence::Low || mark.kind == MarkKind::Entered)
+        }
+        Some(Element::Bar(index)) => {
+            let kind = scene.bars[*index as usize].kind;
+            matches!(kind, BarKind::Lease | BarKind::ClockOffset) || is_violation && kind == BarKind::Waiting
+        }
+        Some(Element::Exchange(_) | Element::Fold(_)) | None => false,
+    };
+    is_effect && scene.times[..event].last() == scene.times.get(event)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::scene;
+    use crate::test_support::gc_pause;
+
+    #[test]
+    fn steps_go_forward_in_time_and_in_events() {
+        let history = gc_pause();
+        let steps = steps(&scene(&history, Vec::new()));
+        assert!(steps.len() > 15);
+        assert!(steps.is_sorted_by_key(|step| step.at));
+        assert!(steps.is_sorted_by_key(|step| step.events));
+        assert!(steps.iter().all(|step| step.events <= history.events.len() && step.element.is_some()));
+    }
+}

@@ -1,0 +1,161 @@
+//! Draws intervals, such as critical sections, leases and pauses.
+
+use std::collections::BTreeMap;
+
+use locklab_history::time::Rounded;
+use locklab_i18n::tr;
+
+use super::geometry::Rect;
+use super::labels::Priority;
+use super::layout::{LABEL_HEIGHT, LaneBounds};
+use super::{Renderer, tone_class};
+use crate::{Bar, BarKind, Element, LaneId, Point};
+
+impl Renderer<'_> {
+    /// Draws bars back to front, so that faults appear on top of lock state.
+    pub(super) fn bars(&mut self) {
+        self.out.open("g", &[("class", &"bars")]);
+        let bars = self.scene.bars.iter().enumerate().filter(|(_, bar)| self.may_be_visible(bar.from, bar.until));
+        let bars: Vec<(usize, &Bar)> = bars.collect();
+        let sections = Sections::new(&bars);
+
+        for depth in 0..4 {
+            for (index, bar) in bars.iter().filter(|(_, bar)| z_index(bar.kind) == depth) {
+                self.bar(Element::Bar(*index as u32), bar, &sections);
+            }
+        }
+        self.out.close();
+    }
+
+    fn bar(&mut self, element: Element, bar: &Bar, sections: &Sections) {
+        let Some(bounds) = self.layout.bounds(bar.lane) else { return };
+        let (from, until) = (self.x(bar.from), self.x(bar.until));
+        // Merge adjacent bars that are too narrow to see.
+        let gap = if until - from < 2 { 3 } else { i64::MIN / 4 };
+        let empty = bar.from.time == bar.until.time && !matches!(bar.kind, BarKind::Section);
+        // Dense timelines omit work bars within a critical section.
+        let in_section = bar.kind == BarKind::Work && sections.contains(bar);
+        if in_section && self.dense {
+            return;
+        }
+        if empty || !self.is_visible(from, until) || self.is_merged(class(bar.kind), (bar.lane, bar.lane), until, gap) {
+            return;
+        }
+        let (from, until) = self.clamp_to_rendered(from, until);
+
+        let mut classes = format!("{} {}", class(bar.kind), tone_class(bar.tone));
+        if bar.kind == BarKind::Work && !in_section {
+            classes.push_str(" outside");
+        }
+        self.show_from(bar.from);
+        self.group(element, &classes, bar.from, bar.until);
+        self.bar_shape(bar, bounds, from, until.min(self.present_x()));
+        self.out.close();
+        if matches!(bar.kind, BarKind::Paused | BarKind::Down) {
+            self.hatching.push(Rect { left: from, top: bounds.bars - 1, right: until, bottom: bounds.bars_end + 1 });
+        }
+        self.bar_labels(bar, bounds, (from, until), in_section);
+    }
+
+    fn bar_shape(&mut self, bar: &Bar, bounds: LaneBounds, from: i64, until: i64) {
+        let (top, width, height) = (bounds.bar_top(bar.row), (until - from).max(2), bounds.bar_height);
+        match bar.kind {
+            BarKind::Section | BarKind::Lease | BarKind::Record => self.rect(from, top, width, height, 4),
+            BarKind::Partition | BarKind::Slow => self.rect(from, top, width, height, 1),
+            BarKind::Waiting => self.rule(from, until, top + height / 2),
+            BarKind::ClockOffset => self.rule(from, until, bounds.bottom),
+            BarKind::Work => self.rule(from + 2, (until - 2).max(from + 3), top + height - 2),
+            BarKind::Paused | BarKind::Down => {
+                let hatch = format!("url(#{}hatch)", self.options.prefix);
+                let (top, height) = (bounds.bars - 1, bounds.bars_end - bounds.bars + 2);
+                self.out.leaf(
+                    "rect",
+                    &[("x", &from), ("y", &top), ("width", &width), ("height", &height), ("rx", &4), ("fill", &hatch)],
+                );
+            }
+            BarKind::Crashed => {
+                self.rect(from, bounds.middle - 6, width, 12, 0);
+                self.rule(from, until, bounds.middle);
+            }
+        }
+    }
+
+    fn bar_labels(&mut self, bar: &Bar, bounds: LaneBounds, range: (i64, i64), in_section: bool) {
+        let (priority, class) = match bar.kind {
+            BarKind::Paused | BarKind::Down | BarKind::Crashed => (Priority::Pill, "in-bar"),
+            BarKind::Section => (Priority::High, "on-bar"),
+            BarKind::Lease | BarKind::Record => (Priority::High, "in-bar"),
+            BarKind::Work if in_section => (Priority::Low, "on-bar"),
+            BarKind::Work => (Priority::Low, "plain"),
+            BarKind::ClockOffset => (Priority::Low, "fault"),
+            // A fault's mark has the same label.
+            BarKind::Waiting | BarKind::Partition | BarKind::Slow => return,
+        };
+        let mut rows = if bar.kind == BarKind::ClockOffset { bounds.label_rows() } else { Vec::new() };
+        rows.push(bounds.bar_top(bar.row) + (bounds.bar_height - LABEL_HEIGHT) / 2);
+        self.label_within(priority, class, self.localize(&bar.label), range, &rows);
+        self.label_within(priority, class, self.localize(&bar.note), range, &rows);
+        if bar.kind == BarKind::Lease && !bar.open && !self.dense {
+            self.show_from(bar.until);
+            let held = tr!("held {span}", span = Rounded(bar.until.time.since(bar.from.time)));
+            self.label_within(Priority::Low, class, self.localize(&held), range, &rows);
+        }
+    }
+
+    /// Draws a horizontal line.
+    pub(super) fn rule(&mut self, from: i64, until: i64, y: i64) {
+        self.out.leaf("line", &[("x1", &from), ("x2", &until), ("y1", &y), ("y2", &y)]);
+    }
+
+    fn rect(&mut self, x: i64, y: i64, width: i64, height: i64, radius: i64) {
+        self.out.leaf("rect", &[("x", &x), ("y", &y), ("width", &width), ("height", &height), ("rx", &radius)]);
+    }
+}
+
+/// Each lane's critical sections as `(start, latest end so far)`, sorted for binary search.
+struct Sections(BTreeMap<LaneId, Vec<(Point, Point)>>);
+
+impl Sections {
+    fn new(bars: &[(usize, &Bar)]) -> Sections {
+        let mut sections: BTreeMap<LaneId, Vec<(Point, Point)>> = BTreeMap::new();
+        for (_, bar) in bars.iter().filter(|(_, bar)| bar.kind == BarKind::Section) {
+            let lane = sections.entry(bar.lane).or_default();
+            let latest = lane.last().map_or(bar.until, |(_, latest)| bar.until.max(*latest));
+            lane.push((bar.from, latest));
+        }
+        Sections(sections)
+    }
+
+    /// Returns whether `work` starts within a critical section.
+    fn contains(&self, work: &Bar) -> bool {
+        let Some(lane) = self.0.get(&work.lane) else { return false };
+        let begun = lane.partition_point(|(from, _)| *from <= work.from);
+        begun.checked_sub(1).is_some_and(|last| work.from < lane[last].1)
+    }
+}
+
+fn z_index(kind: BarKind) -> u8 {
+    match kind {
+        BarKind::Waiting => 0,
+        BarKind::Record | BarKind::Lease | BarKind::Section => 1,
+        BarKind::Paused | BarKind::Down | BarKind::Crashed | BarKind::Partition | BarKind::Slow => 2,
+        BarKind::Work | BarKind::ClockOffset => 3,
+    }
+}
+
+/// Returns the CSS class of a bar.
+pub(super) fn class(kind: BarKind) -> &'static str {
+    match kind {
+        BarKind::Waiting => "waiting",
+        BarKind::Section => "section",
+        BarKind::Work => "work",
+        BarKind::Paused => "paused",
+        BarKind::Crashed => "crashed",
+        BarKind::Lease => "lease",
+        BarKind::Record => "record",
+        BarKind::Down => "down",
+        BarKind::Slow => "slow",
+        BarKind::Partition => "partition",
+        BarKind::ClockOffset => "clock-offset",
+    }
+}

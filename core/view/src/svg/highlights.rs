@@ -1,0 +1,113 @@
+//! Draws each violation as a shaded region with a bracket and a caption.
+
+use super::Renderer;
+use super::captions::{Caption, GAP, ROW_HEIGHT, arrange};
+use super::geometry::text_width;
+use super::layout::LABEL_FONT_SIZE;
+use crate::{Highlight, LaneOwner};
+
+impl Renderer<'_> {
+    pub(super) fn highlights(&mut self) {
+        self.out.open("g", &[("class", &"highlights")]);
+        let scene = self.scene;
+        let first_x = if self.options.zoom.is_some() { self.layout.left } else { 2 };
+        let (captions, _) = arrange(scene, self.options, first_x, self.layout.caption_rows, |highlight| {
+            let (from, until) = self.extent(highlight);
+            Some((from.max(self.layout.left), until.min(self.layout.left + self.layout.width)))
+                .filter(|(from, until)| from <= until)
+        });
+        for (index, highlight) in scene.highlights.iter().enumerate() {
+            self.highlight(index, highlight, captions.get(&index));
+        }
+        self.out.close();
+    }
+
+    fn extent(&self, highlight: &Highlight) -> (i64, i64) {
+        let from = self.x(highlight.start(self.scene));
+        (from, self.x_at(highlight.until_in(self.scene)).max(from))
+    }
+
+    fn highlight(&mut self, index: usize, highlight: &Highlight, caption: Option<&Caption>) {
+        let start = highlight.start(self.scene);
+        let (from, until) = self.extent(highlight);
+        if !self.is_visible(from, until) || !self.has_happened(highlight.evident_at(self.scene)) {
+            return;
+        }
+        let is_over = self.has_reached(highlight.until_in(self.scene));
+        let until = until.min(self.present_x()).max(from);
+        let is_involved = |owner: LaneOwner| match owner {
+            LaneOwner::Client(client) => highlight.clients.contains(&client),
+            LaneOwner::Resource => highlight.involves_resource,
+            LaneOwner::Faults | LaneOwner::Lock(_) | LaneOwner::Node(_) => false,
+        };
+        let lanes: Vec<_> = self
+            .layout
+            .lanes
+            .iter()
+            .filter(|bounds| is_involved(self.scene.lanes[usize::from(bounds.lane.0)].owner))
+            .copied()
+            .collect();
+        let id = format!("{}highlight-{index}", self.options.prefix);
+        let (at, x) = (highlight.from.0, from - self.layout.left);
+        let (from, until) = self.clamp_to_rendered(from, until);
+        self.out.open(
+            "g",
+            &[
+                ("id", &id),
+                ("class", &"element highlight broken"),
+                ("data-x", &x),
+                ("data-at", &at),
+                ("data-first", &start.event),
+                ("data-until", &highlight.until_in(self.scene).0),
+            ],
+        );
+        let description = self.localize(&highlight.description).to_owned();
+        self.title(&description);
+        let width = (until - from).max(2);
+        for bounds in &lanes {
+            let height = bounds.bottom - bounds.top;
+            self.out.leaf(
+                "rect",
+                &[("class", &"shade"), ("x", &from), ("y", &bounds.top), ("width", &width), ("height", &height)],
+            );
+        }
+        match caption {
+            Some(caption) if is_over => self.caption(caption, from, until),
+            // The full caption would give away how long the violation lasts.
+            Some(caption) => {
+                let mut lines = vec![String::new(); caption.lines.len()];
+                lines[0] = self.localize(&highlight.property.violation()).to_owned();
+                let width = text_width(&lines[0], LABEL_FONT_SIZE);
+                // Keep it off the pointer, which the full caption may have had no room to avoid.
+                let fits = from + GAP + width <= i64::from(self.options.width);
+                let anchor = if fits { (from + GAP, "start") } else { ((from - GAP).max(width), "end") };
+                let is_in_the_way = caption.anchor.1 == "end" && caption.anchor.0 > from;
+                let anchor = if is_in_the_way { anchor } else { caption.anchor };
+                self.caption(&Caption { lines, anchor, ..*caption }, from, until);
+            }
+            // A repetition has no room for a caption, and the shade of an instant is easy to miss.
+            None if until == from => lanes.iter().for_each(|bounds| self.pointer(from, bounds.top + 9)),
+            None => {}
+        }
+        self.out.close();
+    }
+
+    /// Draws a caption with a bracket that spans the violation, or a pointer if it is instantaneous.
+    fn caption(&mut self, caption: &Caption, from: i64, until: i64) {
+        let (x, anchor) = caption.anchor;
+        let mut y = self.layout.captions_top + caption.row * ROW_HEIGHT;
+        for line in &caption.lines {
+            self.out.text("text", &[("x", &x), ("y", &(y + 11)), ("text-anchor", &anchor)], line);
+            y += ROW_HEIGHT;
+        }
+        match until - from < 4 {
+            true => self.pointer(from, y - 5),
+            false => self.out.leaf("path", &[("d", &format!("M{from},{y} v-3 H{until} v3"))]),
+        }
+    }
+
+    /// Draws a triangle that points down to `(x, y)`.
+    fn pointer(&mut self, x: i64, y: i64) {
+        self.out.leaf("path", &[("class", &"pointer"), ("d", &format!("M{x},{y} l-5,-9 h10 Z"))]);
+    }
+}

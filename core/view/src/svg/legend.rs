@@ -1,0 +1,213 @@
+//! Draws the legend.
+
+use locklab_i18n::{Text, tr};
+
+use super::geometry::text_width;
+use super::layout::{LABEL_FONT_SIZE, ROW_HEIGHT};
+use super::{Renderer, cross};
+use crate::{AxisMode, BarKind, ExchangeTarget, Point, Scene};
+
+/// The set of symbols that a legend lists.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Symbols(u16);
+
+impl Symbols {
+    /// The marker for a difference from another run.
+    pub const DIFFERENCE: Symbols = Symbols(1 << (SYMBOLS.len() - 1));
+
+    const STRETCHED: Symbols = Symbols(1 << (SYMBOLS.len() - 2));
+
+    /// Returns the symbols that `scene` uses.
+    pub fn used_by(scene: &Scene) -> Symbols {
+        let used = (0..SYMBOLS.len()).filter(|index| is_used(SYMBOLS[*index], scene, |_| true));
+        Symbols(used.fold(0, |symbols, index| symbols | 1 << index))
+    }
+
+    /// Returns the union of two sets.
+    #[must_use]
+    pub fn union(self, others: Symbols) -> Symbols {
+        Symbols(self.0 | others.0)
+    }
+
+    fn iter(self) -> impl Iterator<Item = Symbol> {
+        SYMBOLS.into_iter().enumerate().filter(move |(index, _)| self.0 & 1 << index != 0).map(|(_, symbol)| symbol)
+    }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Symbol {
+    Bar(BarKind),
+    Read,
+    /// An accepted write.
+    Write,
+    /// A rejected resource request.
+    Rejection,
+    /// A lost message.
+    Lost,
+    Violation,
+    /// A time axis that is not to scale.
+    Stretched,
+    /// A difference from another run.
+    Difference,
+}
+
+/// All symbols, in legend order.
+const SYMBOLS: [Symbol; 15] = [
+    Symbol::Bar(BarKind::Section),
+    Symbol::Bar(BarKind::Lease),
+    Symbol::Bar(BarKind::Record),
+    Symbol::Bar(BarKind::Waiting),
+    Symbol::Bar(BarKind::Paused),
+    Symbol::Bar(BarKind::Down),
+    Symbol::Bar(BarKind::Crashed),
+    Symbol::Bar(BarKind::ClockOffset),
+    Symbol::Read,
+    Symbol::Write,
+    Symbol::Rejection,
+    Symbol::Lost,
+    Symbol::Violation,
+    Symbol::Stretched,
+    Symbol::Difference,
+];
+
+/// Returns whether the scene uses `symbol` at a point that has happened.
+fn is_used(symbol: Symbol, scene: &Scene, has_happened: impl Fn(Point) -> bool) -> bool {
+    let mut exchanges = scene.exchanges.iter().filter(|exchange| has_happened(exchange.anchor()));
+    let mut bars = scene.bars.iter().filter(|bar| has_happened(bar.from));
+    match symbol {
+        Symbol::Bar(kind) => {
+            bars.any(|bar| bar.kind == kind && (bar.from.time < bar.until.time || kind == BarKind::Section))
+        }
+        Symbol::Read => exchanges.any(|exchange| exchange.target == ExchangeTarget::Read),
+        Symbol::Write => exchanges.any(|exchange| exchange.target == ExchangeTarget::Write(Some(true))),
+        Symbol::Rejection => exchanges.any(|exchange| exchange.target == ExchangeTarget::Write(Some(false))),
+        Symbol::Lost => {
+            exchanges.any(|exchange| exchange.is_lost() && has_happened(exchange.last()))
+                || scene.replications.iter().any(|replication| replication.is_lost && has_happened(replication.until))
+        }
+        Symbol::Violation => scene.highlights.iter().any(|highlight| has_happened(highlight.evident_at(scene))),
+        Symbol::Stretched | Symbol::Difference => false,
+    }
+}
+
+fn legend_label(symbol: Symbol) -> Text {
+    match symbol {
+        Symbol::Bar(BarKind::Section) => tr!("critical section"),
+        Symbol::Bar(BarKind::Lease) => tr!("lock (server's view)"),
+        Symbol::Bar(BarKind::Record) => tr!("lock key on one server"),
+        Symbol::Bar(BarKind::Waiting) => tr!("waiting"),
+        Symbol::Bar(BarKind::Paused) => tr!("paused"),
+        Symbol::Bar(BarKind::Down) => tr!("down"),
+        Symbol::Bar(BarKind::Crashed) => tr!("crashed"),
+        Symbol::Bar(BarKind::ClockOffset) => tr!("clock offset"),
+        // These bars have their own labels.
+        Symbol::Bar(BarKind::Work | BarKind::Slow | BarKind::Partition) => Text::default(),
+        Symbol::Read => tr!("read"),
+        Symbol::Write => tr!("write"),
+        Symbol::Rejection => tr!("legend" => "rejected"),
+        Symbol::Lost => tr!("lost message"),
+        Symbol::Violation => tr!("violation"),
+        Symbol::Stretched => tr!("time is not to scale"),
+        Symbol::Difference => tr!("differs from the other run (1% time tolerance)"),
+    }
+}
+
+impl Renderer<'_> {
+    fn symbols(&self) -> Symbols {
+        self.options.legend.unwrap_or_else(|| {
+            let differs = if self.options.differences.is_empty() { Symbols::default() } else { Symbols::DIFFERENCE };
+            let axis = if self.options.axis == AxisMode::Linear { Symbols::default() } else { Symbols::STRETCHED };
+            Symbols::used_by(self.scene).union(differs).union(axis)
+        })
+    }
+
+    pub(super) fn legend(&mut self) {
+        // A symbol is explained when it first appears.
+        let is_awaited = |symbol| {
+            !is_used(symbol, self.scene, |point| self.has_happened(point)) && is_used(symbol, self.scene, |_| true)
+        };
+        let symbols = self.symbols().iter().filter(|symbol| !is_awaited(*symbol));
+        let entries = self.legend_layout(symbols);
+        self.out.open("g", &[("class", &"legend"), ("aria-hidden", &"true")]);
+        for (symbol, label, (x, y)) in entries {
+            self.symbol(symbol, x, y);
+            self.out.text("text", &[("x", &(x + 26)), ("y", &(y + 11))], &label);
+        }
+        self.out.close();
+    }
+
+    /// Returns each symbol with its label and position, wrapping onto new rows as needed.
+    fn legend_layout(&self, symbols: impl Iterator<Item = Symbol>) -> Vec<(Symbol, String, (i64, i64))> {
+        const LEFT: i64 = 12;
+        let (mut x, mut y) = (LEFT, self.layout.legend);
+        let position = |symbol: Symbol| {
+            let label = self.localize(&legend_label(symbol)).to_owned();
+            let width = 26 + text_width(&label, LABEL_FONT_SIZE);
+            if x + width > i64::from(self.options.width) && x > LEFT {
+                (x, y) = (LEFT, y + ROW_HEIGHT + 1);
+            }
+            let position = (x, y);
+            x += width + 8;
+            (symbol, label, position)
+        };
+        symbols.map(position).collect()
+    }
+
+    /// Returns the image height, including the legend.
+    pub(super) fn height(&self) -> i64 {
+        match self.legend_layout(self.symbols().iter()).last() {
+            Some((_, _, (_, y))) => y + ROW_HEIGHT + 2,
+            None if self.options.tick_labels => self.layout.axis + 26,
+            None => self.layout.axis,
+        }
+    }
+
+    /// Draws a sample of `symbol` in a neutral color.
+    fn symbol(&mut self, symbol: Symbol, x: i64, y: i64) {
+        let middle = y + 7;
+        let (kind, is_highlight) = match symbol {
+            Symbol::Bar(kind) => (super::bars::class(kind), false),
+            Symbol::Read | Symbol::Write | Symbol::Rejection | Symbol::Lost | Symbol::Stretched => ("exchange", false),
+            Symbol::Violation => ("highlight", true),
+            Symbol::Difference => ("differs", true),
+        };
+        let class = if is_highlight { kind.to_owned() } else { format!("element {kind} plain") };
+        self.out.open("g", &[("class", &class)]);
+        match symbol {
+            Symbol::Bar(BarKind::Waiting | BarKind::Crashed | BarKind::ClockOffset) => {
+                self.out.leaf("line", &[("x1", &x), ("x2", &(x + 22)), ("y1", &middle), ("y2", &middle)]);
+            }
+            Symbol::Bar(kind) => {
+                let hatch = format!("url(#{}hatch)", self.options.prefix);
+                let top = y + 1;
+                let bar: [(&str, &dyn std::fmt::Display); 6] =
+                    [("x", &x), ("y", &top), ("width", &22), ("height", &12), ("rx", &3), ("fill", &hatch)];
+                let is_hatched = matches!(kind, BarKind::Paused | BarKind::Down);
+                self.out.leaf("rect", if is_hatched { &bar } else { &bar[..5] });
+            }
+            Symbol::Write | Symbol::Read | Symbol::Rejection => self.effect_marker(symbol, x + 11, middle),
+            Symbol::Stretched => self.out.leaf("path", &[("d", &format!("M{x},{middle} h6 l3,-6 l4,12 l3,-6 h6"))]),
+            Symbol::Lost => self.lost_marker(x + 11, middle),
+            Symbol::Violation => {
+                self.out.leaf("rect", &[("class", &"shade"), ("x", &x), ("y", &y), ("width", &22), ("height", &14)]);
+                self.out.leaf("path", &[("d", &format!("M{x},{} v-3 h22 v3", y + 3))]);
+            }
+            Symbol::Difference => self.difference_marker(x + 11, middle),
+        }
+        self.out.close();
+    }
+
+    /// Draws a lost-message marker centered on `(x, y)`.
+    pub(super) fn lost_marker(&mut self, x: i64, y: i64) {
+        self.out.leaf("path", &[("class", &"lost"), ("d", &cross(x, y, 8))]);
+    }
+
+    /// Draws the result of a resource request centered on `(x, y)`.
+    pub(super) fn effect_marker(&mut self, symbol: Symbol, x: i64, y: i64) {
+        match symbol {
+            Symbol::Read => self.out.leaf("circle", &[("class", &"read"), ("cx", &x), ("cy", &y), ("r", &5)]),
+            Symbol::Rejection => self.out.leaf("path", &[("class", &"rejection"), ("d", &cross(x, y, 10))]),
+            _ => self.out.leaf("circle", &[("class", &"write"), ("cx", &x), ("cy", &y), ("r", &6)]),
+        }
+    }
+}

@@ -1,0 +1,163 @@
+//! Draws instantaneous events and folds.
+
+use std::collections::BTreeMap;
+
+use locklab_history::time::Time;
+
+use super::geometry::Rect;
+use super::labels::Priority;
+use super::{Renderer, Spacing, cross, tone_class};
+use crate::{BarKind, Element, LaneId, Mark, MarkKind, Prominence};
+
+impl Renderer<'_> {
+    pub(super) fn marks(&mut self) {
+        self.out.open("g", &[("class", &"marks")]);
+        let scene = self.scene;
+
+        let mut labels = self.fault_labels();
+        for prominent in [true, false] {
+            for (index, mark) in scene.marks.iter().enumerate() {
+                let is_drawn = mark.prominence > Prominence::Low && self.may_be_visible(mark.at, mark.at);
+                if is_drawn && (mark.prominence == Prominence::High) == prominent {
+                    let label = match mark.kind {
+                        MarkKind::Fault => labels.remove(&(mark.lane, mark.at.time)).unwrap_or_default(),
+                        _ => self.localize(&mark.label).to_owned(),
+                    };
+                    self.mark(Element::Mark(index as u32), mark, &label);
+                }
+            }
+        }
+        self.out.close();
+    }
+
+    /// Returns one label for the faults of each instant. It does not repeat the words that they all start with.
+    fn fault_labels(&self) -> BTreeMap<(LaneId, Time), String> {
+        let mut labels: BTreeMap<_, Vec<&str>> = BTreeMap::new();
+        for mark in self.scene.marks.iter().filter(|mark| mark.kind == MarkKind::Fault) {
+            labels.entry((mark.lane, mark.at.time)).or_default().push(self.localize(&mark.label));
+        }
+        let join = |labels: Vec<&str>| {
+            let mut prefixes = labels[0].rmatch_indices(' ').map(|(end, _)| &labels[0][..=end]);
+            let shared =
+                prefixes.find(|prefix| labels.iter().all(|label| label.starts_with(prefix))).unwrap_or_default();
+            shared.to_owned() + &labels.iter().map(|label| &label[shared.len()..]).collect::<Vec<_>>().join(", ")
+        };
+        labels.into_iter().map(|(instant, labels)| (instant, join(labels))).collect()
+    }
+
+    fn mark(&mut self, element: Element, mark: &Mark, label: &str) {
+        // The end of its bar shows the end of a fault, which leaves the one row of labels to its start.
+        if self.options.spacing == Spacing::Compact && mark.kind == MarkKind::Recovery {
+            return;
+        }
+        // In a dense timeline, the bar already shows the entry and exit.
+        if self.dense && matches!(mark.kind, MarkKind::Entered | MarkKind::Left) {
+            return;
+        }
+        let Some(bounds) = self.layout.bounds(mark.lane) else { return };
+        let x = self.x(mark.at);
+        let may_merge = self.dense || mark.kind == MarkKind::Recovery;
+        if !self.is_visible(x, x) || may_merge && self.is_merged(kind_name(mark.kind), (mark.lane, mark.lane), x, 4) {
+            return;
+        }
+        let class = tone_class(mark.tone);
+        self.show_from(mark.at);
+        self.group(element, &format!("mark {class}"), mark.at, mark.at);
+        let top = bounds.bar_top(mark.row);
+        let y = bounds.middle + top - bounds.bars;
+        self.marker(mark.kind, x, y, top - 1, top + bounds.bar_height + 1);
+        self.out.close();
+        // The bar of the critical section says the same.
+        if matches!(mark.kind, MarkKind::Entered | MarkKind::Left) {
+            return self.obstacles.add(Rect::around(x, top - 4, 4));
+        }
+        self.obstacles.add(Rect { left: x - 9, right: x + 9, ..Rect::around(x, y, 7) });
+        let first_label = self.labels.len();
+        let mut rows = match mark.lane {
+            LaneId(0) => bounds.marker_rows(),
+            // Leave the row below a client's bar to its requests.
+            _ => bounds.label_rows().into_iter().rev().collect(),
+        };
+        if rows.is_empty() {
+            rows.push(bounds.middle_row());
+        }
+        let is_important = mark.prominence == Prominence::High && mark.kind != MarkKind::Recovery;
+        let priority = if is_important { Priority::Normal } else { Priority::Low };
+        if self.dense {
+            return self.label_beside(priority, &class, label, x, &rows);
+        }
+        // On another client's bar, the label would be read as being about that client.
+        let others = self.scene.bars.iter().filter(|bar| bar.lane == mark.lane && bar.tone != mark.tone);
+        let others = others.filter(|bar| matches!(bar.kind, BarKind::Lease | BarKind::Record));
+        let others: Vec<Rect> = others
+            .map(|bar| Rect {
+                left: self.x(bar.from),
+                right: self.x(bar.until),
+                top: bounds.bars,
+                bottom: bounds.bars_end,
+            })
+            .collect();
+        self.label_beside(priority, &class, label, x, &rows);
+        self.keep_labels_off(first_label, &others);
+    }
+
+    fn marker(&mut self, kind: MarkKind, x: i64, y: i64, top: i64, bottom: i64) {
+        let mut path = |class: &str, d: String| self.out.leaf("path", &[("class", &class), ("d", &d)]);
+        match kind {
+            MarkKind::Note | MarkKind::End => self.out.leaf("circle", &[("cx", &x), ("cy", &y), ("r", &3)]),
+            MarkKind::Entered => path("", format!("M{x},{} l-5,-7 h10 Z", top + 1)),
+            MarkKind::Left => path("", format!("M{x},{} l-5,7 h10 Z", top - 6)),
+            MarkKind::Failed(_) => path("line", cross(x, y, 8)),
+            MarkKind::Renewed => path("line", format!("M{},{} l3,4 l6,-8", x - 4, y + 1)),
+            MarkKind::Expired => path("line", format!("M{x},{top} V{bottom}")),
+            MarkKind::Removed => path("line", format!("M{x},{top} V{bottom} {}", cross(x, y, 8))),
+            MarkKind::Lost => path("line", format!("M{x},{top} l-3,6 l6,6 l-6,6 l3,6")),
+            MarkKind::Fault => path("", format!("M{},{} l-6,8 h4 l-3,8 l9,-10 h-5 l4,-6 Z", x + 2, y - 8)),
+            MarkKind::Recovery => self.out.leaf("circle", &[("cx", &x), ("cy", &y), ("r", &4)]),
+            MarkKind::ClockFault => {
+                path("line", format!("M{x},{} m-6,0 a6,6 0 1,0 12,0 a6,6 0 1,0 -12,0 M{x},{} v-4 M{x},{y} h3", y, y))
+            }
+            MarkKind::Promoted => path("", format!("M{},{} l4,-6 l3,5 l3,-5 l4,6 v4 h-14 Z", x - 7, y + 2)),
+        }
+    }
+
+    /// Draws each fold as a dotted line with a repeat count.
+    pub(super) fn folds(&mut self) {
+        self.out.open("g", &[("class", &"folds")]);
+        let scene = self.scene;
+        for (index, fold) in scene.folds.iter().enumerate() {
+            let Some(bounds) = self.layout.bounds(fold.client) else { continue };
+            let (from, until) = (self.x(fold.from), self.x(fold.until));
+            if !self.is_visible(from, until) || self.is_merged("fold", (fold.client, fold.server), until, 2) {
+                continue;
+            }
+            let (from, until) = self.clamp_to_rendered(from, until);
+            let tone = self.lane_class(fold.client);
+            self.show_from(fold.from);
+            self.group(Element::Fold(index as u32), &format!("fold {tone}"), fold.from, fold.until);
+            self.rule(from, until.min(self.present_x()), bounds.bars_end + 2);
+            self.show_from(fold.until);
+            self.label_within(Priority::Low, &tone, self.localize(&fold.label), (from, until), &bounds.label_rows());
+            self.out.close();
+        }
+        self.out.close();
+    }
+}
+
+fn kind_name(kind: MarkKind) -> &'static str {
+    match kind {
+        MarkKind::Note => "note",
+        MarkKind::Entered => "entered",
+        MarkKind::Left => "left",
+        MarkKind::Failed(_) => "failed",
+        MarkKind::Renewed => "renewed",
+        MarkKind::Expired => "expired",
+        MarkKind::Removed => "removed",
+        MarkKind::Lost => "lost",
+        MarkKind::Fault => "fault",
+        MarkKind::Recovery => "recovery",
+        MarkKind::ClockFault => "clock-fault",
+        MarkKind::Promoted => "promoted",
+        MarkKind::End => "end",
+    }
+}

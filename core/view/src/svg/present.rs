@@ -1,0 +1,35 @@
+//! Hides what has not happened yet, so that a run can unfold without its picture shifting.
+
+use locklab_history::time::Time;
+
+use super::Renderer;
+use crate::Point;
+
+impl Renderer<'_> {
+    pub(super) fn has_happened(&self, point: Point) -> bool {
+        self.options.present.is_none_or(|present| point.event < present.event)
+    }
+
+    pub(super) fn has_reached(&self, time: Time) -> bool {
+        self.options.present.is_none_or(|present| present.time >= time)
+    }
+
+    /// Makes the following shapes and labels appear once `point` has happened.
+    pub(super) fn show_from(&mut self, point: Point) {
+        self.is_future = !self.has_happened(point);
+    }
+
+    pub(super) fn future_class(&self) -> &'static str {
+        if self.is_future { " future" } else { "" }
+    }
+
+    /// Returns the x coordinate up to which intervals have grown.
+    pub(super) fn present_x(&self) -> i64 {
+        let Some(Point { time, event }) = self.options.present else { return i64::MAX };
+        let x = match event.checked_sub(1).filter(|last| self.scene.times.get(*last as usize) == Some(&time)) {
+            Some(last) => self.axis.x_of_event(last),
+            None => self.axis.x_of_time(time),
+        };
+        self.layout.left + x - self.scroll_offset()
+    }
+}

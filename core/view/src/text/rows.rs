@@ -1,0 +1,250 @@
+//! Flattens a scene into timeline rows.
+
+use std::collections::BTreeMap;
+
+use locklab_checker::Property;
+use locklab_history::LossReason;
+use locklab_history::time::{Span, Time};
+use locklab_i18n::{Text, tr};
+
+use super::Style;
+use crate::scene::loss;
+use crate::{
+    Bar, BarKind, Element, Exchange, ExchangeTarget, LaneId, LaneOwner, Mark, MarkKind, Point, Prominence, Scene, Tone,
+};
+
+/// A message with more latency than this gets separate rows for sending and arrival.
+const SLOW_LATENCY: Span = Span::from_millis(50);
+
+/// The symbol of a write that the resource did not reject.
+pub(super) const WRITE: char = '●';
+
+/// One entry of the timeline, which may wrap onto several lines.
+pub(crate) struct Row {
+    pub at: Point,
+    /// The lanes show their state after the event with this index.
+    pub last_event: u32,
+    pub arrow: Option<Arrow>,
+    pub description: Text,
+    pub style: Style,
+    /// The property whose violation this row reports.
+    pub violation: Option<Property>,
+    pub importance: Importance,
+    /// Set if the row is a request that changed a lock's holder.
+    pub holder_change: Option<HolderChange>,
+}
+
+impl Row {
+    pub fn is_accepted_write(&self) -> bool {
+        self.arrow.as_ref().is_some_and(|arrow| arrow.kind == ArrowKind::Resource(WRITE))
+    }
+}
+
+/// A request that changed a lock's holder.
+pub(crate) struct HolderChange {
+    /// On a quorum, the result on all nodes together, such as `SET NX 3/5 OK`.
+    pub votes: Option<Text>,
+}
+
+/// How much an abridged timeline needs a row, from most to least.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Importance {
+    /// Evidence for a cause or a violation.
+    Essential,
+    /// A fault, a violation, a change of the holder or of a lock's key, or a request to the resource.
+    Key,
+    /// Any other request or event.
+    Ordinary,
+    /// What the lanes or a neighboring row already show.
+    Minor,
+}
+
+/// A message between two lanes.
+pub(crate) struct Arrow {
+    pub client: LaneId,
+    /// The lane of the server or resource.
+    pub server: LaneId,
+    pub kind: ArrowKind,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ArrowKind {
+    /// A request that reaches a server.
+    Delivered,
+    /// A request that reaches the resource, with the symbol for its result.
+    Resource(char),
+    /// A request that is still in flight.
+    InFlight,
+    /// A request that never arrives.
+    Lost,
+    /// A delayed reply.
+    Reply,
+}
+
+/// Returns all rows in event order.
+pub(crate) fn rows(scene: &Scene) -> Vec<Row> {
+    let mut rows = Vec::new();
+    for (index, exchange) in scene.exchanges.iter().enumerate() {
+        exchange_rows(scene, Element::Exchange(index as u32), exchange, &mut rows);
+    }
+    for fold in &scene.folds {
+        rows.push(plain(fold.from, fold.description.clone(), Style::Faint, Importance::Ordinary));
+    }
+    for (index, mark) in (0..).zip(&scene.marks).filter(|(_, mark)| mark.prominence > Prominence::Low) {
+        let importance = mark_importance(scene, Element::Mark(index), mark);
+        rows.push(plain(mark.at, mark.description.clone(), tone_style(mark.tone), importance));
+    }
+    // Hide work between folded resource requests.
+    let folds = scene.folds.iter().filter(|fold| scene.lanes[usize::from(fold.server.0)].owner == LaneOwner::Resource);
+    let folds: BTreeMap<_, _> = folds.map(|fold| ((fold.client.0, fold.from.event), fold.until.event)).collect();
+    let is_folded = |bar: &Bar| {
+        let mut earlier = folds.range((bar.lane.0, 0)..(bar.lane.0, bar.from.event));
+        earlier.next_back().is_some_and(|(_, until)| bar.from.event <= *until)
+    };
+    for bar in scene.bars.iter().filter(|bar| !is_folded(bar)).filter(|bar| {
+        bar.kind == BarKind::Work || (bar.kind == BarKind::ClockOffset && !has_clock_mark(scene, bar.from))
+    }) {
+        let importance = if bar.kind == BarKind::Work { Importance::Minor } else { Importance::Key };
+        rows.push(plain(bar.from, bar.description.clone(), tone_style(bar.tone), importance));
+    }
+    for highlight in &scene.highlights {
+        let row = plain(highlight.start(scene), highlight.description.clone(), Style::Violation, Importance::Key);
+        rows.push(Row { violation: Some(highlight.property), ..row });
+    }
+    rows.sort_by_key(|row| (row.at.event, row.style == Style::Violation));
+    // In a live run, a violation can start just before the event that reveals it. Keep row times monotonic.
+    let mut latest = Time::START;
+    for row in &mut rows {
+        latest = latest.max(row.at.time);
+        row.at.time = latest;
+    }
+    rows
+}
+
+fn plain(at: Point, description: Text, style: Style, importance: Importance) -> Row {
+    Row { at, last_event: at.event, arrow: None, description, style, violation: None, importance, holder_change: None }
+}
+
+fn mark_importance(scene: &Scene, element: Element, mark: &Mark) -> Importance {
+    let is_on_client_lane = matches!(scene.lanes[usize::from(mark.lane.0)].owner, LaneOwner::Client(_));
+    match mark.kind {
+        _ if scene.cited.contains(&element) => Importance::Essential,
+        MarkKind::Entered => Importance::Ordinary,
+        // A client that resumes or restarts goes on to act. The end of another fault is seldom what does harm.
+        MarkKind::Recovery if !is_on_client_lane => Importance::Ordinary,
+        MarkKind::Left => Importance::Minor,
+        _ if mark.prominence == Prominence::High => Importance::Key,
+        _ => Importance::Ordinary,
+    }
+}
+
+fn exchange_importance(scene: &Scene, element: Element, exchange: &Exchange) -> Importance {
+    // On a quorum, the change of one node's key matters only if it decides the holder.
+    let changes_only_copy = exchange.changed_key && exchange.fan.is_none();
+    let reaches_resource = !matches!(exchange.target, ExchangeTarget::Service(_));
+    if scene.cited.contains(&element) {
+        Importance::Essential
+    } else if exchange.changed_holder || changes_only_copy || reaches_resource || exchange.tone == Tone::Fault {
+        Importance::Key
+    } else if exchange.fan.is_some() {
+        Importance::Minor
+    } else {
+        Importance::Ordinary
+    }
+}
+
+fn tone_style(tone: Tone) -> Style {
+    match tone {
+        Tone::Plain => Style::Plain,
+        Tone::Client(client) => Style::Client(client),
+        Tone::Fault => Style::Fault,
+        Tone::Violation => Style::Violation,
+        Tone::Rejected => Style::Rejected,
+    }
+}
+
+/// Returns whether a clock fault at the same time already has a row.
+fn has_clock_mark(scene: &Scene, at: Point) -> bool {
+    scene.marks.iter().any(|mark| mark.kind == MarkKind::ClockFault && mark.at.time == at.time)
+}
+
+/// Adds a row for an exchange, plus one for each slow leg.
+fn exchange_rows(scene: &Scene, element: Element, exchange: &Exchange, rows: &mut Vec<Row>) {
+    let style = tone_style(exchange.tone);
+    let (client, server) = (exchange.client, exchange.server);
+    let anchor = exchange.anchor();
+    let importance = exchange_importance(scene, element, exchange);
+    let row = |at: Point, kind, description| Row {
+        at,
+        last_event: scene.last_immediate_effect(element, at),
+        arrow: Some(Arrow { client, server, kind }),
+        description,
+        style,
+        violation: None,
+        importance,
+        holder_change: None,
+    };
+    let (description, name) = (with_effects(&exchange.description, exchange), &scene.lanes[usize::from(client.0)].name);
+    let Some(executed) = exchange.executed else {
+        let late = exchange.failure.filter(|(point, _)| point.time.since(exchange.sent.time) > SLOW_LATENCY);
+        match late {
+            None => rows.push(row(exchange.sent, ArrowKind::Lost, description)),
+            Some((failed_at, reason)) => {
+                let kind = if matches!(reason, LossReason::TimedOut | LossReason::Cancelled) {
+                    ArrowKind::InFlight
+                } else {
+                    ArrowKind::Lost
+                };
+                rows.push(row(exchange.sent, kind, describe_send(exchange, name, scene)));
+                rows.push(plain(failed_at, description, style, importance));
+            }
+        }
+        return;
+    };
+    let kind = arrival(exchange);
+    let is_late = |point: Option<Point>| point.is_none_or(|point| point.time.since(executed.time) > SLOW_LATENCY);
+    // The reply to a blocking command gets its own row when it arrives.
+    let description = match &exchange.blocked_description {
+        Some(blocked) if is_late(exchange.received.or(exchange.failure.map(|(point, _)| point))) => {
+            with_effects(blocked, exchange)
+        }
+        _ => description,
+    };
+    if executed.time.since(exchange.sent.time) > SLOW_LATENCY {
+        rows.push(row(exchange.sent, ArrowKind::InFlight, describe_send(exchange, name, scene)));
+    }
+    let votes = exchange.fan.map(|fan| scene.fans[fan as usize].label.clone());
+    let holder_change = if exchange.changed_holder { Some(HolderChange { votes }) } else { None };
+    rows.push(Row { holder_change, ..row(anchor, kind, description) });
+    if let Some((failed_at, reason)) =
+        exchange.failure.filter(|(point, _)| point.time.since(executed.time) > SLOW_LATENCY)
+    {
+        let reason = loss(reason);
+        let description = tr!("{name}: {reason} ({label})", name, reason, label = exchange.label);
+        rows.push(plain(failed_at, description, style, importance));
+    } else if let Some(received) = exchange.received.filter(|point| point.time.since(executed.time) > SLOW_LATENCY) {
+        let reply = exchange.reply.clone().unwrap_or_default();
+        let description = tr!("{name} receives the reply to {label}: {reply}", name, label = exchange.label, reply);
+        rows.push(row(received, ArrowKind::Reply, description));
+    }
+}
+
+fn describe_send(exchange: &Exchange, name: &Text, scene: &Scene) -> Text {
+    let server = &scene.lanes[usize::from(exchange.server.0)].name;
+    tr!("{name} sends {request} to {server}", name, request = exchange.request, server)
+}
+
+/// Appends the exchange's immediate effects to `description`.
+fn with_effects(description: &Text, exchange: &Exchange) -> Text {
+    exchange.effects.iter().fold(description.clone(), |text, effect| tr!("{text}; {effect}", text, effect))
+}
+
+fn arrival(exchange: &Exchange) -> ArrowKind {
+    match exchange.target {
+        ExchangeTarget::Service(_) => ArrowKind::Delivered,
+        ExchangeTarget::Read if exchange.tone == Tone::Rejected => ArrowKind::Resource('x'),
+        ExchangeTarget::Read => ArrowKind::Resource('o'),
+        ExchangeTarget::Write(Some(false)) => ArrowKind::Resource('x'),
+        ExchangeTarget::Write(_) => ArrowKind::Resource(WRITE),
+    }
+}

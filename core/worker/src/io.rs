@@ -1,0 +1,117 @@
+//! A worker's inputs and outputs. They follow the same contract as those of [`locklab_locks::LockClient`].
+
+use std::sync::Arc;
+
+use locklab_history::choices::ChoiceKind;
+use locklab_history::wire::{Command, LockId, NodeId, Reply, RequestId};
+use locklab_history::{ClientEvent, CodeLocation, LossReason, Outcome, Phase};
+use locklab_resource::ResourceRequest;
+use serde::{Deserialize, Serialize};
+
+/// An input to a worker.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Input {
+    /// Start from the first step. Also sent after a restart.
+    Start,
+    /// A server replied.
+    Reply {
+        /// The request id.
+        request: RequestId,
+        /// The reply.
+        reply: Reply,
+    },
+    /// The standalone resource replied.
+    ResourceReply {
+        /// The request id.
+        request: RequestId,
+        /// The result of the request.
+        outcome: Outcome,
+    },
+    /// A server pushed a message.
+    Push {
+        /// The sender.
+        from: NodeId,
+        /// The message.
+        message: Reply,
+    },
+    /// A request failed because its connection was reset. It may have been executed.
+    Disconnected {
+        /// The request id.
+        request: RequestId,
+    },
+    /// A request was not sent, because the connection was refused.
+    Refused {
+        /// The request id.
+        request: RequestId,
+    },
+    /// Stop (`true`) or resume (`false`) the renewal timers. The steps keep running.
+    StarveRenewal(bool),
+    /// Another thread of the process produced an [`Output::ShareToken`].
+    SharedToken {
+        /// The lock.
+        lock: LockId,
+        /// The owner token.
+        token: Arc<str>,
+    },
+    /// Suspend (`true`) or resume (`false`) the steps. Lock clients and their watchdogs keep running.
+    Suspend(bool),
+    /// The deadline of the last [`Output::Wait`] has been reached.
+    Timer,
+    /// The result of an [`Output::Choose`].
+    Chosen(u32),
+}
+
+const _: () = assert!(size_of::<Output>() <= 56, "outputs are moved on every step; put large payloads in an Arc");
+
+/// An action that a worker requests from its driver.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Output {
+    /// Send this command to a server.
+    Send {
+        /// The destination.
+        to: NodeId,
+        /// The request id.
+        request: RequestId,
+        /// The purpose of the command.
+        phase: Phase,
+        /// The location in the lock definition that sends the command.
+        code: Option<CodeLocation>,
+        /// The command.
+        command: Arc<Command>,
+    },
+    /// Send a request to the standalone resource.
+    ResourceRequest {
+        /// The request id.
+        request: RequestId,
+        /// The request.
+        resource_request: Arc<ResourceRequest>,
+    },
+    /// Abandon a request and close its connection.
+    Cancel {
+        /// The request id.
+        request: RequestId,
+        /// A timeout or a cancellation.
+        reason: LossReason,
+    },
+    /// Store an owner token in the lock object that the threads of the process share.
+    ShareToken {
+        /// The lock.
+        lock: LockId,
+        /// The owner token.
+        token: Arc<str>,
+    },
+    /// Record an event in the history.
+    Event(ClientEvent),
+    /// Choose an index below `count`. The next input must be [`Input::Chosen`].
+    Choose {
+        /// The kind of choice.
+        label: ChoiceKind,
+        /// The number of alternatives, at least 1.
+        count: u32,
+    },
+    /// Wait for the next input, or until the deadline.
+    Wait {
+        /// The deadline, in microseconds on the client's monotonic clock.
+        until: Option<i64>,
+    },
+}

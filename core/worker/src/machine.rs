@@ -1,0 +1,485 @@
+//! The worker state machine.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use locklab_history::time::{LocalTime, Span, add_span, span_between};
+use locklab_history::wire::{Reply, RequestId};
+use locklab_history::{ClientEvent, LeaveReason, LockEvent, LossReason, Step};
+use locklab_locks::LockClient;
+
+use super::connection::{Connection, Failure};
+use super::slot::{Cancellation, RESOURCE_SLOT, Slot, request_id, split_request};
+use super::{Input, Output, Plan, Reaction};
+
+/// The worker's progress within the current step.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) enum State {
+    /// Not started, or finished.
+    Idle,
+    /// Ready to emit the event that announces the next step.
+    Ready,
+    /// Ready to execute the announced step. A fault can be injected in between.
+    Announced,
+    /// Waiting for a lock client to complete an operation, at most until the local monotonic time `cancel_at`.
+    AwaitingLock { slot: usize, cancel_at: Option<i64> },
+    /// Waiting for a local monotonic time: the end of work, of a retry delay or of the interval between runs.
+    Sleeping { at: i64, then: AfterSleep },
+    /// Waiting for the resource to reply.
+    AwaitingResource { request: RequestId, deadline: Option<i64> },
+}
+
+/// The action that follows a sleep.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) enum AfterSleep {
+    NextStep,
+    SameStep,
+    NextRun,
+}
+
+/// Executes a client's steps using lock clients of type `L`.
+///
+/// The contract is that of [`LockClient`], except that `poll` also takes the local time. The client may be paused
+/// between two outputs, and the next step then starts after the pause.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Worker<L> {
+    pub(super) plan: Arc<Plan>,
+    pub(super) slots: Vec<Slot<L>>,
+    pub(super) state: State,
+    /// Whether the worker is skipping the remaining steps and only releasing its locks.
+    pub(super) aborting: bool,
+    /// See [`Input::Suspend`].
+    pub(super) suspended: bool,
+    /// The index of the current step.
+    pub(super) step_index: usize,
+    /// The number of the current run, starting at 1.
+    pub(super) run: u32,
+    /// When the next periodic run is due, in microseconds on the client's wall clock.
+    pub(super) next_run_due: i64,
+    /// The number of critical sections entered so far, across restarts.
+    pub(super) holds: u32,
+    /// The number of rejected writes in this run.
+    pub(super) rejected: u32,
+    /// The version and value from the last read.
+    pub(super) last_read: Option<(i64, Arc<str>)>,
+    pub(super) next_request: u32,
+    pub(super) outputs: VecDeque<Output>,
+    /// The slot that is waiting for [`Input::Chosen`].
+    pub(super) choosing: Option<usize>,
+}
+
+impl<L: LockClient> Worker<L> {
+    /// Creates a worker that waits for [`Input::Start`]. `holds` is the number of critical sections that earlier
+    /// incarnations of this client entered.
+    ///
+    /// # Panics
+    ///
+    /// Panics unless `locks` has one client for each lock in the plan, and at most 15.
+    pub fn new(plan: Arc<Plan>, locks: Vec<L>, holds: u32) -> Worker<L> {
+        assert_eq!(plan.locks.len(), locks.len(), "a worker has one lock client for each slot");
+        assert!(locks.len() <= RESOURCE_SLOT, "a worker has at most 15 locks");
+        let connection = plan.connection.is_active().then(|| Box::new(Connection::new(plan.connection, plan.ttl)));
+        let slots = plan
+            .locks
+            .iter()
+            .zip(locks)
+            .map(|((lock, mode), client)| Slot::new(*lock, *mode, client, connection.clone()))
+            .collect();
+        Worker {
+            plan,
+            slots,
+            state: State::Idle,
+            aborting: false,
+            suspended: false,
+            step_index: 0,
+            run: 0,
+            next_run_due: 0,
+            holds,
+            rejected: 0,
+            last_read: None,
+            next_request: 0,
+            outputs: VecDeque::new(),
+            choosing: None,
+        }
+    }
+
+    /// Iterates over the lock clients in slot order.
+    pub fn locks(&self) -> impl Iterator<Item = &L> {
+        self.slots.iter().map(|slot| &slot.client)
+    }
+
+    /// Handles one input at the client's local time.
+    pub fn handle(&mut self, now: LocalTime, input: Input) {
+        match input {
+            Input::Start => {
+                let at = add_span(now.monotonic, self.plan.start_delay);
+                self.next_run_due = at.saturating_add(self.plan.schedule_shift);
+                self.state = State::Sleeping { at, then: AfterSleep::NextRun };
+                self.on_timer(now);
+            }
+            Input::Reply { request, reply } => match split_request(request) {
+                (RESOURCE_SLOT, _) => self.on_colocated_reply(request, &reply),
+                (slot, request) => self.slots[slot].on_reply(now, request, reply),
+            },
+            Input::Disconnected { request } => self.on_failure(now, request, Failure::Reset),
+            Input::Refused { request } => self.on_failure(now, request, Failure::Refused),
+            Input::StarveRenewal(starved) => {
+                self.slots.iter_mut().for_each(|slot| slot.handle(now, locklab_locks::Input::StarveRenewal(starved)));
+            }
+            Input::SharedToken { lock, token } => {
+                let shared = self.slots.iter_mut().filter(|slot| self.plan.shares_token && slot.lock == lock);
+                shared.for_each(|slot| slot.handle(now, locklab_locks::Input::SharedToken(token.clone())));
+            }
+            Input::ResourceReply { request, outcome } => self.on_resource_reply(request, outcome, None),
+            Input::Push { from, message } => {
+                for slot in 0..self.slots.len() {
+                    self.slots[slot].handle(now, locklab_locks::Input::Push { from, message: message.clone() });
+                }
+            }
+            Input::Suspend(suspended) => {
+                self.suspended = suspended;
+                self.on_timer(now);
+            }
+            Input::Timer => {
+                for slot in 0..self.slots.len() {
+                    if self.slots[slot].until.is_some_and(|until| until <= now.monotonic) {
+                        self.slots[slot].handle(now, locklab_locks::Input::Timer);
+                    }
+                }
+                self.on_timer(now);
+            }
+            Input::Chosen(index) => {
+                let slot = self.choosing.take().expect("Input::Chosen follows Output::Choose");
+                self.slots[slot].handle(now, locklab_locks::Input::Chosen(index));
+            }
+        }
+    }
+
+    fn on_failure(&mut self, now: LocalTime, request: RequestId, failure: Failure) {
+        match split_request(request) {
+            (RESOURCE_SLOT, _) => self.on_resource_failure(now, request),
+            (slot, request) => self.slots[slot].on_failure(now, request, failure),
+        }
+    }
+
+    /// Returns the next output.
+    pub fn poll(&mut self, now: LocalTime) -> Output {
+        loop {
+            if let Some(output) = self.outputs.pop_front() {
+                return output;
+            }
+            if let Some(slot) = self.slots.iter().position(|slot| !slot.drained) {
+                if let Some(output) = self.drain(slot, now) {
+                    return output;
+                }
+                continue;
+            }
+            let ready = matches!(self.state, State::Ready | State::Announced);
+            if !ready || self.suspended {
+                self.follow_wall_clock(now);
+                return Output::Wait { until: self.next_timer() };
+            }
+            self.advance(now);
+        }
+    }
+
+    /// Polls a lock client, which may yield no output. A lock event precedes the worker events it causes.
+    fn drain(&mut self, slot: usize, now: LocalTime) -> Option<Output> {
+        let cancellation = self.slots[slot].cancellation;
+        match self.slots[slot].poll(now) {
+            locklab_locks::Output::Send { .. } if cancellation == Some(Cancellation::BeforeSending) => None,
+            locklab_locks::Output::Send { to, request, phase, code, command } => {
+                Some(Output::Send { to, request: request_id(slot, request), phase, code, command })
+            }
+            locklab_locks::Output::Cancel { request } => {
+                let reason = if cancellation.is_some() { LossReason::Cancelled } else { LossReason::TimedOut };
+                Some(Output::Cancel { request: request_id(slot, request), reason })
+            }
+            locklab_locks::Output::Event(event) => {
+                self.on_lock_event(slot, &event, now);
+                let lock = self.slots[slot].lock;
+                Some(Output::Event(ClientEvent::Lock { lock, event }))
+            }
+            locklab_locks::Output::Choose { label, count } => {
+                self.choosing = Some(slot);
+                Some(Output::Choose { label, count })
+            }
+            locklab_locks::Output::Wait { until } => {
+                self.slots[slot].until = until;
+                self.slots[slot].drained = true;
+                self.slots[slot].cancellation = None;
+                None
+            }
+        }
+    }
+
+    fn on_lock_event(&mut self, slot: usize, event: &LockEvent, now: LocalTime) {
+        let is_awaited = matches!(self.state, State::AwaitingLock { slot: awaited, .. } if awaited == slot);
+        let is_extending = is_awaited && !self.aborting && matches!(self.current_step(), Step::Extend { .. });
+        match event {
+            LockEvent::Acquired { token, .. } => {
+                self.slots[slot].token = token.clone();
+                if self.plan.shares_token
+                    && let Some(token) = self.slots[slot].client.owner_token()
+                {
+                    self.outputs.push_back(Output::ShareToken { lock: self.slots[slot].lock, token });
+                }
+                self.enter(slot);
+                self.next_step();
+            }
+            LockEvent::Reentered { count } => {
+                self.slots[slot].depth = *count;
+                self.next_step();
+            }
+            LockEvent::AcquireFailed { .. } => {
+                self.on_acquire_failed(slot);
+                self.react(self.plan.on_acquire_failure, now);
+            }
+            LockEvent::OwnershipChecked { is_owner: true } if is_awaited => self.next_step(),
+            LockEvent::OwnershipChecked { is_owner: false } if is_awaited => {
+                self.leave(slot, LeaveReason::Aborted);
+                self.abort();
+            }
+            LockEvent::Lost if self.plan.on_lock_lost != Reaction::Continue && self.slots[slot].hold.is_some() => {
+                self.leave(slot, LeaveReason::Aborted);
+                self.abort();
+            }
+            LockEvent::RenewFailed { .. } if is_extending && self.plan.on_lock_lost != Reaction::Continue => {
+                self.abort()
+            }
+            LockEvent::Renewed { .. } | LockEvent::RenewFailed { .. } | LockEvent::Lost if is_extending => {
+                self.next_step()
+            }
+            LockEvent::Released | LockEvent::ReleasedNested { .. } | LockEvent::ReleaseFailed { .. } => {
+                self.slots[slot].depth = self.slots[slot].depth.saturating_sub(1);
+                self.next_step();
+            }
+            LockEvent::Acquiring
+            | LockEvent::ValidityChecked
+            | LockEvent::OwnershipChecked { .. }
+            | LockEvent::Renewed { .. }
+            | LockEvent::RenewFailed { .. }
+            | LockEvent::Lost
+            | LockEvent::Releasing => {}
+        }
+    }
+
+    /// A client that fails open enters the critical section without the lock.
+    fn on_acquire_failed(&mut self, slot: usize) {
+        if self.slots[slot].hold.is_some() {
+            return;
+        }
+        if self.plan.on_acquire_failure == Reaction::Continue {
+            self.enter(slot);
+        }
+        self.slots[slot].without_lock = matches!(self.plan.on_acquire_failure, Reaction::Continue | Reaction::Unlock);
+    }
+
+    fn enter(&mut self, slot: usize) {
+        if std::mem::take(&mut self.slots[slot].without_lock) {
+            self.slots[slot].depth = 0;
+        }
+        self.slots[slot].depth += 1;
+        if self.slots[slot].hold.is_some() {
+            return;
+        }
+        self.holds += 1;
+        self.slots[slot].hold = Some(self.holds);
+        let (lock, hold, mode) = (self.slots[slot].lock, self.holds, self.slots[slot].mode);
+        self.outputs.push_back(Output::Event(ClientEvent::Entered { lock, hold, mode }));
+    }
+
+    fn leave(&mut self, slot: usize, reason: LeaveReason) {
+        self.slots[slot].without_lock = false;
+        let Some(hold) = self.slots[slot].hold.take() else { return };
+        self.slots[slot].depth = 0;
+        let lock = self.slots[slot].lock;
+        self.outputs.push_back(Output::Event(ClientEvent::Left { lock, hold, reason }));
+    }
+
+    /// Announces the next step, or executes it if it has been announced.
+    fn advance(&mut self, now: LocalTime) {
+        if self.aborting {
+            return self.unlock_or_finish(now);
+        }
+        let Some(step) = self.plan.steps.get(self.step_index).copied() else {
+            return self.finish(now);
+        };
+        if self.state == State::Ready {
+            self.state = State::Announced;
+            self.outputs.push_back(Output::Event(ClientEvent::Step { step }));
+            return;
+        }
+        match step {
+            Step::Lock { slot, ttl, cancel } => {
+                self.call_lock(slot.into(), now, locklab_locks::Input::Acquire { wait: self.plan.wait, ttl }, cancel)
+            }
+            Step::Check { slot } => self.call_lock(slot.into(), now, locklab_locks::Input::Check, None),
+            Step::Extend { slot, ttl } => self.call_lock(slot.into(), now, locklab_locks::Input::Extend { ttl }, None),
+            Step::Unlock { slot, cancel } if self.slots[usize::from(slot)].hold.is_some() => {
+                self.release(slot.into(), now, cancel)
+            }
+            // The lock was lost or already released, so there is nothing to release.
+            Step::Unlock { .. } => self.next_step(),
+            Step::Work(span) => {
+                self.state =
+                    State::Sleeping { at: now.monotonic.saturating_add(span.0 as i64), then: AfterSleep::NextStep };
+            }
+            Step::Read | Step::Write | Step::Atomic | Step::Call => self.send_resource_request(step, now),
+        }
+    }
+
+    /// Starts a lock operation, which is cancelled unless it completes within `cancel`.
+    fn call_lock(&mut self, slot: usize, now: LocalTime, input: locklab_locks::Input, cancel: Option<Span>) {
+        self.state = State::AwaitingLock { slot, cancel_at: cancel.map(|after| add_span(now.monotonic, after)) };
+        self.slots[slot].handle(now, input);
+        if cancel == Some(Span::ZERO) {
+            self.slots[slot].cancel(now, Cancellation::BeforeSending);
+        }
+    }
+
+    fn release(&mut self, slot: usize, now: LocalTime, cancel: Option<Span>) {
+        if self.slots[slot].depth <= 1 {
+            self.leave(slot, LeaveReason::Releasing);
+        }
+        self.call_lock(slot, now, locklab_locks::Input::Release, cancel);
+    }
+
+    /// While aborting, releases the held locks in reverse slot order and then finishes.
+    fn unlock_or_finish(&mut self, now: LocalTime) {
+        match self.slots.iter().rposition(|slot| slot.hold.is_some() || slot.without_lock) {
+            Some(slot) => self.release(slot, now, None),
+            None => self.finish(now),
+        }
+    }
+
+    fn finish(&mut self, now: LocalTime) {
+        for slot in 0..self.slots.len() {
+            self.leave(slot, LeaveReason::Aborted);
+        }
+        self.outputs.push_back(Output::Event(ClientEvent::Finished { done: !self.aborting }));
+        self.state = State::Idle;
+        if self.run < self.plan.runs {
+            self.state = State::Sleeping { at: now.monotonic, then: AfterSleep::NextRun };
+        }
+    }
+
+    /// Moves the timer of the next periodic run to its time on the wall clock, which may have jumped.
+    fn follow_wall_clock(&mut self, now: LocalTime) {
+        if let State::Sleeping { at, then: AfterSleep::NextRun } = &mut self.state
+            && self.plan.every > Span::ZERO
+        {
+            *at = add_span(now.monotonic, span_between(now.wall, self.next_run_due));
+        }
+    }
+
+    fn start_run(&mut self) {
+        // Periodic runs follow a fixed-rate schedule, even after a late start.
+        self.next_run_due = add_span(self.next_run_due, self.plan.every);
+        self.run += 1;
+        self.step_index = 0;
+        self.aborting = false;
+        self.rejected = 0;
+        self.last_read = None;
+        self.state = State::Ready;
+        self.outputs.push_back(Output::Event(ClientEvent::Started { run: self.run }));
+    }
+
+    pub(super) fn next_step(&mut self) {
+        if !self.aborting {
+            self.step_index += 1;
+        }
+        self.state = State::Ready;
+    }
+
+    pub(super) fn abort(&mut self) {
+        self.aborting = true;
+        if !matches!(self.state, State::AwaitingResource { .. }) {
+            self.state = State::Ready;
+        }
+    }
+
+    /// Applies the configured reaction to a failed step.
+    pub(super) fn react(&mut self, reaction: Reaction, now: LocalTime) {
+        self.state = State::Ready;
+        match reaction {
+            Reaction::Stop | Reaction::Unlock => self.abort(),
+            Reaction::Continue => self.next_step(),
+            Reaction::Retry => {
+                let at = now.monotonic.saturating_add(self.plan.retry.0 as i64);
+                self.state = State::Sleeping { at, then: AfterSleep::SameStep };
+            }
+        }
+    }
+
+    /// Rewinds to the most recent `read` step, or repeats the current step if there is none.
+    pub(super) fn rewind_to_read(&mut self) {
+        let before = &self.plan.steps[..=self.step_index];
+        self.step_index = before.iter().rposition(|step| *step == Step::Read).unwrap_or(self.step_index);
+        self.state = State::Ready;
+    }
+
+    fn on_timer(&mut self, now: LocalTime) {
+        if self.suspended {
+            return;
+        }
+        self.follow_wall_clock(now);
+        match self.state {
+            State::Sleeping { at, then } if at <= now.monotonic => match then {
+                AfterSleep::NextStep => self.next_step(),
+                AfterSleep::SameStep => self.state = State::Ready,
+                AfterSleep::NextRun => self.start_run(),
+            },
+            State::AwaitingLock { slot, cancel_at: Some(at) } if at <= now.monotonic => {
+                self.slots[slot].cancel(now, Cancellation::InFlight)
+            }
+            State::AwaitingResource { request, deadline: Some(deadline) } if deadline <= now.monotonic => {
+                self.outputs.push_back(Output::Cancel { request, reason: LossReason::TimedOut });
+                self.on_resource_failure(now, request);
+            }
+            _ => {}
+        }
+    }
+
+    /// Returns when the current work or sleep ends, in microseconds on the client's monotonic clock.
+    pub fn busy_until(&self) -> Option<i64> {
+        match self.state {
+            State::Sleeping { at, .. } if !self.suspended => Some(at),
+            _ => None,
+        }
+    }
+
+    fn next_timer(&self) -> Option<i64> {
+        let worker_deadline = match self.state {
+            State::AwaitingResource { deadline, .. } | State::AwaitingLock { cancel_at: deadline, .. }
+                if !self.suspended =>
+            {
+                deadline
+            }
+            _ => self.busy_until(),
+        };
+        self.slots.iter().filter_map(|slot| slot.until).chain(worker_deadline).min()
+    }
+
+    /// Returns the hold number (0 if none) and fencing token of the innermost critical section.
+    pub(super) fn hold_and_token(&self) -> (u32, Option<locklab_history::Token>) {
+        let innermost = self.slots.iter().rev().find(|slot| slot.hold.is_some());
+        // Outside a critical section, the client still sends the last token that it received.
+        let source = innermost.or_else(|| self.slots.iter().rev().find(|slot| slot.token.is_some()));
+        source.map_or((0, None), |slot| (slot.hold.unwrap_or(0), slot.token.clone()))
+    }
+
+    /// Returns the number of the current run, starting at 1.
+    pub(super) fn run(&self) -> u32 {
+        self.run
+    }
+
+    pub(super) fn current_step(&self) -> Step {
+        self.plan.steps[self.step_index]
+    }
+
+    fn on_colocated_reply(&mut self, request: RequestId, reply: &Reply) {
+        let outcome = self.parse_outcome(reply);
+        self.on_resource_reply(request, outcome, locklab_resource::Statements::base(reply));
+    }
+}

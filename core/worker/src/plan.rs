@@ -1,0 +1,86 @@
+//! Worker configuration.
+
+use std::sync::Arc;
+
+use locklab_history::time::Span;
+use locklab_history::wire::{LockId, NodeId};
+use locklab_history::{CellId, Mode, ResourceKind, Step};
+use locklab_locks::ConnectionPolicy;
+use locklab_resource::Statements;
+
+/// The scenario settings that one worker needs.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Plan {
+    /// The client name, which a write appends to a register.
+    pub name: Arc<str>,
+    /// The steps of one run.
+    pub steps: Vec<Step>,
+    /// The number of times to run the steps.
+    pub runs: u32,
+    /// The interval between run starts, on the client's wall clock. Zero runs them back to back.
+    pub every: Span,
+    /// When the first periodic run is due on the wall clock, minus when it would start on the monotonic clock, in
+    /// microseconds. [`EPOCH`](locklab_history::time::EPOCH) if the client's clock starts out correct.
+    pub schedule_shift: i64,
+    /// The lock id and mode of each slot.
+    pub locks: Vec<(LockId, Mode)>,
+    /// The acquire timeout, or `None` to wait forever.
+    pub wait: Option<Span>,
+    /// The delay before a failed step is retried.
+    pub retry: Span,
+    /// The timeout for resource requests, or `None` to wait forever.
+    pub timeout: Option<Span>,
+    /// The behavior of the Redis client under the locks.
+    pub connection: ConnectionPolicy,
+    /// The default lease duration.
+    pub ttl: Span,
+    /// The name of the process of which the client is a thread.
+    pub process: Option<Arc<str>>,
+    /// The time from the start of the process to the first run.
+    pub start_delay: Span,
+    /// Whether the owner token is stored in a lock object that the threads of the process share.
+    pub shares_token: bool,
+    /// The id and name of the resource cell to access.
+    pub cell: (CellId, Arc<str>),
+    /// The kind of resource.
+    pub kind: ResourceKind,
+    /// The amount that a write adds to a ledger.
+    pub amount: i64,
+    /// The location of the resource.
+    pub location: ResourceLocation,
+    /// The reaction to a failed acquire.
+    pub on_acquire_failure: Reaction,
+    /// The reaction to detecting that the lock is lost.
+    pub on_lock_lost: Reaction,
+    /// The reaction to a request that the resource rejects.
+    pub on_write_rejected: Reaction,
+    /// The maximum number of attempts at a rejected write, including the first. `None` is unlimited.
+    pub write_attempts: Option<u32>,
+    /// The reaction to a resource request that times out or is disconnected.
+    pub on_resource_timeout: Reaction,
+}
+
+/// The location of the protected resource.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum ResourceLocation {
+    /// On a separate server.
+    Standalone,
+    /// In the lock's Redis.
+    Redis(NodeId),
+    /// In the lock's database.
+    Database(NodeId, Statements),
+}
+
+/// A client's reaction to a failure.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Reaction {
+    /// Skip the remaining steps and release any held locks.
+    #[default]
+    Stop,
+    /// Like `Stop`, but also unlock the lock whose acquire failed, as an unconditional `finally` block does.
+    Unlock,
+    /// Ignore the failure and continue with the next step.
+    Continue,
+    /// Retry the failed step. A rejected write is retried from the preceding read.
+    Retry,
+}

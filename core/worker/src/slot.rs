@@ -1,0 +1,96 @@
+//! Per-lock worker state, and the request ids that multiplex several lock clients.
+
+use locklab_history::time::LocalTime;
+use locklab_history::wire::{LockId, Reply, RequestId};
+use locklab_history::{Mode, Token};
+use locklab_locks::{Input, LockClient, LockRequestId, Output};
+
+use super::connection::{Connection, Failure};
+
+/// One of a worker's locks.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Slot<L> {
+    pub lock: LockId,
+    pub mode: Mode,
+    pub client: L,
+    /// `None` if the Redis client neither times out nor retries.
+    pub connection: Option<Box<Connection>>,
+    /// Set until the outputs of a cancelled operation have been drained.
+    pub cancellation: Option<Cancellation>,
+    /// The number of the current critical section, or `None` outside of one.
+    pub hold: Option<u32>,
+    /// Whether the worker will unlock although its acquire failed.
+    pub without_lock: bool,
+    /// The reentrancy depth.
+    pub depth: u32,
+    pub token: Option<Token>,
+    /// Whether the lock client has returned `Wait` since its last input. `until` is the deadline of that wait.
+    pub drained: bool,
+    pub until: Option<i64>,
+}
+
+/// The point at which the application cancelled an operation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Cancellation {
+    BeforeSending,
+    InFlight,
+}
+
+impl<L: LockClient> Slot<L> {
+    pub fn new(lock: LockId, mode: Mode, client: L, connection: Option<Box<Connection>>) -> Slot<L> {
+        let (hold, without_lock, depth, token, until, cancellation) = (None, false, 0, None, None, None);
+        Slot { lock, mode, client, connection, cancellation, hold, without_lock, depth, token, drained: true, until }
+    }
+
+    pub fn handle(&mut self, now: LocalTime, input: Input) {
+        if let (Some(connection), Input::Timer) = (&mut self.connection, &input) {
+            connection.on_timer(now.monotonic);
+        }
+        self.client.handle(now, input);
+        self.drained = false;
+    }
+
+    pub fn on_reply(&mut self, now: LocalTime, sent: LockRequestId, reply: Reply) {
+        if let Some(request) =
+            self.connection.as_mut().map_or(Some(sent), |connection| connection.on_reply(now.monotonic, sent, &reply))
+        {
+            self.handle(now, Input::Reply { request, reply });
+        }
+        self.drained = false;
+    }
+
+    pub fn on_failure(&mut self, now: LocalTime, request: LockRequestId, failure: Failure) {
+        match &mut self.connection {
+            Some(connection) => connection.on_failure(now.monotonic, request, failure),
+            None => self.client.handle(now, Input::Disconnected { request }),
+        }
+        self.drained = false;
+    }
+
+    pub fn cancel(&mut self, now: LocalTime, cancellation: Cancellation) {
+        self.cancellation = Some(cancellation);
+        self.handle(now, Input::Cancel);
+    }
+
+    pub fn poll(&mut self, now: LocalTime) -> Output {
+        match &mut self.connection {
+            Some(connection) => connection.poll(now, &mut self.client),
+            None => self.client.poll(),
+        }
+    }
+}
+
+const SLOT_SHIFT: u32 = 28;
+
+/// Combines a slot (top 4 bits) and a lock client's request number into a request id.
+pub(super) fn request_id(slot: usize, request: LockRequestId) -> RequestId {
+    RequestId(((slot as u32) << SLOT_SHIFT) | (request.0 & ((1 << SLOT_SHIFT) - 1)))
+}
+
+/// The inverse of [`request_id`].
+pub(super) fn split_request(request: RequestId) -> (usize, LockRequestId) {
+    ((request.0 >> SLOT_SHIFT) as usize, LockRequestId(request.0 & ((1 << SLOT_SHIFT) - 1)))
+}
+
+/// The slot number reserved for resource requests.
+pub(super) const RESOURCE_SLOT: usize = 15;

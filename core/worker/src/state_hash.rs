@@ -1,0 +1,94 @@
+//! Canonical state hashing for workers. See `sim::state_hash` for the rules.
+
+use std::hash::{Hash, Hasher};
+
+use locklab_history::time::{LocalTime, Span};
+use locklab_history::wire::{HashMark, RequestId};
+use locklab_locks::Client;
+
+use super::Worker;
+use super::machine::State;
+use super::slot::{RESOURCE_SLOT, Slot, split_request};
+
+/// A canonical request id: the distance from a request to its sender's request counter.
+#[derive(Clone, Copy, Debug, Hash)]
+pub enum RequestAge {
+    /// A request to the resource.
+    Resource(u32),
+    /// A request of the lock in this slot.
+    Lock(usize, HashMark),
+}
+
+impl Worker<Client> {
+    /// Returns the canonical id of `request`.
+    pub fn request_age(&self, request: RequestId) -> RequestAge {
+        let (index, id) = split_request(request);
+        if index == RESOURCE_SLOT {
+            return RequestAge::Resource(self.next_request.wrapping_sub(id.0));
+        }
+        let age = self.slots.get(index).map_or(0, |slot| {
+            let transmissions = slot.connection.as_ref().map(|connection| connection.requests_sent());
+            transmissions.unwrap_or_else(|| slot.client.requests_sent()).wrapping_sub(id.0)
+        });
+        RequestAge::Lock(index, HashMark::Request(age))
+    }
+
+    /// Hashes the worker's state, with times relative to `now` and request and hold numbers relative to the latest.
+    pub fn hash_state<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
+        let Worker {
+            plan,
+            slots,
+            state,
+            aborting,
+            suspended,
+            step_index,
+            run,
+            next_run_due,
+            holds,
+            rejected,
+            last_read,
+            next_request: _, // The origin for `request_age`.
+            outputs,
+            choosing,
+        } = self;
+        // The lock id and mode of a slot are constant.
+        for Slot {
+            lock: _,
+            mode: _,
+            client,
+            connection,
+            cancellation,
+            hold,
+            without_lock,
+            depth,
+            token,
+            drained,
+            until,
+        } in slots
+        {
+            (hold.map(|number| holds - number), without_lock, depth, token, drained, cancellation).hash(hasher);
+            until.map(|until| until - now.monotonic).hash(hasher);
+            client.hash_state(now, hasher);
+            if let Some(connection) = connection {
+                connection.hash_state(now.monotonic, client.requests_sent(), hasher);
+            }
+        }
+        std::mem::discriminant(state).hash(hasher);
+        match *state {
+            State::Idle | State::Ready | State::Announced => {}
+            State::AwaitingLock { slot, cancel_at } => (slot, cancel_at.map(|at| at - now.monotonic)).hash(hasher),
+            State::Sleeping { at, then } => (at - now.monotonic, then).hash(hasher),
+            State::AwaitingResource { request, deadline } => {
+                (self.request_age(request), deadline.map(|deadline| deadline - now.monotonic)).hash(hasher);
+            }
+        }
+        (aborting, suspended, step_index, run, choosing).hash(hasher);
+        if plan.every > Span::ZERO {
+            (next_run_due - now.wall).hash(hasher);
+        }
+        if plan.write_attempts.is_some() {
+            rejected.hash(hasher);
+        }
+        (last_read, outputs).hash(hasher);
+    }
+}
