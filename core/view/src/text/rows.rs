@@ -126,16 +126,21 @@ fn plain(at: Point, description: Text, style: Style, importance: Importance) -> 
 }
 
 fn mark_importance(scene: &Scene, element: Element, mark: &Mark) -> Importance {
-    let is_on_client_lane = matches!(scene.lanes[usize::from(mark.lane.0)].owner, LaneOwner::Client(_));
     match mark.kind {
         _ if scene.cited.contains(&element) => Importance::Essential,
         MarkKind::Entered => Importance::Ordinary,
         // A client that resumes or restarts goes on to act. The end of another fault is seldom what does harm.
-        MarkKind::Recovery if !is_on_client_lane => Importance::Ordinary,
+        MarkKind::Recovery if !revives_client(scene, mark) => Importance::Ordinary,
         MarkKind::Left => Importance::Minor,
         _ if mark.prominence == Prominence::High => Importance::Key,
         _ => Importance::Ordinary,
     }
+}
+
+/// Returns whether `mark` ends the pause or the crash of a client.
+fn revives_client(scene: &Scene, mark: &Mark) -> bool {
+    let mut stops = scene.bars.iter().filter(|bar| matches!(bar.kind, BarKind::Paused | BarKind::Crashed));
+    stops.any(|bar| bar.until == mark.at)
 }
 
 fn exchange_importance(scene: &Scene, element: Element, exchange: &Exchange) -> Importance {
