@@ -49,7 +49,7 @@ fn inapplicable_runs_are_skipped_and_counted() {
         let lines_for = |file: &str| lines.iter().filter(|line| line.contains(file)).copied().collect::<Vec<_>>();
         assert!(lines_for(files[0]).iter().any(|line| line.contains("Not applicable: ")), "{}", output.stdout);
         assert!(lines_for(files[1]).iter().all(|line| line.starts_with('✓')), "{}", output.stdout);
-        assert!(output.stdout.contains("not applicable (2 scenarios; use -v for details)"), "{}", output.stdout);
+        assert!(output.stdout.contains("not applicable (2 scenarios)"), "{}", output.stdout);
     }
 }
 
