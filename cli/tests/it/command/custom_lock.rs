@@ -38,7 +38,7 @@ fn compare_mixes_custom_and_built_in_locks() {
 
 #[test]
 fn explore_finds_a_counterexample() {
-    let result = locklab(&["explore", GC_PAUSE, "--lock", CUSTOM_LOCK, "--property", "no-foreign-release"]);
+    let result = locklab(&["explore", GC_PAUSE, "--lock", CUSTOM_LOCK, "--property", "no-foreign-release", "-v"]);
     assert_eq!((result.code, result.stderr.as_str()), (Some(1), ""), "{}", result.stdout);
     assert!(result.stdout.contains("A deletes B's lease"), "{}", result.stdout);
 }

@@ -32,8 +32,7 @@ fn search_misses_no_violation_of_a_built_in_scenario() {
         }
     }
     assert!(failures.is_empty(), "{}", failures.join("\n"));
-    expect_file!["../data/unsearched.txt"]
-        .assert_eq(&format!("{searched} runs were searched. These were not:\n{skipped}"));
+    expect_file!["unsearched.txt"].assert_eq(&format!("{searched} runs were searched. These were not:\n{skipped}"));
 }
 
 /// Returns the `violated` properties for which the search finds no counterexample, or the reason that it has no answer.
