@@ -70,7 +70,8 @@ impl Tracker {
 
     /// Adds a former holder to the statistics. It can no longer come back.
     ///
-    /// A doubtful one is kept as `unconfirmed` instead, and the one that was kept before it is added.
+    /// If its acquire may have failed (`is_doubtful`), it waits in `unconfirmed` instead. That has room for one, so the
+    /// former holder that waited there is added.
     pub(super) fn settle(&mut self, index: usize, family: &mut Family) {
         let mut lapse = self.lapses.remove(index);
         if let Some(holder) = &self.holder {
@@ -84,7 +85,9 @@ impl Tracker {
         }
     }
 
-    /// Ends the doubts about earlier attempts, because a holder that the log has seen has used its lease.
+    /// Assumes from now on that the acquires of all former holders succeeded, and adds `unconfirmed` to the statistics.
+    ///
+    /// Called when the current holder has used its lease, which speaks against an unseen holder, and on `close`.
     pub(super) fn confirm_doubtful(&mut self, family: &mut Family) {
         for lapse in &mut self.lapses {
             lapse.hold.is_doubtful = false;

@@ -28,7 +28,7 @@ pub(super) const MARGIN: Span = Span::from_millis(10);
 /// Where a log lacks commands.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Gaps {
-    /// The time of its first command.
+    /// The time of the log's first command. Everything before it is missing.
     pub start: Time,
     /// The time of the last line that could not be read.
     pub unreadable: Option<Time>,
@@ -49,7 +49,8 @@ pub(super) struct Tracker {
     is_state_known: bool,
     /// The holds that ended without a release, oldest first.
     lapses: Vec<Lapse>,
-    /// A former holder whose attempt may have been refused by a holder from before the log.
+    /// A former holder that can no longer come back, but whose acquire may have failed (`Hold::is_doubtful`). It is
+    /// kept out of the statistics for now, because the log may still show that an unseen client held the key.
     unconfirmed: Option<Lapse>,
     waiters: Waiters,
     /// A read of the value. The next request tells whether it was an owner check.

@@ -29,6 +29,7 @@ pub fn check<'a>(trace: &Trace<'a>, report: &Report) -> Vec<Finding<'a>> {
     for lease in trace.leases.iter() {
         breaches.extend(takeovers(trace, report, lease).into_iter().filter_map(|call| breach(trace, lease, call)));
 
+        // Leases come by lock and then by age, so this keeps those of the same lock that exist when `lease` starts.
         open.retain(|other| other.lock == lease.lock && other.end > lease.start);
         if let Some(creator) = trace.creator(lease)
             && creator.phase == Phase::Acquire
@@ -82,6 +83,7 @@ fn conflict<'l>(trace: &Trace, lease: &Lease, open: &[&'l Lease]) -> Option<&'l 
 fn breach<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>) -> Option<Finding<'a>> {
     let term = lease.terms.iter().rfind(|term| term.position < call.executed)?;
     let remaining = term.expires_at.unwrap_or(Time::NEVER).since(trace.time(call.executed));
+    // `at_least` subtracts the timing margin of a real program's run.
     if trace.at_least(remaining) <= TOLERANCE {
         return None;
     }
@@ -94,6 +96,7 @@ fn breach<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>) -> Option<Findin
 fn variant<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>, remaining: Span) -> Finding<'a> {
     let name = trace.name(call.client);
     let holder = trace.name(lease.holder);
+    // How far the sender's clock was ahead of the holder's. Zero if it was behind, or the attempt used no timestamp.
     let skew = Span(flow::clock_skew(trace, call, Machine::Client(lease.holder)).max(0).unsigned_abs());
     let race = flow::race(trace, lease, call);
     // A script or a statement may have compared the time again, in which case an earlier read is beside the point.

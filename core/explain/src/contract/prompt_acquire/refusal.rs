@@ -61,6 +61,7 @@ fn persistent_error<'a>(calls: &[Call<'a>], range: &Range<usize>) -> Option<Call
     let last = **answered.last()?;
     let are_all_permanent_errors = answered.iter().all(|call| call.has_error_reply() && !call.is_rejected());
     // A client that handles an error can still lose the command with which it does so.
+    // `failed` is where the client learned that it would get no reply, or `NEVER` (`usize::MAX`) if it did not.
     let has_lost_follow_up = calls.iter().any(|later| later.sent >= last.received && later.failed < range.end);
     if has_lost_follow_up || !are_all_permanent_errors {
         return None;
@@ -74,6 +75,7 @@ fn has_failed_node(faults: &ActiveFaults) -> bool {
 
 /// Returns whether `call` was outstanding within `range`, and got either no reply in it or a transient error.
 fn is_unserved(call: &Call, range: &Range<usize>) -> bool {
+    // `end()` is where the client stopped waiting. Without a reply, `received` is `NEVER`, which is after any event.
     let is_unanswered = call.end() >= range.start && call.received > range.end;
     let is_rejected = call.received >= range.start && call.is_rejected();
     is_unanswered || is_rejected
