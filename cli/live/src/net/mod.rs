@@ -1,6 +1,7 @@
-//! The transport of connections to servers: addresses, TLS, sockets and health checks.
+//! The transport of connections to servers: addresses, TLS, sockets, health checks and TCP proxies.
 
 pub mod endpoint;
+pub mod forward;
 pub mod heartbeat;
 pub mod stream;
 pub mod tls;

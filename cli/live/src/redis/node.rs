@@ -1,7 +1,7 @@
 //! The driver's view of one Redis server: its process, clock, key observer and replication state.
 //!
 //! Replication offsets count bytes since the start of the run and, unlike the server's offsets, survive restarts. A
-//! replica receives its master's stream through a [`Relay`], whose [`Gate`] holds back the bytes beyond a given offset.
+//! replica receives its master's stream through a [`Relay`], whose [`Limit`] holds back the bytes beyond an offset.
 
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ use super::deployment::Deployment;
 use super::endpoint::RedisEndpoint;
 use super::external::keyspace::Keyspace;
 use super::observer::{Observer, Scope};
-use super::relay::{Gate, Relay};
+use super::relay::{Limit, Relay};
 use super::server::{RedisServer, start_replication};
 use crate::clock::source::ClockSource;
 use crate::deadline::wait_for;
@@ -203,7 +203,7 @@ impl Node {
         self.journal.extend(entries);
     }
 
-    /// Becomes a replica of `master` and waits for the full sync. Leaves the relay's gate open.
+    /// Becomes a replica of `master` and waits for the full sync. Leaves the relay without a limit.
     ///
     /// With Sentinel or Cluster (`deployment`), the server is already trying to connect, and only needs a route.
     pub fn replicate_from(
@@ -260,7 +260,7 @@ impl Node {
         replication.applied = offset;
         // Once the replica has caught up, the gate stays open so that `REPLCONF GETACK` gets through.
         if offset >= latest {
-            replication.relay.set_gate(Gate::Open);
+            replication.relay.set_limit(Limit::None);
         } else {
             replication.close_gate_at(offset);
         }
@@ -282,7 +282,7 @@ impl Node {
         if let Some(replication) = &self.replication
             && replication.applied >= offset
         {
-            replication.relay.set_gate(Gate::Open);
+            replication.relay.set_limit(Limit::None);
         }
     }
 
@@ -358,7 +358,7 @@ impl Node {
 
 impl ReplicationLink {
     fn close_gate_at(&self, offset: u64) {
-        self.relay.set_gate(Gate::UpTo(u64::try_from(self.relay_base + signed(offset)).unwrap_or(0)));
+        self.relay.set_limit(Limit::UpTo(u64::try_from(self.relay_base + signed(offset)).unwrap_or(0)));
     }
 }
 

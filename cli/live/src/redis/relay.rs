@@ -1,19 +1,20 @@
-//! A byte-level proxy that injects replication lag between a master and a replica.
+//! Injects replication lag between a master and a replica.
 //!
-//! A gate forwards the master's stream up to a byte offset and buffers the rest. Redis replication offsets also count
+//! A relay forwards the master's stream up to a byte offset and buffers the rest. Redis replication offsets also count
 //! bytes, so the driver can release exactly one write at a time. Traffic from the replica is never delayed.
 
-use std::collections::VecDeque;
-use std::io::{self, Read, Write};
-use std::net::{Ipv4Addr, Shutdown, SocketAddr, TcpListener, TcpStream};
-use std::sync::{Arc, Condvar, Mutex, MutexGuard};
-use std::thread;
-use std::time::Duration;
+use std::io::{self, Write};
+use std::net::{SocketAddr, TcpStream};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
+
+use crate::net::forward::{Connection, Gate, Listener, Open};
 
 /// Limits the bytes forwarded to the replica.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Gate {
-    Open,
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Limit {
+    #[default]
+    None,
     /// Forward up to this total since the relay was opened.
     UpTo(u64),
 }
@@ -21,56 +22,54 @@ pub enum Gate {
 /// A listening relay in front of one master.
 #[derive(Debug)]
 pub struct Relay {
-    address: SocketAddr,
+    listener: Listener,
     shared: Arc<Shared>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 struct Shared {
     state: Mutex<State>,
     changed: Condvar,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 struct State {
-    target: SocketAddr,
-    is_closed: bool,
-    /// Incremented on every disconnect, so that the old connection's threads exit.
+    /// Incremented on every disconnect, so that the old connection delivers nothing more.
     generation: u64,
-    streams: Vec<TcpStream>,
-    gate: Gate,
-    buffered: VecDeque<u8>,
+    connection: Option<Connection>,
+    limit: Limit,
+    received: u64,
     forwarded: u64,
 }
 
+/// The master's side of one connection.
+struct LagGate {
+    shared: Arc<Shared>,
+    generation: u64,
+    has_master_closed: AtomicBool,
+}
+
 impl Relay {
-    /// Starts a relay to `target` on a loopback port, with the gate open.
+    /// Starts a relay to `target` on a loopback port, without a limit. A new connection replaces the previous one.
     pub fn open(target: SocketAddr) -> io::Result<Relay> {
-        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
-        let address = listener.local_addr()?;
-        let (streams, buffered) = (Vec::new(), VecDeque::new());
-        let state =
-            State { target, is_closed: false, generation: 0, streams, gate: Gate::Open, buffered, forwarded: 0 };
-        let shared = Arc::new(Shared { state: Mutex::new(state), changed: Condvar::new() });
+        let shared = Arc::new(Shared::default());
         let acceptor = Arc::clone(&shared);
-        thread::spawn(move || {
-            for stream in listener.incoming() {
-                if acceptor.state().is_closed {
-                    return;
-                }
-                // On failure, drop the connection. The replica reconnects.
-                let _ = stream.and_then(|stream| connect_replica(&acceptor, stream));
-            }
-        });
-        Ok(Relay { address, shared })
+        let listener = Listener::open(0, move |replica| {
+            let generation = acceptor.disconnect();
+            let gate = LagGate { shared: Arc::clone(&acceptor), generation, has_master_closed: AtomicBool::new(false) };
+            let connection = Connection::forward(replica, target, Open, gate)?;
+            acceptor.state().connection = Some(connection);
+            Ok(())
+        })?;
+        Ok(Relay { listener, shared })
     }
 
     pub fn address(&self) -> SocketAddr {
-        self.address
+        self.listener.address()
     }
 
-    pub fn set_gate(&self, gate: Gate) {
-        self.shared.state().gate = gate;
+    pub fn set_limit(&self, limit: Limit) {
+        self.shared.state().limit = limit;
         self.shared.changed.notify_all();
     }
 
@@ -79,141 +78,83 @@ impl Relay {
         self.shared.state().forwarded
     }
 
-    /// Returns the number of bytes waiting at the gate.
+    /// Returns the number of bytes that were received and not forwarded.
     #[cfg(test)]
-    pub fn buffered(&self) -> usize {
-        self.shared.state().buffered.len()
+    pub fn buffered(&self) -> u64 {
+        let state = self.shared.state();
+        state.received - state.forwarded
     }
 }
 
 impl Drop for Relay {
     fn drop(&mut self) {
-        {
-            let mut state = self.shared.state();
-            state.is_closed = true;
-            state.disconnect();
-        }
-        self.shared.changed.notify_all();
-        // Wake the accept thread so that it exits.
-        let _ = TcpStream::connect_timeout(&self.address, Duration::from_secs(1));
+        self.shared.disconnect();
     }
 }
 
 impl Shared {
     fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(|poisoned| poisoned.into_inner())
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn wait<'a>(&self, state: MutexGuard<'a, State>) -> MutexGuard<'a, State> {
-        self.changed.wait(state).unwrap_or_else(|poisoned| poisoned.into_inner())
-    }
-}
-
-impl State {
-    /// Returns the number of buffered bytes that the gate allows through.
-    fn releasable(&self) -> usize {
-        match self.gate {
-            Gate::Open => self.buffered.len(),
-            Gate::UpTo(limit) => {
-                self.buffered.len().min(usize::try_from(limit.saturating_sub(self.forwarded)).unwrap_or(usize::MAX))
-            }
-        }
-    }
-
-    fn disconnect(&mut self) {
-        self.generation += 1;
-        for stream in self.streams.drain(..) {
-            // It may be closed already.
-            let _ = stream.shutdown(Shutdown::Both);
-        }
-        self.buffered.clear();
-    }
-}
-
-/// Connects a replica to the master, replacing any previous connection, and spawns the forwarding threads.
-fn connect_replica(shared: &Arc<Shared>, replica: TcpStream) -> io::Result<()> {
-    let target = shared.state().target;
-    let master = TcpStream::connect_timeout(&target, Duration::from_secs(1))?;
-    replica.set_nodelay(true)?;
-    master.set_nodelay(true)?;
-    let generation = {
-        let mut state = shared.state();
-        state.disconnect();
-        state.streams = vec![replica.try_clone()?, master.try_clone()?];
+    /// Closes the current connection, and returns the generation of the next one.
+    fn disconnect(&self) -> u64 {
+        let mut state = self.state();
+        state.generation += 1;
+        state.connection.take().iter().for_each(Connection::close);
+        self.changed.notify_all();
         state.generation
-    };
-    let (mut from_replica, mut to_master, from_master, to_replica) =
-        (replica.try_clone()?, master.try_clone()?, master, replica);
-    thread::spawn(move || {
-        // Either side can disconnect at any time.
-        let _ = io::copy(&mut from_replica, &mut to_master);
-        let _ = to_master.shutdown(Shutdown::Write);
-    });
-    let reader = Arc::clone(shared);
-    thread::spawn(move || read_from_master(&reader, generation, from_master));
-    let writer = Arc::clone(shared);
-    thread::spawn(move || write_to_replica(&writer, generation, to_replica));
-    Ok(())
-}
-
-/// Buffers the master's stream until the connection closes.
-fn read_from_master(shared: &Shared, generation: u64, mut from: TcpStream) {
-    let mut chunk = [0; 16 * 1024];
-    loop {
-        let length = match from.read(&mut chunk) {
-            Ok(0) | Err(_) => break,
-            Ok(length) => length,
-        };
-        let mut state = shared.state();
-        if state.generation != generation {
-            return;
-        }
-        state.buffered.extend(&chunk[..length]);
-        shared.changed.notify_all();
-    }
-    // Bytes that the gate has released still arrive after the master dies. The rest are lost.
-    let mut state = shared.state();
-    while state.generation == generation && state.releasable() > 0 {
-        state = shared.wait(state);
-    }
-    if state.generation == generation {
-        state.disconnect();
-        shared.changed.notify_all();
     }
 }
 
-/// Writes released bytes to the replica until the connection closes.
-///
-/// The counter is updated before the write. Otherwise, the driver could see the replica apply bytes that are not
-/// counted yet, and compute wrong gate offsets.
-fn write_to_replica(shared: &Shared, generation: u64, mut to: TcpStream) {
-    loop {
-        let bytes: Vec<u8> = {
-            let mut state = shared.state();
-            while state.generation == generation && state.releasable() == 0 {
-                state = shared.wait(state);
+impl LagGate {
+    /// Waits until some of the next `wanted` bytes may pass, counts them as forwarded, and returns their number.
+    ///
+    /// The counter is updated before the write. Otherwise, the driver could see the replica apply bytes that are not
+    /// counted yet, and compute wrong limits. Bytes within the limit still arrive after the master dies.
+    fn release(&self, wanted: usize) -> io::Result<usize> {
+        let mut state = self.shared.state();
+        loop {
+            let allowed = match state.limit {
+                Limit::None => wanted,
+                Limit::UpTo(limit) => limit.saturating_sub(state.forwarded).min(wanted as u64) as usize,
+            };
+            if state.generation != self.generation || (allowed == 0 && self.has_master_closed.load(Ordering::SeqCst)) {
+                return Err(io::ErrorKind::ConnectionAborted.into());
             }
-            if state.generation != generation {
-                return;
+            if allowed > 0 {
+                state.forwarded += allowed as u64;
+                return Ok(allowed);
             }
-            let count = state.releasable();
-            state.forwarded += count as u64;
-            state.buffered.drain(..count).collect()
-        };
-        shared.changed.notify_all();
-        if to.write_all(&bytes).is_err() {
-            let mut state = shared.state();
-            if state.generation == generation {
-                state.disconnect();
-                shared.changed.notify_all();
-            }
-            return;
+            state = self.shared.changed.wait(state).unwrap_or_else(PoisonError::into_inner);
         }
+    }
+}
+
+impl Gate for LagGate {
+    type Message = Vec<u8>;
+
+    fn receive(&self, bytes: &[u8]) -> Vec<Vec<u8>> {
+        self.has_master_closed.store(bytes.is_empty(), Ordering::SeqCst);
+        self.shared.state().received += bytes.len() as u64;
+        self.shared.changed.notify_all();
+        vec![bytes.to_vec()]
+    }
+
+    fn deliver(&self, message: Vec<u8>, mut replica: &TcpStream) -> io::Result<()> {
+        let mut rest = message.as_slice();
+        while !rest.is_empty() {
+            let (released, held) = rest.split_at(self.release(rest.len())?);
+            replica.write_all(released)?;
+            rest = held;
+        }
+        Ok(())
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::thread;
     use std::time::Instant;
 
     use locklab_core::wire::{Command, Reply};
@@ -233,7 +174,7 @@ mod tests {
         let relay = Relay::open(master.address()).unwrap();
         start_replication(&replica, relay.address(), &master).unwrap();
 
-        relay.set_gate(Gate::UpTo(relay.forwarded()));
+        relay.set_limit(Limit::UpTo(relay.forwarded()));
         let acquire = |server: &RedisServer, token| {
             let command = Command::new(["SET", "lock", token, "NX", "PX", "30000"]);
             server.connect().unwrap().run(&command).unwrap()

@@ -1,15 +1,14 @@
-//! The mesh: a TCP proxy that carries all traffic between a run's servers, so that the driver can partition them.
+//! The mesh: proxies that carry all traffic between a run's servers, so that the driver can partition them.
 //!
 //! Sentinels and cluster nodes tell each other where to connect, so a server cannot have one proxy per peer. Instead,
 //! it announces one port of the mesh, and the mesh recognizes each peer by its source address in 127.0.0.0/8.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::{self, Read, Write};
-use std::net::{IpAddr, Ipv4Addr, Shutdown, SocketAddr, TcpListener, TcpStream};
+use std::io;
+use std::net::{IpAddr, SocketAddr, TcpStream};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
-use std::thread;
 
-use crate::deadline::IO_TIMEOUT;
+use crate::net::forward::{Connection, Gate, Listener, Open};
 
 /// Listening ports with their routes. Closed on drop.
 #[derive(Debug, Default)]
@@ -23,7 +22,7 @@ struct Shared {
 
 #[derive(Debug, Default)]
 struct State {
-    is_closed: bool,
+    listeners: Vec<Listener>,
     /// The source address of the server behind each port.
     owners: BTreeMap<u16, IpAddr>,
     /// The destination for each source address and port.
@@ -37,16 +36,12 @@ struct State {
 impl Mesh {
     /// Opens a loopback port for the server whose source address is `owner`.
     pub fn listen(&self, owner: IpAddr) -> io::Result<u16> {
-        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
-        let port = listener.local_addr()?.port();
-        self.0.state().owners.insert(port, owner);
         let shared = Arc::clone(&self.0);
-        thread::spawn(move || {
-            for stream in listener.incoming().take_while(|_| !shared.state().is_closed) {
-                // On failure, the connection is dropped and the peer reconnects.
-                let _ = stream.and_then(|stream| connect(&shared, stream, port));
-            }
-        });
+        let listener = Listener::open(0, move |peer| connect(&shared, peer))?;
+        let port = listener.address().port();
+        let mut state = self.0.state();
+        state.owners.insert(port, owner);
+        state.listeners.push(listener);
         Ok(port)
     }
 
@@ -56,7 +51,7 @@ impl Mesh {
         let waiting = self.0.state().waiting.remove(&(source, port));
         if let Some(stream) = waiting {
             // The peer may have given up.
-            let _ = connect(&self.0, stream, port);
+            let _ = connect(&self.0, stream);
         }
     }
 
@@ -79,12 +74,10 @@ impl Mesh {
 
 impl Drop for Mesh {
     fn drop(&mut self) {
-        let state = std::mem::replace(&mut *self.0.state(), State { is_closed: true, ..State::default() });
+        // The listeners close outside the lock, which their threads may be waiting for.
+        let state = std::mem::take(&mut *self.0.state());
         self.0.partitions_changed.notify_all();
-        for port in state.owners.into_keys() {
-            // Wake the accept thread so that it exits.
-            let _ = TcpStream::connect_timeout(&(Ipv4Addr::LOCALHOST, port).into(), IO_TIMEOUT);
-        }
+        drop(state);
     }
 }
 
@@ -94,7 +87,8 @@ impl Shared {
     }
 }
 
-fn connect(shared: &Arc<Shared>, peer: TcpStream, port: u16) -> io::Result<()> {
+fn connect(shared: &Arc<Shared>, peer: TcpStream) -> io::Result<()> {
+    let port = peer.local_addr()?.port();
     let source = peer.peer_addr()?.ip();
     let mut state = shared.state();
     let link = state.owners.get(&port).map(|owner| (source, *owner));
@@ -104,27 +98,27 @@ fn connect(shared: &Arc<Shared>, peer: TcpStream, port: u16) -> io::Result<()> {
         return Ok(());
     };
     drop(state);
-    let server = TcpStream::connect_timeout(&target, IO_TIMEOUT)?;
-    peer.set_nodelay(true)?;
-    server.set_nodelay(true)?;
-    let (peer, server) = (Arc::new(peer), Arc::new(server));
-    for (from, to) in [(Arc::clone(&peer), Arc::clone(&server)), (server, peer)] {
-        let shared = Arc::clone(shared);
-        thread::Builder::new().spawn(move || forward(&shared, link, &from, &to))?;
-    }
-    Ok(())
+    let gate = PartitionGate { shared: Arc::clone(shared), link };
+    Connection::forward(peer, target, gate.clone(), gate).map(drop)
 }
 
-/// Copies one direction of a connection. A partition delays the data, and also the closing of the connection.
-fn forward(shared: &Shared, link: (IpAddr, IpAddr), mut from: &TcpStream, mut to: &TcpStream) {
-    let mut chunk = [0; 16 * 1024];
-    loop {
-        let length = from.read(&mut chunk).unwrap_or(0);
-        drop(shared.partitions_changed.wait_while(shared.state(), |state| state.partitions.contains(&link)));
-        if length == 0 || to.write_all(&chunk[..length]).is_err() {
-            // It may be closed already.
-            let _ = to.shutdown(Shutdown::Both);
-            return;
-        }
+/// Delays the data between two servers during a partition, and also the closing of the connection.
+#[derive(Clone)]
+struct PartitionGate {
+    shared: Arc<Shared>,
+    link: (IpAddr, IpAddr),
+}
+
+impl Gate for PartitionGate {
+    type Message = Vec<u8>;
+
+    fn receive(&self, bytes: &[u8]) -> Vec<Vec<u8>> {
+        Open.receive(bytes)
+    }
+
+    fn deliver(&self, message: Vec<u8>, target: &TcpStream) -> io::Result<()> {
+        let is_partitioned = |state: &mut State| state.partitions.contains(&self.link);
+        drop(self.shared.partitions_changed.wait_while(self.shared.state(), is_partitioned));
+        Open.deliver(message, target)
     }
 }

@@ -1,0 +1,173 @@
+//! The TCP proxy under replication lag, partitions and `locklab race`.
+//!
+//! Each direction of a connection passes through a [`Gate`]. One thread reads and another delivers, so a gate that
+//! holds a message back still sees what follows it, and sees the sender close the connection.
+
+use std::io::{self, Read, Write};
+use std::net::{Ipv4Addr, Shutdown, SocketAddr, TcpListener, TcpStream};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, mpsc};
+use std::thread::{self, JoinHandle};
+
+use crate::deadline::IO_TIMEOUT;
+
+/// The number of messages that can wait at a gate. Further ones stay in the socket.
+const QUEUE_LENGTH: usize = 4_096;
+
+/// Decides when the data of one direction of a connection is passed on.
+pub trait Gate: Send + Sync + 'static {
+    /// A piece of the stream.
+    type Message: Send + 'static;
+
+    /// Splits newly received bytes into messages. `bytes` is empty once the sender has closed. Must not block.
+    fn receive(&self, bytes: &[u8]) -> Vec<Self::Message>;
+
+    /// Passes the next message on, after any delay. An error closes the connection.
+    fn deliver(&self, message: Self::Message, target: &TcpStream) -> io::Result<()>;
+}
+
+/// A gate that delays nothing.
+pub struct Open;
+
+impl Gate for Open {
+    type Message = Vec<u8>;
+
+    fn receive(&self, bytes: &[u8]) -> Vec<Vec<u8>> {
+        vec![bytes.to_vec()]
+    }
+
+    fn deliver(&self, message: Vec<u8>, mut target: &TcpStream) -> io::Result<()> {
+        target.write_all(&message)
+    }
+}
+
+/// A loopback port that hands each connection to a function. The port is free again once this is dropped.
+#[derive(Debug)]
+pub struct Listener {
+    address: SocketAddr,
+    is_closed: Arc<AtomicBool>,
+    acceptor: Option<JoinHandle<()>>,
+}
+
+impl Listener {
+    /// Listens on `port`, or on any port if that is 0. If `accept` fails, the connection is dropped.
+    pub fn open(port: u16, accept: impl Fn(TcpStream) -> io::Result<()> + Send + 'static) -> io::Result<Listener> {
+        let socket = TcpListener::bind((Ipv4Addr::LOCALHOST, port))?;
+        let address = socket.local_addr()?;
+        let is_closed = Arc::new(AtomicBool::new(false));
+        let should_stop = Arc::clone(&is_closed);
+        let acceptor = thread::Builder::new().spawn(move || {
+            for stream in socket.incoming().take_while(|_| !should_stop.load(Ordering::SeqCst)) {
+                // The client sees the closed connection.
+                let _ = stream.and_then(&accept);
+            }
+        })?;
+        Ok(Listener { address, is_closed, acceptor: Some(acceptor) })
+    }
+
+    pub fn address(&self) -> SocketAddr {
+        self.address
+    }
+}
+
+impl Drop for Listener {
+    fn drop(&mut self) {
+        self.is_closed.store(true, Ordering::SeqCst);
+        // The connection wakes the thread, so that it exits.
+        if TcpStream::connect_timeout(&self.address, IO_TIMEOUT).is_ok() {
+            self.acceptor.take().map(JoinHandle::join);
+        }
+    }
+}
+
+/// A proxied connection. It stays open when this is dropped.
+#[derive(Clone, Debug)]
+pub struct Connection {
+    client: Arc<TcpStream>,
+    server: Arc<TcpStream>,
+}
+
+impl Connection {
+    /// Connects to `target`, and forwards between it and `client` until both have closed.
+    pub fn forward(
+        client: TcpStream,
+        target: SocketAddr,
+        requests: impl Gate,
+        replies: impl Gate,
+    ) -> io::Result<Connection> {
+        let server = TcpStream::connect_timeout(&target, IO_TIMEOUT)?;
+        client.set_nodelay(true)?;
+        server.set_nodelay(true)?;
+        let connection = Connection { client: Arc::new(client), server: Arc::new(server) };
+        connection.pump(&connection.client, &connection.server, requests)?;
+        connection.pump(&connection.server, &connection.client, replies)?;
+        Ok(connection)
+    }
+
+    /// Closes both sides.
+    pub fn close(&self) {
+        // Either may be closed already.
+        let _ = self.client.shutdown(Shutdown::Both);
+        let _ = self.server.shutdown(Shutdown::Both);
+    }
+
+    /// Starts the two threads of one direction.
+    fn pump<G: Gate>(&self, source: &Arc<TcpStream>, target: &Arc<TcpStream>, gate: G) -> io::Result<()> {
+        let (sender, receiver) = mpsc::sync_channel(QUEUE_LENGTH);
+        let gate = Arc::new(gate);
+        let reading_gate = Arc::clone(&gate);
+        let source = Arc::clone(source);
+        thread::Builder::new().spawn(move || read_all(&source, &*reading_gate, &sender))?;
+
+        let connection = self.clone();
+        let target = Arc::clone(target);
+        thread::Builder::new().spawn(move || {
+            let delivered = receiver.into_iter().try_for_each(|message| gate.deliver(message, &target));
+            // A client that has only stopped sending still gets its replies.
+            if delivered.and_then(|()| target.shutdown(Shutdown::Write)).is_err() {
+                connection.close();
+            }
+        })?;
+        Ok(())
+    }
+}
+
+fn read_all<G: Gate>(mut source: &TcpStream, gate: &G, queue: &mpsc::SyncSender<G::Message>) {
+    let mut buffer = vec![0; 64 << 10];
+    loop {
+        let length = match source.read(&mut buffer) {
+            Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
+            result => result.unwrap_or(0),
+        };
+        // If nothing delivers any more, the connection has been closed, and the next read ends the loop.
+        let _ = gate.receive(&buffer[..length]).into_iter().try_for_each(|message| queue.send(message));
+        if length == 0 {
+            return;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_client_that_has_stopped_sending_gets_the_whole_reply() {
+        let echo = Listener::open(0, |stream| io::copy(&mut &stream, &mut &stream).map(drop)).unwrap();
+        let target = echo.address();
+        let proxy = Listener::open(0, move |client| Connection::forward(client, target, Open, Open).map(drop)).unwrap();
+        let request = vec![7; 1 << 20];
+        let mut client = TcpStream::connect(proxy.address()).unwrap();
+        client.write_all(&request).unwrap();
+        client.shutdown(Shutdown::Write).unwrap();
+        let mut reply = Vec::new();
+        client.read_to_end(&mut reply).unwrap();
+        assert!(reply == request);
+    }
+
+    #[test]
+    fn a_dropped_listener_frees_its_port() {
+        let port = Listener::open(0, |_| Ok(())).unwrap().address().port();
+        assert!(TcpStream::connect((Ipv4Addr::LOCALHOST, port)).is_err());
+    }
+}
