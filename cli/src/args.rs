@@ -5,8 +5,8 @@ use locklab_core::i18n::Language;
 use locklab_core::tr;
 
 use crate::commands::{
-    advise, audit, check_history, compare, completions, envelope, explain, explore, init, list, merge, replay, review,
-    run, schema, serve,
+    advise, audit, check_history, compare, completions, envelope, explain, explore, init, list, merge, race, replay,
+    review, run, schema, serve,
 };
 use crate::error::{CliError, Exit};
 use crate::input::external::ExternalArgs;
@@ -16,6 +16,7 @@ use crate::live;
 const EXAMPLES: &str = "Start here:
   locklab run expiry/gc-pause                   See how a GC pause causes a lost update
   locklab compare                               See which lock survives which fault
+  locklab init race                             Describe your application, to test it for races
   locklab init python                           Write an adapter to review your own lock code
   locklab audit --exec 'pytest tests/'          Check the locks that your application takes";
 
@@ -42,11 +43,13 @@ pub enum Command {
     /// Describe a lock, scenario, fault, property or other name.
     Explain(explain::ExplainArgs),
 
+    /// Find races in your application: pause one request while another runs, then check the data.
+    Race(race::RaceArgs),
     /// Find the defects of a lock: a built-in one, a lock definition or your own code.
     Review(review::ReviewArgs),
     /// Find, measure and check the locks in real Redis traffic, with nothing to write.
     Audit(audit::AuditArgs),
-    /// Write a starter adapter or lock definition for review.
+    /// Write a starter file for race, or an adapter or lock definition for review.
     Init(init::InitArgs),
 
     /// Search event orders and fault timings for a counterexample (bounded model checking).
@@ -80,6 +83,7 @@ impl Command {
     pub fn execute(&self, language: Language) -> Result<Exit, CliError> {
         match self {
             Command::Run(args) => run::run(args, language),
+            Command::Race(args) => race::race(args, language),
             Command::Review(args) => review::review(args, language),
             Command::Audit(args) => audit::audit(args, language),
             Command::Init(args) => init::init(args, language),

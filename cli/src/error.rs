@@ -18,6 +18,8 @@ pub enum Exit {
     Success,
     /// Exit code 1: a run failed, or a search did not confirm its properties.
     Failure,
+    /// Exit code 3: the report says why there is no answer.
+    NoResult,
 }
 
 impl Exit {
@@ -32,6 +34,7 @@ impl From<Exit> for ExitCode {
         match exit {
             Exit::Success => ExitCode::SUCCESS,
             Exit::Failure => ExitCode::from(1),
+            Exit::NoResult => ExitCode::from(3),
         }
     }
 }

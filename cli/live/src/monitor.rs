@@ -121,7 +121,7 @@ pub fn capture_program(command: &str, binary: Option<&Path>, sink: Sink<'_>) -> 
                 line => sink(0, line.as_bytes()),
             }
         }
-        Ok(program.join().expect("the relay does not panic").filter(|status| !tree::is_success(status)))
+        Ok(program.join().expect("the relay does not panic").filter(|status| tree::exit_code(status) != Some(0)))
     });
     reaper.wait().map_err(LiveError::helper_io)?;
     result

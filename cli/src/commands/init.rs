@@ -1,4 +1,4 @@
-//! `locklab init`: writes a working starter for `locklab review`. The adapters are those of `examples/`.
+//! `locklab init`: writes a working starter for `locklab race` or `locklab review`. The files are those of `examples/`.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -14,7 +14,7 @@ use crate::output::terminal;
 /// Arguments of `locklab init`.
 #[derive(Debug, Args)]
 pub struct InitArgs {
-    /// The language of the adapter, or definition for a .lock file.
+    /// race to test an application; for a review, the language of the adapter, or definition for a .lock file.
     #[arg(value_enum)]
     kind: Starter,
     /// The directory to write to. Existing files are never overwritten.
@@ -24,6 +24,7 @@ pub struct InitArgs {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Starter {
+    Race,
     Python,
     Node,
     Java,
@@ -41,6 +42,7 @@ impl Starter {
     /// Returns the name and content of each file, starting with the one to edit.
     fn files(self) -> &'static [(&'static str, &'static str)] {
         match self {
+            Starter::Race => example!("race": "race.toml"),
             Starter::Python => example!("redis-py": "adapter.py", "requirements.txt", "review.sh"),
             Starter::Node => example!("node-redlock": "adapter.mjs", "package.json", "review.sh"),
             Starter::Java => example!("redisson": "Adapter.java", "pom.xml", "review.sh"),
@@ -66,12 +68,12 @@ pub fn init(args: &InitArgs, language: Language) -> Result<Exit, CliError> {
         })?;
     }
     let mut doc = Document::default();
-    doc.paragraph(tr!(
-        "Wrote {paths}. Put your own lock into {main}, or try the starter as it is:",
-        paths,
-        main = paths[0]
-    ));
+    doc.paragraph(match args.kind {
+        Starter::Race => tr!("Wrote {paths}. Put your own commands into it, or try the starter as it is:", paths),
+        _ => tr!("Wrote {paths}. Put your own lock into {main}, or try the starter as it is:", paths, main = paths[0]),
+    });
     doc.code(&match args.kind {
+        Starter::Race => format!("locklab race {}", paths[0]),
         Starter::Definition => format!("locklab review {}", paths[0]),
         _ if args.dir == Path::new(".") => "sh review.sh".to_owned(),
         // The commands in the report are relative to the adapter's directory.

@@ -32,7 +32,7 @@ impl ProgressLine {
     /// Creates a spinner with a fixed message and the elapsed time.
     pub fn with_timer(message: &Text, language: Language) -> ProgressLine {
         let line = ProgressLine::with_template("{spinner} {elapsed} {wide_msg}", language);
-        line.bar.set_message(message.in_language(language).to_owned());
+        line.replace_message(message);
         line.bar.enable_steady_tick(UPDATE_INTERVAL);
         line
     }
@@ -85,6 +85,11 @@ impl ProgressLine {
         }
     }
 
+    /// Shows another message at once.
+    pub fn replace_message(&self, message: &Text) {
+        self.bar.set_message(message.in_language(self.language).to_owned());
+    }
+
     /// Updates the message, at most four times per second.
     pub fn set_message(&mut self, message: impl FnOnce() -> Text) {
         let elapsed = self.elapsed();
@@ -92,7 +97,7 @@ impl ProgressLine {
             return;
         }
         self.last_update = elapsed;
-        self.bar.set_message(message().in_language(self.language).to_owned());
+        self.replace_message(&message());
         self.bar.tick();
     }
 }

@@ -1,4 +1,4 @@
-//! End-to-end tests of live runs. They need Redis, etcd, ZooKeeper, PostgreSQL and PgBouncer.
+//! End-to-end tests of live runs. They need Redis, etcd, ZooKeeper, PostgreSQL, PgBouncer and MariaDB.
 //!
 //! Run them with `cargo test --test live`, or with `cargo xtask test --all`, which also installs the servers.
 
@@ -11,6 +11,7 @@ mod exact;
 mod external;
 mod metamorphic;
 mod program;
+mod race;
 mod review;
 mod services;
 mod support;

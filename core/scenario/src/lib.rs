@@ -2,7 +2,8 @@
 
 mod build;
 mod complete;
-mod config;
+#[doc(hidden)]
+pub mod config;
 mod custom_lock;
 mod edit;
 mod expectation;

@@ -107,6 +107,13 @@ pub const SERVERS: &[Requirement] = &[
         },
     },
     Requirement {
+        name: "MariaDB",
+        source: Source::Debian(&["mariadb-server-core", "mariadb-client-core"]),
+        is_installed: |shell| {
+            succeeds(cmd!(shell, "/usr/sbin/mariadbd --version")) && succeeds(cmd!(shell, "mariadb --version"))
+        },
+    },
+    Requirement {
         name: "pgbouncer",
         source: Source::Debian(&["pgbouncer"]),
         // `/usr/sbin` is not on every user's PATH.

@@ -32,6 +32,7 @@ const LIVE: &[(&str, &[&str])] = &[
     ("backend", &["client", "adapter", "service"]),
     ("driver", &["backend", "postgres", "etcd", "zookeeper"]),
     ("monitor", &["supervisor"]),
+    ("race", &["supervisor"]),
     ("probe", &["redis", "postgres", "etcd", "zookeeper"]),
     (TEST_SUPPORT, &["redis"]),
 ];

@@ -5,7 +5,7 @@
 
 use std::io::{self, Write};
 use std::os::unix::process::CommandExt;
-use std::process::{Child, Command, ExitStatus, Stdio};
+use std::process::{Child, Command, Stdio};
 
 use rustix::process::{WaitOptions, wait};
 
@@ -41,9 +41,9 @@ pub fn start(
     Ok(reaper)
 }
 
-/// Returns whether the text after [`EXITED`] reports a success.
-pub fn is_success(status: &str) -> bool {
-    status == ExitStatus::default().to_string()
+/// Returns the exit code in the text after [`EXITED`], or `None` if a signal ended the command.
+pub fn exit_code(status: &str) -> Option<i32> {
+    status.strip_prefix("exit status: ")?.parse().ok()
 }
 
 /// Runs `command` with this process's standard streams, and returns once all descendants have exited.

@@ -4,6 +4,8 @@ mod capture;
 pub use capture::{capture, capture_program};
 mod doctor;
 pub use doctor::doctor;
+mod race;
+pub use race::race;
 
 mod external;
 

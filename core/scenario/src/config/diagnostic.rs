@@ -96,7 +96,7 @@ impl Diagnostic {
 
 /// Collects the diagnostics for one file.
 #[derive(Debug)]
-pub(crate) struct Diagnostics<'t> {
+pub struct Diagnostics<'t> {
     text: &'t str,
     entries: Vec<(Range<usize>, Diagnostic)>,
     omitted: usize,
@@ -111,17 +111,17 @@ const MAX_EXCERPT_CHARS: usize = 1_000;
 
 impl<'t> Diagnostics<'t> {
     /// Creates an empty collector for the source `text`.
-    pub(crate) fn new(text: &'t str) -> Diagnostics<'t> {
+    pub fn new(text: &'t str) -> Diagnostics<'t> {
         Diagnostics { text, entries: Vec::new(), omitted: 0, discarded: Diagnostic::default() }
     }
 
     /// Returns the source text.
-    pub(crate) fn text(&self) -> &'t str {
+    pub fn text(&self) -> &'t str {
         self.text
     }
 
     /// Adds an error at a byte range, and returns it so that the caller can attach notes.
-    pub(crate) fn add(&mut self, at: Range<usize>, message: Text) -> &mut Diagnostic {
+    pub fn add(&mut self, at: Range<usize>, message: Text) -> &mut Diagnostic {
         if self.entries.len() == MAX_DIAGNOSTICS {
             self.omitted += 1;
             return &mut self.discarded;
@@ -136,7 +136,7 @@ impl<'t> Diagnostics<'t> {
     }
 
     /// Returns whether no error has been reported.
-    pub(crate) fn is_empty(&self) -> bool {
+    pub fn is_empty(&self) -> bool {
         self.entries.is_empty()
     }
 
@@ -151,7 +151,7 @@ impl<'t> Diagnostics<'t> {
     }
 
     /// Sorts the errors by position and attributes them to the file `name`.
-    pub(crate) fn into_errors(mut self, name: &str) -> FileErrors {
+    pub fn into_errors(mut self, name: &str) -> FileErrors {
         self.entries.sort_by_key(|(at, _)| at.start);
         let diagnostics = self.entries.into_iter().map(|(_, diagnostic)| diagnostic).collect();
         FileErrors { name: name.to_owned(), diagnostics, omitted: self.omitted }
@@ -225,7 +225,7 @@ impl Diagnostic {
     }
 
     /// Adds a suggested fix.
-    pub(crate) fn hint(&mut self, text: Text) -> &mut Diagnostic {
+    pub fn hint(&mut self, text: Text) -> &mut Diagnostic {
         self.hint = Some(text);
         self
     }

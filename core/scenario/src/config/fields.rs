@@ -16,10 +16,10 @@ use super::{Diagnostic, Diagnostics};
 pub const YEAR: Span = Span::from_secs(365 * 24 * 3_600);
 
 /// A TOML value with its byte range in the source.
-pub(crate) type Value<'t> = Spanned<DeValue<'t>>;
+pub type Value<'t> = Spanned<DeValue<'t>>;
 
 /// A table that has been checked for unknown keys.
-pub(crate) struct Fields<'t> {
+pub struct Fields<'t> {
     table: &'t DeTable<'t>,
     /// The byte range of the table header.
     pub(crate) at: Range<usize>,
@@ -27,9 +27,9 @@ pub(crate) struct Fields<'t> {
 
 /// A string value with its source location.
 #[derive(Clone, Debug)]
-pub(crate) struct SpannedStr<'t> {
+pub struct SpannedStr<'t> {
     /// The unescaped contents.
-    pub(crate) text: &'t str,
+    pub text: &'t str,
     /// The byte range in the source, including the quotes.
     pub(crate) at: Range<usize>,
 }
@@ -37,7 +37,7 @@ pub(crate) struct SpannedStr<'t> {
 impl<'t> Fields<'t> {
     /// Wraps a table and reports each key that is not in `keys`. `name` appears in messages, such as `[lock]`; it is
     /// empty for the root table.
-    pub(crate) fn new(
+    pub fn new(
         table: &'t DeTable<'t>,
         at: Range<usize>,
         name: &str,
@@ -69,12 +69,12 @@ impl<'t> Fields<'t> {
     }
 
     /// Returns the value of `key`.
-    pub(crate) fn value(&self, key: &str) -> Option<&'t Value<'t>> {
+    pub fn value(&self, key: &str) -> Option<&'t Value<'t>> {
         self.table.iter().find(|(name, _)| name.get_ref() == key).map(|(_, value)| value)
     }
 
     /// Returns the byte range of `key`, or of the table header if the key is absent.
-    pub(crate) fn key_range(&self, key: &str) -> Range<usize> {
+    pub fn key_range(&self, key: &str) -> Range<usize> {
         self.table.keys().find(|name| name.get_ref() == key).map_or_else(|| self.at.clone(), Spanned::span)
     }
 
@@ -84,7 +84,7 @@ impl<'t> Fields<'t> {
     }
 
     /// Reads a string.
-    pub(crate) fn string(&self, key: &str, diagnostics: &mut Diagnostics) -> Option<SpannedStr<'t>> {
+    pub fn string(&self, key: &str, diagnostics: &mut Diagnostics) -> Option<SpannedStr<'t>> {
         string(self.value(key)?, diagnostics)
     }
 
@@ -120,7 +120,7 @@ impl<'t> Fields<'t> {
     }
 
     /// Reads an array of strings, or a single string.
-    pub(crate) fn strings(&self, key: &str, diagnostics: &mut Diagnostics) -> Option<Vec<SpannedStr<'t>>> {
+    pub fn strings(&self, key: &str, diagnostics: &mut Diagnostics) -> Option<Vec<SpannedStr<'t>>> {
         let value = self.value(key)?;
         match value.get_ref() {
             DeValue::Array(list) => Some(list.iter().filter_map(|value| string(value, diagnostics)).collect()),
@@ -160,7 +160,7 @@ impl<'t> SpannedStr<'t> {
 }
 
 /// Reads a table.
-pub(crate) fn table<'t>(value: &'t Value<'t>, diagnostics: &mut Diagnostics) -> Option<&'t DeTable<'t>> {
+pub fn table<'t>(value: &'t Value<'t>, diagnostics: &mut Diagnostics) -> Option<&'t DeTable<'t>> {
     match value.get_ref() {
         DeValue::Table(table) => Some(table),
         other => {
@@ -245,7 +245,7 @@ pub(crate) fn invalid_duration(string: &SpannedStr, error: SpanError, diagnostic
 }
 
 /// Reads an integer within `bounds`.
-pub(crate) fn integer(value: &Value, bounds: RangeInclusive<i64>, diagnostics: &mut Diagnostics) -> Option<i64> {
+pub fn integer(value: &Value, bounds: RangeInclusive<i64>, diagnostics: &mut Diagnostics) -> Option<i64> {
     let DeValue::Integer(literal) = value.get_ref() else {
         wrong_type(value.span(), msg!("an integer"), value.get_ref(), diagnostics);
         return None;
@@ -289,7 +289,7 @@ pub(crate) fn unknown_name<'n, 'p>(
 }
 
 /// Reports a type mismatch. `expected` describes the correct type.
-pub(crate) fn wrong_type(at: Range<usize>, expected: Message, given: &DeValue, diagnostics: &mut Diagnostics) {
+pub fn wrong_type(at: Range<usize>, expected: Message, given: &DeValue, diagnostics: &mut Diagnostics) {
     let found = match given {
         DeValue::String(_) => msg!("a string"),
         DeValue::Integer(_) => msg!("an integer"),

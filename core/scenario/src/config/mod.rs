@@ -6,12 +6,8 @@ mod diagnostic;
 mod fields;
 mod syntax;
 
-pub use diagnostic::{Diagnostic, FileErrors};
-pub use fields::YEAR;
+pub use diagnostic::{Diagnostic, Diagnostics, FileErrors};
+pub use fields::{Fields, SpannedStr, Value, YEAR, integer, table, wrong_type};
+pub use syntax::report_syntax_errors;
 
-pub(crate) use diagnostic::Diagnostics;
-pub(crate) use fields::{
-    Fields, SpannedStr, Value, excerpt, integer, span, span_value, string, table, tables, unknown_key, unknown_name,
-    wrong_type,
-};
-pub(crate) use syntax::report_syntax_errors;
+pub(crate) use fields::{excerpt, span, span_value, string, tables, unknown_key, unknown_name};

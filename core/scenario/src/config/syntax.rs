@@ -49,7 +49,7 @@ const EXPECTED: &[Message] = &[
 ];
 
 /// Adds a diagnostic for each syntax error.
-pub(crate) fn report_syntax_errors(errors: &[toml::de::Error], diagnostics: &mut Diagnostics) {
+pub fn report_syntax_errors(errors: &[toml::de::Error], diagnostics: &mut Diagnostics) {
     for error in errors {
         let detail = translate(error.message());
         let at = error.span().unwrap_or(0..0);

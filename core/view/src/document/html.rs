@@ -6,7 +6,7 @@ use super::inline::{Link, Span, map_code_spans};
 use super::table::Layout;
 use super::{Block, Document, Inline, Item, ListKind, Table, Tone, player};
 use crate::markup::{Markup, escape};
-use crate::{Scene, svg};
+use crate::{AxisMode, Scene, svg};
 
 const HEAD: &str = r#"<meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
@@ -127,7 +127,8 @@ impl Writer {
         self.timelines += 1;
         let (language, style, prefix) =
             (self.language, svg::StyleSheet::External, format!("timeline-{}-", self.timelines));
-        let options = svg::Options { language, width: TIMELINE_WIDTH, style, prefix, ..svg::Options::default() };
+        let axis = if scene.is_about_order { AxisMode::Adaptive } else { AxisMode::Linear };
+        let options = svg::Options { language, axis, width: TIMELINE_WIDTH, style, prefix, ..svg::Options::default() };
         self.page.open("div", &[("class", &"drawing scrolling"), ("tabindex", &0)]);
         self.page.raw(&svg::svg(scene, &options));
         self.page.close();

@@ -81,6 +81,7 @@ impl<'h> Builder<'h> {
             owners: Vec::with_capacity(history.events.len()),
             cited: Vec::new(),
             has_round_times: false,
+            is_about_order: false,
         };
         Builder {
             history,

@@ -59,6 +59,8 @@ pub struct Scene {
     pub cited: Vec<Element>,
     /// Whether the axis shows only round times, as in a lesson, even where it is not to scale.
     pub has_round_times: bool,
+    /// Whether the order of the events matters more than their times, so that a report spaces them evenly.
+    pub is_about_order: bool,
 }
 
 impl Scene {

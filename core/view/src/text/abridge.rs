@@ -25,7 +25,7 @@ pub(super) fn rank(rows: &[Row]) -> Vec<usize> {
     let essential = essential_rows(rows);
     let landmarks: BTreeSet<usize> = essential.iter().copied().chain([0, rows.len().saturating_sub(1)]).collect();
     let mut ranking: Vec<usize> = essential.iter().copied().collect();
-    ranking.sort_by_key(|index| rows[*index].violation.is_none());
+    ranking.sort_by_key(|index| rows[*index].style != Style::Violation);
     let mut others: Vec<usize> = (0..rows.len()).filter(|index| !essential.contains(index)).collect();
     others.sort_by_cached_key(|index| (rows[*index].importance, distance(*index, &landmarks)));
     ranking.extend(others);

@@ -1,0 +1,382 @@
+//! The application under test: its Redis, its proxies, and the commands that act on it.
+
+use std::env;
+use std::fs;
+use std::sync::{Arc, Mutex, MutexGuard};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use locklab_core::i18n::Text;
+use locklab_core::race::{Actor, Answer, Event, EventKind, Judge, PerActor, RaceOptions, Secrets, Spec};
+use locklab_core::time::Span;
+use locklab_core::tr;
+
+use super::console::Console;
+use super::environment::Environment;
+use super::keyspace::{Keyspace, Snapshot};
+use super::link::{Route, lock};
+use super::recorder::Recorder;
+use super::shell::{Process, Shell, Variables};
+use super::stop::Stop;
+use crate::error::{LiveError, LiveErrorKind};
+use crate::redis::server::{Persistence, RedisProgram, RedisServer};
+use crate::supervisor::Supervisor;
+
+/// The pause between two looks at the application.
+const TICK: Duration = Duration::from_millis(2);
+
+/// How often leases are extended during a pause. It is well below the second that they have left at least.
+const KEEP_ALIVE_INTERVAL: Duration = Duration::from_millis(100);
+
+/// The exit codes with which a shell reports that it could not run a command.
+const NOT_EXECUTABLE: [i32; 2] = [126, 127];
+
+/// The fields are dropped in this order: the processes first, and the supervisor with its directory last.
+pub struct Application<'a> {
+    pub spec: &'a Spec,
+    pub options: &'a RaceOptions,
+    pub console: &'a dyn Console,
+    pub recorder: Arc<Recorder>,
+    /// The current run of each action.
+    actions: PerActor<Option<Action>>,
+    /// The exit code of each action whose output is in its files.
+    statuses: PerActor<Option<i32>>,
+    /// The running `server` commands, in their order.
+    pub servers: Vec<Process>,
+    /// Finished commands whose descendants may be services, such as a database that `setup` has started.
+    daemons: Vec<Process>,
+    pub environment: Environment,
+    keyspace: Arc<Mutex<Keyspace>>,
+    snapshot: Snapshot,
+    last_keep_alive: Option<Instant>,
+    _redis: RedisServer,
+    pub shell: Shell,
+}
+
+struct Action {
+    process: Process,
+    /// Whether the trace has its end.
+    is_recorded: bool,
+    /// Whether the check gets to see its output.
+    is_visible: bool,
+}
+
+/// What `check` or `state` said.
+#[derive(Debug)]
+pub struct Reading {
+    pub is_success: bool,
+    /// The message of a check, or the whole output of `state`. Passwords are hidden.
+    pub text: String,
+    /// The ends of both its outputs, for an error message.
+    pub log: String,
+}
+
+impl<'a> Application<'a> {
+    /// Starts Redis and the proxies, but none of the user's commands.
+    pub fn prepare(
+        spec: &'a Spec,
+        options: &'a RaceOptions,
+        console: &'a dyn Console,
+    ) -> Result<Application<'a>, Stop> {
+        let mut supervisor = Supervisor::start()?;
+        let dir = supervisor.create_temp_dir()?;
+        let program = RedisProgram::select(options.server_binary.as_deref())?;
+        let arguments = vec!["--databases".to_owned(), "1024".to_owned()];
+        let redis = RedisServer::start(&program, dir.join("redis"), Persistence::Disabled, arguments, None)?;
+        supervisor.register_processes(redis.process_id())?;
+
+        let scratch = dir.join("scratch");
+        fs::create_dir(&scratch).map_err(LiveError::temp_file(&scratch))?;
+        let shell = Shell::new(options.folder.clone(), dir, supervisor);
+        let mut base = Variables::from([("RACE_DIR".to_owned(), scratch.display().to_string())]);
+        for actor in Actor::BOTH {
+            let [stdout, stderr] = shell.output_files(&actor.to_string());
+            base.insert(format!("OUTPUT_{actor}"), stdout.display().to_string());
+            base.insert(format!("ERRORS_{actor}"), stderr.display().to_string());
+        }
+
+        let recorder = Arc::new(Recorder::new());
+        let keyspace = Arc::new(Mutex::new(Keyspace::new(redis.connect()?)));
+        let route = Route {
+            service: Some(0),
+            target: redis.address(),
+            recorder: recorder.clone(),
+            keyspace: Some(keyspace.clone()),
+        };
+        let environment = Environment::open(spec, base, &route, options.allows_remote)?;
+        recorder.state().secrets = find_secrets(spec, &environment);
+        Ok(Application {
+            spec,
+            options,
+            console,
+            recorder,
+            actions: PerActor::default(),
+            statuses: PerActor::default(),
+            servers: Vec::new(),
+            daemons: Vec::new(),
+            environment,
+            keyspace,
+            snapshot: Snapshot::default(),
+            last_keep_alive: None,
+            _redis: redis,
+            shell,
+        })
+    }
+
+    pub fn keyspace(&self) -> MutexGuard<'_, Keyspace> {
+        lock(&self.keyspace)
+    }
+
+    /// Remembers the contents of Redis, to which every reset returns.
+    pub fn take_snapshot(&mut self) -> Result<(), Stop> {
+        let snapshot = self.keyspace().snapshot()?;
+        self.snapshot = snapshot;
+        Ok(())
+    }
+
+    pub fn restore_redis(&self) -> Result<(), Stop> {
+        Ok(self.keyspace().restore(&self.snapshot)?)
+    }
+
+    /// Ends the actions, restores Redis, runs `reset`, and begins a new trace.
+    pub fn reset(&mut self) -> Result<(), Stop> {
+        self.end_actions();
+        self.statuses = PerActor::default();
+        for actor in Actor::BOTH {
+            self.shell.clear_output(&actor.to_string())?;
+        }
+        self.restore_redis()?;
+        if let Some(command) = &self.spec.reset {
+            let process = self.run("reset", command)?;
+            self.expect_success("reset", process)?;
+        }
+        self.recorder.next_run();
+        Ok(())
+    }
+
+    /// Kills what is left of both actions, and stops recording.
+    pub fn end_actions(&mut self) {
+        self.recorder.next_run();
+        self.actions = PerActor::default();
+    }
+
+    /// Starts an action, to which all new steps then belong.
+    pub fn start_action(&mut self, actor: Actor) -> Result<(), Stop> {
+        self.spawn_action(actor, /* is_visible */ true)
+    }
+
+    /// Like [`start_action`](Self::start_action), but the check still sees the output of the previous run.
+    pub fn repeat_action(&mut self, actor: Actor) -> Result<(), Stop> {
+        self.spawn_action(actor, /* is_visible */ false)
+    }
+
+    fn spawn_action(&mut self, actor: Actor, is_visible: bool) -> Result<(), Stop> {
+        self.actions[actor] = None;
+        {
+            let run = &mut self.recorder.state().run;
+            run.running = vec![actor];
+            run.record(actor, EventKind::Started);
+        }
+        let mut variables = self.environment.proxied.clone();
+        variables.insert("ACTOR".to_owned(), actor.to_string());
+        let name = if is_visible { actor.to_string() } else { format!("{actor}-again") };
+        let process = self.shell.spawn(&name, &self.spec.actions[actor], &variables)?;
+        self.actions[actor] = Some(Action { process, is_recorded: false, is_visible });
+        Ok(())
+    }
+
+    /// Returns whether the action has been started, and the trace does not have its end yet.
+    pub fn is_running(&self, actor: Actor) -> bool {
+        self.actions[actor].as_ref().is_some_and(|action| !action.is_recorded)
+    }
+
+    /// Returns whether any process could still send something.
+    pub fn has_processes(&mut self) -> bool {
+        let has_actions = Actor::BOTH
+            .into_iter()
+            .any(|actor| self.actions[actor].as_mut().is_some_and(|action| !action.process.is_gone()));
+        has_actions || !self.servers.is_empty() || self.daemons.iter_mut().any(|daemon| !daemon.is_gone())
+    }
+
+    /// Waits for an action that nothing disturbs, and fails if it hangs or cannot be run.
+    pub fn await_action(&mut self, actor: Actor) -> Result<(), Stop> {
+        let limit = self.options.command_limit();
+        let has_ended = self.wait_until(limit, |application| Ok(!application.is_running(actor)))?;
+        let name = format!("action {actor}");
+        let process = &self.actions[actor].as_ref().expect("the action has been started").process;
+        if !has_ended {
+            return Err(self.hung(&name, limit, process));
+        }
+        self.expect_executable(&name, process)
+    }
+
+    /// Runs `check` or `state`.
+    pub fn read(&mut self) -> Result<Reading, Stop> {
+        let name = self.judge_name();
+        let process = self.run(name, self.spec.judge.command())?;
+        let is_success = process.exit().is_some_and(|exit| exit.code == 0);
+        let is_state = matches!(self.spec.judge, Judge::State(_));
+        let text =
+            if is_state && (is_success || !process.stdout().is_empty()) { process.stdout() } else { process.message() };
+        Ok(Reading { is_success, text: self.hide(&text), log: self.hide(&process.log()) })
+    }
+
+    pub fn judge_name(&self) -> &'static str {
+        match self.spec.judge {
+            Judge::Check(_) => "check",
+            Judge::State(_) => "state",
+        }
+    }
+
+    /// Runs `done`, if there is one, and returns whether it succeeded.
+    pub fn is_done(&mut self) -> Result<bool, Stop> {
+        let Some(command) = &self.spec.done else { return Ok(true) };
+        Ok(self.run("done", command)?.exit().is_some_and(|exit| exit.code == 0))
+    }
+
+    /// Runs a command with the direct addresses to its end.
+    pub fn run(&mut self, name: &str, command: &str) -> Result<Process, Stop> {
+        let mut variables = self.environment.direct.clone();
+        for actor in Actor::BOTH {
+            variables.insert(
+                format!("STATUS_{actor}"),
+                self.statuses[actor].map(|code| code.to_string()).unwrap_or_default(),
+            );
+        }
+        let process = self.shell.spawn(name, command, &variables)?;
+        let limit = self.options.command_limit();
+        if !self.wait_until(limit, |_| Ok(process.exit().is_some()))? {
+            return Err(self.hung(name, limit, &process));
+        }
+        self.expect_executable(name, &process)?;
+        Ok(process)
+    }
+
+    /// Fails unless a finished command succeeded. Its descendants keep running.
+    pub fn expect_success(&mut self, name: &str, process: Process) -> Result<(), Stop> {
+        if let Some(exit) = process.exit().filter(|exit| exit.code != 0) {
+            let problem = tr!("`{name}` failed with exit code {code}", name, code = exit.code.to_string());
+            return Err(Stop::could_not_run(self.with_output(problem, &process), None));
+        }
+        self.daemons.retain_mut(|daemon| !daemon.is_gone());
+        self.daemons.push(process);
+        Ok(())
+    }
+
+    /// Waits until `condition` holds, and returns whether it did within `limit`.
+    pub fn wait_until(
+        &mut self,
+        limit: Span,
+        mut condition: impl FnMut(&mut Self) -> Result<bool, Stop>,
+    ) -> Result<bool, Stop> {
+        let start = Instant::now();
+        loop {
+            self.look()?;
+            if condition(self)? {
+                return Ok(true);
+            }
+            if start.elapsed() >= Duration::from_micros(limit.micros()) {
+                return Ok(false);
+            }
+            thread::sleep(TICK);
+        }
+    }
+
+    pub fn wait(&mut self, span: Span) -> Result<(), Stop> {
+        self.wait_until(span, |_| Ok(false)).map(drop)
+    }
+
+    /// Notices interrupts and exits, and keeps leases from expiring while a request is paused.
+    pub fn look(&mut self) -> Result<(), Stop> {
+        if self.console.is_interrupted() {
+            return Err(Stop::Interrupted);
+        }
+        Actor::BOTH.into_iter().for_each(|actor| self.record_end(actor));
+        let is_pausing = Actor::BOTH.into_iter().any(|actor| self.recorder.state().run.is_paused(actor));
+        if !is_pausing {
+            self.last_keep_alive = None;
+        } else if self.last_keep_alive.is_none_or(|last| last.elapsed() >= KEEP_ALIVE_INTERVAL) {
+            self.last_keep_alive = Some(Instant::now());
+            self.keyspace().keep_alive()?;
+        }
+        (0..self.servers.len()).try_for_each(|index| self.check_server(index))
+    }
+
+    fn record_end(&mut self, actor: Actor) {
+        let Some(action) = self.actions[actor].as_mut().filter(|action| !action.is_recorded) else { return };
+        let Some(exit) = action.process.exit() else { return };
+        action.is_recorded = true;
+        if action.is_visible {
+            self.statuses[actor] = Some(exit.code);
+        }
+        let mut state = self.recorder.state();
+        let answer = Answer { status: exit.code, output: state.secrets.hide(&action.process.message()) };
+        let at = state.run.time_of(exit.at);
+        state.run.trace.events.push(Event { at, actor, kind: EventKind::Ended(answer) });
+    }
+
+    /// Fails if a server has exited. One that has put itself in the background has not.
+    fn check_server(&mut self, index: usize) -> Result<(), Stop> {
+        let Some(exit) = self.servers[index].exit() else { return Ok(()) };
+        if exit.code == 0 && !self.servers[index].is_gone() {
+            return Ok(());
+        }
+        let problem =
+            tr!("{server} exited with code {code}", server = self.server_name(index), code = exit.code.to_string());
+        Err(Stop::ServerExited(LiveError::new(LiveErrorKind::Other, self.with_output(problem, &self.servers[index]))))
+    }
+
+    pub fn server_name(&self, index: usize) -> Text {
+        if self.spec.servers.len() == 1 { tr!("the server") } else { tr!("server {number}", number = index as u64 + 1) }
+    }
+
+    /// Appends the end of a command's output to a message.
+    pub fn with_output(&self, problem: Text, process: &Process) -> Text {
+        quote(problem, &self.hide(&process.log()))
+    }
+
+    pub fn hide(&self, text: &str) -> String {
+        self.recorder.state().secrets.hide(text)
+    }
+
+    pub fn hung(&self, name: &str, limit: Span, process: &Process) -> Stop {
+        let problem = tr!("`{name}` did not finish within {limit}", name, limit);
+        Stop::could_not_run(
+            self.with_output(problem, process),
+            Some(tr!("if it is only slow, raise --budget: this limit grows with it")),
+        )
+    }
+
+    fn expect_executable(&self, name: &str, process: &Process) -> Result<(), Stop> {
+        if process.exit().is_some_and(|exit| NOT_EXECUTABLE.contains(&exit.code)) {
+            return Err(Stop::could_not_run(self.with_output(tr!("`{name}` could not be run", name), process), None));
+        }
+        Ok(())
+    }
+}
+
+impl Drop for Application<'_> {
+    fn drop(&mut self) {
+        // The threads of a paused connection end only once it is released.
+        self.recorder.next_run();
+    }
+}
+
+/// Appends what a command printed to a message, indented.
+pub fn quote(problem: Text, output: &str) -> Text {
+    if output.is_empty() {
+        return tr!("{problem}; it printed nothing", problem);
+    }
+    let output: String = output.lines().map(|line| format!("\n    {line}")).collect();
+    tr!("{problem}; its output ends with:{output}", problem, output)
+}
+
+fn find_secrets(spec: &Spec, environment: &Environment) -> Secrets {
+    let mut secrets = Secrets::default();
+    for (name, value) in env::vars_os() {
+        secrets.add_variable(&name.to_string_lossy(), &value.to_string_lossy());
+    }
+    environment.direct.iter().for_each(|(name, value)| secrets.add_variable(name, value));
+    spec.commands().for_each(|command| secrets.add_within(command));
+    secrets
+}

@@ -1,0 +1,260 @@
+//! Opens the proxies, and builds the two environments: one with their addresses and one with the direct ones.
+
+use std::env;
+use std::net::{Ipv4Addr, SocketAddr, ToSocketAddrs, UdpSocket};
+
+use locklab_core::race::{Address, Spec};
+use locklab_core::tr;
+
+use super::link::Route;
+use super::shell::Variables;
+use crate::error::{LiveError, describe_io_error};
+use crate::net::forward::Listener;
+use crate::process::ports::free_port;
+
+const LOOPBACK: &str = "127.0.0.1";
+
+/// The variable with the address of the temporary Redis, which is the first service.
+const REDIS_URL: &str = "REDIS_URL";
+const REDIS_PORT: &str = "REDIS_PORT";
+const DEFAULT_REDIS_PORT: u16 = 6379;
+
+/// The variables of the user's commands, and the proxies that they name.
+#[derive(Debug)]
+pub struct Environment {
+    /// For `server` and `action`.
+    pub proxied: Variables,
+    /// For every other command.
+    pub direct: Variables,
+    /// The port of each `server` command.
+    pub ports: Vec<u16>,
+    /// The proxied services, by their index in labels.
+    pub services: Vec<Target>,
+    _listeners: Vec<Listener>,
+}
+
+/// A service behind a proxy.
+#[derive(Debug)]
+pub struct Target {
+    /// The first variable that names it.
+    pub variable: String,
+    pub address: SocketAddr,
+}
+
+/// A variable that is to point at a proxy.
+struct Source {
+    variable: String,
+    form: Form,
+    /// `None` for the temporary Redis.
+    target: Option<SocketAddr>,
+}
+
+enum Form {
+    /// The value contains the whole address.
+    Whole(Address),
+    /// The value is a port, and another variable may have the host.
+    Port { host_variable: String },
+}
+
+/// Returns the name of the variable with the port of the server at `index`: `PORT`, `PORT2` and so on.
+pub fn port_variable(index: usize) -> String {
+    if index == 0 { "PORT".to_owned() } else { format!("PORT{}", index + 1) }
+}
+
+impl Environment {
+    /// Opens the proxies of `spec`. `redis` leads to the temporary Redis, and `base` has further variables.
+    pub fn open(
+        spec: &Spec,
+        mut base: Variables,
+        redis: &Route,
+        allows_remote: bool,
+    ) -> Result<Environment, LiveError> {
+        for index in 0..spec.servers.len() {
+            base.insert(port_variable(index), free_port()?.to_string());
+        }
+        // This proxy only accepts any password, as the recorded one does.
+        let direct_redis = Route { service: None, ..redis.clone() }.listen(0).map_err(LiveError::listen)?;
+        let redis_port = direct_redis.address().port();
+        base.insert(REDIS_URL.to_owned(), format!("redis://{LOOPBACK}:{redis_port}"));
+        base.insert("REDIS_HOST".to_owned(), LOOPBACK.to_owned());
+        base.insert(REDIS_PORT.to_owned(), redis_port.to_string());
+        let sources = find_sources(spec, &expand(spec, &base, &Variables::new(), Undefined::IsEmpty)?, allows_remote)?;
+
+        let mut listeners = vec![direct_redis];
+        let mut services = vec![Target { variable: REDIS_URL.to_owned(), address: redis.target }];
+        let mut proxied = Variables::new();
+        let mut direct = Variables::new();
+        for source in &sources {
+            let address = source.target.unwrap_or(redis.target);
+            let service = services.iter().position(|known| known.address == address).unwrap_or_else(|| {
+                services.push(Target { variable: source.variable.clone(), address });
+                services.len() - 1
+            });
+            let keyspace = redis.keyspace.clone().filter(|_| source.target.is_none());
+            let listener =
+                listen(spec, source, Route { service: Some(service), target: address, keyspace, ..redis.clone() })?;
+            source.point_at(listener.address(), spec, &mut proxied);
+            match source.target {
+                Some(target) => source.describe(target, spec, &mut direct),
+                None => source.point_at((Ipv4Addr::LOCALHOST, redis_port).into(), spec, &mut direct),
+            }
+            listeners.push(listener);
+        }
+        let direct = expand(spec, &base, &direct, Undefined::IsError)?;
+        let mut proxied = expand(spec, &base, &proxied, Undefined::IsError)?;
+        // libpq and its imitators use TLS wherever it is offered, which would hide the statements.
+        if env::var_os("PGSSLMODE").is_none() && !allows_remote {
+            proxied.entry("PGSSLMODE".to_owned()).or_insert_with(|| "disable".to_owned());
+        }
+        let ports = (0..spec.servers.len()).map(|index| server_port(&direct, index)).collect::<Result<_, _>>()?;
+        Ok(Environment { proxied, direct, ports, services, _listeners: listeners })
+    }
+
+    /// Lists the direct address of each service and the port of each server, for the user.
+    pub fn addresses(&self) -> Vec<String> {
+        let redis = format!("{REDIS_URL}=redis://{}", self.services[0].address);
+        let others = self.services[1..].iter().map(|service| format!("{} ({})", service.address, service.variable));
+        let servers = self.ports.iter().enumerate().map(|(index, port)| format!("{}={port}", port_variable(index)));
+        [redis].into_iter().chain(others).chain(servers).collect()
+    }
+}
+
+impl Source {
+    /// Makes the variable, and those that go with it, name `address`.
+    fn point_at(&self, address: SocketAddr, spec: &Spec, variables: &mut Variables) {
+        self.describe(address, spec, variables);
+        match &self.form {
+            Form::Whole(whole) => _ = variables.insert(self.variable.clone(), whole.replaced(LOOPBACK, address.port())),
+            Form::Port { host_variable } => {
+                variables.insert(self.variable.clone(), address.port().to_string());
+                variables.insert(host_variable.clone(), LOOPBACK.to_owned());
+            }
+        }
+    }
+
+    /// For `NAME_URL`, offers the parts of `address` as `NAME_HOST` and `NAME_PORT`, unless `[env]` has its own.
+    fn describe(&self, address: SocketAddr, spec: &Spec, variables: &mut Variables) {
+        let stem = self.variable.trim_end_matches("_URL");
+        let parts =
+            [(format!("{stem}_HOST"), address.ip().to_string()), (format!("{stem}_PORT"), address.port().to_string())];
+        if matches!(self.form, Form::Whole(_)) {
+            variables.extend(parts.into_iter().filter(|(name, _)| !spec.defines(name)));
+        }
+    }
+}
+
+fn listen(spec: &Spec, source: &Source, route: Route) -> Result<Listener, LiveError> {
+    let Some((variable, port)) = spec.listen.iter().find(|(variable, _)| *variable == source.variable) else {
+        return route.listen(0).map_err(LiveError::listen);
+    };
+    route.listen(*port).map_err(|error| {
+        let cause = describe_io_error(&error);
+        LiveError::unusable(
+            format!("{LOOPBACK}:{port}"),
+            cause,
+            tr!("the proxy for {variable} needs this port; stop what is using it", variable),
+        )
+    })
+}
+
+/// Reads the address in each variable that is to be proxied. `values` has those of `[env]`.
+fn find_sources(spec: &Spec, values: &Variables, allows_remote: bool) -> Result<Vec<Source>, LiveError> {
+    let implied = [REDIS_URL].into_iter().chain(Some(REDIS_PORT).filter(|name| spec.defines(name)));
+    let listed = spec.proxy.iter().chain(spec.listen.iter().map(|(variable, _)| variable)).map(String::as_str);
+    let mut sources: Vec<Source> = Vec::new();
+    for variable in implied.chain(listed) {
+        // A host stands for the port that goes with it.
+        let port_variable = variable.replace("HOST", "PORT");
+        let is_host = lookup(values, variable).is_some_and(|value| Address::find(&value).is_none());
+        let variable = if is_host && lookup(values, &port_variable).is_some() { &port_variable } else { variable };
+        if sources.iter().all(|source| source.variable != variable) {
+            sources.push(read_source(variable, values, allows_remote)?);
+        }
+    }
+    Ok(sources)
+}
+
+fn read_source(variable: &str, values: &Variables, allows_remote: bool) -> Result<Source, LiveError> {
+    let Some(value) = lookup(values, variable) else {
+        return Err(LiveError::invalid_input(tr!("`proxy` names the variable {variable}, which is not set", variable))
+            .with_hint(tr!("export it, or define it under `[env]`")));
+    };
+    let (form, host, port) = match (Address::find(&value), value.parse::<u16>()) {
+        (Some(address), _) => (Form::Whole(address.clone()), address.host, address.port),
+        (None, Ok(port)) if variable.contains("PORT") => {
+            let host_variable = variable.replace("PORT", "HOST");
+            let host = lookup(values, &host_variable).unwrap_or_else(|| LOOPBACK.to_owned());
+            (Form::Port { host_variable }, host, port)
+        }
+        _ => {
+            return Err(LiveError::invalid_input(tr!("{variable} holds no TCP address", variable)).with_hint(tr!(
+                "expected one host and port: a URL, a JDBC URL, `host:port`, `host=... port=...`, or a port in a \
+                 variable such as DB_PORT"
+            )));
+        }
+    };
+    if value.starts_with("rediss://") {
+        return Err(LiveError::invalid_input(tr!(
+            "{variable} asks for TLS, which the temporary Redis does not offer",
+            variable
+        ))
+        .with_hint(tr!("use redis:// instead of rediss://")));
+    }
+    // Locklab erases and rewrites Redis before every trial, so it never uses the user's.
+    let is_redis = value.starts_with("redis://") || variable.contains("REDIS") || port == DEFAULT_REDIS_PORT;
+    let target = if is_redis { None } else { Some(resolve(variable, &host, port, allows_remote)?) };
+    Ok(Source { variable: variable.to_owned(), form, target })
+}
+
+fn resolve(variable: &str, host: &str, port: u16, allows_remote: bool) -> Result<SocketAddr, LiveError> {
+    let mut addresses: Vec<SocketAddr> = (host, port).to_socket_addrs().into_iter().flatten().collect();
+    // Most servers that are configured for `localhost` listen on its IPv4 address.
+    addresses.sort_by_key(SocketAddr::is_ipv6);
+    // Only an address of this machine can be bound.
+    let is_local = |address: &SocketAddr| address.ip().is_loopback() || UdpSocket::bind((address.ip(), 0)).is_ok();
+    match addresses.first() {
+        Some(address) if allows_remote || is_local(address) => Ok(*address),
+        None if allows_remote => {
+            Err(LiveError::invalid_input(tr!("cannot resolve {host}, the host of {variable}", host, variable)))
+        }
+        _ => {
+            Err(LiveError::invalid_input(tr!("{variable} points at {host}, which is not this machine", variable, host))
+                .with_hint(tr!("trials corrupt data on purpose; if that service is disposable, add --allow-remote")))
+        }
+    }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Undefined {
+    IsEmpty,
+    IsError,
+}
+
+/// Returns `base` and `fixed` with the variables of `[env]`, each of which can use earlier ones. `fixed` prevails.
+fn expand(spec: &Spec, base: &Variables, fixed: &Variables, undefined: Undefined) -> Result<Variables, LiveError> {
+    let mut variables = base.clone();
+    variables.extend(fixed.clone());
+    for (name, value) in spec.env.iter().filter(|(name, _)| !fixed.contains_key(name)) {
+        let expanded = shellexpand::env_with_context(value, |used| match lookup(&variables, used) {
+            None if undefined == Undefined::IsError || value.contains(":-") => Err(()),
+            found => Ok(Some(found.unwrap_or_default())),
+        });
+        // The undefined name is not quoted, because it may be the rest of a password.
+        let expanded = expanded.map_err(|_| {
+            LiveError::invalid_input(tr!("the value of {name} in `env` uses a variable that is not set", name))
+                .with_hint(tr!("define that variable first, or write `$$` for a dollar sign"))
+        })?;
+        variables.insert(name.clone(), expanded.into_owned());
+    }
+    Ok(variables)
+}
+
+fn lookup(variables: &Variables, name: &str) -> Option<String> {
+    let is_valid = !name.is_empty() && !name.contains(['=', '\0']);
+    variables.get(name).cloned().or_else(|| is_valid.then(|| env::var(name).ok()).flatten())
+}
+
+fn server_port(variables: &Variables, index: usize) -> Result<u16, LiveError> {
+    let name = port_variable(index);
+    variables[&name].parse().map_err(|_| LiveError::invalid_input(tr!("{name} in `env` must be a port number", name)))
+}

@@ -1,0 +1,92 @@
+//! Runs an unmodified application behind proxies, as the lab of a [race search](locklab_core::race).
+//!
+//! ```text
+//! action --> server --> link --> Redis, database, API      reset, check and done use the direct addresses
+//!                        |
+//!                     recorder <-- trial <-- Search
+//! ```
+//!
+//! A `link` is one proxied connection, which `protocol` splits into steps. The `recorder` holds back the step that a
+//! `trial` names. `servers` starts the `application`, and the `rehearsal` learns what it does without concurrency.
+
+mod application;
+mod console;
+mod environment;
+mod keyspace;
+mod link;
+mod progress;
+mod protocol;
+mod recorder;
+mod rehearsal;
+mod servers;
+mod shell;
+mod stop;
+mod trial;
+
+pub use console::Console;
+
+use locklab_core::race::{Conditions, RaceOptions, RaceReport, Search, Service, Spec};
+use locklab_core::{api, tr};
+
+use self::application::Application;
+use self::rehearsal::{Rehearsal, rehearse};
+use self::stop::Stop;
+use self::trial::Trials;
+use crate::net::endpoint::shell_word;
+
+/// Looks for races in the application that `spec` describes. No process of it is left afterwards.
+///
+/// # Errors
+/// Fails if the application cannot be run, if its check fails without concurrency, or if the user interrupts before
+/// the first trial. A race that has been found is reported in spite of a later error.
+pub fn race(spec: &Spec, options: &RaceOptions, console: &dyn Console) -> Result<RaceReport, api::Error> {
+    search(spec, options, console).map_err(|stop| match stop {
+        Stop::Interrupted => api::Error::Server { message: tr!("interrupted before the first trial"), hint: None },
+        Stop::ServerExited(error) => error.into(),
+        Stop::Failed(error) => error,
+    })
+}
+
+fn search(spec: &Spec, options: &RaceOptions, console: &dyn Console) -> Result<RaceReport, Stop> {
+    let mut application = Application::prepare(spec, options, console)?;
+    servers::set_up(&mut application)?;
+    let rehearsal = rehearse(&mut application)?;
+    let mut search = Search::new(&rehearsal.baseline);
+    let mut trials = Trials::new(&mut application, &rehearsal);
+    let result = match options.trial {
+        Some(id) => search.replay(id, &mut trials, |trials| trials.stops = options.stops),
+        None => search.run(&mut trials),
+    };
+    let is_interrupted = result.is_err();
+    match result {
+        Err(stop) if !matches!(stop, Stop::Interrupted) && !search.has_found_race() => return Err(stop),
+        _ => {}
+    }
+    let command: Vec<String> =
+        options.command.iter().map(|word| shell_word(&hide_in_word(&application, word))).collect();
+    let conditions = conditions(&application, &rehearsal, is_interrupted);
+    Ok(RaceReport::new(&search, &conditions, options.denies_expiry, &command.join(" ")))
+}
+
+/// Hides the passwords in a word of the command line. The name of the file stays as it is.
+fn hide_in_word(application: &Application, word: &str) -> String {
+    if word.contains([' ', '=']) { application.hide(word) } else { word.to_owned() }
+}
+
+fn conditions(application: &Application, rehearsal: &Rehearsal, is_interrupted: bool) -> Conditions {
+    let state = application.recorder.state();
+    let services = application.environment.services.iter().enumerate().map(|(index, target)| Service {
+        variable: target.variable.clone(),
+        protocol: state.protocols.get(&index).copied(),
+    });
+    Conditions {
+        services: services.collect(),
+        has_one_server: application.spec.has_one_server(),
+        background: state.noise.labels(),
+        watched_for: rehearsal.watched_for,
+        is_state_constant: rehearsal.is_state_constant,
+        serial_reading: rehearsal.states.first().cloned().unwrap_or_default(),
+        budget: application.options.budget,
+        is_interrupted,
+    }
+}

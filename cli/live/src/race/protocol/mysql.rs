@@ -1,0 +1,216 @@
+//! MySQL and MariaDB. A step is a query, or the execution of a prepared statement.
+//!
+//! Source: "Client/Server Protocol" in the MySQL source documentation. A packet has a 3-byte length and a sequence
+//! number, which is 0 in a command and 1 in the first packet of its response.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use locklab_core::race::sql::{self, Dialect, Statement};
+use locklab_core::race::{Access, Protocol, Reply};
+
+use super::{Chunk, Parser, Role};
+
+const HEADER_LENGTH: usize = 4;
+const PROTOCOL_VERSION: u8 = 10;
+
+const CLIENT_COMPRESS: u16 = 0x20;
+const CLIENT_SSL: u16 = 0x800;
+
+const COM_QUIT: u8 = 0x01;
+const COM_QUERY: u8 = 0x03;
+const COM_STMT_PREPARE: u8 = 0x16;
+const COM_STMT_EXECUTE: u8 = 0x17;
+const COM_STMT_SEND_LONG_DATA: u8 = 0x18;
+const COM_STMT_CLOSE: u8 = 0x19;
+const COM_STMT_BULK_EXECUTE: u8 = 0xfa;
+
+/// With this id, a MariaDB client executes the statement that it has just sent to be prepared.
+const LAST_PREPARED: [u8; 4] = [0xff; 4];
+
+const OK: u8 = 0x00;
+const ERROR: u8 = 0xff;
+const ER_LOCK_DEADLOCK: u16 = 1213;
+
+#[derive(Default)]
+pub struct MySql {
+    requests: Vec<u8>,
+    replies: Vec<u8>,
+    has_logged_in: bool,
+    lost_to: Option<Protocol>,
+    /// The statement behind each id.
+    prepared: BTreeMap<[u8; 4], Option<Statement>>,
+    /// The commands whose responses have not begun.
+    unanswered: VecDeque<Unanswered>,
+    /// Whether the server's last packet had the number 0, after which the numbers of a long response start again.
+    has_wrapped: bool,
+}
+
+enum Unanswered {
+    Prepare(Option<Statement>),
+    Write,
+    Other,
+}
+
+/// Returns whether a server that starts with these bytes speaks this protocol.
+pub fn is_greeting(bytes: &[u8]) -> bool {
+    matches!(bytes, [_, _, 0, 0, PROTOCOL_VERSION, ..])
+}
+
+impl Parser for MySql {
+    fn protocol(&self) -> Protocol {
+        Protocol::MySql
+    }
+
+    fn read_requests(&mut self, bytes: &[u8]) -> Vec<Chunk> {
+        self.requests.extend_from_slice(bytes);
+        let mut chunks = Vec::new();
+        while self.lost_to.is_none()
+            && let Some(length) = packet_length(&self.requests)
+        {
+            let mut chunk = Chunk { bytes: self.requests.drain(..length).collect(), ..Chunk::default() };
+            match *chunk.bytes {
+                [_, _, _, 1, low, high, ..] if !self.has_logged_in => self.log_in(u16::from_le_bytes([low, high])),
+                [_, _, _, 0, command, ..] => self.label(command, &mut chunk),
+                _ => {}
+            }
+            chunks.push(chunk);
+        }
+        chunks
+    }
+
+    fn read_replies(&mut self, bytes: &[u8]) -> Vec<Reply> {
+        let buffer = [&std::mem::take(&mut self.replies), bytes].concat();
+        let mut replies = Vec::new();
+        let mut rest = buffer.as_slice();
+        while let Some(length) = packet_length(rest) {
+            let sequence = rest[HEADER_LENGTH - 1];
+            let payload = &rest[HEADER_LENGTH..length];
+            let is_first = sequence == 1 && !self.has_wrapped;
+            // A query can also fail after it has begun to send rows.
+            if is_first || (payload.first() == Some(&ERROR) && self.unanswered.is_empty()) {
+                replies.push(self.summarize(payload));
+            }
+            self.has_wrapped = sequence == 0;
+            rest = &rest[length..];
+        }
+        self.replies = rest.to_vec();
+        replies
+    }
+
+    fn lost_to(&self) -> Option<Protocol> {
+        self.lost_to
+    }
+
+    fn take_rest(&mut self) -> Vec<u8> {
+        std::mem::take(&mut self.requests)
+    }
+}
+
+impl MySql {
+    fn log_in(&mut self, capabilities: u16) {
+        self.has_logged_in = true;
+        if capabilities & CLIENT_SSL != 0 {
+            self.lost_to = Some(Protocol::Encrypted);
+        } else if capabilities & CLIENT_COMPRESS != 0 {
+            self.lost_to = Some(Protocol::Unknown);
+        }
+    }
+
+    fn label(&mut self, command: u8, chunk: &mut Chunk) {
+        let argument = &chunk.bytes[HEADER_LENGTH + 1..];
+        let id = argument.first_chunk::<4>().copied().unwrap_or_default();
+        self.has_wrapped = false;
+        let executed = match command {
+            COM_QUIT | COM_STMT_SEND_LONG_DATA => return,
+            COM_STMT_CLOSE => return drop(self.prepared.remove(&id)),
+            COM_STMT_PREPARE => {
+                self.prepared.insert(LAST_PREPARED, label(argument));
+                self.unanswered.push_back(Unanswered::Prepare(label(argument)));
+                chunk.has_reply = true;
+                return;
+            }
+            // Since MySQL 8.0.23, the number of query attributes and of their sets can precede the text.
+            COM_QUERY => label(argument.strip_prefix(&[0, 1]).unwrap_or(argument)),
+            COM_STMT_EXECUTE | COM_STMT_BULK_EXECUTE => self.prepared.get(&id).cloned().flatten(),
+            _ => None,
+        };
+        let is_write = executed.as_ref().is_some_and(|statement| statement.access == Access::Write);
+        self.unanswered.push_back(if is_write { Unanswered::Write } else { Unanswered::Other });
+        chunk.has_reply = true;
+        chunk.role = executed.map_or(Role::Housekeeping, |statement| Role::Step(statement.into()));
+    }
+
+    fn summarize(&mut self, payload: &[u8]) -> Reply {
+        match (self.unanswered.pop_front(), payload) {
+            (_, [ERROR, low, high, ..]) if u16::from_le_bytes([*low, *high]) == ER_LOCK_DEADLOCK => Reply::Deadlock,
+            (_, [ERROR, ..]) => Reply::Error,
+            (Some(Unanswered::Prepare(statement)), [OK, a, b, c, d, ..]) => {
+                self.prepared.insert([*a, *b, *c, *d], statement);
+                Reply::Confirmed
+            }
+            // A larger count takes more bytes.
+            (Some(Unanswered::Write), [OK, count @ 0..=250, ..]) => Reply::Rows(u64::from(*count)),
+            _ => Reply::Data,
+        }
+    }
+}
+
+fn label(query: &[u8]) -> Option<Statement> {
+    sql::label(&String::from_utf8_lossy(query), Dialect::MySql)
+}
+
+/// Returns the length of the packet that `bytes` start with, if it is complete.
+fn packet_length(bytes: &[u8]) -> Option<usize> {
+    let [low, middle, high, _, ..] = *bytes else { return None };
+    let length = HEADER_LENGTH + u32::from_le_bytes([low, middle, high, 0]) as usize;
+    (length <= bytes.len()).then_some(length)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::Conversation;
+    use super::super::tests::labels;
+    use super::*;
+
+    fn packet(sequence: u8, payload: &[u8]) -> Vec<u8> {
+        [&[payload.len() as u8, 0, 0, sequence], payload].concat()
+    }
+
+    fn logged_in(capabilities: u16) -> Conversation {
+        let mut conversation = Conversation::default();
+        conversation.read_replies(&packet(0, b"\x0a8.0.36\0"));
+        conversation.read_requests(&packet(1, &capabilities.to_le_bytes()));
+        conversation
+    }
+
+    #[test]
+    fn pings_and_settings_are_not_steps() {
+        let commands = [&b"\x0e"[..], b"\x03SET NAMES utf8", b"\x03SET autocommit=0", b"\x03\0\x01SELECT n FROM stock"];
+        assert_eq!(
+            labels(&mut logged_in(0), &commands.map(|command| packet(0, command)).concat()),
+            ["BEGIN", "SELECT stock"]
+        );
+    }
+
+    #[test]
+    fn a_prepared_statement_is_found_by_the_id_in_its_reply() {
+        let mut conversation = logged_in(0);
+        conversation.read_requests(&packet(0, b"\x16UPDATE stock SET n = ?"));
+        conversation.read_replies(&packet(1, b"\0\x07\0\0\0"));
+        assert_eq!(labels(&mut conversation, &packet(0, b"\x17\x07\0\0\0")), ["UPDATE stock"]);
+        assert_eq!(conversation.read_replies(&packet(1, b"\0\0\0")), [Reply::Rows(0)]);
+    }
+
+    #[test]
+    fn a_response_of_more_than_256_packets_is_one_reply() {
+        let mut conversation = logged_in(0);
+        conversation.read_requests(&packet(0, b"\x03SELECT n FROM stock"));
+        let rows: Vec<u8> = (1..600_u32).flat_map(|sequence| packet(sequence as u8, b"\x01")).collect();
+        assert_eq!(conversation.read_replies(&rows), [Reply::Data]);
+    }
+
+    #[test]
+    fn a_request_for_tls_is_recognized() {
+        assert_eq!(logged_in(CLIENT_SSL).protocol(), Some(Protocol::Encrypted));
+    }
+}

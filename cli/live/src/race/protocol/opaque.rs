@@ -1,0 +1,54 @@
+//! A protocol that Locklab does not know. A step is the first data that the client sends after the server last spoke.
+
+use locklab_core::race::{Access, Protocol, Reply};
+
+use super::{Chunk, Message, Parser, Role};
+
+/// The longest word that is taken for a command.
+const MAX_VERB_LENGTH: usize = 12;
+
+pub struct Opaque {
+    protocol: Protocol,
+    is_awaiting_reply: bool,
+}
+
+impl Opaque {
+    pub fn new(protocol: Protocol) -> Opaque {
+        Opaque { protocol, is_awaiting_reply: false }
+    }
+}
+
+impl Parser for Opaque {
+    fn protocol(&self) -> Protocol {
+        self.protocol
+    }
+
+    fn read_requests(&mut self, bytes: &[u8]) -> Vec<Chunk> {
+        let chunk = Chunk { bytes: bytes.to_vec(), ..Chunk::default() };
+        if self.protocol == Protocol::Encrypted && is_tls_handshake(bytes) {
+            return vec![chunk];
+        }
+        if std::mem::replace(&mut self.is_awaiting_reply, true) {
+            return vec![Chunk { role: Role::Continuation, ..chunk }];
+        }
+        let verb = command_word(bytes).unwrap_or("message").to_owned();
+        let message =
+            Message { verb, object: String::new(), variant: 0, access: Access::Unknown, is_conditional: false };
+        vec![Chunk { role: Role::Step(message), has_reply: true, ..chunk }]
+    }
+
+    fn read_replies(&mut self, _: &[u8]) -> Vec<Reply> {
+        Vec::from_iter(std::mem::take(&mut self.is_awaiting_reply).then_some(Reply::Data))
+    }
+}
+
+/// Returns whether the bytes start a TLS record of the type handshake or change-cipher-spec (RFC 8446, section 5.1).
+pub fn is_tls_handshake(bytes: &[u8]) -> bool {
+    matches!(bytes, [0x16 | 0x14, 3, ..])
+}
+
+/// Returns the first word of a text protocol such as memcached's. A line of one word could be a password.
+fn command_word(bytes: &[u8]) -> Option<&str> {
+    let length = bytes.iter().take(MAX_VERB_LENGTH + 1).position(|byte| !byte.is_ascii_alphabetic())?;
+    str::from_utf8(&bytes[..length]).ok().filter(|word| !word.is_empty() && bytes[length] == b' ')
+}

@@ -1,0 +1,233 @@
+//! RESP. A step is a command, or a whole `MULTI` block.
+//!
+//! The temporary Redis has no password, so any log-in is replaced by a command with the same reply.
+
+use std::collections::BTreeSet;
+
+use locklab_core::race::{Access, Key, Protocol, Reply};
+use locklab_core::wire::{self, Command, key_positions};
+
+use super::{Chunk, Message, Parser, Role, variant_of};
+use crate::resp::{Decoder, Frame, HOUSEKEEPING, encode_command};
+
+/// Further commands that no other request can observe.
+const UNOBSERVABLE: &str = "ACL DISCARD FUNCTION MULTI RESET SCRIPT TIME UNWATCH WAIT WAITAOF";
+
+#[derive(Default)]
+pub struct Redis {
+    requests: Decoder,
+    replies: Decoder,
+    database: u32,
+    /// The open `MULTI` block.
+    transaction: Option<Transaction>,
+    /// Whether the connection has subscribed, after which some arrays are not replies.
+    has_subscribed: bool,
+    is_lost: bool,
+}
+
+#[derive(Default)]
+struct Transaction {
+    has_commands: bool,
+    keys: Vec<Key>,
+}
+
+impl Parser for Redis {
+    fn protocol(&self) -> Protocol {
+        Protocol::Redis
+    }
+
+    fn read_requests(&mut self, bytes: &[u8]) -> Vec<Chunk> {
+        self.requests.feed(bytes);
+        let mut chunks = Vec::new();
+        loop {
+            match self.requests.frame() {
+                Ok(Some(frame)) => chunks.push(self.chunk(frame)),
+                Ok(None) => return chunks,
+                Err(_) => {
+                    self.is_lost = true;
+                    return chunks;
+                }
+            }
+        }
+    }
+
+    fn read_replies(&mut self, bytes: &[u8]) -> Vec<Reply> {
+        let mut replies = Vec::new();
+        if !self.is_lost {
+            self.replies.feed(bytes);
+        }
+        while !self.is_lost {
+            match self.replies.frame() {
+                Ok(Some(frame)) if self.is_push(&frame) => {}
+                Ok(Some(frame)) => replies.push(summarize(&frame.value)),
+                Ok(None) => break,
+                Err(_) => {
+                    self.is_lost = true;
+                    replies.push(Reply::Data);
+                }
+            }
+        }
+        replies
+    }
+
+    fn lost_to(&self) -> Option<Protocol> {
+        self.is_lost.then_some(Protocol::Redis)
+    }
+
+    fn take_rest(&mut self) -> Vec<u8> {
+        self.requests.take_rest()
+    }
+}
+
+impl Redis {
+    fn chunk(&mut self, frame: Frame) -> Chunk {
+        let command = frame.command().unwrap_or_else(|_| Command::new([""; 0]));
+        let name = command.name();
+        // Redis ignores an empty command.
+        let mut chunk = Chunk { bytes: frame.bytes, has_reply: !name.is_empty(), ..Chunk::default() };
+        match name.as_str() {
+            "" => {}
+            "AUTH" | "HELLO" => self.remove_login(&command, &mut chunk),
+            "SELECT" => self.database = command.arg(1).and_then(|number| number.parse().ok()).unwrap_or(self.database),
+            "MULTI" => self.transaction = Some(Transaction::default()),
+            "DISCARD" => self.transaction = None,
+            "EXEC" => {
+                if let Some(transaction) = self.transaction.take().filter(|transaction| transaction.has_commands) {
+                    chunk.role = Role::Continuation;
+                    chunk.keys = transaction.keys;
+                }
+            }
+            _ if name.ends_with("SUBSCRIBE") => {
+                // A message that is published before the subscription arrives is missed.
+                if !name.contains("UN") {
+                    self.label(&command, &mut chunk);
+                    chunk.keys.clear();
+                }
+                self.has_subscribed = true;
+                chunk.has_reply = false;
+            }
+            _ if HOUSEKEEPING.split(' ').chain(UNOBSERVABLE.split(' ')).any(|known| known == name) => {}
+            _ => self.label(&command, &mut chunk),
+        }
+        let mut seen = BTreeSet::new();
+        chunk.keys.retain(|key| seen.insert(key.clone()));
+        chunk
+    }
+
+    fn label(&mut self, command: &Command, chunk: &mut Chunk) {
+        let name = command.name();
+        let keys = self.keys(command);
+        let digest = command.script_digest();
+        let is_script = digest.is_some() || name.starts_with("FCALL");
+        let message = Message {
+            object: keys.first().map(Key::text).unwrap_or_default(),
+            variant: variant_of(digest.as_deref().unwrap_or_default()),
+            access: match name.as_str() {
+                "WATCH" => Access::Begin,
+                "PUBLISH" | "SPUBLISH" => Access::Write,
+                _ if is_script && keys.is_empty() => Access::Unknown,
+                // The effect on the keys shows later whether this was a write.
+                _ => Access::Read,
+            },
+            is_conditional: is_script || name.ends_with("NX") || argument_position(command, "NX").is_some(),
+            verb: if digest.is_some() { "EVAL".to_owned() } else { name.clone() },
+        };
+        match &mut self.transaction {
+            Some(transaction) => {
+                let is_first = !std::mem::replace(&mut transaction.has_commands, true);
+                chunk.role = if is_first { Role::Step(message) } else { Role::Continuation };
+                transaction.keys.extend(keys);
+            }
+            None if is_blocking(command) => chunk.role = Role::BlockingRead,
+            None => {
+                chunk.role = Role::Step(message);
+                chunk.keys = keys;
+            }
+        }
+    }
+
+    fn keys(&self, command: &Command) -> Vec<Key> {
+        let args = command.args();
+        let positions: Vec<usize> = match key_positions(args) {
+            Some(positions) => positions.collect(),
+            None if command.name().starts_with("FCALL") => vec![3],
+            None => vec![argument_position(command, "STREAMS").map_or(1, |position| position + 1)],
+        };
+        let names = positions.into_iter().filter_map(|position| args.get(position));
+        names.map(|name| Key { database: self.database, name: name.to_vec() }).collect()
+    }
+
+    /// Replaces `AUTH [user] password` by a `SELECT`, and removes `AUTH user password` from a `HELLO`.
+    fn remove_login(&self, command: &Command, chunk: &mut Chunk) {
+        let mut args = command.args().to_vec();
+        match argument_position(command, "AUTH") {
+            Some(0) => {
+                chunk.password = args.pop().map(|password| password.to_string_lossy());
+                chunk.bytes = encode_command(&Command::new(["SELECT", &self.database.to_string()]));
+            }
+            Some(position) if position + 2 < args.len() => {
+                chunk.password =
+                    args.drain(position..=position + 2).next_back().map(|password| password.to_string_lossy());
+                chunk.bytes = encode_command(&args.into_iter().collect());
+            }
+            _ => {}
+        }
+    }
+
+    fn is_push(&self, frame: &Frame) -> bool {
+        let wire::Reply::Array(items) = &frame.value else { return false };
+        let kind = items.first().and_then(wire::Reply::text).unwrap_or_default();
+        frame.is_push || (self.has_subscribed && (kind.ends_with("subscribe") || kind.ends_with("message")))
+    }
+}
+
+fn argument_position(command: &Command, word: &str) -> Option<usize> {
+    command.args().iter().position(|arg| arg.eq_ignore_ascii_case(word.as_bytes()))
+}
+
+fn is_blocking(command: &Command) -> bool {
+    let name = command.name();
+    Command::is_blocking_pop(&name) || (name.starts_with("XREAD") && argument_position(command, "BLOCK").is_some())
+}
+
+fn summarize(reply: &wire::Reply) -> Reply {
+    match reply {
+        wire::Reply::Error(_) => Reply::Error,
+        wire::Reply::Nil | wire::Reply::NilArray => Reply::Nil,
+        _ if *reply == wire::Reply::ok() => Reply::Confirmed,
+        _ => Reply::Data,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::Conversation;
+    use super::super::tests::labels;
+    use super::*;
+
+    fn encode(lines: &str) -> Vec<u8> {
+        lines.split("; ").flat_map(|line| encode_command(&Command::parse(line).unwrap())).collect()
+    }
+
+    #[test]
+    fn a_transaction_is_one_step_and_housekeeping_is_none() {
+        let commands = encode("PING; GET a; MULTI; SET b 1; INCR c; EXEC; EVALSHA ff 1 lock token; BRPOP jobs 1");
+        assert_eq!(labels(&mut Conversation::with_redis(), &commands), ["GET a", "SET b", "EVAL lock"]);
+    }
+
+    #[test]
+    fn no_password_reaches_the_server() {
+        let chunks =
+            Redis::default().read_requests(&encode("SELECT 2; AUTH ann secret; HELLO 3 AUTH ann secret SETNAME x"));
+        let forwarded: Vec<u8> = chunks.iter().flat_map(|chunk| chunk.bytes.clone()).collect();
+        assert_eq!(forwarded, encode("SELECT 2; SELECT 2; HELLO 3 SETNAME x"));
+        assert!(chunks[1..].iter().all(|chunk| chunk.password.as_deref() == Some("secret")));
+    }
+
+    #[test]
+    fn a_published_message_is_not_a_reply() {
+        let mut redis = Redis::default();
+        redis.read_requests(&encode("SUBSCRIBE c; PING"));
+        assert_eq!(redis.read_replies(&encode("subscribe c 1; message c hello; pong x")), [Reply::Data]);
+    }
+}

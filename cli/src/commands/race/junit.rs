@@ -1,0 +1,51 @@
+//! The JUnit report of a search for races, with a test case for each trial and one for the whole search.
+
+use locklab_core::i18n::{Language, Text};
+use locklab_core::race::{Finding, RaceReport, TrialSummary, Verdict};
+use locklab_core::tr;
+
+use crate::output::junit::{self, Case, Status};
+
+/// Renders the XML document. A trial that showed nothing, or only the limit of a lease, is skipped.
+pub fn render(report: &RaceReport, class: &str, language: Language) -> String {
+    let findings = report.races.iter().chain(&report.limits).flat_map(describe);
+    let details: Vec<Text> = findings.chain(report.warnings.iter().cloned()).collect();
+    let search = Case {
+        class: class.to_owned(),
+        name: "search".to_owned(),
+        status: if report.verdict == Verdict::NoRaceFound { Status::Passed } else { Status::Failed },
+        message: report.headline(),
+        output: Some(Text::from_fn(|language| {
+            let lines = [report.headline()].into_iter().chain(details.clone()).chain(report.observations.clone());
+            lines.map(|line| line.in_language(language).to_owned()).collect::<Vec<_>>().join("\n")
+        })),
+        details,
+    };
+    junit::render([search].into_iter().chain(report.trials.iter().map(|trial| case(trial, class))), language)
+}
+
+fn describe(finding: &Finding) -> Vec<Text> {
+    let mut lines = vec![finding.message.clone(), tr!("Window: {window}", window = finding.window)];
+    if let Some(cause) = &finding.cause {
+        lines.push(tr!("Probable cause: {cause}", cause = cause.description));
+        lines.push(tr!("Fix: {fix}", fix = cause.fix));
+    }
+    lines.push(Text::same(&finding.replay));
+    lines
+}
+
+fn case(trial: &TrialSummary, class: &str) -> Case {
+    let status = match trial {
+        TrialSummary { is_race: true, .. } => Status::Failed,
+        TrialSummary { is_conclusive: true, has_failed: false, .. } => Status::Passed,
+        _ => Status::Skipped,
+    };
+    Case {
+        class: class.to_owned(),
+        name: trial.id.clone(),
+        status,
+        message: trial.description.clone(),
+        details: vec![trial.step.clone()],
+        output: None,
+    }
+}

@@ -1,0 +1,66 @@
+//! `locklab race`: finds races in an unmodified application.
+
+mod args;
+pub use args::RaceArgs;
+mod junit;
+
+use std::path::Path;
+
+use locklab_core::i18n::Language;
+use locklab_core::race::{RaceOptions, Settings, Verdict};
+use locklab_core::time::Span;
+use locklab_core::view::document::Extent;
+
+use self::args::{Denied, RaceFormat};
+use crate::error::{CliError, Exit};
+use crate::output::{Output, data, format, terminal};
+use crate::{input, live};
+
+const DEFAULT_BUDGET: Span = Span::from_secs(120);
+
+const MAX_FILE_BYTES: u64 = 1 << 20;
+
+/// Runs the search and writes the report to each output.
+pub fn race(args: &RaceArgs, language: Language) -> Result<Exit, CliError> {
+    let settings = args.file.as_deref().map(read_settings).transpose()?.unwrap_or_default();
+    let spec = settings.with(args.application.settings()).into_spec()?;
+    let outputs = format::resolve_all(args.format, &args.output, /* defaults_to_stdout */ true)?;
+    let folder = args.file.as_deref().and_then(Path::parent).filter(|folder| folder.is_dir());
+    let options = RaceOptions {
+        folder: folder.unwrap_or(Path::new(".")).to_owned(),
+        budget: args.budget.unwrap_or(DEFAULT_BUDGET),
+        denies_expiry: args.deny == Some(Denied::Expiry),
+        allows_remote: args.allow_remote,
+        trial: args.trial,
+        stops: args.stop,
+        server_binary: args.server_binary.clone(),
+        command: args.command(),
+    };
+    let report = live::race(&spec, &options, language)?;
+
+    let name = args.file.as_deref().map_or("race".into(), Path::to_string_lossy);
+    let screen = terminal::render(&report.document(Extent::from_verbose(args.verbose)), language);
+    for (path, format) in outputs {
+        Output::create(path)?.finish(&match format {
+            RaceFormat::Text => screen.clone(),
+            RaceFormat::Md => report.document(Extent::Full).markdown(language),
+            RaceFormat::Html => report.document(Extent::Full).html(language),
+            RaceFormat::Json => data::versioned_json(&report),
+            RaceFormat::Junit => junit::render(&report, &name, language),
+        })?;
+    }
+    // A search takes too long to be run again just to read its result.
+    if !args.output.is_empty() && args.output.iter().all(|path| path.is_file()) {
+        Output::stdout().finish(&screen)?;
+    }
+    Ok(match report.verdict {
+        Verdict::Race => Exit::Failure,
+        Verdict::NoRaceFound => Exit::Success,
+        Verdict::Inconclusive => Exit::NoResult,
+    })
+}
+
+fn read_settings(path: &Path) -> Result<Settings, CliError> {
+    let bytes = input::read_bytes(path, MAX_FILE_BYTES)?;
+    Settings::parse(&path.to_string_lossy(), &String::from_utf8_lossy(&bytes)).map_err(CliError::File)
+}

@@ -1,0 +1,70 @@
+//! The README's example, the starter, and the forms of a report.
+
+use std::fs;
+use std::io::{BufRead, BufReader, Write};
+use std::process::Stdio;
+
+use super::{COUNTER, Case};
+use crate::support::locklab;
+
+#[test]
+fn the_shop_of_the_readme_oversells_until_it_is_fixed() {
+    let buggy = locklab(&["race", "examples/shop/race.toml"]);
+    let lines: Vec<&str> = buggy.stdout.lines().collect();
+    assert_eq!(buggy.code, Some(1), "{}", buggy.stderr);
+    assert_eq!([lines[0], lines[lines.len() - 1]], ["Race found: 2 orders for 1 item"; 2]);
+    assert!(
+        lines.len() <= 45 && buggy.stdout.contains("runs `GET stock` before it takes the lock"),
+        "{}",
+        buggy.stdout
+    );
+
+    let fixed = locklab(&["race", "examples/shop/race.toml", "--env", "FIXED=1"]);
+    assert!(fixed.code == Some(0) && fixed.stdout.starts_with("No race found in "), "{}{}", fixed.stdout, fixed.stderr);
+    assert!(fixed.stdout.lines().count() <= 45 && !fixed.stdout.contains("safe"), "{}", fixed.stdout);
+}
+
+#[test]
+fn the_starter_runs_and_every_format_has_its_race() {
+    let dir = tempfile::tempdir().unwrap();
+    let path = |name: &str| dir.path().join(name).display().to_string();
+    assert_eq!(locklab(&["init", "race", "--dir", &path("")]).code, Some(0));
+    let output = locklab(&["race", &path("race.toml"), "--lang", "zh", "-o", &path("r.html"), "-o", &path("r.xml")]);
+    assert!(output.code == Some(1) && output.stdout.starts_with("发现竞态：-1 left in stock"), "{}", output.stdout);
+    let html = fs::read_to_string(path("r.html")).unwrap();
+    assert!(html.contains("<svg") && html.contains("DECR stock") && !html.contains("src="));
+    let junit = fs::read_to_string(path("r.xml")).unwrap();
+    assert!(junit.contains("name=\"pause:A2\"") && junit.contains("failures=\"2\""), "{junit}");
+}
+
+#[test]
+fn flags_replace_the_file_and_the_replay_command_finds_the_race_again() {
+    let action = "n=$(redis-cli -u $REDIS_URL GET n); redis-cli -u $REDIS_URL SET n $((n + 1))";
+    let search = locklab(&["race", "--action", action, "--state", "redis-cli -u $REDIS_URL GET n", "--format", "json"]);
+    let report: serde_json::Value = serde_json::from_str(&search.stdout).expect(&search.stderr);
+    let words = shlex::split(report["races"][0]["replay"].as_str().unwrap()).unwrap();
+    let replay = locklab(&words[1..].iter().map(String::as_str).collect::<Vec<_>>());
+    assert!(replay.code == Some(1) && replay.stdout.contains("step 2 of A's 2"), "{}{}", replay.stdout, replay.stderr);
+}
+
+#[test]
+fn a_replay_stops_at_the_pause_with_the_lock_held() {
+    let case = Case::new(&["action = 'lock l || exit; increment; unlock l'", COUNTER]);
+    let mut command = case.command(&["--trial", "pause:A3", "--stop"]);
+    let mut replay = command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
+    let mut lines = BufReader::new(replay.stderr.take().unwrap()).lines().map(Result::unwrap);
+    let prompt = lines.find(|line| line.contains("A is paused")).unwrap();
+    let port: String = prompt.split_once("127.0.0.1:").unwrap().1.chars().take_while(char::is_ascii_digit).collect();
+    let holder = std::process::Command::new("redis-cli").args(["-p", &port, "GET", "l"]).output().unwrap();
+    assert_eq!(holder.stdout, b"A\n");
+    replay.stdin.take().unwrap().write_all(b"\n\n").unwrap();
+    assert!(lines.any(|line| line.contains("B has run")));
+    assert!(replay.wait().unwrap().success());
+}
+
+#[test]
+fn the_budget_says_what_it_left_out() {
+    let case = Case::new(&["action = 'for key in $(seq 30); do r INCR k$key; done; r INCR n'", COUNTER]);
+    let output = case.run(&["--budget", "1s"]);
+    assert!(output.code == Some(0) && output.stdout.contains("The budget of 1 s ran out"), "{}", output.stdout);
+}

@@ -1,0 +1,162 @@
+//! The report of a search as a document.
+
+use locklab_i18n::{Text, tr};
+use locklab_view::document::{Document, Extent, Inline, Priority, Table, Tone};
+
+use crate::coverage::Tally;
+use crate::finding::Finding;
+use crate::report::{RaceReport, RequestSummary, Verdict};
+use crate::trace::{Answer, EXCERPT_CHARS, excerpt};
+
+/// A request with more steps has only its first ones listed on a screen.
+const LISTED_STEPS: usize = 8;
+
+impl RaceReport {
+    /// Builds the report for people.
+    pub fn document(&self, extent: Extent) -> Document {
+        let mut doc = Document::new(extent);
+        let tone = match self.verdict {
+            Verdict::Race => Tone::Error,
+            Verdict::NoRaceFound if self.limits.is_empty() && self.warnings.is_empty() => Tone::Success,
+            Verdict::NoRaceFound | Verdict::Inconclusive => Tone::Warning,
+        };
+        doc.title(tone.text(self.headline()));
+        self.warnings.iter().for_each(|warning| doc.paragraph(Tone::Warning.text(warning)));
+        match self.races.split_first() {
+            Some((race, others)) => self.write_races(&mut doc, race, others),
+            None => self.write_absence(&mut doc),
+        }
+        doc.in_full(|doc| self.write_details(doc));
+        doc.conclude(tone.text(self.headline()));
+        doc
+    }
+
+    fn write_races(&self, doc: &mut Document, race: &Finding, others: &[Finding]) {
+        doc.gap();
+        write_finding(doc, race);
+        doc.gap();
+        doc.timeline(race.scene.clone());
+        if race.has_inferred_senders {
+            doc.paragraph(
+                Tone::Muted.text(tr!("After the pause both requests run, and the sender of each step is inferred.")),
+            );
+        }
+        doc.gap();
+        for other in others.iter().chain(&self.limits) {
+            let heading = tr!("Another window: {message}", message = other.message);
+            doc.shortenable(
+                Priority::High,
+                |doc| doc.paragraph(tr!("Another window: {window}", window = other.window)),
+                |doc| write_secondary(doc, heading, other),
+            );
+        }
+        doc.in_full(|doc| doc.section(tr!("Tried"), |doc| self.write_tried(doc)));
+    }
+
+    fn write_absence(&self, doc: &mut Document) {
+        for (index, limit) in self.limits.iter().enumerate() {
+            let heading = tr!("If a lease expires: {message}", message = limit.message);
+            let write = |doc: &mut Document| write_secondary(doc, heading, limit);
+            if index == 0 { write(doc) } else { doc.in_full(write) }
+        }
+        doc.section(tr!("Tried"), |doc| {
+            self.write_tried(doc);
+            doc.bullets(&self.observations);
+        });
+        if !self.is_replay {
+            doc.section(tr!("Not tried"), |doc| doc.bullets(&self.blind_spots));
+        }
+    }
+
+    fn write_tried(&self, doc: &mut Document) {
+        for request in self.requests.iter().filter(|request| request.is_paused) {
+            doc.field(tr!("{actor} sends", actor = request.actor), list_steps(request));
+        }
+        if let [first, second] = self.requests.as_slice() {
+            let describe = |answer: &Option<Answer>| answer.as_ref().map(Answer::describe).unwrap_or_default();
+            let answers = tr!(
+                "A: {first}; then B: {second}",
+                first = describe(&first.answer_first),
+                second = describe(&second.answer_second)
+            );
+            let reading = excerpt(&self.serial_reading, EXCERPT_CHARS);
+            doc.field(
+                tr!("Serial run"),
+                if reading.is_empty() { answers } else { tr!("{answers}; data: \"{reading}\"", answers, reading) },
+            );
+        }
+        let tallies = self.tallies.iter().filter(|tally| !self.is_replay || tally.run > 0);
+        doc.field(tr!("Trials"), Text::join_clauses(tallies.map(describe_tally)));
+        doc.gap();
+    }
+
+    fn write_details(&self, doc: &mut Document) {
+        for request in self.requests.iter().filter(|request| request.is_paused) {
+            doc.details(tr!("Steps of {actor}", actor = request.actor), false, |doc| {
+                request.steps.iter().for_each(|label| doc.step(|doc| doc.paragraph(format!("`{label}`"))));
+            });
+        }
+        let mut table = Table::listing();
+        for trial in &self.trials {
+            let tone = if trial.has_failed { Tone::Error } else { Tone::Plain };
+            table.row(&trial.id, [Inline::from(&trial.step) + " " + tone.text(&trial.description)]);
+        }
+        doc.details(tr!("All trials"), false, |doc| doc.table(table));
+    }
+}
+
+fn write_finding(doc: &mut Document, finding: &Finding) {
+    doc.field(tr!("Window"), &finding.window);
+    doc.field(tr!("Trial"), &finding.trial);
+    if let Some(cause) = &finding.cause {
+        doc.field(tr!("Probable cause"), &cause.description);
+        doc.field(tr!("Fix"), &cause.fix);
+    }
+    doc.field_with(tr!("Replay"), |doc| {
+        doc.command(&finding.replay);
+        doc.paragraph(
+            Tone::Muted.text(tr!("Add `--stop` to look at the data, or attach a debugger, during the pause.")),
+        );
+    });
+}
+
+fn write_secondary(doc: &mut Document, heading: Text, finding: &Finding) {
+    doc.section(heading, |doc| {
+        doc.field(tr!("Window"), &finding.window);
+        if let Some(cause) = &finding.cause {
+            doc.field(tr!("Probable cause"), &cause.description);
+            doc.field(tr!("Fix"), &cause.fix);
+        }
+        doc.field_with(tr!("Replay"), |doc| doc.command(&finding.replay));
+        doc.in_full(|doc| {
+            doc.gap();
+            doc.timeline(finding.scene.clone());
+        });
+    });
+}
+
+fn list_steps(request: &RequestSummary) -> Text {
+    let mut labels: Vec<String> = request.steps.iter().take(LISTED_STEPS).map(|label| format!("`{label}`")).collect();
+    if request.steps.len() > LISTED_STEPS {
+        labels.push("…".to_owned());
+    }
+    let count = request.steps.len() as u64;
+    tr!("{count} step: {labels}" | "{count} steps: {labels}", count, labels = Text::list(labels))
+}
+
+/// Describes the trials of one kind, such as `pause 7 (1 missed its step)`.
+fn describe_tally(tally: &Tally) -> Text {
+    let Tally { kind, run, failed, missed, inconclusive, left_out } = *tally;
+    let remarks = [
+        (failed, tr!("{failed} failed", failed)),
+        (missed, tr!("{missed} missed its step" | "{missed} missed their step", missed)),
+        (inconclusive, tr!("{inconclusive} inconclusive", inconclusive)),
+        (left_out, tr!("{left_out} more left out", left_out)),
+    ];
+    let remarks: Vec<Text> = remarks.into_iter().filter(|(count, _)| *count > 0).map(|(_, text)| text).collect();
+    if remarks.is_empty() {
+        tr!("{kind} {run}", kind = kind.title(), run)
+    } else {
+        tr!("{kind} {run} ({remarks})", kind = kind.title(), run, remarks = Text::join_clauses(remarks))
+    }
+}

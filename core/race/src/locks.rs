@@ -1,0 +1,232 @@
+//! Finds the locks in a trace, from what its steps did to Redis keys.
+//!
+//! A lock is a key that an undisturbed request creates if it is absent, and that does not outlive the request. That
+//! leaves out idempotency keys, heartbeats, cached values and progress markers. A collection without a TTL that a
+//! script creates is a queue, not a lock.
+
+use std::collections::BTreeSet;
+
+use locklab_history::time::Time;
+
+use crate::actor::Actor;
+use crate::names::Names;
+use crate::step::{Key, KeyChange, Label, Reply, Step};
+use crate::trace::{EventKind, Trace};
+
+/// The locks of an application, and the labels of the steps that take and release them. Names are masked.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Locks {
+    keys: BTreeSet<String>,
+    acquires: BTreeSet<Label>,
+    releases: BTreeSet<Label>,
+}
+
+/// What a step did with a lock.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum LockEvent {
+    /// It took the lock.
+    Acquired(Key),
+    /// It tried to take a lock that was held.
+    Refused(Key),
+    /// It removed the lock.
+    Released(Key),
+    /// It did something else with the lock's key, such as a renewal or a look at its owner.
+    Touched(Key),
+}
+
+impl LockEvent {
+    /// Returns the lock's key.
+    pub fn key(&self) -> &Key {
+        match self {
+            LockEvent::Acquired(key) | LockEvent::Refused(key) | LockEvent::Released(key) | LockEvent::Touched(key) => {
+                key
+            }
+        }
+    }
+}
+
+/// The time for which a request had a lock.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Hold {
+    /// The holder.
+    pub actor: Actor,
+    /// The lock's key.
+    pub key: Key,
+    /// When its first TTL ends, if it has one.
+    pub deadline: Option<Time>,
+    /// When it was taken.
+    pub from: Time,
+    /// When it ended, if it did.
+    pub until: Option<Time>,
+    /// Whether it ended without a release.
+    pub has_expired: bool,
+}
+
+/// The use of locks in one trace.
+#[derive(Clone, Debug, Default)]
+pub struct LockUse {
+    /// For each step of the trace, what it did with a lock.
+    pub events: Vec<Option<LockEvent>>,
+    /// The holds, in the order in which they began.
+    pub holds: Vec<Hold>,
+}
+
+impl Locks {
+    /// Learns from a run in which the requests did not overlap.
+    pub fn learn(&mut self, trace: &Trace, names: &Names) {
+        let changes: Vec<(&Step, &KeyChange)> =
+            trace.steps.iter().flat_map(|step| step.keys.iter().map(move |change| (step, change))).collect();
+        for (index, (creator, creation)) in changes.iter().enumerate() {
+            // What a release leaves behind for a moment, such as a signal for waiters, is not a lock.
+            let is_release = creator.keys.iter().any(|change| change.existed && !change.exists);
+            let has_looked =
+                changes[..index].iter().any(|(step, change)| step.actor == creator.actor && change.key == creation.key);
+            if creation.existed
+                || !creation.exists
+                || is_release
+                || !(creator.is_conditional || (has_looked && !creation.is_collection))
+            {
+                continue;
+            }
+            let later: Vec<&(&Step, &KeyChange)> = changes[index..]
+                .iter()
+                .filter(|(step, change)| step.actor == creator.actor && change.key == creation.key)
+                .collect();
+            let is_set_if_absent = creator.is_conditional && creator.keys.len() == 1 && creator.label.verb != "EVAL";
+            let is_queue =
+                creation.is_collection && !is_set_if_absent && later.iter().all(|(_, change)| change.ttl.is_none());
+            let is_gone = later.last().is_some_and(|(_, change)| !change.exists);
+            let remover = later.iter().find(|(_, change)| !change.exists);
+            if let Some((remover, _)) = remover.filter(|_| is_gone && !is_queue) {
+                self.keys.insert(names.mask(&creation.key.text()));
+                self.acquires.insert(creator.name.label.clone());
+                self.releases.insert(remover.name.label.clone());
+            }
+        }
+    }
+
+    /// Returns how the steps of `trace` used the locks.
+    pub fn read(&self, trace: &Trace, names: &Names) -> LockUse {
+        let mut usage = LockUse { events: vec![None; trace.steps.len()], holds: Vec::new() };
+        let mut order: Vec<usize> = (0..trace.steps.len()).collect();
+        order.sort_by_key(|index| trace.steps[*index].delivered);
+        for index in order {
+            let step = &trace.steps[index];
+            let Some(at) = step.delivered else { continue };
+            usage.apply_expiries(trace, at);
+            // A script can take several locks at once. Its first key stands for the step.
+            for change in step.keys.iter().rev().filter(|change| self.keys.contains(&names.mask(&change.key.text()))) {
+                usage.events[index] = Some(self.apply(step, change, at, &mut usage));
+            }
+        }
+        usage.apply_expiries(trace, Time::NEVER);
+        usage
+    }
+
+    /// Updates the holds for one step on one lock.
+    fn apply(&self, step: &Step, change: &KeyChange, at: Time, usage: &mut LockUse) -> LockEvent {
+        let key = change.key.clone();
+        if !change.existed {
+            usage.expire(&key, at);
+        }
+        if change.existed && !change.exists {
+            usage.open_holds(&key).for_each(|hold| hold.until = Some(at));
+            return LockEvent::Released(key);
+        }
+        let deadline = change.ttl.map(|ttl| at + ttl);
+        let is_written = change.is_changed || (step.took_effect() && step.reply == Some(Reply::Confirmed));
+        let is_release = self.releases.contains(&step.name.label);
+        let is_shared = usage.open_holds(&key).count() > 1;
+        if let Some(own) = usage.open_holds(&change.key).find(|hold| hold.actor == step.actor) {
+            own.deadline = own.deadline.or(deadline);
+            if is_shared && is_written && is_release {
+                own.until = Some(at);
+                return LockEvent::Released(key);
+            }
+            return LockEvent::Touched(key);
+        }
+        if change.exists && is_written && !is_release {
+            let hold =
+                Hold { actor: step.actor, key: key.clone(), deadline, from: at, until: None, has_expired: false };
+            usage.holds.push(hold);
+            return LockEvent::Acquired(key);
+        }
+        if change.exists && self.acquires.contains(&step.name.label) {
+            return LockEvent::Refused(key);
+        }
+        LockEvent::Touched(key)
+    }
+}
+
+impl LockUse {
+    /// Returns the locks that `actor` has at the time `at`.
+    pub fn held_by(&self, actor: Actor, at: Time) -> impl Iterator<Item = &Hold> {
+        let own = self.holds.iter().filter(move |hold| hold.actor == actor);
+        own.filter(move |hold| hold.from <= at && hold.until.is_none_or(|until| at < until))
+    }
+
+    /// Returns the steps of `actor` in `trace`, each with what it did with a lock.
+    pub fn steps_of<'a>(
+        &'a self,
+        trace: &'a Trace,
+        actor: Actor,
+    ) -> impl DoubleEndedIterator<Item = (&'a Step, Option<&'a LockEvent>)> {
+        trace.steps.iter().zip(self.events.iter().map(Option::as_ref)).filter(move |(step, _)| step.actor == actor)
+    }
+
+    /// Returns the steps with which `actor` changed something other than a lock.
+    pub fn writes_of<'a>(&'a self, trace: &'a Trace, actor: Actor) -> impl Iterator<Item = &'a Step> {
+        self.steps_of(trace, actor).filter(|(step, event)| event.is_none() && step.took_effect()).map(|(step, _)| step)
+    }
+
+    /// Returns the lock that A waited for and the lock that B waited for, if each held the other's at one moment.
+    pub fn cycle(&self, trace: &Trace) -> Option<[Key; 2]> {
+        for (at, wanted_by_a) in self.refusals(trace, Actor::A) {
+            for (other_at, wanted_by_b) in self.refusals(trace, Actor::B) {
+                let both_waiting = at.max(other_at);
+                if self.held_by(Actor::B, both_waiting).any(|hold| hold.key == *wanted_by_a)
+                    && self.held_by(Actor::A, both_waiting).any(|hold| hold.key == *wanted_by_b)
+                {
+                    return Some([wanted_by_a.clone(), wanted_by_b.clone()]);
+                }
+            }
+        }
+        None
+    }
+
+    /// Returns two holds of one lock by different requests, the second of which began during the first.
+    pub fn overlap(&self) -> Option<[&Hold; 2]> {
+        self.holds.iter().find_map(|second| {
+            let first = self.held_by(second.actor.other(), second.from).find(|first| first.key == second.key)?;
+            Some([first, second])
+        })
+    }
+
+    fn refusals<'a>(&'a self, trace: &'a Trace, actor: Actor) -> impl Iterator<Item = (Time, &'a Key)> {
+        self.steps_of(trace, actor).filter_map(|(step, event)| match event {
+            Some(LockEvent::Refused(key)) => Some((step.delivered?, key)),
+            _ => None,
+        })
+    }
+
+    fn open_holds(&mut self, key: &Key) -> impl Iterator<Item = &mut Hold> {
+        self.holds.iter_mut().filter(move |hold| hold.key == *key && hold.until.is_none())
+    }
+
+    /// Ends the holds of `key` that had begun by the time `at`.
+    fn expire(&mut self, key: &Key, at: Time) {
+        for hold in self.open_holds(key).filter(|hold| hold.from <= at) {
+            hold.until = Some(at);
+            hold.has_expired = true;
+        }
+    }
+
+    /// Ends the leases that Locklab made expire up to the time `now`.
+    fn apply_expiries(&mut self, trace: &Trace, now: Time) {
+        for event in trace.events.iter().filter(|event| event.at <= now) {
+            if let EventKind::Expired(key) = &event.kind {
+                self.expire(key, event.at);
+            }
+        }
+    }
+}

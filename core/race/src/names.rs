@@ -1,0 +1,144 @@
+//! Learns which parts of keys and paths are random, by comparing two runs of the same request.
+
+use std::collections::BTreeSet;
+
+use crate::step::{Label, Step};
+
+/// Gives an object the same name in every run. The default changes nothing.
+#[derive(Clone, Debug, Default)]
+pub struct Names {
+    /// The objects that both runs of a request had.
+    stable: BTreeSet<String>,
+    /// The most specific first.
+    patterns: Vec<Pattern>,
+}
+
+/// Any text between a prefix and a suffix.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Pattern {
+    prefix: String,
+    suffix: String,
+}
+
+impl Names {
+    /// Compares the steps of two runs of one request.
+    pub(crate) fn learn(&mut self, first: &[&Step], second: &[&Step]) {
+        let first_objects: BTreeSet<String> = first.iter().flat_map(|step| objects(step)).collect();
+        let second_objects: BTreeSet<String> = second.iter().flat_map(|step| objects(step)).collect();
+        self.stable.extend(first_objects.intersection(&second_objects).cloned());
+
+        for step in first.iter().filter(|step| !second_objects.contains(&step.label.object)) {
+            let counterparts = second
+                .iter()
+                .filter(|other| !first_objects.contains(&other.label.object))
+                .filter(|other| is_same_operation(&step.label, &other.label));
+            let patterns = counterparts.map(|other| Pattern::common(&step.label.object, &other.label.object));
+            if let Some(pattern) = patterns.max_by_key(Pattern::length).filter(|new| !self.patterns.contains(new)) {
+                self.patterns.push(pattern);
+            }
+        }
+        self.patterns.sort_by_key(|pattern| std::cmp::Reverse(pattern.length()));
+    }
+
+    /// Returns the name of a key or path, with `*` for its random part.
+    pub fn mask(&self, object: &str) -> String {
+        if object.is_empty() || self.stable.contains(object) {
+            return object.to_owned();
+        }
+        if let Some(Pattern { prefix, suffix }) = self.patterns.iter().find(|pattern| pattern.matches(object)) {
+            return format!("{prefix}*{suffix}");
+        }
+        // A key can contain the current minute, which two runs in a row do not reveal.
+        let object_shape = shape(object);
+        self.stable.iter().find(|stable| shape(stable) == object_shape).map_or(object, String::as_str).to_owned()
+    }
+}
+
+impl Pattern {
+    /// Returns the whole words that two different texts start and end with.
+    fn common(first: &str, second: &str) -> Pattern {
+        let first: Vec<&str> = words(first).collect();
+        let second: Vec<&str> = words(second).collect();
+        // Two random ids can start with the same number, as those that contain the time do.
+        let is_fixed = |(left, right): &(&&str, &&str)| left == right && !is_long_number(left);
+        let start = first.iter().zip(&second).take_while(is_fixed).count();
+        let end = first[start..].iter().rev().zip(second[start..].iter().rev()).take_while(is_fixed).count();
+        Pattern { prefix: first[..start].concat(), suffix: first[first.len() - end..].concat() }
+    }
+
+    fn length(&self) -> usize {
+        self.prefix.len() + self.suffix.len()
+    }
+
+    fn matches(&self, text: &str) -> bool {
+        text.strip_prefix(&self.prefix).is_some_and(|rest| rest.ends_with(&self.suffix))
+    }
+}
+
+/// Returns `text` with `#` in place of every word that contains a digit.
+pub(crate) fn shape(text: &str) -> String {
+    words(text).map(|word| if has_digit(word) { "#" } else { word }).collect()
+}
+
+/// Splits a text into runs of letters and digits, and the runs between them.
+fn words(mut text: &str) -> impl Iterator<Item = &str> {
+    std::iter::from_fn(move || {
+        let is_word = text.chars().next()?.is_alphanumeric();
+        let end = text.find(|char: char| char.is_alphanumeric() != is_word).unwrap_or(text.len());
+        let (word, rest) = text.split_at(end);
+        text = rest;
+        Some(word)
+    })
+}
+
+pub(crate) fn has_long_number(text: &str) -> bool {
+    words(text).any(is_long_number)
+}
+
+fn has_digit(word: &str) -> bool {
+    word.contains(|char: char| char.is_ascii_digit())
+}
+
+/// Returns whether a word is long enough to be a time, or the start of one.
+fn is_long_number(word: &str) -> bool {
+    word.len() >= 6 && has_digit(word)
+}
+
+fn objects(step: &Step) -> impl Iterator<Item = String> {
+    step.keys.iter().map(|change| change.key.text()).chain([step.label.object.clone()])
+}
+
+fn is_same_operation(first: &Label, second: &Label) -> bool {
+    first.service == second.service && first.verb == second.verb && first.variant == second.variant
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::test_support::trace;
+
+    fn learn(first: &str, second: &str) -> Names {
+        let mut names = Names::default();
+        names.learn(&Vec::from_iter(&trace(first).steps), &Vec::from_iter(&trace(second).steps));
+        names
+    }
+
+    #[test]
+    fn a_part_is_random_if_it_differs_between_two_runs() {
+        let names = learn("A GET session:kqzw:cart, A GET order:1", "A GET session:abxy:cart, A GET order:1");
+        assert_eq!(names.mask("session:other:cart"), "session:*:cart");
+        assert_eq!(names.mask("order:1"), "order:1");
+        assert_eq!(names.mask("waitlist"), "waitlist");
+    }
+
+    #[test]
+    fn ids_that_start_with_the_time_keep_their_name_later() {
+        let names = learn("A GET job:0191aa-1f", "A GET job:0191aa-c3");
+        assert_eq!(names.mask("job:0191ab-77"), "job:*");
+    }
+
+    #[test]
+    fn a_key_with_the_current_minute_keeps_its_name_in_the_next() {
+        assert_eq!(learn("A GET rate:2905", "A GET rate:2905").mask("rate:2906"), "rate:2905");
+    }
+}

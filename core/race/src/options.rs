@@ -1,0 +1,49 @@
+//! The options of a search, and the time limits that follow from them.
+
+use std::path::PathBuf;
+
+use locklab_history::time::Span;
+
+use crate::trial::TrialId;
+
+/// The settings of a search that are not about the application.
+#[derive(Clone, Debug)]
+pub struct RaceOptions {
+    /// The folder in which the commands run.
+    pub folder: PathBuf,
+    /// The time for trials. The limits on other waits grow with it.
+    pub budget: Span,
+    /// Whether a failure that needs a lease to expire is a race.
+    pub denies_expiry: bool,
+    /// Whether a proxied service may be on another machine.
+    pub allows_remote: bool,
+    /// The only trial to run.
+    pub trial: Option<TrialId>,
+    /// Whether that trial waits for the user during its pause.
+    pub stops: bool,
+    /// The `redis-server` to start instead of the one on `PATH`.
+    pub server_binary: Option<PathBuf>,
+    /// The words of the command that runs this search, for the replay commands of the report.
+    pub command: Vec<String>,
+}
+
+impl RaceOptions {
+    /// Returns how long a server may take to start, and `setup` to run: a minute by default.
+    pub fn start_limit(&self) -> Span {
+        self.share_of_budget(2, Span::from_secs(15))
+    }
+
+    /// Returns how long any other command may take: 30 s by default.
+    pub fn command_limit(&self) -> Span {
+        self.share_of_budget(4, Span::from_secs(10))
+    }
+
+    /// Returns how long a long pause lasts at most. The 12 s of the default exceed the usual lock time-outs of 10 s.
+    pub fn long_pause(&self) -> Span {
+        self.share_of_budget(10, Span::from_secs(1))
+    }
+
+    fn share_of_budget(&self, parts: u64, at_least: Span) -> Span {
+        Span::from_millis(self.budget.as_millis() / parts).max(at_least)
+    }
+}

@@ -1,0 +1,309 @@
+//! What the user writes: the commands that start, reset, exercise and check an application.
+
+use locklab_api::Error;
+use locklab_i18n::{msg, tr};
+use locklab_scenario::FileErrors;
+use locklab_scenario::config::{Diagnostics, Fields, Value, integer, report_syntax_errors, table, wrong_type};
+use toml::de::{DeTable, DeValue};
+
+use crate::actor::{Actor, PerActor};
+use crate::secrets::Secrets;
+
+const KEYS: &[&str] = &["server", "setup", "reset", "action", "done", "check", "state", "proxy", "listen", "env"];
+
+/// A complete description of a race. Every command is a line for `sh -c`.
+#[derive(Clone, Debug)]
+pub struct Spec {
+    /// The long-running processes: servers and workers.
+    pub servers: Vec<String>,
+    /// Runs once. Redis returns to its state after this before every trial.
+    pub setup: Option<String>,
+    /// Runs before every trial.
+    pub reset: Option<String>,
+    /// Sends each request.
+    pub actions: PerActor<String>,
+    /// Succeeds once the work that follows the responses has finished.
+    pub done: Option<String>,
+    /// Decides whether the data is right.
+    pub judge: Judge,
+    /// The variables that hold the address of a service to proxy.
+    pub proxy: Vec<String>,
+    /// The fixed port of the proxy for some of those variables.
+    pub listen: Vec<(String, u16)>,
+    /// Environment variables, in the order of their definition and not yet expanded.
+    pub env: Vec<(String, String)>,
+}
+
+/// The command that gives the verdict.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Judge {
+    /// Exits with 0 if the data is right.
+    Check(String),
+    /// Prints the data, which must be that of a serial order.
+    State(String),
+}
+
+impl Judge {
+    /// Returns the shell command.
+    pub fn command(&self) -> &str {
+        match self {
+            Judge::Check(command) | Judge::State(command) => command,
+        }
+    }
+}
+
+impl Spec {
+    /// Returns every command.
+    pub fn commands(&self) -> impl Iterator<Item = &str> {
+        let commands = self.servers.iter().chain(&self.setup).chain(&self.reset).chain(&self.done);
+        let actions = Actor::BOTH.map(|actor| &self.actions[actor]);
+        commands.chain(actions).map(String::as_str).chain([self.judge.command()])
+    }
+
+    /// Returns whether a command or `[env]` refers to the variable `name`, or `[env]` defines it.
+    pub fn mentions(&self, name: &str) -> bool {
+        let mut texts = self.commands().chain(self.env.iter().map(|(_, value)| value.as_str()));
+        self.defines(name) || texts.any(|text| variables_in(text).any(|variable| variable == name))
+    }
+
+    /// Returns whether there are servers, and no action is seen to use the port of the second one.
+    pub fn has_one_server(&self) -> bool {
+        let mut variables = Actor::BOTH.into_iter().flat_map(|actor| variables_in(&self.actions[actor]));
+        !self.servers.is_empty() && !variables.any(|variable| variable == "PORT2")
+    }
+
+    /// Returns whether `[env]` sets the variable `name`.
+    pub fn defines(&self, name: &str) -> bool {
+        self.env.iter().any(|(defined, _)| defined == name)
+    }
+}
+
+/// A part of a [`Spec`], from a file or from flags. The fields have the meanings that they have there.
+#[derive(Clone, Debug, Default)]
+#[expect(missing_docs, reason = "`Spec` describes the fields")]
+pub struct Settings {
+    pub servers: Vec<String>,
+    pub setup: Option<String>,
+    pub reset: Option<String>,
+    pub actions: Vec<String>,
+    pub done: Option<String>,
+    pub check: Option<String>,
+    pub state: Option<String>,
+    pub proxy: Vec<String>,
+    pub listen: Vec<(String, u16)>,
+    pub env: Vec<(String, String)>,
+}
+
+impl Settings {
+    /// Reads the TOML file called `name`.
+    ///
+    /// # Errors
+    /// Reports every syntax error, unknown key and value of the wrong type.
+    pub fn parse(name: &str, text: &str) -> Result<Settings, FileErrors> {
+        let mut diagnostics = Diagnostics::new(text);
+        let (document, errors) = DeTable::parse_recoverable(text);
+        report_syntax_errors(&errors, &mut diagnostics);
+        if !diagnostics.is_empty() {
+            return Err(without_secrets(diagnostics.into_errors(name), text));
+        }
+        let fields = Fields::new(document.get_ref(), 0..0, "", KEYS, &mut diagnostics);
+        let settings = Settings {
+            servers: strings(&fields, "server", &mut diagnostics),
+            setup: string(&fields, "setup", &mut diagnostics),
+            reset: string(&fields, "reset", &mut diagnostics),
+            actions: strings(&fields, "action", &mut diagnostics),
+            done: string(&fields, "done", &mut diagnostics),
+            check: string(&fields, "check", &mut diagnostics),
+            state: string(&fields, "state", &mut diagnostics),
+            proxy: strings(&fields, "proxy", &mut diagnostics),
+            listen: entries(&fields, "listen", port, &mut diagnostics),
+            env: entries(&fields, "env", scalar, &mut diagnostics),
+        };
+        if diagnostics.is_empty() { Ok(settings) } else { Err(without_secrets(diagnostics.into_errors(name), text)) }
+    }
+
+    /// Applies `flags` on top of these settings. A command replaces the file's; proxies and variables are added.
+    #[must_use]
+    pub fn with(self, flags: Settings) -> Settings {
+        let replaces_judge = flags.check.is_some() || flags.state.is_some();
+        Settings {
+            servers: if flags.servers.is_empty() { self.servers } else { flags.servers },
+            setup: flags.setup.or(self.setup),
+            reset: flags.reset.or(self.reset),
+            actions: if flags.actions.is_empty() { self.actions } else { flags.actions },
+            done: flags.done.or(self.done),
+            check: if replaces_judge { flags.check } else { self.check },
+            state: if replaces_judge { flags.state } else { self.state },
+            proxy: [self.proxy, flags.proxy].concat(),
+            listen: overlay(self.listen, flags.listen),
+            env: overlay(self.env, flags.env),
+        }
+    }
+
+    /// Checks that the settings are complete.
+    ///
+    /// # Errors
+    /// Fails unless there are one or two actions, and either a check or a state.
+    pub fn into_spec(self) -> Result<Spec, Error> {
+        let actions = match self.actions.as_slice() {
+            [only] => PerActor::from_fn(|_| only.clone()),
+            [_, _] => PerActor::from_fn(|actor| self.actions[actor as usize].clone()),
+            [] => {
+                return Err(Error::new(tr!("missing `action`, the command that sends one request"))
+                    .hint(tr!("`locklab init race` writes a file that explains every key")));
+            }
+            many => {
+                let count = many.len() as u64;
+                return Err(Error::new(tr!(
+                    "`action` has {count} commands; give one for both requests, or two",
+                    count
+                )));
+            }
+        };
+        let judge = match (self.check, self.state) {
+            (Some(check), None) => Judge::Check(check),
+            (None, Some(state)) => Judge::State(state),
+            _ => {
+                return Err(Error::new(tr!("give either `check` or `state`")).hint(tr!(
+                    "`check` exits with 0 if the data is right; `state` prints the data, which must be the same as \
+                     when the requests run one after the other"
+                )));
+            }
+        };
+        if judge.command().trim().is_empty() {
+            return Err(Error::new(tr!("the `check` or `state` command is empty, so no trial could fail")));
+        }
+        // These errors quote nothing, because a misplaced value may be a password.
+        if !self.env.iter().all(|(name, _)| is_variable_name(name)) {
+            return Err(Error::new(tr!("`env` has an invalid variable name")).hint(tr!("expected NAME=VALUE")));
+        }
+        if !self.proxy.iter().all(|name| is_variable_name(name)) {
+            return Err(Error::new(tr!("`proxy` takes the names of variables, not their values"))
+                .hint(tr!("write the name without `$`, such as DATABASE_URL")));
+        }
+        let Settings { servers, setup, reset, done, proxy, listen, env, .. } = self;
+        Ok(Spec { servers, setup, reset, actions, done, judge, proxy, listen, env })
+    }
+}
+
+/// Blanks the passwords in the lines that the errors quote.
+fn without_secrets(mut errors: FileErrors, text: &str) -> FileErrors {
+    let mut secrets = Secrets::default();
+    secrets.add_within(text);
+    errors.diagnostics.iter_mut().for_each(|diagnostic| diagnostic.excerpt = secrets.blank(&diagnostic.excerpt));
+    errors
+}
+
+fn is_variable_name(name: &str) -> bool {
+    !name.is_empty() && name.chars().all(|char| char.is_ascii_alphanumeric() || "_.-".contains(char))
+}
+
+/// Returns the names that follow `$` or `${` in a text.
+fn variables_in(text: &str) -> impl Iterator<Item = &str> {
+    text.split('$').skip(1).filter_map(|rest| {
+        rest.trim_start_matches('{').split(|char: char| !char.is_ascii_alphanumeric() && char != '_').next()
+    })
+}
+
+/// Gives the names in `entries` their values from `changes`, and appends the other changes.
+fn overlay<T>(mut entries: Vec<(String, T)>, changes: Vec<(String, T)>) -> Vec<(String, T)> {
+    for (name, value) in changes {
+        match entries.iter_mut().find(|(existing, _)| *existing == name) {
+            Some(entry) => entry.1 = value,
+            None => entries.push((name, value)),
+        }
+    }
+    entries
+}
+
+fn string(fields: &Fields, key: &str, diagnostics: &mut Diagnostics) -> Option<String> {
+    fields.string(key, diagnostics).map(|string| string.text.to_owned())
+}
+
+fn strings(fields: &Fields, key: &str, diagnostics: &mut Diagnostics) -> Vec<String> {
+    fields.strings(key, diagnostics).into_iter().flatten().map(|string| string.text.to_owned()).collect()
+}
+
+/// Reads a table whose keys are variable names, in the order of the file.
+fn entries<T>(
+    fields: &Fields,
+    key: &str,
+    read: fn(&Value, &mut Diagnostics) -> Option<T>,
+    diagnostics: &mut Diagnostics,
+) -> Vec<(String, T)> {
+    let Some(table) = fields.value(key).and_then(|value| table(value, diagnostics)) else { return Vec::new() };
+    let mut pairs: Vec<_> = table.iter().collect();
+    pairs.sort_by_key(|(name, _)| name.span().start);
+    let mut entries = Vec::new();
+    for (name, value) in pairs {
+        if KEYS.contains(&name.get_ref().as_ref()) {
+            diagnostics
+                .add(name.span(), tr!("`{name}` is inside the table `[{key}]`", name = name.get_ref().to_string(), key))
+                .hint(tr!("move this line above the first table"));
+        } else if let Some(value) = read(value, diagnostics) {
+            entries.push((name.get_ref().to_string(), value));
+        }
+    }
+    entries
+}
+
+fn port(value: &Value, diagnostics: &mut Diagnostics) -> Option<u16> {
+    u16::try_from(integer(value, 1..=i64::from(u16::MAX), diagnostics)?).ok()
+}
+
+fn scalar(value: &Value, diagnostics: &mut Diagnostics) -> Option<String> {
+    match value.get_ref() {
+        DeValue::String(text) => Some(text.to_string()),
+        DeValue::Integer(_) | DeValue::Float(_) | DeValue::Boolean(_) => Some(diagnostics.text()[value.span()].into()),
+        other => {
+            wrong_type(value.span(), msg!("a string"), other, diagnostics);
+            None
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn spec(text: &str) -> Spec {
+        Settings::parse("race.toml", text).unwrap().into_spec().unwrap()
+    }
+
+    #[test]
+    fn variables_keep_the_order_of_the_file() {
+        let spec = spec("action = 'a'\ncheck = 'c'\n[env]\nZ = 1\nA = '$Z'");
+        assert_eq!(spec.env, [("Z".into(), "1".into()), ("A".into(), "$Z".into())]);
+    }
+
+    #[test]
+    fn a_port_is_mentioned_only_by_its_whole_name() {
+        let spec = spec("action = 'curl :${PORT2}/x'\ncheck = 'c $PORTAL'");
+        assert!(spec.mentions("PORT2") && !spec.mentions("PORT"));
+    }
+
+    #[test]
+    fn every_mistake_in_a_file_is_reported() {
+        let errors = Settings::parse("race.toml", "actoin = 'a'\nreset = 1\n[env]\ncheck = 'c'").unwrap_err();
+        let messages: Vec<&str> = errors.diagnostics.iter().map(|error| error.message.english()).collect();
+        assert_eq!(
+            messages,
+            ["unknown key `actoin`", "expected a string, found an integer", "`check` is inside the table `[env]`"]
+        );
+    }
+
+    #[test]
+    fn an_error_does_not_quote_a_password() {
+        for line in ["[env]\nDB = postgresql://ann:hunter2@db/shop", "[env]\nDB_PASSWORD = 'hunter2"] {
+            let error = Settings::parse("race.toml", line).unwrap_err().to_string();
+            assert!(error.contains("*******") && !error.contains("hunter2"), "{error}");
+        }
+    }
+
+    #[test]
+    fn a_state_flag_replaces_the_check_of_the_file() {
+        let flags = Settings { state: Some("s".into()), ..Settings::default() };
+        let settings = Settings::parse("race.toml", "action = 'a'\ncheck = 'c'").unwrap().with(flags);
+        assert_eq!(settings.into_spec().unwrap().judge, Judge::State("s".into()));
+    }
+}

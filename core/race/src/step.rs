@@ -1,0 +1,169 @@
+//! A step: one message from a request to a service, without its values.
+
+use std::fmt;
+
+use locklab_history::time::{Span, Time};
+
+use crate::actor::Actor;
+use crate::secrets::without_tokens;
+
+/// What a message does, in the application's terms.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Label {
+    /// The index of the proxied service. Redis is 0.
+    pub service: usize,
+    /// A Redis command, an SQL verb or an HTTP method.
+    pub verb: String,
+    /// A key, table or path. It may be empty.
+    pub object: String,
+    /// Tells different scripts or statements on one object apart. It is never shown.
+    pub variant: u64,
+}
+
+impl Label {
+    /// Returns the object for display.
+    pub(crate) fn object_text(&self) -> String {
+        without_tokens(&self.object)
+    }
+}
+
+impl fmt::Display for Label {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.object.is_empty() { f.write_str(&self.verb) } else { write!(f, "{} {}", self.verb, self.object_text()) }
+    }
+}
+
+/// Identifies a step across runs, in which other steps may come and go.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct StepName {
+    /// The label, with its random parts masked.
+    pub label: Label,
+    /// Which use of that label by the request this is, from 1.
+    pub occurrence: usize,
+}
+
+/// What a message does to shared data, as far as the message or its effect shows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Access {
+    /// Reads data.
+    Read,
+    /// Changes data.
+    Write,
+    /// Begins a transaction.
+    Begin,
+    /// Commits a transaction.
+    Commit,
+    /// Rolls a transaction back.
+    Rollback,
+    /// Takes a lock of the database, as `SELECT ... FOR UPDATE` does.
+    Lock,
+    /// Releases a lock of the database.
+    Unlock,
+    /// May do any of these, as a stored procedure or a message of an unknown protocol does.
+    Unknown,
+}
+
+/// How a service answered, without any data.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Reply {
+    /// A confirmation, such as `OK`.
+    Confirmed,
+    /// A result, or an answer that Locklab does not interpret.
+    Data,
+    /// A Redis null.
+    Nil,
+    /// The number of rows that an SQL statement changed.
+    Rows(u64),
+    /// An HTTP status.
+    Status(u16),
+    /// An error.
+    Error,
+    /// The database aborted the statement to break a deadlock.
+    Deadlock,
+}
+
+/// A key of the temporary Redis.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Key {
+    /// The database number.
+    pub database: u32,
+    /// The name.
+    pub name: Vec<u8>,
+}
+
+impl Key {
+    /// Returns the name as text.
+    pub fn text(&self) -> String {
+        String::from_utf8_lossy(&self.name).into_owned()
+    }
+}
+
+/// What a step did to a Redis key, as observed just before and after it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct KeyChange {
+    /// The key.
+    pub key: Key,
+    /// Whether it existed before the step.
+    pub existed: bool,
+    /// Whether it exists after the step.
+    pub exists: bool,
+    /// Whether the value differs.
+    pub is_changed: bool,
+    /// The time to live after the step, if the key has one.
+    pub ttl: Option<Span>,
+    /// Whether it is anything but a string after the step.
+    pub is_collection: bool,
+}
+
+/// A step that a proxy saw. Times count from the start of the run.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Step {
+    /// The request that sent it. While both run, this is inferred from the connection and the steps that each has left.
+    pub actor: Actor,
+    /// The label as it was sent.
+    pub label: Label,
+    /// The identity across runs.
+    pub name: StepName,
+    /// The kind of access.
+    pub access: Access,
+    /// Whether it can refuse to write a key that exists, as a script or a command with `NX` can.
+    pub is_conditional: bool,
+    /// The number of the connection.
+    pub connection: u64,
+    /// When the proxy received it.
+    pub sent: Time,
+    /// When the proxy passed it on, if it did.
+    pub delivered: Option<Time>,
+    /// When the service answered, if it did.
+    pub answered: Option<Time>,
+    /// The answer.
+    pub reply: Option<Reply>,
+    /// The effect on each Redis key that it names.
+    pub keys: Vec<KeyChange>,
+    /// Whether it had to wait behind a paused step on the same connection.
+    pub is_queued: bool,
+}
+
+impl Step {
+    /// Returns whether the step is a write or a commit that the service accepted, and that had an effect.
+    pub fn took_effect(&self) -> bool {
+        let is_accepted = match self.reply {
+            _ if self.keys.iter().any(|change| change.is_changed) => true,
+            Some(Reply::Confirmed | Reply::Data) => true,
+            Some(Reply::Rows(count)) => count > 0,
+            Some(Reply::Status(status)) => status < 400,
+            Some(Reply::Nil | Reply::Error | Reply::Deadlock) | None => false,
+        };
+        matches!(self.access, Access::Write | Access::Commit) && is_accepted
+    }
+
+    /// Returns whether the step took effect, or does something that Locklab cannot see.
+    pub fn may_have_written(&self) -> bool {
+        self.took_effect() || self.access == Access::Unknown
+    }
+
+    /// Returns the time of the last thing that happened to the step.
+    pub fn last_time(&self) -> Time {
+        self.answered.or(self.delivered).unwrap_or(self.sent)
+    }
+}
