@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::actor::Actor;
+use crate::names::has_digit;
 use crate::trace::{Answer, SerialRun};
 
 /// Compares answers, ignoring the words that vary in serial runs.
@@ -49,7 +50,7 @@ impl Likeness {
             return;
         }
         for (index, (word, other)) in left.iter().zip(&right).enumerate() {
-            if word != other && (is_repetition || word.contains(|char: char| char.is_ascii_digit())) {
+            if word != other && (is_repetition || has_digit(word)) {
                 self.varying.insert((left.len(), index));
             }
         }

@@ -86,7 +86,7 @@ impl Baseline {
     pub fn turned_away(&self, trace: &Trace, counts_silence: bool) -> Vec<Actor> {
         let locks = self.lock_use(trace);
         let has_waited_in_cycle = locks.cycle(trace).is_some() && trace.pause_count() == 1;
-        let is_deadlock = has_waited_in_cycle || trace.steps.iter().any(|step| step.reply == Some(Reply::Deadlock));
+        let is_deadlock = has_waited_in_cycle || trace.deadlock_victim().is_some();
         if is_deadlock || Actor::BOTH.iter().all(|actor| self.profiles[*actor].made_all_writes(*actor, trace, &locks)) {
             return Vec::new();
         }

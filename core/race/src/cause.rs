@@ -11,7 +11,7 @@ use crate::locks::{LockEvent, LockUse};
 use crate::overtaking::overtaking_step;
 use crate::search::Window;
 use crate::secrets::without_tokens;
-use crate::step::{Access, Key, Reply, Step};
+use crate::step::{Access, Key, Step};
 use crate::takeover::takeover;
 use crate::trace::EventKind;
 use crate::trial::{Kind, Trial};
@@ -165,7 +165,7 @@ impl Evidence<'_> {
                 second = name(&wanted_by_a)
             ),
             None => {
-                let aborted = self.trial.trace.steps.iter().find(|step| step.reply == Some(Reply::Deadlock))?;
+                let aborted = self.trial.trace.deadlock_victim()?;
                 tr!("Deadlock: the database aborts `{step}` to break it.", step = aborted.label.to_string())
             }
         };

@@ -5,7 +5,7 @@ use locklab_i18n::{Text, tr};
 use serde::Serialize;
 
 use crate::search::Search;
-use crate::step::Reply;
+use crate::step::list_labels;
 use crate::trial::{Blocked, Kind, Outcome, Trial};
 
 /// The number of labels of background traffic that a report names.
@@ -37,7 +37,7 @@ pub struct Conditions {
 pub struct Service {
     /// The variable that holds its address.
     pub variable: String,
-    /// What its clients spoke, or `None` if none connected.
+    /// What its clients spoke, or `None` if none sent a step.
     pub protocol: Option<Protocol>,
 }
 
@@ -107,9 +107,9 @@ pub(crate) fn tallies(search: &Search) -> Vec<Tally> {
 }
 
 /// Returns what qualifies the result, whether a race was found or not.
-pub(crate) fn warnings(search: &Search, conditions: &Conditions) -> Vec<Text> {
+pub(crate) fn warnings(search: &Search, tallies: &[Tally], conditions: &Conditions) -> Vec<Text> {
     let mut warnings = Vec::new();
-    let left_out = search.remaining().len() as u64;
+    let left_out: u64 = tallies.iter().map(|tally| tally.left_out).sum();
     if conditions.is_interrupted && !search.is_replay {
         warnings.push(tr!("The search was interrupted, with {left_out} of the planned trials left.", left_out));
     } else if left_out > 0 {
@@ -169,11 +169,8 @@ pub(crate) fn observations(search: &Search, conditions: &Conditions) -> Vec<Text
         notes.push(tr!("Nothing was sent through the proxy for {variable}.", variable = service.variable));
     }
     if !conditions.background.is_empty() {
-        let mut labels: Vec<String> = conditions.background.iter().map(|label| format!("`{label}`")).collect();
-        if labels.len() > BACKGROUND_SAMPLE {
-            labels.splice(BACKGROUND_SAMPLE.., ["…".to_owned()]);
-        }
-        notes.push(tr!("Background traffic was not paused: {labels}.", labels = Text::list(labels)));
+        let labels = list_labels(&conditions.background, BACKGROUND_SAMPLE);
+        notes.push(tr!("Background traffic was not paused: {labels}.", labels));
     }
     notes
 }
@@ -205,8 +202,7 @@ fn outcome_notes(trials: &[&Trial]) -> Vec<Text> {
     if trials.iter().any(|trial| trial.blocked == Some(Blocked::Queued)) {
         notes.push(tr!("The requests share a connection, so at some steps one could not overtake the other."));
     }
-    let has_deadlock = |trial: &&&Trial| trial.trace.steps.iter().any(|step| step.reply == Some(Reply::Deadlock));
-    if let count @ 1.. = trials.iter().filter(has_deadlock).count() as u64 {
+    if let count @ 1.. = trials.iter().filter_map(|trial| trial.trace.deadlock_victim()).count() as u64 {
         notes.push(tr!(
             "In {count} trial the database aborted a statement to break a deadlock."
                 | "In {count} trials the database aborted a statement to break a deadlock.",

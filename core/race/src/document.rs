@@ -6,6 +6,7 @@ use locklab_view::document::{Document, Extent, Inline, Priority, Table, Tone};
 use crate::coverage::Tally;
 use crate::finding::Finding;
 use crate::report::{RaceReport, RequestSummary, Verdict};
+use crate::step::list_labels;
 use crate::trace::{Answer, EXCERPT_CHARS, excerpt};
 
 /// A request with more steps has only its first ones listed on a screen.
@@ -108,10 +109,7 @@ impl RaceReport {
 fn write_finding(doc: &mut Document, finding: &Finding) {
     doc.field(tr!("Window"), &finding.window);
     doc.field(tr!("Trial"), &finding.trial);
-    if let Some(cause) = &finding.cause {
-        doc.field(tr!("Probable cause"), &cause.description);
-        doc.field(tr!("Fix"), &cause.fix);
-    }
+    write_cause(doc, finding);
     doc.field_with(tr!("Replay"), |doc| {
         doc.command(&finding.replay);
         doc.paragraph(
@@ -123,10 +121,7 @@ fn write_finding(doc: &mut Document, finding: &Finding) {
 fn write_secondary(doc: &mut Document, heading: Text, finding: &Finding) {
     doc.section(heading, |doc| {
         doc.field(tr!("Window"), &finding.window);
-        if let Some(cause) = &finding.cause {
-            doc.field(tr!("Probable cause"), &cause.description);
-            doc.field(tr!("Fix"), &cause.fix);
-        }
+        write_cause(doc, finding);
         doc.field_with(tr!("Replay"), |doc| doc.command(&finding.replay));
         doc.in_full(|doc| {
             doc.gap();
@@ -135,13 +130,16 @@ fn write_secondary(doc: &mut Document, heading: Text, finding: &Finding) {
     });
 }
 
-fn list_steps(request: &RequestSummary) -> Text {
-    let mut labels: Vec<String> = request.steps.iter().take(LISTED_STEPS).map(|label| format!("`{label}`")).collect();
-    if request.steps.len() > LISTED_STEPS {
-        labels.push("…".to_owned());
+fn write_cause(doc: &mut Document, finding: &Finding) {
+    if let Some(cause) = &finding.cause {
+        doc.field(tr!("Probable cause"), &cause.description);
+        doc.field(tr!("Fix"), &cause.fix);
     }
+}
+
+fn list_steps(request: &RequestSummary) -> Text {
     let count = request.steps.len() as u64;
-    tr!("{count} step: {labels}" | "{count} steps: {labels}", count, labels = Text::list(labels))
+    tr!("{count} step: {labels}" | "{count} steps: {labels}", count, labels = list_labels(&request.steps, LISTED_STEPS))
 }
 
 /// Describes the trials of one kind, such as `pause 7 (1 missed its step)`.

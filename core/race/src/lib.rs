@@ -10,7 +10,8 @@
 //! ```
 //!
 //! This crate does no I/O. The live driver is the [`Lab`]: it runs the processes and proxies, and returns a [`Trace`]
-//! of each run. What a step means decides only the order of the trials and the probable cause, never the verdict.
+//! of each run. Only the user's command or a hang can fail a trial, but what the steps mean can decide whether that
+//! failure is a race: see `takeover`, `overtaking` and [`Baseline::turned_away`].
 
 mod actor;
 mod address;

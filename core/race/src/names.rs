@@ -95,7 +95,7 @@ pub(crate) fn has_long_number(text: &str) -> bool {
     words(text).any(is_long_number)
 }
 
-fn has_digit(word: &str) -> bool {
+pub(crate) fn has_digit(word: &str) -> bool {
     word.contains(|char: char| char.is_ascii_digit())
 }
 

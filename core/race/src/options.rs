@@ -28,7 +28,7 @@ pub struct RaceOptions {
 }
 
 impl RaceOptions {
-    /// Returns how long a server may take to start, and `setup` to run: a minute by default.
+    /// Returns how long a server may take to start: a minute by default. `setup` gets ten times as long.
     pub fn start_limit(&self) -> Span {
         self.share_of_budget(2, Span::from_secs(15))
     }

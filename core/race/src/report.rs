@@ -110,15 +110,17 @@ impl RaceReport {
         } else {
             Verdict::NoRaceFound
         };
+        let tallies = coverage::tallies(search);
+        let warnings = coverage::warnings(search, &tallies, conditions);
         RaceReport {
             verdict,
             races,
             limits,
             requests: Actor::BOTH.into_iter().map(|actor| summarize_request(search, actor)).collect(),
             services: conditions.services.clone(),
-            tallies: coverage::tallies(search),
+            tallies,
             trials,
-            warnings: coverage::warnings(search, conditions),
+            warnings,
             observations: coverage::observations(search, conditions),
             blind_spots: coverage::blind_spots(conditions),
             is_replay: search.is_replay,

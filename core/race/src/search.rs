@@ -111,7 +111,7 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Runs one trial once. `prepare` gets the lab just before that trial.
+    /// Runs one trial, and confirms it if it fails. `prepare` gets the lab just before that trial.
     ///
     /// # Errors
     /// Fails if the request has no such step, and returns any error of the lab.

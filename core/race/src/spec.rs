@@ -50,6 +50,11 @@ impl Judge {
             Judge::Check(command) | Judge::State(command) => command,
         }
     }
+
+    /// Returns whether the command prints the data, instead of checking it.
+    pub fn is_state(&self) -> bool {
+        matches!(self, Judge::State(_))
+    }
 }
 
 impl Spec {

@@ -4,6 +4,7 @@
 
 use std::collections::BTreeSet;
 
+use crate::names::has_digit;
 use crate::step::Access;
 
 /// Statements that change a connection's settings or only prepare something. No other request can observe them.
@@ -107,7 +108,7 @@ fn classify(words: &[Word], query: &str) -> Option<Statement> {
 
 fn statement(verb: &str, object: String, access: Access, words: &[Word]) -> Statement {
     // Generated aliases and savepoints have numbers, and lists have as many words as values.
-    let fixed = words.iter().filter(|word| !word.text.contains(|char: char| char.is_ascii_digit()));
+    let fixed = words.iter().filter(|word| !has_digit(word.text));
     let skeleton: BTreeSet<&str> = fixed.map(|word| word.text).collect();
     Statement { verb: verb.to_owned(), object, access, skeleton: Vec::from_iter(skeleton).join(" ") }
 }

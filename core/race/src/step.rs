@@ -3,6 +3,7 @@
 use std::fmt;
 
 use locklab_history::time::{Span, Time};
+use locklab_i18n::Text;
 
 use crate::actor::Actor;
 use crate::secrets::without_tokens;
@@ -166,4 +167,10 @@ impl Step {
     pub fn last_time(&self) -> Time {
         self.answered.or(self.delivered).unwrap_or(self.sent)
     }
+}
+
+/// Lists the first `max` labels as code, with an ellipsis for any others.
+pub(crate) fn list_labels(labels: &[String], max: usize) -> Text {
+    let listed = labels.iter().take(max).map(|label| format!("`{label}`"));
+    Text::list(listed.chain((labels.len() > max).then(|| "…".to_owned())))
 }

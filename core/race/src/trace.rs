@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use crate::actor::Actor;
 use crate::names::Names;
-use crate::step::{Key, Label, Step, StepName};
+use crate::step::{Key, Label, Reply, Step, StepName};
 
 /// The number of characters of a command's output that a report quotes on one line.
 pub(crate) const EXCERPT_CHARS: usize = 48;
@@ -112,6 +112,11 @@ impl Trace {
     /// Returns how the action of `actor` ended, if it has.
     pub fn answer(&self, actor: Actor) -> Option<&Answer> {
         self.ending(actor).map(|(_, answer)| answer)
+    }
+
+    /// Returns the first step that a database aborted to break a deadlock.
+    pub(crate) fn deadlock_victim(&self) -> Option<&Step> {
+        self.steps.iter().find(|step| step.reply == Some(Reply::Deadlock))
     }
 
     /// Returns how many steps were held back.

@@ -7,7 +7,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use locklab_core::i18n::Text;
-use locklab_core::race::{Actor, Answer, Event, EventKind, Judge, PerActor, RaceOptions, Secrets, Spec};
+use locklab_core::race::{Actor, Answer, Event, EventKind, PerActor, RaceOptions, Secrets, Spec};
 use locklab_core::time::Span;
 use locklab_core::tr;
 
@@ -212,26 +212,18 @@ impl<'a> Application<'a> {
 
     /// Runs `check` or `state`.
     pub fn read(&mut self) -> Result<Reading, Stop> {
-        let name = self.judge_name();
-        let process = self.run(name, self.spec.judge.command())?;
-        let is_success = process.exit().is_some_and(|exit| exit.code == 0);
-        let is_state = matches!(self.spec.judge, Judge::State(_));
-        let text =
-            if is_state && (is_success || !process.stdout().is_empty()) { process.stdout() } else { process.message() };
+        let judge = &self.spec.judge;
+        let process = self.run(if judge.is_state() { "state" } else { "check" }, judge.command())?;
+        let is_success = process.has_succeeded();
+        let state = judge.is_state().then(|| process.stdout()).filter(|state| is_success || !state.is_empty());
+        let text = state.unwrap_or_else(|| process.message());
         Ok(Reading { is_success, text: self.hide(&text), log: self.hide(&process.log()) })
-    }
-
-    pub fn judge_name(&self) -> &'static str {
-        match self.spec.judge {
-            Judge::Check(_) => "check",
-            Judge::State(_) => "state",
-        }
     }
 
     /// Runs `done`, if there is one, and returns whether it succeeded.
     pub fn is_done(&mut self) -> Result<bool, Stop> {
         let Some(command) = &self.spec.done else { return Ok(true) };
-        Ok(self.run("done", command)?.exit().is_some_and(|exit| exit.code == 0))
+        Ok(self.run("done", command)?.has_succeeded())
     }
 
     /// Runs a command with the direct addresses to its end.

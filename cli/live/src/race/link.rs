@@ -12,7 +12,7 @@ use locklab_core::wire::Command;
 use super::keyspace::{Keyspace, changes};
 use super::protocol::{Chunk, Conversation, Role};
 use super::recorder::{Fate, Recorder, Ticket};
-use crate::net::forward::{Connection, Gate, Listener};
+use crate::net::forward::{Connection, Gate, Listener, Open};
 use crate::resp::encode_command;
 
 /// Redis rejects this command itself, which keeps the replies of a pipeline in order.
@@ -150,11 +150,11 @@ impl Gate for Replies {
             replies.into_iter().for_each(|reply| link.answer(reply));
         }
         link.answered.notify_all();
-        vec![bytes.to_vec()]
+        Open.receive(bytes)
     }
 
-    fn deliver(&self, bytes: Vec<u8>, mut client: &TcpStream) -> io::Result<()> {
-        client.write_all(&bytes)
+    fn deliver(&self, bytes: Vec<u8>, client: &TcpStream) -> io::Result<()> {
+        Open.deliver(bytes, client)
     }
 }
 

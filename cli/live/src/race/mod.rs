@@ -58,9 +58,8 @@ fn search(spec: &Spec, options: &RaceOptions, console: &dyn Console) -> Result<R
         None => search.run(&mut trials),
     };
     let is_interrupted = result.is_err();
-    match result {
-        Err(stop) if !matches!(stop, Stop::Interrupted) && !search.has_found_race() => return Err(stop),
-        _ => {}
+    if !matches!(result, Err(Stop::Interrupted)) && !search.has_found_race() {
+        result?;
     }
     let command: Vec<String> =
         options.command.iter().map(|word| shell_word(&hide_in_word(&application, word))).collect();

@@ -54,6 +54,11 @@ pub fn patience(baseline: &Baseline, actor: Actor) -> Span {
     Span(baseline.profiles[actor].longest_gap.micros() * 3) + MARGIN_WITHOUT_SIGN
 }
 
+/// Returns the silence that is too long for either request.
+pub fn patience_with_both(baseline: &Baseline) -> Span {
+    patience(baseline, Actor::A).max(patience(baseline, Actor::B))
+}
+
 /// Returns when `actor` last did something other than try the same step again.
 pub fn last_progress(baseline: &Baseline, run: &Run, actor: Actor) -> Time {
     let steps = run.trace.steps_of(actor).filter(|step| baseline.profiles[actor].is_progress(step));

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use locklab_core::i18n::Text;
-use locklab_core::race::{Actor, Answer, Baseline, Judge, Noise, SerialRun, Step, Trace};
+use locklab_core::race::{Actor, Answer, Baseline, Noise, SerialRun, Step, Trace};
 use locklab_core::time::{Span, Time};
 use locklab_core::tr;
 
@@ -64,14 +64,12 @@ pub fn rehearse(application: &mut Application) -> Result<Rehearsal, Stop> {
             expect_a_success(&runs)?;
         }
         states.push(read_serial(application, &runs[number])?);
-        if matches!(application.spec.judge, Judge::State(_)) && number >= 2 && states[number] != states[number - 2] {
+        if application.spec.judge.is_state() && number >= 2 && states[number] != states[number - 2] {
             return Err(unstable_state(&states[number - 2], &states[number]));
         }
     }
-    if matches!(application.spec.judge, Judge::State(_))
-        && states.iter().all(String::is_empty)
-        && initial.as_deref() == Some("")
-    {
+    let is_state_constant = initial.is_some_and(|initial| states.iter().all(|state| *state == initial));
+    if is_state_constant && states[0].is_empty() {
         let problem = quote(tr!("`state` is empty both before and after the requests"), &application.read()?.log);
         return Err(Stop::bad_input(problem, tr!("it must print the data that the requests change")));
     }
@@ -80,7 +78,6 @@ pub fn rehearse(application: &mut Application) -> Result<Rehearsal, Stop> {
         return Err(nothing_sent(application, *actor, runs[0].trace.answer(*actor)));
     }
     application.recorder.adopt(&baseline);
-    let is_state_constant = initial.is_some_and(|initial| states.iter().all(|state| *state == initial));
     Ok(Rehearsal { baseline, states, is_state_constant, watched_for, tail })
 }
 
@@ -227,7 +224,7 @@ fn await_no_new_label(application: &mut Application, watch: Span) -> Result<bool
 
 /// Returns what `state` prints, if the verdict comes from it. What it sends through the application is not recorded.
 fn read_state(application: &mut Application) -> Result<Option<String>, Stop> {
-    if matches!(application.spec.judge, Judge::Check(_)) {
+    if !application.spec.judge.is_state() {
         return Ok(None);
     }
     let running = std::mem::take(&mut application.recorder.state().run.running);
@@ -251,7 +248,7 @@ fn read_serial(application: &mut Application, run: &SerialRun) -> Result<String,
         return Ok(text);
     }
     expect_a_success(std::slice::from_ref(run))?;
-    if matches!(application.spec.judge, Judge::State(_)) {
+    if application.spec.judge.is_state() {
         return Err(Stop::could_not_run(quote(tr!("`state` failed"), &log), None));
     }
     if application.has_processes() {

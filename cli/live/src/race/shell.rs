@@ -95,6 +95,11 @@ impl Process {
         self.exit.get().copied()
     }
 
+    /// Returns whether the command has exited with 0.
+    pub fn has_succeeded(&self) -> bool {
+        self.exit().is_some_and(|exit| exit.code == 0)
+    }
+
     /// Returns whether the command and all its descendants have exited.
     pub fn is_gone(&mut self) -> bool {
         self.exit().is_some() && !matches!(self.reaper.try_wait(), Ok(None))

@@ -10,7 +10,7 @@ use locklab_core::time::{Span, Time};
 use locklab_core::tr;
 
 use super::application::Application;
-use super::progress::{Status, has_given_up, last_progress, patience, status};
+use super::progress::{Status, has_given_up, last_progress, patience, patience_with_both, status};
 use super::recorder::Trap;
 use super::rehearsal::{DONE_INTERVAL, Rehearsal, await_first_answer, finish_alone, run_alone};
 use super::servers;
@@ -306,7 +306,7 @@ impl<'a, 'r> Trials<'a, 'r> {
         } else {
             self.application.options.command_limit().max(LONGEST_BACKOFF)
         };
-        let slack = patience(baseline, Actor::A).max(patience(baseline, Actor::B));
+        let slack = patience_with_both(baseline);
         let mut stuck_for = None;
         // A request that keeps sending new steps is not stuck, but the trial must end.
         let has_ended = self.application.wait_until(Span(long_limit.micros() * 4) + slack, |application| {
@@ -349,7 +349,7 @@ impl<'a, 'r> Trials<'a, 'r> {
     /// Runs the check. A request that was turned away is sent again, as its user would do, before a failure counts.
     fn judge(&mut self, trace: &Trace, has_waited: bool) -> Result<Outcome, Stop> {
         let Some(mut problem) = self.problem()? else { return Ok(Outcome::Passed) };
-        let is_state = matches!(self.application.spec.judge, Judge::State(_));
+        let is_state = self.application.spec.judge.is_state();
         let turned_away = self.baseline.turned_away(trace, is_state);
         if (turned_away.is_empty() || has_waited) && self.application.has_processes() {
             // The action may have timed out while its server went on.
@@ -403,7 +403,7 @@ impl<'a, 'r> Trials<'a, 'r> {
     fn recover(&mut self) -> Result<(), Stop> {
         self.resume_both();
         let baseline = self.baseline;
-        let limit = DRAIN + patience(baseline, Actor::A).max(patience(baseline, Actor::B));
+        let limit = DRAIN + patience_with_both(baseline);
         let is_over = self.application.wait_until(limit, |application| {
             let (is_over, silence) = settle(application, baseline);
             for actor in Actor::BOTH.into_iter().filter(|_| silence > SECOND_LOOK) {

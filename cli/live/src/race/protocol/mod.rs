@@ -47,7 +47,7 @@ pub enum Role {
     Housekeeping,
 }
 
-/// What a step does. The fields are those of [`Label`](locklab_core::race::Label).
+/// What a step does. The fields are those of its [`Step`](locklab_core::race::Step) and of that one's label.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Message {
     pub verb: String,

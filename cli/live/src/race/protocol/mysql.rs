@@ -124,8 +124,9 @@ impl MySql {
             COM_QUIT | COM_STMT_SEND_LONG_DATA => return,
             COM_STMT_CLOSE => return drop(self.prepared.remove(&id)),
             COM_STMT_PREPARE => {
-                self.prepared.insert(LAST_PREPARED, label(argument));
-                self.unanswered.push_back(Unanswered::Prepare(label(argument)));
+                let statement = label(argument);
+                self.prepared.insert(LAST_PREPARED, statement.clone());
+                self.unanswered.push_back(Unanswered::Prepare(statement));
                 chunk.has_reply = true;
                 return;
             }
