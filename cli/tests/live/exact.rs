@@ -14,7 +14,7 @@ use crate::topology;
 const MIN_COMPARED_RUNS: usize = 228;
 
 /// Returns a run's history lines without the header, which identifies the servers.
-fn events(arguments: &[&str]) -> Vec<String> {
+pub fn events(arguments: &[&str]) -> Vec<String> {
     let output = locklab(&[arguments, &["--format", "history"]].concat());
     assert!(output.code.is_some_and(|code| code < 2), "{arguments:?}: {}", output.stderr);
     output.stdout.lines().skip(1).map(|line| normalize(line.parse().unwrap()).to_string()).collect()
@@ -97,6 +97,33 @@ pub fn compare_all(binary: &str, unsupported: &[&str]) -> usize {
     assert!(differences.is_empty(), "{differences}");
     assert!(compared >= MIN_COMPARED_RUNS, "only {compared} runs were compared");
     compared + topology::compare_failovers(binary)
+}
+
+#[test]
+fn transactions_and_subscriptions_end_as_on_a_real_server() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("connection.toml").display().to_string();
+    let slow = "{ slow = 'redis', at = '0s', by = '10ms', for = '1s' }, { crash = 'A', at = 'A.sent SET' }";
+    for (lock, faults, expected) in [
+        ("watch-lock-sent-as-one-batch", "{ crash = 'A', at = 'A.sent SET' }", "QUEUED"),
+        ("watch-lock-sent-as-one-batch", slow, "QUEUED"),
+        ("watch-lock-sent-as-one-batch", "{ crash = 'A', at = 'A.sent EXEC' }", "expired"),
+        ("watch-lock-sent-as-one-batch", "{ reset = 'A', at = 'A.received MULTI' }", "disconnected"),
+        ("watch-lock-sent-as-one-batch", "{ refuse_writes = 'redis', at = '0s', for = '500ms' }", "EXECABORT"),
+        ("watchdog-in-a-transaction", "{ evict = 'lock', at = '500ms' }", "UNWATCH"),
+        ("waiter-subscribes-first", "", "pushed"),
+        ("waiter-subscribes-first", "{ crash = 'A', at = 'A.sent SUBSCRIBE' }", "UNSUBSCRIBE"),
+    ] {
+        let clients = "[{ name = 'A', work = '2s' }, { name = 'B', starts = '1s', work = '1s' }]";
+        let settings = "title = 't'\ntime_limit = '20s'\nlock = { kind = 'token-lua', ttl = '3s', retry = '1s' }";
+        fs::write(&file, format!("{settings}\nclient = {clients}\nfault = [{faults}]")).unwrap();
+        let run = ["run", &file, "--lock", &format!("core/tests/corpus/{lock}.lock")];
+        let live = events(&[&run[..], &["--live"]].concat());
+        assert_eq!(events(&run), live, "{lock} with {faults}");
+        assert!(live.iter().any(|event| event.contains(expected)), "{lock} with {faults} lacks {expected}");
+        let is_unqueued = |event: &String| event.contains(r#""SET""#) && event.contains(r#""OK""#);
+        assert!(!lock.starts_with("watch-lock") || !live.iter().any(is_unqueued), "a SET left MULTI with {faults}");
+    }
 }
 
 #[test]

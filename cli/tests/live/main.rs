@@ -9,6 +9,7 @@ mod cleanup;
 mod database;
 mod exact;
 mod external;
+mod fixes;
 mod metamorphic;
 mod program;
 mod race;

@@ -68,6 +68,16 @@ fn watchdog_that_outlives_a_failed_release_is_a_defect() {
 }
 
 #[test]
+fn a_side_key_of_a_program_is_not_taken_for_its_lease() {
+    let patch = r#"take, free = locks.V4.try_acquire, locks.V4.release
+locks.V4.try_acquire = lambda s: (locks.redis("SET", "by", s.token, "NX", "PX", s.ttl_ms), take(s))[1]
+locks.V4.release = lambda s: (locks.redis("DEL", "by"), free(s))[1]"#;
+    let (code, report) = review(&["--exec", &patched("v4", &patch.replace('\n', "; ")), "--only", "long-work"]);
+    assert_eq!(code, Some(0), "{:?}", report.incomplete);
+    assert_eq!(report.findings[0].history.header.locks[0].lease_keys, ["lock"]);
+}
+
+#[test]
 fn lock_in_another_database_is_tracked() {
     let select = r#"c.sendall(b"*2\r\n$6\r\nSELECT\r\n$1\r\n3\r\n"), c.recv(5)"#;
     let patch = format!(

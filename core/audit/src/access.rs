@@ -1,22 +1,20 @@
-//! How a request uses a key. The log has no replies, so this decides what the request can show about a lock.
+//! How a request uses an entry. The log has no replies, so this decides what the request can show about a lock.
 
-use locklab_history::wire::Command;
-use locklab_servers::redis::is_read_only;
+use super::entry::Entry;
+use super::request::Request;
+use super::syntax::Verb;
 
 /// A command with more arguments works on keys in bulk, and is no operation of a lock.
 const MAX_ARGUMENTS: usize = 32;
 
-/// The index of the first option in `SET key value [option ...]`.
-const FIRST_SET_OPTION: usize = 3;
-
-/// How the commands of a request use one key.
+/// How the commands of a request use one entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Access {
     /// Nothing is written.
     Read,
-    /// The key is written only if it does not exist. The log does not show whether it did.
+    /// The entry is written only if it does not exist. The log does not show whether it did.
     Conditional,
-    /// A script has read the key and then written it, which shows that its test passed.
+    /// A script has read the entry and then written it, which shows that its test passed.
     Checked,
     /// A write without a test.
     Blind,
@@ -24,30 +22,29 @@ pub(super) enum Access {
     BulkRead,
     /// A command names many keys or fields at once, and something is written.
     BulkWrite,
+    /// A command whose effect the model does not know.
+    Unknown,
 }
 
 impl Access {
-    /// Classifies the commands that one request ran on one key.
-    pub fn of(commands: &[&Command]) -> Access {
-        let is_bulk = commands.iter().any(|command| command.args().len() > MAX_ARGUMENTS);
-        let Some(first_write) = commands.iter().position(|command| !is_read_only(command.args())) else {
-            return if is_bulk { Access::BulkRead } else { Access::Read };
+    /// Classifies the commands that a request ran on an entry, if it ran any.
+    pub fn of(request: &Request, entry: &Entry) -> Option<Access> {
+        request.calls_on(entry).next()?;
+        if request.calls_on(entry).any(|call| call.syntax.verb == Verb::Unknown) {
+            return Some(Access::Unknown);
+        }
+        let is_bulk = request.calls_on(entry).any(|call| call.command.args().len() > MAX_ARGUMENTS);
+        let Some(write) = request.calls_on(entry).map(|call| &call.syntax).find(|syntax| syntax.writes()) else {
+            return Some(if is_bulk { Access::BulkRead } else { Access::Read });
         };
         if is_bulk {
-            return Access::BulkWrite;
+            return Some(Access::BulkWrite);
         }
-        if is_conditional(commands[first_write]) {
-            return Access::Conditional;
+        // That a member is new says nothing about the rest of its key.
+        if write.verb == Verb::Create && write.members.is_empty() == entry.member.is_none() {
+            return Some(Access::Conditional);
         }
-        let follows_read = first_write > 0;
-        if follows_read { Access::Checked } else { Access::Blind }
-    }
-}
-
-/// Returns whether a command writes only what does not exist yet: `SET` with `NX`, `SETNX`, `HSETNX` or `MSETNX`.
-fn is_conditional(command: &Command) -> bool {
-    match command.name().as_str() {
-        "SET" => command.args().iter().skip(FIRST_SET_OPTION).any(|option| option.eq_ignore_ascii_case(b"NX")),
-        name => name.ends_with("SETNX"),
+        let mut before_write = request.calls_on(entry).take_while(|call| !call.syntax.writes());
+        Some(if before_write.any(|call| call.syntax.verb == Verb::Read) { Access::Checked } else { Access::Blind })
     }
 }

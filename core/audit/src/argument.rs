@@ -2,11 +2,12 @@
 
 use locklab_history::time::Span;
 use locklab_history::wire::{Bytes, Command};
-use locklab_servers::redis::command_names;
 
 use super::durations::{MICROS_PER_MILLI, MICROS_PER_SECOND};
 use super::hold::Hold;
-use super::request::{FIRST_SCRIPT_KEY_INDEX, KEY_COUNT_INDEX, NAME_INDEX, PLAIN_VALUE_INDEX, Request, SCRIPT_INDEX};
+use super::names::without_ids;
+use super::request::{FIRST_SCRIPT_KEY_INDEX, KEY_COUNT_INDEX, NAME_INDEX, Request, SCRIPT_INDEX};
+use super::syntax::{is_among, is_known};
 
 /// The options of the commands that locks use.
 const OPTIONS: [&str; 13] =
@@ -30,6 +31,8 @@ pub(super) enum Argument {
     Script,
     /// The lock's key.
     Key,
+    /// The member that names the lock.
+    Member(Bytes),
     OtherKey(Bytes),
     /// The owner token.
     Token,
@@ -60,8 +63,15 @@ pub(super) fn arguments(hold: &Hold, request: &Request) -> Vec<Argument> {
 fn meaning(hold: &Hold, request: &Request, index: usize) -> Argument {
     let argument = &request.command.args()[index];
     let text = argument.to_string_lossy();
-    // In `SET key 1 EX 1`, only the first `1` is the token: in a plain command, a number elsewhere is not.
-    let may_be_token = request.is_script || index == PLAIN_VALUE_INDEX || text.parse::<u64>().is_err();
+    let number = text.parse().map_or(Argument::Unknown, |number| number_meaning(number, hold, request));
+    let is_expiry = match request.syntax() {
+        Some(syntax) => syntax.expiry_index == Some(index),
+        // If a script gets a token that equals its TTL, the token is taken to come first.
+        None => {
+            let mut earlier_values = request.command.args()[..index].iter().skip(request.first_value_index());
+            matches!(number, Argument::Time { .. }) && earlier_values.any(|value| value == argument)
+        }
+    };
     match index {
         NAME_INDEX => Argument::Word(text.to_ascii_uppercase()),
         SCRIPT_INDEX if request.is_script => Argument::Script,
@@ -69,18 +79,16 @@ fn meaning(hold: &Hold, request: &Request, index: usize) -> Argument {
             let key_count = request.first_value_index().saturating_sub(FIRST_SCRIPT_KEY_INDEX);
             Argument::Word(key_count.to_string())
         }
-        _ if *argument == hold.key => Argument::Key,
+        _ if is_expiry => number,
+        _ if *argument == hold.entry().key => Argument::Key,
         _ if index < request.first_value_index() => Argument::OtherKey(argument.clone()),
-        _ if *argument == hold.token && may_be_token => Argument::Token,
-        _ if is_keyword(&text) => Argument::Word(text.to_ascii_uppercase()),
-        _ => text.parse().map_or(Argument::Unknown, |number| number_meaning(number, hold, request)),
+        _ if hold.entry().member.as_ref() == Some(argument) => Argument::Member(argument.clone()),
+        _ if *argument == hold.token => Argument::Token,
+        _ if is_among(argument, &OPTIONS) || is_known(&text.to_ascii_uppercase()) => {
+            Argument::Word(text.to_ascii_uppercase())
+        }
+        _ => number,
     }
-}
-
-/// Returns whether `text` is an option or the name of a command.
-fn is_keyword(text: &str) -> bool {
-    OPTIONS.iter().any(|option| option.eq_ignore_ascii_case(text))
-        || command_names().any(|name| name.eq_ignore_ascii_case(text))
 }
 
 /// Recognizes the TTL, the end of the lease and the current time, in milliseconds or seconds.
@@ -113,6 +121,8 @@ pub(super) fn redacted(hold: &Hold, request: &Request, key: &str, token: &str) -
     for argument in arguments(hold, request) {
         words.push(match argument {
             Argument::Word(word) => word,
+            Argument::Member(member) => without_ids(&member.to_string_lossy()),
+            Argument::Script if request.lacks_call() => HIDDEN.to_owned(),
             Argument::Script => request.shape().chars().take(SHOWN_SCRIPT_CHARS).collect(),
             Argument::Key => key.to_owned(),
             Argument::Token => token.to_owned(),
@@ -136,6 +146,5 @@ pub(super) fn script_commands(hold: &Hold, request: &Request) -> String {
     if !request.is_script {
         return String::new();
     }
-    let names: Vec<String> = request.commands_on(&hold.key).into_iter().map(Command::name).collect();
-    names.join(", ")
+    request.names_on(hold.entry()).join(", ")
 }

@@ -1,7 +1,11 @@
 //! Groups the lines of a log into requests. `MONITOR` prints the commands of a script after the line that calls it.
+//!
+//! A log that was filtered by key lacks that line if the script builds the key. Only time then separates two scripts.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
+
+use locklab_history::time::{Span, Time};
 
 use super::line::Line;
 use super::request::Request;
@@ -12,69 +16,79 @@ const MAX_TRANSACTIONS: usize = 10_000;
 /// The limit on the commands of one script. Further ones count as unreadable.
 const MAX_SCRIPT_COMMANDS: usize = 10_000;
 
+/// The longest time between two lines of one script. They are microseconds apart unless the server is descheduled, so
+/// the lower limit applies once the log is known to lack calls.
+const MAX_SCRIPT_PAUSE: Span = Span::from_millis(50);
+const MAX_FILTERED_SCRIPT_PAUSE: Span = Span::from_millis(2);
+
 /// The state between two lines.
 #[derive(Debug, Default)]
 pub(super) struct Assembler {
     /// The last request, to which further commands of its script may be added.
     open: Option<Request>,
-    /// The connections that are between `MULTI` and `EXEC`.
+    /// The time of the last line.
+    last: Option<Time>,
+    /// Whether a script without its call has followed a request that cannot have run it.
+    is_filtered: bool,
+    /// Whether a line of the current script may have been unreadable.
+    is_interrupted: bool,
+    /// The connections that are between `WATCH` or `MULTI` and the end of that transaction.
     transactions: BTreeSet<Arc<str>>,
 }
 
-/// A `[0 lua]` line that follows no script call, or exceeds [`MAX_SCRIPT_COMMANDS`].
+/// A `[0 lua]` line that follows an unreadable line of its script, or exceeds [`MAX_SCRIPT_COMMANDS`].
 #[derive(Debug)]
 pub(super) struct StrayScriptCommand;
 
 impl Assembler {
     /// Adds a line, and returns the previous request if the line begins a new one.
     pub fn push(&mut self, line: Line) -> Result<Option<Request>, StrayScriptCommand> {
-        let Line { number, at, database, source, command } = line;
-        let Some(source) = source else {
-            // A line without a client is a command of the open script.
-            let open = self.open.as_mut().ok_or(StrayScriptCommand)?;
-            if !open.is_script || open.inner.len() >= MAX_SCRIPT_COMMANDS {
-                return Err(StrayScriptCommand);
+        let pause = self.last.replace(line.at).map_or(Span::ZERO, |last| line.at.since(last));
+        let mut is_in_transaction = false;
+        if let Some(source) = &line.source {
+            is_in_transaction = self.track_transaction(&line.command.name(), source);
+        } else if self.is_interrupted && pause <= MAX_SCRIPT_PAUSE {
+            return Err(StrayScriptCommand);
+        } else if let Some(open) = &mut self.open {
+            let limit = if self.is_filtered { MAX_FILTERED_SCRIPT_PAUSE } else { MAX_SCRIPT_PAUSE };
+            if open.is_script && pause <= limit {
+                if open.calls.len() >= MAX_SCRIPT_COMMANDS {
+                    return Err(StrayScriptCommand);
+                }
+                open.add_call(line.command);
+                return Ok(None);
             }
-            open.inner.push(command);
-            return Ok(None);
-        };
-        let name = command.name();
-        self.track_transaction(&name, &source);
-        let next = Request {
-            line: number,
-            at,
-            database,
-            is_script: name.starts_with("EVAL") || name.starts_with("FCALL"),
-            is_in_transaction: self.transactions.contains(&source),
-            source,
-            command,
-            inner: Vec::new(),
-            accesses: BTreeMap::new(),
-        };
-        Ok(self.open.replace(next).map(Request::indexed))
+            self.is_filtered |= !open.is_script || open.lacks_call();
+        }
+        self.is_interrupted = false;
+        Ok(self.open.replace(Request::new(line, is_in_transaction)))
     }
 
     /// Returns the open request after a line that could not be read.
     ///
     /// That line may have been part of its script, so the commands of the script are dropped as incomplete.
     pub fn interrupt(&mut self) -> Option<Request> {
-        self.open.take().map(|request| Request { inner: Vec::new(), ..request }.indexed())
+        self.is_interrupted = true;
+        self.last = None;
+        self.open.take().map(Request::without_script_commands)
     }
 
     /// Returns the last request.
     pub fn finish(&mut self) -> Option<Request> {
-        self.open.take().map(Request::indexed)
+        self.open.take()
     }
 
-    fn track_transaction(&mut self, command_name: &str, source: &Arc<str>) {
+    /// Returns whether the connection is in a transaction after this command.
+    fn track_transaction(&mut self, command_name: &str, source: &Arc<str>) -> bool {
         match command_name {
-            "MULTI" if self.transactions.len() < MAX_TRANSACTIONS => {
+            "WATCH" | "MULTI" if self.transactions.len() < MAX_TRANSACTIONS => {
                 self.transactions.insert(source.clone());
             }
-            "EXEC" | "DISCARD" => {
+            "EXEC" | "DISCARD" | "UNWATCH" => {
                 self.transactions.remove(source);
             }
             _ => {}
         }
+        self.transactions.contains(source)
     }
 }

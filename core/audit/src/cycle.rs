@@ -2,7 +2,7 @@
 
 use locklab_history::Phase;
 
-use super::hold::{Change, Hold, Step};
+use super::hold::{Change, Hold, Start, Step};
 
 /// The number of steps in an acquire such as `SETNX` followed by `EXPIRE`.
 const ATTEMPT_AND_EXPIRE: usize = 2;
@@ -11,7 +11,7 @@ const ATTEMPT_AND_EXPIRE: usize = 2;
 pub(super) struct Operation<'a> {
     pub phase: Phase,
     /// Its commands, with the owner check before them. Empty if the hold does not show the operation.
-    pub steps: &'a [Step],
+    pub steps: Vec<&'a Step>,
 }
 
 /// Returns the acquire, the first successful renewal and the last release of a hold.
@@ -19,10 +19,14 @@ pub(super) fn cycle(hold: &Hold) -> [Operation<'_>; 3] {
     let steps = &hold.steps;
     let renewal = steps.iter().position(|step| step.phase == Phase::Renew && step.change != Change::None);
     let release = steps.iter().rposition(|step| step.phase == Phase::Release);
+    let acquire = if hold.start == Start::Unseen { &[] } else { acquire_steps(steps) };
     [
-        Operation { phase: Phase::Acquire, steps: acquire_steps(steps) },
-        Operation { phase: Phase::Renew, steps: renewal.map_or(&[], |index| with_owner_check(steps, index)) },
-        Operation { phase: Phase::Release, steps: release.map_or(&[], |index| with_owner_check(steps, index)) },
+        Operation { phase: Phase::Acquire, steps: hold.test.iter().chain(acquire).collect() },
+        Operation { phase: Phase::Renew, steps: renewal.map_or_else(Vec::new, |index| with_owner_check(steps, index)) },
+        Operation {
+            phase: Phase::Release,
+            steps: release.map_or_else(Vec::new, |index| with_owner_check(steps, index)),
+        },
     ]
 }
 
@@ -34,12 +38,11 @@ fn acquire_steps(steps: &[Step]) -> &[Step] {
     if lacks_expiry && next_sets_expiry { &steps[..ATTEMPT_AND_EXPIRE] } else { std::slice::from_ref(attempt) }
 }
 
-/// Returns the step at `index`, which is not the acquire, with the step before it if that is its owner check.
-fn with_owner_check(steps: &[Step], index: usize) -> &[Step] {
+/// Returns the step at `index`, with the step before it if that is its owner check.
+fn with_owner_check(steps: &[Step], index: usize) -> Vec<&Step> {
     let step = &steps[index];
-    let previous = &steps[index - 1];
-    let follows_check = previous.phase == step.phase && previous.change == Change::None;
+    let check =
+        steps[..index].last().filter(|previous| previous.phase == step.phase && previous.change == Change::None);
     // A script makes its own check.
-    let start = if follows_check && !step.request.is_script { index - 1 } else { index };
-    &steps[start..=index]
+    check.filter(|_| !step.request.is_script).into_iter().chain([step]).collect()
 }

@@ -12,9 +12,11 @@ use locklab_servers::redis::Redis;
 
 use super::access::Access;
 use super::argument::{Argument, arguments, script_commands};
+use super::clock::local;
+use super::count::Count;
 use super::cycle::{Operation, cycle};
-use super::family::{Count, Family};
-use super::hold::{Change, Hold, Step, local};
+use super::family::Family;
+use super::hold::{Change, Hold, Start, Step};
 use super::names::without_ids;
 use super::request::{NAME_INDEX, Request, SCRIPT_INDEX};
 
@@ -33,9 +35,6 @@ const FRACTIONS: [Fraction; 9] = [
 
 /// The number of letters that are kept from the name of another key.
 const MAX_KEY_SUFFIX_LETTERS: usize = 24;
-
-/// The number of digits of a Unix time in seconds. A numeric value of at least this length is taken for a time.
-const MIN_TIMESTAMP_BYTES: usize = 10;
 
 /// A written definition.
 pub(super) struct Definition {
@@ -100,9 +99,11 @@ struct Fraction {
 /// What a command does in the cycle.
 #[derive(Clone, Copy)]
 enum Role {
-    /// The first command of the acquire, which can be refused.
+    /// A read that finds the entry free.
+    Test,
+    /// The write that takes the lock, unless it is refused.
     Attempt,
-    /// The second command of an acquire, which sets the expiry.
+    /// A further write of the acquire, such as that of the expiry.
     Expire,
     Renew,
     Release,
@@ -110,8 +111,9 @@ enum Role {
 
 impl Role {
     /// Returns the role of the step at `index` in an operation.
-    fn of(phase: Phase, index: usize) -> Role {
-        match phase {
+    fn of(step: &Step, index: usize) -> Role {
+        match step.phase {
+            Phase::Acquire if index == 0 && step.change == Change::None => Role::Test,
             Phase::Acquire if index == 0 => Role::Attempt,
             Phase::Acquire => Role::Expire,
             Phase::Renew => Role::Renew,
@@ -121,7 +123,7 @@ impl Role {
 
     fn script_name(self) -> &'static str {
         match self {
-            Role::Attempt => "acquire",
+            Role::Test | Role::Attempt => "acquire",
             Role::Expire => "expire",
             Role::Renew => "renew",
             Role::Release => "release",
@@ -134,7 +136,15 @@ impl Writer<'_> {
     fn section(&mut self, operation: &Operation) {
         match operation.phase {
             Phase::Acquire => self.lines.push(Line { text: "acquire:".to_owned(), comment: None }),
-            Phase::Renew if operation.steps.is_empty() => {}
+            // A repeated acquire may be a re-entry, which no timer sends.
+            Phase::Renew
+                if operation
+                    .steps
+                    .iter()
+                    .all(|step| self.hold.may_be_acquired_with(&step.request.shape()) && step.request.is_script) =>
+            {
+                return;
+            }
             Phase::Renew => {
                 let interval = fraction_of_ttl(self.family.renewal_intervals.median(), self.family.ttls.median());
                 let comment = tr!("assumed: a timer renews, and not the application");
@@ -144,11 +154,14 @@ impl Writer<'_> {
                 self.lines.push(Line { text: "release:".to_owned(), comment: None });
             }
         }
+        if operation.phase == Phase::Acquire && operation.steps.is_empty() {
+            self.gaps.push(tr!("The log shows no acquire."));
+        }
         if operation.phase == Phase::Release && operation.steps.is_empty() {
             self.gaps.push(tr!("The log shows no release."));
         }
         for (index, step) in operation.steps.iter().enumerate() {
-            self.command(step, Role::of(step.phase, index));
+            self.command(step, Role::of(step, index));
         }
     }
 
@@ -195,12 +208,13 @@ impl Writer<'_> {
         match argument {
             Argument::Word(word) => word.clone(),
             Argument::Script => format!("@{script_name}"),
+            Argument::Member(_) => "lock".to_owned(),
             Argument::Key => "{key}".to_owned(),
             Argument::Token if self.is_value_shared => "locked".to_owned(),
             Argument::Token => "{token}".to_owned(),
             Argument::Time { placeholder, .. } => format!("{{{placeholder}}}"),
             Argument::Number(number) => number.to_string(),
-            Argument::OtherKey(key) => other_key_name(key, &self.hold.key),
+            Argument::OtherKey(key) => other_key_name(key, &self.hold.entry().key),
             Argument::Unknown => {
                 self.gaps.push(tr!("Replace each `unknown`: the log does not show what these arguments mean."));
                 "unknown".to_owned()
@@ -217,6 +231,7 @@ impl Writer<'_> {
         let success = self.reply_pattern(reply?);
         match role {
             Role::Attempt => Some(self.attempt_outcomes(command, success)),
+            Role::Test => Some(format!("{}: next, *: retry", success?)),
             Role::Expire => None,
             Role::Renew | Role::Release => {
                 let success = success?;
@@ -265,10 +280,13 @@ impl Writer<'_> {
         if hold.steps.iter().any(|step| step.request.is_in_transaction) {
             self.gaps.push(tr!("Add the lock's transaction: the draft lacks its `WATCH`, `MULTI` and `EXEC`."));
         }
-        if hold.access() == Access::Blind {
+        if hold.access() == Some(Access::Blind) && hold.test.is_none() && hold.start != Start::Unseen {
             self.gaps.push(tr!("The acquire does not test the key. Add to the draft whatever makes it exclusive."));
         }
-        let stores_expiry_in_value = is_timestamp(&hold.token) && hold.ttl.is_none();
+        if hold.is_left_to_expire() {
+            self.gaps.push(tr!("Add the minimum hold time: the release only shortens the lease."));
+        }
+        let stores_expiry_in_value = hold.has_time && hold.ttl.is_none();
         if self.family.total(Count::Overwritten) > 0 || stores_expiry_in_value {
             self.gaps.push(tr!("Add the takeover: the lock's value is a time, or clients overwrite it."));
         }
@@ -276,9 +294,13 @@ impl Writer<'_> {
 
     fn render(&self, language: Language) -> String {
         let title = tr!("Drafted by locklab audit from one cycle. Compare each assumption with your code.");
-        let mut text = String::new();
-        for comment in [&title].into_iter().chain(&self.gaps) {
-            text += &format!("# {}\n", comment.in_language(language).replace(char::is_control, " "));
+        let mut text = format!("# {}\n", title.in_language(language));
+        if !self.gaps.is_empty() {
+            // The parser refuses this section, so that no review blames the lock for what the log did not show.
+            text += "unfinished:\n";
+        }
+        for gap in &self.gaps {
+            text += &format!("    # {}\n", gap.in_language(language).replace(char::is_control, " "));
         }
         for line in &self.lines {
             text += &line.text;
@@ -320,11 +342,12 @@ fn other_key_name(key: &Bytes, lock_key: &Bytes) -> String {
     if is_per_call { format!("{{key}}:{suffix}:{{token}}") } else { format!("{{key}}:{suffix}") }
 }
 
-fn is_timestamp(value: &Bytes) -> bool {
-    value.len() >= MIN_TIMESTAMP_BYTES && value.iter().all(|byte| byte.is_ascii_digit() || *byte == b'.')
-}
-
 fn missing_source(hold: &Hold, request: &Request, name: &str) -> Text {
+    if request.lacks_call() {
+        return tr!(
+            "The log has the `[0 lua]` lines of a script without the line that calls it. Filter with `--key` instead."
+        );
+    }
     tr!(
         "The source of the script `{digest}`, which ran {commands}, is not in the log. Copy it from your lock library \
          into the draft, as `script {name}:`, or capture a new server from its start, as `locklab audit --exec` does.",

@@ -1,15 +1,18 @@
 //! An audit as a document: the verdict, then each lock family with its commands, measurements and findings.
 
+use locklab_explain::CauseKind;
 use locklab_history::Phase;
 use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
 use locklab_review::{FindingClass, write_timeline};
 use locklab_view::document::{Document, Extent, Inline, Priority, Tone};
 
+use super::clock::{date_and_time, time_of_day};
 use super::durations::Quantiles;
+use super::excerpt::LogLine;
 use super::finding::{AuditFinding, Status};
-use super::report::{AuditReport, FamilyReport, LogSummary};
-use super::statistics::{BUCKETS_PER_TTL, Statistics};
+use super::report::{AuditReport, FamilyReport, LogSummary, NotUnderstood};
+use super::statistics::{BUCKETS_PER_TTL, HoldTime, Longest, Margin, Statistics};
 
 /// The length of the longest bar of a plot, in characters. It fits a phone.
 const BAR_LENGTH: u64 = 24;
@@ -23,6 +26,9 @@ const PERCENT_PER_BUCKET: usize = 100 / BUCKETS_PER_TTL;
 
 /// The number of other families that a report names.
 const MAX_NAMED: usize = 5;
+
+/// The number of locks for which a screen says why they were not understood.
+const MAX_NOT_UNDERSTOOD: usize = 3;
 
 /// The most families, findings and reasons for doubt that a screen lists together. Each takes about two lines.
 const MAX_SCREEN_ITEMS: usize = 8;
@@ -39,12 +45,21 @@ impl AuditReport {
             doc.section(family.heading(), |doc| family.write(doc));
         }
         doc.gap();
+        let limit = if doc.is_full() { usize::MAX } else { MAX_NOT_UNDERSTOOD };
+        doc.field_with(Tone::Warning.text(tr!("Not understood")), |doc| {
+            for lock in self.not_understood.iter().take(limit) {
+                doc.paragraph(lock.description());
+            }
+        });
+        for note in &self.notes {
+            doc.field(Tone::Muted.text(tr!("Note")), note);
+        }
         if !omitted.is_empty() {
             let names: Vec<String> = omitted.iter().map(|family| family.name.clone()).collect();
             let text = tr!(
                 "{count} more family: {names}" | "{count} more families: {names}",
                 count = names.len() as u64,
-                names = list_families(&names)
+                names = list_names(&names)
             );
             doc.field(Tone::Muted.text(tr!("Not shown")), text);
         }
@@ -52,7 +67,7 @@ impl AuditReport {
             let text = tr!(
                 "{names}. They are not released by their writer, or their values are read. If one is a lock, use \
                  `--key`.",
-                names = list_families(&self.other_families)
+                names = list_names(&self.other_families)
             );
             doc.field(Tone::Muted.text(tr!("Not locks")), text);
         }
@@ -79,11 +94,13 @@ impl AuditReport {
     /// Returns the headline, followed by the first finding that the log itself shows.
     fn conclusion(&self) -> Inline {
         for family in &self.families {
-            if let Some(finding) = family.findings.iter().find(|finding| finding.status != Status::Possible) {
+            if let Some(finding) =
+                family.findings.iter().find(|finding| finding.status != Status::Possible && !finding.accepted)
+            {
                 let seen = tr!(
                     ". In `{name}`: {title} ({status})",
                     name = family.name,
-                    title = finding.id.title(),
+                    title = finding.title(),
                     status = finding.status.description()
                 );
                 return self.headline() + Tone::Warning.text(seen);
@@ -95,24 +112,53 @@ impl AuditReport {
     fn headline(&self) -> Inline {
         let defects = self.count(FindingClass::Defect);
         let warnings = self.count(FindingClass::Warning);
-        let families = self.families.len() as u64;
-        let unexamined = self.families.iter().filter(|family| !family.unexamined.is_empty()).count() as u64;
+        let not_understood = self.not_understood.len() as u64;
+        let families = self.families.len() as u64 + not_understood;
+        let unexamined = self.sum(|family| u64::from(!family.unexamined.is_empty()));
+        let overlaps = self.sum(|family| family.statistics.overlaps);
+        let accepted = self.sum(|family| family.findings.iter().filter(|finding| finding.accepted).count() as u64);
+        let has_unknown_hold =
+            self.families.iter().any(|family| family.statistics.hold_time.maximum == Longest::Unknown);
         let totals = clauses([
+            nonzero(tr!("overlaps"), overlaps),
             Some(tr!("lock families: {families}, warnings: {warnings}", families, warnings)),
+            nonzero(tr!("accepted"), accepted),
+            nonzero(tr!("expired unreleased"), self.sum(|family| family.statistics.expired_unreleased)),
+            nonzero(tr!("not understood"), not_understood),
             nonzero(tr!("not examined"), unexamined),
         ]);
         if defects > 0 {
             Tone::Error.text(tr!("Defects: {defects} ({totals})", defects, totals))
-        } else if unexamined > 0 {
+        } else if not_understood > 0 {
+            Tone::Warning.text(tr!("No verdict: a lock was not understood ({totals})", totals))
+        } else if overlaps > 0 {
+            Tone::Warning.text(tr!("Holders overlapped ({totals})", totals))
+        } else if accepted > 0 {
+            Tone::Warning.text(tr!("No new defect seen ({totals})", totals))
+        } else if unexamined > 0 || has_unknown_hold {
             Tone::Warning.text(tr!("Incomplete: no defect seen, but one may be possible ({totals})", totals))
         } else {
             Tone::Warning.text(tr!("No defect in this log ({totals})", totals))
         }
     }
+
+    fn sum(&self, figure: impl Fn(&FamilyReport) -> u64) -> u64 {
+        self.families.iter().map(figure).sum()
+    }
 }
 
-/// Names the first few families.
-pub(super) fn list_families(names: &[String]) -> Text {
+impl NotUnderstood {
+    fn description(&self) -> Text {
+        let text = tr!("`{name}` has no figures. {reason}", name = self.name, reason = self.reason);
+        if self.commands.is_empty() {
+            return text;
+        }
+        tr!("{text} Commands: {names}.", text, names = list_names(&self.commands))
+    }
+}
+
+/// Names the first few families or commands.
+pub(super) fn list_names(names: &[String]) -> Text {
     let mut shown: Vec<String> = names.iter().take(MAX_NAMED).map(|name| format!("`{name}`")).collect();
     if names.len() > MAX_NAMED {
         shown.push("...".to_owned());
@@ -125,8 +171,10 @@ impl LogSummary {
     pub(super) fn description(&self) -> Text {
         clauses([
             Some(tr!("Commands: {commands} in {duration}", commands = self.commands, duration = self.duration)),
+            self.start.map(|start| tr!("from {time}", time = date_and_time(start))),
             nonzero(tr!("unreadable lines"), self.skipped_lines),
             nonzero(tr!("scripts whose `[0 lua]` lines are missing"), self.scripts_without_lines),
+            nonzero(tr!("scripts whose call is missing"), self.scripts_without_calls),
             nonzero(tr!("unknown commands"), self.unknown_commands),
             nonzero(tr!("steps back in time"), self.backward_steps),
             nonzero(tr!("keys forgotten early"), self.forgotten_keys),
@@ -140,36 +188,52 @@ impl FamilyReport {
         if self.database > 0 {
             name = tr!("{name} in database {database}", name, database = self.database);
         }
-        if self.is_certain { name } else { tr!("{name} (probably a lock)", name) }
+        if self.evidence.is_certain() { name } else { tr!("{name} (probably a lock)", name) }
     }
 
     fn write(&self, doc: &mut Document) {
-        if self.is_doubtful {
+        if self.evidence.is_doubtful() {
             let short = tr!("These keys may be ordinary data. If they are locks, name them with `--key`.");
             let full = tr!(
-                "The log shows no token, and no waiter that got a key after its release. These keys may be ordinary \
-                 data, so all findings are warnings. If they are locks, name them with `--key`."
+                "The log does not show clients taking turns. These keys may be ordinary data, so all findings are \
+                 warnings. If they are locks, name them with `--key`."
             );
             doc.shortenable(Priority::Low, |doc| doc.paragraph(short), |doc| doc.paragraph(full));
         }
         doc.if_room(Priority::Low, |doc| self.write_measurements(doc));
-        doc.field_with(Tone::Warning.text(tr!("Not examined")), |doc| {
-            for reason in &self.unexamined {
-                doc.paragraph(reason);
-            }
-        });
-        for finding in &self.findings {
-            let tone = if finding.class == FindingClass::Defect { Tone::Error } else { Tone::Warning };
+        self.write_unexamined(doc);
+        for (index, finding) in self.findings.iter().enumerate() {
+            // The measurements matter more than the details of a further thing that has not happened.
+            let is_background = finding.accepted || (index > 0 && finding.status == Status::Possible);
+            let tone =
+                if finding.class == FindingClass::Defect && !finding.accepted { Tone::Error } else { Tone::Warning };
             let heading = tone.text(finding.heading());
             doc.shortenable(
-                Priority::High,
-                |doc| doc.paragraph(heading.clone()),
+                if is_background { Priority::Low } else { Priority::High },
+                |doc| {
+                    doc.paragraph(heading.clone());
+                    if finding.status != Status::Possible {
+                        finding.write_origin(doc);
+                    }
+                },
                 |doc| {
                     doc.details(heading.clone(), true, |doc| finding.write(doc));
                     doc.gap();
                 },
             );
         }
+    }
+
+    fn write_unexamined(&self, doc: &mut Document) {
+        if self.unexamined.is_empty() {
+            return;
+        }
+        let label = Tone::Warning.text(tr!("Not examined"));
+        doc.shortenable(
+            Priority::Low,
+            |doc| doc.field(label.clone(), tr!("Whether the commands allow other defects. `-v` says why.")),
+            |doc| doc.field_with(label.clone(), |doc| self.unexamined.iter().for_each(|reason| doc.paragraph(reason))),
+        );
     }
 
     fn write_measurements(&self, doc: &mut Document) {
@@ -191,11 +255,11 @@ impl FamilyReport {
 impl Statistics {
     fn write(&self, doc: &mut Document) {
         doc.field(Tone::Muted.text(tr!("Times held")), self.describe_holds());
-        if let Some(times) = self.hold_time {
-            doc.field(Tone::Muted.text(tr!("Hold time")), describe_times(times));
-        }
+        doc.field(Tone::Muted.text(tr!("Hold time")), self.hold_time.description());
         let waits = clauses([self.wait_time.map(describe_times), nonzero(tr!("refused attempts"), self.refused)]);
-        doc.field(Tone::Muted.text(tr!("Wait time")), waits);
+        if self.wait_time.is_some() || self.refused > 0 {
+            doc.field(Tone::Muted.text(tr!("Wait time")), waits);
+        }
         doc.field(Tone::Muted.text(tr!("Lease")), self.describe_lease());
         if self.renewals + self.failed_renewals > 0 {
             let renewals = tr!(
@@ -211,6 +275,7 @@ impl Statistics {
     /// Returns the number of holds, and how they ended.
     fn describe_holds(&self) -> Text {
         let ends = clauses([
+            nonzero(tr!("begun before the log"), self.begun_earlier),
             nonzero(tr!("released in time"), self.released),
             nonzero(tr!("came back after expiry"), self.came_back),
             nonzero(tr!("overlapped the next holder"), self.overlaps),
@@ -229,16 +294,20 @@ impl Statistics {
             Some(Quantiles { minimum, maximum, .. }) if minimum == maximum => tr!("TTL {ttl}", ttl = minimum),
             Some(Quantiles { minimum, maximum, .. }) => tr!("TTL {minimum} to {maximum}", minimum, maximum),
         };
-        let margin = match self.longest_overrun {
-            Some(overrun) => Some(tr!("exceeded by up to {overrun}", overrun)),
-            None => self.smallest_margin.map(|margin| tr!("smallest margin {margin}", margin)),
+        let margin = match self.margin {
+            Margin::Exceeded(overrun) => Some(tr!("exceeded by {overrun}", overrun)),
+            Margin::Left(margin) => Some(tr!("smallest margin {margin}", margin)),
+            Margin::Unknown => self.ttl.map(|_| tr!("margin unknown")),
         };
         let open = self.longest_open.map(|age| tr!("oldest unreleased lock {age}", age));
         clauses([Some(ttl), margin, open])
     }
 
-    /// Draws the histogram of hold times, with a line at the TTL.
+    /// Draws the histogram of hold times, with a line at the TTL. There is none if it would lack the longest holds.
     fn plot(&self) -> Option<String> {
+        if self.margin == Margin::Unknown {
+            return None;
+        }
         let ttl = self.ttl?.median;
         let highest = self.histogram.into_iter().max().filter(|count| *count > 0)?;
         let mut rows = Vec::new();
@@ -256,6 +325,18 @@ impl Statistics {
     }
 }
 
+impl HoldTime {
+    fn description(self) -> Text {
+        let maximum = match self.maximum {
+            Longest::Exactly(time) => tr!("maximum {time}", time),
+            Longest::AtLeast(time) => tr!("maximum at least {time}", time),
+            Longest::Unknown => tr!("the longest hold is unknown"),
+        };
+        let median = self.median.map(|time| tr!("median {time}", time));
+        clauses([median, self.p99.map(|time| tr!("p99 {time}", time)), Some(maximum)])
+    }
+}
+
 impl Status {
     fn description(self) -> Text {
         match self {
@@ -267,21 +348,59 @@ impl Status {
 }
 
 impl AuditFinding {
+    fn title(&self) -> Text {
+        // A review knows that the holder of an abandoned lease has stopped, and a log does not.
+        if self.id == CauseKind::Abandoned { tr!("A lease ran out unreleased") } else { self.id.title() }
+    }
+
     fn heading(&self) -> Text {
-        let status = self.status.description();
-        tr!("{heading} ({status})", heading = self.class.label(self.id, self.operation, &self.id.title()), status)
+        let status = clauses([Some(self.status.description()), self.accepted.then(|| tr!("accepted"))]);
+        tr!("{heading} ({status})", heading = self.class.label(self.id, self.operation, &self.title()), status)
+    }
+
+    /// Says when the example began, and which client is A.
+    fn write_origin(&self, doc: &mut Document) {
+        let Some(first) = self.lines.first() else { return };
+        let address =
+            self.lines.iter().filter(|line| line.client == first.client).find_map(|line| line.address.as_ref());
+        let origin = clauses([
+            Some(tr!("{time}, line {number}", time = first.time, number = first.number)),
+            address.map(|address| tr!("client `{address}`", address = address.as_str())),
+        ]);
+        doc.field(Tone::Muted.text(tr!("Began")), origin);
     }
 
     fn write(&self, doc: &mut Document) {
         doc.paragraph(&self.cause);
-        if !self.lines.is_empty() {
-            doc.field_with(Tone::Muted.text(tr!("Log lines")), |doc| doc.figure(&self.lines.join("\n")));
+        if self.status != Status::Possible {
+            self.write_origin(doc);
+        }
+        // Of a run of equal commands, such as renewals, a screen has only the last.
+        let runs = self
+            .lines
+            .chunk_by(|line, next| !doc.is_full() && line.client == next.client && line.command == next.command);
+        let lines: Vec<&LogLine> = runs.filter_map(<[LogLine]>::last).collect();
+        if !lines.is_empty() {
+            doc.field_with(Tone::Muted.text(tr!("Log lines")), |doc| doc.figure(&excerpt(&lines)));
         }
         doc.field(Tone::Hint.text(tr!("Fix")), &self.fix);
         if let Some(history) = &self.history {
             doc.in_full(|doc| write_timeline(doc, history));
         }
     }
+}
+
+/// Lays out log lines in columns.
+fn excerpt(lines: &[&LogLine]) -> String {
+    let number_width = lines.iter().map(|line| line.number.to_string().len()).max().unwrap_or(0);
+    let address_width = lines.iter().filter_map(|line| line.address.as_ref()).map(String::len).max().unwrap_or(0);
+    let mut rows = Vec::new();
+    for LogLine { number, at, client, address, command, .. } in lines {
+        let time = time_of_day(*at);
+        let address = address.as_deref().unwrap_or("lua");
+        rows.push(format!("{number:>number_width$}: {time} {address:<address_width$} {client}  {command}"));
+    }
+    rows.join("\n")
 }
 
 fn describe_times(times: Quantiles) -> Text {

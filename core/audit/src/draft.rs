@@ -10,6 +10,7 @@ use serde::Serialize;
 use super::definition::Definition;
 use super::family::Family;
 use super::hold::Hold;
+use super::statistics::Longest;
 
 /// A lock definition for `locklab review`.
 #[derive(Clone, Debug, Serialize)]
@@ -19,7 +20,7 @@ pub struct Draft {
     pub definition: Text,
     /// The median TTL, if the lock has one.
     pub ttl: Option<Span>,
-    /// The longest hold time, in whole milliseconds and at least one.
+    /// The longest hold time, in whole milliseconds and at least one. `None` if it is unknown.
     pub work: Option<Span>,
     /// What has to be added by hand. Only a draft without gaps is reviewed for the audit.
     pub gaps: Vec<Text>,
@@ -27,12 +28,14 @@ pub struct Draft {
 
 impl Draft {
     /// Drafts the lock of which `hold` is the sample. `sources` has the scripts of the log, by digest.
-    pub(super) fn new(family: &Family, hold: &Hold, sources: &BTreeMap<String, String>) -> Draft {
+    pub(super) fn new(family: &Family, hold: &Hold, longest: Longest, sources: &BTreeMap<String, String>) -> Draft {
         let Definition { text, gaps } = Definition::write(family, hold, sources);
-        let longest_in_time = family.hold_times.maximum();
-        let longest_late = family.returns().hold_times.maximum();
-        // `None` is less than any time, so there is no work time only if both are missing.
-        let work = longest_in_time.max(longest_late).map(|time| Span::from_millis(time.as_millis().max(1)));
+        let work = match longest {
+            Longest::Exactly(time) | Longest::AtLeast(time) => Some(time),
+            // An overrun reassures nobody, even if there was a longer one.
+            Longest::Unknown => family.returns().hold_times.maximum(),
+        };
+        let work = work.map(|time| Span::from_millis(time.as_millis().max(1)));
         Draft { definition: text, ttl: family.ttls.median(), work, gaps }
     }
 

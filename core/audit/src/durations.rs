@@ -74,7 +74,7 @@ impl Durations {
     }
 
     /// Returns a percentile by the nearest-rank method.
-    fn percentile(&self, percent: u64) -> Option<Span> {
+    pub fn percentile(&self, percent: u64) -> Option<Span> {
         let rank = (self.count() * percent).div_ceil(100);
         let mut seen = 0;
         for (span, count) in self.iter() {

@@ -1,14 +1,14 @@
-//! What the keys of one family have shown so far, and whether they are a lock.
+//! What the keys of one family have shown so far.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use locklab_history::Phase;
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::Reply;
 
-use super::access::Access;
+use super::count::Count;
 use super::durations::Durations;
-use super::hold::{Change, Hold, Step};
+use super::hold::{Change, Hold, Start, Step};
 use super::lapse::{Basis, Ending, Lapse, Returns};
 
 /// A renewal is late if less than the TTL divided by this was left.
@@ -17,11 +17,8 @@ const LATE_RENEWAL_DIVISOR: u64 = 10;
 /// The limit on the scripts whose purpose is remembered, in case a client generates them.
 const MAX_SHAPES: usize = 64;
 
-/// Keys are taken for data if there is more than one read or overwrite for this many holds.
-const HOLDS_PER_DATA_USE: u64 = 2;
-
-/// A late release counts twice against the expiries: once to cancel the expiry of its own lease, and once as a release.
-const LATE_RELEASE_WEIGHT: u64 = 2;
+/// A family with this many entries for each renewal or release is not worth a tracker for every new entry.
+const MAX_ENTRIES_PER_CHANGE: u64 = 1_000;
 
 /// The identity of a family.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -29,6 +26,8 @@ pub(super) struct FamilyId {
     pub database: u32,
     /// A pattern for the keys, such as `order:*`.
     pub name: String,
+    /// Entries that are read and then set are kept apart, so that a cache does not hide a lock with a similar name.
+    pub is_read_then_set: bool,
 }
 
 /// The statistics of a family, with a few holds as examples.
@@ -37,6 +36,10 @@ pub(super) struct Family {
     counts: BTreeMap<Count, u64>,
     /// The purpose of each command or script that has renewed or released a lease.
     phases: BTreeMap<String, Phase>,
+    /// The scripts that have acquired a lease.
+    acquires: BTreeSet<String>,
+    /// The names of the commands that ran on the entries, up to a limit.
+    pub command_names: BTreeSet<String>,
     pub ttls: Durations,
     pub hold_times: Durations,
     pub wait_times: Durations,
@@ -44,43 +47,18 @@ pub(super) struct Family {
     pub open_times: Durations,
     /// What was left of a lease at each renewal and release.
     pub margins: Durations,
+    /// What was left of the leases that were still held at the end.
+    pub open_margins: Durations,
     /// The time from the start of a lease, or its last renewal, to each renewal.
     pub renewal_intervals: Durations,
     /// The holders that came back, by the evidence for that.
     returns: BTreeMap<Basis, Returns>,
     /// The hold that shows most of the lock's commands.
     pub sample: Option<Hold>,
-}
-
-/// Something that a family counts.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Count {
-    /// Leases that expired, whether or not their holder came back.
-    Expired,
-    /// Renewals that came shortly before the expiry.
-    LateRenewals,
-    /// Renewals and releases that presented the owner token.
-    WithToken,
-    /// Renewals and releases that followed a read of the value.
-    WithCheck,
-    /// Renewals and releases on the connection of the acquire.
-    SameConnection,
-    /// Renewals and releases on another connection.
-    OtherConnection,
-    /// Attempts on a key that was held.
-    Refused,
-    /// Waiters that got the key after its release.
-    Handovers,
-    /// Refused attempts with the same short value as the holder's.
-    SharedValue,
-    /// Reads of the value that were no owner check.
-    Reads,
-    /// Renewals and releases of a free key that no former holder accounts for.
-    StrayChanges,
-    /// Unconditional writes of another value.
-    Overwritten,
-    /// Holds that the log contradicted.
-    Resynchronized,
+    /// The first lease that expired and went to another client, by the evidence that its holder came back.
+    successions: BTreeMap<Option<Basis>, Lapse>,
+    /// A hold without any expiry, if possible one whose acquire is known to have succeeded.
+    pub endless: Option<Hold>,
 }
 
 /// How well a hold shows the commands of its lock. Greater is better, and the fields are in order of importance.
@@ -102,14 +80,55 @@ impl Family {
         self.counts.get(&count).copied().unwrap_or(0)
     }
 
-    /// Returns the number of times that a client got the lock.
-    pub fn holds(&self) -> u64 {
-        self.wait_times.count()
+    pub fn has(&self, count: Count) -> bool {
+        self.total(count) > 0
     }
 
-    /// Returns the number of holds that were released in time.
-    pub fn released(&self) -> u64 {
-        self.hold_times.count()
+    pub fn holds(&self) -> u64 {
+        self.total(Count::Holds)
+    }
+
+    /// Returns the number of entries that were written once, and never got a tracker.
+    pub fn unfollowed(&self) -> u64 {
+        self.total(Count::Deferred).saturating_sub(self.total(Count::Resumed))
+    }
+
+    /// Returns whether there are many entries and hardly any is used again, as with deduplication keys.
+    pub fn is_write_only(&self) -> bool {
+        let changes = self.total(Count::Released) + self.total(Count::Renewals);
+        self.total(Count::Entries) / MAX_ENTRIES_PER_CHANGE > changes && !self.has_tokens()
+    }
+
+    /// Returns whether writers use their own values or others change them, as with a cache.
+    pub fn is_common_property(&self) -> bool {
+        let signs = [Count::OwnReads, Count::OtherConnection, Count::Overwritten, Count::StrayChanges];
+        signs.into_iter().any(|count| self.has(count))
+    }
+
+    /// Returns whether every attempt begins with a plain read.
+    pub fn acquires_by_reading(&self) -> bool {
+        self.has(Count::SeparateTests) && !self.has(Count::ConditionalWrites)
+    }
+
+    pub fn acquires_with(&self, shape: &str) -> bool {
+        self.acquires.contains(shape)
+    }
+
+    pub fn add_acquire(&mut self, shape: String) {
+        if self.acquires.len() < MAX_SHAPES {
+            self.acquires.insert(shape);
+        }
+    }
+
+    pub fn add_purpose(&mut self, shape: String, phase: Phase) {
+        if self.phases.len() < MAX_SHAPES {
+            self.phases.insert(shape, phase);
+        }
+    }
+
+    pub fn add_command_names(&mut self, names: Vec<String>) {
+        let room = MAX_SHAPES.saturating_sub(self.command_names.len());
+        self.command_names.extend(names.into_iter().take(room));
     }
 
     /// Returns the purpose of a command or script, if it has renewed or released a lease.
@@ -121,16 +140,28 @@ impl Family {
     ///
     /// `shape` is that of the step's request, and `check` is the owner check that came before it, if any.
     pub fn add_step(&mut self, hold: &Hold, step: &Step, shape: String, left: Option<Span>, check: Option<&Step>) {
+        if let Some(left) = left {
+            self.margins.add(left);
+        }
         if step.phase == Phase::Acquire {
             return;
         }
-        if self.phases.len() < MAX_SHAPES {
-            self.phases.insert(shape, step.phase);
+        let request = &step.request;
+        let is_first_script = hold.may_be_acquired_with(&shape);
+        let repeats_first_step =
+            is_first_script && request.names_on(hold.entry()) == hold.acquire().names_on(hold.entry());
+        if is_first_script && !repeats_first_step {
+            // The script has one branch for a free entry, and another for its own lease.
+            self.add_acquire(shape.clone());
         }
-        if step.request.presents(&hold.token) && !is_plain_write(hold, step) {
+        self.add_purpose(shape, step.phase);
+        // An argument can equal a count by chance, and a cache can be given the same value twice.
+        let is_vacated = step.change == Change::Deleted && hold.store.value().is_some();
+        let may_be_count = !hold.has_unique_token() && (is_first_script || is_vacated);
+        if hold.is_compared_by(request) && !repeats_first_step && !may_be_count {
             self.count(Count::WithToken);
         }
-        if check.is_some() {
+        if check.is_some() || request.lacks_call() {
             self.count(Count::WithCheck);
         }
         if hold.shares_connection(&step.request) {
@@ -139,11 +170,8 @@ impl Family {
             self.count(Count::OtherConnection);
         }
         // A write that returns the old value, such as `GETDEL`, is also a read.
-        if matches!(step.reply, Some(Reply::Bulk(_))) {
+        if !request.is_script && matches!(step.reply, Some(Reply::Bulk(_))) {
             self.count(Count::Reads);
-        }
-        if let Some(left) = left {
-            self.margins.add(left);
         }
         if step.phase == Phase::Renew {
             self.add_renewal(hold, step, left);
@@ -151,6 +179,7 @@ impl Family {
     }
 
     fn add_renewal(&mut self, hold: &Hold, step: &Step, left: Option<Span>) {
+        self.count(Count::Renewals);
         self.renewal_intervals.add(step.request.at.since(hold.last().at));
         if let Some(left) = left
             && let Some(ttl) = hold.ttl
@@ -161,13 +190,21 @@ impl Family {
     }
 
     /// Records a hold that was released in time.
-    pub fn add_released(&mut self, hold: Hold) {
+    pub fn add_released(&mut self, mut hold: Hold) {
+        self.count(Count::Released);
+        hold.is_doubtful = false;
+        if hold.is_endless() {
+            self.count(Count::Endless);
+        }
         self.hold_times.add(hold.last().at.since(hold.acquire().at));
         self.add_hold(hold);
     }
 
     /// Records a hold that has not ended by `now`, when the audit stops following its key.
     pub fn add_open(&mut self, hold: Hold, now: Time) {
+        if let Some(end) = hold.expires_at {
+            self.open_margins.add(end.since(now));
+        }
         self.open_times.add(now.since(hold.acquire().at));
         self.add_hold(hold);
     }
@@ -176,17 +213,27 @@ impl Family {
     pub fn add_lapse(&mut self, mut lapse: Lapse) {
         if lapse.ending == Ending::Expired {
             self.count(Count::Expired);
+            if lapse.has_rival() {
+                self.successions.entry(lapse.basis).or_insert_with(|| lapse.clone());
+            }
+        }
+        if lapse.ending == Ending::Cleared && lapse.basis != Some(Basis::Token) {
+            self.count(Count::Cleared);
         }
         self.label_late_checks(&mut lapse);
-        if let Some(basis) = lapse.basis {
+        let basis = if lapse.ending == Ending::Overtaken { Some(Basis::Race) } else { lapse.basis };
+        if let Some(basis) = basis {
             if lapse.hold.shares_connection(lapse.hold.last()) {
                 self.count(Count::SameConnection);
+            }
+            if basis == Basis::Token && lapse.hold.has_unique_token() {
+                self.count(Count::LateWithToken);
             }
             self.returns.entry(basis).or_default().add(lapse.clone());
         }
         // A late read may not be the holder's, so it must not become a part of the sample.
-        if matches!(lapse.basis, None | Some(Basis::Read)) {
-            lapse.hold.steps.retain(|step| step.request.at < lapse.ended || step.phase == Phase::Acquire);
+        if matches!(lapse.basis, None | Some(Basis::Read | Basis::ReadOnConnection)) {
+            lapse.hold.steps.retain(|step| step.request.at < lapse.ended || step.change != Change::None);
         }
         self.add_hold(lapse.hold);
     }
@@ -201,12 +248,33 @@ impl Family {
         }
     }
 
-    fn add_hold(&mut self, hold: Hold) {
+    fn add_hold(&mut self, mut hold: Hold) {
+        self.count(Count::Holds);
+        if hold.start == Start::Ambiguous && self.only_renews_with(&hold.acquire().shape()) {
+            hold.set_start_unseen();
+        }
+        if hold.start == Start::Unseen {
+            self.count(Count::UnseenStarts);
+            self.count(Count::Renewals);
+        } else {
+            self.wait_times.add(hold.acquire().at.since(hold.asked));
+        }
         if let Some(ttl) = hold.ttl {
             self.ttls.add(ttl);
         }
-        self.wait_times.add(hold.acquire().at.since(hold.asked));
+        self.offer_endless(&hold);
         self.offer_sample(hold);
+    }
+
+    fn only_renews_with(&self, shape: &str) -> bool {
+        self.phase(shape) == Some(Phase::Renew) && !self.acquires_with(shape)
+    }
+
+    /// Keeps the last hold without an expiry, which is the one that may be stuck.
+    fn offer_endless(&mut self, hold: &Hold) {
+        if hold.is_endless() && (self.endless.is_none() || !hold.is_doubtful) {
+            self.endless = Some(hold.clone());
+        }
     }
 
     /// Makes `hold` the sample, unless the present one is better.
@@ -218,9 +286,9 @@ impl Family {
 
     fn quality(&self, hold: &Hold) -> SampleQuality {
         // In a log that starts during a hold, a script that renews or releases can look like the acquire.
-        let is_false_acquire = hold.acquire().is_script && self.phase(&hold.acquire().shape()).is_some();
+        let is_false_acquire = hold.start == Start::Ambiguous && self.phase(&hold.acquire().shape()).is_some();
         SampleQuality {
-            has_acquire: !is_false_acquire,
+            has_acquire: hold.start != Start::Unseen && !is_false_acquire,
             has_deletion: hold.steps.iter().any(|step| step.change == Change::Deleted),
             has_release: hold.steps.iter().any(|step| step.phase == Phase::Release),
             has_renewal: hold.steps.iter().any(|step| step.phase == Phase::Renew),
@@ -230,14 +298,17 @@ impl Family {
     /// Returns whether nothing so far speaks against this kind of evidence.
     pub fn may_trust(&self, basis: Basis) -> bool {
         match basis {
-            Basis::Token => true,
+            Basis::Token | Basis::Race => true,
             Basis::ConnectionAndElimination => self.may_trust(Basis::Connection) || self.may_trust(Basis::Elimination),
             // Pools and multiplexers give a connection to several clients.
             Basis::Connection => self.total(Count::OtherConnection) == 0,
             // Some code also releases after a failed acquire.
             Basis::Elimination => self.total(Count::StrayChanges) == 0,
-            // A read may be a use of the value, and holders that present their token need no separate owner check.
-            Basis::Read => self.total(Count::Reads) + self.total(Count::WithToken) == 0,
+            // A read may be a use of the value, or the start of the next attempt.
+            Basis::Read => !self.has(Count::Reads) && !self.acquires_by_reading(),
+            Basis::ReadOnConnection => {
+                self.may_trust(Basis::Read) || (self.may_trust(Basis::Connection) && !self.has(Count::Lookups))
+            }
         }
     }
 
@@ -252,52 +323,32 @@ impl Family {
         all
     }
 
-    /// Returns whether a kind of evidence counts. A read does only if the holders are known to make owner checks.
-    fn is_credible(&self, basis: Basis) -> bool {
-        let lacks_owner_checks = basis == Basis::Read && self.total(Count::WithCheck) == 0;
-        self.may_trust(basis) && !lacks_owner_checks
+    /// Returns a lease that went to another client after its expiry, and whose holder was not seen again.
+    pub fn unreleased(&self) -> Option<&Lapse> {
+        self.successions.values().find(|lapse| lapse.basis.is_none_or(|basis| !self.is_credible(basis)))
     }
 
-    /// Returns whether the keys are used as locks, and not as cache entries or deduplication keys.
-    pub fn is_lock(&self) -> bool {
-        self.has_tokens() || (!self.is_used_as_data() && self.is_usually_released() && self.is_held_exclusively())
+    /// Returns whether a kind of evidence counts. A read does only if it is likely to be an owner check.
+    fn is_credible(&self, basis: Basis) -> bool {
+        let are_checks_usual =
+            self.has(Count::WithCheck) && 2 * self.total(Count::WithCheck) >= self.total(Count::Released);
+        let is_plausible = match basis {
+            // Where each client keeps its connection, a read on another one is not the holder's.
+            Basis::Read => are_checks_usual && !(self.may_trust(Basis::Connection) && self.has(Count::Turns)),
+            Basis::ReadOnConnection => {
+                let do_only_holders_read = self.total(Count::Reads) == self.total(Count::OwnReads);
+                are_checks_usual || (self.has_tokens() && do_only_holders_read)
+            }
+            Basis::Token | Basis::Race | Basis::ConnectionAndElimination | Basis::Connection | Basis::Elimination => {
+                true
+            }
+        };
+        is_plausible && self.may_trust(basis)
     }
 
     /// Returns whether the holders identify themselves with their owner token, which only a lock needs.
     pub fn has_tokens(&self) -> bool {
-        self.total(Count::WithToken) > 0 || self.returns.contains_key(&Basis::Token)
-    }
-
-    /// Returns whether a client waited for a key that its holder then released, in time or late.
-    ///
-    /// Duplicates can also arrive until their key expires, but nobody releases it for them.
-    pub fn has_waits(&self) -> bool {
-        self.total(Count::Handovers) > 0 || (self.total(Count::Refused) > 0 && self.returns().overlaps > 0)
-    }
-
-    /// Returns whether the values are often read or overwritten, as cached values are.
-    fn is_used_as_data(&self) -> bool {
-        let data_uses = self.total(Count::Reads) + self.total(Count::Overwritten);
-        data_uses * HOLDS_PER_DATA_USE > self.holds()
-    }
-
-    /// Returns whether holders release the keys, in time or late, at least as often as they abandon them.
-    ///
-    /// A deduplication key is left to expire.
-    fn is_usually_released(&self) -> bool {
-        let in_time = self.released();
-        let late = self.returns().hold_times.count();
-        in_time + late > 0 && in_time + LATE_RELEASE_WEIGHT * late >= self.total(Count::Expired)
-    }
-
-    /// Returns whether the keys are written only when they are free, and then belong to their writer.
-    ///
-    /// A cache entry can also be filled with `NX`, but any client may delete it.
-    fn is_held_exclusively(&self) -> bool {
-        let Some(sample) = &self.sample else { return false };
-        let is_changed_by_writer = self.total(Count::SameConnection) > 0;
-        let has_owner = self.has_waits() || is_changed_by_writer || sample.has_unique_token();
-        sample.access() == Access::Conditional && has_owner
+        self.total(Count::WithToken) > 0 || self.has(Count::LateWithToken)
     }
 
     /// Returns the number of different commands and scripts that have released a lease.
@@ -310,6 +361,10 @@ impl Family {
             *self.counts.entry(count).or_default() += number;
         }
         self.phases.extend(other.phases);
+        self.acquires.extend(other.acquires);
+        self.command_names.extend(other.command_names);
+        self.successions.extend(other.successions);
+        self.open_margins.merge(&other.open_margins);
         self.ttls.merge(&other.ttls);
         self.hold_times.merge(&other.hold_times);
         self.wait_times.merge(&other.wait_times);
@@ -319,13 +374,11 @@ impl Family {
         for (basis, returns) in &other.returns {
             self.returns.entry(*basis).or_default().merge(returns);
         }
+        if let Some(hold) = &other.endless {
+            self.offer_endless(hold);
+        }
         if let Some(hold) = other.sample {
             self.offer_sample(hold);
         }
     }
-}
-
-/// Returns whether a step only stores the same value again, as the refresh of a cache does.
-fn is_plain_write(hold: &Hold, step: &Step) -> bool {
-    Access::of(&step.request.commands_on(&hold.key)) == Access::Blind && Hold::begin(&hold.key, &step.request).is_some()
 }

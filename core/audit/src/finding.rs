@@ -7,9 +7,15 @@ use locklab_i18n::{Text, tr};
 use locklab_review::{Finding, FindingClass, finding_key};
 use serde::Serialize;
 
+use super::count::Count;
+use super::cycle::cycle;
+use super::excerpt::LogLine;
 use super::family::Family;
+use super::hold::Hold;
 use super::incident::Incident;
-use super::lapse::{Basis, Lapse, Returns};
+use super::lapse::{Basis, Ending, Lapse, Returns};
+use super::request::Request;
+use super::statistics::Statistics;
 
 /// The rules that a lock keeps or breaks by its commands alone, whatever its client does with the replies.
 const COMMAND_RULES: [Rule; 3] = [Rule::ExclusiveAcquire, Rule::OwnerOnly, Rule::BoundedLease];
@@ -23,14 +29,16 @@ pub struct AuditFinding {
     pub operation: Phase,
     /// A defect or a warning.
     pub class: FindingClass,
+    /// Whether the user has accepted it, so that it does not fail the audit.
+    pub accepted: bool,
     /// How well the log supports it.
     pub status: Status,
     /// What happened or, if nothing did, what happens in a simulation of the draft.
     pub cause: Text,
     /// The remedy.
     pub fix: Text,
-    /// The log lines of an example, each with its number, its time in the example and its client.
-    pub lines: Vec<String>,
+    /// The log lines of an example or, if nothing happened, of the operation at fault.
+    pub lines: Vec<LogLine>,
     /// The history of that example.
     pub history: Option<History>,
 }
@@ -39,7 +47,7 @@ pub struct AuditFinding {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Status {
-    /// It happened: an owner token identifies the client.
+    /// It happened: an owner token identifies the client, or it does not matter who the client was.
     Certain,
     /// It happened, if the commands came from the clients that their connections and their order suggest.
     Probable,
@@ -54,15 +62,18 @@ impl AuditFinding {
     }
 
     /// Converts a defect from the review of a draft. In a doubtful family, it is only a warning.
-    pub(super) fn possible(defect: &Finding, is_doubtful: bool) -> AuditFinding {
+    pub(super) fn possible(defect: &Finding, sample: &Hold, is_doubtful: bool) -> AuditFinding {
+        let operation = cycle(sample).into_iter().filter(|operation| operation.phase == defect.operation);
+        let steps = operation.flat_map(|operation| operation.steps);
         AuditFinding {
             id: defect.id,
             operation: defect.operation,
             class: if is_doubtful { FindingClass::Warning } else { FindingClass::Defect },
+            accepted: false,
             status: Status::Possible,
             cause: tr!("In a simulation of the draft: {cause}", cause = defect.cause),
             fix: defect.fix.clone(),
-            lines: Vec::new(),
+            lines: steps.map(|step| LogLine::new(&[sample], 0, &step.request)).collect(),
             history: None,
         }
     }
@@ -75,9 +86,16 @@ pub(super) fn follows_from_commands(defect: &Finding) -> bool {
 }
 
 /// Checks each example, and keeps the most severe and best supported one for each finding.
-pub(super) fn observed_findings(family: &Family, returns: &Returns, is_doubtful: bool) -> Vec<AuditFinding> {
+pub(super) fn observed_findings(
+    family: &Family,
+    returns: &Returns,
+    statistics: &Statistics,
+    is_doubtful: bool,
+) -> Vec<AuditFinding> {
     let mut findings: Vec<AuditFinding> =
         returns.examples.values().flat_map(|lapse| check_example(lapse, family, is_doubtful)).collect();
+    findings.extend(no_expiry(family, is_doubtful));
+    findings.extend(unreleased(family, statistics));
     // Of those with one key, the first is kept: defects sort first, then certain ones, then short examples.
     findings.sort_by_key(|finding| (finding.key(), finding.class, finding.status, finding.lines.len()));
     findings.dedup_by_key(|finding| finding.key());
@@ -85,8 +103,60 @@ pub(super) fn observed_findings(family: &Family, returns: &Returns, is_doubtful:
     findings
 }
 
+/// Reports leases without a TTL. The commands that ran show this, so it needs no draft and no script's source.
+fn no_expiry(family: &Family, is_doubtful: bool) -> Option<AuditFinding> {
+    let hold = family.endless.as_ref()?;
+    // Where other leases have a TTL, a single one without it can be a line that the log lacks.
+    if family.ttls.count() > 0 && family.total(Count::Endless) <= 1 {
+        return None;
+    }
+    let cause = if hold.is_doubtful {
+        tr!("No command gave the lock a TTL. If A's attempt was refused, the log lacks what a successful one does.")
+    } else {
+        tr!("A took the lock, and no command gave it a TTL. If a holder crashes, the lock is never free again.")
+    };
+    Some(AuditFinding {
+        id: CauseKind::NoExpiry,
+        operation: Phase::Acquire,
+        class: if is_doubtful || hold.is_doubtful { FindingClass::Warning } else { FindingClass::Defect },
+        accepted: false,
+        status: if hold.is_doubtful { Status::Probable } else { Status::Certain },
+        cause,
+        fix: CauseKind::NoExpiry.remedy(),
+        lines: vec![LogLine::new(&[hold], 0, hold.acquire())],
+        history: None,
+    })
+}
+
+/// Warns of a lease that went to the next client while its holder may still have been working.
+fn unreleased(family: &Family, statistics: &Statistics) -> Option<AuditFinding> {
+    let lapse = family.unreleased()?;
+    let holds = [&lapse.hold, lapse.rivals.first()?];
+    Some(AuditFinding {
+        id: CauseKind::Abandoned,
+        operation: Phase::Release,
+        class: FindingClass::Warning,
+        accepted: false,
+        status: Status::Probable,
+        cause: tr!(
+            "{count} of {holds} leases ran out unreleased. A was not seen again, and B took the lock next. The log \
+             cannot tell a crash from an overrun: if A was still working, both were holders.",
+            count = statistics.expired_unreleased,
+            holds = statistics.holds
+        ),
+        fix: tr!(
+            "Look up in A's own log when its work ended. If it was still working, renew the lease or raise the TTL."
+        ),
+        lines: (0..holds.len()).map(|index| LogLine::new(&holds, index, holds[index].acquire())).collect(),
+        history: None,
+    })
+}
+
 /// Runs the checker and the contract on the history of one late holder.
 fn check_example(lapse: &Lapse, family: &Family, is_doubtful: bool) -> Vec<AuditFinding> {
+    if let Some(request) = &lapse.cleared_by {
+        return vec![cleared(lapse, request, family, is_doubtful)];
+    }
     let Incident { history, lines } = Incident::new(lapse);
     let report = check(&history);
     let overlaps = report.verdict(Property::MutualExclusion).is_violated();
@@ -102,6 +172,7 @@ fn check_example(lapse: &Lapse, family: &Family, is_doubtful: bool) -> Vec<Audit
             id: cause.kind,
             operation: cause.operation,
             class: if is_defect { FindingClass::Defect } else { FindingClass::Warning },
+            accepted: false,
             status: if lapse.basis == Some(Basis::Token) { Status::Certain } else { Status::Probable },
             cause: if overlaps { with_overlap(&cause.summary, lapse, family) } else { cause.summary },
             fix: cause.fix,
@@ -112,12 +183,35 @@ fn check_example(lapse: &Lapse, family: &Family, is_doubtful: bool) -> Vec<Audit
     findings
 }
 
+/// Reports a holder that came back after `request` had deleted its lease.
+fn cleared(lapse: &Lapse, request: &Request, family: &Family, is_doubtful: bool) -> AuditFinding {
+    let cause = tr!(
+        "The {command} on line {line} deleted A's lock without its token, and A went on working.",
+        command = request.command.name().escape_debug().to_string(),
+        line = request.line.to_string()
+    );
+    AuditFinding {
+        id: CauseKind::Operator,
+        operation: Phase::Release,
+        class: if lapse.has_rival() && !is_doubtful { FindingClass::Defect } else { FindingClass::Warning },
+        accepted: false,
+        status: Status::Certain,
+        cause: if lapse.has_rival() { with_overlap(&cause, lapse, family) } else { cause },
+        fix: CauseKind::Operator.remedy(),
+        lines: Incident::new(lapse).lines,
+        history: None,
+    }
+}
+
 /// Adds to a cause what the log shows about the two holders.
 fn with_overlap(cause: &Text, lapse: &Lapse, family: &Family) -> Text {
+    if lapse.ending == Ending::Overtaken {
+        return tr!("{cause} A and B had both found the lock free, so both were holders.", cause);
+    }
     let is_sender_unknown = match lapse.basis {
         Some(Basis::Elimination) => true,
         Some(Basis::ConnectionAndElimination) => !family.may_trust(Basis::Connection),
-        Some(Basis::Token | Basis::Connection | Basis::Read) | None => false,
+        Some(Basis::Token | Basis::Race | Basis::Connection | Basis::ReadOnConnection | Basis::Read) | None => false,
     };
     if is_sender_unknown {
         tr!("{cause} The log does not show who sent which release. If A's came first, it removed B's lock.", cause)

@@ -3,13 +3,21 @@
 use std::sync::Arc;
 
 use locklab_history::Phase;
-use locklab_history::time::{LocalTime, Span, Time};
-use locklab_history::wire::{Bytes, Command, Reply};
-use locklab_servers::redis::{Entry, Redis, Value};
+use locklab_history::time::{Span, Time};
+use locklab_history::wire::{Bytes, Reply};
 
 use super::access::Access;
 use super::durations::MICROS_PER_MILLI;
+use super::entry::Entry;
 use super::request::{MIN_TOKEN_BYTES, Request};
+use super::store::Store;
+use super::syntax::Verb;
+
+/// How far a real expiry can be from the model's. Errors of up to 7 ms were measured on a busy Redis 7.0.
+pub(super) const MARGIN: Span = Span::from_millis(10);
+
+/// A holder that replaces its value with one of these, such as a count of no holders, frees the entry.
+const VACANT_VALUES: [&[u8]; 2] = [b"0", b""];
 
 /// A longer value is data, not an owner token.
 const MAX_TOKEN_BYTES: usize = 256;
@@ -23,12 +31,22 @@ const FORGOTTEN_STEP: usize = MAX_STEPS / 4;
 /// A lease and its holder's requests.
 #[derive(Clone, Debug)]
 pub(super) struct Hold {
-    pub key: Bytes,
-    /// The stored value, or the field of a hash.
+    /// The stored value, or the holder's member of a collection. Empty if there is none, or the log does not show it.
     pub token: Bytes,
-    /// The holder's requests. The first one is the successful attempt.
+    /// Whether the token is a member of a collection.
+    pub is_in_collection: bool,
+    /// Whether a time was stored with the lease, by which clients may decide that it has ended.
+    pub has_time: bool,
+    /// Whether the score of the lease is its end, and not the time of its last renewal.
+    pub has_deadline: bool,
+    pub start: Start,
+    /// The separate read with which the client found the entry free.
+    pub test: Option<Step>,
+    /// The holder's requests. The first one is the successful attempt, unless the start is unseen.
     pub steps: Vec<Step>,
-    /// The length of the lease when it first got an expiry.
+    /// The first time at which the lease has ended.
+    pub expires_at: Option<Time>,
+    /// The length of the lease when it first got an expiry, or when a script shortened it.
     pub ttl: Option<Span>,
     /// The time of the client's first attempt.
     pub asked: Time,
@@ -36,8 +54,17 @@ pub(super) struct Hold {
     pub is_doubtful: bool,
     /// Whether the holder's last request was a script whose commands are not in the log.
     pub is_unobserved: bool,
-    /// A model of the server, with this key only.
-    pub store: Redis,
+    pub store: Store,
+}
+
+/// Whether the first step of a hold is its acquire.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Start {
+    Seen,
+    /// A script read and wrote an entry whose state was unknown. Both an acquire and a renewal can do that.
+    Ambiguous,
+    /// The first step is a renewal, so the hold began earlier.
+    Unseen,
 }
 
 /// A request and what it did to the lock.
@@ -46,7 +73,7 @@ pub(super) struct Step {
     pub request: Arc<Request>,
     pub phase: Phase,
     pub change: Change,
-    /// The model's reply to a plain command.
+    /// The model's reply to the last command.
     pub reply: Option<Reply>,
 }
 
@@ -63,31 +90,64 @@ pub(super) enum Change {
     None,
     /// The lease now ends at this time, or never.
     Expiry(Option<Time>),
-    /// The key is gone.
+    /// The entry is free.
     Deleted,
     /// The key has another owner token.
     Replaced,
 }
 
 impl Hold {
-    /// Returns the hold that `request` begins if the key is free. There is none if it does not store one owner token.
-    pub fn begin(key: &Bytes, request: &Arc<Request>) -> Option<Hold> {
-        let mut store = Redis::default();
-        let reply = execute(&mut store, key, request);
-        let entry = store.entry(key)?;
-        let token = token(entry).filter(|token| token.len() <= MAX_TOKEN_BYTES)?.clone();
-        // Every use of a hash names a field, so an ordinary field would pass for a token.
-        let is_hash = matches!(entry.value, Value::Hash(_));
-        let field_may_be_token = request.is_script && token.len() >= MIN_TOKEN_BYTES;
-        if is_hash && !field_may_be_token {
+    /// Returns the hold that `request` begins if the entry is free. There is none if it does not store one owner token.
+    pub fn begin(entry: &Entry, request: &Arc<Request>) -> Option<Hold> {
+        let mut store = Store::empty(entry);
+        let reply = store.execute(request);
+        let mut owners = store.owners();
+        if store.is_collection() {
+            // A member that the client has not sent, such as `mode`, belongs to the lock's bookkeeping.
+            owners.retain(|member| request.may_be_token(member) && request.presents(member));
+        }
+        let [token] = owners.try_into().ok()?;
+        Hold::new(store, token, request, reply)
+    }
+
+    /// Returns the hold from before the log that `request` renews: it prolongs a lease that its sender is given.
+    pub fn inherit(entry: &Entry, request: &Arc<Request>) -> Option<Hold> {
+        let token = if request.is(Verb::Expire) { Bytes::from("") } else { compared_token(entry, request)? };
+        let mut store = Store::held_by(entry, &token, request)?;
+        let reply = store.execute(request);
+        if !store.owners().contains(&token) {
             return None;
         }
-        let change = Change::Expiry(expiry(entry));
+        let mut hold = Hold::new(store, token, request, reply).filter(|hold| hold.ttl.is_some())?;
+        hold.set_start_unseen();
+        Some(hold)
+    }
+
+    /// Returns the hold of a script that writes a lease without testing its key, as a queue does for the job it pops.
+    pub fn assigned(entry: &Entry, request: &Arc<Request>) -> Option<Hold> {
+        if !request.is_script || request.calls_on(entry).any(|call| !call.syntax.members.is_empty()) {
+            return None;
+        }
+        Hold::begin(entry, request).filter(|hold| hold.has_unique_token() && hold.ttl.is_some())
+    }
+
+    fn new(store: Store, token: Bytes, request: &Arc<Request>, reply: Option<Reply>) -> Option<Hold> {
+        if token.len() > MAX_TOKEN_BYTES {
+            return None;
+        }
+        let deadline = store.score_expiry(&token, request.at);
+        let expires_at = deadline.or(store.key_expiry());
+        let change = Change::Expiry(expires_at);
         Some(Hold {
-            key: key.clone(),
+            is_in_collection: store.is_collection(),
+            has_time: store.has_time(&token, request.at),
+            has_deadline: deadline.is_some(),
             token,
+            start: Start::Seen,
+            test: None,
             steps: vec![Step { request: request.clone(), phase: Phase::Acquire, change, reply }],
-            ttl: time_to_live(entry, request.at),
+            expires_at,
+            ttl: expires_at.map(|end| time_to_live(end, request)),
             asked: request.at,
             is_doubtful: false,
             is_unobserved: false,
@@ -95,15 +155,16 @@ impl Hold {
         })
     }
 
-    /// Returns the hold of a script that writes a lease without testing its key, as a queue does for the job it pops.
-    pub fn assigned(key: &Bytes, request: &Arc<Request>) -> Option<Hold> {
-        if !request.is_script {
-            return None;
-        }
-        Hold::begin(key, request).filter(|hold| hold.has_unique_token() && hold.ttl.is_some())
+    pub fn set_start_unseen(&mut self) {
+        self.start = Start::Unseen;
+        self.steps[0].phase = Phase::Renew;
     }
 
-    /// Returns the successful attempt.
+    pub fn entry(&self) -> &Entry {
+        &self.store.entry
+    }
+
+    /// Returns the successful attempt or, if the start is unseen, the first renewal.
     pub fn acquire(&self) -> &Request {
         &self.steps[0].request
     }
@@ -125,65 +186,100 @@ impl Hold {
 
     /// Returns whether `request` came on the connection of the acquire.
     pub fn shares_connection(&self, request: &Request) -> bool {
-        self.acquire().source == request.source
+        self.acquire().shares_connection(request)
     }
 
-    /// Returns how the successful attempt used the key.
-    pub fn access(&self) -> Access {
-        Access::of(&self.acquire().commands_on(&self.key))
+    pub fn may_be_acquired_with(&self, shape: &str) -> bool {
+        self.start != Start::Unseen && self.acquire().shape() == shape
     }
 
-    /// Returns the first time at which the lease has ended.
-    pub fn expires_at(&self) -> Option<Time> {
-        self.store.entry(&self.key).and_then(expiry)
+    /// Returns whether `request` presents the token and makes its write depend on it.
+    pub fn is_compared_by(&self, request: &Arc<Request>) -> bool {
+        let entry = self.entry();
+        let mut reads = request.calls_on(entry).filter(|call| call.syntax.verb == Verb::Read);
+        let reads_owner = reads.any(|read| entry.member.is_none() || !read.syntax.members.is_empty());
+        if request.lacks_call() {
+            return reads_owner && self.has_unique_token();
+        }
+        // `DELEX` and `ZREM` compare by themselves. The refresh of a cache only stores the same value again.
+        let compares_itself = (!request.is_script || self.is_in_collection) && !request.is(Verb::Update);
+        request.presents(&self.token) && (reads_owner || (compares_itself && Hold::begin(entry, request).is_none()))
+    }
+
+    /// Returns whether nothing but a release could have ended the lease.
+    pub fn is_endless(&self) -> bool {
+        self.ttl.is_none() && !self.has_time && !self.is_unobserved
+    }
+
+    /// Returns how the first step used the entry.
+    pub fn access(&self) -> Option<Access> {
+        Access::of(self.acquire(), self.entry())
+    }
+
+    /// Returns whether the holder has released the lease by cutting it short, to keep others out for a minimum time.
+    pub fn is_left_to_expire(&self) -> bool {
+        self.steps.last().is_some_and(|step| step.phase == Phase::Release && step.request.is(Verb::Update))
     }
 
     /// Runs a request of any client on the lease.
     ///
     /// The log has shown the lease to be valid, so the request finds it even if it has expired in the model.
     pub fn apply(&mut self, request: &Arc<Request>) -> Step {
-        let old_expiry = self.expires_at();
-        if old_expiry.is_some_and(|end| end <= request.at) {
-            self.extend_until(request.at);
+        let old_expiry = self.expires_at;
+        self.store.keep_until(request.at, self.acquire().at);
+        let expiry_before = self.stored_expiry();
+        let reply = self.store.execute(request);
+        if self.stored_expiry() != expiry_before {
+            self.expires_at = self.stored_expiry();
         }
-        let reply = execute(&mut self.store, &self.key, request);
-        let entry = self.store.entry(&self.key);
-        let change = match entry {
-            None => Change::Deleted,
-            Some(entry) if token(entry) != Some(&self.token) => Change::Replaced,
-            Some(entry) if expiry(entry) == old_expiry => Change::None,
-            Some(entry) => Change::Expiry(expiry(entry)),
+        let change = match self.lost_ownership(request) {
+            Some(change) => change,
+            None if self.expires_at == old_expiry => Change::None,
+            None => Change::Expiry(self.expires_at),
         };
+        let is_shortened = self.expires_at.zip(old_expiry).is_some_and(|(new, old)| new + MARGIN < old);
         let phase = match change {
             Change::Deleted => Phase::Release,
             Change::None => Phase::Check,
             // The first expiry completes the acquire, as in `SETNX` followed by `EXPIRE`.
-            Change::Expiry(_) if self.ttl.is_none() => {
-                self.ttl = entry.and_then(|entry| time_to_live(entry, request.at));
-                Phase::Acquire
-            }
+            Change::Expiry(_) if self.ttl.is_none() => Phase::Acquire,
+            Change::Expiry(_) if is_shortened && request.is(Verb::Update) => Phase::Release,
             Change::Expiry(_) | Change::Replaced => Phase::Renew,
         };
+        if phase == Phase::Acquire || (phase == Phase::Renew && is_shortened && request.is_script) {
+            self.ttl = self.expires_at.map(|end| time_to_live(end, request));
+        }
         Step { request: request.clone(), phase, change, reply }
     }
 
-    /// Keeps the model's key alive at `time`. The command runs at the time of the acquire, before the key expired.
-    fn extend_until(&mut self, time: Time) {
-        let start = local(self.acquire().at);
-        let millis = (time.0 / MICROS_PER_MILLI).to_string();
-        self.store.execute(start, None, &Command::new([b"PEXPIREAT", self.key.as_slice(), millis.as_bytes()]));
+    /// Returns what a request would do to the lease.
+    pub fn try_out(&self, request: &Arc<Request>) -> Step {
+        self.clone().apply(request)
+    }
+
+    fn stored_expiry(&self) -> Option<Time> {
+        let by_score = self.store.score_expiry(&self.token, self.acquire().at).filter(|_| self.has_deadline);
+        by_score.or(self.store.key_expiry())
+    }
+
+    /// Returns how `request`, which has just run, has taken the entry from its owner.
+    fn lost_ownership(&self, request: &Request) -> Option<Change> {
+        let owners = self.store.owners();
+        if owners.contains(&self.token) {
+            return None;
+        }
+        if self.is_in_collection || owners.iter().all(|value| VACANT_VALUES.contains(&value.as_slice())) {
+            return Some(Change::Deleted);
+        }
+        // An update cannot acquire a free entry, so it is no takeover. Nor is a command that leaves the value alone.
+        let keeps_owner = (request.is(Verb::Update) && self.has_unique_token()) || request.is(Verb::Create);
+        (!keeps_owner).then_some(Change::Replaced)
     }
 
     /// Returns the step of a request that changes nothing, given the current lease if there is one.
-    pub fn observe(current: Option<&Hold>, key: &Bytes, request: &Arc<Request>, phase: Phase) -> Step {
-        let mut store = current.map(|hold| hold.store.clone()).unwrap_or_default();
-        let reply = execute(&mut store, key, request);
-        Step { request: request.clone(), phase, change: Change::None, reply }
-    }
-
-    /// Returns the step of a plain read. It is labelled as the owner check of a release until a change follows it.
-    pub fn observe_read(current: Option<&Hold>, key: &Bytes, request: &Arc<Request>) -> Step {
-        Hold::observe(current, key, request, Phase::Release)
+    pub fn observe(current: Option<&Hold>, entry: &Entry, request: &Arc<Request>, phase: Phase) -> Step {
+        let mut store = current.map_or_else(|| Store::empty(entry), |hold| hold.store.clone());
+        Step { request: request.clone(), phase, change: Change::None, reply: store.execute(request) }
     }
 
     /// Adds a request of the holder. The step before a forgotten one inherits its effect, so the lease has no gap.
@@ -199,42 +295,30 @@ impl Hold {
     }
 }
 
-/// Runs the logged commands of a request on the model, and returns the reply unless the request is a script.
-///
-/// A script itself is never run: the branches that it took in the log are better evidence than the model.
-fn execute(store: &mut Redis, key: &Bytes, request: &Request) -> Option<Reply> {
-    let mut reply = None;
-    for command in request.commands_on(key) {
-        reply = store.execute(local(request.at), None, command).reply().cloned();
-    }
-    if request.is_script { None } else { reply }
+/// Returns the argument that a script may have compared with the owner: a member that it looked up, or else its
+/// longest value, if it read a string.
+fn compared_token(entry: &Entry, request: &Request) -> Option<Bytes> {
+    let tests: Vec<_> = request.calls_on(entry).take_while(|call| !call.syntax.writes()).collect();
+    // A script that wants the value of a field is reading data.
+    let lookups = tests.iter().filter(|test| !matches!(test.command.name().as_str(), "HGET" | "HMGET"));
+    let mut members = lookups.flat_map(|test| &test.syntax.members);
+    let member = members.find(|member| request.may_be_token(member) && request.presents(member));
+    let reads_string = tests.iter().any(|test| test.command.name() == "GET");
+    let token = member.or_else(|| request.token().filter(|_| reads_string))?;
+    // A part of the key is the id of the thing that is stored.
+    let is_id = entry.key.windows(token.len()).any(|part| part == token.as_slice());
+    (!is_id).then(|| token.clone())
 }
 
-/// Returns a Unix time as the reading of a clock.
-pub(super) fn local(at: Time) -> LocalTime {
-    LocalTime { wall: at.0.cast_signed(), monotonic: at.0.cast_signed() }
-}
-
-/// Returns the owner token of an entry: the value of a string, or the only field of a hash.
-fn token(entry: &Entry) -> Option<&Bytes> {
-    match &entry.value {
-        Value::Text(value) => Some(value),
-        Value::Hash(fields) if fields.len() == 1 => fields.first().map(|(field, _)| field),
-        Value::Hash(_) | Value::List(_) | Value::Set(_) | Value::SortedSet(_) => None,
-    }
-}
-
-/// Returns the first time at which an entry is gone. Redis keeps a key through the millisecond of its expiry.
-fn expiry(entry: &Entry) -> Option<Time> {
-    let millis = entry.expires_at?.saturating_add(1);
-    let micros = millis.saturating_mul(MICROS_PER_MILLI.cast_signed());
-    Some(Time(micros.max(0).cast_unsigned()))
-}
-
-/// Returns the TTL of an entry at `now`, in whole milliseconds.
-fn time_to_live(entry: &Entry, now: Time) -> Option<Span> {
-    let end = expiry(entry)?;
+/// Returns the TTL, in whole milliseconds, that `request` has asked for if its lease is gone at `end`.
+fn time_to_live(end: Time, request: &Request) -> Span {
     // `end` is a millisecond after the stored expiry, so the count starts a millisecond later too.
-    let next_millisecond = Time((now.0 / MICROS_PER_MILLI + 1) * MICROS_PER_MILLI);
-    Some(end.since(next_millisecond))
+    let next_millisecond = Time((request.at.0 / MICROS_PER_MILLI + 1) * MICROS_PER_MILLI);
+    let measured = end.since(next_millisecond);
+    // A script that adds its argument to the time has read the clock a little after the log did.
+    let values = request.values().into_iter().filter(|_| request.is_script);
+    let numbers = values.filter_map(|value| str::from_utf8(value).ok()?.parse::<u32>().ok());
+    let spans = numbers.map(|millis| Span::from_millis(millis.into()));
+    let nearest = spans.min_by_key(|span| span.0.abs_diff(measured.0));
+    nearest.filter(|span| span.0.abs_diff(measured.0) < MARGIN.0).unwrap_or(measured)
 }

@@ -13,14 +13,11 @@ use locklab_history::{
 };
 use locklab_i18n::tr;
 
-use super::argument::{describe, redacted};
+use super::argument::redacted;
 use super::durations::MICROS_PER_MILLI;
-use super::hold::{Change, Hold, Step};
-use super::lapse::Lapse;
-use super::tracker::MARGIN;
-
-/// The names of the late holder and its rivals.
-const NAMES: [&str; 3] = ["A", "B", "C"];
+use super::excerpt::{LogLine, NAMES, token_name};
+use super::hold::{Change, Hold, MARGIN, Step};
+use super::lapse::{Ending, Lapse};
 
 /// The client that came back after its lease had ended.
 const LATE_HOLDER: ClientId = ClientId(0);
@@ -39,7 +36,7 @@ const NO_TIMEOUT: Span = Span(u64::MAX / 4);
 pub(super) struct Incident {
     pub history: History,
     /// The log lines that the history is built from, without their values.
-    pub lines: Vec<String>,
+    pub lines: Vec<LogLine>,
 }
 
 struct ClientStep<'a> {
@@ -50,15 +47,19 @@ struct ClientStep<'a> {
 impl Incident {
     pub fn new(lapse: &Lapse) -> Incident {
         let holds: Vec<&Hold> = [&lapse.hold].into_iter().chain(&lapse.rivals).take(NAMES.len()).collect();
+        let steps = steps_until(lapse.last_line(), &holds);
         // The history counts whole milliseconds, so its start is rounded down to one.
-        let start = Time(lapse.hold.acquire().at.0 / MICROS_PER_MILLI * MICROS_PER_MILLI);
+        let start = Time(steps[0].step.request.at.0 / MICROS_PER_MILLI * MICROS_PER_MILLI);
         let mut builder =
             Builder { holds: &holds, start, now: start, events: Vec::new(), lines: Vec::new(), lease: None };
-        for ClientStep { client, step } in steps_until(lapse.hold.last().line, &holds) {
+        for ClientStep { client, step } in steps {
             builder.step(client, step);
         }
         builder.add(EventKind::End(EndReason::TimeLimit));
-        Incident { history: History { header: header(&holds), events: builder.events }, lines: builder.lines }
+        Incident {
+            history: History { header: header(&holds, lapse.ending), events: builder.events },
+            lines: builder.lines,
+        }
     }
 }
 
@@ -66,7 +67,7 @@ impl Incident {
 fn steps_until<'a>(last_line: u64, holds: &[&'a Hold]) -> Vec<ClientStep<'a>> {
     let mut steps = Vec::new();
     for (id, hold) in (0..).zip(holds) {
-        for step in hold.steps.iter().filter(|step| step.request.line <= last_line) {
+        for step in hold.test.iter().chain(&hold.steps).filter(|step| step.request.line <= last_line) {
             steps.push(ClientStep { client: ClientId(id), step });
         }
     }
@@ -74,14 +75,18 @@ fn steps_until<'a>(last_line: u64, holds: &[&'a Hold]) -> Vec<ClientStep<'a>> {
     steps
 }
 
-fn header(holds: &[&Hold]) -> Header {
+fn header(holds: &[&Hold], ending: Ending) -> Header {
     let late_hold = holds[usize::from(LATE_HOLDER.0)];
     let names = &NAMES[..holds.len()];
     let cells = vec!["resource".to_owned()];
     Header {
         version: VERSION,
         scenario: "audit".to_owned(),
-        title: tr!("A holder comes back after its lease has expired"),
+        title: if ending == Ending::Overtaken {
+            tr!("Two clients find the lock free")
+        } else {
+            tr!("A holder comes back after its lease has expired")
+        },
         question: Default::default(),
         lock: "program".to_owned(),
         definition: String::new(),
@@ -91,11 +96,12 @@ fn header(holds: &[&Hold]) -> Header {
         liveness_timeout: NO_TIMEOUT,
         clients: names.iter().map(|name| ClientInfo { name: (*name).to_owned(), cell: None }).collect(),
         nodes: vec![NodeInfo { name: "redis".to_owned(), role: NodeRole::Master }],
-        locks: vec![LockInfo::new(late_hold.key.to_string_lossy())],
+        locks: vec![LockInfo::new(late_hold.entry().key.to_string_lossy())],
         resource: ResourceInfo { kind: ResourceKind::Register, guard: Guard::None, initial: 0, cells },
         environment: Environment::Log,
         scripts: Vec::new(),
         timing_margin: MARGIN,
+        epoch: None,
     }
 }
 
@@ -106,7 +112,7 @@ struct Builder<'a> {
     start: Time,
     now: Time,
     events: Vec<Event>,
-    lines: Vec<String>,
+    lines: Vec<LogLine>,
     lease: Option<Lease>,
 }
 
@@ -124,9 +130,9 @@ impl<'a> Builder<'a> {
         let hold = self.hold(client);
         let request = &step.request;
         let is_acquire = request.line == hold.acquire().line;
-        self.expire(request.at, is_acquire);
+        self.expire(request.at, is_acquire && hold.test.is_none());
         self.now = request.at;
-        if is_acquire {
+        if hold.test.as_ref().map_or(is_acquire, |test| test.request.line == request.line) {
             self.add_lock_event(client, LockEvent::Acquiring);
         } else if first_line_of_release(hold) == Some(request.line) {
             self.add_client_event(
@@ -149,7 +155,7 @@ impl<'a> Builder<'a> {
         }
     }
 
-    /// Ends the lease if it has expired by `now`, as it must have if another one begins.
+    /// Ends the lease if it has expired by `now`, as it must have if an atomic acquire has succeeded.
     fn expire(&mut self, now: Time, is_replaced: bool) {
         let Some(Lease { holder, end }) = self.lease else { return };
         let has_expired = is_replaced || end.is_some_and(|end| end <= now);
@@ -173,13 +179,14 @@ impl<'a> Builder<'a> {
     /// Adds the log line of a request, and the events from its sending to its reply.
     fn command(&mut self, client: ClientId, step: &Step, is_acquire: bool) {
         let hold = self.hold(client);
-        let phase = step.phase;
-        let key = hold.key.to_string_lossy();
+        // The first renewal of a hold from before the log stands in for its acquire.
+        let phase = if is_acquire { Phase::Acquire } else { step.phase };
+        let key = hold.entry().key.to_string_lossy();
         let token = self.token(client);
         let request = RequestId(self.lines.len() as u32);
         let command = Arc::new(Command::new(redacted(hold, &step.request, &key, &token)));
         let reply = Arc::new(self.redacted_reply(step));
-        self.add_line(step.request.line, client, &describe(hold, &step.request, &key, &token));
+        self.lines.push(LogLine::new(self.holds, client.0.into(), &step.request));
         self.add(EventKind::Sent { client, node: NODE, request, phase, location: None, command: command.clone() });
         self.add(EventKind::Executed {
             client: Some(client),
@@ -195,7 +202,7 @@ impl<'a> Builder<'a> {
 
     /// Returns the model's reply with the short name of a token, or `?` if it is unknown or may contain data.
     fn redacted_reply(&self, step: &Step) -> Reply {
-        match &step.reply {
+        match step.reply.as_ref().filter(|_| !step.request.is_script) {
             Some(Reply::Bulk(_)) => self.lease.map_or(Reply::Nil, |lease| Reply::bulk(self.token(lease.holder))),
             Some(reply @ (Reply::Status(_) | Reply::Integer(0 | 1) | Reply::Nil)) => reply.clone(),
             _ => Reply::Status("?".to_owned()),
@@ -208,6 +215,7 @@ impl<'a> Builder<'a> {
         match change {
             Change::None => {}
             Change::Expiry(end) if is_acquire => {
+                self.change(client, Change::Replaced, false);
                 self.lease = Some(Lease { holder: client, end });
                 self.add_key_event(KeyChange::Created, by);
                 self.add_grant_event(GrantEvent::Granted {
@@ -236,17 +244,8 @@ impl<'a> Builder<'a> {
         self.holds[usize::from(client.0)]
     }
 
-    /// Returns the short name of a client's token, which it shares with any earlier client that used the same one.
     fn token(&self, client: ClientId) -> String {
-        let first_user = self.holds.iter().position(|hold| hold.token == self.hold(client).token);
-        format!("{}-1", NAMES[first_user.expect("the client itself uses its token")])
-    }
-
-    fn add_line(&mut self, number: u64, client: ClientId, text: &str) {
-        let number = format!("{number}:");
-        let at = self.time(self.now).to_string();
-        let name = NAMES[usize::from(client.0)];
-        self.lines.push(format!("{number:<8}{at:<9}{name}  {text}"));
+        token_name(self.holds, client.0.into())
     }
 
     fn add_key_event(&mut self, change: KeyChange, by: Option<ClientId>) {
@@ -256,7 +255,7 @@ impl<'a> Builder<'a> {
             created_by: Some(holder),
             generation: holder.0.into(),
         });
-        let key = self.hold(LATE_HOLDER).key.to_string_lossy().into();
+        let key = self.hold(LATE_HOLDER).entry().key.to_string_lossy().into();
         self.add(EventKind::Key { node: NODE, key, change, record: record.map(Arc::new), by });
     }
 

@@ -1,12 +1,14 @@
 //! Holds whose lease ended before their release, and the statistics of the holders that came back afterwards.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use locklab_history::Phase;
 use locklab_history::time::Time;
 
 use super::durations::Durations;
 use super::hold::{Change, Hold, Step};
+use super::request::Request;
 
 /// A hold whose lease ended before its release.
 #[derive(Clone, Debug)]
@@ -16,18 +18,26 @@ pub(super) struct Lapse {
     /// When the lease ended.
     pub ended: Time,
     pub ending: Ending,
+    /// The request that has cleared the lease.
+    pub cleared_by: Option<Arc<Request>>,
     /// Why the holder is thought to have come back, if it is.
     pub basis: Option<Basis>,
+    /// Whether a new attempt has come on the holder's connection, so that a read on it says nothing about this hold.
+    pub is_connection_reused: bool,
     /// At most two other holds: the next one, then the one whose lease a late request changed.
     pub rivals: Vec<Hold>,
 }
 
 /// How a lease ended without a release.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Ending {
     Expired,
     /// Another client deleted or overwrote the key.
     Removed,
+    /// The database was flushed, or a client that never held the lock deleted it.
+    Cleared,
+    /// Another client had also found the entry free, and wrote it too.
+    Overtaken,
 }
 
 /// The evidence that a request came from a former holder, strongest first.
@@ -35,12 +45,16 @@ pub(super) enum Ending {
 pub(super) enum Basis {
     /// It has that holder's token.
     Token,
+    /// None is needed, because the lease was overtaken while it was valid.
+    Race,
     /// Both `Connection` and `Elimination` apply.
     ConnectionAndElimination,
     /// It came on that holder's connection.
     Connection,
     /// It changes a key that nobody else holds.
     Elimination,
+    /// It is a read of the value on that holder's connection.
+    ReadOnConnection,
     /// It is an owner check that no change followed.
     Read,
 }
@@ -63,6 +77,7 @@ pub(super) struct Returns {
 /// What distinguishes two examples that may lead to different findings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct ExampleKind {
+    ending: Ending,
     has_rival: bool,
     /// The operation with which the late holder changed another client's lease.
     foreign_change: Option<Phase>,
@@ -72,6 +87,17 @@ impl Lapse {
     /// Returns whether the holder is thought to have sent a request after its lease had ended.
     pub fn has_come_back(&self) -> bool {
         self.basis.is_some()
+    }
+
+    /// Returns whether the lease had ended by `time`, and the holder has not been seen since.
+    pub fn is_absent_at(&self, time: Time) -> bool {
+        self.ended < time && !self.has_come_back()
+    }
+
+    /// Returns the last line of the incident: the holder's last request, or the acquire that overtook it.
+    pub fn last_line(&self) -> u64 {
+        let overtaker = self.rivals.first().filter(|_| self.ending == Ending::Overtaken);
+        self.hold.last().line.max(overtaker.map_or(0, |rival| rival.acquire().line))
     }
 
     /// Returns whether another client is noted as a holder after the end of this lease.
@@ -96,25 +122,32 @@ impl Lapse {
 
     /// Returns the holder's requests from the end of its lease on.
     fn late_steps(&self) -> impl Iterator<Item = &Step> {
-        self.hold.steps.iter().filter(|step| step.request.at >= self.ended)
+        self.hold.later_steps().iter().filter(|step| step.request.at >= self.ended)
     }
 }
 
 impl Returns {
     /// Records a holder that came back. A client that got the lock after its last request is no rival.
     pub fn add(&mut self, mut lapse: Lapse) {
+        let last_line = lapse.last_line();
         let last = lapse.hold.last();
-        lapse.rivals.retain(|rival| rival.acquire().line < last.line);
+        lapse.rivals.retain(|rival| rival.acquire().line <= last_line);
         let foreign_change = lapse.late_steps().find(|step| step.change != Change::None).map(|step| step.phase);
-        self.hold_times.add(last.at.since(lapse.hold.acquire().at));
+        if lapse.has_come_back() {
+            self.hold_times.add(last.at.since(lapse.hold.acquire().at));
+        }
         self.foreign_changes += u64::from(foreign_change.is_some());
         self.failed_renewals += lapse.late_steps().filter(|step| step.phase == Phase::Renew).count() as u64;
-        // The history of a removed lease would also need the client that removed it, which has its own example.
         if lapse.ending == Ending::Expired {
-            let has_rival = lapse.has_rival();
             self.overruns.add(last.at.since(lapse.ended));
+        }
+        // The history of a removed lease would also need the client that removed it, which has its own example.
+        // After a flush, only its token shows that the holder has gone on.
+        let is_certain = lapse.ending != Ending::Cleared || lapse.basis == Some(Basis::Token);
+        if lapse.ending != Ending::Removed && is_certain {
+            let has_rival = lapse.has_rival();
             self.overlaps += u64::from(has_rival);
-            self.examples.entry(ExampleKind { has_rival, foreign_change }).or_insert(lapse);
+            self.examples.entry(ExampleKind { ending: lapse.ending, has_rival, foreign_change }).or_insert(lapse);
         }
     }
 

@@ -1,12 +1,12 @@
 //! Finds the locks in the output of Redis's `MONITOR`, measures them, and checks them. See `docs/audit.md`.
 //!
 //! ```text
-//! bytes --> lines --> requests --> a tracker per key --> statistics per family --> report
+//! bytes --> lines --> requests --> entry trackers -----> statistics per family --> report
 //!                                                          |--> late holders --> histories --> checker and contract
 //!                                                          +--> one cycle ----> draft ------> review
 //! ```
 //!
-//! An audit has no checks of its own: it is a source of histories and definitions. It reads its input once, and keeps
+//! An audit is mainly a source of histories and definitions. It reads its input once, and keeps
 //! only the keys that may be locks.
 //!
 //! ```
@@ -23,11 +23,17 @@
 mod access;
 mod argument;
 mod assembler;
+mod candidate;
+mod clock;
+mod count;
 mod cycle;
 mod definition;
 mod document;
 mod draft;
 mod durations;
+mod entry;
+mod evidence;
+mod excerpt;
 mod family;
 mod finding;
 mod hold;
@@ -35,20 +41,25 @@ mod incident;
 mod lapse;
 mod line;
 mod names;
+mod recent;
 mod replay;
 mod report;
 mod request;
 mod session;
 mod statistics;
+mod store;
+mod syntax;
 mod tally;
 mod tracker;
 mod waiters;
 
 pub use draft::Draft;
 pub use durations::Quantiles;
+pub use evidence::Evidence;
+pub use excerpt::LogLine;
 pub use finding::{AuditFinding, Status};
-pub use report::{AuditReport, FamilyReport, LogSummary};
+pub use report::{AuditReport, FamilyReport, LogSummary, NotUnderstood};
 pub use session::Audit;
-pub use statistics::Statistics;
+pub use statistics::{HoldTime, Longest, Margin, Statistics};
 
 locklab_i18n::translations!();

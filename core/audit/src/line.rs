@@ -9,8 +9,14 @@ use locklab_history::wire::{Bytes, Command};
 
 use super::durations::MICROS_PER_SECOND;
 
-/// A longer line is skipped.
+/// A longer line is skipped, and so is a wrapped command whose lines are longer together.
 const MAX_LINE_BYTES: usize = 4 << 20;
+
+/// No address is longer. The limit on the path of a Unix socket is 108 bytes.
+const MAX_ADDRESS_BYTES: usize = 128;
+
+/// What a line of remarks in a pasted log starts with.
+const REMARK_MARKS: [&[u8]; 5] = [b"#", b"//", b"<-", b"^", b"```"];
 
 /// The last second of the year 9999. A later timestamp is a damaged one.
 const MAX_SECONDS: u64 = 253_402_300_799;
@@ -43,7 +49,15 @@ pub(super) struct Reader {
     /// The number of lines that have ended.
     number: u64,
     /// The last command, which the next line may continue.
-    last: Option<Line>,
+    last: Option<Wrapped>,
+}
+
+/// A line, and the lines that have continued it.
+#[derive(Debug)]
+struct Wrapped {
+    line: Line,
+    more_arguments: Vec<Bytes>,
+    bytes: usize,
 }
 
 impl Reader {
@@ -63,7 +77,7 @@ impl Reader {
     pub fn finish(&mut self, out: &mut impl FnMut(Option<Line>)) {
         self.end_line(out);
         if let Some(line) = self.last.take() {
-            out(Some(line));
+            out(Some(line.joined()));
         }
     }
 
@@ -72,15 +86,20 @@ impl Reader {
         let text = self.unfinished.trim_ascii();
         // `OK` is the server's reply to `MONITOR` itself.
         let is_ignored = matches!(text, b"" | b"OK" | b"+OK");
-        if !is_ignored {
+        let is_remark = REMARK_MARKS.iter().any(|mark| text.starts_with(mark)) && parse(self.number, text).is_none();
+        if !is_ignored && !is_remark {
             let previous = self.last.take();
             if text.starts_with(b"\"") {
-                self.last = previous.and_then(|line| join(line, text));
+                self.last = previous.and_then(|line| line.continued(text));
             } else {
                 if let Some(line) = previous {
-                    out(Some(line));
+                    out(Some(line.joined()));
                 }
-                self.last = parse(self.number, text);
+                self.last = parse(self.number, text).map(|line| Wrapped {
+                    line,
+                    more_arguments: Vec::new(),
+                    bytes: text.len(),
+                });
             }
             if self.last.is_none() {
                 out(None);
@@ -90,14 +109,23 @@ impl Reader {
     }
 }
 
-/// Appends the arguments in `continuation` to the command of a wrapped line.
-fn join(line: Line, continuation: &[u8]) -> Option<Line> {
-    if continuation.len() > MAX_LINE_BYTES {
-        return None;
+impl Wrapped {
+    fn continued(mut self, text: &[u8]) -> Option<Wrapped> {
+        self.bytes += text.len();
+        if self.bytes > MAX_LINE_BYTES {
+            return None;
+        }
+        self.more_arguments.extend(parse_arguments(text)?);
+        Some(self)
     }
-    let rest = parse_arguments(continuation)?;
-    let command = line.command.args().iter().cloned().chain(rest).collect();
-    Some(Line { command, ..line })
+
+    fn joined(self) -> Line {
+        if self.more_arguments.is_empty() {
+            return self.line;
+        }
+        let command = self.line.command.args().iter().cloned().chain(self.more_arguments).collect();
+        Line { command, ..self.line }
+    }
 }
 
 /// Parses a line. Text before the timestamp, such as a quotation mark or `grep`'s line number, is ignored.
@@ -109,7 +137,7 @@ fn parse(number: u64, text: &[u8]) -> Option<Line> {
     let (head, arguments) = text.split_at(first_quote);
     let head = str::from_utf8(head).ok()?.trim_end();
     let (timestamp, origin) = head.strip_suffix(']')?.split_once(" [")?;
-    let (database, source) = origin.split_once(' ')?;
+    let (database, source) = origin.split_once(' ').filter(|(_, source)| source.len() <= MAX_ADDRESS_BYTES)?;
     Some(Line {
         number,
         at: parse_timestamp(timestamp)?,
@@ -131,16 +159,19 @@ fn parse_timestamp(text: &str) -> Option<Time> {
     Some(Time(seconds * MICROS_PER_SECOND + micros))
 }
 
-/// Parses quoted arguments up to the end of `text`.
+/// Parses quoted arguments up to the end of `text`, or up to a remark.
 fn parse_arguments(mut text: &[u8]) -> Option<Vec<Bytes>> {
     let mut arguments = Vec::new();
     let mut buffer = Vec::new();
-    while !text.is_empty() {
-        text = read_quoted(text, &mut buffer)?.trim_ascii_start();
+    while text.trim_ascii_start().starts_with(b"\"") {
+        text = read_quoted(text.trim_ascii_start(), &mut buffer)?;
         arguments.push(Bytes::from(&buffer[..]));
         buffer.clear();
     }
-    Some(arguments)
+    // An ellipsis stands for more arguments, and a quote in the middle of a word has lost its backslash.
+    let is_shortened = ["...", "…"].iter().any(|ellipsis| text.trim_ascii_start().starts_with(ellipsis.as_bytes()));
+    let is_inside_value = text.first().is_some_and(|byte| !byte.is_ascii_whitespace()) && text.contains(&b'"');
+    (!is_shortened && !is_inside_value).then_some(arguments)
 }
 
 /// Appends the quoted string at the start of `text` to `buffer`, and returns what follows its closing quote.
@@ -206,5 +237,16 @@ mod tests {
         assert_eq!(read(&format!("{start}\r\n\n  \"v\" \"NX\"")), [Some("2 SET k v NX".to_owned())]);
         assert_eq!(read(&format!("{start}\n\"v\" \"N")), [None]);
         assert_eq!(read(&format!("{start} \"v\nalue\" \"NX\"")), [None, None]);
+        assert_eq!(read(&format!("{start} \"v\" ...")), [None]);
+        assert_eq!(read(&format!("{start} \"v\" <- not \"NX\"\n# why?")), [Some("2 SET k v".to_owned())]);
+    }
+
+    #[test]
+    fn continuation_lines_count_towards_the_limit() {
+        let half = format!("\"{}\"\n", "x".repeat(MAX_LINE_BYTES / 2));
+        let mut lines = Vec::new();
+        let log = format!("1.000000 [0 lua] \"DEL\"\n{half}{half}");
+        Reader::default().push(log.as_bytes(), &mut |line| lines.push(line));
+        assert_eq!(lines, [None]);
     }
 }

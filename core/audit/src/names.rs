@@ -4,6 +4,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+/// What separates the parts of a key, and a key from a member.
+const SEPARATORS: [char; 2] = [':', ' '];
+
 /// The number of values that a part can take before it becomes `*`. The first part of a key can take more.
 const MAX_VALUES: usize = 16;
 const MAX_FIRST_VALUES: usize = 64;
@@ -17,6 +20,9 @@ const MIN_ID_BYTES: usize = 8;
 /// After an id and a hyphen, a hexadecimal word of this length continues the id, as the groups of a UUID do.
 const MIN_UUID_GROUP_BYTES: usize = 4;
 
+/// The digits after this many letters are an id, as in `user7`. After fewer they are a part of a name such as `ec2`.
+const MIN_STEM_LETTERS: usize = 3;
+
 /// The parts of the keys seen so far.
 #[derive(Debug, Default)]
 pub(super) struct Names {
@@ -28,21 +34,24 @@ impl Names {
     /// Returns the family of a key. Given an earlier result, it returns the family that has since absorbed it.
     pub fn family(&mut self, key: &str) -> String {
         let mut name = String::new();
-        for part in key.split(':').map(without_ids) {
-            if self.values.len() >= MAX_PREFIXES && !self.values.contains_key(&name) {
-                return name + "*";
+        for piece in key.split_inclusive(SEPARATORS) {
+            let text = piece.trim_end_matches(SEPARATORS);
+            let part = without_ids(text);
+            if !self.values.contains_key(&name) {
+                if self.values.len() >= MAX_PREFIXES {
+                    return name + "*";
+                }
+                self.values.insert(name.clone(), BTreeSet::new());
             }
             let limit = if name.is_empty() { MAX_FIRST_VALUES } else { MAX_VALUES };
-            let values = self.values.entry(name.clone()).or_default();
+            let values = self.values.get_mut(&name).expect("the prefix has been added");
             // One value beyond the limit is kept, which marks the part as `*` from then on.
-            if values.len() <= limit {
+            if values.len() <= limit && !values.contains(&part) {
                 values.insert(part.clone());
             }
             name += if values.len() > limit { "*" } else { &part };
-            name.push(':');
+            name += &piece[text.len()..];
         }
-        // The last part has no colon after it.
-        name.pop();
         name
     }
 }
@@ -54,7 +63,10 @@ pub(super) fn without_ids(text: &str) -> String {
         let word = piece.trim_end_matches(|char: char| !char.is_alphanumeric());
         let separator = &piece[word.len()..];
         let follows_id = result.ends_with("*-");
-        if !is_id(word, follows_id) {
+        if let Some(stem) = numbered_stem(word) {
+            result += stem;
+            result.push('*');
+        } else if !is_id(word, follows_id) {
             result += word;
         } else if follows_id {
             // Removing the hyphen makes this word a part of the previous `*`.
@@ -65,6 +77,13 @@ pub(super) fn without_ids(text: &str) -> String {
         result += separator;
     }
     result
+}
+
+/// Returns the letters of a word such as `user7`, unless the word is hexadecimal.
+fn numbered_stem(word: &str) -> Option<&str> {
+    let stem = word.trim_end_matches(|char: char| char.is_ascii_digit());
+    let is_name = stem.chars().all(char::is_alphabetic) && !stem.bytes().all(|byte| byte.is_ascii_hexdigit());
+    (is_name && (MIN_STEM_LETTERS..word.len()).contains(&stem.len())).then_some(stem)
 }
 
 /// Returns whether a word is a hash, a number or random text. A word with one digit, such as `s3`, is not random.
@@ -87,6 +106,7 @@ mod tests {
             ("lock:order:123", "lock:order:*"),
             ("job-0a1b2c3d-abcd-4e5f-8a9b-0c1d2e3f4a5b.lock", "job-*.lock"),
             ("{sku_77}:s3:v2", "{sku_*}:s3:v2"),
+            ("SyncUser7:SyncUser1234", "SyncUser*:SyncUser*"),
             ("锁:库存", "锁:库存"),
         ] {
             assert_eq!(Names::default().family(key), family);

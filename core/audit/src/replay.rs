@@ -4,23 +4,24 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use locklab_history::time::{Span, Time};
-use locklab_history::wire::Bytes;
 
-use super::access::Access;
 use super::assembler::{Assembler, StrayScriptCommand};
+use super::candidate::{Candidate, Sighting};
+use super::count::Count;
 use super::durations::rounded;
-use super::family::{Count, FamilyId};
-use super::hold::Hold;
+use super::entry::Entry;
+use super::family::FamilyId;
 use super::line::Line;
+use super::recent::{KeyId, Recent};
 use super::request::Request;
+use super::store::Store;
+use super::syntax::Verb;
 use super::tally::{MAX_KEY_BYTES, Tally};
 use super::tracker::{Gaps, Tracker};
 
-/// The limit on the keys of one server that are followed at a time.
-const MAX_KEYS: usize = 50_000;
-
-/// The number of keys in each generation of [`RecentReads`].
-const MAX_READS: usize = 4_096;
+/// The limits on the entries that are followed at a time, for one server and for one key.
+const MAX_ENTRIES: usize = 50_000;
+const MAX_MEMBERS: usize = 64;
 
 /// After a longer step back in time, the log is taken to start again.
 const MAX_BACKWARD_STEP: Span = Span::from_secs(1);
@@ -34,30 +35,17 @@ pub(super) struct Replay {
     /// The time that the log has covered so far.
     elapsed: Span,
     gaps: Gaps,
-    reads: RecentReads,
-    /// The keys that may be locks.
-    keys: BTreeMap<KeyId, TrackedKey>,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-struct KeyId {
-    database: u32,
-    key: Bytes,
+    recent: Recent,
+    /// The entries that may be locks: a whole key, or some of its members.
+    keys: BTreeMap<KeyId, Vec<Tracked>>,
+    /// The number of entries in `keys`.
+    entries: usize,
 }
 
 #[derive(Debug)]
-struct TrackedKey {
+struct Tracked {
     family: FamilyId,
     tracker: Tracker,
-}
-
-/// Keys without a tracker whose values were read. A cache entry is read before it is filled, and a lock is not.
-///
-/// When the newer generation is full it replaces the older one, which bounds the memory.
-#[derive(Debug, Default)]
-struct RecentReads {
-    newer: BTreeSet<KeyId>,
-    older: BTreeSet<KeyId>,
 }
 
 /// How much a key is worth keeping. Greater is worth more, and the fields are in order of importance.
@@ -86,7 +74,7 @@ impl Replay {
             self.apply(request, tally);
         }
         tally.log.duration = tally.log.duration.max(rounded(self.elapsed));
-        for TrackedKey { family, tracker } in self.keys.into_values() {
+        for Tracked { family, tracker } in self.keys.into_values().flatten() {
             tracker.close(self.now.unwrap_or_default(), tally.family(&family));
         }
     }
@@ -100,20 +88,24 @@ impl Replay {
     }
 
     fn apply(&mut self, mut request: Request, tally: &mut Tally) {
-        if request.is_script && request.inner.is_empty() {
+        if request.is_script && request.calls.is_empty() {
             tally.log.scripts_without_lines += 1;
         }
+        if request.lacks_call() {
+            tally.log.scripts_without_calls += 1;
+        }
         request.at = self.advance_clock(request.at, tally);
+        let request = Arc::new(request);
         match request.command.name().as_str() {
-            "FLUSHALL" | "SWAPDB" => self.forget_all(tally),
-            "FLUSHDB" => self.forget(tally, |id, _| id.database == request.database),
+            "SWAPDB" => self.forget_all(tally),
+            "FLUSHALL" => self.flush(&request, tally, |_| true),
+            "FLUSHDB" => self.flush(&request, tally, |id| id.database == request.database),
             _ => tally.add_source(&request),
         }
-        let request = Arc::new(request);
-        for key in request.keys() {
+        for key in request.keys().filter(|key| key.len() <= MAX_KEY_BYTES) {
             self.apply_to_key(KeyId { database: request.database, key: key.clone() }, &request, tally);
         }
-        if self.keys.len() > MAX_KEYS {
+        if self.entries > MAX_ENTRIES {
             self.make_room(tally);
         }
     }
@@ -136,50 +128,127 @@ impl Replay {
         now
     }
 
-    /// Passes a request to the tracker of one of its keys, which it first creates if the key may be a lock.
+    /// Passes a request to the trackers of one of its keys, after adding one if it may have taken a new lease.
     fn apply_to_key(&mut self, id: KeyId, request: &Arc<Request>, tally: &mut Tally) {
-        if !self.keys.contains_key(&id) {
-            let Some(family_id) = tally.admit(&id.key, request) else { return self.reads.note(id, request) };
-            let family = tally.families.entry(family_id.clone()).or_default();
-            if self.reads.contains(&id) {
-                family.count(Count::Reads);
-            }
-            self.keys.insert(id.clone(), TrackedKey { family: family_id, tracker: Tracker::new(id.key.clone()) });
+        let named = tally.named_family(id.database, &id.key);
+        match &named {
+            Some(family) => tally.family(family).add_command_names(request.names_on(&Entry::whole(&id.key))),
+            None if tally.has_patterns() => return,
+            None => {}
         }
-        let TrackedKey { family, tracker } = self.keys.get_mut(&id).expect("the key has a tracker");
-        tracker.step(request, self.gaps, tally.family(family));
+        let entries = self.keys.get(&id).map(Vec::as_slice).unwrap_or_default();
+        if !entries.iter().any(|tracked| tracked.is_named_by(request)) {
+            self.admit(&id, request, named, tally);
+        }
+        for Tracked { family, tracker } in self.keys.get_mut(&id).into_iter().flatten() {
+            tracker.step(request, self.gaps, tally.family(family));
+        }
+    }
+
+    /// Starts to follow the entry of a request, or remembers the request in case a later one shows a lock.
+    fn admit(&mut self, id: &KeyId, request: &Arc<Request>, named: Option<FamilyId>, tally: &mut Tally) {
+        let earlier = self.recent.take(id);
+        let deferred = earlier.last().filter(|last| last.is(Verb::Create));
+        let is_named = named.is_some();
+        let sighting = Sighting { key: &id.key, request: deferred.unwrap_or(request), earlier: &earlier, is_named };
+        let Some(candidate) = sighting.candidate() else {
+            if request.is(Verb::Read) || request.is(Verb::Expire) {
+                self.recent.put(id.clone(), earlier, request);
+            } else if let Some(family) = named.filter(|_| stores_something(request, id)) {
+                tally.family(&family).count(Count::OtherWrites);
+            }
+            return;
+        };
+        let family_id = named.unwrap_or_else(|| tally.family_of(id.database, &candidate));
+        let family = tally.family(&family_id);
+        let Candidate { entry, is_read_then_set } = candidate;
+        if deferred.is_some() {
+            family.count(Count::Resumed);
+        } else if is_read_then_set
+            && ((family.is_common_property() && !request.is_in_transaction) || family.is_write_only())
+        {
+            return;
+        } else if !is_named && entry.member.is_none() && request.is(Verb::Create) && family.is_write_only() {
+            family.count(Count::Deferred);
+            return self.recent.put(id.clone(), earlier, request);
+        }
+        // A key is followed as a whole or by its members, but not both.
+        if entry.member.is_none() && self.keys.contains_key(id) {
+            return;
+        }
+        family.count(Count::Entries);
+        family.add_command_names(request.names_on(&entry));
+        let mut tracker = Tracker::new(entry);
+        for request in &earlier {
+            tracker.step(request, self.gaps, family);
+        }
+        self.insert(id, Tracked { family: family_id, tracker }, tally);
+    }
+
+    /// Adds an entry. If its key has too many, an idle one or else the oldest is forgotten.
+    fn insert(&mut self, id: &KeyId, tracked: Tracked, tally: &mut Tally) {
+        let entries = self.keys.entry(id.clone()).or_insert_with(|| Vec::with_capacity(1));
+        if entries.len() == MAX_MEMBERS {
+            let index = entries.iter().position(|other| other.tracker.is_idle()).unwrap_or(0);
+            entries.remove(index).forget(self.now.unwrap_or_default(), tally);
+        } else {
+            self.entries += 1;
+        }
+        entries.push(tracked);
     }
 
     /// Forgets half of the keys: idle ones first, then those of families without a release, then the oldest.
     fn make_room(&mut self, tally: &mut Tally) {
         let with_releases: BTreeSet<FamilyId> =
-            tally.families.iter().filter(|(_, family)| family.released() > 0).map(|(id, _)| id.clone()).collect();
-        let mut importances: Vec<_> = self.keys.values().map(|key| key.importance(&with_releases)).collect();
-        let (_lesser, &mut median, _greater) = importances.select_nth_unstable(MAX_KEYS / 2);
+            tally.families.iter().filter(|(_, family)| family.has(Count::Released)).map(|(id, _)| id.clone()).collect();
+        let mut importances: Vec<_> = self.keys.values().flatten().map(|key| key.importance(&with_releases)).collect();
+        let (_lesser, &mut median, _greater) = importances.select_nth_unstable(MAX_ENTRIES / 2);
         self.forget(tally, |_, key| key.importance(&with_releases) <= median);
     }
 
+    /// Ends the leases on some keys. Only a holder with a token of its own can still be recognized afterwards.
+    fn flush(&mut self, request: &Arc<Request>, tally: &mut Tally, is_affected: impl Fn(&KeyId) -> bool) {
+        self.recent = Recent::default();
+        self.forget(tally, |id, tracked| is_affected(id) && !tracked.tracker.has_identified_holder());
+        for (_, entries) in self.keys.iter_mut().filter(|(id, _)| is_affected(id)) {
+            for Tracked { family, tracker } in entries {
+                tracker.clear(request, tally.family(family));
+            }
+        }
+    }
+
     fn forget_all(&mut self, tally: &mut Tally) {
+        self.recent = Recent::default();
         self.forget(tally, |_, _| true);
     }
 
     /// Stops following some keys, and adds their state to their families.
-    fn forget(&mut self, tally: &mut Tally, is_affected: impl Fn(&KeyId, &TrackedKey) -> bool) {
-        let (affected, kept): (BTreeMap<_, _>, _) =
-            std::mem::take(&mut self.keys).into_iter().partition(|(id, key)| is_affected(id, key));
-        self.keys = kept;
-        for TrackedKey { family, tracker } in affected.into_values() {
-            // The summary counts only lock keys, and so far a release is the sign of a lock.
-            let has_releases = tally.family(&family).released() > 0;
-            if has_releases && !tracker.is_idle() {
-                tally.log.forgotten_keys += 1;
+    fn forget(&mut self, tally: &mut Tally, is_affected: impl Fn(&KeyId, &Tracked) -> bool) {
+        self.keys.retain(|id, entries| {
+            for tracked in entries.extract_if(.., |tracked| is_affected(id, tracked)) {
+                tracked.forget(self.now.unwrap_or_default(), tally);
+                self.entries -= 1;
             }
-            tracker.close(self.now.unwrap_or_default(), tally.family(&family));
-        }
+            !entries.is_empty()
+        });
     }
 }
 
-impl TrackedKey {
+impl Tracked {
+    /// Returns whether this is the whole key of a request, or a member that it names.
+    fn is_named_by(&self, request: &Request) -> bool {
+        let entry = &self.tracker.entry;
+        entry.member.is_none() || request.calls_on(entry).any(|call| !call.syntax.members.is_empty())
+    }
+
+    fn forget(self, now: Time, tally: &mut Tally) {
+        // The summary counts only lock keys, and so far a release is the sign of a lock.
+        if tally.family(&self.family).has(Count::Released) && !self.tracker.is_idle() {
+            tally.log.forgotten_keys += 1;
+        }
+        self.tracker.close(now, tally.family(&self.family));
+    }
+
     fn importance(&self, families_with_releases: &BTreeSet<FamilyId>) -> Importance {
         Importance {
             is_in_use: !self.tracker.is_idle(),
@@ -189,24 +258,9 @@ impl TrackedKey {
     }
 }
 
-impl RecentReads {
-    /// Remembers a key if `request` reads its value.
-    fn note(&mut self, id: KeyId, request: &Arc<Request>) {
-        if self.newer.len() == MAX_READS {
-            self.older = std::mem::take(&mut self.newer);
-        }
-        if id.key.len() <= MAX_KEY_BYTES && reads_value(request, &id.key) {
-            self.newer.insert(id);
-        }
-    }
-
-    fn contains(&self, id: &KeyId) -> bool {
-        self.newer.contains(id) || self.older.contains(id)
-    }
-}
-
-/// Returns whether `request` is a plain command that asks for the value of `key`.
-fn reads_value(request: &Arc<Request>, key: &Bytes) -> bool {
-    let is_plain_read = !request.is_script && Access::of(&request.commands_on(key)) == Access::Read;
-    is_plain_read && Hold::observe_read(None, key, request).returns_value()
+/// Returns whether a request would create the key.
+fn stores_something(request: &Request, id: &KeyId) -> bool {
+    let mut store = Store::empty(&Entry::whole(&id.key));
+    store.execute(request);
+    store.value().is_some()
 }

@@ -4,21 +4,26 @@ use std::collections::BTreeMap;
 
 use locklab_api::{Job, run_job};
 use locklab_history::Phase;
-use locklab_history::time::Span;
+use locklab_history::time::{Span, Time};
 use locklab_i18n::{Text, tr};
-use locklab_review::{Extent, FindingClass, ReviewJob, ReviewRequest, Subject};
+use locklab_review::{Extent, FindingClass, ReviewJob, ReviewRequest, Subject, accepted_key};
 use serde::Serialize;
 
 use super::argument::describe;
+use super::count::Count;
 use super::cycle::{Operation, cycle};
 use super::draft::Draft;
-use super::family::{Count, Family, FamilyId};
+use super::evidence::Evidence;
+use super::family::{Family, FamilyId};
 use super::finding::{AuditFinding, follows_from_commands, observed_findings};
 use super::hold::Hold;
 use super::statistics::Statistics;
 
 /// The version of the JSON format that this build writes.
-pub(super) const VERSION: u32 = 1;
+pub(super) const VERSION: u32 = 2;
+
+/// A lock is not understood if its value is overwritten more than once in this many holds.
+const HOLDS_PER_OVERWRITE: u64 = 10;
 
 /// The locks that a log shows. No part of it contains a stored value or an owner token.
 #[derive(Clone, Debug, Serialize)]
@@ -29,8 +34,23 @@ pub struct AuditReport {
     pub log: LogSummary,
     /// The lock families: those with defects first, then by the number of holds.
     pub families: Vec<FamilyReport>,
-    /// The families that are written with `NX` but not used as locks, such as cache fills and deduplication keys.
+    /// The families that are written like locks but not used as such: for example, cache fills and deduplication keys.
     pub other_families: Vec<String>,
+    /// The locks whose holds could not be followed. An audit that has any does not pass.
+    pub not_understood: Vec<NotUnderstood>,
+    /// Remarks on the accepted findings.
+    pub notes: Vec<Text>,
+}
+
+/// A lock that has no figures and no findings, because its holds could not be followed.
+#[derive(Clone, Debug, Serialize)]
+pub struct NotUnderstood {
+    /// A pattern for the keys.
+    pub name: String,
+    /// What was not understood.
+    pub reason: Text,
+    /// The names of commands that ran on the keys.
+    pub commands: Vec<String>,
 }
 
 /// The size and the flaws of a log.
@@ -38,6 +58,8 @@ pub struct AuditReport {
 pub struct LogSummary {
     /// The number of commands, including those of scripts.
     pub commands: u64,
+    /// The Unix time of the first command.
+    pub start: Option<Time>,
     /// The time from the first command to the last.
     pub duration: Span,
     /// The number of lines that could not be read.
@@ -46,6 +68,8 @@ pub struct LogSummary {
     pub unknown_commands: u64,
     /// The number of script calls, if the log has no `[0 lua]` line at all. Otherwise zero.
     pub scripts_without_lines: u64,
+    /// The number of scripts of which the log has `[0 lua]` lines, but not the call.
+    pub scripts_without_calls: u64,
     /// How often the time ran backwards.
     pub backward_steps: u64,
     /// The number of lock keys that were forgotten early, because of a flush, a jump in time or the memory limit.
@@ -55,15 +79,12 @@ pub struct LogSummary {
 /// The keys of one kind of lock.
 #[derive(Clone, Debug, Serialize)]
 pub struct FamilyReport {
-    /// A pattern for the keys, such as `order:*`.
+    /// A pattern for the keys, such as `order:*`. A field or member follows its key after a space.
     pub name: String,
     /// The database number.
     pub database: u32,
-    /// Whether the keys are certainly locks: their holders present an owner token, or the user has said so.
-    pub is_certain: bool,
-    /// Whether the keys are not certainly locks, and nobody waited for them. A one-time code or an invalidated cache
-    /// entry can look the same, so all findings are warnings.
-    pub is_doubtful: bool,
+    /// Why the keys are taken for locks.
+    pub evidence: Evidence,
     /// The commands of one acquire, renewal and release. An operation that the log does not show is absent.
     pub commands: BTreeMap<Phase, Vec<String>>,
     /// The measurements.
@@ -74,29 +95,70 @@ pub struct FamilyReport {
     pub unexamined: Vec<Text>,
     /// A definition of the lock.
     pub draft: Draft,
+    #[serde(skip)]
+    sample: Hold,
 }
 
 impl AuditReport {
-    /// Returns the number of findings of a class.
+    /// Returns the number of findings of a class that are not accepted.
     pub fn count(&self, class: FindingClass) -> u64 {
         let findings = self.families.iter().flat_map(|family| &family.findings);
-        findings.filter(|finding| finding.class == class).count() as u64
+        findings.filter(|finding| finding.class == class && !finding.accepted).count() as u64
+    }
+
+    /// Accepts the finding that `name` stands for, in every family that has it.
+    pub(super) fn accept(&mut self, name: &str) {
+        let findings: Vec<_> = self.families.iter_mut().flat_map(|family| &mut family.findings).collect();
+        match accepted_key(name, findings.iter().map(|finding| finding.key())) {
+            Ok(key) => findings.into_iter().for_each(|finding| finding.accepted |= finding.key() == key),
+            Err(note) => self.notes.push(note),
+        }
+    }
+}
+
+impl NotUnderstood {
+    /// Returns why the holds of a family cannot be followed, if they cannot.
+    pub(super) fn of(name: &str, family: &Family) -> Option<NotUnderstood> {
+        let reason = if family.command_names.is_empty() {
+            tr!("The log has no command for these keys.")
+        } else if family.has(Count::UnknownCommands) {
+            tr!("Locklab's model of Redis cannot run one of the commands.")
+        } else if family.has(Count::SecondOwners) {
+            tr!("A key has several owners at once, as in a semaphore or a read-write lock.")
+        } else if family.total(Count::Overwritten) * HOLDS_PER_OVERWRITE > family.holds() {
+            tr!("Clients overwrite the value, as with a counter or a takeover, so the log does not show who holds it.")
+        } else if family.holds() == 0
+            || (family.has(Count::OtherWrites) && family.holds() == family.total(Count::UnseenStarts))
+        {
+            tr!("No request was recognized as an acquire: a write that depends on the lock being free.")
+        } else {
+            return None;
+        };
+        let commands = family.command_names.iter().map(|name| name.escape_debug().to_string()).collect();
+        Some(NotUnderstood { name: name.to_owned(), reason, commands })
     }
 }
 
 impl FamilyReport {
     /// Reports what happened in a family, of which `hold` is the sample.
-    pub(super) fn new(id: FamilyId, family: &Family, hold: &Hold, draft: Draft, is_certain: bool) -> FamilyReport {
+    pub(super) fn new(
+        id: FamilyId,
+        family: &Family,
+        hold: &Hold,
+        evidence: Evidence,
+        sources: &BTreeMap<String, String>,
+    ) -> FamilyReport {
         let returns = family.returns();
-        let is_doubtful = !is_certain && !family.has_waits();
+        let statistics = Statistics::new(family, &returns);
+        let draft = Draft::new(family, hold, statistics.hold_time.maximum, sources);
         FamilyReport {
             name: id.name,
             database: id.database,
-            is_certain,
-            is_doubtful,
+            evidence,
             commands: commands(hold),
-            statistics: Statistics::new(family, &returns),
-            findings: observed_findings(family, &returns, is_doubtful),
+            findings: observed_findings(family, &returns, &statistics, evidence.is_doubtful()),
+            statistics,
+            sample: hold.clone(),
             unexamined: draft.gaps.iter().cloned().chain(ambiguities(family)).collect(),
             draft,
         }
@@ -121,7 +183,7 @@ impl FamilyReport {
         for defect in review.findings_of(FindingClass::Defect) {
             let is_new = self.findings.iter().all(|known| known.key() != defect.key());
             if is_new && follows_from_commands(defect) {
-                self.findings.push(AuditFinding::possible(defect, self.is_doubtful));
+                self.findings.push(AuditFinding::possible(defect, &self.sample, self.evidence.is_doubtful()));
             }
         }
     }
@@ -148,6 +210,26 @@ fn ambiguities(family: &Family) -> Vec<Text> {
              back late. Without tokens the log cannot tell, so overruns may be missing and the margin may be too \
              large.",
             count = stray_changes
+        ));
+    }
+    if family.has(Count::Cleared) {
+        reasons.push(tr!(
+            "Leases that a flush or a third client deleted: {count}. Their holders may have gone on working.",
+            count = family.total(Count::Cleared)
+        ));
+    }
+    if family.has(Count::UnknownTokens) {
+        reasons.push(tr!(
+            "Failed renewals or releases by clients that the log does not show as holders: {count}. If such a client \
+             had the lock earlier, it overlapped the next holder.",
+            count = family.total(Count::UnknownTokens)
+        ));
+    }
+    let unfollowed = family.total(Count::OtherWrites) + family.unfollowed();
+    if unfollowed > 0 {
+        reasons.push(tr!(
+            "Writes that the figures leave out: {count}. Select only the lock with `--key`.",
+            count = unfollowed
         ));
     }
     if family.release_variants() > 1 {

@@ -6,6 +6,11 @@ use std::sync::Arc;
 use locklab_history::time::Time;
 use locklab_history::wire::{Bytes, Command, key_positions};
 
+use super::clock::as_time;
+use super::entry::Entry;
+use super::line::Line;
+use super::syntax::{AFTER_KEY, Syntax, Verb};
+
 /// A shorter value, such as `1` or `locked`, does not tell one client from another.
 pub(super) const MIN_TOKEN_BYTES: usize = 8;
 
@@ -20,9 +25,6 @@ pub(super) const SCRIPT_INDEX: usize = 1;
 pub(super) const KEY_COUNT_INDEX: usize = 2;
 pub(super) const FIRST_SCRIPT_KEY_INDEX: usize = 3;
 
-/// The position of the value in a plain command, such as `SET key value`.
-pub(super) const PLAIN_VALUE_INDEX: usize = 2;
-
 /// One atomic step of the server.
 #[derive(Debug)]
 pub(super) struct Request {
@@ -30,43 +32,91 @@ pub(super) struct Request {
     pub line: u64,
     pub at: Time,
     pub database: u32,
-    /// The client's address, which identifies its connection.
-    pub source: Arc<str>,
+    /// The client's address, which identifies its connection. `None` for a script whose call is not in the log.
+    pub source: Option<Arc<str>>,
     pub command: Command,
-    /// What the script ran. It is empty if the server did not have the script, or if the log lacks these lines.
-    pub inner: Vec<Command>,
+    /// What ran: the commands of the script, or else the client's own. It is empty if the server did not have the
+    /// script, or if the log lacks these lines.
+    pub calls: Vec<Call>,
     pub is_script: bool,
+    /// Whether it came after `WATCH` or `MULTI`.
     pub is_in_transaction: bool,
-    /// The indices of the commands that ran on each key. A script's own keys are present even if none did.
-    /// It is empty until [`Request::indexed`] is called.
-    pub accesses: BTreeMap<Bytes, Vec<usize>>,
+    /// The indices of the calls on each key. A script's own keys are present even if it has none.
+    accesses: BTreeMap<Bytes, Vec<usize>>,
+}
+
+/// A command that the server ran.
+#[derive(Debug)]
+pub(super) struct Call {
+    pub command: Command,
+    pub syntax: Syntax,
+}
+
+impl Call {
+    /// Returns the arguments after the key, except for a TTL or an expiry.
+    fn values(&self) -> impl Iterator<Item = &Bytes> {
+        let arguments = self.command.args().iter().enumerate().skip(AFTER_KEY);
+        arguments.filter(|(index, _)| Some(*index) != self.syntax.expiry_index).map(|(_, value)| value)
+    }
+
+    fn expiry(&self) -> Option<&Bytes> {
+        self.command.args().get(self.syntax.expiry_index?)
+    }
 }
 
 impl Request {
-    /// Fills in `accesses`, once all the commands of the script are known.
-    pub fn indexed(self) -> Request {
-        let mut accesses: BTreeMap<Bytes, Vec<usize>> = BTreeMap::new();
-        if self.is_script {
-            for key in keys(&self.command) {
-                accesses.insert(key.clone(), Vec::new());
-            }
+    /// Begins a request with its first line.
+    pub fn new(line: Line, is_in_transaction: bool) -> Request {
+        let Line { number, at, database, source, command } = line;
+        let name = command.name();
+        let calls_script = name.starts_with("EVAL") || name.starts_with("FCALL");
+        let mut request = Request {
+            line: number,
+            at,
+            database,
+            command: if source.is_some() { command.clone() } else { Command::new(["EVALSHA", "?"]) },
+            calls: Vec::with_capacity(1),
+            is_script: calls_script || source.is_none(),
+            source,
+            is_in_transaction,
+            accesses: BTreeMap::new(),
+        };
+        if calls_script {
+            request.accesses.extend(keys(&command).map(|key| (key.clone(), Vec::new())));
+        } else {
+            request.add_call(command);
         }
-        for (index, command) in self.commands().iter().enumerate() {
-            let name = command.name();
-            // `WATCH` and a blocking pop name a key, but neither reads nor writes a lease.
-            if name == "WATCH" || Command::is_blocking_pop(&name) {
-                continue;
-            }
-            for key in keys(command) {
-                accesses.entry(key.clone()).or_default().push(index);
-            }
-        }
-        Request { accesses, ..self }
+        request
     }
 
-    /// Returns the commands that ran: those of the script, or else the client's own.
-    fn commands(&self) -> &[Command] {
-        if self.is_script { &self.inner } else { std::slice::from_ref(&self.command) }
+    pub fn add_call(&mut self, command: Command) {
+        let name = command.name();
+        let syntax = Syntax::of(&name, &command);
+        // `WATCH` and a blocking pop name a key, but neither reads nor writes a lease.
+        if name != "WATCH" && !Command::is_blocking_pop(&name) {
+            let presumed_key = command.args().get(1).filter(|_| syntax.verb == Verb::Unknown);
+            for key in keys(&command).chain(presumed_key) {
+                self.accesses.entry(key.clone()).or_default().push(self.calls.len());
+            }
+        }
+        self.calls.push(Call { command, syntax });
+    }
+
+    pub fn without_script_commands(mut self) -> Request {
+        if self.is_script {
+            self.calls.clear();
+            self.accesses.values_mut().for_each(Vec::clear);
+        }
+        self
+    }
+
+    /// Returns whether this is a script of which the log has only the commands, and not the call with its arguments.
+    pub fn lacks_call(&self) -> bool {
+        self.source.is_none()
+    }
+
+    pub fn shares_connection(&self, other: &Request) -> bool {
+        self.source.is_some() && self.source == other.source
     }
 
     /// Returns the keys that the request names or touches.
@@ -74,16 +124,35 @@ impl Request {
         self.accesses.keys()
     }
 
-    /// Returns the commands that ran on `key`, in order.
-    pub fn commands_on(&self, key: &Bytes) -> Vec<&Command> {
-        self.accesses.get(key).into_iter().flatten().map(|index| &self.commands()[*index]).collect()
+    /// Returns the commands that ran on an entry or on its whole key, in order.
+    pub fn calls_on(&self, entry: &Entry) -> impl Iterator<Item = &Call> {
+        let calls = self.accesses.get(&entry.key).into_iter().flatten().map(|index| &self.calls[*index]);
+        calls.filter(|call| {
+            let named = &call.syntax.members;
+            named.is_empty() || entry.member.as_ref().is_none_or(|member| named.contains(member))
+        })
+    }
+
+    /// Returns the names of the commands that ran on an entry.
+    pub fn names_on(&self, entry: &Entry) -> Vec<String> {
+        self.calls_on(entry).map(|call| call.command.name()).collect()
+    }
+
+    /// Returns the parts of the command, unless it is a script.
+    pub fn syntax(&self) -> Option<&Syntax> {
+        self.calls.first().filter(|_| !self.is_script).map(|call| &call.syntax)
+    }
+
+    /// Returns whether this is a plain command with that verb.
+    pub fn is(&self, verb: Verb) -> bool {
+        self.syntax().is_some_and(|syntax| syntax.verb == verb)
     }
 
     /// Returns the index of the first argument after the keys.
     pub fn first_value_index(&self) -> usize {
         let first = match self.script_key_count() {
             Some(count) => count.saturating_add(FIRST_SCRIPT_KEY_INDEX),
-            None => PLAIN_VALUE_INDEX,
+            None => AFTER_KEY,
         };
         first.min(self.command.args().len())
     }
@@ -95,23 +164,40 @@ impl Request {
         self.command.arg(KEY_COUNT_INDEX)?.parse().ok()
     }
 
-    fn values(&self) -> &[Bytes] {
-        &self.command.args()[self.first_value_index()..]
+    /// Returns the values that the client sent. Without the call of a script, they are those of its commands.
+    pub fn values(&self) -> Vec<&Bytes> {
+        if self.is_script && !self.lacks_call() {
+            return self.command.args()[self.first_value_index()..].iter().collect();
+        }
+        self.calls.iter().flat_map(Call::values).collect()
     }
 
     /// Returns whether `token` is an argument, or is packed into an argument of a script.
     pub fn presents(&self, token: &Bytes) -> bool {
         let may_be_packed = self.is_script && token.len() >= MIN_PACKED_TOKEN_BYTES;
-        self.values().iter().any(|value| value == token || (may_be_packed && contains_token(value, token)))
+        !token.is_empty()
+            && self.values().into_iter().any(|value| value == token || (may_be_packed && contains_token(value, token)))
     }
 
     /// Returns the longest argument that may be an owner token, if there is one.
     pub fn token(&self) -> Option<&Bytes> {
-        self.values().iter().filter(|value| may_be_token(value)).max_by_key(|value| value.len())
+        self.values().into_iter().filter(|value| self.may_be_token(value)).max_by_key(|value| value.len())
+    }
+
+    /// Returns whether a value is long enough to be an owner token, and is not a name, a TTL or a time.
+    pub fn may_be_token(&self, value: &Bytes) -> bool {
+        value.len() >= MIN_TOKEN_BYTES
+            && !self.accesses.contains_key(value)
+            && self.syntax().is_none_or(|syntax| !syntax.members.contains(value))
+            && self.calls.iter().all(|call| call.expiry() != Some(value))
+            && as_time(value, self.at).is_none()
     }
 
     /// Returns what two uses of the same code have in common: the script or function, or else the command's name.
     pub fn shape(&self) -> String {
+        if self.lacks_call() {
+            return self.calls.iter().map(|call| call.command.name()).collect::<Vec<_>>().join(",");
+        }
         if let Some(digest) = self.command.script_digest() {
             return digest;
         }
@@ -129,11 +215,6 @@ fn contains_token(value: &Bytes, token: &Bytes) -> bool {
         let next_byte = value.get(start + token.len());
         part == token.as_slice() && !next_byte.is_some_and(u8::is_ascii_digit)
     })
-}
-
-/// Returns whether a value is long enough to be an owner token, and is not a number such as a TTL or a time.
-fn may_be_token(value: &Bytes) -> bool {
-    value.len() >= MIN_TOKEN_BYTES && !value.iter().all(u8::is_ascii_digit)
 }
 
 fn keys(command: &Command) -> impl Iterator<Item = &Bytes> {

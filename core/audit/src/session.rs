@@ -5,13 +5,15 @@ use std::collections::BTreeMap;
 
 use locklab_api::Error;
 use locklab_i18n::tr;
+use locklab_review::check_accepted;
 
-use super::access::Access;
-use super::document::list_families;
-use super::draft::Draft;
+use super::count::Count;
+use super::document::list_names;
+use super::evidence::Evidence;
+use super::family::Family;
 use super::line::Reader;
 use super::replay::Replay;
-use super::report::{AuditReport, FamilyReport, LogSummary, VERSION};
+use super::report::{AuditReport, FamilyReport, LogSummary, NotUnderstood, VERSION};
 use super::tally::Tally;
 
 /// The number of families whose drafts are reviewed.
@@ -23,6 +25,7 @@ pub struct Audit {
     servers: BTreeMap<usize, ServerLog>,
     tally: Tally,
     max_reviewed: usize,
+    accepted: Vec<String>,
 }
 
 /// The log of one server, as far as it has been read.
@@ -36,7 +39,16 @@ impl Audit {
     /// Starts an audit. If there are `keys`, which are patterns as for `KEYS`, each is one lock family and no other key
     /// is followed.
     pub fn new(keys: &[String]) -> Audit {
-        Audit { servers: BTreeMap::new(), tally: Tally::new(keys), max_reviewed: MAX_REVIEWED }
+        Audit { servers: BTreeMap::new(), tally: Tally::new(keys), max_reviewed: MAX_REVIEWED, accepted: Vec::new() }
+    }
+
+    /// Accepts findings by their names, as a review does.
+    ///
+    /// # Errors
+    /// Fails if a name is not that of any finding.
+    pub fn accepting(self, names: &[String]) -> Result<Audit, Error> {
+        check_accepted(names)?;
+        Ok(Audit { accepted: names.to_vec(), ..self })
     }
 
     /// Reports only what happened. This omits the reviews of the drafts, which take a second or two each.
@@ -62,26 +74,45 @@ impl Audit {
         }
         self.tally.finish();
         let has_key_patterns = self.tally.has_patterns();
-        let mut families = Vec::new();
-        let mut other_families = Vec::new();
-        for (id, family) in self.tally.families {
-            let Some(sample) = &family.sample else { continue };
-            if has_key_patterns || family.is_lock() {
-                let draft = Draft::new(&family, sample, &self.tally.sources);
-                let is_certain = has_key_patterns || family.has_tokens();
-                families.push(FamilyReport::new(id, &family, sample, draft, is_certain));
-            } else if sample.access() == Access::Conditional {
+        let has_no_keys = self.tally.families.is_empty();
+        let mut report = classify(self.tally);
+        if has_no_keys || (report.families.is_empty() && report.not_understood.is_empty()) {
+            return Err(no_lock_error(&report.log, &report.other_families, has_key_patterns));
+        }
+        report.families.sort_by_key(|family| (family.evidence.is_doubtful(), Reverse(family.statistics.holds)));
+        review_drafts(&mut report.families, self.max_reviewed);
+        for name in &self.accepted {
+            report.accept(name);
+        }
+        sort_by_severity(&mut report.families);
+        Ok(report)
+    }
+}
+
+/// Sorts the families into locks, locks that are not understood, and ordinary data.
+fn classify(tally: Tally) -> AuditReport {
+    let is_named = tally.has_patterns();
+    let unmatched = tally.patterns.iter().filter(|pattern| tally.families.keys().all(|id| id.name != **pattern));
+    let mut not_understood: Vec<_> = unmatched.filter_map(|name| NotUnderstood::of(name, &Family::default())).collect();
+    let mut families = Vec::new();
+    let mut other_families = Vec::new();
+    for (id, family) in tally.families {
+        let sample = family.sample.as_ref();
+        let evidence =
+            if is_named { Some(Evidence::Named) } else { sample.and_then(|hold| Evidence::of(&family, hold)) };
+        match (evidence, NotUnderstood::of(&id.name, &family), sample) {
+            (Some(evidence), None, Some(sample)) => {
+                families.push(FamilyReport::new(id, &family, sample, evidence, &tally.sources));
+            }
+            (Some(evidence), Some(lock), _) if !evidence.is_doubtful() => not_understood.push(lock),
+            _ if evidence.is_some() || family.has(Count::ConditionalWrites) || family.has(Count::Retaken) => {
                 other_families.push(id.name);
             }
+            _ => {}
         }
-        if families.is_empty() {
-            return Err(no_lock_error(&self.tally.log, &other_families, has_key_patterns));
-        }
-        families.sort_by_key(|family| Reverse(family.statistics.holds));
-        review_drafts(&mut families, self.max_reviewed);
-        sort_by_severity(&mut families);
-        Ok(AuditReport { version: VERSION, log: self.tally.log, families, other_families })
     }
+    other_families.dedup();
+    AuditReport { version: VERSION, log: tally.log, families, other_families, not_understood, notes: Vec::new() }
 }
 
 /// Reviews the first `limit` drafts that have no gaps.
@@ -99,7 +130,7 @@ fn review_drafts(families: &mut [FamilyReport], limit: usize) {
 /// Puts the families with defects first, then those with warnings, then those without findings.
 fn sort_by_severity(families: &mut [FamilyReport]) {
     families.sort_by_key(|family| {
-        let most_severe = family.findings.iter().map(|finding| finding.class).min();
+        let most_severe = family.findings.iter().map(|finding| (finding.accepted, finding.class)).min();
         // The most severe class is the least. `None` alone would sort first, so the flag moves it to the end.
         let has_no_findings = most_severe.is_none();
         (has_no_findings, most_severe)
@@ -114,13 +145,13 @@ fn no_lock_error(log: &LogSummary, other_families: &[String], has_key_patterns: 
         return Error::new(message).hint(hint);
     }
     let hint = if has_key_patterns {
-        tr!("the readable lines show no acquire of a key that matches --key: no NX, and no script that tests it")
+        tr!("no key in the readable lines matches --key; a pattern must match the whole key, as in '*lock*'")
     } else if other_families.is_empty() {
         tr!("the log must contain an acquire and its release; capture for longer, or name the lock with --key")
     } else {
         tr!(
             "taken for caches or deduplication keys: {names}; if one is a lock, name it with --key",
-            names = list_families(other_families)
+            names = list_names(other_families)
         )
     };
     Error::new(tr!("no lock found ({log})", log = log.description())).hint(hint)

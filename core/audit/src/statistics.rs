@@ -3,8 +3,9 @@
 use locklab_history::time::Span;
 use serde::Serialize;
 
+use super::count::Count;
 use super::durations::{Durations, Quantiles};
-use super::family::{Count, Family};
+use super::family::Family;
 use super::lapse::Returns;
 
 /// The number of histogram buckets up to the TTL. One more bucket has all longer hold times.
@@ -15,6 +16,8 @@ pub(super) const BUCKETS_PER_TTL: usize = 10;
 pub struct Statistics {
     /// The number of times that a client got the lock.
     pub holds: u64,
+    /// How many of these holds began before the log.
+    pub begun_earlier: u64,
     /// The attempts on a lock that was held.
     pub refused: u64,
     /// The holds that their holder released in time.
@@ -23,7 +26,7 @@ pub struct Statistics {
     pub expired_unreleased: u64,
     /// The leases that expired, and whose holder then sent another command.
     pub came_back: u64,
-    /// How many of those holders came back after another client had got the lock.
+    /// How often a client got the lock before the previous holder had finished.
     pub overlaps: u64,
     /// The releases and renewals that changed another client's lease.
     pub foreign_changes: u64,
@@ -40,17 +43,94 @@ pub struct Statistics {
     /// The requested TTLs.
     pub ttl: Option<Quantiles>,
     /// The time from an acquire to its holder's release, or to its last command after the lease had ended.
-    pub hold_time: Option<Quantiles>,
+    pub hold_time: HoldTime,
     /// The time from a client's first attempt to its success. Only attempts with one token or connection are linked.
     pub wait_time: Option<Quantiles>,
-    /// The least that was left of a lease at a renewal or release that came in time.
-    pub smallest_margin: Option<Span>,
-    /// The longest time from an expiry to the holder's last command.
-    pub longest_overrun: Option<Span>,
+    /// How close the holders came to the end of their leases.
+    pub margin: Margin,
     /// The age of the oldest lock that was still held at the end.
     pub longest_open: Option<Span>,
     /// The number of hold times in each tenth of the median TTL. The last entry has all longer ones.
     pub histogram: [u64; BUCKETS_PER_TTL + 1],
+}
+
+/// How long the lock was held.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+pub struct HoldTime {
+    /// The median of the holds that ended in the log, if the log shows most holds from start to end.
+    pub median: Option<Span>,
+    /// The 99th percentile, if the log shows that share of the holds from start to end.
+    pub p99: Option<Span>,
+    /// The longest hold.
+    pub maximum: Longest,
+}
+
+/// What a log shows about the longest hold.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case", tag = "kind", content = "time")]
+pub enum Longest {
+    /// Every hold began and ended in the log.
+    Exactly(Span),
+    /// A hold began before the log, or outlasted it.
+    AtLeast(Span),
+    /// A holder lost its lease and was not seen again, or could not be followed.
+    Unknown,
+}
+
+/// What a log shows about the time that holders had left.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case", tag = "kind", content = "time")]
+pub enum Margin {
+    /// Every lease had at least this much left, throughout the log.
+    Left(Span),
+    /// The longest time from an expiry to the holder's last command.
+    Exceeded(Span),
+    /// A lease ended without a release or could not be followed, or none with a TTL was renewed or released.
+    Unknown,
+}
+
+impl HoldTime {
+    /// Summarizes a family, given the times of the holds whose end was seen.
+    fn new(family: &Family, ended: &Durations) -> HoldTime {
+        let holds = family.holds();
+        let complete = ended.count().saturating_sub(family.total(Count::UnseenStarts));
+        let has_unknown_end = ended.count() + family.open_times.count() < holds || has_lost_track(family);
+        let maximum = match ended.maximum().max(family.open_times.maximum()).filter(|_| !has_unknown_end) {
+            None => Longest::Unknown,
+            Some(time) if complete < holds => Longest::AtLeast(time),
+            Some(time) => Longest::Exactly(time),
+        };
+        HoldTime {
+            median: ended.median().filter(|_| 2 * complete > holds),
+            p99: ended.percentile(99).filter(|_| 100 * complete >= 99 * holds && !has_unknown_end),
+            maximum,
+        }
+    }
+}
+
+impl Margin {
+    fn new(family: &Family, returns: &Returns) -> Margin {
+        if let Some(overrun) = returns.overruns.maximum() {
+            return Margin::Exceeded(overrun);
+        }
+        let kept_leases = family.total(Count::Released) + family.open_times.count();
+        match family.margins.minimum() {
+            Some(left) if kept_leases == family.holds() && !has_lost_track(family) => {
+                Margin::Left(family.open_margins.minimum().map_or(left, |open| open.min(left)))
+            }
+            _ => Margin::Unknown,
+        }
+    }
+}
+
+/// Returns whether there may be holders that the figures leave out, or whose requests were taken for another's.
+fn has_lost_track(family: &Family) -> bool {
+    let has_unknown_senders = family.has(Count::StrayChanges) && !family.has_tokens();
+    has_unknown_senders
+        || family.has(Count::Resynchronized)
+        || family.has(Count::UnknownTokens)
+        || family.has(Count::Overwritten)
+        || family.unfollowed() > 0
 }
 
 impl Statistics {
@@ -61,21 +141,21 @@ impl Statistics {
         Statistics {
             holds: family.holds(),
             refused: family.total(Count::Refused),
-            released: family.released(),
+            begun_earlier: family.total(Count::UnseenStarts),
+            released: family.total(Count::Released),
             expired_unreleased: family.total(Count::Expired) - returns.overruns.count(),
             came_back: returns.overruns.count(),
             overlaps: returns.overlaps,
             foreign_changes: returns.foreign_changes,
             still_held: family.open_times.count(),
-            renewals: family.renewal_intervals.count(),
+            renewals: family.total(Count::Renewals),
             late_renewals: family.total(Count::LateRenewals),
             failed_renewals: returns.failed_renewals,
             resynchronized: family.total(Count::Resynchronized),
             ttl: family.ttls.quantiles(),
-            hold_time: hold_times.quantiles(),
+            hold_time: HoldTime::new(family, &hold_times),
             wait_time: family.wait_times.quantiles(),
-            smallest_margin: family.margins.minimum(),
-            longest_overrun: returns.overruns.maximum(),
+            margin: Margin::new(family, returns),
             longest_open: family.open_times.maximum(),
             histogram: histogram(&hold_times, family.ttls.median()),
         }

@@ -1,18 +1,17 @@
 //! What the logs of all servers have shown: the families, the scripts and the summary.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, LazyLock};
+use std::collections::BTreeMap;
 
 use locklab_history::wire::{Bytes, script_digest};
-use locklab_servers::redis::{command_names, glob};
+use locklab_servers::redis::glob;
 
-use super::access::Access;
+use super::candidate::Candidate;
 use super::family::{Family, FamilyId};
-use super::hold::Hold;
 use super::line::Line;
 use super::names::Names;
 use super::report::LogSummary;
 use super::request::Request;
+use super::syntax::is_known;
 
 /// A longer key is not followed.
 pub(super) const MAX_KEY_BYTES: usize = 1_024;
@@ -21,15 +20,13 @@ pub(super) const MAX_KEY_BYTES: usize = 1_024;
 const MAX_SCRIPTS: usize = 500;
 const MAX_SCRIPT_BYTES: usize = 64 << 10;
 
-/// The commands that the model of Redis has, in upper case.
-static KNOWN_COMMANDS: LazyLock<BTreeSet<String>> = LazyLock::new(|| command_names().map(str::to_uppercase).collect());
-
 /// The state that the servers share.
 #[derive(Debug, Default)]
 pub(super) struct Tally {
     /// The key patterns that the user has named as locks.
-    patterns: Vec<String>,
-    names: Names,
+    pub patterns: Vec<String>,
+    /// The names of the families, by whether their entries are read and then set.
+    names: BTreeMap<bool, Names>,
     pub families: BTreeMap<FamilyId, Family>,
     /// The source of each script, by digest.
     pub sources: BTreeMap<String, String>,
@@ -48,7 +45,8 @@ impl Tally {
 
     pub fn count_line(&mut self, line: &Line) {
         self.log.commands += 1;
-        if !KNOWN_COMMANDS.contains(&line.command.name()) {
+        self.log.start.get_or_insert(line.at);
+        if !is_known(&line.command.name()) {
             self.log.unknown_commands += 1;
         }
         let is_from_script = line.source.is_none();
@@ -65,29 +63,31 @@ impl Tally {
         }
     }
 
-    /// Returns the family of a key if `request` may be an attempt to lock it.
-    pub fn admit(&mut self, key: &Bytes, request: &Arc<Request>) -> Option<FamilyId> {
-        let pattern = self.patterns.iter().find(|pattern| glob(pattern.as_bytes(), key));
-        let is_excluded = self.has_patterns() && pattern.is_none();
-        if key.len() > MAX_KEY_BYTES || is_excluded || !may_begin_hold(key, request) {
-            return None;
-        }
-        let name = match pattern {
-            Some(pattern) => pattern.clone(),
-            None => self.names.family(&key.to_string_lossy().replace(char::is_control, "?")),
-        };
-        Some(FamilyId { database: request.database, name })
+    /// Returns the family that the user has named for a key.
+    pub fn named_family(&self, database: u32, key: &Bytes) -> Option<FamilyId> {
+        let pattern = self.patterns.iter().find(|pattern| glob(pattern.as_bytes(), key))?;
+        Some(FamilyId { database, name: pattern.clone(), is_read_then_set: false })
+    }
+
+    /// Returns the family of an entry that the user has not named.
+    pub fn family_of(&mut self, database: u32, candidate: &Candidate) -> FamilyId {
+        let is_read_then_set = candidate.is_read_then_set;
+        let name = self.names.entry(is_read_then_set).or_default().family(&candidate.entry.name());
+        FamilyId { database, name, is_read_then_set }
     }
 
     pub fn family(&mut self, id: &FamilyId) -> &mut Family {
-        self.families.get_mut(id).expect("a family is added with its first key")
+        if !self.families.contains_key(id) {
+            self.families.insert(id.clone(), Family::default());
+        }
+        self.families.get_mut(id).expect("the family has been added")
     }
 
     /// Merges the families that have turned out to be one, and completes the summary.
     pub fn finish(&mut self) {
         for (mut id, family) in std::mem::take(&mut self.families) {
             if !self.has_patterns() {
-                id.name = self.names.family(&id.name);
+                id.name = self.names.entry(id.is_read_then_set).or_default().family(&id.name);
             }
             self.families.entry(id).or_default().merge(family);
         }
@@ -95,14 +95,5 @@ impl Tally {
         if self.has_script_lines {
             self.log.scripts_without_lines = 0;
         }
-    }
-}
-
-/// Returns whether `request` would leave a lease on `key` if the key were free.
-fn may_begin_hold(key: &Bytes, request: &Arc<Request>) -> bool {
-    match Access::of(&request.commands_on(key)) {
-        Access::Conditional | Access::Checked => Hold::begin(key, request).is_some(),
-        Access::Blind => Hold::assigned(key, request).is_some(),
-        Access::Read | Access::BulkRead | Access::BulkWrite => false,
     }
 }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::Bytes;
 
+use super::entry::Entry;
 use super::hold::Hold;
 use super::request::Request;
 
@@ -27,20 +28,30 @@ struct Waiter {
     since: Time,
     /// The last attempt.
     last: Arc<Request>,
+    token: Option<Bytes>,
     /// Whether the client has sent the same token twice, so that its connection is not needed to recognize it.
     keeps_token: bool,
 }
 
 impl Waiters {
-    /// Records a refused attempt.
-    pub fn add(&mut self, request: &Arc<Request>) {
+    /// Records a refused attempt, with the token that tells its client from others.
+    pub fn add(&mut self, request: &Arc<Request>, token: Option<&Bytes>) {
         let earlier = self.take(request);
         let keeps_token = earlier.as_ref().is_some_and(|waiter| waiter.has_token_of(request));
         let since = earlier.map_or(request.at, |waiter| waiter.since);
         if self.queue.len() == MAX_WAITERS {
             self.queue.remove(0);
         }
-        self.queue.push(Waiter { since, last: request.clone(), keeps_token });
+        self.queue.push(Waiter { since, last: request.clone(), token: token.cloned(), keeps_token });
+    }
+
+    /// Returns the time of the last refused attempt on the connection of `request`.
+    pub fn last_attempt_on(&self, request: &Request) -> Option<Time> {
+        self.queue.iter().rfind(|waiter| waiter.last.shares_connection(request)).map(|waiter| waiter.last.at)
+    }
+
+    pub fn has_token_of(&self, request: &Request) -> bool {
+        self.queue.iter().any(|waiter| waiter.has_token_of(request))
     }
 
     /// Removes the waiter that has got the lock, and returns the time of its first attempt.
@@ -54,10 +65,10 @@ impl Waiters {
     }
 
     /// Returns the hold of the waiter whose last attempt has succeeded after all, as its later `request` shows.
-    pub fn promote(&mut self, key: &Bytes, request: &Request) -> Option<Hold> {
+    pub fn promote(&mut self, entry: &Entry, request: &Request) -> Option<Hold> {
         let index = self.queue.iter().rposition(|waiter| waiter.has_token_of(request))?;
         let waiter = self.queue.remove(index);
-        let hold = Hold::begin(key, &waiter.last)?;
+        let hold = Hold::begin(entry, &waiter.last)?;
         Some(Hold { asked: waiter.since, ..hold })
     }
 
@@ -71,11 +82,11 @@ impl Waiters {
 
 impl Waiter {
     fn has_token_of(&self, request: &Request) -> bool {
-        self.last.token().is_some_and(|token| request.presents(token))
+        self.token.as_ref().is_some_and(|token| request.presents(token))
     }
 
     /// Returns whether `request` looks like the next attempt of a client that does not keep its token.
     fn is_polling_with(&self, request: &Request) -> bool {
-        !self.keeps_token && self.last.source == request.source && request.at <= self.last.at + MAX_POLL_INTERVAL
+        !self.keeps_token && self.last.shares_connection(request) && request.at <= self.last.at + MAX_POLL_INTERVAL
     }
 }

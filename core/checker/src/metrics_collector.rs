@@ -261,6 +261,7 @@ impl MetricsCollector {
             LockEvent::Lost | LockEvent::Released | LockEvent::Releasing => state.claim = None,
             LockEvent::Acquiring
             | LockEvent::ValidityChecked
+            | LockEvent::InvalidValue(_)
             | LockEvent::Reentered { .. }
             | LockEvent::OwnershipChecked { .. }
             | LockEvent::ReleasedNested { .. } => {}

@@ -1,9 +1,10 @@
 //! The overall verdict of a run.
 
-use locklab_history::{EventKind, Guard, History, Operation};
+use locklab_history::wire::LockId;
+use locklab_history::{EndReason, EventKind, Guard, History, Operation};
 use serde::{Deserialize, Serialize};
 
-use super::{Coverage, Property, Situation, Verdict, Violation};
+use super::{Coverage, Property, RunState, Situation, Verdict, Violation};
 
 /// The overall verdict of a run. It describes this run only; use a search to cover other timings.
 ///
@@ -34,7 +35,7 @@ impl RunVerdict {
         if all().flat_map(Verdict::violations).any(|violation| corrupts_data(history, violation)) {
             RunVerdict::DataCorrupted
         } else if all().any(Verdict::is_violated) {
-            let is_decided = data().all(|verdict| *verdict != Verdict::Unknown);
+            let is_decided = data().all(|verdict| *verdict != Verdict::Unknown) && !was_cut_off_at_work(history);
             let is_tested = data().any(|verdict| *verdict == Verdict::Holds || verdict.is_violated());
             let was_at_risk = coverage.has_reached(Situation::DataAtRisk);
             if is_decided && is_tested && was_at_risk { RunVerdict::DataSafe } else { RunVerdict::LockViolated }
@@ -51,6 +52,16 @@ impl RunVerdict {
     pub fn is_violation(self) -> bool {
         matches!(self, RunVerdict::DataCorrupted | RunVerdict::DataSafe | RunVerdict::LockViolated)
     }
+}
+
+/// Returns whether a limit ended the run while a client was in the critical section, and so could still have written.
+fn was_cut_off_at_work(history: &History) -> bool {
+    if history.events.last().is_none_or(|last| last.kind == EventKind::End(EndReason::Idle)) {
+        return false;
+    }
+    let mut state = RunState::new(&history.header);
+    history.events.iter().for_each(|event| state.step(event));
+    (0..history.header.locks.len()).any(|lock| state.is_occupied(LockId(lock as u8)))
 }
 
 /// Returns whether `violation` corrupted the data.

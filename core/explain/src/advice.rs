@@ -48,16 +48,14 @@ fn for_quorum(kind: CauseKind) -> Option<Text> {
 fn for_redis(kind: CauseKind) -> Option<Text> {
     Some(match kind {
         CauseKind::Overwrite => {
-            tr!("Grant the lock only if it is free, and test that in the same atomic step, as SET with NX does.")
+            tr!("Make this command take the lock only if it is free, as SET with NX does.")
         }
-        CauseKind::NoExpiry => tr!(
-            "Give the lock a TTL in the command that creates it, as SET with NX and PX does, and keep one on every later write."
-        ),
+        CauseKind::NoExpiry => tr!("Give the lock a TTL in the command that creates it, as SET with PX does."),
         CauseKind::SeparateExpiry => {
             tr!("Create the lock and set its TTL in one atomic command, such as SET with NX and PX.")
         }
         CauseKind::WrongTtl => tr!(
-            "Set the requested TTL in every command, without adding to what is left: seconds for EX and EXPIRE, milliseconds for PX and PEXPIRE."
+            "Make this command set exactly the requested TTL. EX and EXPIRE take seconds; PX and PEXPIRE take milliseconds."
         ),
         CauseKind::NoOwnerCheck => tr!(
             "Store a unique token in the lock, and delete or extend the lock only if it still has that token, in one script."
@@ -76,6 +74,7 @@ fn for_database(kind: CauseKind) -> Option<Text> {
         CauseKind::NoOwnerCheck | CauseKind::CheckThenAct | CauseKind::Overwrite => {
             tr!("Test the owner and the expiry in the WHERE clause of the statement that changes the row.")
         }
+        CauseKind::IneffectiveRelease => tr!("Release the lock as the session or the owner that took it."),
         CauseKind::CutOff => {
             tr!("Write through the connection that holds the lock, so that the write fails if the lock is lost.")
         }
@@ -92,35 +91,33 @@ fn for_any_service(kind: CauseKind) -> Text {
             tr!("Create the lock and its expiry in one request, with the TTL in the unit that the service expects.")
         }
         CauseKind::FalseSuccess => {
-            tr!("Check every reply, and report success only if the lock service has stored a lease for this client.")
+            tr!("Report success only if the lock service has stored a lease for this client.")
         }
         CauseKind::SharedToken => {
-            tr!("Generate a random token for each acquisition, and do not share it between threads.")
+            tr!("Give each acquisition a token that no other process or thread can have.")
         }
         CauseKind::ClientClock => {
             tr!("Let one clock decide: use the server's TTL or the server's time, not a timestamp from a client.")
         }
         CauseKind::TokenOrder => {
-            tr!("Take the token from a counter that never expires, in the same atomic step as the grant.")
+            tr!("Take the token from a counter that every grant increments and that nothing resets.")
         }
         CauseKind::IneffectiveRenewal => {
-            tr!("Renew about every third of the TTL, with the key and token of the acquire, and check the reply.")
+            tr!("Make this command extend the entry that the acquire has stored.")
         }
-        CauseKind::RenewalNotRetried => tr!(
-            "Renew every third of the TTL, retry a failed renewal while the lease lasts, and tell the application to stop if none succeeds."
-        ),
+        CauseKind::RenewalNotRetried => tr!("Try a failed renewal again while the lease lasts."),
         CauseKind::Resurrection => tr!("Extend only a lease that still exists; otherwise report the lock as lost."),
-        CauseKind::SelfRemoval => tr!(
-            "Use a new token for each acquisition and count nested holds, so that only the final release removes the lock. An expiry of zero or in the past also removes it."
-        ),
+        CauseKind::SelfRemoval => {
+            tr!("If a holder can acquire again, count nested holds, so that only the final release removes the lock.")
+        }
         CauseKind::FalseLoss => tr!(
             "Check how the client reads the renewal's reply, and that it counts the lease from the attempt that succeeded."
         ),
         CauseKind::IneffectiveRelease => {
-            tr!("Release with the same key, owner and session as the acquire, and handle a release that fails.")
+            tr!("Make the release remove the entry that the acquire has stored.")
         }
         CauseKind::OwnKey => tr!(
-            "Check how the acquire reads its replies. After an attempt with an unknown result, treat the caller's own token as acquired, or release it before trying again."
+            "After an attempt with an unknown result, treat the caller's own token as acquired, or release it before trying again."
         ),
         CauseKind::NoRollback => {
             tr!("Undo what an acquire has stored whenever it fails, times out or is cancelled, with an owner check.")
@@ -149,9 +146,9 @@ fn for_any_service(kind: CauseKind) -> Text {
             tr!("Measure how long the acquire took, and treat it as failed if that has used up the TTL.")
         }
         CauseKind::UnreportedLoss => {
-            tr!("Check the reply, and tell the application that the lock is lost so that it stops.")
+            tr!("Tell the application that the lock is lost, so that it stops.")
         }
-        CauseKind::NoTimeout => tr!("Set a request timeout well below the TTL, and retry."),
+        CauseKind::NoTimeout => tr!("Set a request timeout well below the TTL."),
         CauseKind::Pause => tr!("No lease survives an unbounded pause; a longer TTL only makes this rarer."),
         CauseKind::Delay => {
             tr!(

@@ -25,6 +25,9 @@ pub struct RootCause {
     pub class: CauseClass,
     /// Whether the effect was too short to matter, such as a leftover that was gone within a few round trips.
     pub is_negligible: bool,
+    /// Whether another broken rule of the same run led to it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_consequence: bool,
     /// The properties whose violations lead back to this cause.
     pub properties: Vec<Property>,
     /// One sentence that states the cause.
@@ -133,6 +136,11 @@ impl<'a> Finding<'a> {
         self
     }
 
+    /// Adds a sentence to the claim.
+    pub fn adding(self, sentence: Text) -> Finding<'a> {
+        Finding { claim: join(&self.claim, &sentence), ..self }
+    }
+
     /// Makes this a defect if `is_serious`, and otherwise a warning.
     pub fn defect_if(self, is_serious: bool) -> Finding<'a> {
         Finding { class: if is_serious { CauseClass::Defect } else { CauseClass::Warning }, ..self }
@@ -158,6 +166,15 @@ impl<'a> Finding<'a> {
         self.client == Some(operation.client) && (operation.start..=operation.end).contains(&self.event)
     }
 
+    /// Returns whether this let a client in beside a valid lease, or without one. A wrong expiry can leave it none.
+    pub fn is_wrong_admission(&self) -> bool {
+        match self.rule {
+            Some(Rule::ExclusiveAcquire | Rule::SuccessNeedsLease) => true,
+            Some(Rule::BoundedLease) => self.lease.is_none(),
+            _ => false,
+        }
+    }
+
     /// Returns whether this finding affected `lease`.
     pub fn affects(&self, lease: &Lease) -> bool {
         self.lease == Some(lease.start)
@@ -178,6 +195,7 @@ impl<'a> Finding<'a> {
             operation,
             class,
             is_negligible,
+            is_consequence: false,
             properties,
             summary: claim,
             evidence: evidence(trace, &calls),

@@ -95,6 +95,18 @@ kinds! {
 }
 
 impl CauseKind {
+    /// Returns whether this variant says that a safeguard is missing. The others of its rule say when one fails.
+    pub fn is_unconditional(self) -> bool {
+        matches!(
+            self,
+            CauseKind::Overwrite
+                | CauseKind::NoOwnerCheck
+                | CauseKind::NoExpiry
+                | CauseKind::OwnKey
+                | CauseKind::IneffectiveRenewal
+        )
+    }
+
     /// Parses an id, or the name of a review's finding, such as `no-owner-check:release`.
     pub fn from_name(name: &str) -> Option<CauseKind> {
         let id = [":acquire", ":renew", ":release"].iter().find_map(|suffix| name.strip_suffix(suffix)).unwrap_or(name);

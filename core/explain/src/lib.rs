@@ -32,6 +32,7 @@ mod scope;
 mod sentence;
 pub use sentence::Sentence;
 
+mod tolerance;
 mod trace;
 
 use locklab_checker::Report;

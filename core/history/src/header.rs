@@ -47,6 +47,10 @@ pub struct Header {
     /// How much of any duration in a real program's run can be due to scheduling. A finding needs a wider margin.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub timing_margin: Span,
+    /// The Unix time at the start of a run on the wall clock, in microseconds. Other runs start at
+    /// [`EPOCH`](crate::time::EPOCH).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub epoch: Option<i64>,
 }
 
 /// A Lua script that a real program ran.
@@ -77,6 +81,11 @@ impl Header {
     /// Returns the reason that the holders of some lock are unknown, if they are.
     pub fn untracked(&self) -> Option<&Text> {
         self.locks.iter().find_map(|lock| lock.untracked.as_ref())
+    }
+
+    /// Returns whether `key` is known to have no part in who holds any of the locks.
+    pub fn is_side_key(&self, key: &str) -> bool {
+        self.locks.iter().all(|lock| lock.is_side_key(key))
     }
 
     /// Returns the number of independent nodes.
@@ -180,13 +189,28 @@ pub struct LockInfo {
     /// The reason that the lock's holders are unknown, if they are. The history then has no grants for it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub untracked: Option<Text>,
+    /// If the lock also writes side data, the keys that decide who holds it, with `*` for any text. Otherwise empty.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub lease_keys: Vec<String>,
 }
 
 impl LockInfo {
     /// Describes a lock with one permit whose holders are known.
     pub fn new(key: impl Into<String>) -> LockInfo {
-        LockInfo { key: key.into(), permits: None, untracked: None }
+        LockInfo { key: key.into(), permits: None, untracked: None, lease_keys: Vec::new() }
     }
+
+    /// Returns whether `key` is known to have no part in who holds the lock.
+    pub fn is_side_key(&self, key: &str) -> bool {
+        !self.lease_keys.is_empty() && !self.lease_keys.iter().any(|pattern| matches_glob(pattern, key))
+    }
+}
+
+fn matches_glob(pattern: &str, text: &str) -> bool {
+    let Some((head, suffix)) = pattern.rsplit_once('*') else { return pattern == text };
+    let mut parts = head.split('*');
+    let middle = text.strip_suffix(suffix).and_then(|text| text.strip_prefix(parts.next()?));
+    middle.and_then(|middle| parts.try_fold(middle, |rest, part| Some(rest.split_once(part)?.1))).is_some()
 }
 
 /// The protected resource.

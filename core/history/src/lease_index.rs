@@ -51,7 +51,18 @@ pub struct Term {
 
 /// The leases of a history.
 #[derive(Clone, Debug)]
-pub struct LeaseIndex(BTreeMap<(LockId, GrantId), Lease>);
+pub struct LeaseIndex(Vec<Entry>);
+
+/// A lease, with bounds that ascend within its lock, so that a binary search can find the leases of a period.
+#[derive(Clone, Debug)]
+struct Entry {
+    grant: GrantId,
+    lease: Lease,
+    /// The latest end among this lease and those before it.
+    latest_end: usize,
+    /// The earliest start among this lease and those after it.
+    earliest_start: usize,
+}
 
 impl LeaseIndex {
     /// Indexes `history` by recording each change to its [`ActiveLeases`].
@@ -70,17 +81,34 @@ impl LeaseIndex {
                 (lease.end, lease.ended_by) = (position, Some((*reason, *by)));
             }
         }
-        LeaseIndex(leases)
+        LeaseIndex::with_bounds(leases)
+    }
+
+    fn with_bounds(leases: BTreeMap<(LockId, GrantId), Lease>) -> LeaseIndex {
+        let mut entries: Vec<Entry> = leases
+            .into_iter()
+            .map(|((_, grant), lease)| Entry { grant, latest_end: lease.end, earliest_start: lease.start, lease })
+            .collect();
+        for of_lock in entries.chunk_by_mut(|entry, next| entry.lease.lock == next.lease.lock) {
+            for index in 1..of_lock.len() {
+                of_lock[index].latest_end = of_lock[index].latest_end.max(of_lock[index - 1].latest_end);
+            }
+            for index in (0..of_lock.len() - 1).rev() {
+                of_lock[index].earliest_start = of_lock[index].earliest_start.min(of_lock[index + 1].earliest_start);
+            }
+        }
+        LeaseIndex(entries)
     }
 
     /// Returns the lease that `grant` created.
     pub fn find(&self, lock: LockId, grant: GrantId) -> Option<&Lease> {
-        self.0.get(&(lock, grant))
+        let index = self.0.binary_search_by_key(&(lock, grant), |entry| (entry.lease.lock, entry.grant)).ok()?;
+        Some(&self.0[index].lease)
     }
 
     /// Returns all leases, ordered by lock and then by age.
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = &Lease> {
-        self.0.values()
+        self.0.iter().map(|entry| &entry.lease)
     }
 
     /// Returns whether nothing was ever granted.
@@ -97,6 +125,9 @@ impl LeaseIndex {
 
     /// Returns the leases of a lock that exist at some position of `range`, oldest first.
     pub fn during(&self, lock: LockId, range: Range<usize>) -> impl DoubleEndedIterator<Item = &Lease> {
-        self.iter().filter(move |lease| lease.lock == lock && lease.start <= range.end && lease.end > range.start)
+        let from = self.0.partition_point(|entry| (entry.lease.lock, entry.latest_end) <= (lock, range.start));
+        let to = self.0.partition_point(|entry| (entry.lease.lock, entry.earliest_start) <= (lock, range.end));
+        let candidates = self.0[from..to.max(from)].iter().map(|entry| &entry.lease);
+        candidates.filter(move |lease| lease.start <= range.end && lease.end > range.start)
     }
 }

@@ -40,7 +40,7 @@ pub use header::{
 pub use jsonl::{HistoryError, HistoryErrorKind};
 pub use lease::{ActiveLease, ActiveLeases};
 pub use lease_index::{Lease, LeaseIndex, NEVER, Term};
-pub use lock::{LockEvent, LockFailure, Mode};
+pub use lock::{InvalidValue, LockEvent, LockFailure, Mode, ValueUse};
 pub use step::{InvalidStep, Step};
 
 locklab_i18n::translations!();

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use locklab_i18n::{Text, tr};
 use serde::{Deserialize, Serialize};
 
 use super::Token;
@@ -38,6 +39,69 @@ pub enum LockEvent {
     Released,
     /// The release had no effect, or its outcome is unknown.
     ReleaseFailed { reason: LockFailure },
+    /// The lock definition has a mistake, so the run gets no verdict.
+    InvalidValue(InvalidValue),
+}
+
+/// A value that a line of a lock definition cannot use.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct InvalidValue {
+    /// The 1-based line number.
+    pub line: u16,
+    /// The value, formatted for display.
+    pub found: Arc<str>,
+    /// What the line does with it.
+    pub usage: ValueUse,
+}
+
+/// What a line of a lock definition needs a value to be.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum ValueUse {
+    /// An integer.
+    Integer,
+    /// A single value, rather than an array.
+    Text,
+    /// An array with an element at this position.
+    Element(i16),
+    /// Operands for which the arithmetic has a result.
+    Arithmetic,
+}
+
+impl InvalidValue {
+    /// Says what is wrong, and how to write it instead.
+    pub fn message(&self) -> Text {
+        let line = self.line.to_string();
+        let found = &*self.found;
+        match self.usage {
+            ValueUse::Integer => tr!(
+                "line {line} of the definition needs an integer, but got {found}; to use a part of a value, \
+                 write `parts = split {{value}} \"SEPARATOR\"` and then {{parts[0]}}, with its own separator and position",
+                line,
+                found
+            ),
+            ValueUse::Text => tr!(
+                "line {line} of the definition needs a single value, but got the array {found}; \
+                 use an element such as {{reply[0]}}, or a pattern such as `[1, *]`",
+                line,
+                found
+            ),
+            ValueUse::Element(position) => tr!(
+                "line {line} of the definition needs an array with element {position}, but got {found}; \
+                 elements count from 0, and `split` turns text into an array",
+                line,
+                position = position.to_string(),
+                found
+            ),
+            ValueUse::Arithmetic => {
+                tr!(
+                    "line {line} of the definition divides by zero or overflows, with the operands {found}",
+                    line,
+                    found
+                )
+            }
+        }
+    }
 }
 
 /// The reason that a lock operation failed.

@@ -43,8 +43,8 @@ pub use connection::ConnectionPolicy;
 pub use dispatch::Client;
 pub use dsl::interpreter::{MAX_RENEWALS, RENEW_EVERY};
 pub use holder::{
-    ChangeCause, DeclaredLayout, EntryRule, ExpiryClock, GrantTracker, HolderRule, KeyWrite, Mismatch, NodeRecords,
-    Observation, Ownership, Trial, infer_holder_rule,
+    Acquisition, ChangeCause, DeclaredLayout, EntryRule, ExpiryClock, GrantTracker, HolderRule, KeyWrite, Mismatch,
+    NodeRecords, Observation, Ownership, Probe, Trial, Undo, infer_holder_rule,
 };
 pub use parameter::{ParamError, ParamErrorKind, Parameter, Range};
 pub use params::{Identity, Params, TokenFormat, Value};

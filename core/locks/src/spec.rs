@@ -235,7 +235,8 @@ impl LockSpec {
         definition.quorum
             || definition.sends(Section::Acquire, |part| *part == Part::WaitSeconds)
             || lines.any(|line| {
-                line.cases.iter().any(|case| matches!(case.outcome, Outcome::Retry | Outcome::ReleaseThenRetry))
+                line.is_await()
+                    || line.cases.iter().any(|case| matches!(case.outcome, Outcome::Retry | Outcome::ReleaseThenRetry))
             })
     }
 
@@ -331,8 +332,7 @@ impl LockSpec {
 
     /// Returns whether a definition sends `MULTI` or `WATCH`.
     pub fn uses_redis_transactions(&self) -> bool {
-        matches!(self.implementation, Implementation::Interpreted(_))
-            && ["MULTI", "WATCH"].iter().any(|name| self.may_send(name))
+        matches!(&self.implementation, Implementation::Interpreted(definition) if definition.uses_transactions())
     }
 
     /// Returns whether the lock sends no commands at all, like the `none` baseline.

@@ -4,11 +4,12 @@ use std::collections::BTreeSet;
 
 use locklab_api::CoverageReport;
 use locklab_checker::{Coverage, Property, RunVerdict};
-use locklab_explain::CauseKind;
+use locklab_explain::{CauseClass, CauseKind};
 use locklab_history::{ClientEvent, Event, EventKind, History, LockEvent, Script};
 use locklab_i18n::Text;
 use locklab_locks::UNCHECKED_MODELS;
 
+use super::acceptance::accepted_key;
 use super::evidence::{Entry, permits};
 use super::findings::{self, Findings};
 use super::messages::{self, TrialReasons};
@@ -33,9 +34,13 @@ pub(super) fn assemble(review: &Review) -> ReviewReport {
     }
     notes.extend(dismissed);
     for name in &review.request.accepted {
-        if let Err(note) = accept(&mut findings, name) {
-            notes.push(note);
+        match accepted_key(name, findings.iter().map(Finding::key)) {
+            Ok(key) => findings.iter_mut().for_each(|finding| finding.accepted |= finding.key() == key),
+            Err(note) => notes.push(note),
         }
+    }
+    if findings.extract_if(.., |finding| is_general_advice(finding)).any(|advice| !advice.accepted) {
+        notes.push(messages::no_validity_check());
     }
     if is_unchecked_model(review) {
         notes.push(messages::unchecked_model());
@@ -46,7 +51,8 @@ pub(super) fn assemble(review: &Review) -> ReviewReport {
 
     // The most severe class comes first, and the accepted findings come last in their class.
     findings.sort_by_key(|finding| (finding.class, finding.accepted));
-    let crash = review.history(Measurement::HolderCrash);
+    // The waiter for a semaphore takes another permit than that of the crashed holder.
+    let crash = review.history(Measurement::HolderCrash).filter(|crash| permits(&crash.header).is_none());
     ReviewReport {
         version: VERSION,
         subject: review.request.subject.display_name().to_owned(),
@@ -58,7 +64,10 @@ pub(super) fn assemble(review: &Review) -> ReviewReport {
         definition: review.header().map(|header| header.definition.clone()).unwrap_or_default(),
         scripts: scripts(review, &findings),
         incomplete,
-        thresholds: review.baseline().and_then(|baseline| Thresholds::measure(&baseline, crash)),
+        thresholds: review
+            .baseline()
+            .filter(|_| !fails_without_fault(review))
+            .and_then(|baseline| Thresholds::measure(&baseline, crash)),
         fencing: fencing(review, &findings),
         findings,
         patched: None,
@@ -109,18 +118,19 @@ fn overlaps_without_fault(review: &Review) -> bool {
     contended.witnesses().any(|witness| witness.report.verdict(Property::MutualExclusion).is_violated())
 }
 
-/// Accepts the one finding that `name` stands for, or returns a note on why there is none.
-fn accept(findings: &mut [Finding], name: &str) -> Result<(), Text> {
-    let mut named: Vec<&mut Finding> =
-        findings.iter_mut().filter(|finding| finding.key() == name || finding.id.id() == name).collect();
-    match &mut named[..] {
-        [] => Err(messages::unused_acceptance(name)),
-        [finding] => {
-            finding.accepted = true;
-            Ok(())
-        }
-        several => Err(messages::ambiguous_acceptance(name, several.iter().map(|finding| finding.key()).collect())),
-    }
+/// Returns whether the lock has a defect even if nothing fails and the work fits the lease. It then has no margin.
+fn fails_without_fault(review: &Review) -> bool {
+    let mut fault_free = review.entries.iter().filter(|entry| entry.trial.is_fault_free());
+    overlaps_without_fault(review)
+        || fault_free.any(|entry| {
+            entry.causes().any(|cause| cause.class == CauseClass::Defect)
+                && entry.causes().all(|cause| cause.kind != CauseKind::LongWork)
+        })
+}
+
+/// Returns whether a finding fits nearly every lock on one server. Its remedy only narrows the window for a pause.
+fn is_general_advice(finding: &Finding) -> bool {
+    finding.id == CauseKind::NoValidityCheck && finding.class == FindingClass::Warning
 }
 
 /// Returns whether the lock is a built-in model that has not been compared with its real library.

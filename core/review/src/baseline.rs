@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use locklab_history::wire::NodeId;
-use locklab_history::{Event, EventKind, History};
+use locklab_history::{EventKind, History};
 
 use super::point::{Operation, Points};
 
@@ -31,7 +31,9 @@ impl Baseline<'_> {
             return NodeId::default();
         }
         let first_written = self.alone.events.iter().find_map(|event| match event.kind {
-            EventKind::Key { node, by: Some(_client), .. } => Some(node),
+            EventKind::Key { node, ref key, by: Some(_client), .. } if !self.alone.header.is_side_key(key) => {
+                Some(node)
+            }
             _ => None,
         });
         first_written.unwrap_or_default()
@@ -42,14 +44,12 @@ impl Baseline<'_> {
         let before_grant = self.alone.events.split(|event| matches!(event.kind, EventKind::Grant { .. })).next()?;
         // The writes of the granting command are the unbroken run of key events right before the grant.
         let writes = before_grant.rsplit(|event| !matches!(event.kind, EventKind::Key { .. })).next()?;
-        let write = writes.iter().find(|event| sets_ttl(event)).or(writes.first())?;
-        match &write.kind {
-            EventKind::Key { key, .. } => Some(key.clone()),
+        let stored = writes.iter().filter_map(|event| match &event.kind {
+            EventKind::Key { key, record: Some(record), .. } if !self.alone.header.is_side_key(key) => {
+                Some((key, record))
+            }
             _ => None,
-        }
+        });
+        stored.min_by_key(|(_, record)| record.expires_at.is_none()).map(|(key, _)| key.clone())
     }
-}
-
-fn sets_ttl(event: &Event) -> bool {
-    matches!(&event.kind, EventKind::Key { record: Some(record), .. } if record.expires_at.is_some())
 }

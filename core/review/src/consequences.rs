@@ -1,58 +1,57 @@
-//! One mistake gives one finding: which findings are only consequences of another.
+//! One mistake gives one finding. Within a run, the causal chain says what follows from it; this compares the runs.
 
-use locklab_explain::CauseKind as Kind;
-use locklab_history::Phase;
+use locklab_explain::{CauseClass, CauseKind, Rule};
 
 use super::candidate::Candidate;
-use super::report::FindingClass;
 
-/// Returns whether fixing `mistake` is also the fix for `effect`.
-pub(super) fn is_consequence(effect: &Candidate<'_>, mistake: &Candidate<'_>) -> bool {
+/// Returns whether the run of `mistake` shows that `effect`, from any run, needs no explanation of its own.
+pub(super) fn accounts_for(mistake: &Candidate<'_>, effect: &Candidate<'_>) -> bool {
+    // A fault can cut a run short before the chain shows. The same breach without any fault then decides.
+    if effect.key() == mistake.key() {
+        return mistake.cause.is_consequence
+            && mistake.entry.trial.is_fault_free()
+            && !effect.entry.trial.is_fault_free()
+            && cites_commands_of(effect, mistake);
+    }
     // Classes are ordered most severe first. A mistake never hides a more severe finding.
-    let is_effect_more_severe = effect.class < mistake.class;
-    if is_effect_more_severe {
+    if effect.class < mistake.class {
         return false;
     }
-    let mistake_key = mistake.key();
-    let effect_key = effect.key();
-    let in_same_operation = effect_key.operation == mistake_key.operation;
-    let lines = &mistake.cause.lines;
-    let cites_mistake = !lines.is_empty() && lines.iter().all(|line| effect.cause.lines.contains(line));
-    let is_program = effect.witness.history.header.is_program();
-    let is_minor = effect.class != FindingClass::Defect;
-    match (mistake_key.kind, effect_key.kind) {
-        // A write that does harm even without a race is the mistake, whatever the operation has read before it.
-        (Kind::Overwrite | Kind::NoOwnerCheck, Kind::CheckThenAct)
-        | (Kind::Overwrite, Kind::ClientClock | Kind::FalseSuccess | Kind::SharedToken) => in_same_operation,
-        // A command that does not check the owner cannot notice a loss either, or tell one lease from the next.
-        (Kind::NoOwnerCheck | Kind::CheckThenAct, Kind::UnreportedLoss | Kind::Resurrection | Kind::SelfRemoval) => {
-            in_same_operation
+    match effect.cause.rule {
+        Some(rule) => cites_commands_of(effect, mistake) && lacks_safeguard(mistake, rule, effect.cause.kind),
+        // The run blames a fault that the reference lock survives. The same harm comes without any fault, from a
+        // defect, or from the renewal that should have bridged the fault.
+        None => {
+            let is_sufficient = mistake.entry.trial.is_fault_free()
+                || mistake.cause.class == CauseClass::Defect
+                || mistake.cause.rule == Some(Rule::ReliableRenewal);
+            effect.cause.class == CauseClass::Inherent
+                && is_sufficient
+                && effect.cause.properties.iter().any(|property| mistake.cause.properties.contains(property))
         }
-        (Kind::SharedToken, Kind::SelfRemoval) => true,
-        // In a program, a watchdog that has outlived one hold reports its loss during the next.
-        (Kind::RenewedAfterRelease, Kind::FalseLoss) => is_program,
-        // A command that ignores the token does not rely on its being unique.
-        (Kind::NoOwnerCheck, Kind::SharedToken) => cites_mistake,
-        // An unconditional write that arrives late also replaces its sender's own later token.
-        (Kind::Overwrite | Kind::CheckThenAct, Kind::IneffectiveRelease) => {
-            is_minor && mistake_key.operation == Phase::Acquire
+    }
+}
+
+/// Returns whether `mistake` shows that its commands lack the safeguard whose failure a breach of `rule` would be.
+fn lacks_safeguard(mistake: &Candidate<'_>, rule: Rule, kind: CauseKind) -> bool {
+    match mistake.cause.rule {
+        // Commands that cannot tell whose lease they meet also cannot notice that the one they meant has ended.
+        Some(Rule::OwnerOnly) if rule.builds_on() == mistake.cause.rule || kind == CauseKind::SelfRemoval => true,
+        // They break the rule even without the race, the clock error or the failure that the other run blames.
+        Some(broken) => {
+            // A false success has the variants of the test that it has passed.
+            let is_variant =
+                rule == Rule::SuccessNeedsLease && broken != Rule::BoundedLease && broken.variants().contains(&kind);
+            mistake.cause.kind.is_unconditional() && (broken == rule || rule.builds_on() == Some(broken) || is_variant)
         }
-        // An acquire that ignores a refusal goes on to the commands that only a holder should send.
-        (Kind::FalseSuccess, Kind::NoOwnerCheck | Kind::CheckThenAct) => in_same_operation,
-        // If an acquire without a TTL is interrupted, it looks as if its next command would have set one.
-        (Kind::NoExpiry, Kind::SeparateExpiry) | (Kind::Resurrection, Kind::UnreportedLoss) => in_same_operation,
-        // A lease that its holder does not know about also stays after a failure, and keeps the lock from being used.
-        (Kind::OwnKey, Kind::NoRollback | Kind::Stalled)
-        | (Kind::NoRollback | Kind::AcquireError | Kind::FailedNode | Kind::SilentNode, Kind::Stalled) => true,
-        (Kind::FailedNode | Kind::SilentNode, Kind::MissedWakeup | Kind::NoTimeout | Kind::Outage)
-        | (Kind::NoExpiry | Kind::SeparateExpiry | Kind::WrongTtl | Kind::RenewedAfterRelease, Kind::Abandoned) => true,
-        (Kind::IneffectiveRenewal, Kind::RenewalNotRetried | Kind::LongWork)
-        | (Kind::FalseLoss, Kind::RenewalNotRetried | Kind::IneffectiveRenewal | Kind::CutOff) => true,
-        // With timely renewals, a short fault would not have ended the lease.
-        (
-            Kind::LongWork | Kind::IneffectiveRenewal | Kind::RenewalNotRetried | Kind::NoTimeout | Kind::WrongTtl,
-            Kind::Pause | Kind::Delay | Kind::CutOff,
-        ) => true,
-        _ => false,
+        None => false,
+    }
+}
+
+/// A real program has no lines, so its whole operation stands for the commands.
+fn cites_commands_of(effect: &Candidate<'_>, mistake: &Candidate<'_>) -> bool {
+    match &mistake.cause.lines[..] {
+        [] => effect.cause.operation == mistake.cause.operation,
+        lines => lines.iter().all(|line| effect.cause.lines.contains(line)),
     }
 }

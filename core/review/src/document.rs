@@ -3,16 +3,11 @@
 use locklab_checker::check;
 use locklab_history::History;
 use locklab_i18n::{Language, Text, tr};
+use locklab_locks::dsl::Statement;
 use locklab_view::Highlight;
 use locklab_view::document::{Document, Extent, Priority, Tone};
 
 use super::report::{Finding, FindingClass, ReviewReport, ReviewVerdict};
-
-/// A line of a definition.
-struct NumberedLine<'a> {
-    number: u16,
-    text: &'a str,
-}
 
 impl ReviewReport {
     /// Builds the report. Only the full one has timelines and the list of trials.
@@ -43,12 +38,13 @@ impl ReviewReport {
     ///
     /// A script is represented by the line that calls it. Returns `None` if there is no such line.
     pub fn excerpt(&self, lines: &[u16]) -> Option<String> {
-        let mut shown = lines_outside_scripts(&self.definition);
-        shown.retain(|line| lines.contains(&line.number));
+        let mut shown = Statement::all(&self.definition);
+        shown.retain(|line| lines.contains(&line.number) && line.script().is_none());
         let width = shown.last()?.number.to_string().len();
         let mut excerpt = format!("{:width$}--> {}:{}", "", self.subject, shown[0].number);
-        for NumberedLine { number, text } in shown {
-            excerpt += &format!("\n{number:width$} | {}", text.split_whitespace().collect::<Vec<_>>().join(" "));
+        for line in shown {
+            let text = line.to_string().split_whitespace().collect::<Vec<_>>().join(" ");
+            excerpt += &format!("\n{:width$} | {text}", line.number);
         }
         Some(excerpt)
     }
@@ -167,26 +163,6 @@ fn write_fields(doc: &mut Document, fields: Vec<(Text, Text)>) {
     for (label, text) in fields {
         doc.field(Tone::Muted.text(label), text);
     }
-}
-
-/// Returns the lines of a definition, without each `script` header and the lines that are indented under it.
-fn lines_outside_scripts(definition: &str) -> Vec<NumberedLine<'_>> {
-    let mut lines = Vec::new();
-    let mut script_indent: Option<usize> = None;
-    for (number, text) in (1..).zip(definition.lines()) {
-        let indent = text.len() - text.trim_start().len();
-        let is_in_script = script_indent.is_some_and(|outer| indent > outer || text.trim().is_empty());
-        if is_in_script {
-            continue;
-        }
-        if text.trim_start().starts_with("script ") {
-            script_indent = Some(indent);
-        } else {
-            script_indent = None;
-            lines.push(NumberedLine { number, text });
-        }
-    }
-    lines
 }
 
 fn write_timeline_and_log(doc: &mut Document, Finding { history, log, .. }: &Finding) {

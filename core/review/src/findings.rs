@@ -7,7 +7,7 @@ use locklab_api::{LoadedScenario, PreparedRun, history_checksum};
 use locklab_i18n::Text;
 
 use super::candidate::{Candidate, FindingKey, candidates};
-use super::consequences::is_consequence;
+use super::consequences::accounts_for;
 use super::evidence::Witness;
 use super::messages;
 use super::report::{Finding, FindingClass};
@@ -61,7 +61,7 @@ fn pick_examples<'a>(review: &Review, groups: &[Vec<Candidate<'a>>], findings: &
     examples
 }
 
-/// Returns the finding for one of the `examples`, or `None` if it is only a consequence of another.
+/// Returns the finding for one of the `examples`, or `None` if every occurrence is a consequence of another.
 fn finding_to_report(
     review: &Review,
     example: &Candidate<'_>,
@@ -72,9 +72,12 @@ fn finding_to_report(
         return Some(finding(review, example, &[example]));
     }
     let all = occurrences(example.key(), groups);
-    let follows_from_mistake = examples.iter().any(|mistake| is_consequence(example, mistake));
-    if !follows_from_mistake {
-        return Some(finding(review, example, &all));
+    let mistakes: Vec<&Candidate> = examples.iter().flat_map(|other| occurrences(other.key(), groups)).collect();
+    let mut own = all.iter().filter(|other| other.class == example.class && is_certain(review, other));
+    let independent = own
+        .find(|effect| !effect.cause.is_consequence && !mistakes.iter().any(|mistake| accounts_for(mistake, effect)));
+    if let Some(independent) = independent {
+        return Some(finding(review, independent, &all));
     }
     // A limit of any lease is still reported, even if a mistake brings it about sooner.
     let limit = all.iter().find(|other| other.class == FindingClass::Inherent && is_certain(review, other))?;

@@ -7,11 +7,11 @@ use locklab_api::{Checkpoint, Error, Job, Step, run_job};
 use super::assembly::assemble;
 use super::evidence::TrialRun;
 use super::extent::Extent;
-use super::fix::{self, Fix, FixTarget, Reviewed};
+use super::fix::{Fix, FixTarget};
 use super::program::{Program, TrialError};
 use super::reference::{self, Limits};
 use super::report::ReviewReport;
-use super::request::{ReviewRequest, Subject};
+use super::request::ReviewRequest;
 use super::runner::Runner;
 use super::state::Review;
 use super::{candidate, errors, messages, planning};
@@ -19,9 +19,11 @@ use super::{candidate, errors, messages, planning};
 /// A review. Its unit of work is one run of a trial.
 pub struct ReviewJob {
     review: Review,
-    /// The definition and its report without fixes, once the trials have run.
-    original: Option<Reviewed>,
+    /// The report without fixes, once the trials have run.
+    original: Option<ReviewReport>,
     fixes: Vec<Fix>,
+    /// How far the review of an edited definition goes.
+    fix_extent: Extent,
     /// The number of tasks handed out so far.
     scheduled: u64,
 }
@@ -78,11 +80,19 @@ impl ReviewJob {
         self
     }
 
+    /// Looks for fixes even in a limited review, and verifies them to `extent`.
+    #[must_use]
+    pub fn with_fixes(mut self, extent: Extent) -> ReviewJob {
+        self.fix_extent = extent;
+        self.review.is_nested = false;
+        self
+    }
+
     fn start(review: Review) -> Result<ReviewJob, Error> {
         if review.request.patches && review.patchable_definition().is_none() {
             return Err(errors::not_patchable());
         }
-        Ok(ReviewJob { review, original: None, fixes: Vec::new(), scheduled: 0 })
+        Ok(ReviewJob { review, original: None, fixes: Vec::new(), fix_extent: Extent::Searches, scheduled: 0 })
     }
 
     /// Returns whether the first batch, which is the baseline, has been handed out.
@@ -137,10 +147,9 @@ impl ReviewJob {
 
     /// Stores the report without fixes, and returns the tasks that look for them. A second call returns none.
     fn start_fixes(&mut self) -> Vec<Task> {
-        if self.review.is_nested || self.original.is_some() {
+        if self.review.is_nested || self.original.is_some() || self.review.patchable_definition().is_none() {
             return Vec::new();
         }
-        let Some(text) = self.review.patchable_definition() else { return Vec::new() };
         let report = assemble(&self.review);
         let tasks = if self.review.request.patches {
             vec![Task::Fix(FixTarget::All)]
@@ -148,7 +157,7 @@ impl ReviewJob {
             let failing = (0..report.findings.len()).filter(|index| report.fails(&report.findings[*index]));
             failing.map(|index| Task::Fix(FixTarget::Finding(index))).collect()
         };
-        self.original = Some(Reviewed { text: text.to_owned(), report });
+        self.original = Some(report);
         tasks
     }
 
@@ -160,19 +169,9 @@ impl ReviewJob {
     }
 
     fn find_fix(&self, target: FixTarget, checkpoint: Checkpoint<'_>) -> Option<Fix> {
-        fix::find(self.original.as_ref()?, target, &mut |text| self.review_patched(text, checkpoint))
-    }
-
-    /// Reviews an edited definition with the options of this review. Returns `None` if that fails.
-    fn review_patched(&self, text: &str, checkpoint: Checkpoint<'_>) -> Option<ReviewReport> {
-        let request = ReviewRequest {
-            subject: Subject::Definition { name: "patched.lock".to_owned(), text: text.to_owned() },
-            ttl: Some(self.review.settings.ttl),
-            patches: false,
-            ..self.review.request.clone()
-        };
-        let patched = run_nested(&request, Extent::Searches, self.review.limits.clone(), checkpoint).ok()?;
-        Some(assemble(&patched))
+        Fix::find(&self.review, self.original.as_ref()?, target, &mut |request| {
+            run_nested(request, self.fix_extent, self.review.limits.clone(), checkpoint).ok()
+        })
     }
 }
 
@@ -228,10 +227,11 @@ impl Job for ReviewJob {
         if let Some(error) = &self.review.error {
             return Err(error.clone());
         }
-        Ok(match &self.original {
-            Some(original) => original.report_with(&self.fixes),
-            None => assemble(&self.review),
-        })
+        let mut report = self.original.clone().unwrap_or_else(|| assemble(&self.review));
+        for fix in &self.fixes {
+            fix.add_to(&mut report);
+        }
+        Ok(report)
     }
 
     /// The total is known once the sweep is planned, and grows as trials lead to others.

@@ -14,6 +14,8 @@
 //! deterministic, so it gets the most informative trials within a budget, and each finding is confirmed by repetition.
 
 // The input and the output.
+mod acceptance;
+pub use acceptance::{accepted_key, check_accepted};
 mod errors;
 mod extent;
 pub use extent::Extent;
@@ -74,8 +76,6 @@ pub use thresholds::Thresholds;
 
 // Verified fixes.
 mod fix;
-mod patch;
-mod source;
 
 // The report in words.
 mod document;

@@ -86,6 +86,10 @@ pub(super) fn no_exclusion() -> Text {
     tr!("Even without a fault, two clients were in the critical section at the same time.")
 }
 
+pub(super) fn no_validity_check() -> Text {
+    tr!("Like most locks, it does not check that a slow acquire has time left.")
+}
+
 pub(super) fn semaphore() -> Text {
     tr!("Only a fault-free trial fills this semaphore. To test it with faults, use locklab explore.")
 }

@@ -99,7 +99,8 @@ fn has_readers(lock: &LockSpec) -> bool {
 
 /// Returns whether a simulated lock needs a read timeout that the user has not set.
 fn assumes_timeout(review: &Review, baseline: &Baseline<'_>) -> bool {
-    let is_set = review.request.overrides.iter().any(|setting| setting.key.ends_with("timeout"));
+    let mut keys = review.request.overrides.iter().map(|setting| setting.key.trim_start_matches("lock."));
+    let is_set = keys.any(|key| ["timeout", "read_timeout"].contains(&key));
     !is_set && review.runner.simulated().is_some_and(|lock| client_settings::needs_timeout(lock, baseline))
 }
 

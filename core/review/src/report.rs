@@ -39,7 +39,7 @@ pub struct ReviewReport {
     pub scripts: Vec<Script>,
     /// The reasons why the review is incomplete. It can have found defects nevertheless.
     pub incomplete: Vec<Text>,
-    /// The measured limits, or `None` if Locklab could not tell who holds the lock.
+    /// The measured limits, or `None` if Locklab could not tell who holds the lock, or if it fails without a fault.
     pub thresholds: Option<Thresholds>,
     /// Whether the resource needs fencing.
     pub fencing: Fencing,
@@ -146,7 +146,7 @@ pub struct Finding {
     pub evidence: Option<Text>,
     /// The remedy.
     pub fix: Text,
-    /// A unified diff of the definition. The review of the result lacks this finding, and has no new defect or warning.
+    /// A unified diff of the definition. The result works as before, lacks this finding and has no new defect.
     pub patch: Option<String>,
     /// The definition after that diff.
     #[serde(default)]

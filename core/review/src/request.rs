@@ -2,12 +2,12 @@
 
 use locklab_api::Error;
 use locklab_api::replay::Override;
-use locklab_explain::CauseKind;
 use locklab_history::time::Span;
 use locklab_locks::{Implementation, LockSpec, ServerRequirement};
 use locklab_scenario::parse_custom_lock;
 use serde::{Deserialize, Serialize};
 
+use super::acceptance::check_accepted;
 use super::errors;
 use super::settings::{Deployment, Settings};
 
@@ -124,9 +124,7 @@ impl ReviewRequest {
         if let Some(key) = keys.find(|key| PLANNED_KEYS.contains(key)) {
             return Err(errors::has_own_option(key));
         }
-        if let Some(name) = self.accepted.iter().find(|name| CauseKind::from_name(name).is_none()) {
-            return Err(errors::unknown_finding(name));
-        }
+        check_accepted(&self.accepted)?;
         let ttl = self.ttl.unwrap_or(lock.map_or(PROGRAM_TTL, |lock| lock.defaults.ttl));
         let work = self.work.unwrap_or(Span(ttl.0 / DEFAULT_WORK_DIVISOR));
         check_range("--ttl", ttl, if lock.is_some() { MIN_TTL } else { MIN_PROGRAM_TTL })?;

@@ -123,11 +123,11 @@ impl Runner {
     }
 
     fn simulate(&self, loaded: &LoadedScenario, trial: &Trial) -> Result<History, TrialError> {
-        let run = PreparedRun::new(loaded, &self.lock, ChoiceSpec::Defaults)
-            .map_err(|error| TrialError::NotTried(error.reason))?;
         // The trials of a review have the same server version, so they can share memoized results.
         let runtime = self.idle_runtimes().pop().unwrap_or_default();
-        let result = run.with_scripting(runtime.clone()).simulate(locklab_simulator::MAX_STEPS);
+        let run = PreparedRun::with_scripting(loaded, &self.lock, ChoiceSpec::Defaults, runtime.clone())
+            .map_err(|error| TrialError::NotTried(error.reason))?;
+        let result = run.simulate(locklab_simulator::MAX_STEPS);
         self.idle_runtimes().push(runtime);
         match result {
             Ok(history) => Ok(history),

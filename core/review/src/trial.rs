@@ -144,6 +144,10 @@ impl Trial {
         self.search.is_some()
     }
 
+    pub fn is_fault_free(&self) -> bool {
+        self.faults.is_empty() && self.clock_offset.is_none() && !self.is_search()
+    }
+
     pub fn client(&self, id: ClientId) -> &Client {
         &self.clients[usize::from(id.0)]
     }

@@ -88,7 +88,8 @@ impl ReviewReport {
         let mut fields = Vec::new();
         if !self.coverage.is_filtered {
             let margins = self.thresholds.iter().map(Thresholds::pause).chain([self.fencing.description()]);
-            fields.push((tr!("Margins"), sentences(margins)));
+            let label = if self.thresholds.is_some() { tr!("Margins") } else { tr!("Fencing") };
+            fields.push((label, sentences(margins)));
             fields.push((tr!("Covered"), self.covered()));
             fields.push((tr!("Not covered"), sentences(self.not_covered())));
         }

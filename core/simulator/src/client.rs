@@ -102,8 +102,13 @@ impl<B: Backend, S: Sink> World<B, S> {
                         self.emit_resource_request(client, request, operation_of(&command));
                     }
                     self.client(client).just_reset = 0;
+                    self.client(client).sending_to = Some(node);
                     self.inject_at(InjectionPoint::Sent(client))?;
+                    self.client(client).sending_to = None;
                     self.send(client, node, Message { request, phase, command });
+                    if !self.client(client).up {
+                        self.close_connection(client, node)?;
+                    }
                 }
                 Ok(Output::ResourceRequest { request, resource_request }) => {
                     self.emit_resource_request(client, request, resource_request.operation);

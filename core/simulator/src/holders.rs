@@ -8,10 +8,10 @@ use locklab_history::wire::{Bytes, LockId};
 use locklab_history::{EventKind, Mode};
 use locklab_i18n::{Text, tr};
 use locklab_locks::dsl::Definition;
-use locklab_locks::{EntryRule, ExpiryClock, HolderRule, Implementation, Mismatch, Trial};
+use locklab_locks::{DeclaredLayout, EntryRule, ExpiryClock, HolderRule, Implementation, Mismatch, Trial};
 use locklab_scenario::{FaultKind, Scenario};
 
-use super::trials::Trials;
+use super::trials::{Evidence, Trials};
 use super::{ClientPlan, NotApplicable, Plan};
 
 impl Plan {
@@ -76,21 +76,33 @@ impl Plan {
         let mut trials = Trials::new(scenario, self, index);
         // A lock that the simulator cannot run may still run live. Its declaration is then taken on trust.
         let mut run_trials = |mode, definition: &Definition| match trials.run_all(mode) {
-            Err(_) if definition.holder.layout(params).lease.is_some() => Ok(Vec::new()),
+            Err(_) if definition.holder.layout(params).lease.is_some() => Ok(Evidence::default()),
             result => result,
         };
-        let mut runs = run_trials(Mode::Exclusive, definition)?;
+        let writers = run_trials(Mode::Exclusive, definition)?;
         let mut rule = EntryRule::new(Vec::new(), &params.nodes)
-            .with_inferred_layout(Mode::Exclusive, &definition.holder.layout(params), &runs)
-            .map_err(|mismatch| advice(mismatch, "holder"))?;
+            .with_inferred_layout(
+                Mode::Exclusive,
+                &definition.holder.layout(params),
+                &writers.acquisition,
+                &writers.trials,
+            )
+            .map_err(|mismatch| advice(mismatch, "holder", &definition.holder.layout(params), &writers))?;
+        let mut runs = writers.trials;
         if let Some(shared) = &definition.shared
             && self.clients.iter().any(|client| uses(client, Mode::Shared))
         {
-            let shared_runs = run_trials(Mode::Shared, shared)?;
-            let advice = |mismatch| advice(mismatch, "shared holder");
-            rule =
-                rule.with_inferred_layout(Mode::Shared, &shared.holder.layout(params), &shared_runs).map_err(advice)?;
-            runs.extend(shared_runs);
+            let readers = run_trials(Mode::Shared, shared)?;
+            let advice = |mismatch| advice(mismatch, "shared holder", &shared.holder.layout(params), &readers);
+            rule = rule
+                .with_inferred_layout(
+                    Mode::Shared,
+                    &shared.holder.layout(params),
+                    &readers.acquisition,
+                    &readers.trials,
+                )
+                .map_err(advice)?;
+            runs.extend_from_slice(&readers.trials);
             // For a client that uses both modes, the entries themselves must tell which is which.
             if modes.contains(&None) {
                 runs.iter().try_for_each(|run| rule.check(run)).map_err(advice)?;
@@ -98,6 +110,7 @@ impl Plan {
         }
         let clock = if self.lock.reads_clock() { self.client_clock() } else { ExpiryClock::Server };
         self.redirect_faults(index, &rule, &runs);
+        self.header.locks[index].lease_keys = rule.lease_keys(&runs);
         Ok(HolderRule::Entries(EntryRule { modes, clock, ..rule }))
     }
 
@@ -127,13 +140,22 @@ impl Plan {
 }
 
 /// Says why the holders are unknown and what to declare in `section`.
-fn advice(mismatch: Mismatch, section: &str) -> Text {
+fn advice(mismatch: Mismatch, section: &str, declared: &DeclaredLayout, evidence: &Evidence) -> Text {
+    let candidates = evidence.acquisition.declarations(&evidence.trials);
+    let lease = candidates.first().map_or("lease = {key} member {token}", String::as_str);
     let declaration = match mismatch {
-        Mismatch::HolderWithoutLease | Mismatch::LeaseWithoutHolder => tr!(
+        _ if declared.lease.is_some() => tr!(
+            "a `lease` that matches only while the lock is held, or the `expiry` that ends it. The present declaration does not fit"
+        ),
+        Mismatch::Undecided if !candidates.is_empty() => {
+            tr!("one of these: {lines}", lines = Text::list(candidates.iter().map(|line| format!("`{line}`"))))
+        }
+        Mismatch::Undecided | Mismatch::HolderWithoutLease | Mismatch::LeaseWithoutHolder => tr!(
             "the entry that stands for one lease, such as `lease = {{key}} member {{token}}`, and `permits = N` for a semaphore. A bare counter does not identify its holders"
         ),
         Mismatch::UnseenExpiry | Mismatch::UnseenLease => tr!(
-            "where a lease and its end are stored, such as `lease = {{key}} field owner value {{token}}` and `expiry = {{key}} field deadline value {{until_ms}}`"
+            "`{lease}`, and where the end of the lease is stored, such as `expiry = {{key}} field deadline value {{until_ms}}`",
+            lease
         ),
     };
     tr!(

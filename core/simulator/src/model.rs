@@ -7,7 +7,7 @@ use std::sync::Arc;
 use educe::Educe;
 use locklab_history::time::{LocalTime, Time};
 use locklab_history::wire::{ClientId, Command, NodeId, Records, Reply, RequestId};
-use locklab_history::{KeyChange, Outcome};
+use locklab_history::{ClientEvent, InvalidValue, KeyChange, LockEvent, Outcome};
 use locklab_locks::Client;
 use locklab_resource::{Resource, ResourceRequest};
 use locklab_servers::Unsupported;
@@ -32,6 +32,8 @@ pub struct Model {
     resource: Arc<Resource>,
     /// The first command that a server could not execute.
     pub(super) unsupported: Option<Arc<Unsupported>>,
+    /// The first value that the lock definition could not use.
+    pub(super) invalid_value: Option<InvalidValue>,
     /// The total cost of the Redis commands so far.
     cost: u64,
 }
@@ -55,7 +57,8 @@ impl Model {
         let resource = Arc::new(Resource::new(resource.kind, resource.guard, resource.initial, resource.cells.len()));
         let workers = plan.clients.iter().map(|client| client.initial_worker.clone()).collect();
         let streams = vec![Stream::default(); if plan.is_replicated { plan.nodes.len() } else { 0 }];
-        let mut model = Model { workers, servers, streams, resource, unsupported: None, cost: 0, plan };
+        let mut model =
+            Model { workers, servers, streams, resource, unsupported: None, invalid_value: None, cost: 0, plan };
         (0..model.servers.len() as u8).for_each(|node| model.join_shard(NodeId(node)));
         model
     }
@@ -117,9 +120,9 @@ impl Model {
 
     /// Hashes a server's state. For the master, this includes the effects that a replica has yet to apply.
     pub(super) fn hash_server<H: Hasher>(&self, at: NodeContext<'_>, hasher: &mut H) {
-        // Workers and the resource are hashed by `hash_worker` and `hash_resource`. An unsupported command or an
-        // excessive cost ends the search.
-        let Model { plan, workers: _, servers, streams, resource: _, unsupported: _, cost: _ } = self;
+        // Workers and the resource are hashed by `hash_worker` and `hash_resource`. An unsupported command, an
+        // invalid value or an excessive cost ends the search.
+        let Model { plan, workers: _, servers, streams, resource: _, unsupported: _, invalid_value: _, cost: _ } = self;
         servers[usize::from(at.node.0)].hash_state(at, hasher);
         if plan.reads_script_cache
             && let Service::Redis(redis) = self.server(at.node)
@@ -170,7 +173,11 @@ impl Backend for Model {
         if let Some(input) = input {
             worker.handle(now, input);
         }
-        Ok(worker.poll(now))
+        let output = worker.poll(now);
+        if let Output::Event(ClientEvent::Lock { event: LockEvent::InvalidValue(invalid), .. }) = &output {
+            self.invalid_value.get_or_insert_with(|| invalid.clone());
+        }
+        Ok(output)
     }
 
     fn busy_until(&self, client: ClientId) -> Option<i64> {

@@ -2,7 +2,7 @@
 
 use locklab_history::choices::ChoiceKind;
 use locklab_history::time::{Span, Time};
-use locklab_history::wire::{ClientId, NodeId, RequestId};
+use locklab_history::wire::{ClientId, Command, NodeId, RequestId};
 use locklab_history::{EventKind, FaultEvent, LossReason, Machine, MessageFault};
 use locklab_scenario::{LinkSettings, Topology};
 
@@ -31,6 +31,9 @@ impl<B: Backend, S: Sink> World<B, S> {
             self.schedule_for_client(client, self.now, item);
             return;
         }
+        if self.plan.has_sessions && self.client(client).up {
+            self.track_connection(client, node, &message.command);
+        }
         let message_fault = self.client(client).request_fault.take();
         let Some(arrivals) = self.transmit(client, peer, request, message_fault, true) else { return };
         let arrivals = self.enforce_fifo(client, node, arrivals);
@@ -41,9 +44,6 @@ impl<B: Backend, S: Sink> World<B, S> {
             arrivals,
             Pending::Request { client, incarnation, node, boot, message, delay_elapsed: false },
         );
-        if !self.client(client).up {
-            self.schedule_close(client, node);
-        }
     }
 
     /// Keeps a session FIFO: a command cannot overtake a delayed one. Clients without sessions retry on
@@ -63,7 +63,9 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
         let sent = self.queue.iter().filter_map(|(at, _, item)| match item {
             Pending::Request { client: sender, node: to, .. }
-            | Pending::CloseConnection { client: sender, node: to } => ((*sender, *to) == (client, node)).then_some(at),
+            | Pending::CloseConnection { client: sender, node: to, .. } => {
+                ((*sender, *to) == (client, node)).then_some(at)
+            }
             _ => None,
         });
         sent.max()
@@ -71,36 +73,50 @@ impl<B: Backend, S: Sink> World<B, S> {
 
     /// Closes a client's connection. The server processes a session's in-flight commands before it ends it.
     pub(super) fn close_connection(&mut self, client: ClientId, node: NodeId) -> Result<(), B::Error> {
-        if self.schedule_close(client, node) {
-            Ok(())
-        } else {
-            self.handle_disconnect(client, node, DisconnectKind::Closed)
-        }
+        self.close_after(client, node, self.last_session_arrival(client, node), false)
     }
 
-    /// Schedules the close after the connection's in-flight messages. Returns `false` if there are none.
-    fn schedule_close(&mut self, client: ClientId, node: NodeId) -> bool {
-        let last = self.last_session_arrival(client, node);
-        if let Some(at) = last {
-            self.queue.push(at, Rank::client(client), Pending::CloseConnection { client, node });
-        }
-        last.is_some()
+    /// Handles a close that reaches a server. A slow server first finishes the commands that arrived before it.
+    pub(super) fn handle_close(&mut self, client: ClientId, node: NodeId) -> Result<(), B::Error> {
+        let unfinished = self.queue.iter().filter_map(|(at, _, item)| match item {
+            Pending::Request { client: sender, node: to, delay_elapsed: true, .. } => {
+                ((*sender, *to) == (client, node)).then_some(at)
+            }
+            _ => None,
+        });
+        let last = unfinished.max();
+        self.close_after(client, node, last, true)
     }
 
-    /// Returns `true` once if the client's database connection broke while idle; otherwise makes sure it is connected.
-    /// Clients of other services reconnect transparently, which a transaction cannot survive.
+    /// Ends a session after its command that is due at `last`, or now if there is none.
+    fn close_after(
+        &mut self,
+        client: ClientId,
+        node: NodeId,
+        last: Option<Time>,
+        has_arrived: bool,
+    ) -> Result<(), B::Error> {
+        let Some(at) = last else { return self.handle_disconnect(client, node, DisconnectKind::Closed) };
+        self.queue.push(at, Rank::client(client), Pending::CloseConnection { client, node, has_arrived });
+        Ok(())
+    }
+
+    /// Returns `true` once if a connection that the client depends on broke while it was idle.
     fn detect_broken_connection(&mut self, client: ClientId, node: NodeId) -> bool {
-        if self.plan.topology != Topology::Database {
-            return false;
+        let broken = &mut self.client(client).broken;
+        broken.iter().position(|other| *other == node).map(|position| broken.remove(position)).is_some()
+    }
+
+    /// Records whether the client depends on its connection after `command`. A database session does, and so does the
+    /// rest of a batch from `MULTI` to `EXEC`. Otherwise, clients reconnect transparently.
+    fn track_connection(&mut self, client: ClientId, node: NodeId, command: &Command) {
+        let depends_on_it = self.plan.topology == Topology::Database || command.arg(0) == Some("MULTI");
+        let connected = &mut self.client(client).connected;
+        if depends_on_it && !connected.contains(&node) {
+            connected.push(node);
+        } else if matches!(command.arg(0), Some("EXEC" | "DISCARD")) {
+            connected.retain(|other| *other != node);
         }
-        let state = self.client(client);
-        let broken = state.broken.iter().position(|other| *other == node);
-        match broken {
-            Some(position) => drop(state.broken.remove(position)),
-            None if !state.connected.contains(&node) => state.connected.push(node),
-            None => {}
-        }
-        broken.is_some()
     }
 
     /// Applies latency and faults to a message between `client` and `peer`. Returns `None` if the message is lost.

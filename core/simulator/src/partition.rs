@@ -157,7 +157,7 @@ fn in_flight(item: &Pending) -> Option<(ClientId, Machine, Option<RequestId>)> {
         Pending::Client { client, item: ClientItem::Reply { node, request, .. }, .. } => {
             (*client, Machine::Node(*node), Some(*request))
         }
-        Pending::CloseConnection { client, node }
+        Pending::CloseConnection { client, node, .. }
         | Pending::Client { client, item: ClientItem::Push { node, .. }, .. } => (*client, Machine::Node(*node), None),
         Pending::ResourceRequest { client, request, .. }
         | Pending::Client { client, item: ClientItem::ResourceReply { request, .. }, .. } => {

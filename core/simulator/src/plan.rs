@@ -145,7 +145,16 @@ impl Plan {
     /// Returns [`NotApplicable`] if the scenario is invalid, the lock rejects the parameters, its servers cannot store
     /// the resource, or a fault refers to a server or command that the lock does not use.
     pub fn new(scenario: &Scenario, spec: &LockSpec) -> Result<Plan, NotApplicable> {
-        Plan::without_holder_rules(scenario, spec)?.with_holder_rules(scenario)
+        Plan::with_scripting(scenario, spec, redis::Scripting::default())
+    }
+
+    /// Like [`Plan::new`], with a Lua runtime from earlier plans, which must have had the same server version.
+    pub fn with_scripting(
+        scenario: &Scenario,
+        spec: &LockSpec,
+        scripting: redis::Scripting,
+    ) -> Result<Plan, NotApplicable> {
+        Plan { scripting, ..Plan::without_holder_rules(scenario, spec)? }.with_holder_rules(scenario)
     }
 
     /// Like [`Plan::new`], but runs of the plan have no grants.
@@ -454,6 +463,7 @@ fn header(scenario: &Scenario, spec: &LockSpec, topology: &Topology, names: &[Ar
         environment: Environment::Simulator,
         scripts: Vec::new(),
         timing_margin: Span::ZERO,
+        epoch: None,
     }
 }
 

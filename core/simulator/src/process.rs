@@ -79,7 +79,10 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
         self.backend.kill(client)?;
         self.drop_abandoned_messages(client);
-        (0..self.nodes.len()).try_for_each(|node| self.close_connection(client, NodeId(node as u8)))
+        // A command that is just leaving is ahead of the close, so its sender closes that connection afterwards.
+        let sending_to = self.client(client).sending_to;
+        let mut others = (0..self.nodes.len() as u8).map(NodeId).filter(|node| Some(*node) != sending_to);
+        others.try_for_each(|node| self.close_connection(client, node))
     }
 
     /// Pauses a client's process, or only its own work. Returns `false` if it is down or already paused.

@@ -79,6 +79,8 @@ impl<B: Backend, S: Sink> World<B, S> {
         let is_connected = |world: &Self| {
             world.clients[usize::from(client.0)].up && !world.refuses_connections(client, Machine::Node(node))
         };
+        // The close of a crashed client follows its last command, which must not stay blocked or subscribed.
+        let outlives_sender = !self.client(client).up && self.plan.topology.is_redis() && !self.plan.has_sessions;
         let was_connected = blocks.is_some() && self.plan.topology.is_redis() && is_connected(self);
         self.inject_at(InjectionPoint::Executed(client, node))?;
         // Redis forgets a blocked command if the fault has just closed its connection.
@@ -96,6 +98,9 @@ impl<B: Backend, S: Sink> World<B, S> {
             self.complete_waits(node)?;
         }
         self.deliver(node, deliveries);
+        if outlives_sender {
+            self.handle_disconnect(client, node, DisconnectKind::Closed)?;
+        }
         self.schedule_deadline(node)
     }
 

@@ -21,8 +21,8 @@ pub(super) enum Pending {
     /// A command arrives at a server, unless the server has restarted since `boot`. `delay_elapsed` is set once a slow
     /// server's extra delay has been applied.
     Request { client: ClientId, incarnation: u32, node: NodeId, boot: u32, message: Message, delay_elapsed: bool },
-    /// A client's connection closes after its in-flight messages.
-    CloseConnection { client: ClientId, node: NodeId },
+    /// A client's connection closes after its in-flight messages. Once it `has_arrived`, it waits for a slow server.
+    CloseConnection { client: ClientId, node: NodeId, has_arrived: bool },
     /// A request arrives at the resource.
     ResourceRequest { client: ClientId, incarnation: u32, request: RequestId, resource_request: Arc<ResourceRequest> },
     /// A replica applies its master's stream.
@@ -174,9 +174,11 @@ pub(super) struct ClientState {
     pub wake_at: Option<i64>,
     /// Whether the queue may contain a timer for this client, possibly from an earlier incarnation.
     pub has_queued_timer: bool,
-    /// The open database connections.
+    /// The server of the command that is leaving the client, while a fault can strike at that point.
+    pub sending_to: Option<NodeId>,
+    /// The connections that cannot be replaced unnoticed: those to a database, and those inside `MULTI`.
     pub connected: Vec<NodeId>,
-    /// The database connections that broke while idle. The next statement on each fails.
+    /// Those of them that broke while idle. The next command on each fails.
     pub broken: Vec<NodeId>,
     pub silent_links: Vec<SilentLink>,
     /// One bit for each node whose connection broke at the current injection point.
@@ -208,6 +210,7 @@ impl ClientState {
             timer_generation: 0,
             wake_at: None,
             has_queued_timer: false,
+            sending_to: None,
             connected: Vec::new(),
             broken: Vec::new(),
             silent_links: Vec::new(),

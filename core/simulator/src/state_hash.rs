@@ -169,6 +169,7 @@ impl<S: Sink> World<Model, S> {
             timer_generation: _, // Compared with each pending timer in `hash_client_item`.
             wake_at: _,          // Implied by the pending timer.
             has_queued_timer: _, // Only avoids a scan of the queue.
+            sending_to: _,       // `None` between steps.
             connected,
             broken,
             silent_links,
@@ -269,7 +270,7 @@ impl<S: Sink> World<Model, S> {
                 let Message { request, phase, command } = message;
                 (self.backend.request_age(*client, *request), phase, command).hash(hasher);
             }
-            Pending::CloseConnection { client, node } => (*client, *node).hash(hasher),
+            Pending::CloseConnection { client, node, has_arrived } => (*client, *node, has_arrived).hash(hasher),
             Pending::ResourceRequest { client, incarnation, request, resource_request } => {
                 (
                     *client,

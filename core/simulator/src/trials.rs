@@ -11,7 +11,7 @@ use locklab_history::time::{EPOCH, Span, Time};
 use locklab_history::wire::{ClientId, Command, LockId};
 use locklab_history::{ClientEvent, Event, EventKind, History, Mode, Step};
 use locklab_i18n::{Text, tr};
-use locklab_locks::{TokenFormat, Trial};
+use locklab_locks::{Acquisition, Probe, TokenFormat, Trial, Undo};
 use locklab_scenario::{ClientSettings, Fault, FaultKind, FaultTime, Memory, Scenario};
 
 use super::{Model, Plan, Progress, Recorder, World};
@@ -23,6 +23,16 @@ const GAP: Span = Span(5);
 const MAX_UNDECLARED_PERMITS: usize = 16;
 
 const MAX_STEPS: u32 = 20_000;
+
+/// The time between a first use of the lock and an experiment. Any timestamp differs between the two.
+const AFTER_FIRST_USE: Span = Span::from_secs(1);
+
+/// What the trials in one mode have shown.
+#[derive(Default)]
+pub(super) struct Evidence {
+    pub acquisition: Acquisition,
+    pub trials: Vec<Trial>,
+}
 
 /// Runs the trials for one lock of a plan.
 pub(super) struct Trials<'a> {
@@ -55,20 +65,55 @@ impl<'a> Trials<'a> {
     }
 
     /// Runs all trials with holders in `mode`, or says why the lock cannot run at all.
-    pub fn run_all(&mut self, mode: Mode) -> Result<Vec<Trial>, Text> {
+    pub fn run_all(&mut self, mode: Mode) -> Result<Evidence, Text> {
         let alone = self.alone(mode)?;
-        let Some(latency) = waits(&alone).pop() else { return Ok(vec![alone]) };
+        let Some(latency) = waits(&alone).pop() else {
+            return Ok(Evidence { acquisition: self.examine(mode, 1, &alone)?, trials: vec![alone] });
+        };
         self.latency = latency;
         let (crowd, capacity) = self.crowd(mode)?;
+        // One reader is enough to keep a writer out.
+        let excluding = capacity.filter(|_| mode == Mode::Exclusive).unwrap_or(1).max(1);
+        let acquisition = self.examine(mode, excluding, &alone)?;
         let mut trials = vec![alone, crowd, self.nested(mode)?];
-        let Some(holders) = capacity else { return Ok(trials) };
+        let Some(holders) = capacity else { return Ok(Evidence { acquisition, trials }) };
         trials.push(self.handover(mode, holders)?);
         // Only this trial renews. A scenario that never does is not affected by an unsupported command there.
         trials.extend(self.long_work(mode, holders));
         let abandoned = self.abandoned(mode, holders, &[], self.horizon())?;
         trials.push(self.earliest_takeover(mode, holders, &abandoned)?);
         trials.push(abandoned);
-        Ok(trials)
+        Ok(Evidence { acquisition, trials })
+    }
+
+    /// Finds out which changes of the last holder's acquire are its lease.
+    fn examine(&self, mode: Mode, holders: usize, alone: &Trial) -> Result<Acquisition, Text> {
+        if let Some(obvious) = Acquisition::if_obvious(alone) {
+            return Ok(obvious);
+        }
+        // The first use of a lock may set it up, for example by filling a pool of permits. Another client therefore
+        // goes first, unless its release does not make room.
+        let mut scenario = self.scenario(mode, holders, self.latency + gaps(holders + 2));
+        let mut used = scenario.clone();
+        used.clients.iter_mut().for_each(|client| client.starts = client.starts + self.latency + AFTER_FIRST_USE);
+        used.clients.push(self.client(holders, mode, Span::ZERO, GAP));
+        let mut control = self.run(used.clone())?;
+        if self.admitted(&control) > holders {
+            scenario = used;
+        } else {
+            control = self.run(scenario.clone())?;
+        }
+        let all_inside = scenario.clients[holders - 1].starts.since(Time::START) + self.latency + GAP;
+        Acquisition::examine(&control, ClientId(holders as u16 - 1), &|undo, probe| {
+            let mut scenario = scenario.clone();
+            for Undo { node, command } in undo.iter().cloned() {
+                scenario.faults.push(fault_at(all_inside, FaultKind::Operator { node, command: Arc::new(command) }));
+            }
+            if probe == Probe::Rival {
+                scenario.clients.push(self.client(holders + 1, Mode::Exclusive, all_inside, GAP));
+            }
+            self.run(scenario)
+        })
     }
 
     /// One client. If it fails, the scenario's operator commands may be what sets the lock up (`SCRIPT LOAD`).
@@ -202,7 +247,7 @@ impl<'a> Trials<'a> {
         let mut plan = Plan::without_holder_rules(&scenario, &self.plan.lock).map_err(|error| failed(error.reason))?;
         plan.nodes.iter_mut().for_each(|node| node.lag = Span::ZERO);
         plan.scripting = self.plan.scripting.clone();
-        plan.time_limit = scenario.clients.last().map(|last| last.starts + Span(scenario.lock.ttl.0 * 3));
+        plan.time_limit = scenario.clients.iter().map(|client| client.starts + Span(scenario.lock.ttl.0 * 3)).max();
         if self.hides_names {
             plan.header.clients.iter_mut().for_each(|client| client.name.insert_str(0, "hidden "));
         }

@@ -1,5 +1,5 @@
-//! Detects runs that use a feature which the server models lack, or that call a broken script. Such a run gets no
-//! verdict.
+//! Detects runs that use a feature which the server models lack, call a broken script, or give the lock definition a
+//! value that it cannot use. Such a run gets no verdict.
 
 use std::sync::Arc;
 
@@ -51,9 +51,15 @@ impl<S: Sink> World<Model, S> {
     ///
     /// # Errors
     ///
-    /// Returns [`NotApplicable`] for the first unsupported command.
+    /// Returns [`NotApplicable`] for the first unsupported command, or else the first invalid value.
     pub fn check_supported(&self) -> Result<(), NotApplicable> {
-        let Some(unsupported) = self.backend.unsupported.as_deref() else { return Ok(()) };
+        let Some(unsupported) = self.backend.unsupported.as_deref() else {
+            return self
+                .backend
+                .invalid_value
+                .as_ref()
+                .map_or(Ok(()), |invalid| Err(NotApplicable { reason: invalid.message() }));
+        };
         if let Some(failure) = &unsupported.script_failure {
             return Err(NotApplicable {
                 reason: describe_script_failure(&self.plan.lock, &unsupported.command, failure),

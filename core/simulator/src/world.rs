@@ -262,7 +262,10 @@ impl<B: Backend, S: Sink> World<B, S> {
             Pending::Request { client, incarnation, node, boot, message, delay_elapsed } => {
                 self.handle_request(client, incarnation, node, boot, message, delay_elapsed)
             }
-            Pending::CloseConnection { client, node } => self.handle_disconnect(client, node, DisconnectKind::Closed),
+            Pending::CloseConnection { client, node, has_arrived: false } => self.handle_close(client, node),
+            Pending::CloseConnection { client, node, has_arrived: true } => {
+                self.handle_disconnect(client, node, DisconnectKind::Closed)
+            }
             Pending::ResourceRequest { client, incarnation, request, resource_request } => {
                 self.arrive_at_resource(client, incarnation, request, resource_request)
             }

@@ -3,7 +3,7 @@
 //! Each recorded log has two processes that use an adapter from `examples`, with a TTL of 1 s, and other traffic. They
 //! completed seven holds in time. Then, except with v1, one was stopped twice for 1.7 s while the other took the lock.
 
-use locklab_core::audit::{Audit, AuditFinding, AuditReport, FamilyReport, Status};
+use locklab_core::audit::{Audit, AuditFinding, AuditReport, FamilyReport, Longest, Status};
 use locklab_core::history::History;
 use locklab_core::i18n::Language;
 use locklab_core::review::{Extent, FindingClass, ReviewRequest, Subject};
@@ -61,6 +61,49 @@ fn log(lines: &[&str]) -> String {
     lines.iter().map(line).collect()
 }
 
+/// Returns the values of the remarks `# NAME: VALUE | VALUE` of a case.
+fn remarks(case: &str, name: &str) -> Vec<String> {
+    let prefix = format!("# {name}: ");
+    case.lines()
+        .filter_map(|line| line.strip_prefix(&prefix))
+        .flat_map(|line| line.split(" | "))
+        .map(String::from)
+        .collect()
+}
+
+/// Checks that the report and the drafts of a log have what `case` expects, and nothing that it rejects.
+fn check_case(case: &str, log: &str) {
+    let mut text = "no lock found".to_owned();
+    if let Some(report) = try_audit(log, &remarks(case, "key")) {
+        text = report.document(document::Extent::Full).markdown(Language::English).replace(['\\', '*'], "");
+        text.extend(report.families.iter().map(|family| family.draft.definition.english()));
+    }
+    assert!(!remarks(case, "expect").is_empty(), "{case}");
+    for expected in remarks(case, "expect") {
+        assert!(text.contains(&expected), "{case}\nlacks `{expected}`:\n{text}");
+    }
+    for rejected in remarks(case, "reject") {
+        assert!(!text.contains(&rejected), "{case}\nhas `{rejected}`:\n{text}");
+    }
+}
+
+#[test]
+#[expect(clippy::disallowed_methods, reason = "the test reads its cases from files")]
+fn logs_of_frameworks_are_reported_as_they_happened() {
+    for file in std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/data/audit")).unwrap() {
+        let log = std::fs::read_to_string(file.unwrap().path()).unwrap();
+        check_case(&log, &log);
+    }
+}
+
+#[test]
+fn each_shape_of_lock_is_measured_or_said_not_to_be_understood() {
+    for case in include_str!("data/audit-shapes.txt").split("\n\n") {
+        let commands: Vec<&str> = case.lines().filter(|line| !line.starts_with('#')).collect();
+        check_case(case, &short_log(&commands.join(";")));
+    }
+}
+
 #[test]
 fn holds_and_overruns_match_what_the_programs_did() {
     for (name, log) in SOUND.into_iter().chain(FAULTY).filter(|(name, _)| *name != "v1") {
@@ -105,11 +148,11 @@ fn the_review_of_a_draft_has_the_findings_of_the_original() {
 #[test]
 fn no_report_has_a_value_or_a_token() {
     for (name, log) in SOUND.into_iter().chain(FAULTY) {
-        let report = try_audit(log, &["*".to_owned()]).expect("the log has a lock");
-        let draft = report.families[0].draft.definition.english();
+        let report = try_audit(log, &["*order*".to_owned(), "*".to_owned()]).expect("the log has a lock");
+        let drafts: String = report.families.iter().map(|family| family.draft.definition.english()).collect();
         let text = serde_json::to_string(&report).unwrap()
             + &report.document(document::Extent::Full).html(Language::English)
-            + draft;
+            + &drafts;
         let is_secret = |word: &&str| word.len() >= 12 && !word.contains([' ', ':']);
         let mut secrets = log.split('"').filter(is_secret);
         assert_eq!(secrets.find(|secret| text.contains(secret)), None, "{name}");
@@ -168,7 +211,7 @@ fn a_script_overrules_the_model() {
     ] {
         let family = only_family(&log(&lines.iter().map(String::as_str).collect::<Vec<_>>()));
         assert_eq!((family.statistics.holds, findings(&family)), (1, vec![]));
-        assert_eq!(family.statistics.hold_time.map(|times| times.maximum), Some(Span::from_millis(hold_time)));
+        assert_eq!(family.statistics.hold_time.maximum, Longest::Exactly(Span::from_millis(hold_time)));
         assert!(family.unexamined[0].english().contains("is not in the log"));
     }
 }
@@ -205,6 +248,14 @@ fn a_flood_of_deduplication_keys_does_not_displace_a_lock() {
     lines.push("4 a DEL job".to_owned());
     let report = try_audit(&log(&lines.iter().map(String::as_str).collect::<Vec<_>>()), &[]).unwrap();
     assert_eq!((report.families[0].statistics.released, &report.other_families[..]), (2, &["seen:*".to_owned()][..]));
+}
+
+#[test]
+fn a_lock_is_found_in_a_family_of_keys_that_are_written_only_once() {
+    let flood: String = (0..1_100).map(|id| format!("0 b SET key:{id} 1 NX EX 60;")).collect();
+    let lock = "1 a SET key:9999 aaaaaaaa NX EX 9; 2 a EVAL @check 1 key:9999 aaaaaaaa; 2 lua GET key:9999; 2 lua DEL key:9999";
+    let statistics = only_family(&short_log(&(flood + lock))).statistics;
+    assert_eq!((statistics.released, statistics.hold_time.maximum), (1, Longest::Unknown));
 }
 
 #[test]

@@ -59,6 +59,7 @@ impl HistoryBuilder {
             environment: "sim".into(),
             scripts: Vec::new(),
             timing_margin: Span::ZERO,
+            epoch: None,
         };
         HistoryBuilder {
             header,

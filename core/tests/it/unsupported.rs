@@ -52,6 +52,24 @@ fn a_selected_lock_that_ignores_the_token_setting_is_rejected() {
 }
 
 #[test]
+fn a_value_that_does_not_fit_its_line_is_an_error() {
+    let scenario = scenario("token-lua", "");
+    for (release, expected) in [
+        ("old = GET {key}\n if {old} < {now_s}: lost", "line 5 of the definition needs an integer, but got \"A-1\""),
+        ("GET {key} -> >0: next, *: lost", "line 4 of the definition needs an integer"),
+        ("old = GET {key}\n SET {key} {old + 1}", "needs an integer"),
+        ("old = GET {key}\n DEL {old[0]}", "needs an array with element 0"),
+        ("old = MGET {key}\n DEL {old}", "needs a single value"),
+        ("SET {key} {ttl_ms / 0}", "divides by zero"),
+    ] {
+        assert_unsupported(&scenario, &lock_with_release(release), expected);
+    }
+    for release in ["GET {key} -> >0: lost, {token}: next", "old = GET {key}:none\n if {old[0] + 1} < 5: lost"] {
+        simulator::run(&scenario, &lock_with_release(release), Choices::defaults()).expect(release);
+    }
+}
+
+#[test]
 fn script_cannot_hide_an_unsupported_feature() {
     for (script, expected) in [
         ("return redis.call('SCAN', 0)", "SCAN 0"),

@@ -230,6 +230,7 @@ impl Snapshot {
                 LockEvent::Lost => (client.belief, client.valid_until) = (Belief::Lost, None),
                 LockEvent::Acquiring
                 | LockEvent::ValidityChecked
+                | LockEvent::InvalidValue(_)
                 | LockEvent::Reentered { .. }
                 | LockEvent::AcquireFailed { .. }
                 | LockEvent::OwnershipChecked { .. }

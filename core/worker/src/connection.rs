@@ -7,7 +7,7 @@ use std::collections::VecDeque;
 use std::hash::{Hash, Hasher};
 
 use locklab_history::time::{LocalTime, Span, add_span};
-use locklab_history::wire::{HashMark, Reply};
+use locklab_history::wire::{HashMark, NodeId, Reply};
 use locklab_history::{LockEvent, Phase};
 use locklab_locks::{ConnectionPolicy, Input, LockClient, LockRequestId, Output};
 
@@ -21,6 +21,8 @@ pub(super) struct Connection {
     transmissions: u32,
     /// Whether release commands belong to an unlock, rather than to the rollback of a failed attempt.
     is_unlocking: bool,
+    /// The servers on which the lock is between `MULTI` and `EXEC`.
+    batches: Vec<NodeId>,
     /// The timed-out transmissions whose connections have yet to be closed.
     timed_out: VecDeque<LockRequestId>,
 }
@@ -63,7 +65,15 @@ impl Connection {
     pub fn new(policy: ConnectionPolicy, ttl: Span) -> Connection {
         let retry_window = policy.retry_percent.map(|percent| Span(ttl.0 / 100 * u64::from(percent)));
         let (calls, timed_out) = (Vec::new(), VecDeque::new());
-        Connection { policy, retry_window, calls, transmissions: 0, is_unlocking: false, timed_out }
+        Connection {
+            policy,
+            retry_window,
+            calls,
+            transmissions: 0,
+            is_unlocking: false,
+            batches: Vec::new(),
+            timed_out,
+        }
     }
 
     /// Returns the number of transmissions so far.
@@ -143,16 +153,37 @@ impl Connection {
 
     fn start_call(&mut self, now: i64, request: LockRequestId, phase: Phase, send: Output) -> Output {
         let window = self.retry_window.filter(|_| !(self.is_unlocking && phase == Phase::Release));
+        // On a new connection, the rest of a batch would run outside its transaction. So it has no retries left.
+        let is_in_batch = self.continues_batch(&send);
         self.calls.push(Call {
             request,
             send: with_id(send, LockRequestId(0)),
             state: CallState::Queued,
             deadline: None,
             retry_until: window.map(|window| add_span(now, window)),
-            reconnects: 0,
-            resends: 0,
+            reconnects: if is_in_batch { self.policy.reconnects } else { 0 },
+            resends: if is_in_batch { self.policy.resends } else { 0 },
         });
         self.transmit(now, self.calls.len() - 1)
+    }
+
+    /// Tracks `MULTI` and its end, and returns whether `send` comes after a `MULTI`.
+    fn continues_batch(&mut self, send: &Output) -> bool {
+        let Output::Send { to, command, .. } = send else { return false };
+        let was_open = self.batches.contains(to);
+        match command.arg(0) {
+            Some("MULTI") if !was_open => self.batches.push(*to),
+            Some("EXEC" | "DISCARD") => self.batches.retain(|node| node != to),
+            _ => {}
+        }
+        was_open
+    }
+
+    /// Removes a call that got no reply. Its batch ends with its connection.
+    fn abandon(&mut self, index: usize) -> CallState {
+        let call = self.calls.remove(index);
+        self.batches.retain(|node| !matches!(call.send, Output::Send { to, .. } if to == *node));
+        call.state
     }
 
     fn transmit(&mut self, now: i64, index: usize) -> Output {
@@ -165,7 +196,7 @@ impl Connection {
 
     fn cancel(&mut self, request: LockRequestId) -> Option<Output> {
         let index = self.calls.iter().position(|call| call.request == request)?;
-        let CallState::InFlight(request) = self.calls.remove(index).state else { return None };
+        let CallState::InFlight(request) = self.abandon(index) else { return None };
         Some(Output::Cancel { request })
     }
 
@@ -178,7 +209,7 @@ impl Connection {
                 CallState::TimingOut => Input::TimedOut { request: call.request },
                 CallState::Disconnected => Input::Disconnected { request: call.request },
             };
-            self.calls.remove(index);
+            self.abandon(index);
             lock.handle(now, input);
             return None;
         }
@@ -188,8 +219,8 @@ impl Connection {
     /// Hashes the state relative to `now` and to the lock's request counter, `requests`.
     pub fn hash_state(&self, now: i64, requests: u32, hasher: &mut impl Hasher) {
         // The policy and the window are constant.
-        let Connection { policy: _, retry_window: _, calls, transmissions, is_unlocking, timed_out } = self;
-        (is_unlocking, calls.len(), timed_out.len()).hash(hasher);
+        let Connection { policy: _, retry_window: _, calls, transmissions, is_unlocking, batches, timed_out } = self;
+        (is_unlocking, batches, calls.len(), timed_out.len()).hash(hasher);
         timed_out.iter().for_each(|sent| HashMark::Request(transmissions - sent.0).hash(hasher));
         for Call { request, send, state, deadline, retry_until, reconnects, resends } in calls {
             let Output::Send { to, .. } = send else { unreachable!("a call starts with a send") };

@@ -256,6 +256,7 @@ impl<L: LockClient> Worker<L> {
             }
             LockEvent::Acquiring
             | LockEvent::ValidityChecked
+            | LockEvent::InvalidValue(_)
             | LockEvent::OwnershipChecked { .. }
             | LockEvent::Renewed { .. }
             | LockEvent::RenewFailed { .. }

@@ -24,6 +24,7 @@ pub fn tokenize_lock(text: &str) -> Vec<(TokenKind, &str)> {
 fn tokenize_command<'t>(line: &'t str, tokens: &mut Vec<(TokenKind, &'t str)>) {
     let outcomes_at = match line.trim_start() {
         test if test.starts_with("if ") => line.rfind(':'),
+        local if local.starts_with("await") || local.contains(" = ") => line.find("->").or_else(|| line.find("# ")),
         outcome
             if outcome.starts_with(|char: char| char.is_ascii_lowercase()) && !outcome.contains(char::is_uppercase) =>
         {
@@ -67,15 +68,20 @@ fn next_token(text: &str) -> (TokenKind, usize) {
     if text.starts_with('{') {
         return (TokenKind::Value, text.find('}').map_or(text.len(), |end| end + 1));
     }
-    if let Some(test) = text.trim_start().strip_prefix("if ") {
-        return (TokenKind::Key, text.len() - test.len());
+    let word = text.split_whitespace().next().unwrap_or_default();
+    if ["if", "once", "split", "await"].contains(&word) {
+        let rest = text.trim_start()[word.len()..].trim_start();
+        return (TokenKind::Key, text.len() - rest.len());
     }
     let is_uppercase = |char: char| char.is_ascii_uppercase() || char == '_';
     let name_len = text.find(|char| !is_uppercase(char)).unwrap_or(text.len());
     if name_len > 1 {
         return (TokenKind::Key, name_len);
     }
-    let end = text.char_indices().skip(1).find(|(_, char)| *char == '{' || char.is_ascii_uppercase());
+    let end = text
+        .char_indices()
+        .skip(1)
+        .find(|(at, char)| text[..*at].ends_with(" = ") || *char == '{' || char.is_ascii_uppercase());
     (TokenKind::Quoted, end.map_or(text.len(), |(at, _)| at))
 }
 
@@ -110,6 +116,13 @@ mod tests {
                 (TokenKind::Plain, "0"),
             ]
         );
+    }
+
+    #[test]
+    fn marks_the_keywords_of_assignments_and_waits() {
+        let tokens = tokenize_lock("  once a = split {b} \":\"\n  await {a[0]} -> timeout: retry\n");
+        let keywords = tokens.iter().filter(|(kind, _)| *kind == TokenKind::Key).map(|(_, token)| token.trim());
+        assert_eq!(keywords.collect::<Vec<_>>(), ["once", "split", "await"]);
     }
 
     proptest! {

@@ -8,6 +8,7 @@ use locklab_core::choices::Choices;
 use locklab_core::history::{Environment, History};
 use locklab_core::scenario::FailoverMode;
 use locklab_core::simulator::{Plan, Run, run_with};
+use locklab_core::time::EPOCH;
 
 use super::lateness::{Lateness, repeat_while_late};
 use super::servers::Servers;
@@ -105,6 +106,7 @@ impl Launch<'_> {
 
     fn finish(&self, Run { mut history, .. }: Run, servers: String, context: &LiveContext) -> LiveRun {
         history.header.environment = Environment::Servers { servers, clock: self.clock };
+        history.header.epoch = Some(context.epoch()).filter(|epoch| *epoch != EPOCH);
         let transcript = match &context.clients {
             Clients::Workers(_) => Transcript::default(),
             Clients::Adapters(adapters) => adapters.transcript(),

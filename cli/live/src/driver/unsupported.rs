@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use locklab_core::choices::Choices;
-use locklab_core::history::{Environment, EventKind, History};
+use locklab_core::history::{ClientEvent, Environment, EventKind, History, LockEvent};
 use locklab_core::servers::Unsupported;
 use locklab_core::servers::redis::Version;
 use locklab_core::simulator::{self, Plan};
@@ -39,14 +39,19 @@ pub fn check_external(plan: &Plan, choices: &Choices, version: &str) -> Result<(
     missing.map_or(Ok(()), |missing| Err(cannot_execute(version, &missing)))
 }
 
-/// Fails if a server rejected a command of the run as unknown.
+/// Fails if a server rejected a command of the run as unknown, or the lock definition could not use a value.
 pub fn check_history(history: &History) -> Result<(), LiveError> {
     let Environment::Servers { servers, .. } = &history.header.environment else { return Ok(()) };
-    let rejected = history.events.iter().find_map(|event| match &event.kind {
-        EventKind::Executed { command, reply: Some(reply), .. } => rejection(command, reply),
+    let error = history.events.iter().find_map(|event| match &event.kind {
+        EventKind::Executed { command, reply: Some(reply), .. } => {
+            Some(cannot_execute(servers, &rejection(command, reply)?))
+        }
+        EventKind::Client { event: ClientEvent::Lock { event: LockEvent::InvalidValue(invalid), .. }, .. } => {
+            Some(LiveError::not_applicable(invalid.message()))
+        }
         _ => None,
     });
-    rejected.map_or(Ok(()), |rejected| Err(cannot_execute(servers, &rejected)))
+    error.map_or(Ok(()), Err)
 }
 
 fn first_unsupported(plan: &Plan, choices: &Choices, version: Version) -> Option<Unsupported> {

@@ -32,6 +32,9 @@ pub struct AuditArgs {
     /// Audit the keys that match this pattern as one lock, instead of looking for locks (repeatable).
     #[arg(id = "pattern", long = "key", value_name = "GLOB")]
     pub keys: Vec<String>,
+    /// Do not fail because of these findings, such as no-owner-check:release.
+    #[arg(long, value_name = "ID", value_delimiter = ',')]
+    pub accept: Vec<String>,
     /// Write a lock definition for each family to this folder, for locklab review.
     #[arg(long, value_name = "DIR")]
     pub draft: Option<PathBuf>,

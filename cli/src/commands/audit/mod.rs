@@ -15,7 +15,6 @@ use locklab_core::view::document::Extent;
 
 use self::args::AuditFormat;
 use crate::error::{CliError, Exit};
-use crate::output::note::note;
 use crate::output::{Output, data, format, terminal};
 use crate::{input, live};
 
@@ -27,7 +26,7 @@ pub fn audit(args: &AuditArgs, language: Language) -> Result<Exit, CliError> {
     let outputs = format::resolve_all(args.format, &args.output, /* defaults_to_stdout */ true)?;
     args.draft.iter().try_for_each(|dir| drafts::prepare(dir))?;
 
-    let mut audit = Audit::new(&args.keys);
+    let mut audit = Audit::new(&args.keys).accepting(&args.accept)?;
     let mut sink = |server, bytes: &[u8]| audit.push(server, bytes);
     let (mut lost_server, mut has_program_failed) = (None, false);
     if let Some(file) = &args.file {
@@ -50,12 +49,14 @@ pub fn audit(args: &AuditArgs, language: Language) -> Result<Exit, CliError> {
         })?;
     }
     args.draft.iter().try_for_each(|dir| drafts::write(&report, dir, language))?;
-    for pattern in args.keys.iter().filter(|pattern| report.families.iter().all(|family| family.name != **pattern)) {
-        note(&tr!("no lock was found for --key {pattern}", pattern), language);
-    }
     let has_no_defect = report.count(FindingClass::Defect) == 0;
     if has_program_failed && has_no_defect {
         return Err(CliError::input(tr!("the program failed, so the audit may have missed some of its locks")));
+    }
+    if has_no_defect && lost_server.is_none() && !report.not_understood.is_empty() {
+        return Err(CliError::input(tr!(
+            "a lock was not understood; review it with locklab review --exec, or select the others with --key"
+        )));
     }
     lost_server.map_or(Ok(Exit::success_if(has_no_defect)), Err)
 }

@@ -25,6 +25,34 @@ fn a_log_gives_reports_and_a_draft_that_can_be_reviewed() {
 }
 
 #[test]
+fn an_unfinished_draft_is_not_reviewed() {
+    let dir = tempfile::tempdir().unwrap();
+    locklab(&[
+        "audit",
+        "core/tests/it/data/audit/redsync-draft-no-release.txt",
+        "--draft",
+        dir.path().to_str().unwrap(),
+    ]);
+    let result = locklab(&["review", dir.path().join("leader.lock").to_str().unwrap()]);
+    assert!(result.code == Some(2) && result.stderr.contains("draft is unfinished"), "{}", result.stderr);
+}
+
+#[test]
+fn only_accepted_defects_of_understood_locks_pass() {
+    for (options, code, expected) in [
+        (&["--accept", "no-expiry"][..], 0, "(happened, accepted)"),
+        (&["--accept", "no-expiry:release"], 1, "did not occur"),
+        (&["--accept", "no-such-id"], 2, "unknown finding"),
+        (&["--key", "lock.event:*"], 2, "No verdict"),
+        (&["--key", "lock:*", "--key", "typo", "--accept", "no-expiry"], 2, "no command for these keys"),
+    ] {
+        let result = locklab(&[&["audit", "core/tests/it/data/audit/walrus-no-ttl.txt"], options].concat());
+        let output = result.stdout + &result.stderr;
+        assert!(result.code == Some(code) && output.contains(expected), "{options:?}: {output}");
+    }
+}
+
+#[test]
 fn input_without_a_lock_is_an_error() {
     let stuck = br#"1700000000.000000 [0 10.0.0.1:1] "SET" "job" "1" "NX" "EX" "30""#;
     for (input, expected) in [(&b"\xff\x00 binary"[..], "redis-cli MONITOR"), (stuck, "--key")] {

@@ -20,6 +20,7 @@ const CONTEXTS: &[Context] = &[
     Context { args: "compare --faults reset", prefix: "none+" },
     Context { args: "compare --faults reset", prefix: "fenced+" },
     Context { args: "compare --faults reset", prefix: "advisory-xact+" },
+    context("audit core/tests/it/data/audit/walrus-no-ttl.txt"),
     context("review v4 --only no-fault"),
     context("review v4"),
     context("review redlock --only no-fault"),

@@ -41,22 +41,13 @@ fn fix_writes_a_definition_without_defects_and_keeps_the_original() {
     let dir = tempfile::tempdir().unwrap();
     let [original, fixed] = ["ours", "fixed"].map(|name| format!("{}/{name}.lock", dir.path().display()));
     let text = "acquire:\n  SETNX {key} 1 -> 1: next, 0: retry\n  EXPIRE {key} {ttl_s}\nrelease:\n  DEL {key}\n";
-    fs::write(&original, text).unwrap();
+    let text = text.replace('\n', "\r\n");
+    fs::write(&original, &text).unwrap();
     assert_eq!(locklab(&["review", &original, "--fix", &original]).code, Some(2));
     let output = locklab(&["review", &original, "--fix", &fixed]);
     assert_eq!((output.code, review(&[&fixed]).0), (Some(0), Some(0)), "{}", output.stderr);
     assert_eq!(fs::read_to_string(&original).unwrap(), text);
-}
-
-#[test]
-#[ignore = "slow; run by cargo xtask test --all"]
-fn edit_that_does_not_pass_its_review_is_not_shown() {
-    // The stock release compares a string, and this lock is a hash.
-    let acquire = "acquire:\n EVAL @take 1 {key} {token} {ttl_ms} -> 1: next, 0: retry\n";
-    let take = "redis.call('HSETNX', KEYS[1], 'owner', ARGV[1]) == 1 and redis.call('PEXPIRE', KEYS[1], ARGV[2]) or 0";
-    let (_, report) =
-        review_definition(&format!("{acquire}release:\n DEL {{key}}\nscript take:\n return {take}\n"), &[]);
-    assert_eq!((report.findings[0].key().as_str(), &report.findings[0].patch), ("no-owner-check:release", &None));
+    assert!(fs::read_to_string(&fixed).unwrap().split_inclusive('\n').all(|line| line.ends_with("\r\n")));
 }
 
 #[test]
@@ -73,7 +64,7 @@ fn summary_does_not_credit_a_lock_with_what_is_broken() {
     let acquire = "acquire:\n SET {key} {token} NX PX {ttl_ms} -> OK: ";
     let review =
         |rest| review_definition(&format!("{acquire}{rest}\nrelease:\n DEL {{key}}\n"), &["--only", "contended"]).1;
-    assert!(!review("done, nil: next\n PEXPIRE {key} {ttl_ms} -> *: retry").thresholds.unwrap().renews);
+    assert_eq!(review("done, nil: next\n PEXPIRE {key} {ttl_ms} -> *: retry").thresholds, None);
     assert_eq!(review("next, nil: retry\n fence = EXISTS {key}").fencing, Fencing::Unreliable);
 }
 
@@ -160,7 +151,7 @@ fn every_format_has_the_fix_in_the_selected_language() {
     let args: Vec<&str> = ["review", "v3", "--only", "long-work", "--lang", "zh"].into_iter().chain(outputs).collect();
     assert_eq!(locklab(&args).code, Some(1));
     let reports = files.map(|file| fs::read_to_string(file).unwrap());
-    assert!(reports.iter().all(|report| report.contains("no-owner-check") && report.contains("唯一令牌")));
+    assert!(reports.iter().all(|report| report.contains("no-owner-check") && report.contains("自己的令牌比较")));
     let [_, _, html, junit, json] = reports;
     assert!(html.contains("<svg") && !html.contains("<script") && !html.contains("src="));
     assert!(junit.contains("failures=\"1\""), "{junit}");

@@ -135,9 +135,9 @@ fn every_analysis_fits_and_ends_with_its_conclusion() {
     for (command, expected) in [
         (
             "review docs/examples/our-lock.lock",
-            "1 defect, 2 warnings: docs/examples/our-lock.lock. To fix: check-then-act",
+            "1 defect, 1 warning: docs/examples/our-lock.lock. To fix: check-then-act",
         ),
-        ("review v2", "2 defects, 2 warnings: v2"),
+        ("review v2", "2 defects, 1 warning: v2"),
         ("explore expiry/gc-pause", "token-lua: Data corrupted: stale write, lost update"),
         ("explore basics/uncontended --lock v4", "No violations within the search bounds"),
         ("envelope expiry/gc-pause --vary pause --scripted-starts", "Lowest violating value: pause 7.002s"),

@@ -27,17 +27,21 @@ impl<'a> PreparedRun<'a> {
     /// # Errors
     /// Fails if the lock is incompatible with the scenario.
     pub fn new(loaded: &'a LoadedScenario, lock: &'a LockSpec, choices: ChoiceSpec) -> Result<Self, NotApplicable> {
-        let mut plan = Plan::new(&loaded.scenario, lock)?;
+        PreparedRun::with_scripting(loaded, lock, choices, Scripting::default())
+    }
+
+    /// Like [`PreparedRun::new`], with a Lua runtime from earlier runs, which must have had the same server version.
+    pub fn with_scripting(
+        loaded: &'a LoadedScenario,
+        lock: &'a LockSpec,
+        choices: ChoiceSpec,
+        scripting: Scripting,
+    ) -> Result<Self, NotApplicable> {
+        let mut plan = Plan::with_scripting(&loaded.scenario, lock, scripting)?;
         // Recorded choices come from a search, where the order of simultaneous events is a choice point. A replay must
         // see the same choice points. All other runs order such events as in the scenario file.
         plan.reorders_events = matches!(choices, ChoiceSpec::Recorded(_));
         Ok(PreparedRun { loaded, lock, choices, plan: Arc::new(plan) })
-    }
-
-    /// Uses a Lua runtime from earlier runs, which must have had the same server version.
-    pub fn with_scripting(mut self, scripting: Scripting) -> Self {
-        Arc::make_mut(&mut self.plan).scripting = scripting;
-        self
     }
 
     /// Returns the execution plan.

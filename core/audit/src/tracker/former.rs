@@ -3,10 +3,12 @@
 use locklab_history::Phase;
 
 use super::Tracker;
-use crate::family::{Count, Family};
+use crate::count::Count;
+use crate::family::Family;
 use crate::hold::{Change, Step};
 use crate::lapse::Basis;
 use crate::request::Request;
+use crate::syntax::Verb;
 
 /// The former holder that is thought to have sent a request.
 #[derive(Clone, Copy)]
@@ -28,7 +30,7 @@ impl Tracker {
         if let Some(index) = named {
             return Some(FormerHolder { index, basis: Basis::Token });
         }
-        let has_foreign_token = request.token().is_some();
+        let has_foreign_token = request.token().is_some() && !request.is(Verb::Update);
         if has_foreign_token { None } else { self.former_holder_without_token(request, family) }
     }
 
@@ -52,9 +54,9 @@ impl Tracker {
         Some(FormerHolder { index, basis: Basis::Elimination })
     }
 
-    /// Adds a late step to a former holder. After a release or a change, no further step is expected.
+    /// Adds a late step to a former holder. After a release or an overwrite, no further step is expected.
     pub(super) fn come_back(&mut self, sender: FormerHolder, step: Step, family: &mut Family) {
-        let is_last = step.phase == Phase::Release || step.change != Change::None;
+        let is_last = step.phase == Phase::Release || matches!(step.change, Change::Deleted | Change::Replaced);
         let lapse = &mut self.lapses[sender.index];
         let strongest = lapse.basis.map_or(sender.basis, |earlier| earlier.min(sender.basis));
         lapse.basis = Some(strongest);

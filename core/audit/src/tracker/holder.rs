@@ -1,12 +1,15 @@
 //! How the current lease begins and ends.
 
-use locklab_history::time::Time;
-use locklab_history::wire::Reply;
+use std::sync::Arc;
 
-use super::{MARGIN, Tracker};
-use crate::family::{Count, Family};
-use crate::hold::Hold;
+use locklab_history::time::Time;
+
+use super::{Release, Tracker};
+use crate::count::Count;
+use crate::family::Family;
+use crate::hold::{Hold, MARGIN, Start};
 use crate::lapse::{Ending, Lapse};
+use crate::request::Request;
 
 /// The number of former holders of one key that may still come back.
 const MAX_LAPSES: usize = 16;
@@ -20,9 +23,17 @@ impl Tracker {
         {
             self.settle(index, family);
         }
-        // A read that found no key cannot be the owner check of the hold that begins now.
-        if self.pending_read.as_ref().is_some_and(|read| read.reply == Some(Reply::Nil)) {
-            self.settle_read(family);
+        if let Some(release) = self.last_release.take() {
+            family.count(Count::Retaken);
+            if release.source != hold.acquire().source {
+                family.count(Count::Turns);
+            }
+            if release.token != hold.token {
+                family.count(Count::NewValues);
+            }
+        }
+        if hold.start == Start::Seen && hold.acquire().is_script {
+            family.add_acquire(hold.acquire().shape());
         }
         if let Some(asked) = self.waiters.remove(&hold) {
             hold.asked = asked;
@@ -43,8 +54,10 @@ impl Tracker {
     /// Ends the lease if it has expired by `now`.
     pub(super) fn expire(&mut self, now: Time, family: &mut Family) {
         let Some(hold) = &self.holder else { return };
-        let Some(end) = hold.expires_at().filter(|end| *end <= now) else { return };
-        if hold.is_unobserved {
+        let Some(end) = hold.expires_at.filter(|end| *end <= now) else { return };
+        if hold.is_left_to_expire() {
+            self.release(family);
+        } else if hold.is_unobserved {
             // The lease may have been renewed or released unseen, so the expiry is no evidence.
             self.overrule(family);
         } else {
@@ -52,10 +65,20 @@ impl Tracker {
         }
     }
 
+    /// Ends the lease that its holder has released in time.
+    pub(super) fn release(&mut self, family: &mut Family) {
+        let Some(hold) = self.take_holder() else { return };
+        let has_value = !hold.is_in_collection && !hold.store.owners().is_empty();
+        let vacant_until = has_value.then(|| hold.store.key_expiry().unwrap_or(Time::NEVER));
+        let source = hold.acquire().source.clone();
+        self.last_release = Some(Release { token: hold.token.clone(), source, vacant_until });
+        family.add_released(hold);
+    }
+
     /// Ends a lease that the log has shown to be gone at `now`. It counts as expired if it was about to expire.
     pub(super) fn end_early(&mut self, now: Time, family: &mut Family) {
         let was_about_to_expire =
-            |hold: &Hold| !hold.is_unobserved && hold.expires_at().is_some_and(|end| end <= now + MARGIN);
+            |hold: &Hold| !hold.is_unobserved && hold.expires_at.is_some_and(|end| end <= now + MARGIN);
         if self.holder.as_ref().is_some_and(was_about_to_expire) {
             self.lapse(now, Ending::Expired, family);
         } else {
@@ -69,7 +92,29 @@ impl Tracker {
         if self.lapses.len() == MAX_LAPSES {
             self.settle_oldest(family);
         }
-        self.lapses.push(Lapse { hold, ended, ending, basis: None, rivals: Vec::new() });
+        self.lapses.push(Lapse {
+            hold,
+            ended,
+            ending,
+            cleared_by: None,
+            basis: None,
+            is_connection_reused: false,
+            rivals: Vec::new(),
+        });
+    }
+
+    /// Returns whether the entry has a holder that its token will identify if it comes back.
+    pub fn has_identified_holder(&self) -> bool {
+        self.holder.as_ref().is_some_and(Hold::has_unique_token)
+    }
+
+    /// Ends the current lease because of a request that no holder sent.
+    pub fn clear(&mut self, request: &Arc<Request>, family: &mut Family) {
+        self.expire(request.at, family);
+        if self.holder.is_some() {
+            self.lapse(request.at, Ending::Cleared, family);
+            self.lapses.last_mut().expect("the lease has just lapsed").cleared_by = Some(request.clone());
+        }
     }
 
     /// Takes the holder, and notes it as the successor of the former holders that have none yet.

@@ -1,4 +1,4 @@
-//! Follows one key through the log: who holds it, who waits, and who comes back after its lease has ended.
+//! Follows one entry through the log: who holds it, who waits, and who comes back after its lease has ended.
 //!
 //! The log has no replies and no expiries, so a model of the server supplies them. The model can be wrong, because a
 //! timestamp is a few milliseconds late and the log can lack lines. A script that writes after a read shows what the
@@ -12,18 +12,18 @@ mod writes;
 
 use std::sync::Arc;
 
-use locklab_history::time::{Span, Time};
+use locklab_history::time::Time;
 use locklab_history::wire::Bytes;
 
+use self::reads::Read;
 use super::access::Access;
-use super::family::{Count, Family};
-use super::hold::{Hold, Step};
+use super::count::Count;
+use super::entry::Entry;
+use super::family::Family;
+use super::hold::Hold;
 use super::lapse::Lapse;
 use super::request::Request;
 use super::waiters::Waiters;
-
-/// How far a real expiry can be from the model's. Errors of up to 7 ms were measured on a busy Redis 7.0.
-pub(super) const MARGIN: Span = Span::from_millis(10);
 
 /// Where a log lacks commands.
 #[derive(Clone, Copy, Debug, Default)]
@@ -40,10 +40,10 @@ impl Gaps {
     }
 }
 
-/// The state of one key.
+/// The state of one entry.
 #[derive(Debug)]
 pub(super) struct Tracker {
-    key: Bytes,
+    pub entry: Entry,
     holder: Option<Hold>,
     /// Whether `holder` can be trusted when it is `None`. If not, a client that the log has not shown may hold the key.
     is_state_known: bool,
@@ -53,21 +53,36 @@ pub(super) struct Tracker {
     /// kept out of the statistics for now, because the log may still show that an unseen client held the key.
     unconfirmed: Option<Lapse>,
     waiters: Waiters,
-    /// A read of the value. The next request tells whether it was an owner check.
-    pending_read: Option<Step>,
+    /// The reads whose purpose is not known yet, oldest first.
+    reads: Vec<Read>,
+    /// The last hold that was released in time.
+    last_release: Option<Release>,
+    /// The last token that a release has presented.
+    last_token: Option<Bytes>,
     pub last_used: Time,
 }
 
+/// What is remembered of a released hold.
+#[derive(Debug)]
+struct Release {
+    token: Bytes,
+    source: Option<Arc<str>>,
+    /// Until when the key still exists with a vacant value, which makes a conditional write fail.
+    vacant_until: Option<Time>,
+}
+
 impl Tracker {
-    pub fn new(key: Bytes) -> Tracker {
+    pub fn new(entry: Entry) -> Tracker {
         Tracker {
-            key,
+            entry,
             holder: None,
             is_state_known: false,
             lapses: Vec::new(),
             unconfirmed: None,
             waiters: Waiters::default(),
-            pending_read: None,
+            reads: Vec::new(),
+            last_release: None,
+            last_token: None,
             last_used: Time::default(),
         }
     }
@@ -79,6 +94,10 @@ impl Tracker {
 
     /// Handles the next request that names the key.
     pub fn step(&mut self, request: &Arc<Request>, gaps: Gaps, family: &mut Family) {
+        let access = Access::of(request, &self.entry);
+        if access.is_none() && !request.is_script {
+            return;
+        }
         self.last_used = request.at;
         // An unreadable line may have been a renewal, and without tokens no later script would show that.
         if let Some(hold) = &mut self.holder
@@ -88,16 +107,16 @@ impl Tracker {
             hold.is_unobserved = true;
         }
         self.expire(request.at, family);
-        let commands = request.commands_on(&self.key);
-        if commands.is_empty() {
-            return self.script_without_commands(request);
-        }
-        match Access::of(&commands) {
-            Access::Read if request.is_script => self.refused_script(request, family),
+        let Some(access) = access else { return self.script_without_commands(request) };
+        match access {
+            Access::Read if request.is_script && !request.lacks_call() => self.failed_test(request, family),
+            Access::Read if self.names_former_holder(request) => self.failed_test(request, family),
             Access::Read => self.plain_read(request, family),
             Access::Conditional => self.attempt(request, gaps, family),
             Access::Checked => self.checked_write(request, family),
-            Access::Blind => self.attribute_write(request, family),
+            Access::Blind => self.blind_write(request, family),
+            Access::Unknown if self.holder.is_some() => family.count(Count::UnknownCommands),
+            Access::Unknown => self.is_state_known = false,
             Access::BulkWrite => self.overrule(family),
             Access::BulkRead => family.count(Count::Reads),
         }
@@ -106,13 +125,15 @@ impl Tracker {
     /// Adds what is left to the statistics, because the log ends at `now` or the key has to be forgotten.
     pub fn close(mut self, now: Time, family: &mut Family) {
         self.expire(now, family);
-        self.settle_read(family);
+        self.settle_reads(family, |_| true);
         self.confirm_doubtful(family);
         while !self.lapses.is_empty() {
             self.settle_oldest(family);
         }
-        if let Some(hold) = self.holder {
-            family.add_open(hold, now);
+        match self.holder {
+            Some(hold) if hold.is_left_to_expire() => family.add_released(hold),
+            Some(hold) => family.add_open(hold, now),
+            None => {}
         }
     }
 
@@ -123,8 +144,12 @@ impl Tracker {
         if let Some(hold) = &mut self.holder
             && request.presents(&hold.token)
         {
-            hold.is_unobserved = request.inner.is_empty();
+            hold.is_unobserved = request.calls.is_empty();
         }
+    }
+
+    fn names_former_holder(&self, request: &Request) -> bool {
+        self.lapses.iter().any(|lapse| request.presents(&lapse.hold.token))
     }
 
     /// Returns whether `request` presents the holder's token.

@@ -4,11 +4,13 @@ use std::sync::Arc;
 
 use locklab_history::Phase;
 use locklab_history::time::Time;
+use locklab_servers::redis::Value;
 
+use super::Tracker;
 use super::former::FormerHolder;
-use super::{MARGIN, Tracker};
-use crate::family::{Count, Family};
-use crate::hold::{Change, Hold, Step};
+use crate::count::Count;
+use crate::family::Family;
+use crate::hold::{Change, Hold, MARGIN, Start, Step};
 use crate::lapse::{Ending, Lapse};
 use crate::request::Request;
 
@@ -23,38 +25,72 @@ impl Tracker {
             self.attribute_write(request, family);
         } else if let Some(hold) = self.take_continued_hold(request) {
             self.reinstate(hold, request, family);
-        } else if let Some(hold) = Hold::begin(&self.key, request) {
-            self.end_early(request.at, family);
-            self.grant(hold, family);
-        } else if let Some(hold) = self.waiters.promote(&self.key, request) {
+        } else if let Some(hold) = Hold::begin(&self.entry, request) {
+            self.checked_acquire(hold, family);
+        } else if let Some(hold) = self.waiters.promote(&self.entry, request) {
             self.reinstate(hold, request, family);
         } else if self.has_unknown_token(request) {
-            // The sender is a holder from before the log, who must have refused the doubtful attempts.
-            self.discard_doubtful(family);
-            self.overrule(family);
+            self.unseen_holder(request, family);
+        } else if request.lacks_call() {
+            self.own_write(request, family);
         } else {
             self.attribute_write(request, family);
+        }
+    }
+
+    /// Handles a script that has stored a new token after its test.
+    fn checked_acquire(&mut self, mut hold: Hold, family: &mut Family) {
+        let now = hold.acquire().at;
+        if let Some(holder) = &self.holder
+            && holder.is_in_collection
+            && !holder.is_unobserved
+            && holder.expires_at.is_none_or(|end| end > now + MARGIN)
+        {
+            family.count(Count::SecondOwners);
+        }
+        self.settle_reads_before(hold.acquire(), family);
+        self.end_early(now, family);
+        if !self.is_state_known {
+            hold.start = Start::Ambiguous;
+        }
+        self.grant(hold, family);
+    }
+
+    /// Handles the renewal or release of a holder from before the log, who must have refused the doubtful attempts.
+    fn unseen_holder(&mut self, request: &Arc<Request>, family: &mut Family) {
+        if self.holder.as_ref().is_some_and(|hold| hold.is_doubtful) {
+            family.count(Count::Refused);
+        }
+        self.discard_doubtful(family);
+        self.overrule(family);
+        if let Some(hold) = Hold::inherit(&self.entry, request) {
+            family.add_purpose(request.shape(), Phase::Renew);
+            self.set_holder(hold);
         }
     }
 
     /// Takes the former hold whose token `request` presents, unless the request is a new acquire with that token.
     fn take_continued_hold(&mut self, request: &Request) -> Option<Hold> {
         let index = self.lapses.iter().rposition(|lapse| {
-            let is_new_acquire = || lapse.hold.acquire().shape() == request.shape();
-            request.presents(&lapse.hold.token) && !is_new_acquire()
+            request.presents(&lapse.hold.token) && !lapse.hold.may_be_acquired_with(&request.shape())
         })?;
         Some(self.lapses.remove(index).hold)
     }
 
     /// Makes `hold` the holder in place of the model's, because its `request` has succeeded.
     fn reinstate(&mut self, hold: Hold, request: &Arc<Request>, family: &mut Family) {
+        let is_later_attempt =
+            |rival: &mut Hold| rival.later_steps().is_empty() && rival.acquire().line > hold.last().line;
+        if self.holder.take_if(is_later_attempt).is_some() {
+            family.count(Count::Refused);
+        }
         self.overrule(family);
         self.set_holder(hold);
         self.own_write(request, family);
     }
 
     /// Returns whether a request that names no known holder has a value that looks like a token of this lock.
-    fn has_unknown_token(&self, request: &Request) -> bool {
+    pub(super) fn has_unknown_token(&self, request: &Request) -> bool {
         let Some(token) = request.token() else { return false };
         self.holder.as_ref().is_none_or(|hold| token.len().abs_diff(hold.token.len()) < TOKEN_LENGTH_TOLERANCE)
     }
@@ -63,6 +99,8 @@ impl Tracker {
     pub(super) fn attribute_write(&mut self, request: &Arc<Request>, family: &mut Family) {
         match self.former_holder(request, family) {
             None => self.own_write(request, family),
+            // A write that would have left its lease alone, such as that of another member, is not the former holder's.
+            Some(sender) if self.lapses[sender.index].hold.try_out(request).change == Change::None => {}
             Some(sender) if self.may_still_be_valid(&self.lapses[sender.index], request.at) => {
                 self.holder = Some(self.lapses.remove(sender.index).hold);
                 self.own_write(request, family);
@@ -80,13 +118,13 @@ impl Tracker {
     /// Applies a former holder's write, which hits the current holder's lease if there is one.
     fn late_write(&mut self, sender: FormerHolder, request: &Arc<Request>, family: &mut Family) {
         // What the request would have done to its own lease tells its purpose.
-        let phase = self.lapses[sender.index].hold.clone().apply(request).phase;
+        let phase = self.lapses[sender.index].hold.try_out(request).phase;
         if let Some(check) = self.take_check(request) {
             self.lapses[sender.index].hold.add(Step { phase, ..check });
         }
         let step = match &mut self.holder {
             Some(victim) => Step { phase, ..victim.apply(request) },
-            None => Hold::observe(None, &self.key, request, phase),
+            None => Hold::observe(None, &self.entry, request, phase),
         };
         let change = step.change;
         if let Some(victim) = &self.holder
@@ -108,7 +146,17 @@ impl Tracker {
     fn own_write(&mut self, request: &Arc<Request>, family: &mut Family) {
         let check = self.take_check(request);
         let Some(hold) = &mut self.holder else { return self.write_to_free_key(request, family) };
-        let left = hold.expires_at().map(|end| end.since(request.at));
+        let may_be_holder =
+            check.is_some() || request.lacks_call() || hold.shares_connection(request) || request.presents(&hold.token);
+        if family.has_tokens() && !may_be_holder {
+            match hold.try_out(request).change {
+                Change::Deleted => return self.clear(request, family),
+                Change::Expiry(Some(end)) if end <= request.at + MARGIN => return self.clear(request, family),
+                Change::Expiry(Some(end)) if Some(end) < hold.expires_at => return self.overrule(family),
+                Change::Expiry(_) | Change::Replaced | Change::None => {}
+            }
+        }
+        let left = hold.expires_at.map(|end| end.since(request.at));
         let mut step = hold.apply(request);
         let change = step.change;
         match change {
@@ -123,27 +171,38 @@ impl Tracker {
         }
         let shape = request.shape();
         step.phase = purpose(&step, &shape, hold, family);
-        // A request that presents the token needs no separate owner check.
-        let check = check.filter(|_| !request.presents(&hold.token));
         family.add_step(hold, &step, shape, left, check.as_ref());
-        if let Some(check) = check {
+        // A request that compares the token needs no separate owner check.
+        if let Some(check) = check.filter(|_| !hold.is_compared_by(request)) {
             hold.add(Step { phase: step.phase, ..check });
         }
         hold.add(step);
+        if change == Change::Deleted && request.presents(&hold.token) {
+            self.last_token = Some(hold.token.clone());
+        }
         self.confirm_doubtful(family);
-        if change == Change::Deleted
-            && let Some(hold) = self.take_holder()
-        {
-            family.add_released(hold);
+        if change == Change::Deleted {
+            self.release(family);
         }
     }
 
     /// Handles an unconditional write to a key that nobody holds.
     fn write_to_free_key(&mut self, request: &Arc<Request>, family: &mut Family) {
-        if let Some(hold) = Hold::assigned(&self.key, request) {
+        if let Some(hold) = Hold::assigned(&self.entry, request) {
             return self.grant(hold, family);
         }
-        let stores_value = Hold::begin(&self.key, request).is_some();
+        if !self.is_state_known
+            && self.lapses.is_empty()
+            && let Some(hold) = Hold::inherit(&self.entry, request)
+        {
+            return self.set_holder(hold);
+        }
+        // A command for the whole key has reached a member that it does not concern.
+        if self.entry.member.is_some() && request.calls_on(&self.entry).all(|call| call.syntax.members.is_empty()) {
+            return;
+        }
+        self.last_release = None;
+        let stores_value = Hold::begin(&self.entry, request).is_some();
         self.is_state_known = !stores_value;
         family.count(if stores_value { Count::Overwritten } else { Count::StrayChanges });
     }
@@ -152,9 +211,10 @@ impl Tracker {
 /// Returns the operation that a holder's step belongs to. With a reentrant lock, the step's effect does not tell.
 fn purpose(step: &Step, shape: &str, hold: &Hold, family: &Family) -> Phase {
     // The release of a nested acquire can renew the lease.
-    if family.phase(shape) == Some(Phase::Release) {
+    if step.request.is_script && family.phase(shape) == Some(Phase::Release) {
         return Phase::Release;
     }
-    let is_nested_acquire = step.phase == Phase::Renew && step.request.is_script && shape == hold.acquire().shape();
+    let has_hold_count = hold.is_in_collection && matches!(hold.store.value(), Some(Value::Hash(_)));
+    let is_nested_acquire = step.phase == Phase::Renew && has_hold_count && hold.may_be_acquired_with(shape);
     if is_nested_acquire { Phase::Acquire } else { step.phase }
 }

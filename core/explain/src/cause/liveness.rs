@@ -11,6 +11,7 @@ use locklab_i18n::{Text, tr};
 use super::analysis::Analysis;
 use super::circumstance;
 use crate::finding::Finding;
+use crate::tolerance::is_most_of;
 use crate::trace::{Call, Operation, Trace};
 use crate::{CauseKind, Rule, names};
 
@@ -59,9 +60,10 @@ impl<'a> Analysis<'_, 'a> {
         let leftover = longest_leftover(trace, lock, &range);
         let last = trace.calls(client, Phase::Acquire, 0..range.end).rfind(|call| call.end() < range.end);
         let is_refused = last.is_some_and(|call| trace.is_refused(&call)) && !trace.header.uses_quorum();
+        let wait = trace.span(range.clone());
         // A lease that covers at least half of the wait comes first, unless the server refused the client anyway.
         if let Some(lease) = leftover
-            && time_within(trace, lease, &range).0 >= trace.span(range.clone()).0 / 2
+            && !is_most_of(wait - time_within(trace, lease, &range), wait)
             && !is_refused
         {
             let cause = self.abandoned(lease);

@@ -31,7 +31,7 @@ impl<'a> Analysis<'_, 'a> {
         match trace.last_lease(first.client, first.lock, first.requested..position) {
             // On the wall clock, the end of a lease is recorded a little after its expiry.
             Some(lease) if violation.property == Property::NoOverrun => self.lease_end(lease),
-            Some(_) => holds.iter().find_map(|hold| self.in_acquire(hold.client, hold.requested..hold.entered)),
+            Some(_) => holds.iter().find_map(|hold| self.admission(hold)),
             None if holds.len() > 1 => circumstance::outlasted_ttl(trace, first, position),
             None => None,
         }
@@ -70,10 +70,18 @@ impl<'a> Analysis<'_, 'a> {
         self.first(|breach| is_hidden_loss(breach, client, hold.entered..position)).or(cause)
     }
 
+    /// Returns the breach by which a critical section got its lease: its own acquire's, or another that made room.
+    fn admission(&self, hold: &Hold) -> Option<Finding<'a>> {
+        self.in_acquire(hold.client, hold.requested..hold.entered).or_else(|| {
+            let lease = self.trace.last_lease(hold.client, hold.lock, hold.requested..hold.entered)?;
+            self.first(|breach| breach.affects(lease) && breach.event < lease.start)
+        })
+    }
+
     /// Returns the first breach by which an acquire let its client in.
     fn in_acquire(&self, client: ClientId, acquire: Range<usize>) -> Option<Finding<'a>> {
         self.first(|breach| {
-            matches!(breach.rule, Some(Rule::ExclusiveAcquire | Rule::SuccessNeedsLease))
+            breach.is_wrong_admission()
                 && breach.client == Some(client)
                 && (acquire.start..=acquire.end).contains(&breach.event)
         })

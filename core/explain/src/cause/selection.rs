@@ -7,6 +7,7 @@ use locklab_history::Phase;
 
 use super::analysis::Analysis;
 use super::circumstance;
+use crate::contract::follows_from;
 use crate::finding::{Finding, RootCause};
 use crate::trace::Trace;
 use crate::{CauseClass, CauseKind};
@@ -67,32 +68,35 @@ pub fn notable(trace: &Trace, report: &Report) -> Vec<RootCause> {
 /// See [`findings`](crate::findings).
 pub fn find(trace: &Trace, report: &Report) -> Vec<RootCause> {
     let mut groups: BTreeMap<(CauseKind, Phase), Vec<Candidate>> = BTreeMap::new();
-    for candidate in candidates(trace, report) {
+    let analysis = Analysis::new(trace, report);
+    for candidate in candidates(&analysis) {
         groups.entry((candidate.finding.kind, candidate.finding.operation)).or_default().push(candidate);
     }
-    let mut causes: Vec<RootCause> = groups.into_values().filter_map(|group| merge(trace, report, group)).collect();
+    let mut causes: Vec<RootCause> = groups.into_values().filter_map(|group| merge(&analysis, group)).collect();
     causes.sort_by_key(ListOrder::of);
     causes
 }
 
 /// Returns the causes of the violations, followed by all findings that need no violation.
-fn candidates<'a>(trace: &Trace<'a>, report: &Report) -> Vec<Candidate<'a>> {
-    let analysis = Analysis::new(trace, report);
+fn candidates<'a>(analysis: &Analysis<'_, 'a>) -> Vec<Candidate<'a>> {
     let mut candidates = Vec::new();
-    for (property, verdict) in &report.verdicts {
+    for (property, verdict) in &analysis.report.verdicts {
         for violation in verdict.violations().iter().take(MAX_TRACED) {
             candidates.push(Candidate { finding: analysis.diagnose(violation), property: Some(*property) });
         }
     }
-    for finding in analysis.breaches.into_iter().chain(circumstance::hung_holder(trace)) {
+    for finding in analysis.breaches.iter().cloned().chain(circumstance::hung_holder(analysis.trace)) {
         candidates.push(Candidate { finding, property: None });
     }
     candidates
 }
 
 /// Makes the preferred candidate of a group the cause of the violations of all of them.
-fn merge(trace: &Trace, report: &Report, group: Vec<Candidate>) -> Option<RootCause> {
+fn merge(analysis: &Analysis, group: Vec<Candidate>) -> Option<RootCause> {
+    let Analysis { trace, report, breaches } = analysis;
+    let mut traced = group.iter().take(MAX_TRACED);
+    let is_consequence = traced.all(|effect| breaches.iter().any(|cause| follows_from(trace, &effect.finding, cause)));
     let properties: BTreeSet<Property> = group.iter().filter_map(|candidate| candidate.property).collect();
     let best = group.into_iter().min_by_key(Preference::of)?;
-    Some(best.finding.into_cause(trace, report, Vec::from_iter(properties)))
+    Some(RootCause { is_consequence, ..best.finding.into_cause(trace, report, Vec::from_iter(properties)) })
 }

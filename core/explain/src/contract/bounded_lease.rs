@@ -1,95 +1,162 @@
 //! Rule 3: after every command, a lease has an end, close to the one requested.
 
+use std::collections::BTreeSet;
+
 use locklab_checker::{Property, Report};
 use locklab_history::time::Span;
 use locklab_history::{Lease, NEVER, Phase, Service, Term};
 use locklab_i18n::tr;
 
 use super::flow;
-use super::limits::{TOLERANCE, is_long_block};
 use crate::finding::Finding;
-use crate::trace::{Call, Operation, Trace};
+use crate::tolerance::{CLIENT_ROUNDING, JITTER_PERCENT, LONG_BLOCK_PERCENT, MIN_LEASE_PERCENT, SERVER_ROUNDING};
+use crate::trace::{Call, Influence, Operation, Trace};
 use crate::{CauseKind, names};
-
-/// The time that a library may add to a lease beyond a tenth of the TTL, as when it rounds up to whole seconds.
-const ROUNDING: Span = Span::from_secs(1);
 
 /// How many later expiries are searched for the one that completes a write. A waiter may have set one first.
 const MAX_FOLLOW_UPS: usize = 2;
 
-/// Finds the first expiry of each operation of each lease that is missing, too early or too late.
+/// Finds the expiries that are missing, too early or too late: the first of each kind, for each lease and operation.
 pub fn check<'a>(trace: &Trace<'a>, report: &Report) -> Vec<Finding<'a>> {
     let deadlocks = report.verdict(Property::NoDeadlock).violations().iter();
     let abandoned: Vec<&Lease> = deadlocks.filter_map(|deadlock| trace.lease_of(deadlock)).collect();
-    let mut breaches = Vec::new();
+    let acquires = trace.operations.iter().filter(|operation| operation.has_succeeded());
+    let mut breaches: Vec<Finding> = acquires.filter_map(|acquire| stale_deadline(trace, acquire)).collect();
     for lease in trace.leases.iter() {
         // A lock that asks for no TTL may end with its session, so only an abandoned lease shows that it has no end.
         let needs_end = trace.header.ttl.is_some() || abandoned.iter().any(|other| other.start == lease.start);
-        for phase in [Phase::Acquire, Phase::Renew] {
-            if let Some(breach) = first_breach(trace, lease, phase, needs_end) {
-                breaches.push(breach.affecting(lease));
-            }
-        }
+        let mut seen = BTreeSet::new();
+        let all = wrong_terms(trace, lease, needs_end).chain(expired_at_once(trace, lease));
+        let first = all.filter(|breach| seen.insert((breach.kind, breach.operation)));
+        breaches.extend(first.map(|breach| breach.affecting(lease)));
     }
     breaches
 }
 
-/// Finds the first wrong term that the holder's commands of one `phase` gave to `lease`.
-///
-/// A term without an expiry is wrong only if the lease `needs_end`.
-fn first_breach<'a>(trace: &Trace<'a>, lease: &Lease, phase: Phase, needs_end: bool) -> Option<Finding<'a>> {
-    lease.terms.iter().enumerate().find_map(|(index, term)| {
-        let call = trace.origin(term.position).filter(|call| call.client == lease.holder && call.phase == phase)?;
+/// Finds that an acquire got a short lease or none, because it stored the deadline of an attempt that was refused.
+fn stale_deadline<'a>(trace: &Trace<'a>, acquire: &Operation) -> Option<Finding<'a>> {
+    let Operation { client, lock, start, end, .. } = *acquire;
+    let ttl = trace.requested_ttl(client, end)?;
+    let min = trace.at_least(percent_of(ttl, MIN_LEASE_PERCENT));
+    let lease = trace.last_lease(client, lock, start..end);
+    let term = lease.and_then(|lease| lease.terms.iter().rfind(|term| term.position < end));
+    if term.is_some_and(|term| trace.length(term).is_none_or(|length| length >= min)) || trace.header.uses_quorum() {
+        return None;
+    }
+    let mut calls = trace.calls(client, Phase::Acquire, start..end);
+    // To store the value that is already there changes nothing.
+    let write = calls.clone().rfind(|call| call.wrote).or(calls.clone().next_back())?;
+    let arguments = write.command.str_args()?;
+    let deadline = arguments.iter().filter(|argument| flow::has_timestamp(trace, &write, argument)).max()?;
+    let first = calls
+        .find(|call| call.is_answered() && call.command.args().iter().any(|sent| **sent == *deadline.as_bytes()))?;
+    let age = trace.span(first.sent..write.sent);
+    if age - trace.lost_time(client, first.sent..write.sent) <= (ttl - min).max(CLIENT_ROUNDING) {
+        return None;
+    }
+    let claim = tr!(
+        "{name}'s `{command}` stored a deadline from {age} earlier, before its retries, so its lease had only {left} left.",
+        name = trace.name(client),
+        command = trace.command(&write),
+        age,
+        left = term.and_then(|term| trace.length(term)).unwrap_or(Span::ZERO)
+    );
+    let finding = CauseKind::WrongTtl.at_call(write, claim).citing([first]);
+    Some(
+        Finding { lease: lease.map(|lease| lease.start), ..finding }
+            .with_fix(tr!("Compute the deadline again for each attempt.")),
+    )
+}
+
+/// Finds that the holder deleted `lease` with a command that was to set its expiry.
+fn expired_at_once<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> {
+    let call = holders_call(trace, lease, lease.end).filter(Call::only_sets_expiry)?;
+    if let Some(finding) = flow::expiry_by_client_clock(trace, call, -trace.ttl().0.cast_signed()) {
+        return Some(finding);
+    }
+    // A deadline can pass while the command is on its way.
+    let start = trace.operation_at(call.client, call.sent)?.start;
+    if trace.influences(call.client, start..call.executed).any(|influence| influence == Influence::Time) {
+        return None;
+    }
+    let claim = tr!(
+        "{name}'s `{command}` deleted the lock at once, as a TTL of 0 or an expiry in the past does, so anyone could take it.",
+        name = trace.name(call.client),
+        command = trace.command(&call)
+    );
+    Some(CauseKind::WrongTtl.at_call(call, claim).with_fix(tr!("Make this command set an expiry one TTL from now.")))
+}
+
+/// Returns the command behind the event at `position`, if it belongs to the holder's acquire or renewal.
+fn holders_call<'a>(trace: &Trace<'a>, lease: &Lease, position: usize) -> Option<Call<'a>> {
+    trace
+        .origin(position)
+        .filter(|call| call.client == lease.holder && matches!(call.phase, Phase::Acquire | Phase::Renew))
+}
+
+/// Finds the wrong terms that the holder gave to `lease`. One without an expiry is wrong only if the lease `needs_end`.
+fn wrong_terms<'a>(trace: &Trace<'a>, lease: &Lease, needs_end: bool) -> impl Iterator<Item = Finding<'a>> {
+    lease.terms.iter().enumerate().filter_map(move |(index, term)| {
+        let call = holders_call(trace, lease, term.position)?;
         let is_initial = index == 0;
         let later_terms = &lease.terms[index + 1..];
         match term.expires_at {
-            None if needs_end => Some(endless(trace, lease, later_terms, call)),
+            None if needs_end => endless(trace, lease, later_terms, call),
             None => None,
             // A renewal that creates a lease breaks another rule, and may have found an entry with any end.
-            Some(_) if phase == Phase::Renew && is_initial => None,
+            Some(_) if call.phase == Phase::Renew && is_initial => None,
             Some(_) => wrong_length(trace, lease, term, call),
         }
     })
 }
 
 /// Describes a `call` that left `lease` without an end.
-fn endless<'a>(trace: &Trace<'a>, lease: &Lease, later_terms: &[Term], call: Call<'a>) -> Finding<'a> {
+fn endless<'a>(trace: &Trace<'a>, lease: &Lease, later_terms: &[Term], call: Call<'a>) -> Option<Finding<'a>> {
     let name = trace.name(call.client);
     let operation = names::phase(call.phase);
-    if let Some(follow_up) = follow_up(trace, later_terms, call) {
+    if let Some(follow_up) = follow_up(trace, lease, later_terms, call) {
         let claim =
             tr!("{name}'s {operation} left the lock without a TTL until a later command set one.", name, operation);
-        return CauseKind::SeparateExpiry.at_call(call, claim).citing([follow_up]).warning();
+        return Some(CauseKind::SeparateExpiry.at_call(call, claim).citing([follow_up]).warning());
     }
     let repair = later_terms.iter().find(|term| term.expires_at.is_some());
     let endless_until = repair.map_or(lease.end, |term| term.position);
     let acquire = if call.phase == Phase::Acquire { trace.operation_at(call.client, call.sent) } else { None };
     let has_returned = acquire.is_none_or(|acquire| acquire.has_succeeded() && acquire.end < endless_until);
     let mut rest = trace.calls(call.client, call.phase, call.sent..acquire.map_or(lease.end, |acquire| acquire.end));
-    let is_complete = has_returned && rest.all(|later| later.is_answered());
-    if is_complete || trace.header.ttl.is_none() {
+    let is_answered = rest.all(|later| later.is_answered());
+    if (has_returned && is_answered) || trace.header.ttl.is_none() {
         let claim = tr!(
             "{name}'s {operation} left the lock without a TTL, so nothing frees it if {name} fails.",
             name,
             operation
         );
-        return CauseKind::NoExpiry.at_call(call, claim);
+        let finding = CauseKind::NoExpiry.at_call(call, claim);
+        let had_ttl = lease.terms.iter().any(|term| term.position < call.executed && term.expires_at.is_some());
+        let keep = tr!("Keep the TTL in this write, or set it again in the same command.");
+        return Some(if had_ttl { finding.with_fix(keep) } else { finding });
+    }
+    let rest = call.sent..acquire.map_or(lease.end, |acquire| acquire.end.saturating_add(1));
+    if is_answered && !trace.has_crashed(call.client, rest.clone()) && !trace.is_influenced(call.client, rest) {
+        // Without a fault, either a rival came first, or the acquire did not know that it had the lock.
+        return None;
     }
     let claim = tr!(
         "{name}'s {operation} wrote the lock without a TTL, and was interrupted before it had set one.",
         name,
         operation
     );
-    CauseKind::SeparateExpiry.at_call(call, claim).defect_if(blocks_waiter(trace, call, acquire, endless_until))
+    Some(CauseKind::SeparateExpiry.at_call(call, claim).defect_if(blocks_waiter(trace, call, acquire, endless_until)))
 }
 
 /// Returns the later command of the same attempt that set the expiry which `call` had left out.
-fn follow_up<'a>(trace: &Trace<'a>, later_terms: &[Term], call: Call<'a>) -> Option<Call<'a>> {
+fn follow_up<'a>(trace: &Trace<'a>, lease: &Lease, later_terms: &[Term], call: Call<'a>) -> Option<Call<'a>> {
     later_terms
         .iter()
         .filter(|term| term.expires_at.is_some())
         .take(MAX_FOLLOW_UPS)
         .filter_map(|term| trace.origin(term.position))
+        .chain(trace.origin(lease.end).filter(Call::only_sets_expiry))
         .find(|later| flow::attempt(trace, *later).iter().any(|earlier| earlier.sent == call.sent))
 }
 
@@ -98,17 +165,18 @@ fn blocks_waiter(trace: &Trace, call: Call, own: Option<&Operation>, until: usiz
     let own_start = own.map_or(NEVER, |own| own.start);
     let mut others = trace.operations.iter().filter(|other| other.phase == Phase::Acquire && other.start != own_start);
     let Some(waiter) = others.find(|other| other.end > call.executed && other.start < until) else { return false };
-    until == NEVER || is_long_block(trace, trace.span(waiter.start.max(call.executed)..until))
+    until == NEVER || trace.is_long_block(trace.span(waiter.start.max(call.executed)..until))
 }
 
 /// Finds that a term is too long or too short for the requested TTL.
 fn wrong_length<'a>(trace: &Trace<'a>, lease: &Lease, term: &Term, call: Call<'a>) -> Option<Finding<'a>> {
     let ttl = trace.requested_ttl(call.client, term.position)?;
     let length = trace.length(term)?;
-    let min = trace.at_least(min_length(ttl));
+    let min = trace.at_least(percent_of(ttl, MIN_LEASE_PERCENT));
     let is_too_short = length < min && requested_length(trace, lease, term, call).is_some_and(|length| length < min);
-    let is_too_long = length > max_length(ttl) && !is_manual_extension(trace, &call);
-    let is_far_too_long = length > max_extended_length(ttl);
+    let is_too_long =
+        length > ttl + percent_of(ttl, JITTER_PERCENT) + CLIENT_ROUNDING && !is_manual_extension(trace, &call);
+    let is_far_too_long = length > percent_of(ttl, LONG_BLOCK_PERCENT) + CLIENT_ROUNDING;
     if !is_too_short && !is_too_long && !is_far_too_long {
         return None;
     }
@@ -117,28 +185,23 @@ fn wrong_length<'a>(trace: &Trace<'a>, lease: &Lease, term: &Term, call: Call<'a
         return Some(finding);
     }
     let claim = tr!(
-        "{name} asked for a TTL of {ttl}, but its {operation} set a lease of {length}.",
+        "{name} asked for a TTL of {ttl}, but `{command}` set a lease of {length}.",
         name = trace.name(call.client),
-        operation = names::phase(call.phase),
+        command = trace.command(&call),
         ttl,
         length
     );
-    Some(CauseKind::WrongTtl.at_call(call, claim).defect_if(is_too_short || is_far_too_long))
+    let finding = CauseKind::WrongTtl.at_call(call, claim).defect_if(is_too_short || is_far_too_long);
+    let previous = lease.terms[..lease.terms.partition_point(|other| other.position < term.position)].last();
+    let added = previous.and_then(|previous| Some(term.expires_at?.since(previous.expires_at?)));
+    if added.is_some_and(|added| added.0.abs_diff(ttl.0) <= SERVER_ROUNDING.0) {
+        return Some(finding.with_fix(tr!("Set the requested TTL, without adding to what is left.")));
+    }
+    Some(finding)
 }
 
-/// Returns the shortest acceptable term: 80% of the TTL.
-fn min_length(ttl: Span) -> Span {
-    Span(ttl.0 / 5 * 4)
-}
-
-/// Returns the longest acceptable term: 110% of the TTL, plus [`ROUNDING`].
-fn max_length(ttl: Span) -> Span {
-    ttl + Span(ttl.0 / 10) + ROUNDING
-}
-
-/// Returns the longest acceptable term after an extension by the application, which may add to the remaining time.
-fn max_extended_length(ttl: Span) -> Span {
-    ttl + ttl + ROUNDING
+fn percent_of(ttl: Span, percent: u64) -> Span {
+    Span(ttl.0.saturating_mul(percent) / 100)
 }
 
 fn is_manual_extension(trace: &Trace, call: &Call) -> bool {
@@ -147,12 +210,15 @@ fn is_manual_extension(trace: &Trace, call: &Call) -> bool {
 
 /// Returns the time from the start of the attempt to the term's expiry, which no delay can shorten.
 ///
-/// Returns `None` if the expiry can stem from an earlier request: a session's, or a renewal's on another node or key.
+/// Returns `None` if the expiry can stem from an earlier request: a session's, or one on another node or key.
 fn requested_length(trace: &Trace, lease: &Lease, term: &Term, call: Call) -> Option<Span> {
     if trace.header.service() == Service::Coordinator {
         return None;
     }
     let start = if call.phase == Phase::Acquire {
+        if trace.header.uses_quorum() && stores_later_expiry(trace, term, call) {
+            return None;
+        }
         trace.operation_at(call.client, call.sent)?.start
     } else if may_stem_from_earlier_renewal(trace, lease, term, call) {
         return None;
@@ -167,10 +233,10 @@ fn requested_length(trace: &Trace, lease: &Lease, term: &Term, call: Call) -> Op
 fn may_stem_from_earlier_renewal(trace: &Trace, lease: &Lease, term: &Term, call: Call) -> bool {
     let has_shortened =
         lease.terms.iter().any(|other| other.position <= term.position && other.expires_at > term.expires_at);
-    if has_shortened {
-        return false;
-    }
-    let term_end = term.expires_at.map(|end| end + TOLERANCE);
-    let mut records = trace.changes(call).filter_map(|change| change.record);
-    trace.header.uses_quorum() || records.any(|record| record.expires_at > term_end)
+    !has_shortened && (trace.header.uses_quorum() || stores_later_expiry(trace, term, call))
+}
+
+fn stores_later_expiry(trace: &Trace, term: &Term, call: Call) -> bool {
+    let term_end = term.expires_at.map(|end| end + SERVER_ROUNDING);
+    trace.changes(call).filter_map(|change| change.record).any(|record| record.expires_at > term_end)
 }

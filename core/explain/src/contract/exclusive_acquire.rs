@@ -6,17 +6,12 @@ use locklab_history::{GrantEnd, Lease, Machine, Mode, Phase};
 use locklab_i18n::tr;
 
 use super::flow;
-use super::lease_end::end_reason;
-use super::limits::TOLERANCE;
+use super::lease_end::{end_reason, was_removed_by_holder};
+use super::rule::Rule;
 use crate::CauseKind;
 use crate::finding::Finding;
-use crate::trace::{Call, Hold, Trace};
-
-/// A client that counts in whole seconds takes a lease in its last second for expired. That is only a warning.
-const LAST_SECOND: Span = Span::from_secs(1);
-
-/// The cap on [`LAST_SECOND`] for a short TTL.
-const LAST_SECOND_MAX_PERCENT: u64 = 10;
+use crate::tolerance::{CLIENT_ROUNDING, JITTER_PERCENT, SERVER_ROUNDING};
+use crate::trace::{Call, Hold, Influence, Trace};
 
 /// Finds the acquires that removed a valid lease, got one beside it, or overwrote it with the same token.
 pub fn check<'a>(trace: &Trace<'a>, report: &Report) -> Vec<Finding<'a>> {
@@ -36,11 +31,40 @@ pub fn check<'a>(trace: &Trace<'a>, report: &Report) -> Vec<Finding<'a>> {
             && let Some(other) = conflict(trace, lease, &open)
             && let Some(finding) = breach(trace, other, creator)
         {
-            breaches.push(finding.affecting(lease));
+            breaches.push(extra_permit(trace, creator).unwrap_or(finding).affecting(lease));
         }
         open.push(lease);
     }
     breaches
+}
+
+/// Finds that `acquire` took what a release had stored although its client had no lease to give back.
+///
+/// The acquire then did nothing wrong: the release has broken [`Rule::OwnerOnly`].
+fn extra_permit<'a>(trace: &Trace<'a>, acquire: Call<'a>) -> Option<Finding<'a>> {
+    let taken: Vec<&str> = trace.changes(acquire).map(|change| change.key).collect();
+    let mut releases =
+        trace.calls.iter().filter(|call| call.phase == Phase::Release && call.executed < acquire.executed);
+    let release = *releases.rfind(|call| {
+        trace.changes(**call).any(|change| change.record.is_some() && taken.contains(&change.key))
+            && !ends_own_lease(trace, call)
+    })?;
+    let claim = tr!(
+        "{name}'s release returned a permit that it no longer held: `{command}` ran although its lease had ended, and made room for {other} beside the holder.",
+        name = trace.name(release.client),
+        command = trace.command(&release),
+        other = trace.name(acquire.client)
+    );
+    let finding = Finding { rule: Some(Rule::OwnerOnly), ..CauseKind::NoOwnerCheck.at_call(release, claim) };
+    let fix = tr!("Return the permit only if this client's lease still existed, in the same script that removes it.");
+    Some(finding.citing(flow::attempt(trace, release)).with_fix(fix))
+}
+
+/// Returns whether the operation that sent `call` removed a lease of its own client.
+fn ends_own_lease(trace: &Trace, call: &Call) -> bool {
+    let Some(release) = trace.operation_at(call.client, call.sent) else { return false };
+    let mut leases = trace.leases.during(release.lock, release.start..release.end);
+    leases.any(|lease| lease.holder == call.client && was_removed_by_holder(lease))
 }
 
 /// Returns the acquire commands of other clients that overwrote `lease` with its own token, or removed it.
@@ -84,7 +108,7 @@ fn breach<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>) -> Option<Findin
     let term = lease.terms.iter().rfind(|term| term.position < call.executed)?;
     let remaining = term.expires_at.unwrap_or(Time::NEVER).since(trace.time(call.executed));
     // `at_least` subtracts the timing margin of a real program's run.
-    if trace.at_least(remaining) <= TOLERANCE {
+    if trace.at_least(remaining) <= SERVER_ROUNDING {
         return None;
     }
     // To clear the lease of a client that has crashed harms nobody.
@@ -101,7 +125,7 @@ fn variant<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>, remaining: Span
     let race = flow::race(trace, lease, call);
     // A script or a statement may have compared the time again, in which case an earlier read is beside the point.
     let is_certain_race = race.is_some() && !call.is_script() && !call.command.is_sql();
-    if skew + TOLERANCE >= remaining && !is_certain_race {
+    if skew + SERVER_ROUNDING >= remaining && !is_certain_race {
         let claim = tr!(
             "{name}'s clock was {skew} ahead of {holder}'s, so {name} treated {holder}'s valid lease as expired and \
              took the lock.",
@@ -114,9 +138,19 @@ fn variant<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>, remaining: Span
     if let Some(finding) = race.or_else(|| flow::shared_token(trace, lease, call)) {
         return finding;
     }
-    let claim = tr!("{name}'s acquire took the lock although {holder}'s lease was still valid.", name, holder);
-    let last_second = LAST_SECOND.min(trace.percent_of_ttl(LAST_SECOND_MAX_PERCENT));
-    CauseKind::Overwrite.at_call(call, claim).defect_if(remaining > last_second)
+    let claim = tr!(
+        "{name}'s `{command}` took the lock although {holder}'s lease was still valid.",
+        name,
+        command = trace.command(&call),
+        holder
+    );
+    let last_second = CLIENT_ROUNDING.min(trace.percent_of_ttl(JITTER_PERCENT));
+    let finding = CauseKind::Overwrite.at_call(call, claim).defect_if(remaining > last_second);
+    if trace.has_stored(call) {
+        finding
+    } else {
+        finding.with_fix(tr!("Leave another client's lock in place until it has expired."))
+    }
 }
 
 /// Judges the last client to enter an overlap if the leases are unknown. A hold that is younger than the TTL stands in
@@ -152,7 +186,8 @@ fn overwrite<'a>(trace: &Trace<'a>, creator: Call<'a>, call: Call<'a>) -> Option
     let mut between = trace.calls.iter().filter(|other| (creator.executed..call.executed).contains(&other.executed));
     let has_other_write = between.any(|other| other.wrote && other.client != creator.client);
     let is_skewed = flow::clock_skew(trace, call, Machine::Client(creator.client)) != 0;
-    if has_other_write || is_skewed || trace.has_fault_before(call.executed) {
+    let mut influences = trace.influences(creator.client, creator.sent..call.executed);
+    if has_other_write || is_skewed || influences.any(|influence| influence != Influence::Interleaving) {
         return None;
     }
     let claim = tr!(

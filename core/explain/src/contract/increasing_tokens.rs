@@ -4,9 +4,10 @@ use locklab_checker::{Property, Report, Violation};
 use locklab_history::Phase;
 use locklab_i18n::tr;
 
+use super::flow;
 use crate::CauseKind;
 use crate::finding::Finding;
-use crate::trace::{MisorderedAcquires, Trace};
+use crate::trace::{MisorderedAcquires, Operation, Trace};
 
 /// Finds the violations of `fencing-monotonic` that no server's loss of data accounts for.
 pub fn check<'a>(trace: &Trace<'a>, report: &Report) -> Vec<Finding<'a>> {
@@ -25,6 +26,19 @@ fn breach<'a>(trace: &Trace<'a>, violation: &Violation) -> Option<Finding<'a>> {
         new = later.fencing_token()?,
         old = earlier.fencing_token()?
     );
-    let attempt = trace.last_attempt(later.client, Phase::Acquire, later.start..later.end);
-    Some(CauseKind::TokenOrder.at(violation.event, claim).by(later.client, Phase::Acquire).citing(attempt))
+    // The counter is a side key, which `Trace::last_attempt` would leave out.
+    let last = trace.calls(later.client, Phase::Acquire, later.start..later.end).rfind(|call| !call.is_housekeeping());
+    let before = last.map(|last| flow::attempt(trace, last)).unwrap_or_default();
+    let finding =
+        CauseKind::TokenOrder.at(violation.event, claim).by(later.client, Phase::Acquire).citing(before).citing(last);
+    if outlived_its_lease(trace, &earlier) || outlived_its_lease(trace, &later) {
+        return Some(finding.with_fix(tr!("Take the token in the same atomic step as the grant.")));
+    }
+    Some(finding)
+}
+
+fn outlived_its_lease(trace: &Trace, acquire: &Operation) -> bool {
+    trace
+        .last_lease(acquire.client, acquire.lock, acquire.start..acquire.end)
+        .is_some_and(|lease| lease.end < acquire.end)
 }

@@ -5,14 +5,13 @@
 //! depend on how a command is spelled. See `docs/contract.md`.
 //!
 //! The rules run in order, and each sees the earlier breaches, so that it can leave out their consequences.
-//! A constant whose name ends in `_PERCENT` is a percentage of the TTL.
 
 mod bounded_lease;
+mod chain;
 mod exclusive_acquire;
 mod flow;
 mod increasing_tokens;
 mod lease_end;
-mod limits;
 mod no_leftovers;
 mod owner_only;
 mod prompt_acquire;
@@ -21,7 +20,7 @@ mod reported_loss;
 mod rule;
 mod success_needs_lease;
 
-pub use limits::TOLERANCE;
+pub use chain::follows_from;
 pub use rule::Rule;
 
 use locklab_checker::Report;
@@ -48,7 +47,7 @@ pub fn breaches<'a>(trace: &Trace<'a>, report: &Report) -> Vec<Finding<'a>> {
             Rule::ReportedLoss => reported_loss::check(trace, report, &found),
             Rule::PromptAcquire => prompt_acquire::check(trace),
         };
-        found.extend(new.into_iter().map(|breach| Finding { rule: Some(rule), ..breach }));
+        found.extend(new.into_iter().map(|breach| Finding { rule: breach.rule.or(Some(rule)), ..breach }));
     }
     found
 }

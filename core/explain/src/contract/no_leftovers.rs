@@ -7,13 +7,10 @@ use locklab_history::{Lease, LockEvent, LockFailure, NEVER, Phase, Service};
 use locklab_i18n::tr;
 
 use super::flow;
-use super::limits::is_long_block;
 use crate::finding::Finding;
-use crate::trace::{Call, Operation, Trace};
+use crate::tolerance::BRIEF_PERCENT;
+use crate::trace::{Call, Influence, Operation, Trace};
 use crate::{CauseKind, names};
-
-/// A leftover that is gone within this time is negligible.
-const NEGLIGIBLE_PERCENT: u64 = 5;
 
 /// Finds the violations of `no-leak`, the failed acquires that did not try to clean up, and late renewals.
 pub fn check<'a>(trace: &Trace<'a>, report: &Report) -> Vec<Finding<'a>> {
@@ -38,9 +35,15 @@ fn leak<'a>(trace: &Trace<'a>, violation: &Violation) -> Option<Finding<'a>> {
     let attempt = trace.last_attempt(lease.holder, finding.operation, lease.start..after_violation);
     let creator = if finding.operation == Phase::Renew { None } else { trace.creator(lease) };
     if finding.operation == Phase::Release {
+        finding = flow::with_reason(trace, finding, lease, &attempt);
         let created = creator.map_or(lease.start, |call| call.executed);
         finding = flow::with_repetition(trace, finding, created..violation.event);
     }
+    finding = match finding.kind {
+        CauseKind::OwnKey => with_misread_reply(trace, finding, lease),
+        CauseKind::NoRollback => with_failed_rollback(trace, finding, lease, operation),
+        _ => finding,
+    };
     let unused_since = match finding.kind {
         CauseKind::OwnKey => violation.from,
         _ => trace.time(violation.event).min(trace.time(operation.end)),
@@ -48,12 +51,36 @@ fn leak<'a>(trace: &Trace<'a>, violation: &Violation) -> Option<Finding<'a>> {
     let is_unavoidable = match finding.kind {
         // No lock can recall the request of an earlier acquire that arrives after its timeout.
         CauseKind::OwnKey => creator.is_some_and(|call| call.failed < call.executed && call.sent < operation.start),
+        // Nor can a release know that such a request has replaced its lease.
+        CauseKind::IneffectiveRelease if was_overwritten_late(trace, lease, operation) => true,
         // A program that cannot connect sends nothing, and may not say so.
         CauseKind::IneffectiveRelease => attempt.is_empty() && was_cut_off(trace, operation),
         _ => false,
     };
     let finding = finding.citing(attempt).citing(creator);
     Some(classify(trace, finding, lease, violation.until.since(unused_since)).negligible_if(is_unavoidable))
+}
+
+/// Adds that the client got every reply, and still did not see that it had taken `lease`.
+fn with_misread_reply<'a>(trace: &Trace<'a>, finding: Finding<'a>, lease: &Lease) -> Finding<'a> {
+    let mut influences = trace.influences(lease.holder, flow::requested_at(trace, lease)..finding.event);
+    let got_replies = influences.all(|influence| influence == Influence::Interleaving);
+    let Some(creator) = trace.creator(lease).filter(|call| got_replies && call.failed == NEVER) else { return finding };
+    let fix = tr!("Check how the acquire reads its replies: after this command, it has the lock.");
+    finding.adding(flow::outcome(&creator)).with_fix(fix)
+}
+
+/// Adds what the rollback of `acquire` did, if it had one.
+fn with_failed_rollback<'a>(
+    trace: &Trace<'a>,
+    finding: Finding<'a>,
+    lease: &Lease,
+    acquire: &Operation,
+) -> Finding<'a> {
+    let Some(last) = trace.last_attempt(lease.holder, Phase::Release, lease.start..acquire.end).pop() else {
+        return finding;
+    };
+    finding.adding(flow::outcome(&last)).citing([last]).with_fix(CauseKind::IneffectiveRelease.remedy())
 }
 
 /// Names the variant of a leak and the operation at fault. `operation` is the holder's last one before the violation.
@@ -102,6 +129,17 @@ fn describe_leak<'a>(
     }
 }
 
+/// Returns whether a timed-out command of an earlier acquire has replaced the token that `release` presents.
+fn was_overwritten_late(trace: &Trace, lease: &Lease, release: &Operation) -> bool {
+    let Some(hold) = trace.hold_at(release.client, Some(release.lock), release.start) else { return false };
+    let own = trace.calls(hold.client, Phase::Acquire, hold.requested..hold.entered);
+    let mut writes = lease.terms.iter().filter_map(|term| trace.origin(term.position));
+    writes.any(|write| {
+        let is_late = write.failed < hold.requested && write.executed > hold.requested;
+        is_late && write.client == hold.client && own.clone().all(|call| call.command != write.command)
+    })
+}
+
 fn was_cut_off(trace: &Trace, operation: &Operation) -> bool {
     trace.time_with(operation.start..operation.end, |faults| trace.is_cut_off(faults, operation.client)) > Span::ZERO
 }
@@ -110,9 +148,9 @@ fn was_cut_off(trace: &Trace, operation: &Operation) -> bool {
 ///
 /// If the lease has no end or too late an end, that is a breach of its own, and does not count here.
 fn classify<'a>(trace: &Trace, finding: Finding<'a>, lease: &Lease, unused: Span) -> Finding<'a> {
-    let is_blocking = finding.operation == Phase::Renew && is_long_block(trace, unused);
-    let is_serious = is_blocking || !trace.has_fault_before(finding.event);
-    let is_brief = trace.at_least(unused) < trace.percent_of_ttl(NEGLIGIBLE_PERCENT);
+    let is_blocking = finding.operation == Phase::Renew && trace.is_long_block(unused);
+    let is_serious = is_blocking || !trace.is_influenced(lease.holder, flow::requested_at(trace, lease)..finding.event);
+    let is_brief = trace.at_least(unused) < trace.percent_of_ttl(BRIEF_PERCENT);
     finding.affecting(lease).defect_if(is_serious).negligible_if(is_brief)
 }
 
@@ -121,9 +159,9 @@ fn no_rollback<'a>(trace: &Trace<'a>, acquire: &Operation) -> Option<Finding<'a>
     let Operation { client, lock, start, end, .. } = *acquire;
     let next = next_operation_start(trace, acquire);
     let calls: Vec<Call> = trace.calls_of(client, start..next).collect();
-    let write = *calls
-        .iter()
-        .rfind(|call| call.phase == Phase::Acquire && trace.has_stored(**call) && !may_be_undone(call, &calls))?;
+    let write = *calls.iter().rfind(|call| {
+        call.phase == Phase::Acquire && trace.has_stored(**call) && !may_be_undone(trace, call, &calls)
+    })?;
     let claim = tr!(
         "{name}'s acquire failed at {at}, and did not try to remove what it had stored.",
         name = trace.name(client),
@@ -138,20 +176,26 @@ fn no_rollback<'a>(trace: &Trace<'a>, acquire: &Operation) -> Option<Finding<'a>
             Some(classify(trace, finding, lease, unused))
         }
         // Votes on a minority of the nodes are no lease, but can still keep others from a majority.
-        None if trace.header.uses_quorum() => Some(finding.warning()),
+        None if trace.header.uses_quorum() && write.wrote => Some(finding.warning()),
         None => None,
     }
 }
 
 /// Returns whether one of `calls` can be an attempt to undo `write`: a later, different command to the same node.
-fn may_be_undone(write: &Call, calls: &[Call]) -> bool {
+fn may_be_undone(trace: &Trace, write: &Call, calls: &[Call]) -> bool {
     let mut later = calls.iter().filter(|call| call.sent > write.sent && call.node == write.node);
-    later.any(|call| !call.is_repeat_of(write) && !call.is_housekeeping())
+    later.any(|call| {
+        !call.is_repeat_of(write) && !call.is_housekeeping() && !(write.wrote && trace.is_on_side_key(call))
+    })
 }
 
 /// Finds that a Redis lock's watchdog went on after the release. Other services keep a session alive between holds.
 fn renewal_after<'a>(trace: &Trace<'a>, release: &Operation) -> Option<Finding<'a>> {
     let Operation { client, end, .. } = *release;
+    // One renewal can race with the release.
+    let mut renewals = trace.calls(client, Phase::Renew, end..next_operation_start(trace, release));
+    let first = renewals.next()?;
+    let second = renewals.find(|call| call.node == first.node && call.is_repeat_of(&first))?;
     let is_holding = trace.hold_at(client, None, end).is_some_and(|hold| hold.left > end);
     // Nothing can stop the watchdog of a hold whose release never ran.
     let has_skipped_release = trace
@@ -161,10 +205,6 @@ fn renewal_after<'a>(trace: &Trace<'a>, release: &Operation) -> Option<Finding<'
     if may_renew_other_hold || trace.header.service() != Service::Redis {
         return None;
     }
-    // One renewal can race with the release.
-    let mut renewals = trace.calls(client, Phase::Renew, end..next_operation_start(trace, release));
-    let first = renewals.next()?;
-    let second = renewals.find(|call| call.node == first.node && call.is_repeat_of(&first))?;
     let claim = tr!(
         "{name}'s release returned at {at}, but it went on sending renewals.",
         name = trace.name(client),

@@ -100,6 +100,8 @@ fn no_owner_check<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>, position
     let finding = CauseKind::NoOwnerCheck.at_call(call, claim);
     match call.phase {
         Phase::Acquire => finding.with_fix(tr!("Write the value and the TTL only if the attempt wins the lock.")),
+        _ if flow::has_distinct_tokens(trace, lease, call) => finding
+            .with_fix(tr!("Compare the stored token with this client's own, in the same script as this command.")),
         _ => finding,
     }
 }

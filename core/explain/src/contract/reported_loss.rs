@@ -4,19 +4,12 @@ use locklab_checker::{Property, Report, Violation};
 use locklab_history::{Lease, LockEvent, Phase};
 use locklab_i18n::tr;
 
+use super::flow;
 use super::rule::Rule;
 use crate::CauseKind;
 use crate::finding::Finding;
+use crate::tolerance::{BRIEF_PERCENT, JITTER_PERCENT, WATCHDOG_DUE_PERCENT};
 use crate::trace::{Call, Hold, Trace};
-
-/// How long a healthy client may take to report a loss after the reply that revealed it.
-const REPORT_GRACE_PERCENT: u64 = 5;
-
-/// How long after the last renewal a watchdog is overdue, whatever its interval.
-const WATCHDOG_DUE_PERCENT: u64 = 90;
-
-/// How long an overdue watchdog may take to act while its client is healthy.
-const WATCHDOG_GRACE_PERCENT: u64 = 10;
 
 /// Finds the renewals and releases that met a lapsed lease and did not say so.
 ///
@@ -62,7 +55,7 @@ fn recreation<'a>(trace: &Trace<'a>, gap: &Violation, earlier: &[Finding]) -> Op
     // A renewal that succeeds only if nobody has had the lock meanwhile hides no other holder.
     let mut between = trace.leases.during(gap.lock?, trace.position(gap.from)..gap.event);
     let hides_other_holder = between.any(|other| other.holder != call.client);
-    Some(CauseKind::Resurrection.at_call(call, claim).defect_if(hides_other_holder))
+    Some(CauseKind::Resurrection.at_call(call, claim).citing(flow::attempt(trace, call)).defect_if(hides_other_holder))
 }
 
 /// Finds that a renewal was answered after the end of the lease, and the application was not told.
@@ -70,7 +63,7 @@ fn silent_renewal<'a>(trace: &Trace<'a>, hold: &Hold, lease: &Lease) -> Option<F
     let Hold { client, left, .. } = *hold;
     let renewal = trace.calls(client, Phase::Renew, lease.end..left).find(|call| can_reveal_loss(trace, call))?;
     let healthy_time = trace.healthy_time(client, renewal.received..left);
-    let had_time = trace.at_least(healthy_time) >= trace.percent_of_ttl(REPORT_GRACE_PERCENT);
+    let had_time = trace.at_least(healthy_time) >= trace.percent_of_ttl(BRIEF_PERCENT);
     let was_interrupted = trace.calls(client, Phase::Renew, renewal.sent..left).any(|call| !call.is_answered());
     // The application gets the result of a renewal that it asked for.
     let mut results = trace.lock_events(client, renewal.received..left);
@@ -99,7 +92,7 @@ fn silent_stop<'a>(trace: &Trace<'a>, hold: &Hold, lease: &Lease) -> Option<Find
     let timer_start = trace.time(hold.entered.max(lease.last_term().position));
     let due = trace.position(timer_start + trace.percent_of_ttl(WATCHDOG_DUE_PERCENT));
     let healthy_time = trace.healthy_time(hold.client, due.max(lease.end)..hold.left);
-    if due >= hold.left || trace.at_least(healthy_time) < trace.percent_of_ttl(WATCHDOG_GRACE_PERCENT) {
+    if due >= hold.left || trace.at_least(healthy_time) < trace.percent_of_ttl(JITTER_PERCENT) {
         return None;
     }
     let claim = tr!(

@@ -9,10 +9,9 @@ use locklab_i18n::tr;
 
 use super::flow;
 use super::lease_end::end_reason;
-use super::limits::TOLERANCE;
-use super::rule::Rule;
 use crate::CauseKind;
 use crate::finding::Finding;
+use crate::tolerance::SERVER_ROUNDING;
 use crate::trace::{Call, Operation, Trace};
 
 /// Finds the acquires that violate `no-false-success` although the client could have known better.
@@ -22,7 +21,7 @@ pub fn check<'a>(trace: &Trace<'a>, report: &Report, earlier: &[Finding]) -> Vec
         if let Some(&client) = violation.clients.first()
             && let Some(acquire) = trace.operation_at(client, violation.event)
             && acquire.end == violation.event
-            && !is_takeover(acquire, earlier)
+            && !is_explained(acquire, earlier)
             && let Some(finding) = FalseSuccess::new(trace, acquire).variant()
         {
             breaches.push(finding.by(client, Phase::Acquire));
@@ -31,9 +30,9 @@ pub fn check<'a>(trace: &Trace<'a>, report: &Report, earlier: &[Finding]) -> Vec
     breaches
 }
 
-/// Returns whether `acquire` has already broken [`Rule::ExclusiveAcquire`].
-fn is_takeover(acquire: &Operation, earlier: &[Finding]) -> bool {
-    earlier.iter().any(|breach| breach.rule == Some(Rule::ExclusiveAcquire) && breach.is_during(acquire))
+/// Returns whether `acquire` has already broken a rule that explains why it has no lease.
+fn is_explained(acquire: &Operation, earlier: &[Finding]) -> bool {
+    earlier.iter().any(|breach| breach.is_wrong_admission() && breach.is_during(acquire))
 }
 
 /// An acquire that reported success without a valid lease, with its commands.
@@ -59,7 +58,7 @@ impl<'t, 'a> FalseSuccess<'t, 'a> {
         let trace = self.trace;
         let Operation { client, lock, start, end, .. } = *self.acquire;
         if let Some(own) = trace.last_lease(client, lock, start..end) {
-            return self.lease_expired(own);
+            return self.lease_expired(own).or_else(|| self.lease_removed(own));
         }
         let rival = self.rival();
         let is_quorum = trace.header.uses_quorum();
@@ -105,6 +104,22 @@ impl<'t, 'a> FalseSuccess<'t, 'a> {
         Some(self.too_late(write)?.affecting(own))
     }
 
+    /// Finds that the acquire itself deleted its `own` lease. Doing so with an expiry breaks rule 3.
+    fn lease_removed(&self, own: &Lease) -> Option<Finding<'a>> {
+        let trace = self.trace;
+        let removal =
+            self.attempt.iter().find(|call| trace.origin(own.end).is_some_and(|origin| origin.sent == call.sent))?;
+        if removal.only_sets_expiry() || trace.is_influenced(own.holder, self.acquire.start..self.acquire.end) {
+            return None;
+        }
+        let claim = tr!(
+            "{name}'s acquire removed its own lease with `{command}`, and then reported success.",
+            name = trace.name(own.holder),
+            command = trace.command(removal)
+        );
+        Some(CauseKind::FalseSuccess.at(self.acquire.end, claim).citing([*removal]))
+    }
+
     /// Finds that the servers accepted the acquire, but what it stored had expired before it amounted to a lease.
     fn grant_expired(&self) -> Option<Finding<'a>> {
         let trace = self.trace;
@@ -117,7 +132,12 @@ impl<'t, 'a> FalseSuccess<'t, 'a> {
         if let Some(finding) = self.attempt.iter().find_map(|call| flow::expiry_by_client_clock(trace, *call, error)) {
             return Some(finding);
         }
-        if trace.header.uses_quorum() || !self.has_confirmed_write() {
+        // A deadline that has passed can be accepted without leaving anything behind.
+        let sent_deadline = self
+            .attempt
+            .iter()
+            .any(|call| call.is_answered() && flow::has_timestamp(trace, call, &call.command.to_string()));
+        if trace.header.uses_quorum() || !(self.has_confirmed_write() || sent_deadline) {
             return None;
         }
         // A deadline, or the first of several keys, can date from the start of the acquire.
@@ -129,7 +149,7 @@ impl<'t, 'a> FalseSuccess<'t, 'a> {
     fn may_have_lost_write(&self, rival: Option<&Lease>) -> bool {
         let Operation { client, start, end, .. } = *self.acquire;
         let has_lost_data = self.trace.data_loss(start..end).is_some();
-        let has_failed_over = self.trace.faults(0..end).any(|fault| matches!(fault.event, FaultEvent::Promoted { .. }));
+        let has_failed_over = self.last_writes.keys().any(|node| self.trace.was_replaced(*node, end));
         let has_changed_rival =
             rival.is_some_and(|rival| rival.terms.iter().any(|term| term.by == Some(client) && term.position > start));
         (has_lost_data || has_failed_over) && !has_changed_rival
@@ -154,7 +174,12 @@ impl<'t, 'a> FalseSuccess<'t, 'a> {
         } else {
             tr!("{name}'s acquire reported success although it left no lease on the server.", name)
         };
-        Some(CauseKind::FalseSuccess.at(end, claim).citing(self.attempt.iter().copied()))
+        let finding = CauseKind::FalseSuccess.at(end, claim).citing(self.attempt.iter().copied());
+        let first = self.attempt.iter().find(|call| call.first_key().is_some());
+        Some(match first.filter(|call| !call.wrote && !call.is_queued() && !trace.header.uses_quorum()) {
+            Some(first) => finding.adding(flow::outcome(first)),
+            None => finding,
+        })
     }
 
     /// Finds that a whole TTL had passed since `write` was sent. Redlock requires this check of a quorum lock.
@@ -163,7 +188,7 @@ impl<'t, 'a> FalseSuccess<'t, 'a> {
         let Operation { client, end, .. } = *self.acquire;
         let ttl = trace.requested_ttl(client, end)?;
         let measurable = trace.span(write.sent..self.last_clock_reading().min(end));
-        if measurable + TOLERANCE < ttl {
+        if measurable + SERVER_ROUNDING < ttl {
             return None;
         }
         let claim = tr!(
@@ -213,7 +238,7 @@ fn majority(trace: &Trace) -> usize {
 /// Finds why `call` seemed to succeed although `rival` held the lock.
 fn race_or_shared_token<'a>(trace: &Trace<'a>, rival: &Lease, call: Call<'a>) -> Option<Finding<'a>> {
     // A write of the same value and expiry changes nothing, but is still acknowledged.
-    let is_write = call.wrote || matches!(call.reply, Some(Reply::Status(_)));
+    let is_write = call.wrote || (matches!(call.reply, Some(Reply::Status(_))) && !call.is_queued());
     if is_write && let Some(race) = flow::race(trace, rival, call) {
         return Some(race);
     }

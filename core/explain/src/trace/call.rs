@@ -19,7 +19,7 @@ pub struct Call<'a> {
     pub received: usize,
     /// Where the client learned that it would get no reply.
     pub failed: usize,
-    /// Whether the command changed a record or a lease.
+    /// Whether the command changed a lease, or a record other than a side key.
     pub wrote: bool,
 }
 
@@ -31,6 +31,25 @@ impl Call<'_> {
 
     pub fn is_script(&self) -> bool {
         self.command.name().starts_with("EVAL")
+    }
+
+    /// Returns the first key of a Redis command or script.
+    pub fn first_key(&self) -> Option<&str> {
+        if self.is_script() {
+            self.command.arg(3).filter(|_| self.command.arg(2) != Some("0"))
+        } else {
+            self.command.arg(1)
+        }
+    }
+
+    /// Returns whether the command is one of the `EXPIRE` family, which delete a key if the time is not in the future.
+    pub fn only_sets_expiry(&self) -> bool {
+        self.command.name().contains("EXPIRE")
+    }
+
+    /// Returns whether the command was only added to a transaction. Its effects and its result are those of the `EXEC`.
+    pub fn is_queued(&self) -> bool {
+        matches!(self.reply, Some(Reply::Status(status)) if **status == *"QUEUED")
     }
 
     /// Returns whether the reply was an error of any kind.
@@ -121,6 +140,10 @@ impl<'a> CallIndex<'a> {
                     // A lazy expiry can come between a command and its effects.
                     executing = previous.filter(|index| history.events[calls[*index].executed].at == event.at);
                     continue;
+                }
+                EventKind::Key { ref key, .. } if history.header.is_side_key(key) => executing = previous,
+                // Another client's request can reach the resource at the same instant.
+                EventKind::Effect(ref effect) if previous.is_some_and(|index| calls[index].client != effect.client) => {
                 }
                 EventKind::Key { .. } | EventKind::Grant { .. } | EventKind::Effect(_) => {
                     executing = previous.inspect(|index| calls[*index].wrote = true);

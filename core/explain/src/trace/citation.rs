@@ -12,7 +12,7 @@ use crate::names;
 impl Trace<'_> {
     /// Formats a command with its reply and its place in the definition: `` `GET lock` → "A-1" (line 4) ``.
     pub fn cite(&self, call: &Call) -> Text {
-        let command = names::command(self.header, call.command, call.location);
+        let command = self.command(call);
         let reply = call.reply.map_or_else(|| tr!("no reply"), |reply| Text::same(names::reply(reply)));
         let notes = self.notes(call);
         if notes.is_empty() {
@@ -20,6 +20,11 @@ impl Trace<'_> {
         }
         let notes = Text::join_clauses(notes);
         tr!("`{command}` → {reply} ({notes})", command, reply, notes)
+    }
+
+    /// Formats a command, with the name of its script in place of the source.
+    pub fn command(&self, call: &Call) -> String {
+        names::command(self.header, call.command, call.location)
     }
 
     /// Returns the remarks in parentheses after a quoted command.

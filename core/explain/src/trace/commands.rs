@@ -41,8 +41,10 @@ impl<'a> Trace<'a> {
 
     /// Returns the last use of each different command within `range`, in order: the last attempt of an operation.
     pub fn last_attempt(&self, client: ClientId, phase: Phase, range: Range<usize>) -> Vec<Call<'a>> {
+        let calls = self.calls(client, phase, range).rev().take(MAX_SEARCHED);
+        let uses_lease = calls.clone().any(|call| !self.is_on_side_key(&call));
         let mut attempt: Vec<Call> = Vec::new();
-        for call in self.calls(client, phase, range).rev().take(MAX_SEARCHED) {
+        for call in calls.filter(|call| !uses_lease || !self.is_on_side_key(call) || call.has_error_reply()) {
             let is_listed = attempt
                 .iter()
                 .any(|other| other.location == call.location && other.command.name() == call.command.name());
@@ -51,6 +53,11 @@ impl<'a> Trace<'a> {
             }
         }
         attempt
+    }
+
+    /// Returns whether a command is about side data. A script can use any key, so it never counts.
+    pub fn is_on_side_key(&self, call: &Call) -> bool {
+        !call.wrote && !call.is_script() && call.first_key().is_some_and(|key| self.header.is_side_key(key))
     }
 
     /// Returns the command that caused the event at `position`.
@@ -70,8 +77,13 @@ impl<'a> Trace<'a> {
         effects.last().map_or(call.executed, |(position, _)| *position)
     }
 
-    /// Returns the keys that a command changed, with their new records.
+    /// Returns the keys that a command changed, with their new records. Side keys are left out.
     pub fn changes(&self, call: Call) -> impl Iterator<Item = Change<'a>> + use<'a> {
+        let header = self.header;
+        self.all_changes(call).filter(|change| !header.is_side_key(change.key))
+    }
+
+    fn all_changes(&self, call: Call) -> impl Iterator<Item = Change<'a>> + use<'a> {
         self.events(call.executed..self.last_effect(call).saturating_add(1)).filter_map(|(_, kind)| match kind {
             EventKind::Key { key, record, by: Some(_), .. } => Some(Change { key, record: record.as_deref() }),
             _ => None,
@@ -80,7 +92,7 @@ impl<'a> Trace<'a> {
 
     /// Returns whether a command stored a record, as opposed to only reading or deleting.
     pub fn has_stored(&self, call: Call) -> bool {
-        self.changes(call).any(|change| change.record.is_some())
+        self.all_changes(call).any(|change| change.record.is_some())
     }
 
     /// Returns whether the server executed a command without replying at once, as it does for a blocking command.

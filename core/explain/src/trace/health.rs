@@ -81,11 +81,6 @@ impl Trace<'_> {
         self.fault_states.last().is_some_and(|state| self.is_healthy(&state.active, client))
     }
 
-    /// Returns whether a fault was injected before `position`.
-    pub fn has_fault_before(&self, position: usize) -> bool {
-        self.faults(0..position).next().is_some()
-    }
-
     /// Returns how far a machine's wall clock was ahead before `position`, in microseconds.
     pub fn clock_offset(&self, of: Machine, position: usize) -> i64 {
         self.events(0..position).fold(0, |current, (_, kind)| match *kind {

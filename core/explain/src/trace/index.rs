@@ -15,6 +15,7 @@ use super::call::{Call, CallIndex};
 use super::hold::{Hold, index_holds};
 use super::operation::{Operation, index_operations};
 use crate::names;
+use crate::tolerance::LONG_BLOCK_PERCENT;
 
 /// The number of TTLs that the liveness timeout is taken to be, for a lock without a TTL.
 const TTLS_PER_LIVENESS_TIMEOUT: u64 = 3;
@@ -113,6 +114,11 @@ impl<'a> Trace<'a> {
     /// Returns a percentage of [`Trace::ttl`].
     pub fn percent_of_ttl(&self, percent: u64) -> Span {
         Span(self.ttl().0.saturating_mul(percent) / 100)
+    }
+
+    /// Returns whether a breach that kept others waiting for `blocked` is a defect.
+    pub fn is_long_block(&self, blocked: Span) -> bool {
+        blocked > self.percent_of_ttl(LONG_BLOCK_PERCENT)
     }
 
     /// Returns a duration less the part that scheduling can account for in a real program's run.

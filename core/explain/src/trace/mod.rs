@@ -15,5 +15,8 @@ pub use hold::Hold;
 mod index;
 pub use index::{Fault, MisorderedAcquires, Trace};
 
+mod influence;
+pub use influence::Influence;
+
 mod operation;
 pub use operation::Operation;

@@ -15,7 +15,7 @@ enum Term {
 }
 
 /// The operators and parentheses.
-pub(super) const SYMBOLS: [char; 6] = ['+', '-', '*', '/', '(', ')'];
+const SYMBOLS: [char; 6] = ['+', '-', '*', '/', '(', ')'];
 
 impl Expression {
     /// Parses `text` with the shunting-yard algorithm. `placeholder` resolves a name.
@@ -29,8 +29,7 @@ impl Expression {
         let mut expects_operand = true;
         let mut rest = text.trim_start();
         while let Some(first) = rest.chars().next() {
-            let word_len = rest.find(|char: char| !char.is_ascii_alphanumeric() && char != '_').unwrap_or(rest.len());
-            let (word, after) = rest.split_at(word_len.max(first.len_utf8()));
+            let (word, after) = rest.split_at(operand_len(rest).max(first.len_utf8()));
             match (first, expects_operand) {
                 ('(', true) => pending.push(first),
                 ('0'..='9', true) if word.parse::<i64>().is_ok() => terms.push(Term::Operand(Part::Text(word.into()))),
@@ -87,4 +86,16 @@ impl Expression {
         }
         stack.pop()
     }
+}
+
+/// Returns whether the content of a placeholder is more than one operand.
+pub(super) fn is_arithmetic(text: &str) -> bool {
+    text[operand_len(text)..].contains(|char| char == ' ' || SYMBOLS.contains(&char))
+}
+
+/// Returns the length of the number, `name` or `name[-1]` at the start of `text`.
+fn operand_len(text: &str) -> usize {
+    let name_len = text.find(|char: char| !char.is_ascii_alphanumeric() && char != '_').unwrap_or(text.len());
+    let bracket = text.find(']').filter(|_| text[name_len..].starts_with('['));
+    bracket.map_or(name_len, |bracket| bracket + 1)
 }

@@ -7,17 +7,24 @@ use super::{Definition, Line, Part, Template};
 impl Line {
     /// Returns whether the command waits for an element of a list or sorted set.
     pub(super) fn is_blocking_pop(&self) -> bool {
-        matches!(self.args.first().map(Template::parts), Some([Part::Text(verb)]) if Command::is_blocking_pop(verb))
+        self.verb().is_some_and(Command::is_blocking_pop)
+    }
+
+    /// Returns whether the line subscribes, unsubscribes or waits for a message.
+    pub(super) fn uses_channel(&self) -> bool {
+        self.is_await() || matches!(self.verb(), Some("SUBSCRIBE" | "UNSUBSCRIBE"))
     }
 }
 
 impl Definition {
     /// Returns whether a line may send the command called `name`. Commands inside scripts do not count.
     pub fn may_send(&self, name: &str) -> bool {
-        self.lines.iter().any(|line| match line.args.first().map(Template::parts) {
-            Some([Part::Text(verb)]) => verb.eq_ignore_ascii_case(name),
-            first => first.is_some(),
-        })
+        self.lines.iter().filter_map(Line::verb).any(|verb| verb.eq_ignore_ascii_case(name))
+    }
+
+    /// Returns whether a writer or a reader may send `MULTI` or `WATCH`.
+    pub fn uses_transactions(&self) -> bool {
+        self.may_send("MULTI") || self.may_send("WATCH") || self.shared.as_deref().is_some_and(Self::uses_transactions)
     }
 
     /// Returns whether a command or a script may read a server's wall clock or set an absolute expiry.

@@ -53,6 +53,7 @@ impl LineParser {
                 let (condition, outcome) = test.rsplit_once(':').ok_or_else(invalid)?;
                 (vec![self.condition(raw, condition)?.ok_or_else(invalid)?], outcome.trim())
             }
+            ("await", _) => return Ok(None),
             ("goto", _) => (Vec::new(), text),
             (first, _) if text.split_whitespace().all(is_name) && !is_command_name(&first.to_ascii_uppercase()) => {
                 (Vec::new(), text)

@@ -45,7 +45,7 @@ pub enum ErrorKind {
     HardCodedTtl { found: String, placeholder: &'static str },
     /// A section that never uses `{key}`.
     MissingKey { section: &'static str },
-    /// A Redis command that lock definitions may not use, such as `SUBSCRIBE` or `CONFIG`.
+    /// A Redis command that lock definitions may not use, such as `CONFIG`.
     UnsupportedCommand { found: String },
     /// A line without a command.
     MissingCommand,
@@ -59,6 +59,8 @@ pub enum ErrorKind {
     SingleQuote,
     /// An empty `renew` section.
     EmptyRenewSection,
+    /// The section with which an audit marks a draft that has gaps.
+    Unfinished,
     /// `@name` without a script of that name.
     UnknownScript { found: String, nearest: Option<String> },
     /// A script that is never called.
@@ -85,6 +87,24 @@ pub enum ErrorKind {
     InvalidTest { found: String },
     /// Malformed arithmetic in a placeholder.
     InvalidExpression { found: String },
+    /// A malformed assignment.
+    InvalidAssignment,
+    /// An element of something other than a variable, or at a position that is not an integer.
+    InvalidElement { found: String },
+    /// A malformed or misplaced `SUBSCRIBE`, `UNSUBSCRIBE` or `await`.
+    InvalidWait,
+    /// A `split` at a separator that owner tokens contain.
+    SeparatorInToken,
+    /// A test that no values satisfy.
+    NeverTrue,
+    /// A pattern or a variable for the result of a command inside `MULTI`.
+    QueuedReply,
+    /// An array pattern for a reply that is never an array.
+    NotAnArray,
+    /// A pattern for a single value, where the reply is an array.
+    ArrayReply,
+    /// An array pattern whose length differs from the number of queued commands.
+    BatchSize { count: usize },
     /// A pattern that an earlier pattern already covers.
     UnreachablePattern { pattern: String },
     /// A variable, parameter, label or script name that is malformed, reserved or already in use.
@@ -123,7 +143,7 @@ impl fmt::Display for DefinitionError {
 
 const SECTIONS: &str =
     "`acquire:`, `release:`, `renew every ...:`, `check:`, `shared acquire:`, `holder:`, `parameters:`, `script NAME:`";
-const PATTERNS: &str = "`1`, `>=1`, `<{now_ms}`, `OK`, `nil`, `\"text\"`, `{token}`, `error`, `error CODE`, `timeout`, `disconnected`, `*`";
+const PATTERNS: &str = "`1`, `>=1`, `<{now_ms}`, `OK`, `nil`, `\"text\"`, `{token}`, `[1, *]`, `error`, `error CODE`, `timeout`, `disconnected`, `*`";
 
 impl ErrorKind {
     fn message(&self) -> Text {
@@ -144,7 +164,7 @@ impl ErrorKind {
                 tr!("missing section `{section}:` (it may be empty)", section)
             }
             ErrorKind::InvalidQuorum => tr!(
-                "a lock on a quorum needs Redis commands in `acquire` and `release`, must start each section with a command, and cannot use `shared`, `reentrant`, `{{elapsed_ms}}` or a renewal modifier"
+                "a lock on a quorum needs Redis commands in `acquire` and `release`, must start each section with a command, and cannot use `shared`, `reentrant`, `once`, channels, variables that outlast an attempt or a renewal, `{{elapsed_ms}}` or a renewal modifier"
             ),
             ErrorKind::InvalidInterval { found } => {
                 tr!("invalid renewal interval \"{found}\"; use `renew every {{ttl}}/3:` or `renew every 2s:`", found)
@@ -168,7 +188,7 @@ impl ErrorKind {
                 tr!("section `{section}` does not use the lock's key; write the key as {{key}}", section)
             }
             ErrorKind::UnsupportedCommand { found } => tr!(
-                "{found} is not supported; a lock definition can read and write keys, but cannot wait for messages or administer the server",
+                "{found} is not supported; a lock definition can read and write keys, and wait with BLPOP or SUBSCRIBE",
                 found
             ),
             ErrorKind::MissingCommand => tr!("expected a command"),
@@ -181,6 +201,9 @@ impl ErrorKind {
             ErrorKind::UnterminatedString => tr!("unterminated string"),
             ErrorKind::SingleQuote => {
                 tr!("use double quotes for arguments that contain spaces")
+            }
+            ErrorKind::Unfinished => {
+                tr!("this draft is unfinished: add what its comments ask for, then delete the line `unfinished:`")
             }
             ErrorKind::EmptyRenewSection => {
                 tr!("the `renew` section needs at least one command")
@@ -229,6 +252,33 @@ impl ErrorKind {
             ErrorKind::InvalidExpression { found } => tr!(
                 "invalid arithmetic in {{{found}}}; combine integers and numeric placeholders with + - * / and parentheses",
                 found
+            ),
+            ErrorKind::InvalidAssignment => tr!(
+                "invalid assignment; write `name = VALUE` or `name = split VALUE \":\"`, optionally after `once`; put arithmetic inside one placeholder, such as {{now_s + 1}}"
+            ),
+            ErrorKind::InvalidElement { found } => tr!(
+                "invalid element {{{found}}}; write a variable and a position, such as {{reply[0]}} or {{reply[-1]}}",
+                found
+            ),
+            ErrorKind::InvalidWait => tr!(
+                "to wait for a message, write `SUBSCRIBE CHANNEL` and then `await` or `await MILLISECONDS`, in `acquire` and outside MULTI; UNSUBSCRIBE also takes one channel, and keyspace notifications are not modelled"
+            ),
+            ErrorKind::SeparatorInToken => tr!(
+                "owner tokens such as A-1 contain \"-\"; join and split the value with another separator, such as \":\""
+            ),
+            ErrorKind::NeverTrue => tr!(
+                "this comparison can never be true; to compare a part of a value, write `parts = split {{value}} \":\"` and use {{parts[0]}}"
+            ),
+            ErrorKind::QueuedReply => tr!(
+                "a command inside MULTI only replies QUEUED; match its result with `EXEC -> [1, *]: next`, or store it with `results = EXEC`"
+            ),
+            ErrorKind::NotAnArray => tr!("this reply is never an array, so a pattern in brackets can never match"),
+            ErrorKind::ArrayReply => tr!(
+                "this reply is an array, so a pattern for a single value can never match; match its elements, as in `[1, *]`"
+            ),
+            ErrorKind::BatchSize { count } => tr!(
+                "this pattern can never match; EXEC returns one element for each queued command, here {count}",
+                count = count.to_string()
             ),
             ErrorKind::UnreachablePattern { pattern } => {
                 tr!("unreachable pattern \"{pattern}\"; an earlier pattern already covers it", pattern)

@@ -99,7 +99,7 @@ impl EntryTemplate {
         let mut entry = EntryTemplate { key: key.clone(), name: None, value: None, unit };
         for option in options.chunks(2) {
             let [keyword, operand] = option else { return None };
-            match (literal(keyword)?, literal(operand)) {
+            match (keyword.literal()?, operand.literal()) {
                 ("field" | "member", _) if entry.name.is_none() => entry.name = Some(operand.clone()),
                 ("value" | "score", _) if entry.value.is_none() => entry.value = Some(operand.clone()),
                 ("in", Some("seconds")) => entry.unit = 1_000_000,
@@ -151,11 +151,4 @@ fn permits(parser: &LineParser, words: &[Template]) -> Option<Part> {
         _ => false,
     };
     is_valid.then(|| part.clone())
-}
-
-fn literal(word: &Template) -> Option<&str> {
-    match word.parts() {
-        [Part::Text(text)] => Some(&**text),
-        _ => None,
-    }
 }

@@ -6,11 +6,12 @@ use locklab_history::Section;
 use locklab_history::wire::script_digest;
 use locklab_i18n::nearest;
 
-use super::arithmetic::SYMBOLS;
+use super::arithmetic::is_arithmetic;
 use super::control::Label;
 use super::error::{DefinitionError, ErrorKind};
+use super::local::Target;
 use super::parse::{SourceLine, is_name, is_reserved};
-use super::{Case, Comparison, Expression, Line, Part, Pattern, SQL_KEYWORDS, Template, Unit};
+use super::{Comparison, Expression, FENCE, Line, Local, Part, SQL_KEYWORDS, Template, Unit};
 use crate::Value;
 
 /// The parameters, scripts and variables declared in a definition.
@@ -26,19 +27,27 @@ pub(super) struct LineParser {
     /// The variables in scope. Those assigned in `acquire` are global; all others are local to their section.
     visible: Vec<u8>,
     global_count: usize,
+    /// Whether commands are queued, so that their results come with `EXEC`.
+    is_in_multi: bool,
     /// The labels of the current section.
     pub labels: Vec<Label>,
 }
 
 /// A lexical token, without its surrounding quotes.
-struct Token<'a> {
-    text: &'a str,
-    quoted: bool,
+pub(super) struct Token<'a> {
+    pub text: &'a str,
+    pub quoted: bool,
+}
+
+impl Token<'_> {
+    pub(super) fn is(&self, keyword: &str) -> bool {
+        self.text == keyword && !self.quoted
+    }
 }
 
 impl LineParser {
     pub(super) fn new(scope: Scope) -> LineParser {
-        LineParser { scope, visible: Vec::new(), global_count: 0, labels: Vec::new() }
+        LineParser { scope, visible: Vec::new(), global_count: 0, is_in_multi: false, labels: Vec::new() }
     }
 
     pub(super) fn into_scope(self) -> Scope {
@@ -52,9 +61,24 @@ impl LineParser {
         self.visible.truncate(self.global_count);
     }
 
+    /// Lets the test on `raw` see the variables that `body` sets further down. They have a value after a retry.
+    pub(super) fn declare_tested(&mut self, raw: SourceLine, body: &[SourceLine]) {
+        if !raw.text.trim_start().starts_with("if ") {
+            return;
+        }
+        let targets = body.iter().filter_map(|other| Target::take(&mut tokens(*other, other.text).ok()?));
+        for target in targets.filter(|target| raw.text.contains(&format!("{{{}}}", target.name))) {
+            // An invalid name is reported on the line that sets it.
+            _ = self.declare_variable(raw, target.name);
+        }
+    }
+
     pub(super) fn line(&mut self, section: Section, raw: SourceLine) -> Result<Line, DefinitionError> {
+        let number = raw.number as u16;
+        let blank =
+            Line { section, number, binding: None, args: Vec::new(), cases: Vec::new(), local: None, batch_end: None };
         if let Some(cases) = self.control(section, raw)? {
-            return Ok(Line { section, number: raw.number as u16, binding: None, args: Vec::new(), cases });
+            return Ok(Line { cases, ..blank });
         }
         let text = raw.text.trim_start();
         let (command, cases) = match find_unquoted(text, "->") {
@@ -62,14 +86,27 @@ impl LineParser {
             None => (text, None),
         };
         let mut tokens = tokens(raw, command)?;
-        let name = match &tokens[..] {
-            [name, equals, ..] if equals.text == "=" && !equals.quoted => Some(name.text),
-            _ => None,
+        let target = Target::take(&mut tokens);
+        let local = self.local(raw, target, &tokens)?;
+        let args = match local {
+            Some(Local::Assign(_)) if cases.is_some() => return Err(raw.error(text, ErrorKind::InvalidAssignment)),
+            Some(_) => Vec::new(),
+            None => self.command(raw, &tokens)?,
         };
-        if name.is_some() {
-            tokens.drain(..2);
+        let reply_checked = cases.is_some() || target.is_some() || section != Section::Acquire || self.is_in_multi;
+        if let (false, Some((command, replies))) = (reply_checked, conditional_write(&tokens)) {
+            return Err(raw.error(tokens[0].text, ErrorKind::UncheckedReply { command, replies }));
         }
-        check_command(raw, text, &tokens)?;
+        if let verb @ ("MULTI" | "EXEC" | "DISCARD") = tokens[0].text {
+            self.is_in_multi = verb == "MULTI";
+        }
+        let cases = cases.map_or(Ok(Vec::new()), |cases| self.cases(section, raw, cases))?;
+        let binding = target.map(|target| self.declare_variable(raw, target.name)).transpose()?;
+        Ok(Line { binding, args, cases, local, ..blank })
+    }
+
+    fn command(&self, raw: SourceLine, tokens: &[Token]) -> Result<Vec<Template>, DefinitionError> {
+        check_command(raw, raw.text.trim_start(), tokens)?;
         let mut args: Vec<Template> = tokens.iter().map(|token| self.argument(raw, token)).collect::<Result<_, _>>()?;
         if tokens[0].text == "EVALSHA" {
             for argument in &mut args {
@@ -79,16 +116,10 @@ impl LineParser {
                 }
             }
         }
-        if let Some((number, placeholder)) = hard_coded_ttl(&tokens) {
+        if let Some((number, placeholder)) = hard_coded_ttl(tokens) {
             return Err(raw.error(number, ErrorKind::HardCodedTtl { found: number.to_owned(), placeholder }));
         }
-        let reply_checked = cases.is_some() || name.is_some() || section != Section::Acquire;
-        if let (false, Some((command, replies))) = (reply_checked, conditional_write(&tokens)) {
-            return Err(raw.error(tokens[0].text, ErrorKind::UncheckedReply { command, replies }));
-        }
-        let cases = cases.map_or(Ok(Vec::new()), |cases| self.cases(section, raw, cases))?;
-        let binding = name.map(|name| self.declare_variable(raw, name)).transpose()?;
-        Ok(Line { section, number: raw.number as u16, binding, args, cases })
+        Ok(args)
     }
 
     /// Parses space-separated words that may contain placeholders.
@@ -119,9 +150,9 @@ impl LineParser {
 
     fn declare_variable(&mut self, raw: SourceLine, name: &str) -> Result<u8, DefinitionError> {
         let invalid_name = || raw.error(name, ErrorKind::InvalidName { found: name.to_owned() });
-        // Several branches of one section may assign the same variable.
-        let mut local = self.visible[self.global_count..].iter();
-        if let Some(index) = local.find(|index| self.scope.variables[usize::from(**index)] == name) {
+        // Several lines may set a variable, but the fencing token cannot change after the acquire.
+        let settable = if name == FENCE { &self.visible[self.global_count..] } else { &self.visible };
+        if let Some(index) = settable.iter().find(|index| self.scope.variables[usize::from(**index)] == name) {
             return Ok(*index);
         }
         let taken = self.scope.variables.iter().any(|variable| variable == name);
@@ -134,7 +165,7 @@ impl LineParser {
         Ok(index)
     }
 
-    fn argument(&self, raw: SourceLine, token: &Token) -> Result<Template, DefinitionError> {
+    pub(super) fn argument(&self, raw: SourceLine, token: &Token) -> Result<Template, DefinitionError> {
         if let (Some(name), false) = (token.text.strip_prefix('@'), token.quoted) {
             return self.script(raw, name);
         }
@@ -154,7 +185,7 @@ impl LineParser {
                         parts.push(Part::Text(std::mem::take(&mut literal).into()));
                     }
                     let (inner, placeholder) = (&after[..end], |name: &str| self.placeholder(raw, name));
-                    parts.push(if inner.trim().contains(|char| char == ' ' || SYMBOLS.contains(&char)) {
+                    parts.push(if is_arithmetic(inner.trim()) {
                         Part::Arithmetic(Expression::parse(raw, inner, placeholder)?)
                     } else {
                         placeholder(inner.trim())?
@@ -193,6 +224,12 @@ impl LineParser {
     }
 
     fn placeholder(&self, raw: SourceLine, name: &str) -> Result<Part, DefinitionError> {
+        if let Some((array, position)) = name.strip_suffix(']').and_then(|name| name.split_once('[')) {
+            return match (self.placeholder(raw, array)?, position.parse()) {
+                (Part::Variable(variable), Ok(position)) => Ok(Part::Element(variable, position)),
+                _ => Err(raw.error(name, ErrorKind::InvalidElement { found: name.to_owned() })),
+            };
+        }
         if name == "ttl" {
             return Err(raw.error(name, ErrorKind::UnitMismatch { name: name.to_owned(), is_duration: true }));
         }
@@ -230,63 +267,6 @@ impl LineParser {
     fn parameter(&self, name: &str) -> Option<(u8, bool)> {
         let index = self.scope.parameters.iter().position(|(parameter, _)| parameter == name)?;
         Some((index as u8, matches!(self.scope.parameters[index].1, Value::Span(_))))
-    }
-
-    fn cases(&self, section: Section, raw: SourceLine, text: &str) -> Result<Vec<Case>, DefinitionError> {
-        let mut cases: Vec<Case> = Vec::new();
-        for piece in split_unquoted(text, ',') {
-            let piece = piece.trim();
-            let Some(colon) = find_unquoted(piece, ":") else {
-                return Err(raw.error(piece, ErrorKind::MalformedCase { found: piece.to_owned() }));
-            };
-            let outcome = self.outcome(section, raw, piece[colon + 1..].trim())?;
-            let mut patterns: Vec<Pattern> = Vec::new();
-            for found in split_unquoted(&piece[..colon], '|') {
-                let found = found.trim();
-                let pattern = self.pattern(raw, found)?;
-                let mut earlier = cases.iter().flat_map(|case| &case.patterns).chain(&patterns);
-                if earlier.any(|earlier| covers(earlier, &pattern)) {
-                    return Err(raw.error(found, ErrorKind::UnreachablePattern { pattern: found.to_owned() }));
-                }
-                patterns.push(pattern);
-            }
-            cases.push(Case { patterns, outcome });
-        }
-        Ok(cases)
-    }
-
-    fn pattern(&self, raw: SourceLine, found: &str) -> Result<Pattern, DefinitionError> {
-        let unknown = || {
-            let nearest = nearest(found, ["OK", "nil", "error", "timeout", "disconnected", "{token}", "*"]);
-            raw.error(found, ErrorKind::UnknownPattern { found: found.to_owned(), nearest })
-        };
-        if let Ok(number) = found.parse() {
-            return Ok(Pattern::Integer(number));
-        }
-        if let Some((symbol, comparison)) = Comparison::ALL.into_iter().find(|(symbol, _)| found.starts_with(symbol)) {
-            let operand = self.operand(raw, &found[symbol.len()..], comparison)?.ok_or_else(unknown)?;
-            return Ok(Pattern::Compare(comparison, operand));
-        }
-        if found.starts_with('"') {
-            let inner = found.strip_prefix('"').and_then(|rest| rest.strip_suffix('"')).ok_or_else(unknown)?;
-            return self.argument(raw, &Token { text: inner, quoted: true }).map(Pattern::Text);
-        }
-        if found.starts_with('{') {
-            return self.argument(raw, &Token { text: found, quoted: false }).map(Pattern::Text);
-        }
-        match found.split_whitespace().collect::<Vec<_>>()[..] {
-            ["nil"] => Ok(Pattern::Nil),
-            ["*"] => Ok(Pattern::Any),
-            ["OK"] => Ok(Pattern::Status("OK".into())),
-            [status @ ("QUEUED" | "BEGIN" | "COMMIT" | "ROLLBACK")] => Ok(Pattern::Status(status.into())),
-            ["timeout"] => Ok(Pattern::Timeout),
-            ["disconnected"] => Ok(Pattern::Disconnected),
-            ["error"] => Ok(Pattern::Error(None)),
-            ["error", code] if code.chars().all(|char| char.is_ascii_uppercase() || char.is_ascii_digit()) => {
-                Ok(Pattern::Error(Some(code.into())))
-            }
-            _ => Err(unknown()),
-        }
     }
 }
 
@@ -354,15 +334,6 @@ fn hard_coded_ttl<'a>(tokens: &[Token<'a>]) -> Option<(&'a str, &'static str)> {
     (key.text == "{key}" && is_fixed).then_some((number, placeholder))
 }
 
-/// Returns whether `earlier` matches every response that `later` matches.
-fn covers(earlier: &Pattern, later: &Pattern) -> bool {
-    match (earlier, later) {
-        (Pattern::Any, Pattern::Error(_) | Pattern::Timeout | Pattern::Disconnected) => false,
-        (Pattern::Any, _) | (Pattern::Error(None), Pattern::Error(_)) => true,
-        _ => earlier == later,
-    }
-}
-
 fn tokens<'a>(raw: SourceLine<'a>, text: &'a str) -> Result<Vec<Token<'a>>, DefinitionError> {
     let mut tokens = Vec::new();
     let mut rest = text.trim_start();
@@ -419,6 +390,11 @@ fn closing_quote(text: &str) -> Option<usize> {
 
 /// Returns the byte offset of the first `needle` outside double quotes and braces.
 pub(super) fn find_unquoted(text: &str, needle: &str) -> Option<usize> {
+    find_outside(text, needle, &['{'], &['}'])
+}
+
+/// Returns the byte offset of the first `needle` outside double quotes and the given brackets.
+pub(super) fn find_outside(text: &str, needle: &str, opening: &[char], closing: &[char]) -> Option<usize> {
     let mut quoted = false;
     let mut escaped = false;
     let mut depth = 0_u32;
@@ -428,8 +404,8 @@ pub(super) fn find_unquoted(text: &str, needle: &str) -> Option<usize> {
         }
         match char {
             '"' if !escaped => quoted = !quoted,
-            '{' if !quoted => depth += 1,
-            '}' if !quoted => depth = depth.saturating_sub(1),
+            _ if !quoted && opening.contains(&char) => depth += 1,
+            _ if !quoted && closing.contains(&char) => depth = depth.saturating_sub(1),
             _ => {}
         }
         escaped = quoted && char == '\\' && !escaped;
@@ -437,19 +413,7 @@ pub(super) fn find_unquoted(text: &str, needle: &str) -> Option<usize> {
     None
 }
 
-fn split_unquoted(text: &str, separator: char) -> Vec<&str> {
-    let mut pieces = Vec::new();
-    let mut rest = text;
-    while let Some(end) = find_unquoted(rest, separator.encode_utf8(&mut [0; 4])) {
-        pieces.push(&rest[..end]);
-        rest = &rest[end + separator.len_utf8()..];
-    }
-    pieces.push(rest);
-    pieces
-}
-
-/// The Redis commands that a definition may use. This excludes commands that subscribe, administer the server or switch
-/// the connection's mode. `BLPOP` is allowed, because its result arrives as an ordinary reply.
+/// The Redis commands that a definition may use. This excludes commands that administer the server.
 const COMMANDS: &str = "\
     APPEND BLPOP COPY DECR DECRBY DEL DELEX DELIFEQ DISCARD DUMP ECHO EVAL EVALSHA EXEC EXISTS EXPIRE EXPIREAT \
     EXPIRETIME FCALL GET GETDEL GETEX GETRANGE GETSET HDEL HEXISTS HGET HGETALL HINCRBY HINCRBYFLOAT HKEYS HLEN \
@@ -458,7 +422,7 @@ const COMMANDS: &str = "\
     RENAME RENAMENX RPOP RPOPLPUSH RPUSH RPUSHX SADD SCARD SCRIPT SET SETEX SETNX SETRANGE SISMEMBER SMEMBERS \
     SMISMEMBER SPOP SPUBLISH SREM STRLEN TIME TOUCH TTL TYPE UNLINK UNWATCH WAIT WATCH ZADD ZCARD ZCOUNT ZINCRBY \
     ZPOPMAX ZPOPMIN ZRANGE ZRANGEBYSCORE ZRANK ZREM ZREMRANGEBYRANK ZREMRANGEBYSCORE ZREVRANGE ZREVRANGEBYSCORE \
-    ZREVRANK ZSCORE";
+    ZREVRANK ZSCORE SUBSCRIBE UNSUBSCRIBE";
 
 /// Redis commands that are reported as unsupported rather than unknown.
 const UNSUPPORTED_COMMANDS: [&str; 21] = [
@@ -481,6 +445,6 @@ const UNSUPPORTED_COMMANDS: [&str; 21] = [
     "REPLICAOF",
     "SELECT",
     "SHUTDOWN",
-    "SUBSCRIBE",
+    "SSUBSCRIBE",
     "XREAD",
 ];

@@ -13,23 +13,28 @@
 //!     return 0
 //! ```
 //!
-//! See `docs/lock-definitions.md` for the full grammar. A definition has no loops or subscriptions. Locks that need
-//! them are state machines in Rust.
+//! See `docs/lock-definitions.md` for the full grammar.
 
 mod arithmetic;
+mod cases;
 mod commands;
 mod control;
 mod error;
 mod holder;
 pub(super) mod interpreter;
 mod line;
+mod local;
 mod parse;
 mod script;
+mod syntax;
 mod template;
+mod validate;
 
 pub use arithmetic::Expression;
 pub use error::{DefinitionError, ErrorKind};
 pub use holder::{HolderSection, MAX_PERMITS};
+pub use local::{Assignment, Local};
+pub use syntax::{Clause, Code, Statement};
 pub use template::{Part, Template, Unit};
 
 use std::cmp::Ordering;
@@ -59,7 +64,7 @@ pub struct Definition {
     pub quorum: bool,
     /// The declared parameters and their defaults, in source order.
     pub parameters: Vec<(String, Value)>,
-    /// The names of the variables assigned with `name = COMMAND`.
+    /// The names of the variables.
     pub variables: Vec<String>,
     /// The Lua scripts, by name.
     pub scripts: Vec<(String, Arc<str>)>,
@@ -101,20 +106,24 @@ pub enum RenewalMode {
     UntilExpiry,
 }
 
-/// A command and the cases that handle its response, or a line that the client runs by itself: a label, which has no
-/// case, or a test or an outcome, which has one.
+/// A command and the cases that handle its response, or a line that the client runs by itself: a label or an
+/// assignment, which has no case, a test or an outcome, which has one, or an `await`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Line {
     /// The enclosing section.
     pub section: Section,
     /// The 1-based line number in the source text.
     pub number: u16,
-    /// The variable that receives the reply, as an index into [`Definition::variables`].
+    /// The variable that receives the reply or value, as an index into [`Definition::variables`].
     pub binding: Option<u8>,
     /// The command name and its arguments. Empty if the line sends nothing.
     pub args: Vec<Template>,
     /// The cases. The first match wins.
     pub cases: Vec<Case>,
+    /// The assignment or the wait, if the line is one.
+    pub local: Option<Local>,
+    /// For a `MULTI` and the lines after it, the index of their `EXEC`.
+    pub batch_end: Option<u16>,
 }
 
 /// One `pattern | pattern: outcome` clause.
@@ -141,6 +150,8 @@ pub enum Pattern {
     Nil,
     /// `"text"` or `{token}`: this text.
     Text(Template),
+    /// `[1, *]`: an array with one element for each pattern.
+    Array(Vec<Pattern>),
     /// `error` or `error CODE`: any error, or an error with the given code.
     Error(Option<Box<str>>),
     /// `timeout`: the request timed out.
@@ -149,6 +160,26 @@ pub enum Pattern {
     Disconnected,
     /// `*`: any reply that is not an error.
     Any,
+}
+
+impl Pattern {
+    /// Returns whether an operand has a part that satisfies `predicate`.
+    fn uses(&self, predicate: &impl Fn(&Part) -> bool) -> bool {
+        match self {
+            Pattern::Compare(_, operand) | Pattern::Text(operand) => operand.uses(predicate),
+            Pattern::Test(left, _, right) => left.uses(predicate) || right.uses(predicate),
+            Pattern::Array(elements) => elements.iter().any(|element| element.uses(predicate)),
+            _ => false,
+        }
+    }
+
+    /// Returns whether the pattern is `*`, or an array of them.
+    fn is_wildcard(&self) -> bool {
+        match self {
+            Pattern::Array(elements) => !elements.is_empty() && elements.iter().all(Pattern::is_wildcard),
+            _ => *self == Pattern::Any,
+        }
+    }
 }
 
 /// A comparison operator.
@@ -250,27 +281,40 @@ impl Line {
         !self.args.is_empty()
     }
 
-    /// Returns whether the command has a part that satisfies `predicate`.
-    pub fn sends(&self, predicate: impl Fn(&Part) -> bool) -> bool {
-        self.args.iter().any(|argument| argument.uses(&predicate))
+    /// Returns the name of the command, if the line sends one.
+    pub fn verb(&self) -> Option<&str> {
+        self.args.first()?.literal()
     }
 
-    /// Returns whether the command, a pattern or the test has a part that satisfies `predicate`.
+    /// Returns whether the line waits for a message.
+    pub fn is_await(&self) -> bool {
+        matches!(self.local, Some(Local::Await(_)))
+    }
+
+    /// Returns whether the command, or the value that the line computes for one, has a part that satisfies `predicate`.
+    pub fn sends(&self, predicate: impl Fn(&Part) -> bool) -> bool {
+        let value = self.assignment().map(|assignment| &assignment.value);
+        self.args.iter().chain(value).any(|argument| argument.uses(&predicate))
+    }
+
+    /// Returns whether anything on the line has a part that satisfies `predicate`.
     pub fn uses(&self, predicate: impl Fn(&Part) -> bool) -> bool {
-        let in_pattern = |pattern: &Pattern| match pattern {
-            Pattern::Compare(_, operand) | Pattern::Text(operand) => operand.uses(&predicate),
-            Pattern::Test(left, _, right) => left.uses(&predicate) || right.uses(&predicate),
-            _ => false,
-        };
-        self.sends(&predicate) || self.cases.iter().flat_map(|case| &case.patterns).any(in_pattern)
+        self.sends(&predicate)
+            || self.patterns().any(|pattern| pattern.uses(&predicate))
+            || matches!(&self.local, Some(Local::Await(Some(limit))) if limit.uses(&predicate))
     }
 
     /// Returns whether the command is an SQL statement.
     pub fn is_sql(&self) -> bool {
-        match self.args.first().map(Template::parts) {
-            Some([Part::Text(verb)]) => SQL_KEYWORDS.contains(&&**verb),
-            _ => false,
-        }
+        self.verb().is_some_and(|verb| SQL_KEYWORDS.contains(&verb))
+    }
+
+    fn assignment(&self) -> Option<&Assignment> {
+        if let Some(Local::Assign(assignment)) = &self.local { Some(assignment) } else { None }
+    }
+
+    fn patterns(&self) -> impl Iterator<Item = &Pattern> {
+        self.cases.iter().flat_map(|case| &case.patterns)
     }
 }
 
@@ -303,6 +347,7 @@ impl Definition {
     pub fn has_lease(&self) -> bool {
         self.lines
             .iter()
+            .filter(|line| !line.is_await())
             .any(|line| matches!(line.section, Section::Acquire | Section::Renew) && line.uses(Part::is_lease))
     }
 

@@ -9,7 +9,9 @@ use locklab_i18n::nearest;
 use super::control::{labels, unused_labels};
 use super::error::{DefinitionError, ErrorKind};
 use super::line::{LineParser, Scope, find_unquoted};
-use super::{Definition, HolderSection, Line, LineRange, Part, RenewalInterval, RenewalMode, script, section_index};
+use super::{
+    Definition, HolderSection, Line, LineRange, Part, RenewalInterval, RenewalMode, script, section_index, validate,
+};
 use crate::Value;
 
 const MAX_BYTES: usize = 20_000;
@@ -36,12 +38,12 @@ impl<'a> SourceLine<'a> {
 }
 
 /// A section header and its body.
-struct Block<'a> {
-    header: SourceLine<'a>,
+pub(super) struct Block<'a> {
+    pub header: SourceLine<'a>,
     /// The title, without the prefix `shared`.
-    title: &'a str,
-    is_shared: bool,
-    body: Vec<SourceLine<'a>>,
+    pub title: &'a str,
+    pub is_shared: bool,
+    pub body: Vec<SourceLine<'a>>,
 }
 
 /// The declarations collected from the sections so far.
@@ -121,6 +123,9 @@ fn parse_with_recovery(text: &str, mode: Mode, errors: &mut Vec<DefinitionError>
         let from = lines.len();
         parser.labels = labels(&block.body, from);
         for raw in &block.body {
+            if section == Section::Acquire {
+                parser.declare_tested(*raw, &block.body);
+            }
             match parser.line(section, *raw) {
                 Ok(line) => lines.push(line),
                 Err(error) => {
@@ -139,7 +144,7 @@ fn parse_with_recovery(text: &str, mode: Mode, errors: &mut Vec<DefinitionError>
         // A variable may hold a key that the acquire returned.
         let is_key = |part: &Part| {
             matches!(part, Part::Key | Part::KeyTag)
-                || (section != Section::Acquire && matches!(part, Part::Variable(_)))
+                || (section != Section::Acquire && matches!(part, Part::Variable(_) | Part::Element(..)))
         };
         let accesses_lock = |line: &Line| line.sends(is_key) || line.is_sql();
         let all_parsed = lines.len() - from == block.body.len();
@@ -152,6 +157,7 @@ fn parse_with_recovery(text: &str, mode: Mode, errors: &mut Vec<DefinitionError>
         if all_parsed {
             errors.extend(unused_labels(&block.body, &lines, from));
         }
+        link_batches(&mut lines, from);
         parser.end_section(section);
         sections[section_index(section)] = LineRange { from: from as u16, to: lines.len() as u16 };
     }
@@ -204,12 +210,34 @@ fn parse_with_recovery(text: &str, mode: Mode, errors: &mut Vec<DefinitionError>
         shared,
         sections,
     };
+    if errors.is_empty() {
+        let sources = commands.iter().flatten().flat_map(|block| &block.body);
+        for (index, raw) in sources.enumerate() {
+            errors.extend(validate::mistake(&definition, index).map(|kind| raw.error(raw.text.trim_start(), kind)));
+        }
+    }
     if let Some(header) =
         quorum_header.filter(|_| errors.is_empty() && (mode == Mode::Shared || !can_run_on_quorum(&definition)))
     {
         errors.push(header.error(header.text.trim_start(), ErrorKind::InvalidQuorum));
     }
     Some(definition)
+}
+
+/// Points each `MULTI` from the index `from` on, and the lines after it, at their `EXEC`.
+fn link_batches(lines: &mut [Line], from: usize) {
+    let mut multi = None;
+    for index in from..lines.len() {
+        match lines[index].verb() {
+            Some("MULTI") => multi = Some(index),
+            Some("DISCARD") => multi = None,
+            Some("EXEC") => {
+                let batch = multi.take().unwrap_or(index)..index;
+                lines[batch].iter_mut().for_each(|line| line.batch_end = Some(index as u16));
+            }
+            _ => {}
+        }
+    }
 }
 
 /// Selects the sections for `mode`. Readers use the ordinary section where there is no `shared` one, but never the
@@ -223,7 +251,7 @@ fn blocks_for(mode: Mode, mut blocks: Vec<Block<'_>>) -> Vec<Block<'_>> {
     blocks
 }
 
-fn keyword(title: &str) -> &str {
+pub(super) fn keyword(title: &str) -> &str {
     title.split([' ', ',']).next().unwrap_or_default()
 }
 
@@ -231,10 +259,20 @@ fn can_run_on_quorum(definition: &Definition) -> bool {
     [Section::Acquire, Section::Release].into_iter().all(|section| !definition.section(section).is_empty())
         && definition.lines.chunk_by(|line, next| line.section == next.section).all(|lines| lines[0].is_command())
         && !definition.uses(|part| *part == Part::ElapsedMillis)
+        && !definition.lines.iter().any(|line| line.uses_channel() || needs_lasting_variable(definition, line))
         && !definition.is_sql()
         && !definition.reentrant
         && definition.shared.is_none()
         && definition.renewal_mode == RenewalMode::UntilRelease
+}
+
+/// On a quorum, each attempt starts without variables, and only those of a successful acquire are kept.
+fn needs_lasting_variable(definition: &Definition, line: &Line) -> bool {
+    let Some(variable) = line.binding else { return false };
+    let mut earlier = definition.lines.iter().take_while(|other| other.binding != line.binding);
+    line.assignment().is_some_and(|assignment| assignment.is_once)
+        || earlier.any(|other| other.uses(|part| *part == Part::Variable(variable)))
+        || definition.lines.iter().any(|other| other.binding == line.binding && other.section != line.section)
 }
 
 impl<'a> Declarations<'a> {
@@ -249,6 +287,7 @@ impl<'a> Declarations<'a> {
                 }
                 self.parameters = Some(parse_parameters(&block.body, errors));
             }
+            ["unfinished"] => return Err(header.error(title, ErrorKind::Unfinished)),
             ["holder"] => {
                 if self.holder.replace(block).is_some() {
                     return Err(duplicate());
@@ -291,7 +330,7 @@ const SECTION_KEYWORDS: [&str; 8] =
 ///
 /// Drops lines outside any section, and comments and blank lines outside scripts. A recognizable header with the wrong
 /// indentation or punctuation is reported but still starts a section.
-fn blocks<'a>(text: &'a str, errors: &mut Vec<DefinitionError>) -> Vec<Block<'a>> {
+pub(super) fn blocks<'a>(text: &'a str, errors: &mut Vec<DefinitionError>) -> Vec<Block<'a>> {
     let lines = text.lines().zip(1..).map(|(text, number)| SourceLine { number, text: text.trim_end() });
     let has_content = |raw: &SourceLine| !raw.text.is_empty() && !raw.text.trim_start().starts_with('#');
     let margin = lines.clone().filter(has_content).map(SourceLine::indent).min().unwrap_or(0);
@@ -350,11 +389,11 @@ fn check_full_width(raw: SourceLine) -> Option<DefinitionError> {
     Some(raw.error(&raw.text[at..], ErrorKind::FullWidthPunctuation))
 }
 
-fn strip_comment(line: &str) -> &str {
+pub(super) fn strip_comment(line: &str) -> &str {
     find_unquoted(line, " #").map_or(line, |end| line[..end].trim_end())
 }
 
-fn is_script(title: &str) -> bool {
+pub(super) fn is_script(title: &str) -> bool {
     title.split_whitespace().next() == Some("script")
 }
 

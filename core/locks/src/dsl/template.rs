@@ -35,8 +35,10 @@ pub enum Part {
     ElapsedMillis,
     /// `{ttl_s * 2}`: the result of integer arithmetic.
     Arithmetic(Expression),
-    /// `{name}`: a reply saved by an earlier line, by variable index.
+    /// `{name}`: the value of a variable, by index.
     Variable(u8),
+    /// `{name[0]}`: an element of the array in a variable. A negative position counts from the end.
+    Element(u8, i16),
     /// A declared parameter, by index.
     Parameter(u8, Unit),
     /// `@name`: the source of a Lua script.
@@ -106,6 +108,11 @@ impl Template {
     /// Returns the segments in order.
     pub fn parts(&self) -> &[Part] {
         &self.0
+    }
+
+    /// Returns the text, if there is no placeholder.
+    pub fn literal(&self) -> Option<&str> {
+        if let [Part::Text(text)] = self.parts() { Some(text) } else { None }
     }
 
     /// Returns whether any segment, or any operand inside one, satisfies `predicate`.

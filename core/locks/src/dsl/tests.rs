@@ -59,6 +59,32 @@ script release:
 }
 
 #[test]
+fn lines_that_cannot_mean_what_they_say_are_rejected() {
+    for (lines, expected) in [
+        ("if 1 > 2: retry", "never be true"),
+        ("if {now_s} == {token}: retry", "never be true"),
+        ("a = {now_s}:{client}; if {a} < 5: retry", "never be true"),
+        ("a = TIME; if {a} < 5: retry", "never be true"),
+        ("a = TIME; if {a[0]} < 5: retry", "ok: "),
+        ("if {a} != \"\": done; a = TTL b", "ok: "),
+        ("MULTI; SETNX a b -> 1: next; EXEC", "only replies QUEUED"),
+        ("MULTI; SETNX a b; EXEC -> 1: next", "is an array"),
+        ("MULTI; SETNX a b; EXEC -> [1, *]: next", "here 1"),
+        ("TIME -> [*, *]: next, [1, *]: retry", "unreachable"),
+        ("GET a -> [1]: next", "never an array"),
+        ("GET {key[0]}", "invalid element"),
+        ("a = {now_s} + 1", "invalid assignment"),
+        ("once a = GET b", "invalid assignment"),
+        ("a = split {token} \"-\"", "another separator"),
+        ("await 5", "SUBSCRIBE CHANNEL"),
+        ("SUBSCRIBE a; await {ttl_s}", "MILLISECONDS"),
+    ] {
+        let found = diagnostics(&format!("release:\nacquire:\n GET {{key}}\n {}", lines.replace(';', "\n")));
+        assert!(found.contains(expected), "{lines}: {found}");
+    }
+}
+
+#[test]
 fn recovers_from_malformed_headers() {
     let text = "\
 acquire：
@@ -175,7 +201,7 @@ fn errors_show_the_position_and_valid_alternatives() {
         SET {key} -> LOCK {key}
             line 2, column 5: unknown command "LOCK"
         SET {key} -> BRPOP {key}
-            line 2, column 5: BRPOP is not supported; a lock definition can read and write keys, but cannot wait for messages or administer the server
+            line 2, column 5: BRPOP is not supported; a lock definition can read and write keys, and wait with BLPOP or SUBSCRIBE
         SET {key} -> value == SET {key}
             line 2, column 11: unexpected "=="; each line must be a single command; hint: save a reply with `value = GET {key}`, or branch on it with `GET {key} -> {token}: next, *: lost`
         SET {key} -> if SET {key}
@@ -203,9 +229,9 @@ fn errors_show_the_position_and_valid_alternatives() {
         OK: next -> OK next
             line 2, column 42: expected `-> pattern: outcome, ...`, found "OK next"
         OK: next -> ok: next
-            line 2, column 42: invalid reply pattern "ok"; valid forms are `1`, `>=1`, `<{now_ms}`, `OK`, `nil`, `"text"`, `{token}`, `error`, `error CODE`, `timeout`, `disconnected`, `*`; hint: did you mean "OK"?
+            line 2, column 42: invalid reply pattern "ok"; valid forms are `1`, `>=1`, `<{now_ms}`, `OK`, `nil`, `"text"`, `{token}`, `[1, *]`, `error`, `error CODE`, `timeout`, `disconnected`, `*`; hint: did you mean "OK"?
         OK: next -> Nil: next
-            line 2, column 42: invalid reply pattern "Nil"; valid forms are `1`, `>=1`, `<{now_ms}`, `OK`, `nil`, `"text"`, `{token}`, `error`, `error CODE`, `timeout`, `disconnected`, `*`; hint: did you mean "nil"?
+            line 2, column 42: invalid reply pattern "Nil"; valid forms are `1`, `>=1`, `<{now_ms}`, `OK`, `nil`, `"text"`, `{token}`, `[1, *]`, `error`, `error CODE`, `timeout`, `disconnected`, `*`; hint: did you mean "nil"?
         OK: next -> OK: nxt
             line 2, column 46: unknown outcome "nxt"; expected one of next, done, ignore, retry, refused, release then retry, release then refused, goto LABEL; hint: did you mean "next"?
         OK: next -> OK: lost
@@ -219,11 +245,11 @@ fn errors_show_the_position_and_valid_alternatives() {
         nil: retry -> error | error OOM: retry
             line 2, column 60: unreachable pattern "error OOM"; an earlier pattern already covers it
         nil: retry -> error oom: retry
-            line 2, column 52: invalid reply pattern "error oom"; valid forms are `1`, `>=1`, `<{now_ms}`, `OK`, `nil`, `"text"`, `{token}`, `error`, `error CODE`, `timeout`, `disconnected`, `*`
+            line 2, column 52: invalid reply pattern "error oom"; valid forms are `1`, `>=1`, `<{now_ms}`, `OK`, `nil`, `"text"`, `{token}`, `[1, *]`, `error`, `error CODE`, `timeout`, `disconnected`, `*`
         nil: retry -> else: retry
-            line 2, column 52: invalid reply pattern "else"; valid forms are `1`, `>=1`, `<{now_ms}`, `OK`, `nil`, `"text"`, `{token}`, `error`, `error CODE`, `timeout`, `disconnected`, `*`
+            line 2, column 52: invalid reply pattern "else"; valid forms are `1`, `>=1`, `<{now_ms}`, `OK`, `nil`, `"text"`, `{token}`, `[1, *]`, `error`, `error CODE`, `timeout`, `disconnected`, `*`
         nil: retry -> >=many: retry
-            line 2, column 52: invalid reply pattern ">=many"; valid forms are `1`, `>=1`, `<{now_ms}`, `OK`, `nil`, `"text"`, `{token}`, `error`, `error CODE`, `timeout`, `disconnected`, `*`
+            line 2, column 52: invalid reply pattern ">=many"; valid forms are `1`, `>=1`, `<{now_ms}`, `OK`, `nil`, `"text"`, `{token}`, `[1, *]`, `error`, `error CODE`, `timeout`, `disconnected`, `*`
         1: next, 0: lost -> 1: next, 0: retry
             line 4, column 54: outcome "retry" is not allowed in `release`; expected one of next, done, ignore, lost, goto LABEL
         1: next, 0: lost -> 1: next, 0: stop
@@ -247,7 +273,7 @@ fn errors_show_the_position_and_valid_alternatives() {
         {ttl_ms}  -> -> {2 * tll_ms}  ->
             line 2, column 34: unknown placeholder {tll_ms}; expected one of {key} {key_tag} {token} {client} {ttl_ms} {ttl_s} {wait_s} {now_ms} {now_s} {until_ms} {until_s} {elapsed_ms}; hint: did you mean "{ttl_ms}"?
         acquire: -> acquire, on a quorum:\n    if {now_s} > 0: retry
-            line 1, column 1: a lock on a quorum needs Redis commands in `acquire` and `release`, must start each section with a command, and cannot use `shared`, `reentrant`, `{elapsed_ms}` or a renewal modifier
+            line 1, column 1: a lock on a quorum needs Redis commands in `acquire` and `release`, must start each section with a command, and cannot use `shared`, `reentrant`, `once`, channels, variables that outlast an attempt or a renewal, `{elapsed_ms}` or a renewal modifier
         @release -> @relaese
             line 4, column 11: script "relaese" is not defined; hint: did you mean "@release"?
         @release 1 -> 'return 1' 1

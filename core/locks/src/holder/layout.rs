@@ -12,7 +12,7 @@ use locklab_history::wire::{ClientId, NodeId, Record};
 use smallvec::SmallVec;
 
 use super::entry::{Entry, EntryPattern};
-use super::pattern::Captures;
+use super::pattern::{Captures, Pattern};
 use super::{NodeRecords, Observation, Ownership, Writers};
 
 /// Describes where a Redis lock stores its leases.
@@ -20,6 +20,8 @@ use super::{NodeRecords, Observation, Ownership, Writers};
 pub struct EntryRule {
     /// The forms that a lease can take. An entry counts for the first one that it satisfies.
     pub layouts: Vec<Layout>,
+    /// The keys that experiments have shown to matter, even if no layout reads them, such as a pool of free permits.
+    pub related_keys: Vec<Pattern>,
     /// The independent nodes that store the lock, including any that are down. If empty, the current master does.
     pub nodes: Vec<NodeId>,
     /// The number of entries, on different nodes or under different keys, that together make one lease.
@@ -77,7 +79,15 @@ impl EntryRule {
     pub fn new(layouts: Vec<Layout>, nodes: &[NodeId]) -> EntryRule {
         let nodes = if nodes.len() > 1 { nodes.to_vec() } else { Vec::new() };
         let clock = ExpiryClock::Clients { offset: 0 };
-        EntryRule { layouts, needed: nodes.len() / 2 + 1, has_token_per_node: false, nodes, clock, modes: Vec::new() }
+        EntryRule {
+            layouts,
+            related_keys: Vec::new(),
+            needed: nodes.len() / 2 + 1,
+            has_token_per_node: false,
+            nodes,
+            clock,
+            modes: Vec::new(),
+        }
     }
 
     pub(super) fn holders(&self, seen: Observation<'_>, writers: &Writers) -> Vec<Ownership> {

@@ -13,7 +13,7 @@ mod writers;
 
 pub use entry::EntryPattern;
 pub use grants::{ChangeCause, GrantTracker};
-pub use infer::{DeclaredLayout, Mismatch, Trial, infer_holder_rule};
+pub use infer::{Acquisition, DeclaredLayout, Mismatch, Probe, Trial, Undo, infer_holder_rule};
 pub use layout::{EntryRule, ExpiryClock, Layout};
 pub use pattern::{Pattern, Piece};
 pub use writers::{KeyWrite, Writers};

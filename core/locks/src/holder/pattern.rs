@@ -58,6 +58,11 @@ impl Pattern {
         }
     }
 
+    /// Returns the pattern with `*` for everything but its literal text.
+    pub(super) fn glob(&self) -> String {
+        self.0.iter().map(|piece| if let Piece::Text(text) = piece { text.as_str() } else { "*" }).collect()
+    }
+
     /// Returns whether `text` matches, and if so adds to `captures`. `names` is indexed by [`ClientId`].
     pub(super) fn matches<'a>(&self, text: &'a str, names: &[Arc<str>], captures: &mut Captures<'a>) -> bool {
         matches(&self.0, text, names, captures)

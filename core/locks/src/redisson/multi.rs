@@ -301,7 +301,11 @@ impl MultiLock {
             // A child's watchdog already runs while the others are being acquired.
             LockEvent::Renewed { .. } | LockEvent::RenewFailed { .. } if self.holds == 0 => {}
             event @ (LockEvent::Renewed { .. } | LockEvent::RenewFailed { .. }) => cx.emit(event),
-            LockEvent::Acquiring | LockEvent::Releasing | LockEvent::ValidityChecked | LockEvent::Lost => {}
+            LockEvent::Acquiring
+            | LockEvent::Releasing
+            | LockEvent::ValidityChecked
+            | LockEvent::Lost
+            | LockEvent::InvalidValue(_) => {}
         }
     }
 

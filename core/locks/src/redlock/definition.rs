@@ -11,7 +11,9 @@ use super::config::Vote;
 use super::round::{PendingRequest, QuorumRound};
 use super::state::Lease;
 use crate::dsl::Outcome;
-use crate::dsl::interpreter::program::{Bindings, Program, Step, Variables, save_reply};
+use crate::dsl::interpreter::execution::{Execution, Step};
+use crate::dsl::interpreter::program::{Bindings, Program, Variables};
+use crate::dsl::interpreter::transaction::Transaction;
 use crate::machine::{Context, Response};
 
 /// A node's progress through a section.
@@ -20,27 +22,27 @@ pub(super) struct Cursor {
     /// An index into the definition's lines.
     pub line: u16,
     pub variables: Variables,
+    pub transaction: Transaction,
 }
 
 impl Cursor {
     /// Renders the current line.
     pub fn command(&self, program: &Program, lease: &Lease, cx: &Context) -> (CodeLocation, Arc<Command>) {
-        let bindings = self.bindings(lease, cx);
-        let command = program.command(self.line.into(), bindings, &program.bound_token(bindings).into());
-        (program.line(self.line).location(), Arc::new(command))
+        let bindings = bindings(lease, cx).with(&self.variables);
+        let render = || Arc::new(program.command(self.line.into(), bindings, &program.bound_token(bindings).into()));
+        (program.line(self.line).location(), self.transaction.closing_command().unwrap_or_else(render))
     }
+}
 
-    fn bindings<'a>(&'a self, lease: &'a Lease, cx: &Context) -> Bindings<'a> {
-        Bindings {
-            number: lease.number,
-            shared_token: lease.shared_token.as_deref(),
-            ttl: lease.ttl,
-            wait: lease.wait,
-            variables: self.variables.as_deref().map(Vec::as_slice),
-            now_ms: cx.wall.millis(),
-            expires_at: lease.until_ms,
-            ..Bindings::default()
-        }
+fn bindings<'a>(lease: &'a Lease, cx: &Context) -> Bindings<'a> {
+    Bindings {
+        number: lease.number,
+        shared_token: lease.shared_token.as_deref(),
+        ttl: lease.ttl,
+        wait: lease.wait,
+        now_ms: cx.wall.millis(),
+        expires_at: lease.until_ms,
+        ..Bindings::default()
     }
 }
 
@@ -50,15 +52,14 @@ pub(super) fn advance(
     round: &mut QuorumRound,
     pending: &mut PendingRequest,
     response: &Response,
-    cx: &Context,
+    cx: &mut Context,
 ) -> Option<Vote> {
     let cursor = &mut pending.cursor;
-    let line = program.line(cursor.line);
-    let (outcome, reason) = program.outcome(line, response, cursor.bindings(&round.lease, cx));
-    save_reply(line, outcome, response, &mut cursor.variables);
-    let Step { outcome, reason, .. } = program.resume(cursor.line, outcome, reason, cursor.bindings(&round.lease, cx));
+    let execution = Execution { program, bindings: bindings(&round.lease, cx), variables: &mut cursor.variables };
+    let Step { outcome, reason, transaction, .. } = execution.resume(cx, cursor.line, &cursor.transaction, response);
     if let Outcome::Goto(next) = outcome {
         cursor.line = next;
+        cursor.transaction = transaction;
         return None;
     }
     if outcome != Outcome::Done {

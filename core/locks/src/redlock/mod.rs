@@ -158,6 +158,9 @@ impl Redlock {
             return;
         }
         let needs_hold = self.definition().is_some_and(|definition| definition.release_needs_hold);
+        if let Some(renewal) = self.holds.last().and_then(|hold| hold.renewal.running()) {
+            renewal.round.abandon_transactions(&self.config, cx);
+        }
         // Dropping the hold abandons any in-flight renewal, whose replies are then ignored.
         let lease = match (self.holds.pop(), self.shared_token.clone()) {
             (Some(hold), _) => hold.lease,

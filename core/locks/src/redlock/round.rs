@@ -84,6 +84,7 @@ impl QuorumRound {
             let cursor = config.program.as_ref().map(|program| Cursor {
                 line: program.definition.section(self.operation.source_line().section).start,
                 variables: self.lease.variables.iter().find(|saved| saved.0 == node).and_then(|saved| saved.1.clone()),
+                ..Cursor::default()
             });
             self.send(config, cx, node, cursor.unwrap_or_default());
         }
@@ -129,6 +130,16 @@ impl QuorumRound {
         self.pending.iter().for_each(|pending| cx.cancel(pending.request.id));
     }
 
+    /// Closes the connections that would stay inside a transaction, because the round is not continued.
+    pub fn abandon_transactions(&self, config: &Config, cx: &mut Context) {
+        let Some(program) = &config.program else { return };
+        for PendingRequest { request, cursor, .. } in &self.pending {
+            if cursor.transaction.outlasts(program.line(cursor.line)) {
+                cx.cancel(request.id);
+            }
+        }
+    }
+
     fn add_vote(&mut self, node: NodeId, vote: Vote) {
         match vote {
             Vote::For => self.granted.push(node),
@@ -143,7 +154,9 @@ impl QuorumRound {
     /// Returns `true` if the round is complete. Otherwise sends its next request, if one is due.
     pub fn poll(&mut self, config: &Config, cx: &mut Context) -> bool {
         let is_complete = self.is_complete(config);
-        if !is_complete {
+        if is_complete {
+            self.abandon_transactions(config, cx);
+        } else {
             self.send_requests(config, cx);
         }
         is_complete

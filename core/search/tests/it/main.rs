@@ -263,7 +263,7 @@ events = ["A.acquired"]
 #[test]
 fn session_ending_crash_is_reordered_with_simultaneous_events() {
     expect_test::expect![[r#"
-        141 states
+        136 states
         no-stale-write: violated at 0.004s by [{ crash = "A", at = "4ms" }] [(0, 1), (2, 1), (3, 1)] until None
     "#]]
     .assert_eq(&summary(&search_in(SESSIONS, "advisory-lock", "crash=1", &[Property::NoStaleWrite])));

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use locklab_history::MessageFault;
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, RequestId};
-use locklab_scenario::{FaultKind, MessageDirection, Topology};
+use locklab_scenario::{FaultKind, MessageDirection};
 
 use super::budget::FaultClass;
 use super::durations::EndWindow;
@@ -66,7 +66,7 @@ impl<B: Backend, S: Sink> World<B, S> {
 
     /// Schedules a parked message to arrive `at` the given time, and records the resulting delay in its fault.
     ///
-    /// Database connections are FIFO, so this also releases the messages queued after it, up to the next delayed one.
+    /// Sessions are FIFO, so this also releases the messages queued after it, up to the next delayed one.
     pub(crate) fn deliver_delayed(&mut self, fault_index: u8, delayed: DelayedMessage, at: Time, by: Span) {
         let Some(adversary) = &mut self.adversary else { return };
         if let FaultKind::Message { fault, .. } =
@@ -75,7 +75,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             *fault = MessageFault::Delayed(by);
         }
         let next = self.delayed_requests(delayed.client).into_iter().filter(|request| *request > delayed.request).min();
-        let has_sessions = self.plan.topology == Topology::Database;
+        let has_sessions = self.plan.has_sessions;
         let is_queued_after =
             |request: RequestId| has_sessions && request > delayed.request && next.is_none_or(|next| request < next);
         let is_released = |client: ClientId, request| {

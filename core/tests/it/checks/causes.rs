@@ -227,3 +227,11 @@ fn the_explanation_has_an_overlap_only_if_the_checker_does() {
         assert_eq!((is_violated, is_explained), (overlaps, overlaps), "{settings:?}");
     }
 }
+
+#[test]
+fn an_extra_permit_is_blamed_on_the_release_that_added_it() {
+    let list = include_str!("../../field/late-release-adds-a-permit.toml");
+    assert_cause(&field(list), CauseKind::NoOwnerCheck, &["A's release returned a permit", "`HDEL lock A-1` → 0"]);
+    let set = list.replace("LPUSH", "SADD").replace("RPUSH", "SADD").replace("LPOP", "SPOP");
+    assert_cause(&field(&set), CauseKind::NoOwnerCheck, &["A's release returned a permit"]);
+}

@@ -155,7 +155,7 @@ fn crash_without_ttl() {
         &run.end(EndReason::TimeLimit),
         expect![[r#"
             Root cause: A crashed at 1s, and its lease stayed in place.
-            Fix: Give the lock a TTL in the command that creates it, as SET with NX and PX does, and keep one on every later write.
+            Fix: Give the lock a TTL in the command that creates it, as SET with PX does.
             At 0s, A acquired the lock with no TTL.
             At 1s, A crashed without releasing the lock, which has no TTL.
             The lock is held forever: A will never release it, and it has no TTL.
@@ -163,7 +163,7 @@ fn crash_without_ttl() {
         "#]],
         expect![[r#"
             根本原因：A 在 1 秒崩溃，它的租约却一直存在。
-            修复方法：在创建锁的命令中同时设置 TTL（例如带 NX 和 PX 的 SET），之后的写入也要保留 TTL。
+            修复方法：在创建锁的命令中设置 TTL，就像带 PX 的 SET 那样。
             0 秒时，A 获得锁，没有 TTL。
             1 秒时，A 未释放锁就崩溃了，而锁没有 TTL。
             锁被永久占用：A 不会再释放它，而它没有 TTL。

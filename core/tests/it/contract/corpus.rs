@@ -3,21 +3,25 @@
 //! Each file in `core/tests/corpus` is a lock definition with these comments:
 //!
 //! ```text
-//! # Source: https://...
+//! # Source: https://...                               (unless it was written for this test)
 //! # Options: --ttl 30s --nodes 3 --set token=fixed    (optional)
 //! # Defects: no-owner-check:release, ...              (all of them, or `none`)
 //! # Warnings: unreported-loss:renew                   (optional; others are not scored)
 //! # Miss: why the review is still wrong               (optional)
 //! ```
+//!
+//! The edits that the reviews suggest are kept in `core/tests/corpus.diff`, which a live test runs on a real Redis. The
+//! locks in `core/tests/fixes` are invented to test the edits, and have `fixes.diff`.
 
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::PathBuf;
 
-use locklab_core::api::parse_overrides;
-use locklab_core::review::{Extent, FindingClass, ReviewRequest};
+use expect_test::expect_file;
+use locklab_core::api::{Job, parse_overrides, run_job};
+use locklab_core::review::{Extent, FindingClass, ReviewJob, ReviewReport, ReviewRequest};
 
-use super::{assert_none, definition, keys, review};
+use super::{assert_none, definition, keys};
 
 fn header<'a>(text: &'a str, name: &str) -> Option<&'a str> {
     text.lines().find_map(|line| line.strip_prefix("# ")?.strip_prefix(name)?.strip_prefix(':'))
@@ -41,29 +45,51 @@ fn request(text: &str) -> ReviewRequest {
 }
 
 /// Returns the findings, unless they are the expected ones.
-fn mismatch(text: &str) -> Option<String> {
-    let report = review(&request(text), Extent::Coverage);
-    let [defects, warnings] = [FindingClass::Defect, FindingClass::Warning].map(|class| keys(&report, class));
+fn mismatch(text: &str, report: &ReviewReport) -> Option<String> {
+    let [defects, warnings] = [FindingClass::Defect, FindingClass::Warning].map(|class| keys(report, class));
     let is_right = defects == expected(header(text, "Defects").expect("a Defects comment"))
         && warnings.is_superset(&expected(header(text, "Warnings").unwrap_or_default()));
     (!is_right).then(|| format!("defects {defects:?}, warnings {warnings:?}"))
 }
 
-#[test]
-#[ignore = "slow; run by cargo xtask test --all"]
+/// Reviews the locks in a folder, and checks their findings and the suggested edits.
 #[expect(clippy::disallowed_methods, reason = "the test reads its inputs from files")]
-fn every_lock_gets_its_expected_findings() {
-    let files = fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/corpus")).unwrap();
-    let paths: BTreeSet<PathBuf> = files.map(|file| file.unwrap().path()).collect();
-    let (mut right, mut surprises) = (0, Vec::new());
+fn check(folder: &str) {
+    let root = format!("{}/tests/{folder}", env!("CARGO_MANIFEST_DIR"));
+    let paths: BTreeSet<PathBuf> = fs::read_dir(&root).unwrap().map(|file| file.unwrap().path()).collect();
+    let mut right = 0;
+    let mut surprises = Vec::new();
+    let mut edits = String::new();
     for path in &paths {
+        let name = path.file_name().unwrap().display();
         let text = fs::read_to_string(path).unwrap();
-        let mismatch = mismatch(&text);
+        // To save time, an edit gets only the sweep. A few pass here that a user's full review would reject.
+        let mut job = ReviewJob::new(&request(&text)).unwrap().limited_to(Extent::Coverage).with_fixes(Extent::Sweep);
+        run_job(&mut job, &mut |_| None);
+        let report = job.report().unwrap();
+        let mismatch = mismatch(&text, &report);
         right += usize::from(mismatch.is_none());
         if mismatch.is_some() != header(&text, "Miss").is_some() {
-            surprises.push(format!("{}: {}", path.display(), mismatch.as_deref().unwrap_or("no longer a miss")));
+            surprises.push(format!("{name}: {}", mismatch.as_deref().unwrap_or("no longer a miss")));
+        }
+        for defect in report.findings_of(FindingClass::Defect) {
+            let edit = defect.patch.as_deref().unwrap_or("Advice only.\n");
+            edits += &format!("=== {name} {}\n{edit}", defect.key());
         }
     }
-    println!("{right} of {} right", paths.len());
+    println!("{folder}: {right} of {} right", paths.len());
     assert_none(surprises);
+    expect_file![format!("{root}.diff")].assert_eq(&edits);
+}
+
+#[test]
+#[ignore = "slow; run by cargo xtask test --all"]
+fn every_lock_gets_its_expected_findings() {
+    check("corpus");
+}
+
+#[test]
+#[ignore = "slow; run by cargo xtask test --all"]
+fn an_edit_changes_only_the_mistake() {
+    check("fixes");
 }

@@ -1,6 +1,8 @@
 //! One planted mistake gives exactly its finding, and two give both.
 
+use locklab_core::api::parse_overrides;
 use locklab_core::review::{Extent, Finding, FindingClass, ReviewRequest};
+use locklab_core::time::Span;
 
 use super::generator::{ACQUIRES, Lock, RELEASES, RENEWALS, Spelling};
 use super::{assert_none, definition, keys, review};
@@ -87,4 +89,63 @@ script take:
 fn a_timeout_ends_a_transaction_with_its_connection() {
     let text = include_str!("../../corpus/remotelock-abort-fixed.lock");
     assert_eq!(defects_in("wait-3/delay-reply", text), [""; 0]);
+}
+
+#[test]
+fn a_command_in_flight_arrives_before_the_close_of_a_crashed_client() {
+    let text = include_str!("../../corpus/watch-lock-crashes-inside-multi.lock");
+    let report = review(&ReviewRequest { only: vec!["search/crash".to_owned()], ..definition(text) }, Extent::Searches);
+    assert_none(keys(&report, FindingClass::Defect));
+}
+
+#[test]
+fn a_cause_says_what_the_command_did_and_the_lock_gets_no_margin() {
+    for (text, words) in [
+        (include_str!("../../corpus/expire-zero.lock"), "`EXPIRE lock 0` deleted the lock at once"),
+        (include_str!("../../corpus/no-release-at-all.lock"), "The release sent no command"),
+        (include_str!("../../corpus/renews-the-wrong-key.lock"), r#""app:lock", but the lock is "lock""#),
+        (include_str!("../../corpus/overwrite-and-wrong-ttl.lock"), "`SET lock B-1 EX 10000` took the lock"),
+    ] {
+        let report = review(&ReviewRequest { only: vec!["no-fault".to_owned()], ..definition(text) }, Extent::Sweep);
+        let causes: Vec<&str> = report.findings.iter().map(|finding| finding.cause.english()).collect();
+        assert!(causes.iter().any(|cause| cause.contains(words)), "{causes:?}");
+        assert_eq!(report.thresholds, None, "{text}");
+    }
+}
+
+#[test]
+fn advice_for_nearly_every_lock_is_a_note() {
+    let request = Lock([ACQUIRES[0], RENEWALS[7], RELEASES[0]]).request(Spelling::default());
+    let report = review(&ReviewRequest { only: vec!["acquire-1/pause".to_owned()], ..request }, Extent::Sweep);
+    assert_eq!(keys(&report, FindingClass::Warning).len(), 0);
+    assert!(report.notes[0].english().contains("slow acquire"), "{:?}", report.notes);
+}
+
+#[test]
+fn an_old_vote_in_a_quorum_is_not_a_wrong_ttl() {
+    let text = "acquire, on a quorum:\n SET {key} same EX {ttl_s} NX -> OK: next, nil | timeout: retry\nrelease:\n GET {key}\n";
+    let settings = ["dispatch=sequential", "check_validity=false", "retry=2s"].map(str::to_owned);
+    let request = ReviewRequest {
+        only: vec!["node-1/slow/again".to_owned()],
+        ttl: Some(Span::from_secs(600)),
+        nodes: Some(3),
+        overrides: parse_overrides(&settings).unwrap(),
+        ..definition(text)
+    };
+    assert!(!keys(&review(&request, Extent::Coverage), FindingClass::Defect).contains("wrong-ttl:acquire"));
+}
+
+#[test]
+fn a_queued_command_is_not_a_separate_check() {
+    let text =
+        "acquire:\n MULTI\n SETNX {key} {token}\n PEXPIRE {key} {ttl_ms}\n EXEC\nrelease:\n DELEX {key} IFEQ {token}\n";
+    assert_eq!(defects_in("race", text), ["success-without-lease:acquire"]);
+}
+
+#[test]
+fn a_marker_that_the_job_is_done_is_not_a_stall() {
+    let text = "acquire:\n EXISTS {key}:done -> 0: next, 1: refused\n SET {key} {token} NX PX {ttl_ms} -> OK: next, nil: retry\n\
+        release:\n SET {key}:done 1\n DELEX {key} IFEQ {token}\n";
+    assert_eq!(defects_in("no-fault", text), [""; 0]);
+    assert_eq!(defects_in("no-fault", &text.replace("refused", "retry")), [""; 0]);
 }

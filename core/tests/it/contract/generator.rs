@@ -83,6 +83,8 @@ pub struct Spelling {
     pub equivalent_commands: bool,
     pub in_scripts: bool,
     pub unrelated_commands: bool,
+    /// Whether every section first writes a note that looks like a lock, and that nothing reads.
+    pub side_key: bool,
     pub ttl: Option<Span>,
 }
 
@@ -112,6 +114,11 @@ impl Lock {
         let (mut text, mut scripts) = (String::new(), String::new());
         for part in self.0.iter().filter(|part| !part.header.is_empty()) {
             text += &format!("{}:\n", part.header);
+            if spelling.side_key {
+                let command =
+                    if part.header == "release" { "DEL KEY:by" } else { "SET KEY:by VALUE PX {wait_s * 1000}" };
+                text += &format!("    {command} -> * | error | timeout | disconnected: next\n");
+            }
             for (index, line) in part.lines.iter().enumerate() {
                 if spelling.unrelated_commands {
                     let command = ["GET settings", "INCR KEY:calls"][index % 2];

@@ -8,7 +8,7 @@ use locklab_core::review::{Extent, FindingClass};
 use locklab_core::simulator;
 use locklab_core::time::Span;
 
-use super::generator::{Lock, Spelling};
+use super::generator::{ACQUIRES, Lock, RELEASES, RENEWALS, Spelling};
 use super::{assert_none, keys, review};
 use crate::support;
 
@@ -19,7 +19,14 @@ fn spellings(number: usize) -> [Spelling; 2] {
             [1, 2, 4, 8].map(|bit| bits & bit > 0);
         let shortest = if equivalent_commands { 1_000 } else { 100 };
         let ttl = Some(Span::from_millis([shortest, 86_400_000, 30_000, 3_600_000][bits % 7 % 4]));
-        Spelling { other_layout, equivalent_commands, in_scripts, unrelated_commands, ttl }
+        Spelling {
+            other_layout,
+            equivalent_commands,
+            in_scripts,
+            unrelated_commands,
+            side_key: !unrelated_commands,
+            ttl,
+        }
     })
 }
 
@@ -39,30 +46,70 @@ fn findings_do_not_depend_on_the_spelling() {
     }));
 }
 
+/// Faults that change nothing for A, which holds the lock.
+const IRRELEVANT_FAULTS: [&str; 6] = [
+    r#"{ pause = "B", for = "1ms", at = "2500ms" }"#,
+    r#"{ pause = "A", for = "1ms", at = "500ms" }"#,
+    r#"{ reset = "A", at = "500ms" }"#,
+    r#"{ reset = "B", at = "2500ms" }"#,
+    r#"{ flush_scripts = "redis", at = "500ms" }"#,
+    r#"{ command = "SET other 1", at = "500ms" }"#,
+];
+
+const LONG_PAUSE: &str = r#"{ pause = "A", for = "15s", at = "A.acquired + 1s" }"#;
+
+/// Lists the causes in a run of a definition, with their classes and the properties that they violate.
+fn causes(definition: &str, faults: &[&str]) -> Vec<String> {
+    let text = format!(
+        r#"title = "trial"
+        time_limit = "90s"
+        lock = {{ kind = "token-lua", ttl = "10s", retry = "1s" }}
+        client = [{{ name = "A", work = "22s" }}, {{ name = "B", starts = "1s", work = "9s" }}]
+        fault = [{}]"#,
+        faults.join(", ")
+    );
+    let lock = LockSpec::from_definition("generated", definition).expect("a valid definition");
+    let history = simulator::run(&support::scenario("trial", &text), &lock, Choices::defaults()).unwrap().history;
+    let causes = findings(&history, &check(&history)).into_iter();
+    causes.map(|cause| format!("{:?}", (cause.kind, cause.operation, cause.class, cause.properties))).collect()
+}
+
 #[test]
 fn root_causes_do_not_depend_on_the_spelling_or_an_irrelevant_fault() {
-    const SHORT_PAUSE: &str = r#", { pause = "B", for = "1ms", at = "2500ms" }"#;
-    let faults =
-        [r#"{ pause = "A", for = "15s", at = "A.acquired + 1s" }"#, r#"{ crash = "A", at = "A.acquired + 1s" }"#];
-    assert_none(Lock::singles().enumerate().flat_map(|(number, lock)| {
-        faults.into_iter().filter_map(move |fault| {
-            let causes = |spelling, irrelevant| {
-                let text = format!(
-                    r#"title = "trial"
-                    time_limit = "90s"
-                    lock = {{ kind = "token-lua", ttl = "10s", retry = "1s" }}
-                    client = [{{ name = "A", work = "22s" }}, {{ name = "B", starts = "1s", work = "9s" }}]
-                    fault = [{fault}{irrelevant}]"#
-                );
-                let lock = LockSpec::from_definition("generated", &lock.text(spelling)).expect("a valid definition");
-                let history =
-                    simulator::run(&support::scenario("trial", &text), &lock, Choices::defaults()).unwrap().history;
-                let causes = findings(&history, &check(&history)).into_iter();
-                causes.map(|cause| (cause.kind, cause.operation, cause.properties)).collect::<Vec<_>>()
-            };
-            let (plain, rewritten) = (causes(Spelling::default(), ""), causes(spellings(number)[0], SHORT_PAUSE));
-            (plain != rewritten)
-                .then(|| format!("{}{fault}\n{plain:?}\n{rewritten:?}", lock.text(spellings(number)[0])))
-        })
-    }));
+    let mut problems = Vec::new();
+    for (number, lock) in Lock::singles().enumerate() {
+        for faults in [&[][..], &[LONG_PAUSE], &[r#"{ crash = "A", at = "A.acquired + 1s" }"#]] {
+            let plain = causes(&lock.text(Spelling::default()), faults);
+            for (irrelevant, spelling) in IRRELEVANT_FAULTS.into_iter().zip(spellings(number).into_iter().cycle()) {
+                let faults = [faults, &[irrelevant]].concat();
+                let found = causes(&lock.text(spelling), &faults);
+                if found != plain {
+                    problems.push(format!("{}{faults:?}\n{plain:?}\n{found:?}", lock.text(spelling)));
+                }
+            }
+        }
+    }
+    assert_none(problems);
+}
+
+#[test]
+fn an_irrelevant_fault_does_not_excuse_a_false_loss() {
+    let sound = Lock([ACQUIRES[0], RENEWALS[0], RELEASES[0]]).text(Spelling::default());
+    let misread = sound.replace("{ttl_ms} -> 1: next, 0: lost", "{ttl_ms} -> OK: next, *: lost");
+    let plain = causes(&misread, &[]);
+    assert!(plain[0].contains("FalseLoss"), "{plain:?}");
+    for fault in IRRELEVANT_FAULTS.into_iter().chain([r#"{ slow = "redis", by = "1ms", at = "2s", for = "2s" }"#]) {
+        assert_eq!(causes(&misread, &[fault]), plain, "{fault}");
+    }
+}
+
+#[test]
+fn a_constant_token_is_shared_whatever_it_looks_like() {
+    let sound = Lock([ACQUIRES[0], RENEWALS[0], RELEASES[0]]).text(Spelling::default());
+    let with_token = |token| causes(&sound.replace("{token}", token), &[LONG_PAUSE]);
+    let plain = with_token("locked");
+    assert!(plain[0].contains("SharedToken"), "{plain:?}");
+    for token in ["7", "1234567890", "1700000000", "1700000000000", "2023-11-14", "99999999999999999999999"] {
+        assert_eq!(with_token(token), plain, "{token}");
+    }
 }

@@ -3,7 +3,7 @@
 use locklab_core::checker::{Property, RunVerdict, Verdict, check};
 use locklab_core::choices::Choices;
 use locklab_core::history::EventKind;
-use locklab_core::locks::{self, LockSpec, Trial};
+use locklab_core::locks::{self, Acquisition, HolderRule, LockSpec, Trial};
 use locklab_core::simulator::{self, Plan};
 use locklab_core::time::EPOCH;
 
@@ -161,12 +161,20 @@ fn invalid_declarations_are_rejected_at_their_line() {
 
 #[test]
 fn a_recorded_run_is_enough_if_the_tokens_are_opaque() {
-    let text = scenario(definition("queue"), "");
+    let text = scenario(
+        &definition("queue")
+            .replace("INCR {key}:tickets", "EVAL @now 0 {now_ms}")
+            .replace("release:", "script now:\n    return ARGV[1]\nrelease:"),
+        "",
+    );
     let expected = run(&text);
     let mut history = expected.clone();
     history.events.retain(|event| !matches!(event.kind, EventKind::Grant { .. }));
     history.header.clients.iter_mut().for_each(|client| client.name.insert_str(0, "process-"));
-    let rule = locks::infer_holder_rule(&[Trial { history, epoch: EPOCH }]).expect("the run shows contention");
+    let trial = Trial { history, epoch: EPOCH };
+    let acquisition = Acquisition::if_obvious(&trial).expect("the acquire stores one entry");
+    let rule =
+        locks::infer_holder_rule(&acquisition, &[trial]).map(HolderRule::Entries).expect("the run shows contention");
     let (scenario, lock) = load(&text);
     let plan = Plan { holder_rules: vec![rule], ..Plan::new(&scenario, &lock).expect("compatible lock") };
     let history =
@@ -199,4 +207,15 @@ fn a_token_that_names_a_process_belongs_to_the_thread_that_wrote_it() {
 fn a_script_may_transform_the_token() {
     let lock = definition("semaphore").replace("KEYS[1], ARGV[1]", "KEYS[1], ARGV[1]:upper()");
     assert_sound(&scenario(&lock, ""), "A 0-3000 Removed, B 1000-4000 Removed, C 3000-6000 Removed");
+}
+
+#[test]
+fn a_lease_that_no_experiment_settles_is_unknown_until_it_is_declared() {
+    let lock = "acquire:\n  SET a:{key} {token}\n  SET b:{key} {token}\nrelease:\n  DEL a:{key} b:{key}\n";
+    let history = run(&scenario(lock, ""));
+    let reason = history.header.untracked().expect("neither key keeps a rival out").english();
+    assert!(reason.contains("`lease = a:{key} value *`, `lease = b:{key} value *`"), "{reason}");
+    assert_eq!(check(&history).violated().collect::<Vec<_>>(), [Property::MutualExclusion]);
+    let declared = run(&scenario(&format!("{lock}holder:\n  lease = b:{{key}} value *\n"), ""));
+    assert_eq!(declared.header.locks[0].lease_keys, ["b:lock"]);
 }

@@ -113,6 +113,7 @@ impl Builder<'_> {
                 return self.open(waiting, owner, row, BarKind::Waiting, tone, point, Text::default(), description);
             }
             LockEvent::ValidityChecked
+            | LockEvent::InvalidValue(_)
             | LockEvent::Releasing
             | LockEvent::ReleasedNested { .. }
             | LockEvent::Released => {
@@ -149,6 +150,7 @@ impl Builder<'_> {
         };
         match event {
             LockEvent::Acquiring => tr!("{name} waits for the lock", name),
+            LockEvent::InvalidValue(invalid) => invalid.message(),
             LockEvent::ValidityChecked => tr!("{name} checks its clock", name),
             LockEvent::Acquired { token, valid_for } => {
                 let key = self.lock_key(lock).map_or_else(Text::default, |key| tr!(" of {key}", key));

@@ -83,6 +83,14 @@ pub fn syntax_help(language: Language) -> Html {
             tr!("Placeholders"),
             Text::list(["key", "token", "ttl_ms", "ttl_s", "now_ms"].map(|name| format!("`{{{name}}}`"))),
         ),
+        (
+            tr!("Variables"),
+            Text::list(["`old = GET {key}`", "`once end = {until_ms}`", "`parts = split {old} \":\"`", "`{parts[0]}`"]),
+        ),
+        (
+            tr!("Transactions and channels"),
+            Text::list(["`EXEC -> [1, *]: next`", "`SUBSCRIBE {key}:free`", "`await 500 -> timeout: retry`"]),
+        ),
         (tr!("Replies"), tr!("A number, `OK`, `nil`, a placeholder, `error`, `timeout`, or `*` for any other reply.")),
         (
             tr!("Outcomes"),

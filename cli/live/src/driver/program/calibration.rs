@@ -1,10 +1,10 @@
-//! Learns from four short runs how a program stores and renews its lock, and whether it issues fencing tokens.
+//! Learns from a few short runs how a program stores and renews its lock, and whether it issues fencing tokens.
 
 use std::thread;
 
 use locklab_core::history::{ClientEvent, EventKind, History, LockEvent, Phase, Script, Step};
 use locklab_core::i18n::Text;
-use locklab_core::locks::{self, HolderRule, Trial, infer_holder_rule};
+use locklab_core::locks::{self, Acquisition, HolderRule, Probe, Trial, Undo, infer_holder_rule};
 use locklab_core::review::OptionalCalls;
 use locklab_core::scenario::{ClientSettings, FaultKind, FaultTime, Milestone, Scenario};
 use locklab_core::simulator::Plan;
@@ -24,6 +24,8 @@ const LIMIT_SECONDS: u64 = 4;
 const SHORT_WORK: Span = Span::from_millis(500);
 /// Just under the TTL, so that any watchdog renews the lease.
 const LONG_WORK: Span = Span::from_millis(1_900);
+/// The holder's work in an experiment. It leaves a rival time for several attempts, and ends well before the lease.
+const EXPERIMENT_WORK: Span = Span::from_millis(1_200);
 /// The waiter starts during the holder's work.
 const WAITER_START: Span = Span::from_millis(200);
 const WAITER_WORK: Span = Span::from_millis(200);
@@ -35,6 +37,8 @@ const CRASH_DELAY: Span = Span::from_millis(100);
 pub struct Calibration {
     /// The rule that derives the lock's holder from the keys in Redis, or the reason why none was found.
     rule: Result<HolderRule, Text>,
+    /// The keys that decide who holds the lock, if the program also writes others.
+    lease_keys: Vec<String>,
     pub issues_fencing_tokens: bool,
     pub watchdog: Watchdog,
     /// The calls that the adapter declares.
@@ -48,6 +52,7 @@ impl Calibration {
         let (issues_fencing_tokens, watchdog, scripts) = Default::default();
         Calibration {
             rule: Ok(HolderRule::NoHolder),
+            lease_keys: Vec::new(),
             issues_fencing_tokens,
             watchdog,
             calls: OptionalCalls::ALL,
@@ -78,12 +83,28 @@ impl Calibration {
         }
         let (watchdog, calls) = (Watchdog::learn(&long_work.history), alone.transcript.calls);
         let trials = [alone, handover, takeover].map(|LiveRun { history, epoch, .. }| Trial { history, epoch });
-        Ok(Calibration { rule: infer_holder_rule(&trials), issues_fencing_tokens, watchdog, calls, scripts })
+        let acquisition = match Acquisition::if_obvious(&trials[0]) {
+            Some(obvious) => obvious,
+            None => Acquisition::examine(&trials[0], ClientId(0), &|undo, probe| {
+                run(&experiment(scenario, undo, probe)).map(|LiveRun { history, epoch, .. }| Trial { history, epoch })
+            })?,
+        };
+        let rule = infer_holder_rule(&acquisition, &trials);
+        let lease_keys = rule.as_ref().map(|rule| rule.lease_keys(&trials)).unwrap_or_default();
+        Ok(Calibration {
+            rule: rule.map(HolderRule::Entries),
+            lease_keys,
+            issues_fencing_tokens,
+            watchdog,
+            calls,
+            scripts,
+        })
     }
 
     /// Makes a plan track the program's holders, or marks them as unknown.
     pub fn apply(&self, plan: &mut Plan) {
         plan.header.has_watchdog = self.watchdog.is_active;
+        plan.header.locks[0].lease_keys.clone_from(&self.lease_keys);
         match &self.rule {
             Ok(rule) => plan.holder_rules[0] = rule.clone(),
             Err(reason) => plan.header.locks[0].untracked = Some(reason.clone()),
@@ -131,6 +152,18 @@ fn scenarios(original: &Scenario) -> [Scenario; 4] {
     let at = FaultTime::milestone(holder, Milestone::Acquired).plus(CRASH_DELAY);
     takeover.add_fault(FaultKind::Crash { client: holder, restart: None }, at);
     [single_client(SHORT_WORK), handover, takeover, single_client(LONG_WORK)]
+}
+
+/// Returns the scenario in which an operator undoes some of what the holder's acquire has stored.
+fn experiment(original: &Scenario, undo: &[Undo], probe: Probe) -> Scenario {
+    let [alone, mut handover, ..] = scenarios(original);
+    handover.clients[0].steps = vec![Step::lock(0), Step::Work(EXPERIMENT_WORK), Step::unlock(0)];
+    let mut scenario = if probe == Probe::Rival { handover } else { alone };
+    for Undo { node, command } in undo.iter().cloned() {
+        let acquired = FaultTime::milestone(ClientId(0), Milestone::Acquired);
+        scenario.add_fault(FaultKind::Operator { node, command: command.into() }, acquired);
+    }
+    scenario
 }
 
 /// Returns the call that had not returned at the end of a run with a single client.

@@ -7,11 +7,9 @@ use locklab_i18n::tr;
 use super::loss::{data_loss, operator};
 use super::overrun::used_up;
 use crate::finding::Finding;
-use crate::trace::{Fault, Hold, Trace};
+use crate::tolerance::{RENEWAL_INTERVAL_PERCENT, is_most_of};
+use crate::trace::{Fault, Hold, Influence, Trace};
 use crate::{CauseKind, names};
-
-/// A real program that is cut off for longer than this percentage of the TTL is assumed to have missed a renewal.
-const ISOLATION_PERCENT: u64 = 50;
 
 /// Explains the expiry of a lease that its holder still relied on.
 pub fn expired<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> {
@@ -37,9 +35,9 @@ pub fn outlasted_ttl<'a>(trace: &Trace<'a>, hold: &Hold, end: usize) -> Option<F
     if trace.span(range.clone()) < ttl {
         return data_loss(trace, hold.client, range);
     }
-    let has_fault = trace.faults(range.clone()).next().is_some();
+    let has_fault = trace.influences(hold.client, range.clone()).any(|influence| influence != Influence::Interleaving);
     let renews = trace.calls(hold.client, Phase::Renew, range.clone()).next().is_some();
-    let kind = if has_fault && trace.stopped_time(hold.client, range.clone()).0 > ttl.0 / 2 {
+    let kind = if is_most_of(trace.stopped_time(hold.client, range.clone()), ttl) {
         CauseKind::Pause
     } else if !has_fault && !renews {
         CauseKind::LongWork
@@ -114,12 +112,12 @@ fn cut_off<'a>(trace: &Trace<'a>, lease: &Lease, since: usize) -> Option<Finding
         trace.lock_events(holder, since..lease.end).any(|(_, event)| matches!(event, LockEvent::RenewFailed { .. }));
     // A real program, which has no definition, may renew over a connection that it cannot even open.
     let isolated = trace.time_with(since..lease.end, |faults| trace.is_cut_off(faults, holder));
-    let has_failed_unseen = trace.header.is_program() && isolated > trace.percent_of_ttl(ISOLATION_PERCENT);
+    let has_failed_unseen = trace.header.is_program() && isolated > trace.percent_of_ttl(RENEWAL_INTERVAL_PERCENT);
     if unanswered.is_none() && !has_failed && !has_failed_unseen {
         return None;
     }
     let stopped = trace.stopped_time(holder, since..lease.end);
-    let was_mostly_stopped = stopped.0 > trace.span(since..lease.end).0 / 2;
+    let was_mostly_stopped = is_most_of(stopped, trace.span(since..lease.end));
     // A reply that waits for a paused client has not been lost.
     let is_reply_waiting =
         stopped > Span::ZERO && unanswered.is_some_and(|call| call.executed < lease.end && call.received != NEVER);

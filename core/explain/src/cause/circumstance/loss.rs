@@ -11,9 +11,9 @@ use crate::finding::Finding;
 use crate::trace::{Fault, Trace};
 use crate::{CauseKind, names};
 
-/// Blames an operator, if the last fault before `position` is an operator's command.
+/// Blames the last command by which an operator changed the lock's data before `position`, if there was one.
 pub fn operator<'a>(trace: &Trace<'a>, position: usize) -> Option<Finding<'a>> {
-    let fault = trace.faults(0..position).next_back()?;
+    let fault = trace.faults(0..position).rfind(|fault| trace.is_tampering(*fault))?;
     let FaultEvent::Operator { command, .. } = fault.event else { return None };
     let command = names::command(trace.header, command, None);
     let claim =

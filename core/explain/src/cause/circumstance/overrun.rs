@@ -8,8 +8,8 @@ use locklab_history::{ActiveFault, ClientEvent, EventKind, FaultEvent, Lease, Ph
 use locklab_i18n::{Text, tr};
 
 use crate::CauseKind;
-use crate::contract::TOLERANCE;
 use crate::finding::Finding;
+use crate::tolerance::{SERVER_ROUNDING, is_most_of};
 use crate::trace::{Fault, Trace};
 
 /// What took the time of a lease.
@@ -67,15 +67,15 @@ fn consumer(trace: &Trace, lease: &Lease, since: usize, section: &Range<usize>) 
     let lost = paused + delayed;
     let renews = trace.header.has_watchdog
         || trace.calls(holder, Phase::Renew, lease.end..section.end).any(|call| !trace.is_manual(&call));
-    let covers_overrun = lost + TOLERANCE >= trace.span(lease.end..section.end);
-    let took_most_of_lease = lost.0 > last_length(trace, lease).0 / 2;
+    let covers_overrun = lost + SERVER_ROUNDING >= trace.span(lease.end..section.end);
+    let took_most_of_lease = is_most_of(lost, last_length(trace, lease));
     if !renews && !covers_overrun && !took_most_of_lease {
         return Consumer::Work;
     }
     let was_paused_during_lease = trace.stopped_time(holder, since..lease.end) > Span::ZERO;
     if paused >= delayed && was_paused_during_lease {
         Consumer::Pause
-    } else if delayed > TOLERANCE {
+    } else if delayed > SERVER_ROUNDING {
         Consumer::Delay(delayed)
     } else {
         Consumer::Work

@@ -4,6 +4,7 @@ use locklab_history::{FaultEvent, Lease, Phase};
 use locklab_i18n::tr;
 
 use super::preceding::attempt;
+use super::token::reads_own_token;
 use crate::finding::Finding;
 use crate::trace::{Call, Trace};
 use crate::{CauseKind, names};
@@ -17,7 +18,10 @@ const FIRST_SCRIPT_KEY: usize = 3;
 /// Finds that the attempt of `call` read an entry, and the holder of `lease` wrote that entry before `call`.
 pub fn race<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>) -> Option<Finding<'a>> {
     let terms = lease.terms.iter().filter(|term| term.by == Some(lease.holder) && term.position < call.executed);
-    let writes: Vec<Call> = terms.filter_map(|term| trace.origin(term.position)).collect();
+    let mut writes: Vec<Call> = terms.filter_map(|term| trace.origin(term.position)).collect();
+    // The acquire may go on to store its owner in another key, which a release or a renewal checks.
+    let rest = trace.calls(lease.holder, Phase::Acquire, lease.start..call.executed);
+    writes.extend(rest.filter(|write| write.executed < call.executed && write.wrote && call.phase != Phase::Acquire));
     race_with(trace, &writes, call)
 }
 
@@ -25,9 +29,9 @@ pub fn race<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>) -> Option<Find
 pub fn race_with<'a>(trace: &Trace<'a>, writes: &[Call<'a>], call: Call<'a>) -> Option<Finding<'a>> {
     let latest_first = attempt(trace, call);
     let attempt_start = latest_first.last()?.sent;
-    for check in latest_first {
+    for check in latest_first.into_iter().filter(|check| !check.is_queued()) {
         // A release or a renewal that goes on after reading a free lock does not check the owner at all.
-        if call.phase != Phase::Acquire && !has_lease_at(trace, check.executed) {
+        if call.phase != Phase::Acquire && !has_lease_at(trace, check.executed) && !reads_own_token(trace, &check) {
             continue;
         }
         if let Some(write) = writes.iter().find(|write| write.executed > check.executed)
@@ -44,7 +48,7 @@ fn has_lease_at(trace: &Trace, position: usize) -> bool {
 }
 
 /// Returns whether a command names `key`. A script can derive keys from its arguments, and SQL names only tables.
-fn may_read(call: &Call, key: &str) -> bool {
+pub fn may_read(call: &Call, key: &str) -> bool {
     let args = call.command.str_args().unwrap_or_default();
     if call.command.is_sql() || args.iter().skip(FIRST_ARGUMENT).any(|arg| *arg == key) {
         return true;

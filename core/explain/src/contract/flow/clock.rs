@@ -1,38 +1,40 @@
 //! The influence of a client's clock on a lease.
 
 use locklab_history::Machine;
-use locklab_history::time::Span;
+use locklab_history::time::{EPOCH, Span};
 use locklab_i18n::tr;
 
 use super::preceding::attempt;
 use crate::CauseKind;
 use crate::finding::Finding;
+use crate::tolerance::{TIMESTAMP_SLACK, TIMESTAMP_TTLS, is_most_of};
 use crate::trace::{Call, Trace};
 
-/// A Unix time has had at least this many digits since 2001.
-const MIN_UNIX_TIME_DIGITS: usize = 10;
+/// The units of a Unix time, in nanoseconds.
+const UNITS: [i128; 5] = [1_000_000_000, 1_000_000, 1_000, 100, 1];
+
+/// The average length of a month, in seconds.
+const MONTH: i128 = 2_629_746;
 
 /// Returns how far the clock of `call`'s sender was ahead of `other`'s, in microseconds, if its attempt sent or read a
 /// timestamp. Otherwise that clock cannot have mattered, and the result is zero.
 pub fn clock_skew(trace: &Trace, call: Call, other: Machine) -> i64 {
-    if !attempt(trace, call).iter().chain([&call]).any(carries_timestamp) {
-        return 0;
-    }
     let own_offset = trace.clock_offset(Machine::Client(call.client), call.sent);
-    own_offset.saturating_sub(trace.clock_offset(other, call.sent))
+    let skew = own_offset.saturating_sub(trace.clock_offset(other, call.sent));
+    let uses_clock = || attempt(trace, call).iter().chain([&call]).any(|call| carries_timestamp(trace, call));
+    if skew != 0 && uses_clock() { skew } else { 0 }
 }
 
-/// Finds that the sender's clock accounts for at least half of `error`, the microseconds by which a lease was too long.
+/// Finds that the sender's clock accounts for most of `error`, the microseconds by which a lease was too long.
 ///
 /// `error` is negative if the lease was too short.
 pub fn expiry_by_client_clock<'a>(trace: &Trace<'a>, call: Call<'a>, error: i64) -> Option<Finding<'a>> {
     let skew = clock_skew(trace, call, Machine::Node(call.node));
-    let half_of_error = error.unsigned_abs() / 2;
-    if skew == 0 || skew.unsigned_abs() < half_of_error {
+    let distance = Span(skew.unsigned_abs());
+    if !is_most_of(distance, Span(error.unsigned_abs())) {
         return None;
     }
     let name = trace.name(call.client);
-    let distance = Span(skew.unsigned_abs());
     let claim = if skew.signum() == error.signum() {
         tr!(
             "{name} computed the expiry from its own clock, which was {skew} {direction} the server's, \
@@ -53,24 +55,31 @@ pub fn expiry_by_client_clock<'a>(trace: &Trace<'a>, call: Call<'a>, error: i64)
     Some(CauseKind::ClientClock.at_call(call, claim))
 }
 
-fn carries_timestamp(call: &Call) -> bool {
-    has_timestamp(&call.command.to_string()) || call.reply.is_some_and(|reply| has_timestamp(&reply.to_string()))
+fn carries_timestamp(trace: &Trace, call: &Call) -> bool {
+    let reply = call.reply.map(ToString::to_string).unwrap_or_default();
+    !trace.is_on_side_key(call) && has_timestamp(trace, call, &format!("{} {reply}", call.command))
 }
 
-/// Returns whether a text contains a date or a Unix time.
-pub fn has_timestamp(text: &str) -> bool {
-    let mut words = text.split(|char: char| !char.is_ascii_alphanumeric() && char != '-');
-    words.any(|word| is_date(word) || has_unix_time(word))
+/// Returns whether a text has a Unix time or a date that is close to the clock of the client that sent `call`.
+pub fn has_timestamp(trace: &Trace, call: &Call, text: &str) -> bool {
+    let offset = trace.clock_offset(Machine::Client(call.client), call.sent).unsigned_abs();
+    let elapsed = trace.time(call.sent).0;
+    let reach =
+        [elapsed, offset, trace.ttl().0.saturating_mul(TIMESTAMP_TTLS), TIMESTAMP_SLACK.0].map(u128::from).iter().sum();
+    let numbers: Vec<i128> = text
+        .split(|char: char| !char.is_ascii_digit())
+        .filter_map(|digits| digits.parse::<u64>().ok())
+        .map(i128::from)
+        .collect();
+    let as_unix_times = numbers.iter().flat_map(|number| UNITS.map(|unit| number * unit / 1_000));
+    let as_dates = numbers.windows(3).filter_map(date);
+    // A modelled client can keep its simulated clock in a run on the wall clock.
+    let epochs = [EPOCH, trace.header.epoch.unwrap_or(EPOCH)];
+    as_unix_times.chain(as_dates).any(|time| epochs.iter().any(|epoch| time.abs_diff(i128::from(*epoch)) <= reach))
 }
 
-/// Returns whether a word has eight digits and two hyphens, like `2024-01-31`.
-fn is_date(word: &str) -> bool {
-    let digits = word.bytes().filter(u8::is_ascii_digit).count();
-    digits == 8 && word.len() == 10 && word.matches('-').count() == 2
-}
-
-/// Returns whether a part of a hyphenated word is a Unix time. The word may end with the unit `s`.
-fn has_unix_time(word: &str) -> bool {
-    let mut parts = word.trim_end_matches('s').split('-');
-    parts.any(|part| part.len() >= MIN_UNIX_TIME_DIGITS && part.bytes().all(|byte| byte.is_ascii_digit()))
+/// Converts a year, a month and a day to a Unix time in microseconds, to within three days.
+fn date(numbers: &[i128]) -> Option<i128> {
+    let [year, month @ 1..=12, day @ 1..=31] = *numbers else { return None };
+    Some((((year - 1970) * 12 + month - 1) * MONTH + (day - 1) * 86_400) * 1_000_000)
 }

@@ -3,16 +3,19 @@
 //! A command on another key has no part in any of this, and so cannot change a finding.
 
 mod check_then_act;
-pub use check_then_act::{race, race_with};
+pub use check_then_act::{may_read, race, race_with};
 
 mod clock;
-pub use clock::{clock_skew, expiry_by_client_clock};
+pub use clock::{clock_skew, expiry_by_client_clock, has_timestamp};
+
+mod no_effect;
+pub use no_effect::{misses_lease, outcome, with_reason};
 
 mod preceding;
-pub use preceding::attempt;
+pub use preceding::{attempt, requested_at};
 
 mod repetition;
 pub use repetition::with_repetition;
 
 mod token;
-pub use token::{sends_token_of, shared_token, shared_token_with};
+pub use token::{has_distinct_tokens, sends_token_of, shared_token, shared_token_with};

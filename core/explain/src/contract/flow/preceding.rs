@@ -1,6 +1,6 @@
 //! The commands whose replies a later command can depend on.
 
-use locklab_history::NEVER;
+use locklab_history::{Lease, NEVER, Service};
 
 use crate::trace::{Call, Trace};
 
@@ -21,4 +21,18 @@ pub fn attempt<'a>(trace: &Trace<'a>, call: Call<'a>) -> Vec<Call<'a>> {
         attempt.push(earlier);
     }
     attempt
+}
+
+/// Returns the position from which events can bear on `lease`: the start of the attempt that got it or, where earlier
+/// attempts leave votes or a session behind, of the whole acquire.
+pub fn requested_at(trace: &Trace, lease: &Lease) -> usize {
+    match trace.creator(lease) {
+        Some(creator) if trace.header.service() == Service::Redis && !trace.header.uses_quorum() => {
+            attempt(trace, creator).last().unwrap_or(&creator).sent
+        }
+        creator => {
+            let sent = creator.map_or(lease.start, |creator| creator.sent);
+            trace.operation_at(lease.holder, sent).map_or(0, |acquire| acquire.start)
+        }
+    }
 }

@@ -1,12 +1,15 @@
 //! Owner tokens: what a lease is stored with, and which commands present or read it.
 
+use std::collections::BTreeMap;
+
 use locklab_history::wire::{Record, RecordValue, Reply};
-use locklab_history::{Lease, Phase};
+use locklab_history::{Lease, Machine, Phase};
 use locklab_i18n::tr;
 
 use super::clock::has_timestamp;
 use super::preceding::attempt;
 use crate::finding::Finding;
+use crate::tolerance::CLIENT_ROUNDING;
 use crate::trace::{Call, Trace};
 use crate::{CauseKind, names};
 
@@ -29,7 +32,7 @@ pub fn shared_token_with<'a>(trace: &Trace<'a>, creator: Call<'a>, call: Call<'a
     let mut stored = stored_tokens(trace, creator);
     // A time is a token only where it is compared, and an acquire or a renewal may merely store the same one.
     if call.phase != Phase::Release {
-        stored.retain(|token| !has_timestamp(token));
+        stored.retain(|token| !is_time(trace, &creator, token));
     }
     let preceding = attempt(trace, call);
     let token = *stored.iter().find(|token| compares(&call, token) || find_read(&preceding, token).is_some())?;
@@ -37,7 +40,7 @@ pub fn shared_token_with<'a>(trace: &Trace<'a>, creator: Call<'a>, call: Call<'a
 
     // Threads that share a lock object present a token that they have neither stored nor read.
     let is_borrowed = call.phase != Phase::Acquire && read.is_none();
-    let mut identity = stored.iter().filter(|other| **other == token || !has_timestamp(other));
+    let mut identity = stored.iter().filter(|other| **other == token || !is_time(trace, &creator, other));
     if !is_borrowed && !identity.all(|part| is_own_token(trace, &call, part)) {
         return None;
     }
@@ -57,7 +60,32 @@ pub fn shared_token_with<'a>(trace: &Trace<'a>, creator: Call<'a>, call: Call<'a
 /// Returns whether `call` sent the token with which `lease` is stored.
 pub fn sends_token_of(trace: &Trace, lease: &Lease, call: Call) -> bool {
     let Some(creator) = trace.creator(lease) else { return false };
-    stored_tokens(trace, creator).iter().any(|token| !has_timestamp(token) && sends(&call, token))
+    stored_tokens(trace, creator).iter().any(|token| !is_time(trace, &creator, token) && sends(&call, token))
+}
+
+/// Returns whether a Redis lease is stored with a token that the sender of `call` has never used.
+pub fn has_distinct_tokens(trace: &Trace, lease: &Lease, call: Call) -> bool {
+    let Some(creator) = trace.creator(lease).filter(|creator| !creator.command.is_sql()) else { return false };
+    let tokens = stored_tokens(trace, creator);
+    let mut sent = tokens.iter().filter(|token| sends(&creator, token));
+    sent.any(|token| !is_time(trace, &creator, token) && !is_own_token(trace, &call, token))
+}
+
+/// Returns whether a value that `creator` stored comes from a clock: it is close to one, and moves with it.
+fn is_time(trace: &Trace, creator: &Call, value: &str) -> bool {
+    let clock = |call: &Call| {
+        trace.time(call.sent).0.saturating_add_signed(trace.clock_offset(Machine::Client(call.client), call.sent))
+    };
+    let others = trace.leases.iter().take(MAX_SEARCHED).filter_map(|lease| trace.creator(lease));
+    let mut alike = others.filter(|other| stored_tokens(trace, *other).contains(&value));
+    has_timestamp(trace, creator, value)
+        && alike.all(|other| clock(&other).abs_diff(clock(creator)) <= CLIENT_ROUNDING.0)
+}
+
+/// Returns whether the reply to `call` is a value that its own client has stored, even if its lease has ended since.
+pub fn reads_own_token(trace: &Trace, call: &Call) -> bool {
+    let value = call.reply.filter(|reply| matches!(reply, Reply::Bulk(_))).and_then(Reply::text);
+    value.is_some_and(|value| is_own_token(trace, call, &value))
 }
 
 /// Returns whether `call` sends `token` for the server to compare. A plain command of an acquire only stores it.
@@ -89,9 +117,12 @@ fn has_created_lease(trace: &Trace, call: &Call) -> bool {
 
 /// Returns whether a command has `value` after its first key, or as a string literal in a script or a statement.
 fn sends(call: &Call, value: &str) -> bool {
-    let args = call.command.str_args().unwrap_or_default();
+    is_argument(call, value) || call.command.str_args().unwrap_or_default().iter().any(|arg| has_literal(arg, value))
+}
+
+fn is_argument(call: &Call, value: &str) -> bool {
     let first_value = if call.is_script() { AFTER_SCRIPT_KEY } else { AFTER_KEY };
-    args.iter().skip(first_value).any(|arg| *arg == value) || args.iter().any(|arg| has_literal(arg, value))
+    call.command.args().iter().skip(first_value).any(|arg| **arg == *value.as_bytes())
 }
 
 fn has_literal(source: &str, value: &str) -> bool {
@@ -109,12 +140,20 @@ fn stored_tokens<'a>(trace: &Trace<'a>, call: Call<'a>) -> Vec<&'a str> {
         RecordValue::Text(text) => vec![text],
         RecordValue::List(members) => members.iter().collect(),
         RecordValue::Scores(members) => members.iter().map(|(member, _)| member).collect(),
-        // A field with a small number is a holder with its hold count.
-        RecordValue::Fields(fields) => {
-            fields.iter().map(|(field, value)| if value.parse::<u8>().is_ok() { field } else { value }).collect()
-        }
+        RecordValue::Fields(fields) if call.command.is_sql() => fields.values().collect(),
+        RecordValue::Fields(fields) => hash_tokens(&call, fields),
     };
     let unquoted = texts.into_iter().map(|text| text.trim_matches('\''));
     // The name of a lock is the same for every client.
     unquoted.filter(|text| trace.header.locks.iter().all(|lock| lock.key != *text)).collect()
+}
+
+/// Returns what the client supplied for each field: the value or, for a holder with its hold count, the name.
+///
+/// What a script adds to these, such as a mode, identifies nobody. If it computed everything, any value can.
+fn hash_tokens<'a>(call: &Call, fields: &'a BTreeMap<String, String>) -> Vec<&'a String> {
+    let supplied =
+        fields.iter().filter_map(|(name, value)| [value, name].into_iter().find(|text| is_argument(call, text)));
+    let supplied: Vec<&String> = supplied.collect();
+    if supplied.is_empty() { fields.values().collect() } else { supplied }
 }

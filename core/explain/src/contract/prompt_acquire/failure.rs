@@ -1,11 +1,11 @@
 //! An acquire that reports failure although the client and the service were healthy.
 
-use locklab_history::{FaultEvent, LockEvent, LockFailure, NEVER, Phase, Service};
+use locklab_history::{LockEvent, LockFailure, NEVER, Phase, Service};
 use locklab_i18n::tr;
 
 use super::refusal;
 use crate::finding::Finding;
-use crate::trace::{Call, Operation, Trace};
+use crate::trace::{Call, Influence, Operation, Trace};
 use crate::{CauseKind, names};
 
 /// Finds that an acquire failed with an error that no fault accounts for, or gave up on a lock that was free.
@@ -31,7 +31,7 @@ pub fn check<'a>(trace: &Trace<'a>, acquire: &Operation) -> Option<Finding<'a>> 
     }
     let claim = tr!("The lock was free, but {name}'s acquire failed at {at}.", name, at);
     let finding = refusal::explain(trace, acquire, start..end, claim)?;
-    if finding.kind == CauseKind::Stalled && trace.has_fault_before(end) {
+    if finding.kind == CauseKind::Stalled && trace.is_influenced(client, 0..end) {
         return None;
     }
     Some(finding)
@@ -84,15 +84,9 @@ fn can_be_refusal(trace: &Trace, acquire: &Operation, code: &str) -> bool {
 /// Returns whether a fault can account for the error that ended `acquire`, whose last commands are `attempt`.
 fn is_due_to_fault(trace: &Trace, acquire: &Operation, attempt: &[Call]) -> bool {
     let was_rejected = attempt.iter().any(|call| call.is_rejected() && !call.is_redirected());
-    was_rejected || trace.faults(0..acquire.end).any(|fault| excuses_error(fault.event))
-}
-
-/// Returns whether `fault` can make a later command of a correct lock fail.
-///
-/// Three faults cannot, because they leave the servers and the connections working: a flushed script can be sent again,
-/// a crash stops only the client that crashed, and an operator's command is one more command.
-fn excuses_error(fault: &FaultEvent) -> bool {
-    !matches!(fault, FaultEvent::ScriptsFlushed { .. } | FaultEvent::Crashed { .. } | FaultEvent::Operator { .. })
+    // A flushed script can be sent again, and another client's commands can come at any moment.
+    let mut influences = trace.influences(acquire.client, 0..acquire.end);
+    was_rejected || influences.any(|influence| !matches!(influence, Influence::ScriptCache | Influence::Interleaving))
 }
 
 /// Returns whether another client used a lock during `acquire` or within one TTL before it.

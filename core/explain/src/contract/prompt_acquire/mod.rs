@@ -12,20 +12,18 @@ mod vacancy;
 mod wait;
 
 use locklab_history::wire::LockId;
-use locklab_history::{EventKind, FaultEvent, NEVER, Phase};
+use locklab_history::{NEVER, Phase};
 
 use self::vacancy::Vacancy;
 use crate::finding::Finding;
 use crate::trace::{Operation, Trace};
 
-/// An operator's command is recorded as the fault, then its execution, and then its effects.
-const EVENTS_FROM_FAULT_TO_EFFECT: usize = 2;
-
 /// Finds the acquires that hung, failed with an error, gave up or kept waiting although they could have succeeded.
 pub fn check<'a>(trace: &Trace<'a>) -> Vec<Finding<'a>> {
     let vacancies_by_lock: Vec<Vec<Vacancy>> =
         (0..trace.header.locks.len()).map(|id| vacancy::of_lock(trace, LockId(id as u8))).collect();
-    let tampering = first_tampering(trace);
+    // Once an operator has changed the lock's keys, they may hold anything.
+    let tampering = trace.faults(0..NEVER).find(|fault| trace.is_tampering(*fault)).map(|fault| fault.position);
     let mut breaches = Vec::new();
     for acquire in trace.operations.iter().filter(|operation| operation.phase == Phase::Acquire) {
         let Some(vacancies) = vacancies_by_lock.get(usize::from(acquire.lock.0)) else { continue };
@@ -35,18 +33,6 @@ pub fn check<'a>(trace: &Trace<'a>) -> Vec<Finding<'a>> {
         }
     }
     breaches
-}
-
-/// Returns where an operator first changed a key. From then on, the lock's keys may hold anything.
-fn first_tampering(trace: &Trace) -> Option<usize> {
-    let commands = trace.faults(0..NEVER).filter(|fault| matches!(fault.event, FaultEvent::Operator { .. }));
-    commands.map(|fault| fault.position).find(|position| has_changed_key(trace, *position))
-}
-
-/// Returns whether the operator's command at `position` changed a key.
-fn has_changed_key(trace: &Trace, position: usize) -> bool {
-    let first_effect = trace.history.events.get(position + EVENTS_FROM_FAULT_TO_EFFECT);
-    first_effect.is_some_and(|effect| matches!(effect.kind, EventKind::Key { .. }))
 }
 
 /// Judges one acquire. Unless the keys are intact, the lock may be right to refuse it.

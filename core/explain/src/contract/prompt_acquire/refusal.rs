@@ -2,15 +2,14 @@
 
 use std::ops::Range;
 
-use locklab_history::{ActiveFault, ActiveFaults, Machine, Phase};
-use locklab_i18n::Text;
+use locklab_history::{ActiveFault, ActiveFaults, EventKind, KeyChange, Machine, NEVER, Phase};
+use locklab_i18n::{Text, tr};
 
 use crate::CauseKind;
+use crate::contract::flow;
 use crate::finding::Finding;
+use crate::tolerance::{SLOW_REPLY_PERCENT, is_most_of};
 use crate::trace::{Call, Operation, Trace};
-
-/// A node that takes longer than this to answer holds up an attempt on a quorum.
-const SLOW_REPLY_PERCENT: u64 = 4;
 
 /// Says what kept the attempts within `range` from a free lock.
 ///
@@ -21,6 +20,16 @@ pub fn explain<'a>(trace: &Trace<'a>, acquire: &Operation, range: Range<usize>, 
         return Some(CauseKind::AcquireError.at(range.start, claim).citing([error]));
     }
     if trace.header.uses_quorum() {
+        // The rollback of an attempt can also wait for a node.
+        let rollbacks = trace.calls(acquire.client, Phase::Release, acquire.start..range.end);
+        let lost = rollbacks.filter(|call| {
+            call.received == NEVER
+                && is_most_of(
+                    trace.span(call.sent.max(range.start)..call.end().min(range.end)),
+                    trace.span(range.clone()),
+                )
+        });
+        let calls: Vec<Call> = lost.chain(calls).collect();
         Some(on_quorum(trace, &calls, range, claim))
     } else {
         on_single_node(trace, acquire, &calls, range, claim)
@@ -31,7 +40,7 @@ pub fn explain<'a>(trace: &Trace<'a>, acquire: &Operation, range: Range<usize>, 
 fn on_single_node<'a>(
     trace: &Trace<'a>,
     acquire: &Operation,
-    calls: &[Call],
+    calls: &[Call<'a>],
     range: Range<usize>,
     claim: Text,
 ) -> Option<Finding<'a>> {
@@ -40,7 +49,28 @@ fn on_single_node<'a>(
         return None;
     }
     let attempt = trace.last_attempt(acquire.client, Phase::Acquire, acquire.start..range.end);
-    Some(CauseKind::Stalled.at(range.start, claim).citing(attempt))
+    let finding = CauseKind::Stalled.at(range.start, claim).citing(attempt);
+    if meets_marker(trace, last_finished) {
+        let fix = tr!(
+            "Another key turned the acquire away. If that is intended, as for a job that runs once, review the lock without that test."
+        );
+        return Some(finding.citing([*last_finished]).warning().with_fix(fix));
+    }
+    Some(finding)
+}
+
+/// Returns whether `call` read a side key that a release has created, as one does to mark a job as done.
+fn meets_marker(trace: &Trace, call: &Call) -> bool {
+    let last_change = trace.events(0..call.end()).rev().find_map(|(position, kind)| match kind {
+        EventKind::Key { key, change, .. }
+            if *change != KeyChange::Changed && trace.header.is_side_key(key) && flow::may_read(call, key) =>
+        {
+            Some((position, *change))
+        }
+        _ => None,
+    });
+    let Some((position, KeyChange::Created)) = last_change else { return false };
+    trace.origin(position).is_some_and(|writer| writer.phase == Phase::Release)
 }
 
 /// Names the kind of faulty node that the lock failed to tolerate. If there was none, blames the lock's own logic.

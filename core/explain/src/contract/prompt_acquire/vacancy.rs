@@ -7,10 +7,8 @@ use locklab_history::wire::LockId;
 use locklab_history::{GrantEnd, Lease, NEVER};
 
 use crate::contract::lease_end::end_reason;
+use crate::tolerance::BRIEF_PERCENT;
 use crate::trace::Trace;
-
-/// An unused lease that is shorter than this was undone at once, as by an attempt that cleans up after itself.
-const UNDONE_GRANT_PERCENT: u64 = 5;
 
 /// A period in which a lock had no lease.
 pub struct Vacancy {
@@ -60,5 +58,5 @@ fn ended_by_data_loss(lease: &Lease) -> bool {
 fn was_undone(trace: &Trace, lease: &Lease) -> bool {
     let hold = trace.hold_at(lease.holder, Some(lease.lock), lease.end);
     let was_used = hold.is_some_and(|hold| hold.entered > lease.start);
-    !was_used && lease.end != NEVER && trace.span(lease.start..lease.end) < trace.percent_of_ttl(UNDONE_GRANT_PERCENT)
+    !was_used && lease.end != NEVER && trace.span(lease.start..lease.end) < trace.percent_of_ttl(BRIEF_PERCENT)
 }

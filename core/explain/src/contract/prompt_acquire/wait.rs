@@ -3,24 +3,17 @@
 use std::ops::Range;
 
 use locklab_history::time::{Span, Time};
-use locklab_history::{FaultEvent, MessageFault, NEVER, Phase};
+use locklab_history::wire::ClientId;
+use locklab_history::{NEVER, Phase};
 use locklab_i18n::tr;
 
 use super::vacancy::Vacancy;
 use super::{refusal, unanswered};
-use crate::contract::limits::is_long_block;
+use crate::contract::lease_end::was_removed_by_holder;
 use crate::finding::Finding;
-use crate::trace::{Call, Operation, Trace};
-use crate::{CauseKind, names};
-
-/// How long a waiter may sleep while the lock is free.
-const MAX_SLEEP_PERCENT: u64 = 60;
-
-/// An attempt that is sent within this time of the start of a wait does not count as made during it.
-const SAME_MOMENT_PERCENT: u64 = 1;
-
-/// A request that is delayed by up to this much has met ordinary network jitter.
-const MAX_JITTER_PERCENT: u64 = 10;
+use crate::tolerance::{JITTER_PERCENT, MAX_SLEEP_PERCENT, SAME_MOMENT_PERCENT};
+use crate::trace::{Call, Influence, Operation, Trace};
+use crate::{CauseClass, CauseKind, names};
 
 /// Finds that a healthy client waited through much of a vacancy.
 ///
@@ -130,7 +123,7 @@ impl<'t, 'a> Wait<'t, 'a> {
             until = names::until_time(self.period.end),
             name = trace.name(self.acquire.client)
         );
-        let is_serious = is_long_block(trace, self.length) || self.has_missed_signal(&last);
+        let is_serious = trace.is_long_block(self.length) || self.has_missed_signal(&last);
         Some(CauseKind::MissedWakeup.at(self.range.start, claim).citing([last]).defect_if(is_serious))
     }
 
@@ -138,7 +131,15 @@ impl<'t, 'a> Wait<'t, 'a> {
     fn has_missed_signal(&self, last: &Call) -> bool {
         let trace = self.trace;
         let was_free = trace.time(last.position()) >= self.vacancy.period.start;
-        was_free && trace.faults(0..last.position()).all(|fault| is_jitter(trace, fault.event))
+        let range = self.acquire.start..last.position();
+        let is_jitter = trace.lost_time(last.client, range.clone()) <= trace.percent_of_ttl(JITTER_PERCENT);
+        // Only a release sends a signal, and only one that no fault has cut short.
+        let ended = trace.leases.during(self.acquire.lock, 0..range.end).next_back();
+        let is_signalled = match ended.filter(|lease| lease.end > range.start || !was_removed_by_holder(lease)) {
+            Some(lease) => was_removed_by_holder(lease) && is_connected(trace, lease.holder, 0..range.end),
+            None => !trace.is_influenced(last.client, 0..range.end),
+        };
+        was_free && is_jitter && is_signalled && is_connected(trace, last.client, range)
     }
 
     /// Judges a client that was awake, and still did not get the lock.
@@ -154,17 +155,18 @@ impl<'t, 'a> Wait<'t, 'a> {
             name = trace.name(self.acquire.client)
         );
         let finding = refusal::explain(trace, self.acquire, self.range.clone(), claim)?;
-        if finding.kind != CauseKind::Stalled {
+        if finding.kind != CauseKind::Stalled || finding.class == CauseClass::Warning {
             return Some(finding);
         }
         let was_answered = self.calls().all(|call| call.received != NEVER);
-        Some(finding.defect_if(was_answered && is_long_block(trace, self.length)))
+        Some(finding.defect_if(was_answered && trace.is_long_block(self.length)))
     }
 }
 
-fn is_jitter(trace: &Trace, fault: &FaultEvent) -> bool {
-    match *fault {
-        FaultEvent::Request { fault: MessageFault::Delayed(by), .. } => by <= trace.percent_of_ttl(MAX_JITTER_PERCENT),
-        _ => false,
-    }
+/// Returns whether faults changed nothing but the timing of a client's commands within `range`.
+fn is_connected(trace: &Trace, client: ClientId, range: Range<usize>) -> bool {
+    !trace.has_crashed(client, range.clone())
+        && trace
+            .influences(client, range)
+            .all(|influence| matches!(influence, Influence::Time | Influence::Interleaving))
 }

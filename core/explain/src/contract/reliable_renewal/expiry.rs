@@ -4,23 +4,12 @@ use locklab_history::{Lease, NEVER, Phase};
 use locklab_i18n::tr;
 
 use crate::CauseKind;
+use crate::contract::flow;
 use crate::finding::Finding;
+use crate::tolerance::{
+    JITTER_PERCENT, RENEWAL_INTERVAL_PERCENT, RETRY_PERCENT, SAME_MOMENT_PERCENT, WATCHDOG_DUE_PERCENT,
+};
 use crate::trace::{Call, Hold, Trace};
-
-/// A last term that is shorter than this can end before a renewal is due.
-const MIN_TERM_PERCENT: u64 = 50;
-
-/// A holder that loses this much of the last term to faults or to a slow acquire is excused for a late renewal.
-const DISTURBANCE_PERCENT: u64 = 10;
-
-/// The time that is enough to give up on a renewal and send another.
-const RETRY_PERCENT: u64 = 25;
-
-/// A healthy holder that sends no renewal for longer than this has stopped renewing.
-const STOPPED_PERCENT: u64 = 90;
-
-/// The commands of one renewal are sent within this time.
-const SAME_RENEWAL_PERCENT: u64 = 1;
 
 /// Judges the renewals between the last one that worked and the expiry.
 pub fn check<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<Finding<'a>> {
@@ -29,13 +18,18 @@ pub fn check<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<Findin
     }
     let since = last_term_requested(trace, lease).max(hold.entered);
     let renewals: Vec<Call> = trace.calls(lease.holder, Phase::Renew, since..lease.end).collect();
-    if let Some(failed) = renewals.iter().rfind(|call| has_failed(call, lease)) {
+    // The failure of a command on another key matters only if the renewal did not go on to the lock.
+    let last_on_lease =
+        renewals.iter().rfind(|call| !flow::misses_lease(trace, lease, call)).map_or(0, |call| call.sent);
+    let mut relevant =
+        renewals.iter().filter(|call| call.sent >= last_on_lease || !flow::misses_lease(trace, lease, call));
+    if let Some(failed) = relevant.rfind(|call| has_failed(call, lease)) {
         return not_retried(trace, lease, hold, &renewals, *failed);
     }
     if was_disturbed(trace, lease, hold) {
         return None;
     }
-    if let Some(pending) = renewals.iter().find(|call| call.received > lease.end) {
+    if let Some(pending) = renewals.iter().find(|call| call.end() > lease.end) {
         return unanswered(trace, lease, *pending);
     }
     if renewals.last().is_some_and(|call| is_later_renewal(trace, call, lease.last_term().position)) {
@@ -65,7 +59,7 @@ fn was_only_fault(trace: &Trace, lease: &Lease, hold: &Hold, renewals: &[Call], 
 fn is_cut_short(trace: &Trace, lease: &Lease, hold: &Hold) -> bool {
     let term = lease.last_term();
     let is_stale_write = trace.origin(term.position).is_some_and(|call| call.sent < hold.requested);
-    let is_short = trace.span(term.position..lease.end) < trace.percent_of_ttl(MIN_TERM_PERCENT);
+    let is_short = trace.span(term.position..lease.end) < trace.percent_of_ttl(RENEWAL_INTERVAL_PERCENT);
     term.by != Some(lease.holder) || is_stale_write || is_short
 }
 
@@ -75,7 +69,7 @@ fn was_disturbed(trace: &Trace, lease: &Lease, hold: &Hold) -> bool {
     let unhealthy = trace.time_with(start..lease.end, |faults| !trace.is_healthy(faults, lease.holder));
     let delayed = trace.delayed_time(lease.holder, start..lease.end);
     let acquiring = trace.span(start..hold.entered);
-    unhealthy + delayed + acquiring >= trace.percent_of_ttl(DISTURBANCE_PERCENT)
+    unhealthy + delayed + acquiring >= trace.percent_of_ttl(JITTER_PERCENT)
 }
 
 /// Returns whether `call` belongs to a renewal after the one that set the expiry at `position`.
@@ -85,7 +79,7 @@ fn is_later_renewal(trace: &Trace, call: &Call, position: usize) -> bool {
 
 /// Returns whether `call` belongs to the renewal that set the expiry at `position`, as its vote on another node does.
 fn is_same_renewal(trace: &Trace, call: &Call, position: usize) -> bool {
-    trace.span(position..call.sent) < trace.percent_of_ttl(SAME_RENEWAL_PERCENT)
+    trace.span(position..call.sent) < trace.percent_of_ttl(SAME_MOMENT_PERCENT)
         && trace.origin(position).is_some_and(|origin| origin.phase == Phase::Renew)
 }
 
@@ -99,7 +93,9 @@ fn not_retried<'a>(
 ) -> Option<Finding<'a>> {
     let holder = lease.holder;
     let learned = failed.end();
-    let has_retried = trace.calls(holder, Phase::Renew, learned..hold.left).any(|call| call.node == failed.node);
+    let has_retried = trace
+        .calls(holder, Phase::Renew, learned..hold.left)
+        .any(|call| call.node == failed.node || !trace.header.uses_quorum());
     let had_time = trace.healthy_time(holder, learned..lease.end) >= trace.percent_of_ttl(RETRY_PERCENT);
     let had_a_chance = was_only_fault(trace, lease, hold, renewals, &failed) || (!has_retried && had_time);
     if !had_a_chance || trace.is_manual(&failed) {
@@ -108,7 +104,7 @@ fn not_retried<'a>(
     let was_told = trace.loss_report(holder, learned..hold.left).is_some();
     let has_stopped = !has_retried
         && !was_told
-        && trace.healthy_time(holder, learned..hold.left) > trace.percent_of_ttl(STOPPED_PERCENT);
+        && trace.healthy_time(holder, learned..hold.left) > trace.percent_of_ttl(WATCHDOG_DUE_PERCENT);
     let name = trace.name(holder);
     let at = trace.time(lease.end);
     let claim = if has_stopped {
@@ -121,7 +117,13 @@ fn not_retried<'a>(
     } else {
         tr!("One of {name}'s renewals failed, and no other got through before its lease expired at {at}.", name, at)
     };
-    Some(CauseKind::RenewalNotRetried.at_call(failed, claim).defect_if(has_stopped))
+    let finding = CauseKind::RenewalNotRetried.at_call(failed, claim).defect_if(has_stopped);
+    if has_retried {
+        return Some(
+            finding.with_fix(tr!("Renew earlier or retry sooner, so that a second attempt fits into the lease.")),
+        );
+    }
+    Some(finding)
 }
 
 /// Finds that the holder waited for the lost reply to `pending`, although it had the time to try again.
@@ -144,8 +146,12 @@ fn ineffective<'a>(trace: &Trace<'a>, lease: &Lease, since: usize) -> Finding<'a
         name = trace.name(lease.holder),
         at = trace.time(lease.end)
     );
-    let attempt = trace.last_attempt(lease.holder, Phase::Renew, since..lease.end);
-    CauseKind::IneffectiveRenewal.at(lease.end, claim).by(lease.holder, Phase::Renew).citing(attempt)
+    let mut attempt = trace.last_attempt(lease.holder, Phase::Renew, since..lease.end);
+    if !attempt.iter().all(|call| flow::misses_lease(trace, lease, call)) {
+        attempt.retain(|call| !flow::misses_lease(trace, lease, call));
+    }
+    let finding = CauseKind::IneffectiveRenewal.at(lease.end, claim).by(lease.holder, Phase::Renew);
+    flow::with_reason(trace, finding, lease, &attempt).citing(attempt)
 }
 
 /// Finds that a lock with automatic renewal sent none during the last term.
@@ -163,5 +169,8 @@ fn too_late<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<Finding
         name = trace.name(lease.holder),
         at = trace.time(lease.end)
     );
-    Some(CauseKind::IneffectiveRenewal.at(lease.end, claim).by(lease.holder, Phase::Renew).citing(nearest))
+    let fix = tr!("Send the next renewal well before the lease ends, for as long as the work runs.");
+    Some(
+        CauseKind::IneffectiveRenewal.at(lease.end, claim).by(lease.holder, Phase::Renew).citing(nearest).with_fix(fix),
+    )
 }

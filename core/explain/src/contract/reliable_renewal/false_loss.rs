@@ -4,21 +4,20 @@ use locklab_history::{Lease, Phase};
 use locklab_i18n::tr;
 
 use crate::CauseKind;
+use crate::contract::{Rule, flow};
 use crate::finding::Finding;
-use crate::trace::{Hold, Trace};
+use crate::tolerance::RENEWAL_INTERVAL_PERCENT;
+use crate::trace::{Call, Hold, Trace};
 
-/// A client may give up this much of its lease as a safety margin.
-const MAX_SAFETY_MARGIN_PERCENT: u64 = 50;
-
-/// Finds that a loss was reported without any fault, and earlier than a safety margin can account for.
+/// Finds that a loss was reported that neither a fault nor a safety margin accounts for.
 pub fn check<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<Finding<'a>> {
     let during = hold.entered.max(lease.start)..hold.left.min(lease.end);
     let report = trace.loss_report(hold.client, during)?;
-    if trace.has_fault_before(report) {
+    if trace.is_influenced(hold.client, flow::requested_at(trace, lease).min(hold.entered)..report) {
         return None;
     }
     let remaining = trace.leases.term_before(hold.client, report)?.expires_at?.since(trace.time(report));
-    if trace.at_least(remaining) <= trace.percent_of_ttl(MAX_SAFETY_MARGIN_PERCENT) {
+    if trace.at_least(remaining) <= trace.percent_of_ttl(RENEWAL_INTERVAL_PERCENT) {
         return None;
     }
     let claim = tr!(
@@ -29,5 +28,25 @@ pub fn check<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<Findin
         remaining
     );
     let renewal = trace.last_attempt(hold.client, Phase::Renew, hold.entered..report);
-    Some(CauseKind::FalseLoss.at(report, claim).by(hold.client, Phase::Renew).citing(renewal))
+    if renewal.last().is_some_and(|call| is_from_earlier_hold(trace, lease, call)) {
+        let finding = CauseKind::RenewedAfterRelease.at(report, claim).by(hold.client, Phase::Renew).citing(renewal);
+        return Some(Finding { rule: Some(Rule::NoLeftovers), ..finding });
+    }
+    let finding = CauseKind::FalseLoss.at(report, claim).by(hold.client, Phase::Renew).citing(renewal.iter().copied());
+    Some(match renewal.iter().rfind(|call| call.wrote && trace.time(call.received) == trace.time(report)) {
+        Some(write) => finding.adding(flow::outcome(write)).with_fix(tr!("Treat this reply as a successful renewal.")),
+        None if renewal.is_empty() || renewal.iter().any(|call| call.wrote) => finding,
+        None => flow::with_reason(trace, finding.with_fix(CauseKind::IneffectiveRenewal.remedy()), lease, &renewal),
+    })
+}
+
+/// Returns whether a renewal lacks the token of `lease`, which the same command has at other times: two watchdogs run.
+fn is_from_earlier_hold(trace: &Trace, lease: &Lease, renewal: &Call) -> bool {
+    let renewals = trace.calls(lease.holder, Phase::Renew, lease.start..lease.end);
+    let mut alike = renewals.filter(|call| {
+        call.location == renewal.location
+            && call.command.name() == renewal.command.name()
+            && call.first_key() == renewal.first_key()
+    });
+    !flow::sends_token_of(trace, lease, *renewal) && alike.any(|call| flow::sends_token_of(trace, lease, call))
 }

@@ -4,11 +4,14 @@ mod expiry;
 mod false_loss;
 mod self_removal;
 
-use locklab_history::{GrantEnd, Lease};
+use locklab_history::{GrantEnd, Lease, Phase};
+use locklab_i18n::tr;
 
+use super::flow;
 use super::lease_end::{end_reason, was_removed_by_holder};
+use crate::CauseKind;
 use crate::finding::Finding;
-use crate::trace::Trace;
+use crate::trace::{Hold, Trace};
 
 /// Finds the holds whose lease expired, was removed by the holder itself, or was given up for no reason.
 pub fn check<'a>(trace: &Trace<'a>, earlier: &[Finding]) -> Vec<Finding<'a>> {
@@ -22,13 +25,28 @@ fn breach<'a>(trace: &Trace<'a>, lease: &Lease, earlier: &[Finding]) -> Option<F
         return Some(finding);
     }
     if hold.left <= lease.end {
-        return None;
+        return wrong_key(trace, lease, hold);
     }
-    if was_removed_by_holder(lease) {
+    if was_removed_by_holder(lease)
+        && !earlier.iter().any(|breach| breach.affects(lease) && breach.event > lease.last_term().position)
+    {
         return self_removal::check(trace, lease, hold);
     }
     let has_expired = end_reason(lease) == Some(GrantEnd::Expired);
     // An earlier breach may have given the lease the wrong end.
     let is_explained = earlier.iter().any(|breach| breach.affects(lease));
     if has_expired && !is_explained { expiry::check(trace, lease, hold) } else { None }
+}
+
+/// Finds renewals that never address the lock, which a lease that is too long would otherwise hide.
+fn wrong_key<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<Finding<'a>> {
+    let during = hold.entered.max(lease.start)..hold.left;
+    let mut renewals = trace.calls(hold.client, Phase::Renew, during.clone());
+    let has_outlasted_ttl = trace.healthy_time(hold.client, during.clone()) > trace.header.ttl?;
+    if !has_outlasted_ttl || !renewals.all(|call| call.is_answered() && flow::misses_lease(trace, lease, &call)) {
+        return None;
+    }
+    let attempt = trace.last_attempt(hold.client, Phase::Renew, during);
+    let claim = tr!("{name}'s renewal did not extend its valid lease.", name = trace.name(hold.client));
+    Some(flow::with_reason(trace, CauseKind::IneffectiveRenewal.at_call(*attempt.last()?, claim), lease, &attempt))
 }

@@ -3,13 +3,11 @@
 use locklab_history::{Lease, NEVER, Phase};
 use locklab_i18n::tr;
 
+use crate::CauseKind;
 use crate::contract::flow;
 use crate::finding::Finding;
+use crate::tolerance::SAME_MOMENT_PERCENT;
 use crate::trace::{Call, Hold, Trace};
-use crate::{CauseKind, names};
-
-/// What a client does within this time of a removal is part of the same step.
-const SAME_STEP_PERCENT: u64 = 1;
 
 /// Judges the command with which the holder removed `lease`.
 pub fn check<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<Finding<'a>> {
@@ -24,25 +22,31 @@ pub fn check<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<Findin
         return Some(finding);
     }
     let claim = tr!(
-        "{name}'s own {operation} command removed its lock while {name} still relied on it.",
+        "{name}'s own `{command}` removed its lock while {name} still relied on it.",
         name = trace.name(removal.client),
-        operation = names::phase(removal.phase)
+        command = trace.command(&removal)
     );
-    let finding = CauseKind::SelfRemoval.at_call(removal, claim);
+    let finding = CauseKind::SelfRemoval
+        .at_call(removal, claim)
+        .citing(flow::attempt(trace, removal))
+        .citing(trace.creator(lease));
     let arrived_after_timeout = removal.failed <= removal.executed;
     if arrived_after_timeout {
         let fix = tr!("Use a new token for each attempt, so that a late command cannot match it.");
         return Some(finding.warning().with_fix(fix));
     }
+    if removal.phase == Phase::Renew {
+        return Some(finding.with_fix(tr!("Keep the lock in a renewal. An expiry of zero or in the past removes it.")));
+    }
     // One COMMIT ends all of a client's locks, just before it leaves the other critical sections.
-    let is_leaving = hold.left != NEVER && trace.span(lease.end..hold.left) < trace.percent_of_ttl(SAME_STEP_PERCENT);
+    let is_leaving = hold.left != NEVER && trace.span(lease.end..hold.left) < trace.percent_of_ttl(SAME_MOMENT_PERCENT);
     Some(flow::with_repetition(trace, finding, lease.start..lease.end).negligible_if(is_leaving))
 }
 
 /// Finds that the holder answered a failed renewal with `removal`, and reported the loss at once.
 fn gave_up<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold, removal: Call<'a>) -> Option<Finding<'a>> {
     let report = trace.loss_report(hold.client, lease.end..hold.left)?;
-    if trace.at_least(trace.span(lease.end..report)) >= trace.percent_of_ttl(SAME_STEP_PERCENT) {
+    if trace.at_least(trace.span(lease.end..report)) >= trace.percent_of_ttl(SAME_MOMENT_PERCENT) {
         return None;
     }
     let since = trace.origin(lease.last_term().position).map_or(lease.start, |last| last.sent);

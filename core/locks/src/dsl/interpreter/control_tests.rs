@@ -1,11 +1,12 @@
-//! Tests of jumps, tests and arithmetic.
+//! Tests of jumps, tests, computed values, transactions and waits.
 
 use expect_test::expect;
-use locklab_history::wire::Reply;
+use locklab_history::time::Span;
+use locklab_history::wire::{NodeId, Reply};
 
 use super::tests::{harness_for_client, int, ok, params};
 use crate::test_support::Harness;
-use crate::{Identity, LockSpec};
+use crate::{Identity, Input, LockSpec};
 
 fn harness(definition: &str) -> Harness {
     let spec = LockSpec::from_definition("test", definition).expect("well formed");
@@ -65,19 +66,105 @@ fn elapsed_time_counts_from_the_attempt_or_the_last_successful_renewal() {
 }
 
 #[test]
-fn arithmetic_without_a_result_is_empty() {
+fn arithmetic_on_nil_is_nil() {
     let definition = "acquire:
     n = GET {key}
-    MSET {1 + n * 2 - 3} {(1+n) * (9 - 2 - 3) / 3} <{n / 0}> <{n * 9223372036854775807}>\nrelease:";
+    MSET {1 + n * 2 - 3} {(1+n) * (9 - 2 - 3) / 3} <{n / 1}>\nrelease:";
     let mut harness = harness(definition);
-    harness.acquire(None).reply(int(4)).reply(ok()).acquire(None).reply(Reply::bulk("text"));
+    harness.acquire(None).reply(int(4)).reply(ok()).acquire(None).reply(Reply::Nil);
     harness.assert_log(expect![[r#"
         0s Acquiring
         0s #0 Acquire line 2: GET lock
-        0s #1 Acquire line 3: MSET 6 6 <> <>
+        0s #1 Acquire line 3: MSET 6 6 <4>
         0s Acquired { token: None, valid_for: None }
         0s Acquiring
         0s #2 Acquire line 2: GET lock
-        0s #3 Acquire line 3: MSET   <> <>
+        0s #3 Acquire line 3: MSET   <>
+    "#]]);
+}
+
+#[test]
+fn a_value_computed_once_outlasts_retries_and_a_renewal_can_replace_it() {
+    let definition = "acquire:
+    once value = {until_ms}:{token}
+    parts = split {value} \":\"
+    MSETNX {key} {value} {parts[-1]} {parts[0] - now_ms} -> 1: next, 0: retry\nrelease:
+    HDEL {key} {value}\nrenew every 4s:
+    value = {until_ms}:{token}
+    SET {key} {value}";
+    let mut harness = harness(definition);
+    harness.acquire(None).reply(int(0)).advance_to(100).reply(int(1)).advance_to(4_100).reply(ok());
+    harness.release().reply(int(1)).acquire(None).assert_log(expect![[r#"
+        0s Acquiring
+        0s #0 Acquire line 4: MSETNX lock 10000:A-1 A-1 10000
+        100ms #1 Acquire line 4: MSETNX lock 10000:A-1 A-1 9900
+        100ms Acquired { token: Some(Opaque("A-1")), valid_for: Some(Span(10000000)) }
+        4.1s #2 Renew line 9: SET lock 14100:A-1
+        4.1s Renewed { valid_for: Some(Span(10000000)) }
+        4.1s Releasing
+        4.1s #3 Release line 6: HDEL lock 14100:A-1
+        4.1s Released
+        4.1s Acquiring
+        4.1s #4 Acquire line 4: MSETNX lock 14100:A-2 A-2 10000
+    "#]]);
+}
+
+#[test]
+fn a_section_closes_its_transaction_and_exec_handles_the_failures_of_its_batch() {
+    let definition = "acquire:
+    WATCH {key}
+    EXISTS {key} -> 0: next, *: retry
+    MULTI
+    SETNX {key} {token} -> error OOM: retry
+    EXEC -> [1]: next, error | disconnected: retry\nrelease:";
+    let mut harness = harness(definition);
+    harness.acquire(None).reply(ok()).reply(int(1)).reply(ok());
+    for error in ["OOM", "READONLY"] {
+        harness.fire_next_timer().reply(ok()).reply(int(0)).reply(ok());
+        harness.reply(Reply::Error(error.into())).reply(Reply::Error("EXECABORT".into()));
+    }
+    harness.fire_next_timer().reply(ok()).reply(int(0)).disconnect().fire_next_timer().assert_log(expect![[r#"
+        0s Acquiring
+        0s #0 Acquire line 2: WATCH lock
+        0s #1 Acquire line 3: EXISTS lock
+        0s #2 Acquire line 3: UNWATCH
+        100ms #3 Acquire line 2: WATCH lock
+        100ms #4 Acquire line 3: EXISTS lock
+        100ms #5 Acquire line 4: MULTI
+        100ms #6 Acquire line 5: SETNX lock A-1
+        100ms #7 Acquire line 5: DISCARD
+        200ms #8 Acquire line 2: WATCH lock
+        200ms #9 Acquire line 3: EXISTS lock
+        200ms #10 Acquire line 4: MULTI
+        200ms #11 Acquire line 5: SETNX lock A-1
+        200ms #12 Acquire line 6: EXEC
+        300ms #13 Acquire line 2: WATCH lock
+        300ms #14 Acquire line 3: EXISTS lock
+        300ms #15 Acquire line 4: MULTI
+        400ms #16 Acquire line 2: WATCH lock
+    "#]]);
+}
+
+#[test]
+fn a_wait_ends_with_an_early_message_its_limit_or_the_deadline_of_the_caller() {
+    let definition = "acquire:
+    SUBSCRIBE {key}
+    again:
+    SETNX {key} {token} -> 1: done, 0: next
+    await 700 -> \"free\" | timeout: goto again\nrelease:";
+    let message = Reply::Array(["message", "lock", "free"].map(Reply::bulk).into());
+    let mut harness = harness(definition);
+    let without_message = harness.acquire(Some(Span::from_secs(1))).reply(ok()).fingerprint();
+    assert_ne!(harness.handle(Input::Push { from: NodeId(0), message }).fingerprint(), without_message);
+    harness.reply(int(0)).reply(int(0)).fire_next_timer().reply(int(0)).fire_next_timer().reply(int(0));
+    harness.assert_log(expect![[r#"
+        0s Acquiring
+        0s #0 Acquire line 2: SUBSCRIBE lock
+        0s #1 Acquire line 4: SETNX lock A-1
+        0s #2 Acquire line 4: SETNX lock A-1
+        700ms #3 Acquire line 4: SETNX lock A-1
+        1s #4 Acquire line 4: SETNX lock A-1
+        1s #5 Acquire line 2: UNSUBSCRIBE lock
+        1s AcquireFailed { reason: Held }
     "#]]);
 }

@@ -4,16 +4,24 @@
 //! background. A release does not wait for an in-flight renewal. That renewal's reply is ignored, unless the
 //! definition renews `unconditionally`.
 
+pub(crate) mod execution;
 pub(crate) mod program;
 mod renewal;
 mod state;
+mod subscription;
+pub(crate) mod transaction;
+mod values;
 
 use std::sync::Arc;
 
+use execution::Step;
 use locklab_history::time::Span;
-use locklab_history::{LockEvent, LockFailure, Phase, Section, Token};
-use program::{Program, Step};
-use state::{Acquisition, AfterRollback, Attempt, Hold, Operation, State};
+use locklab_history::wire::{NodeId, Reply};
+use locklab_history::{LockEvent, LockFailure, Section, Token};
+use program::Program;
+use state::{Acquisition, AfterRollback, Attempt, Hold, Operation, SentLine, State};
+use subscription::Subscriptions;
+use transaction::Transaction;
 
 use super::{Definition, Outcome, RenewalMode};
 use crate::machine::{Backoff, Context, Deadline, Instant, Renewal, Response, StateMachine, Unhashed, earliest};
@@ -38,6 +46,7 @@ pub struct Interpreter {
     holds: Vec<Hold>,
     /// The owner token that another thread stored since this client last acquired the lock.
     shared_token: Option<Arc<str>>,
+    subscriptions: Subscriptions,
 }
 
 impl Interpreter {
@@ -45,7 +54,14 @@ impl Interpreter {
     pub fn new(definition: Arc<Definition>, params: Params, identity: Identity) -> Interpreter {
         let acquisitions = identity.acquisitions;
         let program = Unhashed(Arc::new(Program::new(definition, params, identity)));
-        Interpreter { program, acquisitions, state: State::Idle, holds: Vec::new(), shared_token: None }
+        Interpreter {
+            program,
+            acquisitions,
+            state: State::Idle,
+            holds: Vec::new(),
+            shared_token: None,
+            subscriptions: Subscriptions::default(),
+        }
     }
 
     /// Returns the current hold if the lock is reentrant.
@@ -55,30 +71,59 @@ impl Interpreter {
     }
 
     fn start_attempt(&mut self, cx: &mut Context, mut attempt: Attempt) {
-        if self.program.reads_clock {
-            attempt.acquisition.expires_at = cx.wall.millis_after(attempt.acquisition.ttl);
-        }
-        attempt.acquisition.start_lease(cx.now, &self.program);
+        attempt.acquisition.start_attempt(cx, &self.program);
+        self.abandon_renewal_transactions(cx);
         let step = attempt.acquisition.start(cx, &self.program, Section::Acquire);
         self.continue_acquire(cx, attempt, cx.now, step);
     }
 
     fn continue_acquire(&mut self, cx: &mut Context, attempt: Attempt, started_at: Instant, step: Step) {
-        let Step { outcome, reason, .. } = step;
+        let Step { outcome, reason, transaction, .. } = step;
         match outcome {
+            Outcome::Goto(line) if self.program.line(line).is_await() => self.start_wait(cx, attempt, line),
             Outcome::Goto(line) => {
-                let sent = attempt.acquisition.send(cx, &self.program, line, Phase::Acquire);
+                if self.program.line(line).uses_channel() {
+                    let command = attempt.acquisition.command(cx, &self.program, line);
+                    self.subscriptions.on_send(self.program.line(line), &command);
+                }
+                let sent = attempt.acquisition.send(cx, &self.program, line, transaction);
                 self.state = State::Running(Operation::Acquire(attempt, started_at), sent);
             }
             Outcome::Done => self.finish_acquire(cx, attempt.acquisition, started_at),
             Outcome::Retry => self.schedule_retry(cx, attempt, reason),
             Outcome::ReleaseThenRetry => self.start_rollback(cx, attempt, AfterRollback::Retry(reason)),
             Outcome::ReleaseThenRefused => self.start_rollback(cx, attempt, AfterRollback::Fail(reason)),
-            _ => cx.emit(LockEvent::AcquireFailed { reason }),
+            _ => self.fail_acquire(cx, reason),
         }
     }
 
+    fn start_wait(&mut self, cx: &mut Context, mut attempt: Attempt, line: u16) {
+        if attempt.deadline.has_passed(cx.now) {
+            return self.fail_acquire(cx, LockFailure::Held);
+        }
+        if let Some(message) = self.subscriptions.read() {
+            return self.finish_wait(cx, attempt, line, &Response::Reply(message));
+        }
+        let limit = Deadline::after(cx.now, attempt.acquisition.wait_limit(cx, &self.program, line));
+        let until = Deadline(earliest([limit.0, attempt.deadline.0]));
+        attempt.acquisition.lease_start = None;
+        self.state = State::Awaiting { attempt, line, until };
+    }
+
+    fn finish_wait(&mut self, cx: &mut Context, mut attempt: Attempt, line: u16, response: &Response) {
+        attempt.acquisition.start_attempt(cx, &self.program);
+        self.abandon_renewal_transactions(cx);
+        let step = attempt.acquisition.resume(cx, &self.program, line, &Transaction::Closed, response);
+        self.continue_acquire(cx, attempt, cx.now, step);
+    }
+
+    fn fail_acquire(&mut self, cx: &mut Context, reason: LockFailure) {
+        self.subscriptions.close(cx, self.program.params.node());
+        cx.emit(LockEvent::AcquireFailed { reason });
+    }
+
     fn finish_acquire(&mut self, cx: &mut Context, acquisition: Acquisition, started_at: Instant) {
+        self.subscriptions.close(cx, self.program.params.node());
         if let Some(hold) = self.reentrant_hold() {
             hold.depth += 1;
             hold.acquisition = acquisition;
@@ -94,7 +139,6 @@ impl Interpreter {
             lost: false,
             released: false,
             renewal: Renewal::after(cx.now, self.program.renew_every(ttl), cx.now),
-            extension: None,
             renewal_count: 0,
             depth: 1,
         });
@@ -109,20 +153,20 @@ impl Interpreter {
         }
     }
 
-    fn start_rollback(&mut self, cx: &mut Context, attempt: Attempt, after: AfterRollback) {
+    fn start_rollback(&mut self, cx: &mut Context, mut attempt: Attempt, after: AfterRollback) {
         let step = attempt.acquisition.start(cx, &self.program, Section::Release);
         self.continue_rollback(cx, attempt, after, step);
     }
 
     fn continue_rollback(&mut self, cx: &mut Context, attempt: Attempt, after: AfterRollback, step: Step) {
         if let Outcome::Goto(line) = step.outcome {
-            let sent = attempt.acquisition.send(cx, &self.program, line, Phase::Release);
+            let sent = attempt.acquisition.send(cx, &self.program, line, step.transaction);
             self.state = State::Running(Operation::Rollback(attempt, after), sent);
             return;
         }
         match after {
             AfterRollback::Retry(reason) => self.schedule_retry(cx, attempt, reason),
-            AfterRollback::Fail(reason) => cx.emit(LockEvent::AcquireFailed { reason }),
+            AfterRollback::Fail(reason) => self.fail_acquire(cx, reason),
         }
     }
 
@@ -136,7 +180,7 @@ impl Interpreter {
         self.start_release(cx, acquisition);
     }
 
-    fn start_release(&mut self, cx: &mut Context, acquisition: Acquisition) {
+    fn start_release(&mut self, cx: &mut Context, mut acquisition: Acquisition) {
         let step = acquisition.start(cx, &self.program, Section::Release);
         self.continue_release(cx, acquisition, step);
     }
@@ -144,7 +188,7 @@ impl Interpreter {
     fn continue_release(&mut self, cx: &mut Context, acquisition: Acquisition, step: Step) {
         match step.outcome {
             Outcome::Goto(line) => {
-                let sent = acquisition.send(cx, &self.program, line, Phase::Release);
+                let sent = acquisition.send(cx, &self.program, line, step.transaction);
                 self.state = State::Running(Operation::Release(acquisition), sent);
             }
             Outcome::Done => cx.emit(LockEvent::Released),
@@ -155,7 +199,8 @@ impl Interpreter {
     fn continue_check(&mut self, cx: &mut Context, step: Step) {
         let Some(hold) = self.holds.last_mut() else { return };
         if let Outcome::Goto(line) = step.outcome {
-            self.state = State::Running(Operation::Check, hold.acquisition.send(cx, &self.program, line, Phase::Check));
+            self.state =
+                State::Running(Operation::Check, hold.acquisition.send(cx, &self.program, line, step.transaction));
             return;
         }
         if step.outcome == Outcome::Lost {
@@ -164,7 +209,8 @@ impl Interpreter {
         cx.emit(LockEvent::OwnershipChecked { is_owner: step.outcome == Outcome::Done });
     }
 
-    fn continue_operation(&mut self, cx: &mut Context, operation: Operation, line: u16, response: &Response) {
+    fn continue_operation(&mut self, cx: &mut Context, operation: Operation, sent: SentLine, response: &Response) {
+        let SentLine { line, transaction, .. } = sent;
         match operation {
             Operation::Acquire(mut attempt, mut started_at) => {
                 // After a blocking command, the lease starts with a later one.
@@ -172,20 +218,20 @@ impl Interpreter {
                     started_at = cx.now;
                     attempt.acquisition.start_lease(started_at, &self.program);
                 }
-                let step = attempt.acquisition.resume(cx, &self.program, line, response);
+                let step = attempt.acquisition.resume(cx, &self.program, line, &transaction, response);
                 self.continue_acquire(cx, attempt, started_at, step);
             }
             Operation::Rollback(mut attempt, after) => {
-                let step = attempt.acquisition.resume(cx, &self.program, line, response);
+                let step = attempt.acquisition.resume(cx, &self.program, line, &transaction, response);
                 self.continue_rollback(cx, attempt, after, step);
             }
             Operation::Release(mut acquisition) => {
-                let step = acquisition.resume(cx, &self.program, line, response);
+                let step = acquisition.resume(cx, &self.program, line, &transaction, response);
                 self.continue_release(cx, acquisition, step);
             }
             Operation::Check => {
                 let Some(hold) = self.holds.last_mut() else { return };
-                let step = hold.acquisition.resume(cx, &self.program, line, response);
+                let step = hold.acquisition.resume(cx, &self.program, line, &transaction, response);
                 self.continue_check(cx, step);
             }
         }
@@ -236,18 +282,23 @@ impl StateMachine for Interpreter {
             hold.depth -= 1;
             return cx.emit(LockEvent::ReleasedNested { count: hold.depth });
         }
+        let is_renewing = self.holds.last().is_some_and(|hold| hold.renewal.running().is_some());
+        self.abandon_renewal_transactions(cx);
         let Some(hold) = self.holds.pop_if(|hold| !hold.released) else { return self.release_without_hold(cx) };
         let acquisition = hold.acquisition.clone();
-        if self.program.definition.renewal_mode == RenewalMode::Unconditional && hold.renewal.running().is_some() {
+        if self.program.definition.renewal_mode == RenewalMode::Unconditional && is_renewing {
             self.holds.insert(0, Hold { released: true, ..hold });
         }
         self.start_release(cx, acquisition);
     }
 
     fn check(&mut self, cx: &mut Context) {
-        match self.holds.last() {
-            Some(hold) if !self.program.definition.section(Section::Check).is_empty() => {
-                self.continue_check(cx, hold.acquisition.start(cx, &self.program, Section::Check));
+        let has_section = !self.program.definition.section(Section::Check).is_empty();
+        match self.holds.last_mut() {
+            Some(hold) if has_section => {
+                let step = hold.acquisition.start(cx, &self.program, Section::Check);
+                self.abandon_renewal_transactions(cx);
+                self.continue_check(cx, step);
             }
             // Without a `check` section, fall back to the client's local state.
             hold => cx.emit(LockEvent::OwnershipChecked { is_owner: hold.is_some_and(|hold| !hold.lost) }),
@@ -259,7 +310,8 @@ impl StateMachine for Interpreter {
         let Some(hold) = self.holds.iter().rposition(|hold| !hold.released) else {
             return cx.emit(LockEvent::RenewFailed { reason: LockFailure::NotHolder });
         };
-        self.holds[hold].extension = Some(ttl.unwrap_or(self.holds[hold].acquisition.ttl));
+        self.abandon_renewal_transactions(cx);
+        self.holds[hold].acquisition.extension = Some(ttl.unwrap_or(self.holds[hold].acquisition.ttl));
         self.start_renewal(cx, hold);
     }
 
@@ -272,8 +324,9 @@ impl StateMachine for Interpreter {
             State::Idle | State::Running(Operation::Check, _) => {}
             State::Running(Operation::Release(_), _) => cx.emit(LockEvent::ReleaseFailed { reason }),
             State::Running(Operation::Acquire(..) | Operation::Rollback(..), _)
+            | State::Awaiting { .. }
             | State::ChoosingJitter(..)
-            | State::BackingOff(..) => cx.emit(LockEvent::AcquireFailed { reason }),
+            | State::BackingOff(..) => self.fail_acquire(cx, reason),
         }
     }
 
@@ -287,7 +340,7 @@ impl StateMachine for Interpreter {
     fn on_response(&mut self, cx: &mut Context, request: LockRequestId, response: &Response) {
         match std::mem::take(&mut self.state) {
             State::Running(operation, sent) if sent.request.id == request => {
-                self.continue_operation(cx, operation, sent.line, response);
+                self.continue_operation(cx, operation, sent, response);
             }
             state => self.state = state,
         }
@@ -298,11 +351,24 @@ impl StateMachine for Interpreter {
         self.forget_released_holds();
     }
 
+    fn on_push(&mut self, cx: &mut Context, _from: NodeId, push: &Reply) {
+        self.subscriptions.on_push(push);
+        if let State::Awaiting { attempt, line, .. } = self.state.clone()
+            && let Some(message) = self.subscriptions.read()
+        {
+            self.state = State::Idle;
+            self.finish_wait(cx, attempt, line, &Response::Reply(message));
+        }
+    }
+
     fn on_timer(&mut self, cx: &mut Context) {
         match std::mem::take(&mut self.state) {
+            State::Awaiting { attempt, line, until } if until.has_passed(cx.now) => {
+                self.finish_wait(cx, attempt, line, &Response::TimedOut);
+            }
             State::BackingOff(attempt, at) if at <= cx.now => self.start_attempt(cx, attempt),
             State::Running(operation, sent) if cx.cancel_if_timed_out(sent.request, self.program.params.timeout) => {
-                self.continue_operation(cx, operation, sent.line, &Response::TimedOut);
+                self.continue_operation(cx, operation, sent, &Response::TimedOut);
             }
             state => self.state = state,
         }
@@ -319,7 +385,7 @@ impl StateMachine for Interpreter {
         if attempt.deadline.allows(at) {
             self.state = State::BackingOff(attempt, at);
         } else {
-            cx.emit(LockEvent::AcquireFailed { reason });
+            self.fail_acquire(cx, reason);
         }
     }
 
@@ -328,10 +394,12 @@ impl StateMachine for Interpreter {
         let foreground = match &self.state {
             State::Idle | State::ChoosingJitter(..) => None,
             State::Running(_, sent) => sent.request.timeout_at(timeout),
+            State::Awaiting { until, .. } => until.0,
             State::BackingOff(_, at) => Some(*at),
         };
         let renewal = |hold: &Hold| hold.renewal.deadline(cx, |running| running.sent.request.timeout_at(timeout));
-        earliest(self.holds.iter().map(renewal).chain([foreground]))
+        let active = self.holds.iter().filter(|hold| hold.renewal.running().is_some() || !self.defers_renewals());
+        earliest(active.map(renewal).chain([foreground]))
     }
 
     fn is_idle(&self) -> bool {
@@ -340,6 +408,7 @@ impl StateMachine for Interpreter {
 
     fn restart(&mut self) {
         (self.state, self.holds, self.shared_token) = (State::Idle, Vec::new(), None);
+        self.subscriptions = Subscriptions::default();
     }
 
     fn supports(&self, capability: Capability) -> bool {

@@ -1,14 +1,14 @@
-//! Renders a definition's commands and maps responses to outcomes.
+//! Renders a definition's commands.
 
 use std::borrow::Cow;
 use std::sync::Arc;
 
+use locklab_history::Section;
 use locklab_history::time::Span;
 use locklab_history::wire::{Bytes, Command, Reply, tagged_key};
-use locklab_history::{LockFailure, Section};
 
-use crate::dsl::{Case, Definition, FENCE, Line, Outcome, Part, Pattern, RenewalInterval, Template, Unit};
-use crate::machine::{Instant, Response};
+use crate::dsl::{Definition, FENCE, Line, Part, RenewalInterval, Template, Unit};
+use crate::machine::Instant;
 use crate::{Identity, Params, Value};
 
 /// A lock definition bound to one client's parameters. Immutable.
@@ -30,6 +30,7 @@ pub(crate) struct Program {
     /// Whether the definition uses the client's wall clock.
     pub reads_clock: bool,
     pub reads_elapsed: bool,
+    pub uses_transactions: bool,
     reads_wait: bool,
 }
 
@@ -41,6 +42,8 @@ pub(crate) struct Bindings<'a> {
     /// Another thread's owner token, which replaces that of the acquisition.
     pub shared_token: Option<&'a str>,
     pub ttl: Span,
+    /// The TTL that a running `extend` step asks for.
+    pub extension: Option<Span>,
     /// See [`Program::bound_wait`].
     pub wait: Option<Span>,
     pub variables: Option<&'a [Reply]>,
@@ -52,28 +55,30 @@ pub(crate) struct Bindings<'a> {
     pub elapsed: Span,
 }
 
-/// Where a section stands after the client has run the lines that send nothing.
-pub(crate) struct Step {
-    /// `Goto` with the next command to send, `Done` if the section has succeeded, or else how it has failed.
-    pub outcome: Outcome,
-    /// The reason to report for a failure.
-    pub reason: LockFailure,
-    /// Whether a line on the way had the outcome `ignore`.
-    pub ignored: bool,
-}
-
-/// The replies saved with `name = COMMAND`, by variable index.
+/// The values of the variables, by index.
 pub(crate) type Variables = Option<Arc<Vec<Reply>>>;
 
-/// Saves the reply, or nil if there is none, if `line` assigns it to a variable and the section does not fail.
-pub(crate) fn save_reply(line: &Line, outcome: Outcome, response: &Response, variables: &mut Variables) {
-    let goes_on = matches!(outcome, Outcome::Next | Outcome::Ignore | Outcome::Done | Outcome::Goto(_));
-    let Some(index) = line.binding.filter(|_| goes_on).map(usize::from) else { return };
-    let variables = Arc::make_mut(variables.get_or_insert_default());
-    if variables.len() <= index {
-        variables.resize(index + 1, Reply::Nil);
+impl<'a> Bindings<'a> {
+    /// Replaces the variables.
+    pub fn with(self, variables: &'a Variables) -> Bindings<'a> {
+        Bindings { variables: variables.as_deref().map(Vec::as_slice), ..self }
     }
-    variables[index] = if let Response::Reply(reply) = response { reply.clone() } else { Reply::Nil };
+
+    pub fn variable(self, index: u8) -> &'a Reply {
+        self.variables.and_then(|variables| variables.get(usize::from(index))).unwrap_or(&Reply::Nil)
+    }
+
+    /// Returns an element of a variable, or nil if the variable has no content, or `None` if it lacks this element.
+    pub fn element(self, variable: u8, position: i16) -> Option<&'a Reply> {
+        match self.variable(variable) {
+            Reply::Array(elements) if !elements.is_empty() => {
+                let origin = if position < 0 { elements.len() } else { 0 };
+                elements.get(origin.checked_add_signed(position.into())?)
+            }
+            Reply::Array(_) | Reply::Nil | Reply::NilArray | Reply::Error(_) => Some(&Reply::Nil),
+            Reply::Status(_) | Reply::Integer(_) | Reply::Bulk(_) => None,
+        }
+    }
 }
 
 impl Program {
@@ -88,6 +93,7 @@ impl Program {
         let reads_wait = definition.uses(|part| *part == Part::WaitSeconds);
         let constant_args = Vec::new();
         let mut program = Program {
+            uses_transactions: definition.uses_transactions(),
             definition,
             identity,
             params,
@@ -177,96 +183,13 @@ impl Program {
         self.definition.lines[line].args.iter().zip(&self.constant_args[line]).map(argument).collect()
     }
 
-    /// Returns the outcome of a response, and the reason to report if that outcome is a failure.
-    pub fn outcome(&self, line: &Line, response: &Response, bindings: Bindings) -> (Outcome, LockFailure) {
-        let matches = |pattern: &Pattern| self.matches(pattern, response, bindings);
-        let case = line.cases.iter().find(|case: &&Case| case.patterns.iter().any(matches));
-        let reason = match response.result() {
-            Err(reason) => reason,
-            Ok(_) if case.is_none() && !line.cases.is_empty() => LockFailure::Error(LockFailure::UNEXPECTED.into()),
-            Ok(_) => rejection(line.section),
-        };
-        let outcome = match case {
-            Some(case) => case.outcome,
-            None if line.cases.is_empty() && matches!(reason, LockFailure::Held | LockFailure::NotHolder) => {
-                Outcome::Next
-            }
-            None => default_outcome(line.section, &reason),
-        };
-        if let (Some(index), Response::Reply(reply), Outcome::Next | Outcome::Done | Outcome::Ignore) =
-            (line.binding, response, outcome)
-            && line.section == Section::Acquire
-            && self.definition.variables[usize::from(index)] == FENCE
-            && reply.integer().is_none_or(|number| number < 0)
-        {
-            return (Outcome::ReleaseThenRefused, LockFailure::Error(LockFailure::UNEXPECTED.into()));
-        }
-        (outcome, reason)
-    }
-
-    /// Starts a section.
-    pub fn start(&self, section: Section, bindings: Bindings) -> Step {
-        let outcome = Outcome::Goto(self.definition.section(section).start);
-        self.run_to_command(section, Step { outcome, reason: rejection(section), ignored: false }, bindings)
-    }
-
-    /// Continues after the command at `index`, with the result of [`Self::outcome`].
-    pub fn resume(&self, index: u16, outcome: Outcome, reason: LockFailure, bindings: Bindings) -> Step {
-        let step = Step { outcome, reason, ignored: false }.after(index, outcome);
-        self.run_to_command(self.line(index).section, step, bindings)
-    }
-
-    fn run_to_command(&self, section: Section, mut step: Step, bindings: Bindings) -> Step {
-        let holds = |pattern: &Pattern| {
-            matches!(pattern, Pattern::Test(left, comparison, right)
-                if comparison.holds(&self.render(left, bindings), &self.render(right, bindings)))
-        };
-        while let Outcome::Goto(index) = step.outcome {
-            if index == self.definition.section(section).end {
-                return Step { outcome: Outcome::Done, ..step };
-            }
-            let line = self.line(index);
-            if line.is_command() {
-                break;
-            }
-            let case = line.cases.iter().find(|case| case.patterns.iter().all(holds));
-            // If a validity check fails, the server has rejected nothing.
-            if case.is_some() && step.reason == rejection(section) && line.uses(|part| *part == Part::ElapsedMillis) {
-                step.reason = LockFailure::Expired;
-            }
-            step = step.after(index, case.map_or(Outcome::Next, |case| case.outcome));
-        }
-        step
-    }
-
-    fn matches(&self, pattern: &Pattern, response: &Response, bindings: Bindings) -> bool {
-        match (pattern, response) {
-            (Pattern::Timeout, Response::TimedOut) | (Pattern::Disconnected, Response::Disconnected) => true,
-            (_, Response::TimedOut | Response::Disconnected) => false,
-            (pattern, Response::Reply(reply)) => match (pattern, reply) {
-                (Pattern::Error(None), Reply::Error(_)) => true,
-                (Pattern::Error(Some(code)), Reply::Error(_)) => reply.error_code() == Some(code),
-                (Pattern::Any, reply) => !matches!(reply, Reply::Error(_)),
-                (Pattern::Integer(expected), Reply::Integer(number)) => expected == number,
-                (Pattern::Compare(comparison, operand), reply) => {
-                    reply.text().is_some_and(|text| comparison.holds(&text, &self.render(operand, bindings)))
-                }
-                (Pattern::Status(expected), Reply::Status(text)) => **expected == **text,
-                (Pattern::Nil, Reply::Nil | Reply::NilArray) => true,
-                (Pattern::Text(operand), reply) => {
-                    reply.text().is_some_and(|text| text == self.render(operand, bindings))
-                }
-                _ => false,
-            },
-        }
-    }
-
-    fn render(&self, template: &Template, bindings: Bindings) -> String {
+    /// Returns the text of a template.
+    pub fn render(&self, template: &Template, bindings: Bindings) -> String {
         template.parts().iter().map(|part| self.value(part, bindings)).collect()
     }
 
     /// Returns the text of a part. It is empty for a nil reply, and for arithmetic without a result.
-    fn value<'a>(&'a self, part: &'a Part, bindings: Bindings) -> Cow<'a, str> {
+    pub fn value<'a>(&'a self, part: &'a Part, bindings: Bindings) -> Cow<'a, str> {
         let time = |millis: i64, unit: Unit| if unit == Unit::Seconds { millis.div_euclid(1_000) } else { millis };
         Cow::Owned(match part {
             Part::Text(text) | Part::ScriptHash(_, text) => return Cow::Borrowed(text),
@@ -281,9 +204,9 @@ impl Program {
             Part::Now(unit) => time(bindings.now_ms, *unit).to_string(),
             Part::Until(unit) => time(bindings.expires_at, *unit).to_string(),
             Part::ElapsedMillis => bindings.elapsed.as_millis().to_string(),
-            Part::Variable(index) => {
-                let reply = bindings.variables.and_then(|variables| variables.get(usize::from(*index)));
-                reply.and_then(Reply::text).unwrap_or_default()
+            Part::Variable(index) => bindings.variable(*index).text().unwrap_or_default(),
+            Part::Element(index, position) => {
+                bindings.element(*index, *position).and_then(Reply::text).unwrap_or_default()
             }
             Part::Parameter(index, unit) => format_value(&self.values[usize::from(*index)], *unit),
             Part::Arithmetic(expression) => {
@@ -294,35 +217,9 @@ impl Program {
     }
 }
 
-impl Step {
-    /// Applies the outcome of the line at `index`.
-    fn after(self, index: u16, outcome: Outcome) -> Step {
-        let ignored = self.ignored || outcome == Outcome::Ignore;
-        let outcome =
-            if matches!(outcome, Outcome::Next | Outcome::Ignore) { Outcome::Goto(index + 1) } else { outcome };
-        Step { outcome, ignored, ..self }
-    }
-}
-
 /// Returns whether a placeholder depends on a clock, the wait or a reply, and so can change within an acquisition.
 fn is_dynamic(part: &Part) -> bool {
-    part.is_clock() || matches!(part, Part::ElapsedMillis | Part::WaitSeconds | Part::Variable(_))
-}
-
-/// Returns the reason why a section fails if no command has failed.
-fn rejection(section: Section) -> LockFailure {
-    if section == Section::Acquire { LockFailure::Held } else { LockFailure::NotHolder }
-}
-
-/// Returns the outcome of a response that matches no case. An acquire without a reply may have succeeded, so it is
-/// rolled back.
-fn default_outcome(section: Section, reason: &LockFailure) -> Outcome {
-    match (section, reason) {
-        (Section::Acquire, LockFailure::TimedOut | LockFailure::Disconnected) => Outcome::ReleaseThenRefused,
-        (Section::Acquire, _) => Outcome::Refused,
-        (Section::Renew, _) => Outcome::Retry,
-        (Section::Release | Section::Check, _) => Outcome::Lost,
-    }
+    part.is_clock() || matches!(part, Part::ElapsedMillis | Part::WaitSeconds | Part::Variable(_) | Part::Element(..))
 }
 
 fn format_value(value: &Value, unit: Unit) -> String {

@@ -1,17 +1,35 @@
 //! Runs the `renew` section, for the watchdog or an `extend` step. `index` selects an entry in the stack of holds.
 
-use locklab_history::{LockEvent, LockFailure, Phase, Section};
+use locklab_history::{LockEvent, LockFailure, Section};
 
 use super::Interpreter;
-use super::program::Step;
-use super::state::RunningRenewal;
+use super::execution::Step;
+use super::state::{RunningRenewal, State};
 use crate::dsl::{Outcome, Part, RenewalMode};
 use crate::machine::{Context, Instant, Renewal, Response};
 
 impl Interpreter {
+    /// Returns whether a renewal that started now could mix its commands into a transaction, or the reverse.
+    pub(super) fn defers_renewals(&self) -> bool {
+        self.program.uses_transactions && matches!(self.state, State::Running(..))
+    }
+
+    /// Closes the connection of each renewal that is inside a transaction, and makes that renewal due again.
+    pub(super) fn abandon_renewal_transactions(&mut self, cx: &mut Context) {
+        for hold in &mut self.holds {
+            if let Some(RunningRenewal { sent, .. }) = hold.renewal.running()
+                && sent.transaction.outlasts(self.program.line(sent.line))
+            {
+                cx.cancel(sent.request.id);
+                hold.renewal = Renewal::Due(cx.now);
+            }
+        }
+    }
+
     pub(super) fn on_renewal_timer(&mut self, cx: &mut Context, index: usize) {
+        let may_start = !self.defers_renewals();
         let hold = &mut self.holds[index];
-        if let Some(due) = hold.renewal.overdue(cx) {
+        if let Some(due) = hold.renewal.overdue(cx).filter(|_| may_start) {
             let stops_at_expiry = self.program.definition.renewal_mode == RenewalMode::UntilExpiry;
             if stops_at_expiry && self.program.lease_expired(cx.now, due, hold.acquisition.ttl) {
                 hold.renewal = Renewal::Off;
@@ -28,7 +46,8 @@ impl Interpreter {
     pub(super) fn start_renewal(&mut self, cx: &mut Context, index: usize) {
         let hold = &mut self.holds[index];
         if self.program.definition.sends(Section::Renew, |part| matches!(part, Part::Until(_))) {
-            hold.acquisition.expires_at = cx.wall.millis_after(hold.extension.unwrap_or(hold.acquisition.ttl));
+            hold.acquisition.expires_at =
+                cx.wall.millis_after(hold.acquisition.extension.unwrap_or(hold.acquisition.ttl));
         }
         hold.renewal = Renewal::Off;
         let step = hold.acquisition.start(cx, &self.program, Section::Renew);
@@ -38,20 +57,20 @@ impl Interpreter {
     pub(super) fn on_renew_response(&mut self, cx: &mut Context, index: usize, response: &Response) {
         let hold = &mut self.holds[index];
         let Some(RunningRenewal { sent, fired_at, ignored }) = hold.renewal.stop() else { return };
-        let step = hold.acquisition.resume(cx, &self.program, sent.line, response);
+        let step = hold.acquisition.resume(cx, &self.program, sent.line, &sent.transaction, response);
         self.continue_renewal(cx, index, fired_at, Step { ignored: ignored || step.ignored, ..step });
     }
 
     fn continue_renewal(&mut self, cx: &mut Context, index: usize, fired_at: Instant, step: Step) {
         let hold = &mut self.holds[index];
-        let Step { outcome, reason, ignored } = step;
+        let Step { outcome, reason, ignored, transaction } = step;
         let event = match outcome {
             Outcome::Goto(line) => {
                 let mut acquisition = hold.acquisition.clone();
-                if let Some(ttl) = hold.extension {
+                if let Some(ttl) = hold.acquisition.extension {
                     acquisition.set_ttl(ttl, &self.program);
                 }
-                let sent = acquisition.send(cx, &self.program, line, Phase::Renew);
+                let sent = acquisition.send(cx, &self.program, line, transaction);
                 return hold.renewal = Renewal::Running(RunningRenewal { sent, fired_at, ignored });
             }
             Outcome::Done => return self.finish_renewal(cx, index, fired_at, ignored),
@@ -65,7 +84,7 @@ impl Interpreter {
                 LockEvent::RenewFailed { reason }
             }
         };
-        hold.extension = None;
+        hold.acquisition.extension = None;
         if !hold.released {
             cx.emit(event);
         }
@@ -73,7 +92,7 @@ impl Interpreter {
 
     fn finish_renewal(&mut self, cx: &mut Context, index: usize, fired_at: Instant, ignored: bool) {
         let hold = &mut self.holds[index];
-        let (ttl, extension) = (hold.acquisition.ttl, hold.extension.take());
+        let (ttl, extension) = (hold.acquisition.ttl, hold.acquisition.extension.take());
         hold.renewal = Renewal::after(fired_at, self.program.renew_every(ttl), cx.now);
         if let Some(max) = self.program.max_renewals {
             hold.renewal_count += 1;

@@ -4,10 +4,14 @@ use std::sync::Arc;
 
 use locklab_history::time::Span;
 use locklab_history::wire::{Command, Reply};
-use locklab_history::{LockFailure, Phase, Section};
+use locklab_history::{LockFailure, Section};
 
-use super::program::{Bindings, Program, Step, Variables, save_reply};
+use super::execution::{Execution, Step};
+use super::program::{Bindings, Program, Variables};
+use super::transaction::Transaction;
+use crate::dsl::Local;
 use crate::machine::{Backoff, Context, Deadline, Instant, Renewal, Request, Response, Unhashed};
+use crate::spec::MAX_TTL;
 
 /// The state of the foreground operation.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -16,6 +20,8 @@ pub(super) enum State {
     Idle,
     /// A command is in flight.
     Running(Operation, SentLine),
+    /// Waiting for a message at an `await` line.
+    Awaiting { attempt: Attempt, line: u16, until: Deadline },
     /// The attempt failed, and the driver is choosing the retry jitter.
     ChoosingJitter(Attempt, LockFailure),
     /// Waiting to retry at the given time.
@@ -49,11 +55,12 @@ pub(super) enum AfterRollback {
 }
 
 /// A line whose command is in flight.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct SentLine {
     /// An index into the definition's lines.
     pub line: u16,
     pub request: Request,
+    pub transaction: Transaction,
 }
 
 /// The client's local record of a lock that it acquired.
@@ -64,8 +71,6 @@ pub(super) struct Hold {
     /// Whether the lock was released while an unconditional renewal was in flight, leaving its timer running.
     pub released: bool,
     pub renewal: Renewal<RunningRenewal>,
-    /// The requested TTL, while the running renewal is an `extend` step.
-    pub extension: Option<Span>,
     /// The number of renewals. Counted only if `max_renewals` is set.
     pub renewal_count: u32,
     /// The reentrancy depth. Always 1 for a non-reentrant lock.
@@ -73,7 +78,7 @@ pub(super) struct Hold {
 }
 
 /// A renewal in flight.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct RunningRenewal {
     pub sent: SentLine,
     pub fired_at: Instant,
@@ -86,6 +91,8 @@ pub(super) struct RunningRenewal {
 pub(super) struct Acquisition {
     pub number: u32,
     pub ttl: Span,
+    /// The requested TTL, while the running renewal is an `extend` step.
+    pub extension: Option<Span>,
     /// Another thread's owner token, which replaces this acquisition's.
     shared_token: Option<Arc<str>>,
     /// The value of `{until_ms}` in wall-clock milliseconds, or 0 if the definition never reads the clock. It is
@@ -106,6 +113,7 @@ impl Acquisition {
         Acquisition {
             number,
             ttl,
+            extension: None,
             shared_token: None,
             expires_at: 0,
             lease_start: None,
@@ -129,6 +137,14 @@ impl Acquisition {
         self.variables.as_deref().map(Vec::as_slice)
     }
 
+    /// Reads the clocks for `{until_ms}` and `{elapsed_ms}`.
+    pub fn start_attempt(&mut self, cx: &Context, program: &Program) {
+        if program.reads_clock {
+            self.expires_at = cx.wall.millis_after(self.ttl);
+        }
+        self.start_lease(cx.now, program);
+    }
+
     pub fn start_lease(&mut self, at: Instant, program: &Program) {
         self.lease_start = program.reads_elapsed.then_some(at);
     }
@@ -144,6 +160,7 @@ impl Acquisition {
 
     fn bindings(&self, cx: &Context) -> Bindings<'_> {
         Bindings {
+            extension: self.extension,
             wait: self.wait,
             variables: self.variables(),
             now_ms: cx.wall.millis(),
@@ -154,23 +171,51 @@ impl Acquisition {
     }
 
     /// Runs a section up to its first command.
-    pub fn start(&self, cx: &Context, program: &Program, section: Section) -> Step {
-        program.start(section, self.bindings(cx))
+    pub fn start(&mut self, cx: &mut Context, program: &Program, section: Section) -> Step {
+        let mut variables = self.variables.take();
+        let step = Execution { program, bindings: self.bindings(cx), variables: &mut variables }.start(cx, section);
+        self.variables = variables;
+        step
     }
 
     /// Handles the response to a line, and runs its section up to the next command.
-    pub fn resume(&mut self, cx: &Context, program: &Program, line: u16, response: &Response) -> Step {
-        let (outcome, reason) = program.outcome(program.line(line), response, self.bindings(cx));
-        save_reply(program.line(line), outcome, response, &mut self.variables);
-        program.resume(line, outcome, reason, self.bindings(cx))
+    pub fn resume(
+        &mut self,
+        cx: &mut Context,
+        program: &Program,
+        line: u16,
+        transaction: &Transaction,
+        response: &Response,
+    ) -> Step {
+        let mut variables = self.variables.take();
+        let execution = Execution { program, bindings: self.bindings(cx), variables: &mut variables };
+        let step = execution.resume(cx, line, transaction, response);
+        self.variables = variables;
+        step
     }
 
-    /// Sends the command of a line.
-    pub fn send(&self, cx: &mut Context, program: &Program, line: u16, phase: Phase) -> SentLine {
-        let command = self.commands[usize::from(line)].clone().unwrap_or_else(|| {
+    /// Returns the command of a line.
+    pub fn command(&self, cx: &Context, program: &Program, line: u16) -> Arc<Command> {
+        self.commands[usize::from(line)].clone().unwrap_or_else(|| {
             let bindings = self.bindings(cx);
             Arc::new(program.command(line.into(), bindings, &program.bound_token(bindings).into()))
-        });
-        SentLine { line, request: cx.send(program.params.node(), phase, program.line(line).location(), command) }
+        })
+    }
+
+    /// Sends the command of a line, or the one that closes `transaction`.
+    pub fn send(&self, cx: &mut Context, program: &Program, line: u16, transaction: Transaction) -> SentLine {
+        let command = transaction.closing_command().unwrap_or_else(|| self.command(cx, program, line));
+        let location = program.line(line).location();
+        let request = cx.send(program.params.node(), location.section.phase(), location, command);
+        SentLine { line, request, transaction }
+    }
+
+    /// Returns the limit of an `await`. The retry delay replaces one that would make a busy loop.
+    pub fn wait_limit(&self, cx: &Context, program: &Program, line: u16) -> Option<Span> {
+        let Some(Local::Await(Some(limit))) = &program.line(line).local else { return None };
+        Some(match program.render(limit, self.bindings(cx)).parse::<u64>() {
+            Ok(millis @ 1..) => Span::from_millis(millis.min(MAX_TTL.as_millis())),
+            _ => program.params.retry,
+        })
     }
 }

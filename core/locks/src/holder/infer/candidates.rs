@@ -1,22 +1,24 @@
-//! Proposes layouts, most plausible first, from the entries that one acquire stored.
+//! Proposes layouts for the entries that the experiments have shown to be the lease.
 
 use std::sync::Arc;
 
-use locklab_history::{ClientEvent, Event, EventKind, LockEvent, NodeRole};
-
-use super::{DeclaredLayout, Trial};
+use super::DeclaredLayout;
+use super::change::MAX_ENTRIES;
+use super::experiment::{Acquisition, Role};
+use super::trial::Trial;
 use crate::holder::entry::Entry;
 use crate::holder::pattern::{digits, split_decimal};
 use crate::holder::replay::client_names;
 use crate::holder::{EntryPattern, Layout, Pattern, Piece};
 
 /// Bounds the work for a lock that stores a lot of data.
-const MAX_ENTRIES: usize = 12;
 const MAX_LAYOUTS: usize = 2_000;
 
-/// The data that the first acquire of the trials stored.
+/// The data that one acquire stored.
 pub(super) struct Sample<'a> {
-    entries: Vec<Entry<'a>>,
+    acquisition: &'a Acquisition,
+    /// Best candidate for the lease first.
+    entries: Vec<(Role, Entry<'a>)>,
     lock_key: &'a str,
     permits: u32,
     is_quorum: bool,
@@ -26,68 +28,88 @@ pub(super) struct Sample<'a> {
 }
 
 impl<'a> Sample<'a> {
-    pub fn new(trials: &'a [Trial]) -> Option<Sample<'a>> {
-        let Trial { history, epoch } = trials.first()?;
-        let lock = history.header.locks.first()?;
-        let names = client_names(&history.header);
-        let entered =
-            |event: &Event| matches!(event.kind, EventKind::Client { event: ClientEvent::Entered { .. }, .. });
-        let acquire = &history.events[..history.events.iter().position(entered).unwrap_or(history.events.len())];
-        let mut command = 0;
-        let mut entries: Vec<(u32, Entry)> = Vec::new();
-        for event in acquire {
-            command += u32::from(matches!(event.kind, EventKind::Executed { .. }));
-            let EventKind::Key { key, record: Some(record), by: Some(_), .. } = &event.kind else { continue };
-            for entry in Entry::all(key, record).into_iter().take(MAX_ENTRIES) {
-                if entries.iter().all(|(_, known)| *known != entry) {
-                    entries.push((command, entry));
-                }
-            }
-        }
-        // The first write usually takes the lock, and later ones add metadata. The self-check rejects the exceptions,
-        // such as a counter, provided that some client was refused.
-        let refuses = trials.iter().flat_map(|trial| &trial.history.events).any(is_refusal);
-        if !refuses && entries.iter().any(|(_, entry)| !outlasts(*entry, &history.events)) {
-            // If every client gets in, a counter changes hands just as a lease would, but no release removes it.
-            entries.retain(|(_, entry)| !outlasts(*entry, &history.events));
-        }
-        entries.sort_by_cached_key(|(command, entry)| {
+    pub fn new(acquisition: &'a Acquisition, trial: &'a Trial) -> Option<Sample<'a>> {
+        let header = &trial.history.header;
+        let lock = header.locks.first()?;
+        let names = client_names(header);
+        let mut entries: Vec<(Role, Entry)> =
+            acquisition.changes.iter().filter_map(|(role, change)| Some((*role, change.entry()?))).collect();
+        // Of two entries with the same role, the one that names its owner says more.
+        entries.sort_by_cached_key(|(role, entry)| {
             let texts = [entry.key, entry.name.unwrap_or_default(), entry.value];
             let is_anonymous = !texts.iter().any(|text| names.iter().any(|name| text.contains(&**name)));
-            let is_number = entry.value.parse::<f64>().is_ok();
-            (refuses.then_some(*command), outlasts(*entry, &history.events), is_anonymous, is_number)
+            (*role, is_anonymous)
         });
-        let entries = entries.into_iter().map(|(_, entry)| entry).take(MAX_ENTRIES).collect();
-        let now = epoch + acquire.last().map_or(0, |event| event.at.0.cast_signed());
-        let is_quorum = history.header.nodes.iter().any(|node| node.role == NodeRole::Independent);
-        Some(Sample { entries, is_quorum, lock_key: &lock.key, permits: lock.permits.unwrap_or(1), names, now })
+        Some(Sample {
+            acquisition,
+            entries,
+            is_quorum: header.uses_quorum(),
+            lock_key: &lock.key,
+            permits: lock.permits.unwrap_or(1),
+            names,
+            now: trial.epoch,
+        })
+    }
+
+    /// Returns patterns for the keys that have a part in the lease.
+    pub fn lease_keys(&self) -> impl Iterator<Item = Pattern> {
+        let parts = self.acquisition.changes.iter().filter(|(role, _)| *role < Role::Undecided);
+        parts.map(|(_, change)| self.shape(&change.key))
+    }
+
+    /// Returns a `lease = ...` line of the `holder:` section for each entry that the experiments have not ruled out.
+    pub fn declarations(&self) -> Vec<String> {
+        let template = |text| self.shape(text).glob().replacen(self.lock_key, "{key}", 1);
+        let lines = self.entries.iter().filter(|(role, _)| *role != Role::Side).map(|(_, entry)| match entry.name {
+            Some(name) if entry.value.is_empty() => {
+                format!("lease = {} member {}", template(entry.key), template(name))
+            }
+            Some(name) => format!("lease = {} field {}", template(entry.key), template(name)),
+            None => format!("lease = {} value *", template(entry.key)),
+        });
+        lines.collect()
     }
 
     /// Returns the candidates that agree with the declaration.
     pub fn layouts(&self, declared: &DeclaredLayout) -> impl Iterator<Item = Layout> {
-        let leases: Vec<(EntryPattern, Option<Entry>)> = match &declared.lease {
-            Some(lease) => vec![(lease.clone(), None)],
-            None if self.entries.is_empty() => vec![(EntryPattern::string(self.lock_key), None)],
-            None => {
-                let patterns = |entry: Entry<'a>| self.leases(entry).into_iter().map(move |lease| (lease, Some(entry)));
-                self.entries.iter().copied().flat_map(patterns).collect()
-            }
-        };
-        let layouts = leases.into_iter().flat_map(move |(lease, entry)| self.with_expiries(lease, entry, declared));
+        let given = declared.lease.clone().or(self.entries.is_empty().then(|| EntryPattern::string(self.lock_key)));
+        let entries = if given.is_some() { &[] } else { &self.entries[..] };
+        let given = given.into_iter().flat_map(move |lease| self.with_expiries(lease, None, declared));
+        let layouts =
+            given.chain(entries.iter().flat_map(move |(role, entry)| self.layouts_of(*role, *entry, declared)));
         let queues = layouts.clone().filter(|layout| !layout.lease.has_fixed_name());
         layouts.chain(queues.map(move |layout| Layout { queue: Some(self.permits), ..layout })).take(MAX_LAYOUTS)
+    }
+
+    /// Returns the layouts in which `entry` stands for the lease.
+    fn layouts_of(&self, role: Role, entry: Entry<'_>, declared: &DeclaredLayout) -> Vec<Layout> {
+        let layouts = self.leases(entry).into_iter().flat_map(|lease| self.with_expiries(lease, Some(entry), declared));
+        let takes_permit =
+            self.acquisition.changes.iter().any(|(role, change)| *role <= Role::Exclusion && change.existed());
+        match role {
+            Role::Owner | Role::Exclusion | Role::Receipt => layouts.collect(),
+            // A permit that was taken from a pool names no holder. The entry whose time brings it back does.
+            Role::Side if takes_permit => layouts.filter(|layout| layout.lease.has_time()).collect(),
+            Role::Side | Role::Undecided => Vec::new(),
+        }
     }
 
     /// Returns the ways to read `entry` as a lease.
     fn leases(&self, entry: Entry<'_>) -> Vec<EntryPattern> {
         let named = Pattern(vec![Piece::Any, Piece::Owner, Piece::Any]);
         // The lease belongs to the last writer, to the client that it names, to its creator, or to whoever set a flag.
-        let mut values = [Some(Pattern::any()), Some(named), None, Some(Pattern::literal(entry.value))];
+        let mut values = vec![Some(Pattern::any()), Some(named), None, Some(Pattern::literal(entry.value))];
+        // A release may keep the owner's name, in another form.
+        let shape = self.shape(entry.value);
+        if shape.0.contains(&Piece::Owner) {
+            values.push(Some(shape));
+        }
         if self.is_quorum {
             // The nodes must agree on the token, but not on the rest of the value, such as the time of the write.
             values.swap(0, 1);
         }
-        let with_values = |place: EntryPattern| values.clone().map(|value| EntryPattern { value, ..place.clone() });
+        let with_values =
+            |place: EntryPattern| values.clone().into_iter().map(move |value| EntryPattern { value, ..place.clone() });
         self.places(entry).into_iter().flat_map(with_values).collect()
     }
 
@@ -100,14 +122,15 @@ impl<'a> Sample<'a> {
         if let Some(entry) = own.filter(|_| lease.value == Some(Pattern::any())) {
             layouts.extend(self.with_times(&lease, entry).map(Layout::new));
             // A release may leave the time in place, and clear a number next to it.
-            let numbers = self.entries.iter().filter(|other| **other != entry && other.value.parse::<u64>().is_ok());
+            let others = self.entries.iter().map(|(_, other)| other).filter(|other| **other != entry);
+            let numbers = others.filter(|other| other.value.parse::<u64>().is_ok());
             for place in numbers.filter_map(|other| self.places(*other).into_iter().next()) {
                 let expiry = Some(EntryPattern { value: Some(Pattern(vec![Piece::Number])), ..place });
                 let ended = |lease| Layout { expiry: expiry.clone(), ..Layout::new(lease) };
                 layouts.extend(self.with_times(&lease, entry).map(ended));
             }
         }
-        for entry in &self.entries {
+        for (_, entry) in &self.entries {
             for place in self.places(*entry) {
                 let expiries = self.with_times(&place, *entry);
                 layouts.extend(expiries.map(|expiry| Layout { expiry: Some(expiry), ..Layout::new(lease.clone()) }));
@@ -182,20 +205,4 @@ impl<'a> Sample<'a> {
         };
         text.match_indices(|char: char| char.is_ascii_digit()).filter_map(pattern).take(MAX_ENTRIES).collect()
     }
-}
-
-fn is_refusal(event: &Event) -> bool {
-    matches!(
-        event.kind,
-        EventKind::Client { event: ClientEvent::Lock { event: LockEvent::AcquireFailed { .. }, .. }, .. }
-    )
-}
-
-/// Returns whether the key, field or member of `entry` still exists at the end of the run.
-fn outlasts(entry: Entry<'_>, events: &[Event]) -> bool {
-    let last = events.iter().rev().find_map(|event| match &event.kind {
-        EventKind::Key { key, record, .. } if **key == *entry.key => Some(record.as_deref()),
-        _ => None,
-    });
-    last.flatten().is_some_and(|record| Entry::all(entry.key, record).iter().any(|other| other.name == entry.name))
 }

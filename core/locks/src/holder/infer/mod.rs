@@ -1,34 +1,32 @@
 //! Finds the layout of an unknown Redis lock from trial runs, without understanding its commands or scripts.
 //!
-//! Every entry that an acquire stored suggests a few [`candidates`]. The first one that passes the [`self_check`] on
-//! all trials is the rule. A declared layout is simply the only candidate.
+//! An [`experiment`] shows which of the entries that an acquire stored are the lease. They suggest a few [`candidates`]
+//! for its owner and its end, and the first one that passes the [`self_check`] on all trials is the rule. A declared
+//! layout is simply the only candidate.
 
 mod candidates;
+mod change;
+mod experiment;
 mod self_check;
+mod trial;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+pub use experiment::{Acquisition, Probe, Undo};
 pub use self_check::Mismatch;
+pub use trial::Trial;
 
 use candidates::Sample;
+use experiment::Role;
 use locklab_history::time::Time;
 use locklab_history::wire::NodeId;
-use locklab_history::{ClientEvent, Environment, EventKind, FaultEvent, GrantEnd, GrantEvent, History, Mode, NodeRole};
+use locklab_history::{
+    ClientEvent, Environment, EventKind, FaultEvent, GrantEnd, GrantEvent, History, LockInfo, Mode, NodeRole,
+};
 use locklab_i18n::Text;
 
 use super::replay::{client_names, with_grants};
-use super::{EntryPattern, EntryRule, HolderRule, Layout};
-
-/// A recorded run with one lock, key changes, no grant events, and no faults other than the crash of holders.
-///
-/// If a client enters after others have crashed or released, those must have had all the permits.
-#[derive(Clone, Debug)]
-pub struct Trial {
-    /// The run.
-    pub history: History,
-    /// The Unix time at the start of the run, in microseconds.
-    pub epoch: i64,
-}
+use super::{EntryPattern, EntryRule, HolderRule, Layout, Pattern};
 
 /// The parts of a key layout that a lock definition declares.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -45,16 +43,29 @@ pub struct DeclaredLayout {
 ///
 /// # Errors
 /// Explains why no rule accounts for the holders.
-pub fn infer_holder_rule(trials: &[Trial]) -> Result<HolderRule, Text> {
+pub fn infer_holder_rule(acquisition: &Acquisition, trials: &[Trial]) -> Result<EntryRule, Text> {
     let nodes = trials.first().map_or(&[][..], |trial| &trial.history.header.nodes);
     let independent = (0..).zip(nodes).filter(|(_, node)| node.role == NodeRole::Independent);
     let rule = EntryRule::new(Vec::new(), &independent.map(|(id, _)| NodeId(id)).collect::<Vec<_>>());
-    let infer = |rule: &EntryRule| rule.with_inferred_layout(Mode::Exclusive, &DeclaredLayout::default(), trials);
+    let infer =
+        |rule: &EntryRule| rule.with_inferred_layout(Mode::Exclusive, &DeclaredLayout::default(), acquisition, trials);
     let rule = match infer(&rule) {
         Err(_) if rule.needed > 1 => infer(&EntryRule { has_token_per_node: true, ..rule }),
         inferred => inferred,
     };
-    rule.map(HolderRule::Entries).map_err(Mismatch::message)
+    rule.map_err(Mismatch::message)
+}
+
+impl Acquisition {
+    /// Returns the `lease = ...` lines that a `holder:` section could have. `trials` supply the key and the names.
+    pub fn declarations(&self, trials: &[Trial]) -> Vec<String> {
+        sample(self, trials).map(|sample| sample.declarations()).unwrap_or_default()
+    }
+}
+
+/// Takes the clients' names from the trial that has the most.
+fn sample<'a>(acquisition: &'a Acquisition, trials: &'a [Trial]) -> Option<Sample<'a>> {
+    Sample::new(acquisition, trials.iter().max_by_key(|trial| trial.history.header.clients.len())?)
 }
 
 impl EntryRule {
@@ -66,13 +77,17 @@ impl EntryRule {
         &self,
         mode: Mode,
         declared: &DeclaredLayout,
+        acquisition: &Acquisition,
         trials: &[Trial],
     ) -> Result<EntryRule, Mismatch> {
-        let Some(sample) = Sample::new(trials) else {
+        let Some(sample) = sample(acquisition, trials) else {
             let DeclaredLayout { lease, expiry, expiry_offset } = declared.clone();
             let lease = lease.ok_or(Mismatch::HolderWithoutLease)?;
             return Ok(self.with_layout(Layout { mode, lease, expiry, expiry_offset, queue: None }));
         };
+        if declared.lease.is_none() && acquisition.changes.iter().any(|(role, _)| *role == Role::Undecided) {
+            return Err(Mismatch::Undecided);
+        }
         let (mut closest, mut fallback) = (None, None);
         for mut layout in sample.layouts(declared) {
             let has_time = layout.time_pattern().is_some();
@@ -86,7 +101,8 @@ impl EntryRule {
                 continue;
             }
             (layout.mode, layout.expiry_offset) = (mode, measured.unwrap_or(declared.expiry_offset));
-            let rule = self.with_layout(layout);
+            let mut rule = self.with_layout(layout);
+            rule.related_keys.extend(sample.lease_keys());
             let failure = |(passed, trial): (usize, &Trial)| {
                 EntryRule { modes: modes(trial), ..rule.clone() }.check(trial).err().map(|mismatch| (passed, mismatch))
             };
@@ -103,6 +119,18 @@ impl EntryRule {
             }
         }
         fallback.ok_or(closest.map_or(Mismatch::HolderWithoutLease, |(_, mismatch)| mismatch))
+    }
+
+    /// Returns the value of [`LockInfo::lease_keys`], which is empty unless `trials` also wrote other keys.
+    pub fn lease_keys(&self, trials: &[Trial]) -> Vec<String> {
+        let entries = self.layouts.iter().flat_map(|layout| layout.expiry.iter().chain([&layout.lease]));
+        let keys: BTreeSet<String> =
+            entries.map(|entry| &entry.key).chain(&self.related_keys).map(Pattern::glob).collect();
+        let lock = LockInfo { lease_keys: keys.into_iter().collect(), ..LockInfo::new("") };
+        let mut events = trials.iter().flat_map(|trial| &trial.history.events);
+        let has_side_key =
+            events.any(|event| matches!(&event.kind, EventKind::Key { key, .. } if lock.is_side_key(key)));
+        if has_side_key { lock.lease_keys } else { Vec::new() }
     }
 
     /// Returns whether, by this rule, one command replaced a valid lease with another.
@@ -126,7 +154,8 @@ impl EntryRule {
     pub fn check(&self, trial: &Trial) -> Result<(), Mismatch> {
         let names = client_names(&trial.history.header);
         let is_lease_key = |key: &str| {
-            self.layouts.iter().any(|layout| layout.lease.key.matches(key, &names, &mut Default::default()))
+            let mut patterns = self.layouts.iter().map(|layout| &layout.lease.key).chain(&self.related_keys);
+            patterns.any(|pattern| pattern.matches(key, &names, &mut Default::default()))
         };
         let events = with_grants(&trial.history, trial.epoch, &HolderRule::Entries(self.clone()));
         self_check::check(&trial.history.header, &events, &is_lease_key)

@@ -14,6 +14,8 @@ use locklab_i18n::{Text, tr};
 /// An observation that a holder rule cannot account for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Mismatch {
+    /// The experiments did not show which of several entries is the lease.
+    Undecided,
     /// The lock admitted a client that has no lease of its own.
     HolderWithoutLease,
     /// A client has a lease that the lock did not give it.
@@ -28,6 +30,7 @@ impl Mismatch {
     /// Returns a sentence that says why the holders are unknown.
     pub fn message(self) -> Text {
         let detail = match self {
+            Mismatch::Undecided => tr!("undoing the changes of an acquire did not show which of them keeps others out"),
             Mismatch::HolderWithoutLease => {
                 tr!("a client acquired the lock, but no key, field or member could be attributed to it")
             }
@@ -65,12 +68,13 @@ struct Client {
     stage: Stage,
     /// Whether it changed any data other than a TTL.
     wrote: bool,
-    /// Whether it did more than update a key that holds no leases, such as a fencing counter.
+    /// Whether that included a key of the lease.
     may_have_lease: bool,
     /// Whether it was granted a lease, which may have expired since.
     granted: bool,
-    /// Whether that lease expired. On the wall clock, a very short one does before the acquire returns.
+    /// Whether that lease expired, or the client itself removed it. A very short one ends before the acquire returns.
     expired: bool,
+    entered_with_lease: bool,
     /// The stage of the client whose lease it removed.
     displaced: Option<Stage>,
     /// Whether it found no lease, although a holder had not released.
@@ -90,15 +94,13 @@ impl<'a> SelfCheck<'a> {
     fn step(&mut self, event: &'a Event) -> Result<(), Mismatch> {
         match &event.kind {
             EventKind::Key { node, key, record, by, .. } => {
-                let is_side_update =
-                    record.is_some() && self.values.contains_key(&(*node, &**key)) && !(self.is_lease_key)(key);
                 let changed = match record {
                     Some(record) => self.values.insert((*node, &**key), &record.value) != Some(&record.value),
                     None => self.values.remove(&(*node, &**key)).is_some(),
                 };
                 if let Some(by) = by {
                     self.client(*by).wrote |= changed;
-                    self.client(*by).may_have_lease |= changed && !is_side_update;
+                    self.client(*by).may_have_lease |= changed && (self.is_lease_key)(key);
                 }
             }
             EventKind::Grant { event: GrantEvent::Granted { holder, .. }, .. } => {
@@ -108,10 +110,10 @@ impl<'a> SelfCheck<'a> {
             }
             EventKind::Grant { lock, event: GrantEvent::Ended { grant, reason, by } } => {
                 match (self.leases.find(*lock, *grant).map(|lease| lease.holder), reason, *by) {
-                    (Some(holder), GrantEnd::Expired, _) => self.client(holder).expired = true,
                     (Some(holder), GrantEnd::Removed, Some(by)) if by != holder => {
                         self.client(by).displaced = Some(self.stage(holder));
                     }
+                    (Some(holder), GrantEnd::Expired | GrantEnd::Removed, _) => self.client(holder).expired = true,
                     _ => {}
                 }
             }
@@ -131,7 +133,10 @@ impl<'a> SelfCheck<'a> {
                 *self.client(id) = Client { found_free, ..Client::default() };
             }
             ClientEvent::Lock { event: LockEvent::Acquired { .. } | LockEvent::Reentered { .. }, .. } if is_inside => {
-                require(!self.client(id).granted || self.has_lease(Stage::Inside), Mismatch::HolderWithoutLease)?;
+                require(
+                    !self.client(id).entered_with_lease || self.has_lease(Stage::Inside),
+                    Mismatch::HolderWithoutLease,
+                )?;
             }
             ClientEvent::Lock { event: LockEvent::AcquireFailed { reason }, .. } if !is_inside => {
                 let is_refused = matches!(reason, LockFailure::Held | LockFailure::NoQuorum);
@@ -140,6 +145,8 @@ impl<'a> SelfCheck<'a> {
             }
             ClientEvent::Entered { mode, .. } if !is_inside => {
                 self.check_admission(id, *mode)?;
+                let has_lease = self.leases.held_by(id).next().is_some();
+                self.client(id).entered_with_lease = has_lease;
                 self.client(id).stage = Stage::Inside;
             }
             ClientEvent::Left { .. } if is_inside => {

@@ -1,0 +1,83 @@
+//! Decides from which request on an entry is followed.
+
+use std::sync::Arc;
+
+use locklab_history::wire::Bytes;
+
+use super::access::Access;
+use super::entry::Entry;
+use super::hold::Hold;
+use super::request::Request;
+use super::syntax::Verb;
+
+/// An entry on which a request may have taken or renewed a lease.
+pub(super) struct Candidate {
+    pub entry: Entry,
+    /// Whether a client read it and then wrote it, in separate commands. Nearly all such entries are cached values.
+    pub is_read_then_set: bool,
+}
+
+/// A request for a key, with what else is known about that key.
+pub(super) struct Sighting<'a> {
+    pub key: &'a Bytes,
+    pub request: &'a Arc<Request>,
+    /// The reads and expiries that came before.
+    pub earlier: &'a [Arc<Request>],
+    /// Whether the user has named the key as a lock.
+    pub is_named: bool,
+}
+
+impl Sighting<'_> {
+    pub fn candidate(&self) -> Option<Candidate> {
+        let whole = Entry::whole(self.key);
+        let write = self.request.calls_on(&whole).find(|call| call.syntax.writes())?;
+        let member = write.syntax.members.first().cloned();
+        if self.request.is_script {
+            return self.script_entry(member).map(|entry| Candidate { entry, is_read_then_set: false });
+        }
+        let entry = Entry { key: self.key.clone(), member };
+        let access = Access::of(self.request, &entry)?;
+        let may_be_lease = match access {
+            // Any use of a set looks like a lock, because no member is added twice.
+            Access::Conditional => self.is_named || entry.member.is_none() || write.command.name() != "SADD",
+            Access::Blind if write.syntax.verb == Verb::Expire => self.is_named,
+            Access::Blind => self.follows_test(&entry) && Hold::begin(&entry, self.request).is_some(),
+            Access::Read | Access::Checked | Access::BulkRead | Access::BulkWrite | Access::Unknown => false,
+        };
+        may_be_lease.then_some(Candidate { entry, is_read_then_set: access == Access::Blind && !self.is_named })
+    }
+
+    /// Returns the entry of a script whose first write names `member`.
+    fn script_entry(&self, member: Option<Bytes>) -> Option<Entry> {
+        let whole = Entry::whole(self.key);
+        // A script that tests only the member that it was given leaves the other members to other locks.
+        let is_one_of_many = member.as_ref().is_some_and(|member| {
+            let mut tests = self.request.calls_on(&whole).take_while(|call| !call.syntax.writes());
+            self.request.presents(member) && tests.all(|test| test.syntax.members.contains(member))
+        });
+        let renews =
+            Access::of(self.request, &whole) == Some(Access::Checked) && Hold::inherit(&whole, self.request).is_some();
+        if renews || (!is_one_of_many && self.script_acquires(&whole)) {
+            return Some(whole);
+        }
+        let entry = Entry { key: self.key.clone(), member: Some(member?) };
+        self.script_acquires(&entry).then_some(entry)
+    }
+
+    fn script_acquires(&self, entry: &Entry) -> bool {
+        match Access::of(self.request, entry) {
+            Some(Access::Conditional | Access::Checked) => Hold::begin(entry, self.request).is_some_and(|hold| {
+                let stores_token = hold.has_unique_token() && self.request.presents(&hold.token);
+                entry.member.is_none() || stores_token || self.is_named
+            }),
+            Some(Access::Blind) => Hold::assigned(entry, self.request).is_some(),
+            None | Some(Access::Read | Access::BulkRead | Access::BulkWrite | Access::Unknown) => false,
+        }
+    }
+
+    /// Returns whether the writer has read the entry. For a named key, it may have used another connection of a pool.
+    fn follows_test(&self, entry: &Entry) -> bool {
+        let mut reads = self.earlier.iter().filter(|read| Access::of(read, entry) == Some(Access::Read));
+        reads.any(|read| self.is_named || (entry.member.is_none() && read.shares_connection(self.request)))
+    }
+}

@@ -1,0 +1,176 @@
+//! Why a family is taken for a lock, and not for a cache, a session, a counter or a queue.
+
+use serde::Serialize;
+
+use super::access::Access;
+use super::count::Count;
+use super::family::Family;
+use super::hold::Hold;
+use super::lapse::Returns;
+
+/// Something that happens less often may be a coincidence.
+const MIN_REPETITIONS: u64 = 3;
+
+/// The reason to take a family for a lock, strongest first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Evidence {
+    /// The user has named the keys.
+    Named,
+    /// Holders present their owner token in order to renew or release.
+    OwnerToken,
+    /// Clients compete for an entry, and take turns.
+    Contention,
+    /// An entry is written when it is free, and removed again. So is a one-time code.
+    Released,
+    /// The writer keeps its entry alive. So does a heartbeat.
+    Renewed,
+    /// Clients with other tokens keep asking for an entry that is not released. So do duplicate requests.
+    Polled,
+}
+
+impl Evidence {
+    /// Returns the strongest evidence in a family, of which `sample` is a hold.
+    pub(super) fn of(family: &Family, sample: &Hold) -> Option<Evidence> {
+        let usage = Usage { family, sample, returns: family.returns() };
+        let signs =
+            [usage.tokens(), usage.exclusive_writes(), usage.removal_by_writer(), usage.renewals(), usage.polling()];
+        signs.into_iter().flatten().min()
+    }
+
+    /// Returns whether only a lock can look like this.
+    pub fn is_certain(self) -> bool {
+        matches!(self, Evidence::Named | Evidence::OwnerToken)
+    }
+
+    /// Returns whether ordinary data can look the same, so that all findings are warnings.
+    pub fn is_doubtful(self) -> bool {
+        matches!(self, Evidence::Released | Evidence::Renewed | Evidence::Polled)
+    }
+}
+
+struct Usage<'a> {
+    family: &'a Family,
+    sample: &'a Hold,
+    returns: Returns,
+}
+
+impl Usage<'_> {
+    /// The holders present their tokens.
+    fn tokens(&self) -> Option<Evidence> {
+        // Every use of a collection names a member, so an item of a cart or a queue would pass for a token.
+        let may_be_item = self.sample.is_in_collection && !self.family.has(Count::Refused);
+        if !self.family.has_tokens() || (may_be_item && self.is_used_as_data()) {
+            return None;
+        }
+        let has_ttl = self.family.ttls.count() > 0;
+        // A claim on a user name is also removed by its owner, but most of them stay.
+        let is_temporary = has_ttl || (self.is_usual(self.releases()) && !may_be_item);
+        Some(if is_temporary { Evidence::OwnerToken } else { Evidence::Released })
+    }
+
+    /// The server lets one client write the entry, nobody uses its value, and it is released.
+    fn exclusive_writes(&self) -> Option<Evidence> {
+        let family = self.family;
+        let abandoned = family.total(Count::Expired) - self.returns.overruns.count();
+        // A deduplication key is left to expire.
+        let is_released = self.releases() > 0 && self.releases() >= abandoned;
+        if !family.has(Count::ConditionalWrites) || !is_released || self.is_used_as_data() {
+            return None;
+        }
+        if self.sample.entry().member.is_some() {
+            return self.exclusive_member();
+        }
+        // Any client may invalidate a cache entry.
+        let has_owner = family.has(Count::SameConnection) || self.sample.has_unique_token();
+        let is_reused = has_owner && family.has(Count::Refused) && self.is_usual(family.total(Count::Retaken));
+        let is_contended = family.has(Count::Handovers) || is_reused || self.has_telling_overlap();
+        // A one-time code is read before it is deleted, like a token. But it is short, and is also read in vain.
+        let may_be_code = !self.sample.has_unique_token() && family.has(Count::WithCheck) && family.has(Count::Reads);
+        if is_contended && self.is_usual(self.releases()) && !may_be_code {
+            return Some(Evidence::Contention);
+        }
+        (has_owner || is_contended).then_some(Evidence::Released)
+    }
+
+    /// Adding and removing members is what collections are for, so a member also has to be used again and again.
+    fn exclusive_member(&self) -> Option<Evidence> {
+        let family = self.family;
+        // A queue's items are removed by their consumers.
+        let is_removed_by_writer = family.total(Count::SameConnection) > family.total(Count::OtherConnection);
+        if !is_removed_by_writer || !self.is_usual(family.total(Count::Retaken)) {
+            return None;
+        }
+        let is_contended = family.has(Count::Visits) && !family.has(Count::StrayChanges) && !family.has(Count::Reads);
+        Some(if is_contended && !self.sample.token.is_empty() { Evidence::Contention } else { Evidence::Released })
+    }
+
+    /// Returns whether two holders overlapped on an entry that turns clients away, or whose values nobody reads.
+    fn has_telling_overlap(&self) -> bool {
+        let family = self.family;
+        let is_never_read = !family.has(Count::Reads) && !family.has(Count::WithCheck);
+        let has_unread_tokens = is_never_read && self.sample.has_unique_token() && self.releases() >= MIN_REPETITIONS;
+        self.returns.overlaps > 0 && (family.has(Count::Refused) || has_unread_tokens)
+    }
+
+    /// The entry is read before it is written, like a cached value. But only its writer removes it, without using it.
+    fn removal_by_writer(&self) -> Option<Evidence> {
+        let family = self.family;
+        let sample = self.sample;
+        let is_string = !sample.is_in_collection && sample.entry().member.is_none();
+        let is_released = self.releases() >= MIN_REPETITIONS && self.is_usual(self.releases());
+        if !is_string || !is_released || !family.has(Count::Visits) {
+            return None;
+        }
+        if family.is_common_property() {
+            // Through a pool, any connection removes it. But nobody guards the creation of a cached value with `WATCH`.
+            let is_watched =
+                sample.test.as_ref().is_some_and(|test| test.request.is_in_transaction && !test.returns_value());
+            return (is_watched && !sample.has_unique_token() && !self.is_used_as_data()).then_some(Evidence::Released);
+        }
+        // A value that is always the same says only that the entry is taken, or is a cached flag.
+        let is_flag = !family.has(Count::NewValues) && !family.has(Count::WithCheck) && !sample.has_unique_token();
+        let is_atomic = sample.access() == Some(Access::Checked) || sample.acquire().is_in_transaction;
+        let takes_turns = family.has(Count::Turns)
+            && ((is_flag && self.returns.overlaps > 0) || is_atomic || family.has(Count::RivalTokens));
+        Some(if takes_turns { Evidence::Contention } else { Evidence::Released })
+    }
+
+    /// A leader renews its entry and never releases it.
+    fn renewals(&self) -> Option<Evidence> {
+        let family = self.family;
+        let is_tested = self.sample.access() == Some(Access::Checked) && self.sample.has_unique_token();
+        let has_rivals = family.has(Count::Visits) && family.has(Count::Refused) && !family.has(Count::OtherConnection);
+        let is_steady = !family.has(Count::Overwritten) && !family.has(Count::Resynchronized);
+        let is_renewed = family.total(Count::Renewals) >= MIN_REPETITIONS && is_steady && !self.is_used_as_data();
+        if !is_renewed || family.acquires_by_reading() || family.has(Count::SecondOwners) {
+            return None;
+        }
+        if has_rivals && (is_tested || self.returns.overlaps > 0) {
+            return Some(Evidence::Contention);
+        }
+        (is_tested || has_rivals).then_some(Evidence::Renewed)
+    }
+
+    /// The lock is stuck, or its holders let it expire.
+    fn polling(&self) -> Option<Evidence> {
+        let is_polled = self.family.total(Count::RivalTokens) >= MIN_REPETITIONS.max(self.family.holds());
+        (is_polled && !self.is_used_as_data()).then_some(Evidence::Polled)
+    }
+
+    /// Returns the number of holds that were released, in time or late.
+    fn releases(&self) -> u64 {
+        self.family.total(Count::Released) + self.returns.hold_times.count()
+    }
+
+    /// Returns whether something happened for at least half of the holds.
+    fn is_usual(&self, count: u64) -> bool {
+        2 * count >= self.family.holds() + self.family.unfollowed()
+    }
+
+    /// Returns whether most of the values are read or overwritten, as cached values are.
+    fn is_used_as_data(&self) -> bool {
+        let uses = self.family.total(Count::Reads) + self.family.total(Count::Overwritten);
+        2 * uses > self.family.holds()
+    }
+}

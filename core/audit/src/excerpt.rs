@@ -1,0 +1,50 @@
+//! The log lines that a finding cites, so that it can be traced in the application's own logs.
+
+use locklab_history::time::Time;
+use serde::Serialize;
+
+use super::argument::describe;
+use super::clock::date_and_time;
+use super::hold::Hold;
+use super::request::Request;
+
+/// The names of the clients in an example.
+pub(super) const NAMES: [&str; 3] = ["A", "B", "C"];
+
+/// A line of the log, without its values.
+#[derive(Clone, Debug, Serialize)]
+pub struct LogLine {
+    /// The line number, from 1.
+    pub number: u64,
+    /// The server's Unix time.
+    pub at: Time,
+    /// The same time, as in `2023-11-14 22:13:20.250 UTC`.
+    pub time: String,
+    /// The client's name in the example.
+    pub client: &'static str,
+    /// The client's address, unless the log lacks the call of its script.
+    pub address: Option<String>,
+    /// The command, with a short name for the token.
+    pub command: String,
+}
+
+impl LogLine {
+    /// Cites a request of the client that has the hold at `index`.
+    pub(super) fn new(holds: &[&Hold], index: usize, request: &Request) -> LogLine {
+        let hold = holds[index];
+        LogLine {
+            number: request.line,
+            at: request.at,
+            time: date_and_time(request.at),
+            client: NAMES[index],
+            address: request.source.as_ref().map(|source| source.replace(char::is_control, "?")),
+            command: describe(hold, request, &hold.entry().key.to_string_lossy(), &token_name(holds, index)),
+        }
+    }
+}
+
+/// Returns the short name of a hold's token, which it shares with any earlier hold that has the same one.
+pub(super) fn token_name(holds: &[&Hold], index: usize) -> String {
+    let first_user = holds.iter().position(|hold| hold.token == holds[index].token);
+    format!("{}-1", NAMES[first_user.unwrap_or(index)])
+}

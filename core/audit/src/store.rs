@@ -1,0 +1,121 @@
+//! A model of the server with one entry. It supplies the replies, effects and expiries that a log lacks.
+
+use locklab_history::time::{Span, Time};
+use locklab_history::wire::{Bytes, Command, Reply};
+use locklab_servers::redis::{Redis, Value};
+
+use super::clock::{as_time, local, time_within};
+use super::durations::MICROS_PER_MILLI;
+use super::entry::Entry;
+use super::request::Request;
+
+/// A stored time that is less far ahead may be the current time on a client's clock, and not the end of its lease.
+const MIN_DEADLINE: Span = Span::from_millis(400);
+
+/// What the server has in one entry.
+#[derive(Clone, Debug)]
+pub(super) struct Store {
+    pub entry: Entry,
+    server: Redis,
+}
+
+impl Store {
+    pub fn empty(entry: &Entry) -> Store {
+        Store { entry: entry.clone(), server: Redis::default() }
+    }
+
+    /// Returns a store in which `token` holds the entry, with a type that the commands of `request` can work on.
+    pub fn held_by(entry: &Entry, token: &Bytes, request: &Request) -> Option<Store> {
+        let key = entry.key.as_slice();
+        let acquires: [&[&[u8]]; 3] =
+            [&[b"SET", key, token], &[b"HSET", key, token, b"1"], &[b"ZADD", key, b"inf", token]];
+        acquires.into_iter().find_map(|acquire| {
+            let mut store = Store::empty(entry);
+            store.run(request.at, &Command::new(acquire));
+            let mut trial = store.clone();
+            let mut replies = request.calls_on(entry).filter_map(|call| trial.run(request.at, &call.command));
+            replies.all(|reply| reply.error_code().is_none()).then_some(store)
+        })
+    }
+
+    /// Runs the logged commands of a request, and returns the last reply.
+    ///
+    /// A script itself is never run: the branches that it took in the log are better evidence than the model.
+    pub fn execute(&mut self, request: &Request) -> Option<Reply> {
+        let mut reply = None;
+        for call in request.calls_on(&self.entry.clone()) {
+            reply = self.run(request.at, &call.command);
+        }
+        reply
+    }
+
+    /// Keeps the key alive at `time`, with a command that runs at `before_expiry`.
+    pub fn keep_until(&mut self, time: Time, before_expiry: Time) {
+        if self.key_expiry().is_some_and(|end| end <= time) {
+            let millis = (time.0 / MICROS_PER_MILLI).to_string();
+            self.run(before_expiry, &Command::new([b"PEXPIREAT", self.entry.key.as_slice(), millis.as_bytes()]));
+        }
+    }
+
+    fn run(&mut self, at: Time, command: &Command) -> Option<Reply> {
+        self.server.execute(local(at), None, command).reply().cloned()
+    }
+
+    pub fn value(&self) -> Option<&Value> {
+        self.server.entry(&self.entry.key).map(|stored| &stored.value)
+    }
+
+    /// Returns whether the entry is a collection, whose members are then its owners.
+    pub fn is_collection(&self) -> bool {
+        self.entry.member.is_none() && !matches!(self.value(), None | Some(Value::Text(_)))
+    }
+
+    /// Returns what may name an owner: the entry's value, or its members. A member of a set has the empty value.
+    pub fn owners(&self) -> Vec<Bytes> {
+        let members: Vec<Bytes> = match (self.value(), &self.entry.member) {
+            (Some(Value::Text(value)), None) => return vec![value.clone()],
+            (Some(Value::Hash(fields)), Some(member)) => {
+                return fields.iter().filter(|(field, _)| field == member).map(|(_, value)| value.clone()).collect();
+            }
+            (Some(Value::Hash(fields)), None) => fields.iter().map(|(field, _)| field.clone()).collect(),
+            (Some(Value::Set(members)), _) => members.iter().cloned().collect(),
+            (Some(Value::SortedSet(members)), _) => members.iter().map(|(_, member)| member.clone()).collect(),
+            (None | Some(Value::Text(_) | Value::List(_)), _) => Vec::new(),
+        };
+        match &self.entry.member {
+            None => members,
+            Some(member) if members.contains(member) => vec![Bytes::from("")],
+            Some(_) => Vec::new(),
+        }
+    }
+
+    /// Returns the first time at which the key is gone. Redis keeps a key through the millisecond of its expiry.
+    pub fn key_expiry(&self) -> Option<Time> {
+        let millis = self.server.entry(&self.entry.key)?.expires_at?.saturating_add(1);
+        let micros = millis.saturating_mul(MICROS_PER_MILLI.cast_signed());
+        Some(Time(micros.max(0).cast_unsigned()))
+    }
+
+    /// Returns the first time after the score of the lease, if that is a time well after `now`.
+    pub fn score_expiry(&self, token: &Bytes, now: Time) -> Option<Time> {
+        let deadline = self.score(token, now).filter(|time| *time >= now + MIN_DEADLINE)?;
+        Some(deadline + Span::from_millis(1))
+    }
+
+    fn score(&self, token: &Bytes, now: Time) -> Option<Time> {
+        let Value::SortedSet(members) = self.value()? else { return None };
+        let name = self.entry.member.as_ref().unwrap_or(token);
+        let (score, _) = members.iter().find(|(_, member)| member == name)?;
+        as_time(score.to_string().as_bytes(), now)
+    }
+
+    /// Returns whether the lease has a time in it, by which clients may decide that it has ended.
+    pub fn has_time(&self, token: &Bytes, now: Time) -> bool {
+        if let Some(Value::Hash(fields)) = self.value()
+            && fields.iter().filter_map(|(_, value)| time_within(value, now)).any(|time| time >= now + MIN_DEADLINE)
+        {
+            return true;
+        }
+        time_within(token, now).is_some() || self.score(token, now).is_some()
+    }
+}

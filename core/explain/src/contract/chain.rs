@@ -1,0 +1,41 @@
+//! The causal chain between the breaches of one run. A breach that another one led to is not a mistake of its own.
+
+use super::rule::Rule;
+use crate::CauseKind;
+use crate::finding::Finding;
+use crate::trace::Trace;
+
+/// Returns whether `effect` depends on something that `cause` had already broken.
+pub fn follows_from(trace: &Trace, effect: &Finding, cause: &Finding) -> bool {
+    // Classes are ordered most severe first. A mistake never hides a more severe one.
+    if cause.kind == effect.kind || cause.is_negligible || effect.class < cause.class {
+        return false;
+    }
+    let is_earlier = cause.event <= effect.event;
+    match effect.rule {
+        // Control flow: an acquire that takes itself for the holder sends the commands of one.
+        Some(Rule::OwnerOnly) => {
+            cause.rule == Some(Rule::SuccessNeedsLease) && is_in_same_operation(trace, effect, cause)
+        }
+        // The lease: a client cannot keep or end one that was tampered with, or that it does not know about.
+        Some(Rule::NoLeftovers | Rule::ReliableRenewal) => {
+            is_earlier
+                && effect.lease.is_some()
+                && effect.lease == cause.lease
+                && cause.rule != Some(Rule::BoundedLease)
+        }
+        // The server's data: what an operation has left behind is in the way of later attempts.
+        Some(Rule::PromptAcquire) => {
+            let was_refused = effect.kind == CauseKind::Stalled;
+            was_refused
+                && cause.rule == Some(Rule::NoLeftovers)
+                && (is_earlier || is_in_same_operation(trace, effect, cause))
+        }
+        _ => false,
+    }
+}
+
+fn is_in_same_operation(trace: &Trace, effect: &Finding, cause: &Finding) -> bool {
+    let operation = cause.client.and_then(|client| trace.operation_at(client, cause.event));
+    operation.is_some_and(|operation| effect.is_during(operation))
+}

@@ -1,0 +1,58 @@
+//! Why a release or a renewal had no effect on its own lease.
+
+use locklab_history::{Lease, Service};
+use locklab_i18n::{Text, tr};
+
+use super::check_then_act::may_read;
+use crate::finding::Finding;
+use crate::names;
+use crate::trace::{Call, Trace};
+
+/// Adds to `finding` what the commands of `attempt` did instead of changing `lease`, and the remedy for that.
+pub fn with_reason<'a>(trace: &Trace<'a>, finding: Finding<'a>, lease: &Lease, attempt: &[Call<'a>]) -> Finding<'a> {
+    let operation = names::phase(finding.operation);
+    let Some(last) = attempt.last() else {
+        let fix = tr!("Send a command that removes the lock if it still has this client's token.");
+        return finding.adding(tr!("The {operation} sent no command.", operation)).with_fix(fix);
+    };
+    let on_lease = attempt.iter().rfind(|call| !misses_lease(trace, lease, call));
+    if let (None, Some(key), Some(other)) = (on_lease, keys(trace, lease).first(), last.first_key()) {
+        let command = trace.command(last);
+        let reason = tr!("`{command}` addresses the key \"{other}\", but the lock is \"{key}\".", command, other, key);
+        return finding.adding(reason).with_fix(tr!("Use the key of the acquire in the {operation}.", operation));
+    }
+    let finding = finding.adding(outcome(on_lease.unwrap_or(last)));
+    let has_ended_early = keys(trace, lease).first().is_some_and(|key| !attempt.iter().any(|call| may_read(call, key)));
+    if has_ended_early && !last.has_error_reply() && trace.header.service() == Service::Redis {
+        return finding.with_fix(tr!("Let the {operation} go on to the lock's own key after this reply.", operation));
+    }
+    finding
+}
+
+/// Says in a sentence what a command did.
+pub fn outcome(call: &Call) -> Text {
+    let command = call.command.name();
+    match call.reply.map(names::reply) {
+        Some(reply) if call.wrote => tr!("Its {command} changed the lock, and answered {reply}.", command, reply),
+        Some(reply) => tr!("Its {command} did not change the lock, and answered {reply}.", command, reply),
+        None => tr!("Its {command} got no reply.", command),
+    }
+}
+
+/// Returns whether a Redis command had no error of its own, and was about other keys than those of `lease`.
+pub fn misses_lease(trace: &Trace, lease: &Lease, call: &Call) -> bool {
+    let keys = keys(trace, lease);
+    let is_known = trace.header.service() == Service::Redis && !keys.is_empty() && call.first_key().is_some();
+    is_known
+        && !call.wrote
+        && (call.is_rejected() || !call.has_error_reply())
+        && !keys.iter().any(|key| may_read(call, key))
+}
+
+/// Returns the keys that the acquire of `lease` wrote, apart from side keys.
+fn keys<'a>(trace: &Trace<'a>, lease: &Lease) -> Vec<&'a str> {
+    let Some(creator) = trace.creator(lease) else { return Vec::new() };
+    let end = trace.operation_at(lease.holder, creator.sent).map_or(lease.start, |acquire| acquire.end);
+    let calls = trace.calls(lease.holder, creator.phase, creator.sent..end);
+    calls.flat_map(|call| trace.changes(call)).map(|change| change.key).collect()
+}

@@ -1,0 +1,58 @@
+//! Every tolerance by which a rule or a cause judges a duration, with its reason.
+//!
+//! A name that ends in `_PERCENT` is a percentage of the TTL, so that a finding does not depend on the time scale.
+
+use locklab_history::time::Span;
+
+/// Redis rounds a TTL and its own clock to milliseconds, and keeps a key through the millisecond of its expiry.
+pub const SERVER_ROUNDING: Span = Span::from_millis(3);
+
+/// Many clients count in whole seconds. They round a TTL up, or take a lease in its last second for expired.
+pub const CLIENT_ROUNDING: Span = Span::from_secs(1);
+
+/// The commands of one step, such as a renewal on several nodes, are sent within this time.
+pub const SAME_MOMENT_PERCENT: u64 = 1;
+
+/// A node that takes longer holds up a quorum. "Distributed Locks with Redis" suggests timeouts of up to 0.5%.
+pub const SLOW_REPLY_PERCENT: u64 = 4;
+
+/// A few round trips: enough to undo a grant or to report a loss, and too short for a leftover to matter.
+pub const BRIEF_PERCENT: u64 = 5;
+
+/// Ordinary scheduling and network delays, which a lock must tolerate and may add to its lease.
+pub const JITTER_PERCENT: u64 = 10;
+
+/// The time to give up on a renewal and send another: two of the read timeouts that a review assumes, and a margin.
+pub const RETRY_PERCENT: u64 = 25;
+
+/// A stall that can make a correct client miss a deadline. The latest common watchdog, at two thirds of the TTL, has a
+/// third left.
+pub const LONG_STALL_PERCENT: u64 = 30;
+
+/// Most watchdogs renew after a third or half of the TTL. A shorter term can end before a renewal is due, a longer
+/// outage includes one, and a client has no reason to give up more of its lease than this.
+pub const RENEWAL_INTERVAL_PERCENT: u64 = 50;
+
+/// How long a waiter may leave a free lock untried. It allows for polling twice per TTL, with jitter.
+pub const MAX_SLEEP_PERCENT: u64 = 60;
+
+/// The shortest acceptable lease. It allows for a safety margin and for jitter, but not for another unit.
+pub const MIN_LEASE_PERCENT: u64 = 80;
+
+/// A watchdog is overdue after this time whatever its interval, because only the jitter is left.
+pub const WATCHDOG_DUE_PERCENT: u64 = 100 - JITTER_PERCENT;
+
+/// Keeping others out for longer is a defect. A crashed holder costs them one TTL anyway, and an extension by the
+/// application can add one more.
+pub const LONG_BLOCK_PERCENT: u64 = 200;
+
+/// How many TTLs a timestamp can be from its sender's clock. A deadline in the wrong unit is a thousand away.
+pub const TIMESTAMP_TTLS: u64 = 2_000;
+
+/// How much further it can be, by a hard-coded duration or because only its date is read.
+pub const TIMESTAMP_SLACK: Span = Span::from_secs(7 * 86_400);
+
+/// Returns whether `part` is the main cause of `whole`: it accounts for more than everything else together.
+pub fn is_most_of(part: Span, whole: Span) -> bool {
+    part.0 > whole.0 / 2
+}

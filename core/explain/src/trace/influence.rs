@@ -1,0 +1,162 @@
+//! The ways in which faults reached a client. A fault that did not reach it excuses nothing that it did.
+
+use std::ops::Range;
+
+use locklab_history::time::Span;
+use locklab_history::wire::ClientId;
+use locklab_history::{ActiveFault, ActiveFaults, EventKind, FaultEvent, LockEvent, Machine, NEVER, Service};
+
+use super::call::Call;
+use super::index::{Fault, Trace};
+use crate::tolerance::LONG_STALL_PERCENT;
+
+/// A path from a fault to what a client saw.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Influence {
+    /// One of its commands or connections failed.
+    Connection,
+    /// A server lost the lock's data, or an operator changed it.
+    Data,
+    /// It lost enough time to miss a deadline, or a clock that it depends on was wrong.
+    Time,
+    /// One of its scripts was missing after the cache had been flushed.
+    ScriptCache,
+    /// Another client changed the lock's data, at a moment that a fault of either had shifted.
+    Interleaving,
+}
+
+impl Trace<'_> {
+    /// Returns whether a fault can have changed what `client` saw within `range`.
+    pub fn is_influenced(&self, client: ClientId, range: Range<usize>) -> bool {
+        self.influences(client, range).next().is_some()
+    }
+
+    /// Returns the paths by which the faults before the end of `range` reached `client` within it.
+    ///
+    /// A history does not show what a real program remembers, so its whole past counts.
+    pub fn influences(&self, client: ClientId, range: Range<usize>) -> impl Iterator<Item = Influence> {
+        let range = if self.header.is_program() { 0..range.end } else { range };
+        self.faults(0..range.end).filter_map(move |fault| self.influence(fault, client, range.clone()))
+    }
+
+    fn influence(&self, fault: Fault, client: ClientId, range: Range<usize>) -> Option<Influence> {
+        let (first, second) = fault.event.machines();
+        let target = first.client().or(second.and_then(Machine::client));
+        let since = range.start.max(fault.position)..range.end;
+        if target.is_some_and(|target| target != client) {
+            // A fault in the middle of an operation also leaves its earlier writes incomplete.
+            let operation =
+                self.operation_at(target?, fault.position).filter(|operation| operation.end >= fault.position);
+            let since = operation.map_or(since.start, |operation| operation.start.max(range.start))..range.end;
+            return self.has_write_by(|writer| Some(writer) == target, since).then_some(Influence::Interleaving);
+        }
+        // A command that the client gave up long ago can still arrive within the range.
+        let in_flight =
+            self.operation_at(client, fault.position).map_or(0, |operation| operation.start).min(range.start);
+        let mut calls = self
+            .calls_of(client, in_flight..range.end)
+            .filter(|call| call.end() > fault.position && call.position() >= range.start);
+        match fault.event {
+            FaultEvent::ScriptsFlushed { .. } => {
+                calls.any(|call| call.is_script() && call.has_error_reply()).then_some(Influence::ScriptCache)
+            }
+            FaultEvent::ClockJumped { by, .. } => {
+                self.is_long_stall(Span(by.unsigned_abs())).then_some(Influence::Time)
+            }
+            FaultEvent::ClockDrifted { ppm, .. } => {
+                let error = self.span(fault.position..range.end).0.saturating_mul(ppm.unsigned_abs()) / 1_000_000;
+                self.is_long_stall(Span(error)).then_some(Influence::Time)
+            }
+            _ if self.has_changed_data(fault, client, range.clone()) => Some(Influence::Data),
+            _ if calls.any(|call| self.has_failed(&call) || call.sent < range.start)
+                || self.has_disconnected(fault, client, &range) =>
+            {
+                Some(Influence::Connection)
+            }
+            _ if self.has_lost_time(client, range) => Some(Influence::Time),
+            _ if target.is_some() && self.has_write_by(|writer| writer != client, since) => {
+                Some(Influence::Interleaving)
+            }
+            _ => None,
+        }
+    }
+
+    /// Returns whether an operator's command changed a key of a lease.
+    pub fn is_tampering(&self, fault: Fault) -> bool {
+        let effects = self.events(fault.position + 1..NEVER).map_while(|(_, kind)| match kind {
+            EventKind::Executed { client: None, .. } => Some(None),
+            EventKind::Key { key, .. } => Some(Some(key)),
+            _ => None,
+        });
+        matches!(fault.event, FaultEvent::Operator { .. }) && effects.flatten().any(|key| self.is_lock_key(key))
+    }
+
+    /// Returns whether a key is not side data, and a client named or changed it.
+    fn is_lock_key(&self, key: &str) -> bool {
+        !self.header.is_side_key(key)
+            && self.calls.iter().any(|call| {
+                call.command.args().iter().any(|arg| **arg == *key.as_bytes())
+                    || self.changes(*call).any(|change| change.key == key)
+            })
+    }
+
+    fn has_changed_data(&self, fault: Fault, client: ClientId, range: Range<usize>) -> bool {
+        let is_within = range.contains(&fault.position);
+        let mut used_nodes = self.calls_of(client, range).map(|call| call.node);
+        match fault.event {
+            FaultEvent::Promoted { node } => is_within || used_nodes.any(|used| used != *node),
+            FaultEvent::Down { node } | FaultEvent::Up { node, .. } => {
+                is_within && used_nodes.any(|used| used == *node)
+            }
+            FaultEvent::Evicted { key, .. } => is_within && self.is_lock_key(key),
+            _ => is_within && self.is_tampering(fault),
+        }
+    }
+
+    /// Returns whether a command was lost, rejected, given up or delivered twice. A redirection is ordinary traffic.
+    fn has_failed(&self, call: &Call) -> bool {
+        (!call.is_answered() || call.failed != NEVER) && !self.is_blocked(call) && !call.is_redirected()
+    }
+
+    /// Returns whether a client lost a connection that it needed: one with a session or a transaction, or any by which
+    /// it could have sent a command at the end of `range`.
+    fn has_disconnected(&self, fault: Fault, client: ClientId, range: &Range<usize>) -> bool {
+        let is_in_use = self.header.service() != Service::Redis
+            || self.header.is_program()
+            || self.operation_at(client, fault.position).is_some_and(|operation| operation.end > fault.position);
+        let is_broken = matches!(fault.event, FaultEvent::Reset { .. } | FaultEvent::Partitioned { .. });
+        (is_broken && is_in_use && range.contains(&fault.position))
+            || self.was_ever(range.end..range.end, |faults| self.is_cut_off(faults, client) && !has_slow_server(faults))
+    }
+
+    /// Returns whether a client was held up for much of a lease, or at all in an acquire that then gave up.
+    fn has_lost_time(&self, client: ClientId, range: Range<usize>) -> bool {
+        let operation = self.operation_at(client, range.end);
+        let failed = operation.filter(|operation| matches!(operation.result, Some(LockEvent::AcquireFailed { .. })));
+        failed.is_some_and(|acquire| self.lost_time(client, acquire.start..range.end) > Span::ZERO)
+            || self.is_long_stall(self.lost_time(client, range))
+    }
+
+    /// Returns for how long within `range` pauses, delays and slow servers held up a client.
+    pub fn lost_time(&self, client: ClientId, range: Range<usize>) -> Span {
+        let calls = self.calls_of(client, range.clone());
+        let slowed = calls.fold(Span::ZERO, |total, call| {
+            total + self.time_with(call.sent..call.position().min(range.end), has_slow_server)
+        });
+        slowed + self.stopped_time(client, range.clone()) + self.delayed_time(client, range)
+    }
+
+    fn is_long_stall(&self, span: Span) -> bool {
+        span >= self.percent_of_ttl(LONG_STALL_PERCENT)
+    }
+
+    fn has_write_by(&self, is_writer: impl Fn(ClientId) -> bool, range: Range<usize>) -> bool {
+        self.events(range).any(|(_, kind)| {
+            matches!(kind, EventKind::Key { key, by: Some(by), .. } if is_writer(*by) && !self.header.is_side_key(key))
+        })
+    }
+}
+
+fn has_slow_server(faults: &ActiveFaults) -> bool {
+    faults.iter().any(|fault| matches!(fault, ActiveFault::Slow(_)))
+}

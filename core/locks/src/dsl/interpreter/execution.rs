@@ -1,0 +1,192 @@
+//! Runs a section from one command to the next.
+
+use std::sync::Arc;
+
+use locklab_history::wire::Reply;
+use locklab_history::{InvalidValue, LockEvent, LockFailure, Section};
+
+use super::program::{Bindings, Program, Variables};
+use super::transaction::{Closing, Transaction};
+use super::values::Values;
+use crate::dsl::{Assignment, FENCE, Line, Outcome, Part};
+use crate::machine::{Context, Response};
+
+/// A section that is running at one instant.
+pub(crate) struct Execution<'a> {
+    pub program: &'a Program,
+    /// All values but the variables.
+    pub bindings: Bindings<'a>,
+    pub variables: &'a mut Variables,
+}
+
+/// Where a section stands after the client has run the lines that need no response.
+pub(crate) struct Step {
+    /// `Goto` with the next command or `await`, `Done` if the section has succeeded, or else how it has failed.
+    pub outcome: Outcome,
+    /// The reason to report for a failure.
+    pub reason: LockFailure,
+    /// Whether a line on the way had the outcome `ignore`.
+    pub ignored: bool,
+    pub transaction: Transaction,
+}
+
+impl Execution<'_> {
+    /// Runs a section up to its first command.
+    pub fn start(mut self, cx: &mut Context, section: Section) -> Step {
+        let first = Outcome::Goto(self.program.definition.section(section).start);
+        let step = self.run_to_command(section, Step::new(first, rejection(section)));
+        step.unwrap_or_else(|invalid| abort(cx, section, invalid))
+    }
+
+    /// Handles the response to the line at `index`, which was sent in `transaction`, and runs up to the next command.
+    pub fn resume(mut self, cx: &mut Context, index: u16, transaction: &Transaction, response: &Response) -> Step {
+        if let Transaction::Closing(closing) = transaction {
+            return Step::new(closing.outcome, closing.reason.clone());
+        }
+        let line = self.program.line(index);
+        let step = self.handle(index, response).and_then(|step| self.run_to_command(line.section, step));
+        let step = step.unwrap_or_else(|invalid| abort(cx, line.section, invalid));
+
+        let transaction = transaction.after(line, response);
+        let sends_more = matches!(step.outcome, Outcome::Goto(next) if self.program.line(next).is_command());
+        let Some(verb) = transaction.closing_verb().filter(|_| !sends_more) else {
+            return Step { transaction, ..step };
+        };
+        let closing = Closing { verb, outcome: step.outcome, reason: step.reason.clone() };
+        Step { outcome: Outcome::Goto(index), transaction: Transaction::Closing(Arc::new(closing)), ..step }
+    }
+
+    /// Applies the cases of the line at `index` to its response, and saves the reply.
+    fn handle(&mut self, index: u16, response: &Response) -> Result<Step, InvalidValue> {
+        let line = self.program.line(index);
+        let matched = self.values(line).matching_case(response)?.map(|case| case.outcome);
+        let rejection = rejection(line.section);
+        let step = match (matched, response.result(), line.batch_end) {
+            // The timeout of a wait is no failure of the server, and its end must not pass for a successful acquire.
+            _ if line.is_await() => {
+                let is_last = index + 1 == self.program.definition.section(line.section).end;
+                let default = if line.cases.is_empty() && !is_last { Outcome::Next } else { Outcome::Retry };
+                Step::new(matched.unwrap_or(default), rejection)
+            }
+            (Some(outcome), result, _) => Step::new(outcome, result.err().unwrap_or(rejection)),
+            (None, Ok(_), _) if line.cases.is_empty() || line.batch_end.is_some() => {
+                Step::new(Outcome::Next, rejection)
+            }
+            (None, Ok(_), _) => Step::unhandled(line.section, unexpected()),
+            // A batching client has already sent the rest, and the server will reject its EXEC.
+            (None, Err(LockFailure::Error(_)), Some(_)) if line.verb() != Some("MULTI") => {
+                Step::new(Outcome::Next, rejection)
+            }
+            (None, Err(_), Some(exec)) => return self.handle(exec, response),
+            (None, Err(reason), None) => Step::unhandled(line.section, reason),
+        };
+        let goes_on = matches!(step.outcome, Outcome::Next | Outcome::Ignore | Outcome::Done);
+        if goes_on && response.reply().is_ok_and(|reply| self.is_invalid_fence(line, reply)) {
+            return Ok(Step::new(Outcome::ReleaseThenRefused, unexpected()));
+        }
+        if goes_on || matches!(step.outcome, Outcome::Goto(_)) {
+            self.save(line, response.reply().unwrap_or(&Reply::Nil));
+        }
+        let outcome = step.outcome;
+        Ok(step.after(index, outcome))
+    }
+
+    fn run_to_command(&mut self, section: Section, mut step: Step) -> Result<Step, InvalidValue> {
+        while let Outcome::Goto(index) = step.outcome {
+            if index == self.program.definition.section(section).end {
+                return Ok(Step { outcome: Outcome::Done, ..step });
+            }
+            let line = self.program.line(index);
+            if line.is_command() || line.is_await() {
+                self.values(line).check_arguments()?;
+                break;
+            }
+            if let Some(assignment) = line.assignment() {
+                let value = self.compute(line, assignment)?;
+                if self.is_invalid_fence(line, &value) {
+                    return Ok(Step::new(Outcome::ReleaseThenRefused, unexpected()));
+                }
+                self.save(line, &value);
+            }
+            let case = self.values(line).passed_test()?;
+            // If a validity check fails, the server has rejected nothing.
+            if case.is_some() && step.reason == rejection(section) && line.uses(|part| *part == Part::ElapsedMillis) {
+                step.reason = LockFailure::Expired;
+            }
+            step = step.after(index, case.map_or(Outcome::Next, |case| case.outcome));
+        }
+        Ok(step)
+    }
+
+    fn compute(&self, line: &Line, assignment: &Assignment) -> Result<Reply, InvalidValue> {
+        let mut values = self.values(line);
+        let current = line.binding.map_or(&Reply::Nil, |variable| values.bindings.variable(variable));
+        if assignment.is_once && *current != Reply::Nil {
+            return Ok(current.clone());
+        }
+        if let Some(ttl) = values.bindings.extension.filter(|_| line.section == Section::Renew) {
+            values.bindings.ttl = ttl;
+        }
+        values.assigned(assignment)
+    }
+
+    fn values<'a>(&'a self, line: &'a Line) -> Values<'a> {
+        Values { program: self.program, line, bindings: self.bindings.with(self.variables) }
+    }
+
+    fn is_invalid_fence(&self, line: &Line, value: &Reply) -> bool {
+        line.section == Section::Acquire
+            && line.binding.is_some_and(|index| self.program.definition.variables[usize::from(index)] == FENCE)
+            && value.integer().is_none_or(|number| number < 0)
+    }
+
+    /// Sets the variable of `line`, if it has one.
+    fn save(&mut self, line: &Line, value: &Reply) {
+        let Some(index) = line.binding.map(usize::from) else { return };
+        let variables = Arc::make_mut(self.variables.get_or_insert_default());
+        if variables.len() <= index {
+            variables.resize(index + 1, Reply::Nil);
+        }
+        variables[index] = value.clone();
+    }
+}
+
+impl Step {
+    fn new(outcome: Outcome, reason: LockFailure) -> Step {
+        Step { outcome, reason, ignored: false, transaction: Transaction::Closed }
+    }
+
+    /// Handles a response that matches no case. An acquire without a reply may have succeeded, so it is rolled back.
+    fn unhandled(section: Section, reason: LockFailure) -> Step {
+        let outcome = match (section, &reason) {
+            (Section::Acquire, LockFailure::TimedOut | LockFailure::Disconnected) => Outcome::ReleaseThenRefused,
+            (Section::Acquire, _) => Outcome::Refused,
+            (Section::Renew, _) => Outcome::Retry,
+            (Section::Release | Section::Check, _) => Outcome::Lost,
+        };
+        Step::new(outcome, reason)
+    }
+
+    /// Applies the outcome of the line at `index`.
+    fn after(self, index: u16, outcome: Outcome) -> Step {
+        let ignored = self.ignored || outcome == Outcome::Ignore;
+        let outcome =
+            if matches!(outcome, Outcome::Next | Outcome::Ignore) { Outcome::Goto(index + 1) } else { outcome };
+        Step { outcome, ignored, ..self }
+    }
+}
+
+/// Reports a mistake in the definition, and fails the section so that the run can end.
+fn abort(cx: &mut Context, section: Section, invalid: InvalidValue) -> Step {
+    cx.emit(LockEvent::InvalidValue(invalid));
+    Step::unhandled(section, unexpected())
+}
+
+/// Returns the reason why a section fails if no command has failed.
+fn rejection(section: Section) -> LockFailure {
+    if section == Section::Acquire { LockFailure::Held } else { LockFailure::NotHolder }
+}
+
+fn unexpected() -> LockFailure {
+    LockFailure::Error(LockFailure::UNEXPECTED.into())
+}

@@ -1,0 +1,73 @@
+//! Tracks the Redis transaction that a running section has open, so that the section can close it.
+
+use std::sync::Arc;
+
+use locklab_history::LockFailure;
+use locklab_history::wire::{Command, Reply};
+
+use crate::dsl::{Line, Outcome};
+use crate::machine::Response;
+
+/// The state of a section's connection when it sends a command.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(crate) enum Transaction {
+    #[default]
+    Closed,
+    /// After `WATCH`.
+    Watching,
+    /// After `MULTI`.
+    Queuing,
+    /// The section has stopped inside a transaction, and closes it before it goes on.
+    Closing(Arc<Closing>),
+}
+
+/// The command that closes a transaction, and the step that waits for its reply.
+#[derive(Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Closing {
+    pub verb: &'static str,
+    pub outcome: Outcome,
+    pub reason: LockFailure,
+}
+
+impl Transaction {
+    /// Returns the state after the response to `line`. Without a reply, the connection is gone.
+    pub fn after(&self, line: &Line, response: &Response) -> Transaction {
+        match response {
+            Response::TimedOut | Response::Disconnected => Transaction::Closed,
+            Response::Reply(Reply::Error(_)) if line.verb() != Some("EXEC") => self.clone(),
+            Response::Reply(_) => self.after_success(line),
+        }
+    }
+
+    /// Returns whether a transaction would stay open if the section stopped while `line` is in flight.
+    pub fn outlasts(&self, line: &Line) -> bool {
+        self.after_success(line) != Transaction::Closed
+    }
+
+    /// Returns the state after the server has accepted the command of `line`.
+    fn after_success(&self, line: &Line) -> Transaction {
+        match (self, line.verb()) {
+            (Transaction::Closing(_), _)
+            | (Transaction::Queuing, Some("EXEC" | "DISCARD"))
+            | (Transaction::Watching, Some("UNWATCH")) => Transaction::Closed,
+            (_, Some("MULTI")) => Transaction::Queuing,
+            (Transaction::Closed, Some("WATCH")) => Transaction::Watching,
+            _ => self.clone(),
+        }
+    }
+
+    /// Returns the name of the command that ends the transaction, if one is open.
+    pub fn closing_verb(&self) -> Option<&'static str> {
+        match self {
+            Transaction::Watching => Some("UNWATCH"),
+            Transaction::Queuing => Some("DISCARD"),
+            Transaction::Closed | Transaction::Closing(_) => None,
+        }
+    }
+
+    /// Returns the command to send instead of the line's own.
+    pub fn closing_command(&self) -> Option<Arc<Command>> {
+        let Transaction::Closing(closing) = self else { return None };
+        Some(Arc::new(Command::new([closing.verb])))
+    }
+}

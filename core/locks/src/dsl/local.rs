@@ -1,0 +1,94 @@
+//! Parses the lines that get a value without a command: assignments and `await`.
+
+use super::error::{DefinitionError, ErrorKind};
+use super::line::{LineParser, Token};
+use super::parse::SourceLine;
+use super::{Part, Template};
+
+/// What a line does instead of sending a command.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum Local {
+    /// `[once] name = VALUE` or `[once] name = split VALUE "SEPARATOR"`.
+    Assign(Assignment),
+    /// `await [MILLISECONDS]`: waits for a message on a subscribed channel.
+    Await(Option<Template>),
+}
+
+/// A value that the client computes.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Assignment {
+    /// The value, or the text to split.
+    pub value: Template,
+    /// Where to split the value into an array. Never empty.
+    pub separator: Option<Box<str>>,
+    /// Whether a variable that already has a value keeps it.
+    pub is_once: bool,
+}
+
+/// The `[once] name =` at the start of a line.
+#[derive(Clone, Copy)]
+pub(super) struct Target<'a> {
+    pub name: &'a str,
+    is_once: bool,
+}
+
+impl<'a> Target<'a> {
+    /// Removes the target from the start of a line, if it has one.
+    pub(super) fn take(tokens: &mut Vec<Token<'a>>) -> Option<Target<'a>> {
+        let target = match &tokens[..] {
+            [name, equals, ..] if equals.is("=") => Target { name: name.text, is_once: false },
+            [once, name, equals, ..] if once.is("once") && equals.is("=") => Target { name: name.text, is_once: true },
+            _ => return None,
+        };
+        tokens.drain(..if target.is_once { 3 } else { 2 });
+        Some(target)
+    }
+}
+
+impl LineParser {
+    /// Parses the `tokens` after a line's target. Returns `None` if they are a command.
+    pub(super) fn local(
+        &self,
+        raw: SourceLine,
+        target: Option<Target>,
+        tokens: &[Token],
+    ) -> Result<Option<Local>, DefinitionError> {
+        let is_once = target.is_some_and(|target| target.is_once);
+        let Some((first, rest)) = tokens.split_first() else { return Ok(None) };
+        if first.is("await") && !is_once {
+            return self.wait_limit(raw, rest).map(|limit| Some(Local::Await(limit)));
+        }
+        if target.is_none() || !(is_once || first.is("split") || is_value(first)) {
+            return Ok(None);
+        }
+        let invalid = || raw.error(first.text, ErrorKind::InvalidAssignment);
+        let assignment = match rest {
+            [] if is_value(first) => Assignment { value: self.argument(raw, first)?, separator: None, is_once },
+            [value, separator] if first.is("split") && is_value(value) => {
+                let separator = self.argument(raw, separator)?;
+                let separator = separator.literal().filter(|text| !text.is_empty()).ok_or_else(invalid)?;
+                Assignment { value: self.argument(raw, value)?, separator: Some(separator.into()), is_once }
+            }
+            _ => return Err(invalid()),
+        };
+        Ok(Some(Local::Assign(assignment)))
+    }
+
+    fn wait_limit(&self, raw: SourceLine, tokens: &[Token]) -> Result<Option<Template>, DefinitionError> {
+        let Some(token) = tokens.first() else { return Ok(None) };
+        let limit = self.argument(raw, token)?;
+        match limit.parts() {
+            [part] if tokens.len() == 1 && part.is_number() && !is_in_seconds(part) => Ok(Some(limit)),
+            _ => Err(raw.error(token.text, ErrorKind::InvalidWait)),
+        }
+    }
+}
+
+fn is_in_seconds(part: &Part) -> bool {
+    matches!(part, Part::TtlSeconds | Part::WaitSeconds | Part::Parameter(_, super::Unit::Seconds))
+}
+
+/// A bare word is no value, so that a misspelled command is reported.
+fn is_value(token: &Token) -> bool {
+    token.quoted || token.text.contains('{') || token.text.parse::<i64>().is_ok()
+}

@@ -1,0 +1,125 @@
+//! Rejects lines that parse but cannot mean what they say, such as a comparison that is never true.
+
+use locklab_history::Section;
+
+use super::error::ErrorKind;
+use super::{Comparison, Definition, Line, Local, Part, Pattern, Template};
+
+/// What the text of a definition shows about a value, apart from whether it is nil.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Shape {
+    Integer,
+    /// Text that is never an integer.
+    Word,
+    /// Anything but an array.
+    Scalar,
+    Array,
+    Unknown,
+}
+
+/// Returns the first mistake of the line at `index`.
+pub(super) fn mistake(definition: &Definition, index: usize) -> Option<ErrorKind> {
+    let line = &definition.lines[index];
+    if line.uses_channel() && !is_valid_channel_use(definition, line) {
+        return Some(ErrorKind::InvalidWait);
+    }
+    if splits_tokens(definition, line) {
+        return Some(ErrorKind::SeparatorInToken);
+    }
+    let is_queued = line.batch_end.is_some() && line.verb() != Some("MULTI");
+    if is_queued && (line.binding.is_some() || !line.patterns().all(can_match_queued)) {
+        return Some(ErrorKind::QueuedReply);
+    }
+    line.patterns().find_map(|pattern| match pattern {
+        Pattern::Test(left, comparison, right) => {
+            (!can_hold(definition, left, *comparison, right)).then_some(ErrorKind::NeverTrue)
+        }
+        Pattern::Array(_) if reply_shape(line) == Shape::Scalar => Some(ErrorKind::NotAnArray),
+        Pattern::Array(elements) => {
+            let count = batch_size(definition, index).filter(|count| *count != elements.len())?;
+            Some(ErrorKind::BatchSize { count })
+        }
+        Pattern::Integer(_) | Pattern::Compare(..) | Pattern::Status(_) | Pattern::Text(_) => {
+            (reply_shape(line) == Shape::Array).then_some(ErrorKind::ArrayReply)
+        }
+        Pattern::Nil | Pattern::Error(_) | Pattern::Timeout | Pattern::Disconnected | Pattern::Any => None,
+    })
+}
+
+fn is_valid_channel_use(definition: &Definition, line: &Line) -> bool {
+    let is_notification = |part: &Part| matches!(part, Part::Text(text) if text.starts_with("__key"));
+    line.section == Section::Acquire
+        && line.batch_end.is_none()
+        && definition.may_send("SUBSCRIBE")
+        && (line.is_await() || matches!(&line.args[..], [_, channel] if !channel.uses(is_notification)))
+}
+
+/// Returns whether a line could cut an owner token, such as `A-1`, in two.
+fn splits_tokens(definition: &Definition, line: &Line) -> bool {
+    line.assignment().is_some_and(|assignment| assignment.separator.as_deref() == Some("-"))
+        && definition.uses(|part| *part == Part::Token)
+}
+
+fn can_match_queued(pattern: &Pattern) -> bool {
+    match pattern {
+        Pattern::Status(status) => **status == *"QUEUED",
+        _ => matches!(pattern, Pattern::Any | Pattern::Error(_) | Pattern::Timeout | Pattern::Disconnected),
+    }
+}
+
+/// Returns the number of replies of the `EXEC` at `index`, unless its batch has branches.
+fn batch_size(definition: &Definition, index: usize) -> Option<usize> {
+    let batch: Vec<&Line> = definition.lines.iter().filter(|line| line.batch_end == Some(index as u16)).collect();
+    let (_multi, queued) = batch.split_first()?;
+    queued.iter().all(|line| line.is_command()).then_some(queued.len())
+}
+
+fn can_hold(definition: &Definition, left: &Template, comparison: Comparison, right: &Template) -> bool {
+    if let Some((left, right)) = left.literal().zip(right.literal()) {
+        return comparison.holds(left, right);
+    }
+    if left == right && matches!(comparison, Comparison::Less | Comparison::Greater | Comparison::NotEqual) {
+        return false;
+    }
+    let shapes = [left, right].map(|operand| operand_shape(definition, operand));
+    match comparison {
+        Comparison::NotEqual => true,
+        Comparison::Equal => !(shapes.contains(&Shape::Integer) && shapes.contains(&Shape::Word)),
+        _ => !shapes.contains(&Shape::Word) && !shapes.contains(&Shape::Array),
+    }
+}
+
+/// Like [`template_shape`], but a variable has the shape that all of its lines give it.
+fn operand_shape(definition: &Definition, operand: &Template) -> Shape {
+    let [Part::Variable(variable)] = operand.parts() else { return template_shape(operand) };
+    let shapes = definition.lines.iter().filter(|line| line.binding == Some(*variable)).map(reply_shape);
+    shapes.reduce(|shape, other| if shape == other { shape } else { Shape::Unknown }).unwrap_or(Shape::Unknown)
+}
+
+fn template_shape(template: &Template) -> Shape {
+    let is_word = |part: &Part| match part {
+        Part::Text(text) => text.contains(|char: char| !char.is_ascii_digit() && char != '-'),
+        _ => !part.is_number(),
+    };
+    match template.parts() {
+        [Part::Variable(_) | Part::Element(..)] => Shape::Unknown,
+        [part] if part.is_number() => Shape::Integer,
+        parts if parts.iter().any(is_word) => Shape::Word,
+        _ => Shape::Scalar,
+    }
+}
+
+/// Returns the shape of a line's reply, message or computed value.
+fn reply_shape(line: &Line) -> Shape {
+    const ARRAYS: &str = "BLPOP EXEC HGETALL HKEYS HMGET HVALS LRANGE MGET SMEMBERS SMISMEMBER SUBSCRIBE TIME \
+        UNSUBSCRIBE ZPOPMAX ZPOPMIN ZRANGE ZRANGEBYSCORE ZREVRANGE ZREVRANGEBYSCORE";
+    const SOMETIMES_ARRAYS: &str = "EVAL EVALSHA FCALL LPOP LPOS RPOP SCRIPT SPOP ZRANK ZREVRANK";
+    let is_among = |names: &str| names.split(' ').any(|name| line.verb() == Some(name));
+    match &line.local {
+        Some(Local::Assign(assignment)) if assignment.separator.is_some() => Shape::Array,
+        Some(Local::Assign(assignment)) => template_shape(&assignment.value),
+        None if is_among(ARRAYS) => Shape::Array,
+        None if is_among(SOMETIMES_ARRAYS) || line.is_sql() => Shape::Unknown,
+        Some(Local::Await(_)) | None => Shape::Scalar,
+    }
+}

@@ -1,0 +1,133 @@
+//! What one acquire changed in Redis, entry by entry, and the commands that undo it.
+
+use std::cmp::Ordering;
+use std::sync::Arc;
+
+use locklab_history::wire::{ClientId, Command, NodeId, Record, RecordValue};
+use locklab_history::{Event, EventKind};
+
+use super::trial::Trial;
+use crate::holder::entry::Entry;
+
+/// Bounds the work for a lock that stores a lot of data.
+pub(super) const MAX_ENTRIES: usize = 16;
+
+/// An entry that an acquire wrote or removed, if only for a moment.
+#[derive(Clone, Debug)]
+pub(super) struct Change {
+    pub node: NodeId,
+    pub key: Arc<str>,
+    /// The field or member. `None` stands for a string key.
+    pub name: Option<String>,
+    /// The last value that the acquire gave it, or `None` if it only removed the entry.
+    pub stored: Option<String>,
+    /// The whole key before the acquire.
+    before: Option<Arc<Record>>,
+    /// The whole key when the acquire returned.
+    after: Option<Arc<Record>>,
+}
+
+/// The type of a key with plain members. A record does not tell the two apart.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Members {
+    List,
+    Set,
+}
+
+/// Returns the changes of the first acquire of `client`, in order. On a quorum, one node stands for all.
+pub(super) fn of_acquire(trial: &Trial, client: ClientId) -> Vec<Change> {
+    let events = &trial.history.events;
+    let events = &events[..trial.entry_of(client).unwrap_or(events.len())];
+    let mut changes: Vec<Change> = Vec::new();
+    for (position, event) in events.iter().enumerate() {
+        let EventKind::Key { node, key, record, by, .. } = &event.kind else { continue };
+        let is_copy = trial.history.header.uses_quorum() && changes.first().is_some_and(|first| first.node != *node);
+        if *by != Some(client) || is_copy {
+            continue;
+        }
+        let previous = last_record(&events[..position], *node, key);
+        let before = changes.iter().find(|known| known.key == *key).map_or(&previous, |known| &known.before).clone();
+        for Entry { name, .. } in record.iter().chain(&previous).flat_map(|record| Entry::all(key, record)) {
+            let old = values(&previous, name);
+            let new = values(record, name);
+            let stored = new.last().filter(|_| new.len() >= old.len()).map(|value| (*value).to_owned());
+            if let Some(known) = changes.iter_mut().find(|known| known.key == *key && known.name.as_deref() == name) {
+                known.stored = stored.filter(|_| old != new).or(known.stored.take());
+            } else if old != new && changes.len() < MAX_ENTRIES {
+                changes.push(Change {
+                    node: *node,
+                    key: key.clone(),
+                    name: name.map(str::to_owned),
+                    stored,
+                    before: before.clone(),
+                    after: last_record(events, *node, key),
+                });
+            }
+        }
+    }
+    changes
+}
+
+impl Change {
+    /// Returns the entry as the acquire stored it.
+    pub fn entry(&self) -> Option<Entry<'_>> {
+        Some(Entry { key: &self.key, name: self.name.as_deref(), value: self.stored.as_deref()? })
+    }
+
+    /// Returns whether the acquire created the key.
+    pub fn is_in_new_key(&self) -> bool {
+        self.before.is_none()
+    }
+
+    /// Returns whether the entry existed before the acquire, as a free permit or a counter does.
+    pub fn existed(&self) -> bool {
+        !values(&self.before, self.name.as_deref()).is_empty()
+    }
+
+    /// Returns whether the entry was as before the acquire after the last command of a run.
+    pub fn is_reverted_in(&self, trial: &Trial) -> bool {
+        let events = &trial.history.events;
+        let last_reply = events.iter().rposition(|event| matches!(event.kind, EventKind::Received { .. }));
+        let last = last_record(&events[..last_reply.unwrap_or(0)], self.node, &self.key);
+        values(&last, self.name.as_deref()) == values(&self.before, self.name.as_deref())
+    }
+
+    /// Returns the commands that restore the entry. Of the two for a plain member, one fails with `WRONGTYPE`.
+    ///
+    /// `missing` is the type of a key with plain members that has to be created again.
+    pub fn undo(&self, missing: Members) -> Vec<Command> {
+        let old = values(&self.before, self.name.as_deref());
+        let new = values(&self.after, self.name.as_deref());
+        let Some(record) = self.before.as_ref().or(self.after.as_ref()).filter(|_| old != new) else {
+            return Vec::new();
+        };
+        let key = &*self.key;
+        let name = self.name.as_deref().unwrap_or_default();
+        let commands: &[&[&str]] = match (&record.value, new.len().cmp(&old.len())) {
+            (RecordValue::Text(_), Ordering::Greater) => &[&["DEL", key]],
+            (RecordValue::Fields(_), Ordering::Greater) => &[&["HDEL", key, name]],
+            (RecordValue::Scores(_), Ordering::Greater) => &[&["ZREM", key, name]],
+            (RecordValue::List(_), Ordering::Greater) => &[&["LREM", key, "1", name], &["SREM", key, name]],
+            (RecordValue::Text(_), _) => &[&["SET", key, old[0]]],
+            (RecordValue::Fields(_), _) => &[&["HSET", key, name, old[0]]],
+            (RecordValue::Scores(_), _) => &[&["ZADD", key, old[0], name]],
+            (RecordValue::List(_), _) if missing == Members::List => &[&["RPUSH", key, name], &["SADD", key, name]],
+            (RecordValue::List(_), _) => &[&["SADD", key, name], &["RPUSH", key, name]],
+        };
+        commands.iter().map(|args| Command::new(*args)).collect()
+    }
+}
+
+/// Returns a key's record after `events`.
+fn last_record(events: &[Event], on: NodeId, name: &str) -> Option<Arc<Record>> {
+    events.iter().rev().find_map(|event| match &event.kind {
+        EventKind::Key { node, key, record, .. } if *node == on && **key == *name => Some(record.clone()),
+        _ => None,
+    })?
+}
+
+/// Returns the values of a record's entries with this name. Only a list can have several.
+fn values<'a>(record: &'a Option<Arc<Record>>, name: Option<&str>) -> Vec<&'a str> {
+    let entries = record.iter().flat_map(|record| Entry::all("", record));
+    entries.filter(|entry| entry.name == name).map(|entry| entry.value).collect()
+}

@@ -1,0 +1,202 @@
+//! Finds out which of an acquire's changes are the lease, by undoing them while the client holds the lock.
+//!
+//! A change is part of the lease if undoing it lets a rival in, or if the rival stays out until it too is undone. It
+//! identifies the owner if the holder's release fails without it. Everything else is side data.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use locklab_history::wire::{ClientId, Command, NodeId};
+use locklab_history::{ClientEvent, LockEvent};
+
+use super::change::{self, Change, Members};
+use super::trial::Trial;
+
+/// A command that an operator runs as soon as the holder has the lock.
+#[derive(Clone, Debug)]
+pub struct Undo {
+    /// The server.
+    pub node: NodeId,
+    /// The command. It may fail with `WRONGTYPE`.
+    pub command: Command,
+}
+
+/// What happens in an experiment after the changes have been undone.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Probe {
+    /// One more client, the last of the run, tries to acquire the lock before any holder releases it.
+    Rival,
+    /// The holder releases the lock, and nobody else wants it.
+    Release,
+}
+
+/// What a change is for, best candidate for the lease first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Role {
+    /// The release depends on it, and it is in a key that keeps rivals out.
+    Owner,
+    /// It keeps rivals out.
+    Exclusion,
+    /// The release depends on it, but another key keeps rivals out.
+    Receipt,
+    /// The experiments neither confirmed it nor ruled it out.
+    Undecided,
+    /// Undoing it made no difference.
+    Side,
+}
+
+/// The changes of one acquire, with the role of each.
+#[derive(Clone, Debug, Default)]
+pub struct Acquisition {
+    pub(super) changes: Vec<(Role, Change)>,
+}
+
+impl Acquisition {
+    /// Returns the acquisition of the first client of a run, if it needs no experiment: it changed at most one entry.
+    pub fn if_obvious(alone: &Trial) -> Option<Acquisition> {
+        let changes = change::of_acquire(alone, ClientId(0));
+        let changes: Vec<(Role, Change)> = changes.into_iter().map(|change| (Role::Exclusion, change)).collect();
+        (changes.len() <= 1).then_some(Acquisition { changes })
+    }
+
+    /// Experiments on the acquire of `holder` in `control`, which is the run of [`Probe::Release`] with nothing undone.
+    ///
+    /// # Errors
+    /// Returns the first error of `run`, which performs one experiment. For n changes, there are at most 3n + 4.
+    pub fn examine<E>(
+        control: &Trial,
+        holder: ClientId,
+        run: &dyn Fn(&[Undo], Probe) -> Result<Trial, E>,
+    ) -> Result<Acquisition, E> {
+        let changes = change::of_acquire(control, holder);
+        let mut lab = Lab { control, holder, run, changes: &changes, missing: Members::List, known: BTreeMap::new() };
+        let roles = lab.roles()?;
+        Ok(Acquisition { changes: roles.into_iter().zip(changes).collect() })
+    }
+}
+
+/// A set of changes, by index.
+type Subset = BTreeSet<usize>;
+
+struct Lab<'a, E> {
+    control: &'a Trial,
+    holder: ClientId,
+    run: &'a dyn Fn(&[Undo], Probe) -> Result<Trial, E>,
+    changes: &'a [Change],
+    missing: Members,
+    /// Whether the rival got in, for each experiment so far.
+    known: BTreeMap<(Subset, Members), bool>,
+}
+
+impl<E> Lab<'_, E> {
+    fn roles(&mut self) -> Result<Vec<Role>, E> {
+        let has_entered = self.control.entry_of(self.holder).is_some();
+        let needed = if has_entered { self.needed_by_release()? } else { Subset::new() };
+        let (lease, is_settled) = if has_entered && !self.admits_rival(Subset::new())? {
+            let excluding = self.excluding()?;
+            (excluding.clone(), self.admits_rival(excluding)?)
+        } else {
+            let intended = self.intended(&needed);
+            (intended.clone(), self.keys(&intended).len() <= 1)
+        };
+        let keys = self.keys(&lease);
+        let roles = self.changes.iter().enumerate().map(|(index, change)| match needed.contains(&index) {
+            _ if !is_settled => Role::Undecided,
+            true if keys.contains(&*change.key) => Role::Owner,
+            true => Role::Receipt,
+            false if lease.contains(&index) => Role::Exclusion,
+            false => Role::Side,
+        });
+        Ok(roles.collect())
+    }
+
+    /// Returns the changes that are necessary or sufficient to keep the rival out.
+    fn excluding(&mut self) -> Result<Subset, E> {
+        if self.changes.iter().any(|change| change.stored.is_none()) && !self.admits_rival(self.all())? {
+            self.missing = Members::Set;
+        }
+        let mut excluding = Subset::new();
+        for index in self.all() {
+            let alone = Subset::from([index]);
+            let others = &self.all() - &alone;
+            if self.admits_rival(alone)? || !self.admits_rival(others)? {
+                excluding.insert(index);
+            }
+        }
+        Ok(excluding)
+    }
+
+    /// Returns what a lock that excludes nobody, or admits nobody, treats as its lease: the changes that its release
+    /// has `needed`, of these the ones that it reverts, and of these the ones in the key that the user named.
+    fn intended(&self, needed: &Subset) -> Subset {
+        let reverted = self.select(|change| change.is_reverted_in(self.control));
+        let named = self.select(|change| self.control.history.header.locks.iter().any(|lock| lock.key == *change.key));
+        let mut intended = self.all();
+        for evidence in [needed, &reverted, &named] {
+            if !intended.is_disjoint(evidence) {
+                intended = &intended & evidence;
+            }
+        }
+        intended
+    }
+
+    /// Returns the changes without which the release fails, or leaves something in place that it otherwise reverts.
+    fn needed_by_release(&self) -> Result<Subset, E> {
+        let reverted = self.select(|change| change.is_reverted_in(self.control));
+        let mut needed = Subset::new();
+        for index in self.all() {
+            let trial = (self.run)(&self.undo(&Subset::from([index])), Probe::Release)?;
+            let is_incomplete =
+                reverted.iter().any(|other| *other != index && !self.changes[*other].is_reverted_in(&trial));
+            if is_incomplete || (self.has_released(self.control) && !self.has_released(&trial)) {
+                needed.insert(index);
+            }
+        }
+        Ok(needed)
+    }
+
+    fn has_released(&self, trial: &Trial) -> bool {
+        trial.find(self.holder, |event| matches!(event, ClientEvent::Lock { event: LockEvent::Released, .. })).is_some()
+    }
+
+    fn admits_rival(&mut self, undone: Subset) -> Result<bool, E> {
+        if let Some(known) = self.known.get(&(undone.clone(), self.missing)) {
+            return Ok(*known);
+        }
+        let trial = (self.run)(&self.undo(&undone), Probe::Rival)?;
+        let rival = ClientId(trial.history.header.clients.len() as u16 - 1);
+        let leaves = |id| trial.find(ClientId(id), |event| matches!(event, ClientEvent::Left { .. }));
+        let first_release = (0..=self.holder.0).filter_map(leaves).min().unwrap_or(usize::MAX);
+        let is_admitted = trial.entry_of(rival).is_some_and(|entry| entry < first_release);
+        self.known.insert((undone, self.missing), is_admitted);
+        Ok(is_admitted)
+    }
+
+    fn undo(&self, undone: &Subset) -> Vec<Undo> {
+        let header = &self.control.history.header;
+        let kept_keys = self.keys(&(&self.all() - undone));
+        let mut all = Vec::new();
+        for change in undone.iter().map(|index| &self.changes[*index]) {
+            // Deleting the key also works for a field or member whose name is different in every run.
+            let is_whole_key = change.is_in_new_key() && !kept_keys.contains(&*change.key);
+            let commands =
+                if is_whole_key { vec![Command::new(["DEL", &*change.key])] } else { change.undo(self.missing) };
+            let nodes = (0..header.nodes.len() as u8).map(NodeId);
+            for node in nodes.filter(|node| header.uses_quorum() || *node == change.node) {
+                all.extend(commands.iter().map(|command| Undo { node, command: command.clone() }));
+            }
+        }
+        all
+    }
+
+    fn all(&self) -> Subset {
+        self.select(|_| true)
+    }
+
+    fn select(&self, predicate: impl Fn(&Change) -> bool) -> Subset {
+        (0..self.changes.len()).filter(|index| predicate(&self.changes[*index])).collect()
+    }
+
+    fn keys(&self, subset: &Subset) -> BTreeSet<&str> {
+        subset.iter().map(|index| &*self.changes[*index].key).collect()
+    }
+}

@@ -1,0 +1,193 @@
+//! What an application relies on, and an edit must keep: the results of its calls, and the keys that they write.
+
+use std::collections::BTreeMap;
+use std::mem::{Discriminant, discriminant};
+
+use locklab_checker::Property;
+use locklab_explain::CauseKind;
+use locklab_history::time::Span;
+use locklab_history::wire::{NodeId, RecordValue};
+use locklab_history::{ClientEvent, EventKind, LockEvent, Phase, WriteError};
+use locklab_scenario::{FaultKind, FaultTime, MessageDirection, Milestone};
+use locklab_simulator::planner::faults;
+
+use crate::client::{HOLDER, WAITER};
+use crate::evidence::Witness;
+use crate::report::Finding;
+use crate::runner::Runner;
+use crate::settings::Settings;
+use crate::timing::SHORT_WORK;
+use crate::trial::Trial;
+use crate::workloads;
+
+/// The findings that consist in the result of a call, so that their fix has to change it.
+const WRONG_RESULTS: [CauseKind; 8] = [
+    CauseKind::Overwrite,
+    CauseKind::SharedToken,
+    CauseKind::FalseSuccess,
+    CauseKind::OwnKey,
+    CauseKind::IneffectiveRelease,
+    CauseKind::IneffectiveRenewal,
+    CauseKind::RenewalNotRetried,
+    CauseKind::UnreportedLoss,
+];
+
+/// The runs of a lock in a few fixed situations. The first is one client without a fault.
+pub(super) struct Behavior(Vec<Probe>);
+
+struct Probe {
+    /// The operation whose results count.
+    operation: Phase,
+    reenters: bool,
+    /// `None` if the lock never gets into the situation.
+    run: Option<Witness>,
+}
+
+/// A change to a key.
+#[derive(PartialEq)]
+struct Write<'a> {
+    operation: Phase,
+    key: &'a str,
+    /// `None` if the key was deleted.
+    key_type: Option<Discriminant<RecordValue>>,
+}
+
+impl Behavior {
+    pub fn observe(runner: &Runner, settings: Settings) -> Behavior {
+        let mut probes = Vec::new();
+        for (operation, trial) in situations(settings, runner.extends_manually()) {
+            let run = runner.run(&trial, &mut |_| None).ok().and_then(|mut run| run.witnesses.pop());
+            probes.push(Probe { operation, reenters: trial.client(HOLDER).reenters, run });
+        }
+        Behavior(probes)
+    }
+
+    /// Returns whether the lock works, and differs from `original` only where `target` requires it.
+    pub fn keeps(&self, original: &Behavior, target: &Finding) -> bool {
+        let Some(alone) = &self.0[0].run else { return false };
+        let completes_cycle =
+            results(alone, Phase::Acquire) == ["acquired"] && results(alone, Phase::Release) == ["released"];
+        completes_cycle && self.0.iter().zip(&original.0).all(|(new, old)| new.keeps(old, target))
+    }
+}
+
+impl Probe {
+    fn keeps(&self, original: &Probe, target: &Finding) -> bool {
+        let Some(new) = &self.run else { return original.run.is_none() };
+        let is_fault_free = new.scenario.faults.is_empty();
+        if is_fault_free && has_error_reply(new) {
+            return false;
+        }
+        let Some(old) = &original.run else { return true };
+        // An edit must not turn another mistake, which needed a fault, into an everyday one.
+        let is_everyday_use = is_fault_free && self.operation == Phase::Acquire && !self.reenters;
+        let does_new_harm = Property::ALL.iter().any(|property| {
+            new.report.verdict(*property).is_violated() && !old.report.verdict(*property).is_violated()
+        });
+        if is_everyday_use && does_new_harm {
+            return false;
+        }
+        let shows_target = old.causes.iter().any(|cause| cause.kind == target.id);
+        let may_differ = if WRONG_RESULTS.contains(&target.id) {
+            // A lock that admits everybody only seems to be reentrant.
+            shows_target || (self.reenters && target.operation == Phase::Acquire)
+        } else {
+            shows_target && old.report.verdict(Property::NoOverrun).is_violated()
+        };
+        let keeps_results = may_differ || results(new, self.operation) == results(old, self.operation);
+        keeps_results && (!is_fault_free || self.keeps_writes(&writes(old), &writes(new)))
+    }
+
+    fn keeps_writes(&self, old: &[Write<'_>], new: &[Write<'_>]) -> bool {
+        let mut required = old.iter().filter(|write| match write.operation {
+            // After long work, a lease that now ends on time may no longer be there to release.
+            Phase::Release => self.operation != Phase::Renew,
+            Phase::Renew if self.operation != Phase::Renew => false,
+            // Another operation deletes a key only to replace it, or by mistake.
+            _ => write.key_type.is_some(),
+        });
+        let adds_key = new.iter().any(|write| old.iter().all(|other| other.key != write.key));
+        required.all(|write| new.contains(write)) && !adds_key
+    }
+}
+
+/// Returns one client, a rival that calls acquire once, a holder that acquires again, a renewal, and the failures of
+/// each operation's first command.
+fn situations(settings: Settings, extends_manually: bool) -> Vec<(Phase, Trial)> {
+    let [alone, mut contended, long_work] = workloads::baseline(settings);
+    let alone = alone.working(SHORT_WORK);
+    let [extension, ..] = workloads::extensions(settings);
+    let renewing = if extends_manually { extension } else { long_work }.without_waiter();
+    contended.client_mut(WAITER).retries = false;
+    let mut nested = alone.clone();
+    nested.client_mut(HOLDER).reenters = true;
+    nested.client_mut(HOLDER).wait = Span::ZERO;
+    let duration = Some(SHORT_WORK.of(settings.ttl));
+    let refusal = FaultKind::RefuseWrites { node: NodeId(0), error: WriteError::NoReplicas, duration };
+    let mut all = vec![
+        (Phase::Acquire, alone.clone()),
+        (Phase::Acquire, contended),
+        (Phase::Acquire, nested),
+        (Phase::Renew, renewing.clone()),
+        (Phase::Acquire, alone.clone().with_faults([refusal], &FaultTime::at(Span::ZERO))),
+    ];
+    for (operation, trial, sent) in [
+        (Phase::Acquire, &alone, Milestone::AcquireSent),
+        (Phase::Renew, &renewing, Milestone::RenewSent),
+        (Phase::Release, &alone, Milestone::ReleaseSent),
+    ] {
+        for fault in [FaultKind::Reset { client: HOLDER, node: None }, faults::drop(HOLDER, MessageDirection::Request)]
+        {
+            all.push((operation, trial.clone().with_faults([fault], &FaultTime::milestone(HOLDER, sent))));
+        }
+    }
+    all
+}
+
+/// Lists what an operation reported to the application. A series of renewals counts as one.
+fn results(run: &Witness, operation: Phase) -> Vec<&'static str> {
+    let mut results = Vec::new();
+    for event in &run.history.events {
+        let EventKind::Client { event: ClientEvent::Lock { event, .. }, .. } = &event.kind else { continue };
+        results.push(match (operation, event) {
+            (Phase::Acquire, LockEvent::Acquired { .. } | LockEvent::Reentered { .. }) => "acquired",
+            (Phase::Acquire, LockEvent::AcquireFailed { .. }) => "refused",
+            (Phase::Renew, LockEvent::Renewed { .. }) if results.last() != Some(&"renewed") => "renewed",
+            (Phase::Renew, LockEvent::Releasing) => break,
+            (Phase::Renew, LockEvent::Lost) | (Phase::Release, LockEvent::ReleaseFailed { .. }) => "lost",
+            (Phase::Release, LockEvent::Released) => "released",
+            _ => continue,
+        });
+    }
+    results
+}
+
+/// `NOSCRIPT` does not count, because that is how a client learns that it has to send a script.
+fn has_error_reply(run: &Witness) -> bool {
+    run.history.events.iter().any(|event| {
+        let EventKind::Received { reply, .. } = &event.kind else { return false };
+        reply.error_code().is_some_and(|code| code != "NOSCRIPT")
+    })
+}
+
+fn writes(run: &Witness) -> Vec<Write<'_>> {
+    let mut writes = Vec::new();
+    let mut operations = BTreeMap::new();
+    for event in &run.history.events {
+        match &event.kind {
+            EventKind::Sent { client, phase, .. } => {
+                operations.insert(*client, *phase);
+            }
+            EventKind::Key { key, record, by: Some(client), .. } => {
+                let Some(&operation) = operations.get(client) else { continue };
+                writes.push(Write {
+                    operation,
+                    key,
+                    key_type: record.as_ref().map(|record| discriminant(&record.value)),
+                });
+            }
+            _ => {}
+        }
+    }
+    writes
+}

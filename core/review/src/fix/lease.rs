@@ -1,0 +1,102 @@
+//! Where a lock stores its lease and its owner, in the words of its definition.
+
+use std::collections::BTreeMap;
+
+use locklab_history::EventKind;
+use locklab_history::wire::RecordValue;
+use locklab_locks::HolderRule;
+use locklab_locks::dsl::Code;
+use locklab_simulator::Plan;
+
+use super::source::{Source, reads};
+use crate::state::Review;
+use crate::thresholds::entering_client;
+use crate::trial::Measurement;
+
+/// The stored form of a lease.
+#[derive(Clone)]
+pub(super) struct Lease {
+    pub key: String,
+    /// The argument that stands for the owner, unless a script computes it.
+    pub owner: Option<String>,
+    pub place: Place,
+}
+
+/// The place of the owner within the key.
+#[derive(Clone, PartialEq, Eq)]
+pub(super) enum Place {
+    /// The value of a string.
+    Value,
+    /// The value of this hash field.
+    Field(String),
+    /// The name of a field or member, which this command looks up.
+    Member(&'static str),
+}
+
+impl Lease {
+    /// Takes the key from the holder layout, and traces what a fault-free acquire stored there back to its arguments.
+    pub fn observe(review: &Review, source: &Source) -> Option<Lease> {
+        let alone = review.entry(Measurement::Alone)?.witnesses().next()?;
+        let plan = Plan::new(&alone.scenario, review.runner.simulated()?).ok()?;
+        let HolderRule::Entries(rule) = plan.holder_rules.first()? else { return None };
+        let lease_key = rule.layouts.first()?.lease.key.as_literal()?;
+        let mut words: BTreeMap<&str, String> = BTreeMap::new();
+        let mut stored = None;
+        for event in alone.history.events.iter().take_while(|event| entering_client(event).is_none()) {
+            match &event.kind {
+                EventKind::Sent { location: Some(location), command, .. } => {
+                    let line = source.lines.iter().find(|line| line.number == location.line)?;
+                    for (argument, word) in command.str_args()?.into_iter().zip(&line.code.words) {
+                        words.entry(argument).or_insert_with(|| word.clone());
+                    }
+                }
+                EventKind::Key { key, record: Some(record), .. } if **key == *lease_key => stored = Some(&record.value),
+                _ => {}
+            }
+        }
+        let key = words.get(lease_key)?;
+        let leases = places(stored?, &words, source).into_iter().map(|(place, text)| Lease {
+            key: key.clone(),
+            owner: words.get(text.as_str()).cloned(),
+            place,
+        });
+        leases.min_by_key(|lease| (!lease.has_token(source), lease.owner.is_none()))
+    }
+
+    pub fn has_token(&self, source: &Source) -> bool {
+        self.owner_uses(source, "token")
+    }
+
+    pub fn is_time(&self, source: &Source) -> bool {
+        ["now_ms", "now_s", "until_ms", "until_s"].iter().any(|clock| self.owner_uses(source, clock))
+    }
+
+    /// Returns whether the owner contains a placeholder, directly or through a variable.
+    fn owner_uses(&self, source: &Source, placeholder: &str) -> bool {
+        let owner = Code::new(self.owner.as_deref().unwrap_or_default());
+        let assignments = source.lines.iter().filter(|line| reads(&line.code, placeholder));
+        let mut names = assignments.filter_map(|line| line.code.binding.as_deref()).chain([placeholder]);
+        names.any(|name| reads(&owner, name))
+    }
+}
+
+/// Returns each text in a record that may be the owner. `words` has the spelling of each argument that was sent.
+fn places<'a>(record: &'a RecordValue, words: &BTreeMap<&str, String>, source: &Source) -> Vec<(Place, &'a String)> {
+    match record {
+        RecordValue::Text(value) => vec![(Place::Value, value)],
+        RecordValue::Fields(fields) => {
+            let mut places = Vec::new();
+            for (field, value) in fields {
+                places.push((Place::Field(words.get(field.as_str()).unwrap_or(field).clone()), value));
+                places.push((Place::Member("HGET"), field));
+            }
+            places
+        }
+        RecordValue::Scores(members) => members.iter().map(|(member, _)| (Place::Member("ZSCORE"), member)).collect(),
+        RecordValue::List(members) => {
+            // A history records sets and lists alike. The wrong command would fail its experiment with `WRONGTYPE`.
+            let is_set = source.lines.iter().any(|line| line.to_string().to_uppercase().contains("SADD"));
+            members.iter().map(|member| (Place::Member(if is_set { "SISMEMBER" } else { "LPOS" }), member)).collect()
+        }
+    }
+}

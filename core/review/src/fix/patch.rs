@@ -1,0 +1,450 @@
+//! The edits that may remove a finding. Each is only a proposal until it has passed its experiments.
+
+use locklab_explain::CauseKind;
+use locklab_history::Phase;
+use locklab_locks::dsl::{Clause, Code};
+
+use super::lease::{Lease, Place};
+use super::script::ScriptCall;
+use super::source::{Source, called_script, clauses_for, is_jump_to, keys, on_failure, on_reply, outcomes, reads};
+use crate::report::Finding;
+
+/// The commands and options that take seconds, each with its counterpart for milliseconds.
+const UNITS: [[&str; 2]; 3] = [["EX", "PX"], ["EXPIRE", "PEXPIRE"], ["SETEX", "PSETEX"]];
+/// The commands with which a client can see whether it holds the lock.
+const CHECKS: [&str; 8] = ["GET", "HGET", "HEXISTS", "SISMEMBER", "ZSCORE", "EXISTS", "TTL", "PTTL"];
+/// The writes that answer 0 only if they find nothing to change.
+const COUNTING_WRITES: [&str; 8] = ["DEL", "UNLINK", "EXPIRE", "PEXPIRE", "HDEL", "SREM", "ZREM", "LREM"];
+const RENEW_HEADER: &str = "renew every {ttl}/3";
+
+/// One change. Returns `None` if it does not apply.
+type Step = fn(&mut Edit) -> Option<()>;
+
+struct Edit {
+    source: Source,
+    lease: Lease,
+    /// The section of the finding.
+    section: &'static str,
+    /// The reply of the section's write to a client that does not own the lease.
+    refusal: &'static str,
+}
+
+/// Returns the edited definitions, smallest edit first.
+pub(super) fn candidates(source: &Source, lease: &Lease, finding: &Finding) -> Vec<String> {
+    let section = match finding.operation {
+        Phase::Release => "release",
+        Phase::Renew => "renew",
+        Phase::Acquire | Phase::Check | Phase::Resource => "acquire",
+    };
+    let mut texts = vec![source.clone().finish(source)];
+    for steps in recipes(finding) {
+        let mut edit = Edit { source: source.clone(), lease: lease.clone(), section, refusal: "0" };
+        if steps.iter().all(|step| step(&mut edit).is_some()) {
+            let text = edit.source.finish(source);
+            if !texts.contains(&text) {
+                texts.push(text);
+            }
+        }
+    }
+    texts.split_off(1)
+}
+
+/// Returns the steps of each edit for a finding.
+fn recipes(finding: &Finding) -> &'static [&'static [Step]] {
+    use CauseKind as Kind;
+    match (finding.id, finding.operation) {
+        (Kind::WrongTtl, _) => &[&[recompute], &[switch_unit], &[pass_millis], &[pass_seconds]],
+        (Kind::SharedToken, _) => &[&[store_token]],
+        (Kind::NoExpiry, _) => &[&[add_ttl], &[replace_acquire]],
+        (Kind::SeparateExpiry, _) => &[&[merge_expiry], &[replace_acquire]],
+        (Kind::FalseSuccess | Kind::OwnKey, Phase::Acquire) => {
+            &[&[fail_on_errors], &[require_free_key], &[fail_on_errors, require_free_key]]
+        }
+        (Kind::Overwrite, Phase::Acquire) => &[&[replace_acquire], &[require_free_key]],
+        (Kind::NoOwnerCheck | Kind::CheckThenAct | Kind::ClientClock, Phase::Acquire) => &[&[replace_acquire]],
+        (Kind::CheckThenAct, _) => &[&[guard], &[guard, report_loss], &[store_token, guard]],
+        (Kind::NoOwnerCheck, Phase::Renew) => &[&[store_token, guard, report_loss]],
+        (Kind::NoOwnerCheck, _) => &[&[identify_owner, guard, report_unhandled_loss], &[identify_owner, guard]],
+        (Kind::Resurrection, _) => &[&[extend_only, store_token, guard, report_loss]],
+        (Kind::UnreportedLoss, _) => &[&[report_loss]],
+        (Kind::IneffectiveRelease, _) => &[&[use_lease_key], &[add_release, store_token, guard, report_loss]],
+        (Kind::IneffectiveRenewal, _) => &[&[use_lease_key], &[switch_unit], &[renew_sooner]],
+        (Kind::RenewalNotRetried, _) => &[&[retry_renewal], &[renew_sooner], &[retry_renewal, renew_sooner]],
+        (Kind::RenewedAfterRelease, _) => &[&[stop_at_release]],
+        _ => &[],
+    }
+}
+
+impl Edit {
+    /// Returns the indices of the section's commands on the lease.
+    fn commands(&self) -> Vec<usize> {
+        self.source.commands_on(self.section, &self.lease.key)
+    }
+
+    /// Returns the index of the first of them that may change it.
+    fn write(&self) -> Option<usize> {
+        self.commands().into_iter().find(|index| {
+            let name = self.source.code(*index).word(0);
+            !CHECKS.contains(&name) && name != "WATCH"
+        })
+    }
+
+    fn code(&mut self, index: usize) -> &mut Code {
+        &mut self.source.lines[index].code
+    }
+
+    fn change_commands(&mut self, change: impl Fn(&mut Code)) -> Option<()> {
+        let commands = self.commands();
+        for index in &commands {
+            change(self.code(*index));
+        }
+        (!commands.is_empty()).then_some(())
+    }
+
+    /// Returns what the acquire does when the lock is taken. One that never noticed this has never waited.
+    fn when_taken(&self) -> String {
+        let lines = self.source.body("acquire").into_iter().map(|index| self.source.code(index));
+        let mut all = lines.flat_map(|code| outcomes(&Code { clauses: on_reply(code), ..code.clone() }));
+        all.find(|outcome| is_rejection(outcome)).unwrap_or("refused".to_owned())
+    }
+}
+
+fn is_rejection(outcome: &str) -> bool {
+    outcome.ends_with("retry") || outcome.ends_with("refused")
+}
+
+/// Changes `EX` to `PX` and the like, or back, to match the unit of the argument.
+fn switch_unit(edit: &mut Edit) -> Option<()> {
+    edit.change_commands(|code| {
+        let unit = usize::from(reads(code, "ttl_ms"));
+        if !reads(code, "ttl_ms") && !reads(code, "ttl_s") {
+            return;
+        }
+        for word in &mut code.words {
+            if let Some(pair) = UNITS.iter().find(|pair| word.eq_ignore_ascii_case(pair[1 - unit])) {
+                pair[unit].clone_into(word);
+            }
+        }
+    })
+}
+
+/// Computes the values of each attempt anew.
+fn recompute(edit: &mut Edit) -> Option<()> {
+    edit.source.lines.iter_mut().find(|line| line.code.is_once && line.section == "acquire")?.code.is_once = false;
+    Some(())
+}
+
+fn pass_millis(edit: &mut Edit) -> Option<()> {
+    edit.change_commands(|code| pass_ttl(code, "{ttl_ms}"))
+}
+
+fn pass_seconds(edit: &mut Edit) -> Option<()> {
+    edit.change_commands(|code| pass_ttl(code, "{ttl_s}"))
+}
+
+fn pass_ttl(code: &mut Code, ttl: &str) {
+    let position = match code.word(0) {
+        "EXPIRE" | "PEXPIRE" | "SETEX" | "PSETEX" => Some(2),
+        _ => code.words.iter().rposition(|word| word.contains("ttl_") || word.contains("until_")),
+    };
+    if let Some(word) = position.and_then(|position| code.words.get_mut(position)) {
+        ttl.clone_into(word);
+    }
+}
+
+/// Redirects the only key of an operation that never uses the lease.
+fn use_lease_key(edit: &mut Edit) -> Option<()> {
+    let body = edit.source.body(edit.section);
+    let wrong = body.iter().find_map(|index| keys(edit.source.code(*index)).first())?.clone();
+    if !edit.commands().is_empty() {
+        return None;
+    }
+    for index in edit.source.commands_on(edit.section, &wrong) {
+        let word = edit.source.lines[index].code.words.iter_mut().find(|word| **word == wrong)?;
+        word.clone_from(&edit.lease.key);
+    }
+    Some(())
+}
+
+/// Stores and compares the token in place of a value that does not identify the owner, unless it is a time that
+/// other clients read.
+fn store_token(edit: &mut Edit) -> Option<()> {
+    if edit.lease.has_token(&edit.source) {
+        return Some(());
+    }
+    let old = edit.lease.owner.clone()?;
+    let old = old.trim_matches('"');
+    let mut variables = Vec::new();
+    for line in edit.source.lines.iter().filter(|line| ["GET", "HGET", "GETSET"].contains(&line.code.word(0))) {
+        if line.section == "acquire" && edit.lease.is_time(&edit.source) {
+            return None;
+        }
+        variables.extend(line.code.binding.clone());
+    }
+    edit.lease.owner = Some("{token}".to_owned());
+    for line in edit.source.lines.iter_mut().filter(|line| !line.section.is_empty() && line.script().is_none()) {
+        let code = &mut line.code;
+        let values: Vec<&mut String> = match code.word(0) {
+            "if" if variables.iter().any(|name| reads(code, name)) => code.words.iter_mut().collect(),
+            _ if !keys(code).contains(&edit.lease.key) => continue,
+            "GET" | "HGET" => code.clauses.iter_mut().flat_map(|clause| &mut clause.patterns).collect(),
+            "EVAL" | "EVALSHA" => code.words.iter_mut().skip(3).collect(),
+            _ => code.words.iter_mut().skip(2).collect(),
+        };
+        if let Some(value) = values.into_iter().find(|value| value.trim_end_matches(':').trim_matches('"') == old) {
+            *value = if value.ends_with(':') { "{token}:" } else { "{token}" }.to_owned();
+        }
+    }
+    Some(())
+}
+
+/// Stores the token, even if the value is a deadline that the acquire depends on.
+fn identify_owner(edit: &mut Edit) -> Option<()> {
+    store_token(edit).or_else(|| replace_acquire(edit))
+}
+
+/// Rewrites a variant of `SET` as a `SET` with options.
+fn as_set(code: &mut Code) -> Option<&mut Code> {
+    let options = match code.word(0) {
+        "SET" => return Some(code),
+        "SETNX" => format!("{} NX", code.word(2)),
+        "SETEX" => format!("{} EX {}", code.word(3), code.word(2)),
+        "PSETEX" => format!("{} PX {}", code.word(3), code.word(2)),
+        _ => return None,
+    };
+    code.words = Code::new(&format!("SET {} {options}", code.word(1))).words;
+    for pattern in code.clauses.iter_mut().flat_map(|clause| &mut clause.patterns) {
+        match pattern.as_str() {
+            "1" | ">=1" | ">0" => "OK".clone_into(pattern),
+            "0" => "nil".clone_into(pattern),
+            _ => {}
+        }
+    }
+    Some(code)
+}
+
+fn add_ttl(edit: &mut Edit) -> Option<()> {
+    as_set(edit.code(edit.write()?))?.words.extend(["PX", "{ttl_ms}"].map(str::to_owned));
+    Some(())
+}
+
+/// Moves an `EXPIRE` into the command that creates the lease.
+fn merge_expiry(edit: &mut Edit) -> Option<()> {
+    let write = edit.write()?;
+    let index = edit.commands().into_iter().find(|index| edit.source.code(*index).word(0).ends_with("EXPIRE"))?;
+    let expire = edit.code(index).clone();
+    if let Some(set) = as_set(edit.code(write)) {
+        let option = if expire.word(0) == "EXPIRE" { "EX" } else { "PX" };
+        set.words.extend([option, expire.word(2)].map(str::to_owned));
+    } else {
+        let mut call = ScriptCall::default();
+        let lua = [
+            format!("local reply = {}", call.send(edit.code(write))),
+            format!("if reply == 1 then {} end", call.send(&expire)),
+            "return reply".to_owned(),
+        ];
+        call.install(&mut edit.source, write, "acquire_with_ttl", &lua)?;
+    }
+    let is_last = edit.source.body(edit.section).last() == Some(&index);
+    if !is_last && on_reply(&expire).iter().any(|clause| clause.outcome == "done") {
+        *edit.code(index) = Code::new("done");
+    } else {
+        edit.source.remove(index);
+    }
+    Some(())
+}
+
+/// Removes the clauses that take a failed command for a success.
+fn fail_on_errors(edit: &mut Edit) -> Option<()> {
+    edit.change_commands(|code| {
+        let successes = on_failure(code).into_iter().filter(|clause| !is_rejection(&clause.outcome));
+        let swallowed: Vec<String> = successes.flat_map(|clause| clause.patterns).collect();
+        code.clauses = clauses_for(code, |pattern| !swallowed.iter().any(|other| other == pattern));
+    })
+}
+
+/// Lets the acquire continue only if its write has created the key.
+fn require_free_key(edit: &mut Edit) -> Option<()> {
+    // A client that was turned away has nothing to release.
+    let when_taken = edit.when_taken().replace("release then ", "");
+    let code = edit.code(edit.write()?);
+    let [created, taken] = if code.word(0).ends_with("SETNX") { ["1", "0"] } else { ["OK", "nil"] };
+    if created == "OK" && !as_set(code)?.words.iter().any(|word| word.eq_ignore_ascii_case("NX")) {
+        code.words.push("NX".to_owned());
+    }
+    code.clauses = [vec![Clause::new(created, "next"), Clause::new(taken, &when_taken)], on_failure(code)].concat();
+    Some(())
+}
+
+/// Replaces the acquire's commands on a string, and the tests of their replies, with one `SET NX`.
+fn replace_acquire(edit: &mut Edit) -> Option<()> {
+    let Lease { key, owner: Some(owner), place: Place::Value } = edit.lease.clone() else { return None };
+    let commands = edit.source.commands_on("acquire", &key);
+    let first = *commands.first()?;
+    if !commands.iter().all(|index| edit.source.is_replaceable(*index, &key)) {
+        return None;
+    }
+    let old: Vec<Code> = commands.iter().map(|index| edit.source.code(*index).clone()).collect();
+    let ttl = if old.iter().any(|code| reads(code, "ttl_s")) { "EX {ttl_s}" } else { "PX {ttl_ms}" };
+    let mut set = Code::new(&format!("SET {key} {owner} NX {ttl} -> OK: next, nil: {}", edit.when_taken()));
+    set.clauses.extend(on_failure(&old[0]));
+    let mut variables: Vec<String> = old.iter().filter_map(|code| code.binding.clone()).collect();
+    let mut follows_obsolete_line = true;
+    for index in edit.source.body("acquire").into_iter().filter(|index| *index > first) {
+        let code = edit.source.code(index);
+        let is_obsolete = match code.word(0) {
+            "MULTI" | "EXEC" | "UNWATCH" | "DISCARD" => true,
+            "retry" | "refused" | "done" | "goto" => follows_obsolete_line,
+            label if label.ends_with(':') => continue,
+            _ if code.is_command() => commands.contains(&index),
+            _ => variables.iter().any(|name| reads(code, name)),
+        };
+        follows_obsolete_line = is_obsolete;
+        if is_obsolete {
+            variables.extend(code.binding.clone());
+            edit.source.remove(index);
+        }
+    }
+    *edit.code(first) = set;
+    // The TTL takes the place of a stored time that the acquire read.
+    let was_read = old.iter().any(|code| code.word(0).starts_with("GET") || called_script(code).is_some());
+    if was_read && edit.lease.is_time(&edit.source) { store_token(edit) } else { Some(()) }
+}
+
+/// Puts an owner check and the operation's write into one script.
+fn guard(edit: &mut Edit) -> Option<()> {
+    let index = edit.write()?;
+    let write = edit.code(index).clone();
+    if let Some(script) = called_script(&write) {
+        let mut call = ScriptCall::of(&write);
+        let check = call.owner_check(&edit.lease, "0")?;
+        for caller in edit.commands() {
+            let code = edit.code(caller);
+            if code.words[1..] == write.words[1..] {
+                code.words = call.words(code.word(0), script);
+            }
+        }
+        absorb_check(edit, index, "0");
+        return edit.source.prepend(&format!("script {script}"), &check).map(drop);
+    }
+    let refusal = if COUNTING_WRITES.contains(&write.word(0)) { "0" } else { "nil" };
+    let mut call = ScriptCall::default();
+    let lua = [call.owner_check(&edit.lease, refusal)?, format!("return {}", call.send(&write))];
+    absorb_check(edit, index, refusal);
+    edit.refusal = refusal;
+    call.install(&mut edit.source, index, &format!("{}_if_owner", edit.section), &lua)
+}
+
+/// Removes the client's own check right before a guarded write, which takes over its outcomes. A check that decides
+/// more than whether to write stays.
+fn absorb_check(edit: &mut Edit, write: usize, refusal: &str) -> Option<()> {
+    let body = edit.source.body(edit.section);
+    let start = edit.commands().into_iter().rfind(|index| *index < write)?;
+    let check = edit.code(start).clone();
+    let tests: Vec<usize> = body.iter().copied().filter(|index| (start + 1..write).contains(index)).collect();
+    let mut exits: Vec<String> = on_reply(&check).into_iter().map(|clause| clause.outcome).collect();
+    for test in tests.iter().map(|index| edit.source.code(*index)) {
+        if test.word(0) != "if" || !reads(test, check.binding.as_ref()?) {
+            return None;
+        }
+        exits.extend(outcomes(test));
+    }
+    exits.retain(|outcome| outcome != "next");
+    exits.dedup();
+    let [exit] = &exits[..] else { return None };
+    let following = body.iter().find(|index| **index > write).map(|index| edit.source.code(*index));
+    let skips_nothing = following.map_or(exit == "done", |label| is_jump_to(exit, label));
+    let code = edit.code(write);
+    if !skips_nothing || !code.clauses.is_empty() {
+        handle(code, Clause::new(refusal, exit));
+    }
+    for clause in on_failure(&check) {
+        handle(code, clause);
+    }
+    let has_transaction = body.iter().any(|index| edit.source.code(*index).word(0) == "MULTI");
+    for index in body {
+        let is_watch = ["WATCH", "UNWATCH"].contains(&edit.source.code(index).word(0));
+        let is_useless_watch = is_watch && !has_transaction && edit.source.code(index).clauses.is_empty();
+        if (start..write).contains(&index) || is_useless_watch {
+            edit.source.remove(index);
+        }
+    }
+    Some(())
+}
+
+/// Adds a clause, which takes its patterns away from the others.
+fn handle(code: &mut Code, new: Clause) {
+    if code.clauses.is_empty() {
+        code.clauses.push(Clause::new("*", "next"));
+    }
+    let same = code.clauses.iter().filter(|clause| clause.outcome == new.outcome);
+    let handled: Vec<&String> = same.flat_map(|clause| &clause.patterns).collect();
+    if new.patterns.iter().all(|pattern| handled.contains(&pattern)) {
+        return;
+    }
+    code.clauses = clauses_for(code, |pattern| !new.patterns.iter().any(|other| other == pattern));
+    code.clauses.push(new);
+    let mut clauses = on_reply(code);
+    clauses.sort_by_key(|clause| clause.patterns.iter().any(|pattern| pattern == "*"));
+    clauses.extend(on_failure(code));
+    code.clauses = clauses;
+}
+
+fn report_loss(edit: &mut Edit) -> Option<()> {
+    let lost = Clause::new(edit.refusal, "lost");
+    let write = edit.code(edit.write()?).clone();
+    // A script can have two calls: `EVALSHA`, and then `EVAL`.
+    edit.change_commands(|code| {
+        if code.words[1..] == write.words[1..] {
+            handle(code, lost.clone());
+        }
+    })
+}
+
+/// Reports a loss unless the author has said what to do with the write's replies.
+fn report_unhandled_loss(edit: &mut Edit) -> Option<()> {
+    if edit.code(edit.write()?).clauses.is_empty() { report_loss(edit) } else { Some(()) }
+}
+
+/// Replaces a renewal that can create a string with one that cannot. A script that the acquire shares would keep a
+/// dead branch.
+fn extend_only(edit: &mut Edit) -> Option<()> {
+    let index = edit.write()?;
+    let is_shared = called_script(edit.source.code(index)).is_some_and(|name| edit.source.callers(name) != [index]);
+    if edit.lease.place != Place::Value || is_shared || !edit.source.is_replaceable(index, &edit.lease.key) {
+        return None;
+    }
+    let mut extend = Code::new(&format!("PEXPIRE {} {{ttl_ms}} -> 1: next", edit.lease.key));
+    extend.clauses.extend(on_failure(edit.code(index)));
+    *edit.code(index) = extend;
+    Some(())
+}
+
+fn add_release(edit: &mut Edit) -> Option<()> {
+    if !edit.commands().is_empty() || edit.lease.place != Place::Value {
+        return None;
+    }
+    edit.source.prepend("release", &format!("DEL {}", edit.lease.key)).map(drop)
+}
+
+fn retry_renewal(edit: &mut Edit) -> Option<()> {
+    edit.change_commands(|code| {
+        for clause in on_failure(code) {
+            handle(code, Clause { outcome: "retry".to_owned(), ..clause });
+        }
+    })
+}
+
+fn renew_sooner(edit: &mut Edit) -> Option<()> {
+    let header = edit.code(edit.source.header("renew")?);
+    let text = header.words.join(" ");
+    let interval = text.strip_prefix("renew every ")?;
+    *header = Code::new(&format!("{RENEW_HEADER}{}", &interval[interval.find([',', ':'])?..]));
+    Some(())
+}
+
+fn stop_at_release(edit: &mut Edit) -> Option<()> {
+    let header = edit.code(edit.source.header("renew")?);
+    *header = Code::new(&header.words.join(" ").replace(", unconditionally", ""));
+    Some(())
+}

@@ -1,0 +1,77 @@
+//! Moves commands into a Lua script.
+
+use locklab_locks::dsl::Code;
+
+use super::lease::{Lease, Place};
+use super::source::{Source, keys};
+
+/// The keys and arguments of a script, which grow as its lines are written.
+#[derive(Default)]
+pub(super) struct ScriptCall {
+    keys: Vec<String>,
+    arguments: Vec<String>,
+}
+
+impl ScriptCall {
+    /// Starts from an existing `EVAL`.
+    pub fn of(code: &Code) -> ScriptCall {
+        let keys = keys(code).to_vec();
+        ScriptCall { arguments: code.words.iter().skip(3 + keys.len()).cloned().collect(), keys }
+    }
+
+    /// Returns the Lua expression that sends a command.
+    pub fn send(&mut self, command: &Code) -> String {
+        let keys = keys(command);
+        let mut parts = vec![format!("'{}'", command.word(0))];
+        parts.extend(keys.iter().map(|key| format!("KEYS[{}]", position(&mut self.keys, key))));
+        parts.extend(command.words.iter().skip(1 + keys.len()).map(|word| self.argument(word)));
+        format!("redis.call({})", parts.join(", "))
+    }
+
+    /// Returns the Lua statement that answers `refusal` unless the caller owns the lease.
+    pub fn owner_check(&mut self, Lease { key, owner, place }: &Lease, refusal: &str) -> Option<String> {
+        let owner = owner.as_ref()?;
+        let read = self.send(&Code::new(&match place {
+            Place::Value => format!("GET {key}"),
+            Place::Field(field) => format!("HGET {key} {field}"),
+            Place::Member(command) => format!("{command} {key} {owner}"),
+        }));
+        let is_foreign = match place {
+            Place::Value | Place::Field(_) => format!("{read} ~= ARGV[{}]", position(&mut self.arguments, owner)),
+            Place::Member("SISMEMBER") => format!("{read} == 0"),
+            Place::Member(_) => format!("not {read}"),
+        };
+        Some(format!("if {is_foreign} then return {refusal} end"))
+    }
+
+    /// Adds the script under a free name, and calls it in place of the command at `index`.
+    pub fn install(&self, source: &mut Source, index: usize, name: &str, lua: &[String]) -> Option<()> {
+        let mut names = [name.to_owned()].into_iter().chain((2..u8::MAX).map(|number| format!("{name}_{number}")));
+        let name = names.find(|name| source.header(&format!("script {name}")).is_none())?;
+        source.lines[index].code.words = self.words("EVAL", &name);
+        let section = format!("script {name}");
+        source.add_section(&section, &section, lua)
+    }
+
+    pub fn words(&self, command: &str, script: &str) -> Vec<String> {
+        let start = [command.to_owned(), format!("@{script}"), self.keys.len().to_string()];
+        [&start[..], &self.keys, &self.arguments].concat()
+    }
+
+    fn argument(&mut self, word: &str) -> String {
+        if word.contains(['{', '}', '"', '\'', '\\']) {
+            format!("ARGV[{}]", position(&mut self.arguments, word))
+        } else {
+            format!("'{word}'")
+        }
+    }
+}
+
+/// Returns the 1-based position of a word, which is added if it is missing.
+fn position(words: &mut Vec<String>, word: &str) -> usize {
+    let index = words.iter().position(|other| other == word).unwrap_or(words.len());
+    if index == words.len() {
+        words.push(word.to_owned());
+    }
+    index + 1
+}

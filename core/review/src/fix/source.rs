@@ -1,0 +1,163 @@
+//! A definition that is being edited. The lines that an edit does not change stay exactly as they are.
+
+use locklab_locks::dsl::{Clause, Code, FENCE, Statement};
+
+/// The lines of a definition. An index stays valid until a line is added.
+#[derive(Clone)]
+pub(super) struct Source {
+    pub lines: Vec<Statement>,
+}
+
+impl Source {
+    /// Returns the text without the labels, variables and scripts that only `original` uses.
+    pub fn finish(mut self, original: &Source) -> String {
+        for index in 0..self.lines.len() {
+            let code = self.lines[index].code.clone();
+            let is_unread = code.binding.as_ref().is_some_and(|name| original.reads(name) && !self.reads(name));
+            if is_unread && code.is_command() {
+                self.lines[index].code.binding = None;
+            } else if is_unread || (original.jumps_to(&code) && !self.jumps_to(&code)) {
+                self.remove(index);
+            }
+        }
+        let kept = self.lines.iter().filter(|line| line.script().is_none_or(|name| !self.callers(name).is_empty()));
+        let lines: Vec<String> = kept.filter(|line| line.section != REMOVED).map(Statement::to_string).collect();
+        lines.join("\n").trim_end().to_owned() + "\n"
+    }
+
+    pub fn code(&self, index: usize) -> &Code {
+        &self.lines[index].code
+    }
+
+    pub fn header(&self, section: &str) -> Option<usize> {
+        self.lines.iter().position(|line| line.section == section)
+    }
+
+    /// Returns the indices of the lines under the header of a section.
+    pub fn body(&self, section: &str) -> Vec<usize> {
+        (0..self.lines.len()).filter(|index| self.lines[*index].section == section).skip(1).collect()
+    }
+
+    /// Returns the indices of the commands of a section that use `key`.
+    pub fn commands_on(&self, section: &str, key: &str) -> Vec<usize> {
+        self.body(section).into_iter().filter(|index| keys(self.code(*index)).iter().any(|used| used == key)).collect()
+    }
+
+    /// Returns the indices of the lines that call a script.
+    pub fn callers(&self, script: &str) -> Vec<usize> {
+        let reference = format!("@{script}");
+        (0..self.lines.len()).filter(|index| self.code(*index).words.contains(&reference)).collect()
+    }
+
+    /// Removes a line, but not its comment.
+    pub fn remove(&mut self, index: usize) {
+        let line = &self.lines[index];
+        let section = if line.comment().is_empty() { REMOVED } else { "" };
+        self.lines[index] = Statement::new(section, &format!("{}{}", line.indent(), line.comment().trim_start()));
+    }
+
+    /// Adds a line at the start of a section, and returns its index.
+    pub fn prepend(&mut self, section: &str, text: &str) -> Option<usize> {
+        let index = self.header(section)? + 1;
+        let model = *self.body(section).first().or(self.body("acquire").first())?;
+        let line = Statement::new(section, &format!("{}{text}", self.lines[model].indent()));
+        self.lines.insert(index, line);
+        Some(index)
+    }
+
+    /// Adds a section at the end.
+    pub fn add_section(&mut self, section: &str, header: &str, body: &[String]) -> Option<()> {
+        let header = format!("{}{header}:", self.lines[self.header("acquire")?].indent());
+        if !self.lines.last()?.to_string().is_empty() || self.lines.last()?.section == REMOVED {
+            self.lines.push(Statement::new("", ""));
+        }
+        self.lines.push(Statement::new(section, &header));
+        for text in body.iter().rev() {
+            self.prepend(section, text)?;
+        }
+        Some(())
+    }
+
+    /// Returns whether a command does nothing but read or write `key`, so that another one can take its place.
+    pub fn is_replaceable(&self, index: usize, key: &str) -> bool {
+        let code = self.code(index);
+        let lua = called_script(code).map(|name| self.body(&format!("script {name}"))).unwrap_or_default();
+        // A message to a channel without subscribers is the one effect that no run would miss.
+        let mut texts = lua.into_iter().chain([index]).map(|index| self.lines[index].to_string().to_uppercase());
+        keys(code) == [key] && code.binding.as_deref() != Some(FENCE) && !texts.any(|text| text.contains("PUBLISH"))
+    }
+
+    fn statements(&self) -> impl Iterator<Item = &Code> {
+        self.lines.iter().filter(|line| !line.section.is_empty() && line.script().is_none()).map(|line| &line.code)
+    }
+
+    fn reads(&self, variable: &str) -> bool {
+        variable == FENCE || self.statements().any(|code| reads(code, variable))
+    }
+
+    fn jumps_to(&self, label: &Code) -> bool {
+        self.statements().flat_map(outcomes).any(|outcome| is_jump_to(&outcome, label))
+    }
+}
+
+/// The section of the lines that are left out of the text.
+const REMOVED: &str = "removed";
+
+pub(super) fn called_script(code: &Code) -> Option<&str> {
+    code.word(1).strip_prefix('@')
+}
+
+/// Returns the words of a command that are keys.
+pub(super) fn keys(code: &Code) -> &[String] {
+    let range = match code.word(0) {
+        "EVAL" | "EVALSHA" => 3..3 + usize::from(code.word(2).parse::<u8>().unwrap_or(0)),
+        "DEL" | "UNLINK" | "EXISTS" | "WATCH" => 1..code.words.len(),
+        _ if code.is_command() => 1..2,
+        _ => 0..0,
+    };
+    code.words.get(range).unwrap_or_default()
+}
+
+/// Returns whether a placeholder of the line names `variable`.
+pub(super) fn reads(code: &Code, variable: &str) -> bool {
+    let texts = code.words.iter().chain(code.clauses.iter().flat_map(|clause| &clause.patterns));
+    let placeholders = texts.flat_map(|text| text.split('{').skip(1)).filter_map(|rest| rest.split('}').next());
+    let mut names = placeholders.flat_map(|inner| inner.split(|char: char| !char.is_alphanumeric() && char != '_'));
+    names.any(|name| name == variable)
+}
+
+/// Returns the outcomes of a command's clauses, of a test, or of an outcome on its own line.
+pub(super) fn outcomes(code: &Code) -> Vec<String> {
+    if code.is_command() || !code.clauses.is_empty() {
+        return code.clauses.iter().map(|clause| clause.outcome.clone()).collect();
+    }
+    code.words.join(" ").rsplit(':').take(1).map(|outcome| outcome.trim().to_owned()).collect()
+}
+
+pub(super) fn is_jump_to(outcome: &str, label: &Code) -> bool {
+    outcome.strip_prefix("goto ").is_some_and(|name| label.words == [format!("{name}:")])
+}
+
+/// Returns the clauses for ordinary replies.
+pub(super) fn on_reply(code: &Code) -> Vec<Clause> {
+    clauses_for(code, |pattern| !is_failure(pattern))
+}
+
+/// Returns the clauses for errors, timeouts and lost connections.
+pub(super) fn on_failure(code: &Code) -> Vec<Clause> {
+    clauses_for(code, is_failure)
+}
+
+pub(super) fn clauses_for(code: &Code, is_wanted: impl Fn(&str) -> bool) -> Vec<Clause> {
+    let mut clauses = code.clauses.clone();
+    for clause in &mut clauses {
+        clause.patterns.retain(|pattern| is_wanted(pattern));
+    }
+    clauses.retain(|clause| !clause.patterns.is_empty());
+    clauses
+}
+
+/// `NOSCRIPT` is not a failure, but an ordinary reply to `EVALSHA`.
+fn is_failure(pattern: &str) -> bool {
+    matches!(pattern, "timeout" | "disconnected") || (pattern.starts_with("error") && !pattern.ends_with("NOSCRIPT"))
+}
