@@ -51,8 +51,9 @@ fn copy_assets(shell: &Shell, staging: &Path) -> anyhow::Result<()> {
     for file in shell.read_dir("web/static")? {
         shell.copy_file(file, staging)?;
     }
-    // The content security policy forbids inline styles, so the SVG styles are served as a file.
-    let styles = ["svg", "chart", "diagram"].map(|view| shell.read_file(format!("core/view/src/{view}/style.css")));
+    // The content security policy forbids inline styles, so the styles of drawings and reports are served as a file.
+    let styles =
+        ["svg", "chart", "diagram", "document"].map(|view| shell.read_file(format!("core/view/src/{view}/style.css")));
     let styles = styles.into_iter().collect::<Result<String, _>>()?;
     shell.write_file(staging.join("drawing.css"), styles)?;
     Ok(())

@@ -9,6 +9,7 @@ use locklab_history::time::Span;
 use locklab_history::wire::{Bytes, Command, Reply};
 use locklab_i18n::{Language, Text, tr};
 use locklab_servers::redis::Redis;
+use locklab_view::document::Remark;
 
 use super::access::Access;
 use super::argument::{Argument, arguments, script_commands};
@@ -41,7 +42,7 @@ pub(super) struct Definition {
     /// The text, with its comments in each language.
     pub text: Text,
     /// What has to be added by hand.
-    pub gaps: Vec<Text>,
+    pub gaps: Vec<Remark>,
 }
 
 impl Definition {
@@ -62,7 +63,7 @@ impl Definition {
         }
         writer.note_limits();
         let mut seen = BTreeSet::new();
-        writer.gaps.retain(|gap| seen.insert(gap.english().to_owned()));
+        writer.gaps.retain(|gap| seen.insert(gap.text.english().to_owned()));
         let text = Text::from_fn(|language| writer.render(language));
         Definition { text, gaps: writer.gaps }
     }
@@ -78,7 +79,7 @@ struct Writer<'a> {
     server: Redis,
     lines: Vec<Line>,
     scripts: Vec<Script<'a>>,
-    gaps: Vec<Text>,
+    gaps: Vec<Remark>,
 }
 
 struct Line {
@@ -155,10 +156,10 @@ impl Writer<'_> {
             }
         }
         if operation.phase == Phase::Acquire && operation.steps.is_empty() {
-            self.gaps.push(tr!("The log shows no acquire."));
+            self.gaps.push(tr!("The log shows no acquire.").into());
         }
         if operation.phase == Phase::Release && operation.steps.is_empty() {
-            self.gaps.push(tr!("The log shows no release."));
+            self.gaps.push(tr!("The log shows no release.").into());
         }
         for (index, step) in operation.steps.iter().enumerate() {
             self.command(step, Role::of(step, index));
@@ -216,7 +217,7 @@ impl Writer<'_> {
             Argument::Number(number) => number.to_string(),
             Argument::OtherKey(key) => other_key_name(key, &self.hold.entry().key),
             Argument::Unknown => {
-                self.gaps.push(tr!("Replace each `unknown`: the log does not show what these arguments mean."));
+                self.gaps.push(tr!("Replace each `unknown`: the log does not show what these arguments mean.").into());
                 "unknown".to_owned()
             }
         }
@@ -226,7 +227,7 @@ impl Writer<'_> {
     fn outcomes(&mut self, step: &Step, role: Role, command: &Command) -> Option<String> {
         let reply = self.server.execute(local(self.hold.acquire().at), None, command).reply().cloned();
         if reply.as_ref().is_none_or(|reply| reply.error_code().is_some()) {
-            self.gaps.push(tr!("Locklab's model of Redis cannot run one of the commands."));
+            self.gaps.push(tr!("Locklab's model of Redis cannot run one of the commands.").into());
         }
         let success = self.reply_pattern(reply?);
         match role {
@@ -278,17 +279,18 @@ impl Writer<'_> {
     fn note_limits(&mut self) {
         let hold = self.hold;
         if hold.steps.iter().any(|step| step.request.is_in_transaction) {
-            self.gaps.push(tr!("Add the lock's transaction: the draft lacks its `WATCH`, `MULTI` and `EXEC`."));
+            self.gaps.push(tr!("Add the lock's transaction, which the draft lacks.").into());
         }
         if hold.access() == Some(Access::Blind) && hold.test.is_none() && hold.start != Start::Unseen {
-            self.gaps.push(tr!("The acquire does not test the key. Add to the draft whatever makes it exclusive."));
+            self.gaps
+                .push(tr!("The acquire does not test the key. Add to the draft whatever makes it exclusive.").into());
         }
         if hold.is_left_to_expire() {
-            self.gaps.push(tr!("Add the minimum hold time: the release only shortens the lease."));
+            self.gaps.push(tr!("Add the minimum hold time: the release only shortens the lease.").into());
         }
         let stores_expiry_in_value = hold.has_time && hold.ttl.is_none();
         if self.family.total(Count::Overwritten) > 0 || stores_expiry_in_value {
-            self.gaps.push(tr!("Add the takeover: the lock's value is a time, or clients overwrite it."));
+            self.gaps.push(tr!("Add the takeover: the lock's value is a time, or clients overwrite it.").into());
         }
     }
 
@@ -300,7 +302,7 @@ impl Writer<'_> {
             text += "unfinished:\n";
         }
         for gap in &self.gaps {
-            text += &format!("    # {}\n", gap.in_language(language).replace(char::is_control, " "));
+            text += &format!("    # {}\n", gap.full_text().in_language(language).replace(char::is_control, " "));
         }
         for line in &self.lines {
             text += &line.text;
@@ -342,17 +344,20 @@ fn other_key_name(key: &Bytes, lock_key: &Bytes) -> String {
     if is_per_call { format!("{{key}}:{suffix}:{{token}}") } else { format!("{{key}}:{suffix}") }
 }
 
-fn missing_source(hold: &Hold, request: &Request, name: &str) -> Text {
+fn missing_source(hold: &Hold, request: &Request, name: &str) -> Remark {
     if request.lacks_call() {
-        return tr!(
-            "The log has the `[0 lua]` lines of a script without the line that calls it. Filter with `--key` instead."
-        );
+        let text = tr!("The log has the `[0 lua]` lines of a script without the line that calls it.");
+        return Remark::new(text, tr!("Filter with `--key` instead."));
     }
-    tr!(
-        "The source of the script `{digest}`, which ran {commands}, is not in the log. Copy it from your lock library \
-         into the draft, as `script {name}:`, or capture a new server from its start, as `locklab audit --exec` does.",
-        name,
+    let text = tr!(
+        "The source of the script `{digest}`, which ran {commands}, is not in the log.",
         digest = request.shape(),
         commands = script_commands(hold, request)
-    )
+    );
+    let hint = tr!(
+        "Copy it from your lock library into the draft, as `script {name}:`, or capture a new server from its start, \
+         as `locklab audit --exec` does.",
+        name
+    );
+    Remark::new(text, hint)
 }

@@ -2,10 +2,11 @@
 
 use locklab_explain::CauseKind;
 use locklab_history::Phase;
-use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
 use locklab_review::{FindingClass, write_timeline};
-use locklab_view::document::{Document, Extent, Inline, Priority, Tone};
+use locklab_view::document::{
+    Bucket, Document, Extent, FindingHeading, Histogram, Inline, Medium, Priority, Remark, Tone,
+};
 
 use super::clock::{date_and_time, time_of_day};
 use super::durations::Quantiles;
@@ -13,13 +14,6 @@ use super::excerpt::LogLine;
 use super::finding::{AuditFinding, Status};
 use super::report::{AuditReport, FamilyReport, LogSummary, NotUnderstood};
 use super::statistics::{BUCKETS_PER_TTL, HoldTime, Longest, Margin, Statistics};
-
-/// The length of the longest bar of a plot, in characters. It fits a phone.
-const BAR_LENGTH: u64 = 24;
-
-/// The width of a plot's labels, and of the horizontal line that marks the TTL, in characters.
-const LABEL_WIDTH: usize = 7;
-const TTL_LINE_WIDTH: usize = 36;
 
 /// The share of the TTL that one bar of a plot covers.
 const PERCENT_PER_BUCKET: usize = 100 / BUCKETS_PER_TTL;
@@ -38,13 +32,16 @@ impl AuditReport {
     pub fn document(&self, extent: Extent) -> Document {
         let mut doc = Document::new(extent);
         doc.title(self.headline());
-        doc.paragraph(self.log.description());
+        let size = self.log.description();
+        let with_totals = Tone::Muted.text(tr!("{text} ({totals})", text = size, totals = self.totals()));
+        doc.paragraph(Inline::from(size).or_on_web(with_totals));
         let count = if doc.is_full() { self.families.len() } else { self.families_on_screen() };
         let (shown, omitted) = self.families.split_at(count);
         for family in shown {
             doc.section(family.heading(), |doc| family.write(doc));
         }
         doc.gap();
+        doc.only(Medium::Web, |doc| doc.heading(tr!("Scope of this audit")));
         let limit = if doc.is_full() { usize::MAX } else { MAX_NOT_UNDERSTOOD };
         doc.field_with(Tone::Warning.text(tr!("Not understood")), |doc| {
             for lock in self.not_understood.iter().take(limit) {
@@ -65,18 +62,20 @@ impl AuditReport {
         }
         if !self.other_families.is_empty() {
             let text = tr!(
-                "{names}. They are not released by their writer, or their values are read. If one is a lock, use \
-                 `--key`.",
+                "{names}. They are not released by their writer, or their values are read.",
                 names = list_names(&self.other_families)
             );
-            doc.field(Tone::Muted.text(tr!("Not locks")), text);
+            doc.field(Tone::Muted.text(tr!("Not locks")), Remark::new(text, tr!("If one is a lock, use `--key`.")));
         }
         let limits = tr!(
             "Replies, expiries, failovers, and whether data was damaged. A holder is taken to work until its release, \
              so a pause looks like long work. One that is not seen again may have crashed or gone on working. No log \
-             shows that a lock is safe: use `--draft DIR` and `locklab review` to try it under faults."
+             shows that a lock is safe"
         );
-        doc.field(Tone::Muted.text(tr!("Not in a log")), limits);
+        let advice =
+            Inline::from(tr!("{limits}: use `--draft DIR` and `locklab review` to try it under faults.", limits))
+                .or_on_web(tr!("{limits}: a review tries it under faults.", limits));
+        doc.field(Tone::Muted.text(tr!("Not in a log")), advice);
         doc.conclude(self.conclusion());
         doc
     }
@@ -111,35 +110,46 @@ impl AuditReport {
 
     fn headline(&self) -> Inline {
         let defects = self.count(FindingClass::Defect);
+        let totals = self.totals();
+        if defects > 0 {
+            let sentence = tr!("The audit found {defects} defect" | "The audit found {defects} defects", defects);
+            let counts = tr!("Defects: {defects} ({totals})", defects, totals);
+            return Inline::from(counts).or_on_web(sentence).with_tone(Tone::Error);
+        }
+        let is_incomplete = self
+            .families
+            .iter()
+            .any(|family| !family.unexamined.is_empty() || family.statistics.hold_time.maximum == Longest::Unknown);
+        let text = if !self.not_understood.is_empty() {
+            tr!("No verdict: a lock was not understood")
+        } else if self.sum(|family| family.statistics.overlaps) > 0 {
+            tr!("Holders overlapped")
+        } else if self.accepted_count() > 0 {
+            tr!("No new defect seen")
+        } else if is_incomplete {
+            tr!("Incomplete: no defect seen, but one may be possible")
+        } else {
+            tr!("No defect in this log")
+        };
+        Inline::from(tr!("{text} ({totals})", text, totals)).or_on_web(text).with_tone(Tone::Warning)
+    }
+
+    fn totals(&self) -> Text {
         let warnings = self.count(FindingClass::Warning);
         let not_understood = self.not_understood.len() as u64;
         let families = self.families.len() as u64 + not_understood;
-        let unexamined = self.sum(|family| u64::from(!family.unexamined.is_empty()));
-        let overlaps = self.sum(|family| family.statistics.overlaps);
-        let accepted = self.sum(|family| family.findings.iter().filter(|finding| finding.accepted).count() as u64);
-        let has_unknown_hold =
-            self.families.iter().any(|family| family.statistics.hold_time.maximum == Longest::Unknown);
-        let totals = clauses([
-            nonzero(tr!("overlaps"), overlaps),
+        clauses([
+            nonzero(tr!("overlaps"), self.sum(|family| family.statistics.overlaps)),
             Some(tr!("lock families: {families}, warnings: {warnings}", families, warnings)),
-            nonzero(tr!("accepted"), accepted),
+            nonzero(tr!("accepted"), self.accepted_count()),
             nonzero(tr!("expired unreleased"), self.sum(|family| family.statistics.expired_unreleased)),
             nonzero(tr!("not understood"), not_understood),
-            nonzero(tr!("not examined"), unexamined),
-        ]);
-        if defects > 0 {
-            Tone::Error.text(tr!("Defects: {defects} ({totals})", defects, totals))
-        } else if not_understood > 0 {
-            Tone::Warning.text(tr!("No verdict: a lock was not understood ({totals})", totals))
-        } else if overlaps > 0 {
-            Tone::Warning.text(tr!("Holders overlapped ({totals})", totals))
-        } else if accepted > 0 {
-            Tone::Warning.text(tr!("No new defect seen ({totals})", totals))
-        } else if unexamined > 0 || has_unknown_hold {
-            Tone::Warning.text(tr!("Incomplete: no defect seen, but one may be possible ({totals})", totals))
-        } else {
-            Tone::Warning.text(tr!("No defect in this log ({totals})", totals))
-        }
+            nonzero(tr!("not examined"), self.sum(|family| u64::from(!family.unexamined.is_empty()))),
+        ])
+    }
+
+    fn accepted_count(&self) -> u64 {
+        self.sum(|family| family.findings.iter().filter(|finding| finding.accepted).count() as u64)
     }
 
     fn sum(&self, figure: impl Fn(&FamilyReport) -> u64) -> u64 {
@@ -193,12 +203,13 @@ impl FamilyReport {
 
     fn write(&self, doc: &mut Document) {
         if self.evidence.is_doubtful() {
-            let short = tr!("These keys may be ordinary data. If they are locks, name them with `--key`.");
+            let hint = tr!("If they are locks, name them with `--key`.");
+            let short = Remark::new(tr!("These keys may be ordinary data."), hint.clone());
             let full = tr!(
                 "The log does not show clients taking turns. These keys may be ordinary data, so all findings are \
-                 warnings. If they are locks, name them with `--key`."
+                 warnings."
             );
-            doc.shortenable(Priority::Low, |doc| doc.paragraph(short), |doc| doc.paragraph(full));
+            doc.shortenable(Priority::Low, |doc| doc.paragraph(short), |doc| doc.paragraph(Remark::new(full, hint)));
         }
         doc.if_room(Priority::Low, |doc| self.write_measurements(doc));
         self.write_unexamined(doc);
@@ -207,17 +218,17 @@ impl FamilyReport {
             let is_background = finding.accepted || (index > 0 && finding.status == Status::Possible);
             let tone =
                 if finding.class == FindingClass::Defect && !finding.accepted { Tone::Error } else { Tone::Warning };
-            let heading = tone.text(finding.heading());
+            let heading = finding.heading(tone);
             doc.shortenable(
                 if is_background { Priority::Low } else { Priority::High },
                 |doc| {
-                    doc.paragraph(heading.clone());
+                    doc.paragraph(heading.title.clone());
                     if finding.status != Status::Possible {
                         finding.write_origin(doc);
                     }
                 },
                 |doc| {
-                    doc.details(heading.clone(), true, |doc| finding.write(doc));
+                    doc.finding(heading.clone(), true, |doc| finding.write(doc));
                     doc.gap();
                 },
             );
@@ -232,7 +243,11 @@ impl FamilyReport {
         doc.shortenable(
             Priority::Low,
             |doc| doc.field(label.clone(), tr!("Whether the commands allow other defects. `-v` says why.")),
-            |doc| doc.field_with(label.clone(), |doc| self.unexamined.iter().for_each(|reason| doc.paragraph(reason))),
+            |doc| {
+                doc.field_with(label.clone(), |doc| {
+                    self.unexamined.iter().for_each(|reason| doc.paragraph(reason.clone()))
+                })
+            },
         );
     }
 
@@ -247,7 +262,7 @@ impl FamilyReport {
         }
         self.statistics.write(doc);
         if let Some(plot) = self.statistics.plot() {
-            doc.in_full(|doc| doc.field_with(Tone::Muted.text(tr!("Hold time / TTL")), |doc| doc.figure(&plot)));
+            doc.in_full(|doc| doc.field_with(Tone::Muted.text(tr!("Hold time / TTL")), |doc| doc.histogram(plot)));
         }
     }
 }
@@ -304,24 +319,19 @@ impl Statistics {
     }
 
     /// Draws the histogram of hold times, with a line at the TTL. There is none if it would lack the longest holds.
-    fn plot(&self) -> Option<String> {
+    fn plot(&self) -> Option<Histogram> {
         if self.margin == Margin::Unknown {
             return None;
         }
         let ttl = self.ttl?.median;
-        let highest = self.histogram.into_iter().max().filter(|count| *count > 0)?;
-        let mut rows = Vec::new();
-        for (bucket, count) in self.histogram.into_iter().enumerate() {
-            let label = if bucket == BUCKETS_PER_TTL {
-                rows.push(ttl_line(ttl));
-                ">100%".to_owned()
-            } else {
-                format!("{}-{}%", bucket * PERCENT_PER_BUCKET, (bucket + 1) * PERCENT_PER_BUCKET)
-            };
-            let bar = "█".repeat((count * BAR_LENGTH).div_ceil(highest) as usize);
-            rows.push(format!("{label:>LABEL_WIDTH$} │{bar} {count}"));
+        let mut within = Vec::new();
+        for (index, count) in self.histogram.into_iter().take(BUCKETS_PER_TTL).enumerate() {
+            let label = format!("{}-{}%", index * PERCENT_PER_BUCKET, (index + 1) * PERCENT_PER_BUCKET);
+            within.push(Bucket { label, count });
         }
-        Some(rows.join("\n"))
+        let beyond = Bucket { label: ">100%".to_owned(), count: self.histogram[BUCKETS_PER_TTL] };
+        let has_holds = self.histogram.iter().any(|count| *count > 0);
+        has_holds.then(|| Histogram { within, limit: format!("TTL {ttl}"), beyond })
     }
 }
 
@@ -353,9 +363,12 @@ impl AuditFinding {
         if self.id == CauseKind::Abandoned { tr!("A lease ran out unreleased") } else { self.id.title() }
     }
 
-    fn heading(&self) -> Text {
+    fn heading(&self, tone: Tone) -> FindingHeading {
         let status = clauses([Some(self.status.description()), self.accepted.then(|| tr!("accepted"))]);
-        tr!("{heading} ({status})", heading = self.class.label(self.id, self.operation, &self.title()), status)
+        let line =
+            tr!("{heading} ({status})", heading = self.class.label(self.id, self.operation, &self.title()), status);
+        let tags = vec![tone.text(self.class.title()), status.into()];
+        FindingHeading { key: self.key(), title: tone.text(line).or_on_web(self.title()), tags }
     }
 
     /// Says when the example began, and which client is A.
@@ -384,8 +397,12 @@ impl AuditFinding {
             doc.field_with(Tone::Muted.text(tr!("Log lines")), |doc| doc.figure(&excerpt(&lines)));
         }
         doc.field(Tone::Hint.text(tr!("Fix")), &self.fix);
+        doc.only(Medium::Web, |doc| {
+            doc.field(Tone::Muted.text(tr!("Id")), Tone::Muted.text(format!("`{}`", self.key())));
+            self.simulation.iter().for_each(|history| write_timeline(doc, history, &[]));
+        });
         if let Some(history) = &self.history {
-            doc.in_full(|doc| write_timeline(doc, history));
+            doc.in_full(|doc| write_timeline(doc, history, &[]));
         }
     }
 }
@@ -406,11 +423,6 @@ fn excerpt(lines: &[&LogLine]) -> String {
 fn describe_times(times: Quantiles) -> Text {
     let Quantiles { median, p99, maximum, .. } = times;
     tr!("median {median}, p99 {p99}, maximum {maximum}", median, p99, maximum)
-}
-
-fn ttl_line(ttl: Span) -> String {
-    let start = format!("────────┼─ TTL {ttl} ");
-    format!("{start:─<TTL_LINE_WIDTH$}")
 }
 
 /// Returns `label: count`, unless the count is zero.

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use locklab_history::time::Span;
 use locklab_i18n::Text;
 use locklab_review::quote;
+use locklab_view::document::Remark;
 use serde::Serialize;
 
 use super::definition::Definition;
@@ -23,7 +24,7 @@ pub struct Draft {
     /// The longest hold time, in whole milliseconds and at least one. `None` if it is unknown.
     pub work: Option<Span>,
     /// What has to be added by hand. Only a draft without gaps is reviewed for the audit.
-    pub gaps: Vec<Text>,
+    pub gaps: Vec<Remark>,
 }
 
 impl Draft {

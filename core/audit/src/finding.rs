@@ -41,6 +41,9 @@ pub struct AuditFinding {
     pub lines: Vec<LogLine>,
     /// The history of that example.
     pub history: Option<History>,
+    /// If nothing happened, the simulated run that shows what can.
+    #[serde(skip)]
+    pub(super) simulation: Option<History>,
 }
 
 /// How well a log supports a finding, strongest first.
@@ -75,6 +78,7 @@ impl AuditFinding {
             fix: defect.fix.clone(),
             lines: steps.map(|step| LogLine::new(&[sample], 0, &step.request)).collect(),
             history: None,
+            simulation: Some(defect.history.clone()),
         }
     }
 }
@@ -125,6 +129,7 @@ fn no_expiry(family: &Family, is_doubtful: bool) -> Option<AuditFinding> {
         fix: CauseKind::NoExpiry.remedy(),
         lines: vec![LogLine::new(&[hold], 0, hold.acquire())],
         history: None,
+        simulation: None,
     })
 }
 
@@ -149,6 +154,7 @@ fn unreleased(family: &Family, statistics: &Statistics) -> Option<AuditFinding> 
         ),
         lines: (0..holds.len()).map(|index| LogLine::new(&holds, index, holds[index].acquire())).collect(),
         history: None,
+        simulation: None,
     })
 }
 
@@ -178,6 +184,7 @@ fn check_example(lapse: &Lapse, family: &Family, is_doubtful: bool) -> Vec<Audit
             fix: cause.fix,
             lines: lines.clone(),
             history: Some(history.clone()),
+            simulation: None,
         });
     }
     findings
@@ -200,6 +207,7 @@ fn cleared(lapse: &Lapse, request: &Request, family: &Family, is_doubtful: bool)
         fix: CauseKind::Operator.remedy(),
         lines: Incident::new(lapse).lines,
         history: None,
+        simulation: None,
     }
 }
 

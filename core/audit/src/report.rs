@@ -7,6 +7,7 @@ use locklab_history::Phase;
 use locklab_history::time::{Span, Time};
 use locklab_i18n::{Text, tr};
 use locklab_review::{Extent, FindingClass, ReviewJob, ReviewRequest, Subject, accepted_key};
+use locklab_view::document::Remark;
 use serde::Serialize;
 
 use super::argument::describe;
@@ -92,7 +93,7 @@ pub struct FamilyReport {
     /// What happened, and then what the commands make possible.
     pub findings: Vec<AuditFinding>,
     /// Why the audit cannot tell what the commands make possible. Empty if it can.
-    pub unexamined: Vec<Text>,
+    pub unexamined: Vec<Remark>,
     /// A definition of the lock.
     pub draft: Draft,
     #[serde(skip)]
@@ -175,8 +176,9 @@ impl FamilyReport {
         });
         let is_complete = review.as_ref().is_ok_and(|review| review.incomplete.is_empty());
         if !is_complete {
-            self.unexamined.push(tr!(
-                "The review of the draft was incomplete. Write it with `--draft`, and review it to see why."
+            self.unexamined.push(Remark::new(
+                tr!("The review of the draft was incomplete."),
+                tr!("Write it with `--draft`, and review it to see why."),
             ));
         }
         let Ok(review) = review else { return };
@@ -201,7 +203,7 @@ fn commands(hold: &Hold) -> BTreeMap<Phase, Vec<String>> {
 }
 
 /// Returns the reasons why the figures or the draft may not describe all of a family's holders.
-fn ambiguities(family: &Family) -> Vec<Text> {
+fn ambiguities(family: &Family) -> Vec<Remark> {
     let mut reasons = Vec::new();
     let stray_changes = family.total(Count::StrayChanges);
     if stray_changes > 0 && !family.has_tokens() {
@@ -225,16 +227,18 @@ fn ambiguities(family: &Family) -> Vec<Text> {
             count = family.total(Count::UnknownTokens)
         ));
     }
+    let mut reasons: Vec<Remark> = reasons.into_iter().map(Remark::from).collect();
     let unfollowed = family.total(Count::OtherWrites) + family.unfollowed();
     if unfollowed > 0 {
-        reasons.push(tr!(
-            "Writes that the figures leave out: {count}. Select only the lock with `--key`.",
-            count = unfollowed
+        reasons.push(Remark::new(
+            tr!("Writes that the figures leave out: {count}.", count = unfollowed),
+            tr!("Select only the lock with `--key`."),
         ));
     }
     if family.release_variants() > 1 {
-        reasons.push(tr!(
-            "The keys are released with different commands, and the draft has only one. Separate them with `--key`."
+        reasons.push(Remark::new(
+            tr!("The keys are released with different commands, and the draft has only one."),
+            tr!("Separate them with `--key`."),
         ));
     }
     reasons

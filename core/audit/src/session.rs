@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use locklab_api::Error;
 use locklab_i18n::tr;
 use locklab_review::check_accepted;
+use locklab_view::document::Remark;
 
 use super::count::Count;
 use super::document::list_names;
@@ -122,7 +123,9 @@ fn review_drafts(families: &mut [FamilyReport], limit: usize) {
         if index < limit {
             family.add_possible_findings();
         } else {
-            family.unexamined.push(tr!("The draft was not reviewed. Select this family alone with `--key`."));
+            family
+                .unexamined
+                .push(Remark::new(tr!("The draft was not reviewed."), tr!("Select this family alone with `--key`.")));
         }
     }
 }

@@ -31,15 +31,15 @@ pub fn event_names() -> impl Iterator<Item = (&'static str, Text)> {
 ///
 /// Returns [`UnknownName`] if the client or the event name does not exist.
 pub fn happened(history: &History, name: &str) -> Result<bool, UnknownName> {
-    Ok(first_event(history, name)?.is_some())
+    Ok(!matching_events(history, name)?.is_empty())
 }
 
-/// Returns the first event that matches `name`.
+/// Returns the indices of the events that match `name`.
 ///
 /// # Errors
 ///
 /// As for [`happened`].
-pub fn first_event<'h>(history: &'h History, name: &str) -> Result<Option<&'h Event>, UnknownName> {
+pub fn matching_events(history: &History, name: &str) -> Result<Vec<usize>, UnknownName> {
     let (client_name, event_name) = name.split_once('.').unwrap_or((name, ""));
     let clients = || (0..).map(ClientId).zip(history.header.clients.iter().map(|client| client.name.as_str()));
     let client = clients().find(|(_, name)| *name == client_name).map(|(id, _)| id);
@@ -50,10 +50,10 @@ pub fn first_event<'h>(history: &'h History, name: &str) -> Result<Option<&'h Ev
         let names = NAMED_EVENTS.iter().map(|named_event| format!("{client_name}.{}", named_event.name));
         return Err(UnknownName::new("event", name, names));
     };
-    let is_match = |event: &&Event| {
+    let is_match = |event: &Event| {
         (named_event.matching_client)(&event.kind).is_some_and(|id| client.is_none_or(|client| client == id))
     };
-    Ok(history.events.iter().find(is_match))
+    Ok((0..history.events.len()).filter(|index| is_match(&history.events[*index])).collect())
 }
 
 macro_rules! on {

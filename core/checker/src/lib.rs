@@ -36,7 +36,7 @@ mod wait_bound;
 pub use checker::Checker;
 pub use coverage::{Coverage, Situation};
 pub use data_outcome::DataOutcome;
-pub use event_query::{event_names, first_event, happened};
+pub use event_query::{event_names, happened, matching_events};
 pub use ineffective_fault::IneffectiveFault;
 pub use metric::{Amount, Interval, METRICS, MetricInfo, Metrics, Ratio};
 pub use property::Property;

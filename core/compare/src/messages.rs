@@ -245,8 +245,8 @@ impl CellResult {
         }
     }
 
-    /// Returns the lines of the cell's detail view. Empty if the cell has no runs.
-    pub fn details(&self, failure_mode: FailureMode) -> Vec<Text> {
+    /// Returns what was tested, the threshold and the overlaps. Empty if the cell has no runs.
+    pub fn figures(&self, failure_mode: FailureMode) -> Vec<Text> {
         if self.runs == 0 {
             return Vec::new();
         }
@@ -258,6 +258,15 @@ impl CellResult {
                 share = self.share(self.overlapped)
             ));
         }
+        lines
+    }
+
+    /// Returns the lines of the cell's detail view. Empty if the cell has no runs.
+    pub fn details(&self, failure_mode: FailureMode) -> Vec<Text> {
+        if self.runs == 0 {
+            return Vec::new();
+        }
+        let mut lines = self.figures(failure_mode);
         lines.push(tr!(
             "Progress: the healthy client's work was completed in {share} (longest wait: {wait})",
             share = self.share(self.completed),

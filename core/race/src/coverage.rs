@@ -2,6 +2,7 @@
 
 use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
+use locklab_view::document::Remark;
 use serde::Serialize;
 
 use crate::search::Search;
@@ -107,32 +108,35 @@ pub(crate) fn tallies(search: &Search) -> Vec<Tally> {
 }
 
 /// Returns what qualifies the result, whether a race was found or not.
-pub(crate) fn warnings(search: &Search, tallies: &[Tally], conditions: &Conditions) -> Vec<Text> {
+pub(crate) fn warnings(search: &Search, tallies: &[Tally], conditions: &Conditions) -> Vec<Remark> {
     let mut warnings = Vec::new();
     let left_out: u64 = tallies.iter().map(|tally| tally.left_out).sum();
     if conditions.is_interrupted && !search.is_replay {
-        warnings.push(tr!("The search was interrupted, with {left_out} of the planned trials left.", left_out));
+        warnings.push(tr!("The search was interrupted, with {left_out} of the planned trials left.", left_out).into());
     } else if left_out > 0 {
-        warnings.push(tr!(
-            "The budget of {budget} ran out, with {left_out} of the planned trials left. Raise it with `--budget`.",
+        let text = tr!(
+            "The budget of {budget} ran out, with {left_out} of the planned trials left.",
             budget = conditions.budget,
             left_out
-        ));
+        );
+        warnings.push(Remark::new(text, tr!("Raise it with `--budget`.")));
     }
     if !search.has_found_race() {
-        warnings.extend(doubts(search, conditions));
+        warnings.extend(doubts(search, conditions).into_iter().map(Remark::from));
     }
     for Service { variable, protocol } in &conditions.services {
-        match protocol {
-            Some(Protocol::Encrypted) => warnings.push(tr!(
+        let warning = match protocol {
+            Some(Protocol::Encrypted) => tr!(
                 "The traffic to {variable} is encrypted, so its steps have no labels and a window is approximate. Turn \
                  TLS off: `sslmode=disable` for PostgreSQL, `useSSL=false` or `sslMode=DISABLED` for MySQL.",
                 variable
-            )),
-            Some(Protocol::Unknown) => warnings
-                .push(tr!("Locklab does not know the protocol of {variable}, so its steps are approximate.", variable)),
-            _ => {}
-        }
+            ),
+            Some(Protocol::Unknown) => {
+                tr!("Locklab does not know the protocol of {variable}, so its steps are approximate.", variable)
+            }
+            _ => continue,
+        };
+        warnings.push(warning.into());
     }
     warnings
 }
@@ -160,17 +164,18 @@ fn doubts(search: &Search, conditions: &Conditions) -> Vec<Text> {
 }
 
 /// Returns what a search that found no race observed on the way, and that a reader should weigh.
-pub(crate) fn observations(search: &Search, conditions: &Conditions) -> Vec<Text> {
+pub(crate) fn observations(search: &Search, conditions: &Conditions) -> Vec<Remark> {
     let mut notes = Vec::new();
     let trials: Vec<&Trial> = search.order.iter().map(|plan| &search.trials[plan]).collect();
-    notes.extend(outcome_notes(&trials));
+    notes.extend(outcome_notes(&trials).into_iter().map(Remark::from));
+    notes.extend(longest_wait(&trials));
     // The first service is Redis, which is proxied whether the application uses it or not.
     for service in conditions.services.iter().skip(1).filter(|service| service.protocol.is_none()) {
-        notes.push(tr!("Nothing was sent through the proxy for {variable}.", variable = service.variable));
+        notes.push(tr!("Nothing was sent through the proxy for {variable}.", variable = service.variable).into());
     }
     if !conditions.background.is_empty() {
         let labels = list_labels(&conditions.background, BACKGROUND_SAMPLE);
-        notes.push(tr!("Background traffic was not paused: {labels}.", labels));
+        notes.push(tr!("Background traffic was not paused: {labels}.", labels).into());
     }
     notes
 }
@@ -209,22 +214,25 @@ fn outcome_notes(trials: &[&Trial]) -> Vec<Text> {
             count
         ));
     }
-    let still_waiting = trials.iter().filter(|trial| trial.plan.kind == Kind::LongPause && trial.blocked.is_some());
-    if let Some(trial) = still_waiting.max_by_key(|trial| trial.pause) {
-        let pause = Span::from_millis(trial.pause.as_millis() / 500 * 500);
-        notes.push(match trial.outcome {
-            Outcome::GaveUp => tr!(
-                "A blocked request was still waiting when a client gave up after {pause}. To reach a longer lock \
-                 time-out, raise that client's time-out.",
-                pause
-            ),
-            _ => tr!(
-                "A blocked request was still waiting after {pause}. To reach a longer lock time-out, raise `--budget`.",
-                pause
-            ),
-        });
-    }
     notes
+}
+
+/// Describes the longest pause that a blocked request waited out.
+fn longest_wait(trials: &[&Trial]) -> Option<Remark> {
+    let still_waiting = trials.iter().filter(|trial| trial.plan.kind == Kind::LongPause && trial.blocked.is_some());
+    let trial = still_waiting.max_by_key(|trial| trial.pause)?;
+    let pause = Span::from_millis(trial.pause.as_millis() / 500 * 500);
+    Some(match trial.outcome {
+        Outcome::GaveUp => Remark::from(tr!(
+            "A blocked request was still waiting when a client gave up after {pause}. To reach a longer lock \
+             time-out, raise that client's time-out.",
+            pause
+        )),
+        _ => Remark::new(
+            tr!("A blocked request was still waiting after {pause}.", pause),
+            tr!("To reach a longer lock time-out, raise `--budget`."),
+        ),
+    })
 }
 
 /// Returns what no trial can show.

@@ -1,7 +1,7 @@
 //! The report of a search as a document.
 
 use locklab_i18n::{Text, tr};
-use locklab_view::document::{Document, Extent, Inline, Priority, Table, Tone};
+use locklab_view::document::{Document, Extent, FindingHeading, Inline, Medium, Priority, Table, Tone};
 
 use crate::coverage::Tally;
 use crate::finding::Finding;
@@ -22,7 +22,7 @@ impl RaceReport {
             Verdict::NoRaceFound | Verdict::Inconclusive => Tone::Warning,
         };
         doc.title(tone.text(self.headline()));
-        self.warnings.iter().for_each(|warning| doc.paragraph(Tone::Warning.text(warning)));
+        self.warnings.iter().for_each(|warning| doc.paragraph(Inline::from(warning.clone()).with_tone(Tone::Warning)));
         match self.races.split_first() {
             Some((race, others)) => self.write_races(&mut doc, race, others),
             None => self.write_absence(&mut doc),
@@ -34,14 +34,13 @@ impl RaceReport {
 
     fn write_races(&self, doc: &mut Document, race: &Finding, others: &[Finding]) {
         doc.gap();
+        doc.only(Medium::Web, |doc| {
+            doc.paragraph(&race.trial);
+            write_timeline(doc, race);
+        });
         write_finding(doc, race);
         doc.gap();
-        doc.timeline(race.scene.clone());
-        if race.has_inferred_senders {
-            doc.paragraph(
-                Tone::Muted.text(tr!("After the pause both requests run, and the sender of each step is inferred.")),
-            );
-        }
+        doc.only(Medium::CommandLine, |doc| write_timeline(doc, race));
         doc.gap();
         for other in others.iter().chain(&self.limits) {
             let heading = tr!("Another window: {message}", message = other.message);
@@ -51,7 +50,7 @@ impl RaceReport {
                 |doc| write_secondary(doc, heading, other),
             );
         }
-        doc.in_full(|doc| doc.section(tr!("Tried"), |doc| self.write_tried(doc)));
+        doc.in_full(|doc| doc.details(tr!("Tried"), false, |doc| self.write_tried(doc)));
     }
 
     fn write_absence(&self, doc: &mut Document) {
@@ -62,7 +61,7 @@ impl RaceReport {
         }
         doc.section(tr!("Tried"), |doc| {
             self.write_tried(doc);
-            doc.bullets(&self.observations);
+            doc.bullets(self.observations.clone());
         });
         if !self.is_replay {
             doc.section(tr!("Not tried"), |doc| doc.bullets(&self.blind_spots));
@@ -108,21 +107,39 @@ impl RaceReport {
 
 fn write_finding(doc: &mut Document, finding: &Finding) {
     doc.field(tr!("Window"), &finding.window);
-    doc.field(tr!("Trial"), &finding.trial);
+    // A web page leads with this sentence.
+    doc.field(tr!("Trial"), Inline::from(&finding.trial).or_on_web(""));
     write_cause(doc, finding);
-    doc.field_with(tr!("Replay"), |doc| {
-        doc.command(&finding.replay);
+    write_replay(doc, finding, tr!("Add `--stop` to look at the data, or attach a debugger, during the pause."));
+}
+
+fn write_timeline(doc: &mut Document, finding: &Finding) {
+    doc.timeline(finding.scene.clone());
+    if finding.has_inferred_senders {
         doc.paragraph(
-            Tone::Muted.text(tr!("Add `--stop` to look at the data, or attach a debugger, during the pause.")),
+            Tone::Muted.text(tr!("After the pause both requests run, and the sender of each step is inferred.")),
         );
+    }
+}
+
+/// Adds the command that repeats the trial, and a hint about it. A web page has the trial's id instead.
+fn write_replay(doc: &mut Document, finding: &Finding, hint: Text) {
+    doc.field_with(Inline::from(tr!("Replay")).or_on_web(tr!("Trial")), |doc| {
+        doc.only(Medium::CommandLine, |doc| {
+            doc.command(&finding.replay);
+            doc.paragraph(Tone::Muted.text(hint));
+        });
+        doc.only(Medium::Web, |doc| doc.paragraph(format!("`{}`", finding.trial_id)));
     });
 }
 
-fn write_secondary(doc: &mut Document, heading: Text, finding: &Finding) {
-    doc.section(heading, |doc| {
+fn write_secondary(doc: &mut Document, title: Text, finding: &Finding) {
+    let heading = FindingHeading { key: finding.trial_id.clone(), title: title.into(), tags: Vec::new() };
+    doc.finding(heading, true, |doc| {
+        doc.only(Medium::Web, |doc| doc.paragraph(&finding.trial));
         doc.field(tr!("Window"), &finding.window);
         write_cause(doc, finding);
-        doc.field_with(tr!("Replay"), |doc| doc.command(&finding.replay));
+        write_replay(doc, finding, Text::default());
         doc.in_full(|doc| {
             doc.gap();
             doc.timeline(finding.scene.clone());
@@ -156,5 +173,28 @@ fn describe_tally(tally: &Tally) -> Text {
         tr!("{kind} {run}", kind = kind.title(), run)
     } else {
         tr!("{kind} {run} ({remarks})", kind = kind.title(), run, remarks = Text::join_clauses(remarks))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use locklab_i18n::Language;
+    use locklab_view::document::Embedding;
+
+    use super::*;
+    use crate::test_support::{ScriptedLab, baseline};
+    use crate::{Conditions, Search};
+
+    #[test]
+    fn only_a_command_line_is_told_to_raise_the_budget() {
+        let baseline = baseline("A GET stock, A SET stock, A SET order");
+        let mut search = Search::new(&baseline);
+        search.run(&mut ScriptedLab { budget: 1, ..ScriptedLab::new(|_| false) }).unwrap();
+        let document = RaceReport::new(&search, &Conditions::default(), false, "locklab race").document(Extent::Full);
+        for language in Language::ALL {
+            assert!(document.markdown(language).contains("--budget"));
+            assert!(!document.html_article(language, &Embedding::default()).contains("--"));
+        }
+        assert!(document.html(Language::English).contains("ran out"));
     }
 }

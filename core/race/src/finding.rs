@@ -38,6 +38,8 @@ pub struct Finding {
     pub cause: Option<Cause>,
     /// A shell command that runs just that trial.
     pub replay: String,
+    #[serde(skip)]
+    pub(crate) trial_id: String,
     /// Whether both requests ran at once in that trial.
     #[serde(skip)]
     pub(crate) has_inferred_senders: bool,
@@ -63,6 +65,7 @@ impl Finding {
             trial: describe_trial(search.baseline, trial),
             cause: cause::find(search.baseline, window, trial),
             replay: format!("{command} --trial {}", trial.plan.id()),
+            trial_id: trial.plan.id().to_string(),
             scene: timeline::scene(search.baseline, window, trial, &conditions.services, &message),
             has_inferred_senders: trial.blocked.is_some(),
             message,

@@ -2,6 +2,7 @@
 
 use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
+use locklab_view::document::Remark;
 use serde::Serialize;
 
 use crate::actor::Actor;
@@ -30,9 +31,9 @@ pub struct RaceReport {
     /// Every trial, in the order in which they ran.
     pub trials: Vec<TrialSummary>,
     /// What qualifies any result, such as the end of the budget.
-    pub warnings: Vec<Text>,
+    pub warnings: Vec<Remark>,
     /// What qualifies the absence of a race.
-    pub observations: Vec<Text>,
+    pub observations: Vec<Remark>,
     /// What no trial can show.
     pub blind_spots: Vec<Text>,
     #[serde(skip)]

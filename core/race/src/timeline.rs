@@ -206,6 +206,7 @@ impl Builder<'_> {
         }
         self.exchanges[index] = Some(self.scene.exchanges.len());
         self.scene.exchanges.push(Exchange {
+            reply_due: None,
             client: lane(step.actor),
             server: LaneId(REDIS_LANE + step.label.service as u16),
             sent: at,
@@ -213,6 +214,7 @@ impl Builder<'_> {
             received: Some(at),
             failure: None,
             target: ExchangeTarget::Service(Phase::Resource),
+            operation: None,
             outcome: None,
             tone: tone(step.actor),
             label: request.clone(),
@@ -314,6 +316,7 @@ fn empty_scene(title: &Text, services: &[Service]) -> Scene {
         times: Vec::new(),
         owners: Vec::new(),
         cited: Vec::new(),
+        outline: locklab_view::Outline::default(),
         has_round_times: false,
         is_about_order: true,
     }

@@ -8,6 +8,7 @@ use locklab_explain::{CauseClass, CauseKind};
 use locklab_history::{ClientEvent, Event, EventKind, History, LockEvent, Script};
 use locklab_i18n::Text;
 use locklab_locks::UNCHECKED_MODELS;
+use locklab_view::document::Remark;
 
 use super::acceptance::accepted_key;
 use super::evidence::{Entry, permits};
@@ -30,23 +31,23 @@ pub(super) fn assemble(review: &Review) -> ReviewReport {
 
     let mut notes = Vec::new();
     if overlaps_without_fault(review) {
-        notes.push(messages::no_exclusion());
+        notes.push(messages::no_exclusion().into());
     }
-    notes.extend(dismissed);
+    notes.extend(dismissed.into_iter().map(Remark::from));
     for name in &review.request.accepted {
         match accepted_key(name, findings.iter().map(Finding::key)) {
             Ok(key) => findings.iter_mut().for_each(|finding| finding.accepted |= finding.key() == key),
-            Err(note) => notes.push(note),
+            Err(note) => notes.push(note.into()),
         }
     }
     if findings.extract_if(.., |finding| is_general_advice(finding)).any(|advice| !advice.accepted) {
-        notes.push(messages::no_validity_check());
+        notes.push(messages::no_validity_check().into());
     }
     if is_unchecked_model(review) {
         notes.push(messages::unchecked_model());
     }
     if review.request.is_filtered() {
-        notes.push(messages::only(&review.request.only));
+        notes.push(messages::only(&review.request.only).into());
     }
 
     // The most severe class comes first, and the accepted findings come last in their class.

@@ -5,7 +5,7 @@ use locklab_history::History;
 use locklab_i18n::{Language, Text, tr};
 use locklab_locks::dsl::Statement;
 use locklab_view::Highlight;
-use locklab_view::document::{Document, Extent, Priority, Tone};
+use locklab_view::document::{Document, Excerpt, Extent, FindingHeading, Inline, Medium, Priority, Tone};
 
 use super::report::{Finding, FindingClass, ReviewReport, ReviewVerdict};
 
@@ -19,14 +19,15 @@ impl ReviewReport {
         };
         let mut doc = Document::new(extent);
         doc.title(tone.text(self.headline()));
-        doc.paragraph(self.setup());
+        doc.paragraph(Inline::from(self.setup()).or_on_web(Tone::Muted.text(self.setup())));
         doc.section(tr!("Why the review is incomplete"), |doc| doc.bullets(&self.incomplete));
         self.write_mistakes(&mut doc);
         self.write_limits(&mut doc);
+        doc.in_full(|doc| doc.only(Medium::Web, |doc| doc.heading(tr!("Scope of this review"))));
         self.write_summary(&mut doc);
         doc.in_full(|doc| {
             for (heading, items) in self.sections() {
-                doc.section(heading, |doc| doc.bullets(items));
+                doc.details(heading, false, |doc| doc.bullets(items));
             }
             doc.section(tr!("Scripts"), |doc| self.write_scripts(doc));
         });
@@ -34,19 +35,15 @@ impl ReviewReport {
         doc
     }
 
-    /// Returns the file name and the first of `lines`, then each of them with its number, as a compiler shows them.
+    /// Returns these lines of the definition.
     ///
     /// A script is represented by the line that calls it. Returns `None` if there is no such line.
-    pub fn excerpt(&self, lines: &[u16]) -> Option<String> {
+    pub fn excerpt(&self, lines: &[u16]) -> Option<Excerpt> {
         let mut shown = Statement::all(&self.definition);
         shown.retain(|line| lines.contains(&line.number) && line.script().is_none());
-        let width = shown.last()?.number.to_string().len();
-        let mut excerpt = format!("{:width$}--> {}:{}", "", self.subject, shown[0].number);
-        for line in shown {
-            let text = line.to_string().split_whitespace().collect::<Vec<_>>().join(" ");
-            excerpt += &format!("\n{:width$} | {text}", line.number);
-        }
-        Some(excerpt)
+        let lines =
+            shown.iter().map(|line| (line.number, line.to_string().split_whitespace().collect::<Vec<_>>().join(" ")));
+        (!shown.is_empty()).then(|| Excerpt { file: self.subject.clone(), lines: lines.collect() })
     }
 
     /// Adds the defects and warnings. A screen has the details of the first, and of as many others as fit.
@@ -54,19 +51,19 @@ impl ReviewReport {
         let mut is_first = true;
         for finding in self.findings.iter().filter(|finding| finding.class != FindingClass::Inherent) {
             let tone = if finding.class == FindingClass::Defect { Tone::Error } else { Tone::Warning };
-            let heading = tone.text(finding.heading());
+            let heading = heading(finding, tone);
             let is_open = !finding.accepted;
             if is_first && is_open {
                 is_first = false;
-                doc.details(heading, is_open, |doc| self.write_finding(doc, finding));
+                doc.finding(heading, is_open, |doc| self.write_finding(doc, finding));
                 doc.gap();
                 continue;
             }
             doc.shortenable(
                 if is_open { Priority::High } else { Priority::Low },
-                |doc| doc.paragraph(heading.clone()),
+                |doc| doc.paragraph(heading.title.clone()),
                 |doc| {
-                    doc.details(heading.clone(), is_open, |doc| self.write_finding(doc, finding));
+                    doc.finding(heading.clone(), is_open, |doc| self.write_finding(doc, finding));
                     doc.gap();
                 },
             );
@@ -76,7 +73,7 @@ impl ReviewReport {
     fn write_finding(&self, doc: &mut Document, finding: &Finding) {
         let verbose = doc.is_full();
         if let Some(excerpt) = self.excerpt(&finding.lines) {
-            doc.figure(&excerpt);
+            doc.excerpt(excerpt);
         }
         doc.paragraph(&finding.cause);
         // A program has no lines to show, so its commands take their place.
@@ -94,9 +91,13 @@ impl ReviewReport {
         }
         doc.field(Tone::Hint.text(tr!("Fix")), &finding.fix);
         if let Some(patch) = &finding.patch {
-            doc.field_with(Tone::Hint.text(tr!("Verified")), |doc| doc.figure(patch));
+            doc.field_with(Tone::Hint.text(tr!("Verified")), |doc| doc.diff(patch));
         }
-        doc.field_with(Tone::Hint.text(tr!("Timeline")), |doc| doc.command(&finding.reproduce));
+        doc.field_with(Tone::Hint.text(tr!("Timeline")).or_on_web(Tone::Muted.text(tr!("Id"))), |doc| {
+            let ids = tr!("`{key}`, in the trial `{trial}`", key = finding.key(), trial = finding.trial);
+            doc.only(Medium::CommandLine, |doc| doc.command(&finding.reproduce));
+            doc.only(Medium::Web, |doc| doc.paragraph(Tone::Muted.text(ids)));
+        });
         if verbose {
             write_timeline_and_log(doc, finding);
         }
@@ -105,8 +106,13 @@ impl ReviewReport {
     fn write_limits(&self, doc: &mut Document) {
         let limits = self.findings_of(FindingClass::Inherent);
         if doc.is_full() {
-            doc.section(FindingClass::Inherent.heading(), |doc| {
-                limits.for_each(|limit| doc.details(limit.heading(), false, |doc| self.write_finding(doc, limit)));
+            // A report without mistakes leads with the timeline of its first limit.
+            let has_only_limits = self.findings.iter().all(|finding| finding.class == FindingClass::Inherent);
+            doc.section(tr!("Inherent limits, which the reference lock has too"), |doc| {
+                for (index, limit) in limits.enumerate() {
+                    let is_open = has_only_limits && index == 0;
+                    doc.finding(heading(limit, Tone::Plain), is_open, |doc| self.write_finding(doc, limit));
+                }
             });
             return doc.gap();
         }
@@ -136,7 +142,7 @@ impl ReviewReport {
             doc.shortenable(
                 Priority::Low,
                 |doc| doc.field(label.clone(), short),
-                |doc| doc.field_with(label.clone(), |doc| doc.figure(&lines)),
+                |doc| doc.field_with(label.clone(), |doc| doc.excerpt(lines)),
             );
         }
     }
@@ -159,14 +165,20 @@ impl ReviewReport {
     }
 }
 
-fn write_fields(doc: &mut Document, fields: Vec<(Text, Text)>) {
+fn heading(finding: &Finding, tone: Tone) -> FindingHeading {
+    let mut tags = vec![tone.text(finding.class.title())];
+    tags.extend(finding.accepted.then(|| tr!("accepted").into()));
+    FindingHeading { key: finding.key(), title: tone.text(finding.heading()).or_on_web(&finding.title), tags }
+}
+
+fn write_fields(doc: &mut Document, fields: Vec<(Text, Inline)>) {
     for (label, text) in fields {
         doc.field(Tone::Muted.text(label), text);
     }
 }
 
-fn write_timeline_and_log(doc: &mut Document, Finding { history, log, .. }: &Finding) {
-    write_timeline(doc, history);
+fn write_timeline_and_log(doc: &mut Document, Finding { history, commands, log, .. }: &Finding) {
+    write_timeline(doc, history, commands);
     if !log.is_empty() {
         doc.gap();
         doc.paragraph(tr!("The end of the program's output:"));
@@ -174,8 +186,9 @@ fn write_timeline_and_log(doc: &mut Document, Finding { history, log, .. }: &Fin
     }
 }
 
-/// Draws the history of a finding, with its violations.
-pub fn write_timeline(doc: &mut Document, history: &History) {
+/// Draws the history of a finding, with its violations. `cited` are the indices of the events that stand out.
+pub fn write_timeline(doc: &mut Document, history: &History, cited: &[usize]) {
+    let scene = locklab_view::scene(history, Highlight::from_report(&check(history), &history.header));
     doc.gap();
-    doc.timeline(locklab_view::scene(history, Highlight::from_report(&check(history), &history.header)));
+    doc.timeline(scene.citing(cited.iter().copied()));
 }

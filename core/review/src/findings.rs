@@ -144,6 +144,7 @@ fn finding(review: &Review, example: &Candidate<'_>, all: &[&Candidate<'_>]) -> 
         scenario: loaded.text().into_owned(),
         log: witness.log.clone(),
         history: witness.history.clone(),
+        commands: cause.commands.clone(),
     }
 }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use locklab_api::Error;
 use locklab_i18n::{Text, tr};
+use locklab_view::document::Remark;
 
 use super::report::Repeats;
 
@@ -78,8 +79,11 @@ pub(super) fn only(filters: &[String]) -> Text {
     tr!("This report covers only {filters}.", filters = Text::list(filters))
 }
 
-pub(super) fn unchecked_model() -> Text {
-    tr!("This model has not been checked against the real library. To review the library itself, use --exec.")
+pub(super) fn unchecked_model() -> Remark {
+    Remark::new(
+        tr!("This model has not been checked against the real library."),
+        tr!("To review the library itself, use --exec."),
+    )
 }
 
 pub(super) fn no_exclusion() -> Text {

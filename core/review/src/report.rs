@@ -6,6 +6,7 @@ use locklab_checker::Property;
 use locklab_explain::{CauseKind, Rule};
 use locklab_history::{Environment, History, Phase, Script};
 use locklab_i18n::Text;
+use locklab_view::document::Remark;
 use serde::{Deserialize, Serialize};
 
 use super::errors;
@@ -48,7 +49,7 @@ pub struct ReviewReport {
     /// The definition with every verified fix applied, if the request asked for it.
     pub patched: Option<Patched>,
     /// Remarks that are not findings, such as an observation that did not repeat.
-    pub notes: Vec<Text>,
+    pub notes: Vec<Remark>,
     /// What the trials reached.
     pub coverage: ReviewCoverage,
     /// Every selected trial.
@@ -169,6 +170,8 @@ pub struct Finding {
     pub log: String,
     /// The events of the trial.
     pub history: History,
+    /// The indices in `history` of the commands that `evidence` cites.
+    pub commands: Vec<usize>,
 }
 
 /// The number of runs of a trial that showed a finding.

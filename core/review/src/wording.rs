@@ -6,6 +6,7 @@ use locklab_explain::CauseKind;
 use locklab_history::time::Span;
 use locklab_history::{Environment, Phase};
 use locklab_i18n::{Text, tr};
+use locklab_view::document::{Inline, Medium, Remark};
 
 use super::messages::TrialReasons;
 use super::report::{
@@ -57,7 +58,7 @@ impl ReviewReport {
     }
 
     /// Describes the workload and the servers.
-    pub fn setup(&self) -> Text {
+    pub(super) fn setup(&self) -> Text {
         let Settings { ttl, work, nodes, replicas, topology } = self.settings;
         let count = self.trials_with(TrialStatus::Checked).count() as u64;
         let mut parts = vec![tr!("TTL {ttl}, work {work}", ttl, work)];
@@ -78,37 +79,34 @@ impl ReviewReport {
         )
     }
 
-    /// Returns the labelled sentences that follow the findings: margins, coverage and assumptions.
-    pub fn summary(&self) -> Vec<(Text, Text)> {
-        [self.scope(), self.assumptions()].concat()
-    }
-
     /// Returns the margins, and what the trials did and did not cover.
-    pub(super) fn scope(&self) -> Vec<(Text, Text)> {
+    pub(super) fn scope(&self) -> Vec<(Text, Inline)> {
         let mut fields = Vec::new();
         if !self.coverage.is_filtered {
             let margins = self.thresholds.iter().map(Thresholds::pause).chain([self.fencing.description()]);
             let label = if self.thresholds.is_some() { tr!("Margins") } else { tr!("Fencing") };
-            fields.push((label, sentences(margins)));
-            fields.push((tr!("Covered"), self.covered()));
-            fields.push((tr!("Not covered"), sentences(self.not_covered())));
+            fields.push((label, sentences(margins).into()));
+            fields.push((tr!("Covered"), self.covered().into()));
+            let gaps = Inline::from(self.not_covered(Medium::CommandLine)).or_on_web(self.not_covered(Medium::Web));
+            fields.push((tr!("Not covered"), gaps));
         }
         fields
     }
 
     /// Returns the assumed settings and the notes, on which the findings depend.
-    pub(super) fn assumptions(&self) -> Vec<(Text, Text)> {
+    pub(super) fn assumptions(&self) -> Vec<(Text, Inline)> {
         let mut fields = Vec::new();
         if !self.client_settings.is_empty() {
             let settings = Text::list(&self.client_settings);
-            fields.push((tr!("Assumed"), tr!("{settings}. Change these with --set.", settings)));
+            let remark = Remark::new(tr!("{parts}.", parts = settings), tr!("Change these with --set."));
+            fields.push((tr!("Assumed"), remark.into()));
         }
-        fields.extend(self.notes.iter().map(|note| (tr!("Note"), note.clone())));
+        fields.extend(self.notes.iter().map(|note| (tr!("Note"), note.clone().into())));
         fields
     }
 
     /// Returns the details for a verbose report: the thresholds and the trials.
-    pub fn sections(&self) -> Vec<(Text, Vec<Text>)> {
+    pub(super) fn sections(&self) -> Vec<(Text, Vec<Text>)> {
         let thresholds = self.thresholds.map(|thresholds| thresholds.describe(self.settings.ttl));
         let mut sections = vec![
             (tr!("Thresholds"), thresholds.unwrap_or_default()),
@@ -127,7 +125,7 @@ impl ReviewReport {
         self.trials.iter().filter(move |trial| trial.status == status)
     }
 
-    fn covered(&self) -> Text {
+    fn covered(&self) -> Remark {
         let points = self.coverage.points;
         let revealed = self.coverage.revealed_points;
         // Of the checked trials, only the searches have a note.
@@ -144,16 +142,16 @@ impl ReviewReport {
                 states = MAX_STATES as u64
             ));
         }
-        tr!("{parts}. For the list, use -v.", parts = Text::join_clauses(parts))
+        Remark::new(tr!("{parts}.", parts = Text::join_clauses(parts)), tr!("For the list, use -v."))
     }
 
-    fn not_covered(&self) -> Vec<Text> {
+    fn not_covered(&self, medium: Medium) -> Text {
         let mut items = vec![match self.environment {
             Environment::Simulator => tr!("Reentrant locking, and faults in shared mode."),
             _ => tr!("Shared mode, and server clock jumps."),
         }];
         if self.settings.topology.is_none() && self.settings.nodes == 1 {
-            items.push(tr!("Redis Sentinel and Cluster (see --topology)."));
+            items.push(with_flag(tr!("Redis Sentinel and Cluster"), "--topology", medium));
         }
         if self.coverage.has_untried_points {
             items.push(tr!("Further commands that only faults reveal."));
@@ -176,12 +174,9 @@ impl ReviewReport {
         }
         let count = self.coverage.skipped_trials;
         if count > 0 {
-            items.push(tr!(
-                "{count} further trial (see --thorough)." | "{count} further trials (see --thorough).",
-                count
-            ));
+            items.push(with_flag(tr!("{count} further trial" | "{count} further trials", count), "--thorough", medium));
         }
-        items
+        sentences(items)
     }
 
     /// Lists the checked trials as `place: name, name`, followed by their variations. Each search gets its own line.
@@ -231,12 +226,12 @@ impl ReviewReport {
 }
 
 impl FindingClass {
-    /// Returns the heading of the findings of this class.
-    pub fn heading(self) -> Text {
+    /// Returns the class as one word.
+    pub fn title(self) -> Text {
         match self {
-            FindingClass::Defect => tr!("Defects of this lock"),
-            FindingClass::Warning => tr!("Warnings"),
-            FindingClass::Inherent => tr!("Inherent limits, which the reference lock has too"),
+            FindingClass::Defect => tr!("Defect"),
+            FindingClass::Warning => tr!("Warning"),
+            FindingClass::Inherent => tr!("Limit"),
         }
     }
 
@@ -324,6 +319,14 @@ impl Thresholds {
             items.push(tr!("After the holder crashed, the waiter got the lock in {time}.", time));
         }
         items
+    }
+}
+
+/// Ends a sentence about what was not covered. On a command line, it names the flag that covers it.
+fn with_flag(parts: Text, flag: &str, medium: Medium) -> Text {
+    match medium {
+        Medium::CommandLine => tr!("{parts} (see {flag}).", parts, flag),
+        Medium::Web => tr!("{parts}.", parts),
     }
 }
 

@@ -41,6 +41,9 @@ macro_rules! library {
 
 const SCENARIOS: &[BuiltIn] = library! {
     "tour/lost-update"
+    "tour/read-before-lock"
+    "tour/unlock-before-commit"
+    "tour/different-keys"
     "tour/holder-crash"
     "tour/crash-before-expire"
     "tour/late-release"

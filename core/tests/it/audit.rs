@@ -12,6 +12,7 @@ use locklab_core::view::document;
 use proptest::prelude::*;
 
 use crate::contract::{definition, keys, review};
+use crate::web_reports::assert_web_style;
 
 macro_rules! recorded {
     ($($name:literal),+) => { [$(($name, include_str!(concat!("data/monitor/", $name, ".txt")))),+] };
@@ -75,6 +76,7 @@ fn remarks(case: &str, name: &str) -> Vec<String> {
 fn check_case(case: &str, log: &str) {
     let mut text = "no lock found".to_owned();
     if let Some(report) = try_audit(log, &remarks(case, "key")) {
+        assert_web_style(&report.document(document::Extent::Full), "");
         text = report.document(document::Extent::Full).markdown(Language::English).replace(['\\', '*'], "");
         text.extend(report.families.iter().map(|family| family.draft.definition.english()));
     }
@@ -212,7 +214,7 @@ fn a_script_overrules_the_model() {
         let family = only_family(&log(&lines.iter().map(String::as_str).collect::<Vec<_>>()));
         assert_eq!((family.statistics.holds, findings(&family)), (1, vec![]));
         assert_eq!(family.statistics.hold_time.maximum, Longest::Exactly(Span::from_millis(hold_time)));
-        assert!(family.unexamined[0].english().contains("is not in the log"));
+        assert!(family.unexamined[0].text.english().contains("is not in the log"));
     }
 }
 
@@ -220,7 +222,7 @@ fn a_script_overrules_the_model() {
 fn a_transaction_is_not_taken_for_separate_commands() {
     let family =
         only_family(&log(&["0 a MULTI", "0 a SETNX job aaaaaaaa", "0 a EXPIRE job 5", "0 a EXEC", "9 a DEL job"]));
-    assert!(family.findings.is_empty() && family.unexamined[0].english().contains("transaction"));
+    assert!(family.findings.is_empty() && family.unexamined[0].text.english().contains("transaction"));
 }
 
 #[test]
@@ -329,7 +331,7 @@ fn a_lease_that_a_script_assigns_is_measured_but_not_judged() {
          700 a EVALSHA 0b 1 job packed:0123456789abcdef:1; 700 lua GET job; 700 lua DEL job",
     ));
     assert_eq!((family.statistics.released, family.draft.work), (1, Some(Span::from_millis(700))));
-    assert!(family.unexamined.iter().any(|reason| reason.english().contains("does not test the key")));
+    assert!(family.unexamined.iter().any(|reason| reason.text.english().contains("does not test the key")));
 }
 
 #[test]
@@ -342,7 +344,7 @@ fn a_late_release_without_a_token_is_found_or_mentioned() {
 
     // On one connection, the first two attempts may be one client's, unless the key is known to be free.
     let shared = "1000 a SET job 1 NX PX 500; 1400 a SET job 1 NX PX 500; 1600 a SET job 1 NX PX 500; 1800 a DEL job; 1900 a DEL job";
-    assert!(only_family(&short_log(shared)).unexamined[0].english().starts_with("Releases without a holder: 1"));
+    assert!(only_family(&short_log(shared)).unexamined[0].text.english().starts_with("Releases without a holder: 1"));
     assert_eq!(only_family(&short_log(&format!("0 a PING; {shared}"))).statistics.overlaps, 1);
 }
 
@@ -372,7 +374,7 @@ fn missing_script_lines_and_mixed_locks_are_pointed_out() {
         "0 a SET job aaaaaaaa NX EX 9; 1 a DEL job; 2 a SET job bbbbbbbb NX EX 9; 3 a EVAL @check 1 job bbbbbbbb";
     assert_eq!(try_audit(&short_log(mixed), &[]).unwrap().log.scripts_without_lines, 1);
     let report = try_audit(&short_log(&format!("{mixed}; 3 lua GET job; 3 lua DEL job")), &[]).unwrap();
-    assert!(report.families[0].unexamined[0].english().contains("different commands"));
+    assert!(report.families[0].unexamined[0].text.english().contains("different commands"));
 }
 
 proptest! {

@@ -8,7 +8,7 @@ use locklab_core::i18n::Language;
 use locklab_core::scenario::library;
 use locklab_core::simulator;
 use locklab_core::time::Time;
-use locklab_core::view::svg::{Options, StyleSheet, axis_of, svg, text_width};
+use locklab_core::view::svg::{Detail, Options, StyleSheet, axis_of, svg, text_width};
 use locklab_core::view::{self, AxisMode, Diagram, Highlight, Point, Scene, Snapshots};
 use locklab_core::wire::NodeId;
 
@@ -88,13 +88,20 @@ fn labels_touch_no_other_label_or_arrow_in_any_scenario() {
 #[test]
 fn the_labels_that_tell_the_story_are_not_omitted() {
     for (name, expected) in [
-        ("expiry/gc-pause", &[("SET NX → OK", 2), ("paused 15s", 1), ("expired", 1), ("writes A", 1)][..]),
+        ("expiry/gc-pause", &[("SET NX PX → OK", 2), ("paused 15s", 1), ("expired", 1), ("writes A", 1)][..]),
         ("release/deletes-next-holder", &[("DEL → 1", 2), ("deleted", 2)]),
-        ("redlock/clock-jump-on-one-node", &[("SET NX 3/5 OK", 2), ("SET NX → OK", 0), ("node-3 clock +8.1s", 1)]),
-        ("tour/failover", &[("SET NX → OK", 2), ("never replicated", 2)]),
+        (
+            "redlock/clock-jump-on-one-node",
+            &[("SET NX PX 3/5 OK", 2), ("SET NX PX → OK", 0), ("node-3 clock +8.1s", 1)],
+        ),
+        ("tour/failover", &[("SET NX PX → OK", 2), ("never replicated", 2)]),
         (
             "sentinel/split-brain",
-            &[("SET NX → OK", 2), ("from the old master", 1), ("partition redis | sentinels, replica-1, replica-2", 1)],
+            &[
+                ("SET NX PX → OK", 2),
+                ("from the old master", 1),
+                ("partition redis | sentinels, replica-1, replica-2", 1),
+            ],
         ),
     ] {
         let boxes = label_boxes(&svg(&run(name).1, &Options { width: 900, ..Options::default() }));
@@ -102,6 +109,49 @@ fn the_labels_that_tell_the_story_are_not_omitted() {
             assert_eq!(boxes.iter().filter(|(text, _)| text == label).count(), *count, "{name}: {label}");
         }
     }
+}
+
+#[test]
+fn the_simple_level_tells_the_fencing_story_in_about_ten_labels() {
+    let options = Options { detail: Detail::Simple, width: 960, ..Options::default() };
+    let drawing = svg(&run("fencing/stale-token-rejected").1, &options);
+    let (_, labels) = drawing.split_once("<g class=\"labels\"").expect("a group of labels");
+    let mut labels = label_boxes(labels.split("</g>").next().unwrap_or_default());
+    labels.sort_by_key(|(_, [_, top, right, _])| (*right, *top));
+    let labels: Vec<String> = labels.into_iter().map(|(text, _)| text).collect();
+    expect_test::expect![[r#"
+        working
+        held by A
+        gets the lock, token 33
+        paused 13s
+        lock expires
+        write with 34: accepted
+        working
+        held by B
+        gets the lock, token 34
+        33 < 34: rejected"#]]
+    .assert_eq(&labels.join("\n"));
+}
+
+#[test]
+fn the_simple_level_says_what_each_client_did() {
+    for (name, label) in [
+        ("pitfalls/lock-order-deadlock", "locks stock"),
+        ("pitfalls/lock-order-deadlock", "waiting for order"),
+        ("redisson/crashed-reader", "gets the lock (shared)"),
+        ("database/duplicate-api-call", "calls the third party"),
+        ("jobs/fail-open", "gets no lock, but goes on"),
+        ("expiry/gc-pause", "reads"),
+    ] {
+        let drawing = svg(&run(name).1, &Options { detail: Detail::Simple, ..Options::default() });
+        assert!(drawing.contains(&format!(">{label}<")), "{name}: {label}");
+    }
+}
+
+#[test]
+fn a_client_that_has_reentered_its_lock_is_not_waiting() {
+    let (_, scene) = run("pitfalls/reentrant-lock");
+    assert!(scene.bars.iter().all(|bar| bar.kind != view::BarKind::Waiting || !bar.open));
 }
 
 #[test]
@@ -130,7 +180,7 @@ fn a_run_unfolds_without_moving_a_label() {
 
 #[test]
 fn the_axis_is_spread_out_only_if_a_fault_would_hide_a_grant() {
-    assert_eq!(AxisMode::suited_to(&run("failover/before-replication").1), AxisMode::Adaptive);
+    assert_eq!(AxisMode::suited_to(&run("release/get-then-del").1), AxisMode::Adaptive);
     assert_eq!(AxisMode::suited_to(&run("expiry/gc-pause").1), AxisMode::Linear);
 }
 
@@ -170,8 +220,8 @@ fn the_diagram_and_its_text_show_the_same_state() {
     for (name, micros, drawn, described) in [
         ("expiry/gc-pause", 6_001_000, ">4s<", "lock = A-1, TTL 4s"),
         ("redlock/clock-jump-on-one-node", 500_000, "class=\"cut\"", "A to node-4: network partition"),
-        ("redlock/clock-jump-on-one-node", 3_000_000, "A 2/5, B 3/5", "A 2/5, B 3/5"),
-        ("redlock/uncontended", 500, "class=\"packet\"", "A to node-5: SET NX (in flight)"),
+        ("redlock/clock-jump-on-one-node", 3_000_000, "A and B are both in the critical section", "A 2/5, B 3/5"),
+        ("redlock/uncontended", 500, "class=\"packet\"", "A to node-5: SET NX PX (in flight)"),
         ("failover/before-replication", 1_000, "replica, behind", "to replica-1: replication"),
         ("sentinel/split-brain", 6_600_000, "still a master", "redis and replica-1 are masters"),
         ("fencing/stale-token-rejected", 15_500_000, "highest token seen: 34", "highest token seen: 34"),
@@ -179,8 +229,14 @@ fn the_diagram_and_its_text_show_the_same_state() {
     ] {
         let (history, scene) = run(name);
         let snapshot = Snapshots::new(&history).at(Time(micros));
-        let diagram =
-            Diagram { header: &history.header, scene: &scene, snapshot: &snapshot, step: None, max_records: 2 };
+        let diagram = Diagram {
+            header: &history.header,
+            scene: &scene,
+            snapshot: &snapshot,
+            step: None,
+            focus: &[],
+            max_records: 2,
+        };
         assert!(diagram.svg(Language::English).contains(drawn), "{name}: {drawn}");
         let sentences = diagram.describe();
         assert!(sentences.iter().any(|sentence| sentence.english().contains(described)), "{name}: {sentences:?}");

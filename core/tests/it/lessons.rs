@@ -14,7 +14,7 @@ fn lesson_errors_include_the_line_number() {
         error(&valid.replace("happens B.acquired", "perhaps B.acquired")),
         error(&valid.replace("violated no-deadlock", "violated no-deadlok")),
         error(&valid.replacen("locklab run", "run", 1)),
-        error(&valid.replace("<!-- at A.read -->", "")),
+        error(&valid.replace("<!-- at A.acquired A.read B.waiting -->", "")),
     ];
     expect_test::expect![[r###"
         line 1: expected a title: `# ...`
@@ -22,7 +22,7 @@ fn lesson_errors_include_the_line_number() {
         line 15: expected a claim after the answer, such as `<!-- violated no-stale-write -->`
         line 15: expected violated, holds, happens or never, found "perhaps"
         line 17: unknown property "no-deadlok"; did you mean "no-deadlock"?
-        line 28: expected a console block with `locklab run SCENARIO --lock LOCK`
-        line 6: expected a moment after the sentence, such as `<!-- at A.read -->`"###]]
+        line 30: expected a console block with `locklab run SCENARIO --lock LOCK`
+        line 6: expected the events that the sentence is about, such as `<!-- at A.read -->`"###]]
     .assert_eq(&errors.join("\n"));
 }

@@ -34,6 +34,7 @@ mod scenario_values;
 mod support;
 mod topology;
 mod unsupported;
+mod web_reports;
 
 /// The CLI's allocator. The searches in these tests spend a fifth of their time in the system's.
 #[global_allocator]

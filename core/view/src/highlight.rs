@@ -4,9 +4,10 @@ use locklab_checker::{Manner, Property, Report, Violation};
 use locklab_explain::names;
 use locklab_history::Header;
 use locklab_history::time::{Rounded, Short, Time};
+use locklab_history::wire::ClientId;
 use locklab_i18n::{Text, tr};
 
-use super::{BarKind, ExchangeTarget, Highlight, Point, Scene};
+use super::{BarKind, ExchangeTarget, Highlight, LaneOwner, Point, Scene, Tone};
 
 impl Highlight {
     /// Returns a highlight for each violation in `report`, in the same order.
@@ -32,6 +33,19 @@ impl Highlight {
         Point { time, event: scene.times.partition_point(|at| *at <= time).saturating_sub(1) as u32 }
     }
 
+    /// Returns whether this violation has several holders in the critical section just before the point `present`.
+    pub fn is_overlap_at(&self, scene: &Scene, present: Point) -> bool {
+        let is_inside = |client: &ClientId| {
+            let mut sections = scene.bars.iter().filter(|bar| bar.kind == BarKind::Section);
+            sections.any(|bar| {
+                bar.tone == Tone::Client(*client) && (bar.from.event + 1..=bar.until.event).contains(&present.event)
+            })
+        };
+        self.property == Property::MutualExclusion
+            && (self.from..=self.until).contains(&present.time)
+            && self.clients.iter().all(is_inside)
+    }
+
     /// Returns the end time, clamped to the end of the scene.
     pub fn until_in(&self, scene: &Scene) -> Time {
         self.until.min(scene.end)
@@ -54,6 +68,23 @@ pub(super) fn anchor_to_events(scene: &mut Scene) {
         let latest = points[..points.partition_point(|point| point.time <= at)].last().filter(|point| point.time == at);
         let reported = highlight.event.filter(|event| scene.times.get(*event as usize) == Some(&at));
         highlight.event = reported.or(latest.map(|point| point.event));
+    }
+}
+
+/// Marks each deadlock on the clients that wait in it, instead of the one that left its lock behind.
+pub(super) fn name_waiters(scene: &mut Scene) {
+    for deadlock in scene.highlights.iter_mut().filter(|highlight| highlight.property == Property::NoDeadlock) {
+        let end = deadlock.until.min(scene.end);
+        let waits = scene.bars.iter().filter(|bar| bar.kind == BarKind::Waiting && bar.open && bar.from.time <= end);
+        let waiters = waits.map(|bar| &scene.lanes[usize::from(bar.lane.0)]).filter_map(|lane| match lane.owner {
+            LaneOwner::Client(client) => Some((client, lane.name.english())),
+            _ => None,
+        });
+        let (clients, names): (Vec<_>, Vec<_>) = waiters.unzip();
+        if !clients.is_empty() && end == scene.end {
+            deadlock.clients = clients;
+            deadlock.label = tr!("{name} ({names} still waiting)", name = deadlock.property.violation(), names);
+        }
     }
 }
 

@@ -17,11 +17,13 @@ mod code;
 mod diagram;
 mod difference;
 pub mod document;
+mod focus;
 mod highlight;
 mod markup;
 pub mod mermaid;
 mod moment;
 mod scene;
+mod sheet;
 mod snapshot;
 mod state;
 mod step;
@@ -35,12 +37,14 @@ pub use axis::{Axis, AxisMode};
 pub use code::translate_code;
 pub use diagram::Diagram;
 pub use difference::{Difference, differences};
+pub use focus::{Focus, decisive_events};
 pub use markup::escape;
 pub use moment::{Moment, key_moments};
 pub use scene::{
     Bar, BarKind, Element, Exchange, ExchangeTarget, Fan, Fold, Highlight, Lane, LaneId, LaneOwner, Mark, MarkKind,
-    ParseElementError, Point, Prominence, Replication, Scene, Tone, scene,
+    Outline, ParseElementError, Point, Prominence, Replication, Scene, Tone, scene,
 };
+pub use sheet::{Figure, Sheet};
 pub use snapshot::{Belief, CellSnapshot, ClientSnapshot, NodeSnapshot, Snapshot, Snapshots};
 pub use state::StateLine;
 pub use step::{Step, steps};

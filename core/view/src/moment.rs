@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use locklab_history::Operation;
 use locklab_history::time::Time;
 use locklab_i18n::{Text, tr};
 
-use super::{ExchangeTarget, Highlight, LaneId, MarkKind, Point, Prominence, Scene};
+use super::{Element, ExchangeTarget, Highlight, LaneId, LaneOwner, MarkKind, Point, Scene};
 
 /// The number of simultaneous events that one sentence names.
 const MAX_CLAUSES: usize = 3;
@@ -13,9 +14,9 @@ const MAX_CLAUSES: usize = 3;
 /// An instant at which something important happens.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Moment {
-    /// The time.
-    pub at: Time,
-    /// What happens, without a word about later events.
+    /// The indices of the events that the sentence names.
+    pub events: Vec<u32>,
+    /// What happens, without a word about later events. It is Markdown, with the names of clients in bold.
     pub sentence: Text,
     /// Whether this moment settles the result. Exactly one does.
     pub is_decisive: bool,
@@ -25,30 +26,45 @@ pub struct Moment {
 ///
 /// An event that repeats an earlier one on its lane does not count, so retries and renewals add no moments.
 pub fn key_moments(scene: &Scene) -> Vec<Moment> {
-    let mut clauses: BTreeMap<Time, Vec<Text>> = BTreeMap::new();
+    let mut clauses: BTreeMap<Time, Vec<(u32, Text)>> = BTreeMap::new();
     let mut events: Vec<(Point, Text)> = marks(scene).chain(accesses(scene)).collect();
     events.sort_by_key(|(point, _)| *point);
     for (point, clause) in events {
-        clauses.entry(point.time).or_default().push(clause);
+        clauses.entry(point.time).or_default().push((point.event, clause));
     }
     let mut violated = BTreeSet::new();
     let violations: Vec<_> = scene.highlights.iter().filter(|highlight| violated.insert(highlight.property)).collect();
     let evident = |violation: &&Highlight| violation.evident_at(scene).time;
     for violation in &violations {
         let name = violation.property.violation();
-        clauses.entry(evident(violation)).or_insert_with(|| vec![tr!("the run shows a violation: {name}", name)]);
+        let Point { time, event } = violation.evident_at(scene);
+        clauses.entry(time).or_insert_with(|| vec![(event, tr!("the run shows a violation: {name}", name))]);
     }
     let rejected = scene.exchanges.iter().find(|exchange| exchange.target == ExchangeTarget::Write(Some(false)));
     let decisive = (violations.iter().find(|violation| violation.involves_resource).map(evident))
         .or(rejected.map(|exchange| exchange.anchor().time))
         .or(violations.iter().map(evident).min())
         .or(clauses.keys().next_back().copied());
-    let moment = |(at, clauses): (Time, Vec<Text>)| Moment {
-        at,
-        sentence: sentence(&Text::join_clauses(clauses.into_iter().take(MAX_CLAUSES))),
-        is_decisive: Some(at) == decisive,
+    let moment = |(at, clauses): (Time, Vec<(u32, Text)>)| {
+        let (events, clauses): (Vec<u32>, Vec<Text>) = clauses.into_iter().unzip();
+        let clauses = Text::join_clauses(clauses.into_iter().take(MAX_CLAUSES));
+        let clauses = Text::from_fn(|language| with_bold_clients(clauses.in_language(language), scene));
+        Moment { events, sentence: sentence(&clauses), is_decisive: Some(at) == decisive }
     };
     clauses.into_iter().map(moment).collect()
+}
+
+fn with_bold_clients(text: &str, scene: &Scene) -> String {
+    let is_separator = |character: char| !character.is_ascii_alphanumeric() && !"-_".contains(character);
+    let clients = scene.lanes.iter().filter(|lane| matches!(lane.owner, LaneOwner::Client(_)));
+    let pieces = text.split_inclusive(is_separator).map(|piece| {
+        let word = piece.trim_end_matches(is_separator);
+        match clients.clone().any(|client| client.name.english() == word) {
+            true => format!("**{word}**{}", &piece[word.len()..]),
+            false => piece.to_owned(),
+        }
+    });
+    pieces.collect()
 }
 
 fn sentence(clauses: &Text) -> Text {
@@ -59,7 +75,10 @@ fn sentence(clauses: &Text) -> Text {
 
 fn marks(scene: &Scene) -> impl Iterator<Item = (Point, Text)> {
     let mut seen = BTreeSet::new();
-    let prominent = scene.marks.iter().filter(|mark| mark.prominence == Prominence::High);
+    let marks = (0..).map(Element::Mark).zip(&scene.marks);
+    let prominent =
+        marks.filter(|(element, mark)| mark.kind == MarkKind::Recovery || !scene.outline.omitted.contains(element));
+    let prominent = prominent.map(|(_, mark)| mark);
     // All faults share one lane, so their labels tell them apart.
     let first = prominent.filter(move |mark| seen.insert((mark.lane, mark.kind, mark.label.english())));
     first.map(|mark| match mark.kind {
@@ -72,14 +91,16 @@ fn accesses(scene: &Scene) -> impl Iterator<Item = (Point, Text)> {
     let mut seen = BTreeSet::new();
     scene.exchanges.iter().filter_map(move |exchange| {
         let name = name(scene, exchange.client);
+        let is_call = exchange.operation == Some(Operation::Call);
         let clause = match exchange.target {
+            ExchangeTarget::Write(Some(true)) if is_call => tr!("{name} calls the third party", name),
             ExchangeTarget::Write(Some(true)) => tr!("{name}'s write is accepted", name),
             ExchangeTarget::Write(Some(false)) => tr!("{name}'s write is rejected", name),
             ExchangeTarget::Read if exchange.is_rejected() => tr!("{name}'s read is rejected", name),
             ExchangeTarget::Read | ExchangeTarget::Write(None) | ExchangeTarget::Service(_) => return None,
         };
         let is_read = exchange.target == ExchangeTarget::Read;
-        seen.insert((exchange.client, is_read, exchange.is_rejected())).then(|| (exchange.anchor(), clause))
+        seen.insert((exchange.client, is_read, is_call, exchange.is_rejected())).then(|| (exchange.anchor(), clause))
     })
 }
 

@@ -146,6 +146,6 @@ impl Deref for Page<'_> {
 }
 
 async fn wait_for_render(driver: &WebDriver) -> anyhow::Result<()> {
-    driver.query(By::Css("h1")).first().await.context("the page did not render")?;
+    driver.query(By::Css("body:not(:has(.loading)) h1")).first().await.context("the page did not render")?;
     Ok(())
 }

@@ -15,11 +15,7 @@ pub fn set_title(language: Language, title: &str) {
 
 /// Applies a color theme to the document.
 pub fn set_theme(theme: Theme) {
-    document_element().set_class_name(match theme {
-        Theme::Auto => "locklab",
-        Theme::Light => "locklab light",
-        Theme::Dark => "locklab dark",
-    });
+    document_element().set_class_name(theme.class());
 }
 
 /// Returns whether the user's system requests reduced motion.
@@ -30,6 +26,11 @@ pub fn prefers_reduced_motion() -> bool {
 /// Calls `handler` when the window is resized.
 pub fn on_resize(handler: impl Fn() + 'static) -> EventListener {
     EventListener::new(&window(), "resize", move |_| handler())
+}
+
+/// Returns the inner width and height of an element in pixels.
+pub fn size_of(selector: &str) -> Option<(u32, u32)> {
+    select(selector).map(|element| (element.client_width() as u32, element.client_height() as u32))
 }
 
 /// Scrolls to the first match of `selector`, or to the top of the page if there is none.

@@ -4,11 +4,20 @@ use gloo::events::EventListener;
 use gloo::file::{Blob, File, ObjectUrl};
 use gloo::utils::{document, document_element, window};
 use js_sys::{Array, Reflect};
-use wasm_bindgen::JsCast;
+use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
-use web_sys::{DragEvent, Event, FileList, HtmlAnchorElement, HtmlInputElement};
+use web_sys::{
+    CanvasRenderingContext2d, DragEvent, Event, FileList, HtmlAnchorElement, HtmlCanvasElement, HtmlImageElement,
+    HtmlInputElement,
+};
 
 use super::{event_target, listen};
+
+/// The MIME type of SVG.
+pub const SVG_TYPE: &str = "image/svg+xml";
+
+/// The width of a PNG file in pixels, which is sharp on a slide.
+const PNG_WIDTH: u32 = 2_560;
 
 /// Copies text to the clipboard.
 pub fn copy_to_clipboard(text: &str) {
@@ -19,10 +28,38 @@ pub fn copy_to_clipboard(text: &str) {
 
 /// Downloads `text` as a file.
 pub fn download(name: &str, mime: &str, text: &str) {
+    download_url(name, &ObjectUrl::from(Blob::new_with_options(text, Some(mime))));
+}
+
+/// Downloads an SVG image as a PNG file.
+pub fn download_as_png(name: &str, svg: &str) {
+    let name = name.to_owned();
+    let source = ObjectUrl::from(Blob::new_with_options(svg, Some(SVG_TYPE)));
+    spawn_local(async move {
+        if let Ok(url) = rasterize(&source).await {
+            download_url(&name, &url);
+        }
+    });
+}
+
+/// Converts the image at `url` to the data URL of a PNG.
+async fn rasterize(url: &str) -> Result<String, JsValue> {
+    let image = HtmlImageElement::new()?;
+    image.set_src(url);
+    JsFuture::from(image.decode()).await?;
+    let height = image.height() * PNG_WIDTH / image.width().max(1);
+    let canvas: HtmlCanvasElement = document().create_element("canvas")?.unchecked_into();
+    canvas.set_width(PNG_WIDTH);
+    canvas.set_height(height);
+    let context: CanvasRenderingContext2d = canvas.get_context("2d")?.ok_or(JsValue::NULL)?.unchecked_into();
+    context.draw_image_with_html_image_element_and_dw_and_dh(&image, 0.0, 0.0, PNG_WIDTH.into(), height.into())?;
+    canvas.to_data_url()
+}
+
+fn download_url(name: &str, url: &str) {
     let Ok(link) = document().create_element("a") else { return };
     let link: HtmlAnchorElement = link.unchecked_into();
-    let url = ObjectUrl::from(Blob::new_with_options(text, Some(mime)));
-    link.set_href(&url);
+    link.set_href(url);
     link.set_download(name);
     link.click();
 }

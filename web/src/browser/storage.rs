@@ -1,9 +1,9 @@
-//! Preferences, game scores and the presenter's position, in local storage.
+//! Preferences, game scores and the presenter's position, in the browser's storage.
 
 use std::collections::BTreeMap;
 
 use gloo::events::EventListener;
-use gloo::storage::{LocalStorage, Storage};
+use gloo::storage::{LocalStorage, SessionStorage, Storage};
 use gloo::utils::window;
 use locklab_core::i18n::Language;
 use locklab_core::view::svg::Theme;
@@ -12,12 +12,13 @@ use serde::de::DeserializeOwned;
 use web_sys::StorageEvent;
 
 use super::{listen, location};
-use crate::state::Stage;
+use crate::state::{Session, Stage};
 
 const LANGUAGE_KEY: &str = "locklab.language";
 const THEME_KEY: &str = "locklab.theme";
 const SCORES_KEY: &str = "locklab.scores";
 const LESSON_KEY: &str = "locklab.lesson";
+const SESSION_KEY: &str = "locklab.session";
 const VISITED_KEY: &str = "locklab.visited";
 
 /// Remembers this visit, and returns whether it is the first.
@@ -68,6 +69,18 @@ pub fn load_scores() -> BTreeMap<String, usize> {
 pub fn save_scores(scores: &BTreeMap<String, usize>) {
     if !scores.is_empty() {
         save(SCORES_KEY, scores);
+    }
+}
+
+/// Returns what this tab saved before it was reloaded.
+pub fn load_session() -> Option<Session> {
+    is_available().then(|| SessionStorage::get(SESSION_KEY).ok())?
+}
+
+/// Saves the session for this tab only, so that other windows and later visits do not open in presentation mode.
+pub fn save_session(session: &Session) {
+    if is_available() {
+        let _ = SessionStorage::set(SESSION_KEY, session);
     }
 }
 

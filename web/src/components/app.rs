@@ -4,6 +4,7 @@ use yew::{Html, Properties, component, html, use_callback, use_reducer};
 
 use super::effects::use_effects;
 use super::header::Header;
+use super::projector::Projector;
 use super::search::SearchView;
 use super::{embed, game, lessons, matrix, review, run};
 use crate::state::{State, View};
@@ -28,6 +29,9 @@ pub fn App(properties: &AppProperties) -> Html {
     use_effects(&state, &dispatch);
     if state.view == View::Embed {
         return embed::view(&state, &dispatch);
+    }
+    if state.projected.is_some() {
+        return html! { <Projector state={(*state).clone()} {dispatch} /> };
     }
     html! {
         <>

@@ -31,6 +31,7 @@ pub fn use_effects(state: &State, dispatch: &Callback<Action>) {
         storage::save_theme(*theme);
     });
     use_effect_with(state.game.solved.clone(), storage::save_scores);
+    use_effect_with(state.session(), storage::save_session);
     use_scrolling(state);
     use_routing(state, dispatch);
     use_lessons(state, dispatch);
@@ -45,9 +46,12 @@ pub fn use_effects(state: &State, dispatch: &Callback<Action>) {
         };
         playing.then(|| Interval::new(interval, move || dispatch.emit(Action::Tick(millis))))
     });
-    let is_lesson = state.open_stem().is_some() && state.lessons.notes.is_none();
-    use_subscription((state.view, is_lesson), dispatch, |&(view, is_lesson), dispatch| {
-        input::on_shortcut(move |key| shortcut(key, view, is_lesson).map(|action| dispatch.emit(action)).is_some())
+    let mode = (state.view, state.is_in_lesson(), state.projected.is_some());
+    use_subscription(mode, dispatch, |&(view, is_lesson, is_projected), dispatch| {
+        input::on_shortcut(move |key| {
+            let action = if is_projected { projector_shortcut(key) } else { shortcut(key, view, is_lesson) };
+            action.map(|action| dispatch.emit(action)).is_some()
+        })
     });
 }
 
@@ -191,6 +195,15 @@ fn shortcut(key: &str, view: View, is_lesson: bool) -> Option<Action> {
         ("ArrowLeft", View::Lessons) if is_lesson => Some(Action::Slide(SlideAction::Previous)),
         (_, View::Run | View::Embed | View::Game) => timeline_shortcut(key),
         (_, View::Lessons | View::Search | View::Matrix | View::Review) => None,
+    }
+}
+
+fn projector_shortcut(key: &str) -> Option<Action> {
+    match key {
+        "PageDown" | "ArrowRight" | "ArrowDown" | " " => Some(Action::Slide(SlideAction::Next)),
+        "PageUp" | "ArrowLeft" | "ArrowUp" => Some(Action::Slide(SlideAction::Previous)),
+        "Escape" => Some(Action::Escape),
+        _ => None,
     }
 }
 

@@ -6,7 +6,7 @@ use yew::{Callback, Html, classes, html};
 
 use super::icon::Icon;
 use super::player::control;
-use super::prose::{inline, prose};
+use super::prose::{inline, inline_about, prose_about};
 use super::run::{headline, verdict_class};
 use crate::browser::dom;
 use crate::messages::messages;
@@ -44,7 +44,7 @@ pub fn narrator(state: &State, dispatch: &Callback<Action>) -> Html {
                         { feedback(shown, language) }
                     }
                 </p>
-                { prose(slide.text.in_language(language)) }
+                { prose_about(slide.text.in_language(language), &client_names(shown)) }
                 if is_question {
                     { answers(shown, language, dispatch) }
                 }
@@ -61,6 +61,11 @@ pub fn narrator(state: &State, dispatch: &Callback<Action>) -> Html {
     }
 }
 
+fn client_names(shown: &Presentation) -> Vec<&str> {
+    let clients = shown.slide().loaded.run().into_iter().flat_map(|run| &run.history.header.clients);
+    clients.map(|client| client.name.as_str()).collect()
+}
+
 fn answers(shown: &Presentation, language: Language, dispatch: &Callback<Action>) -> Html {
     let answer = |(index, (text, _)): (usize, &(Text, bool))| {
         // The button disappears, so hand the focus to one that stays.
@@ -70,7 +75,7 @@ fn answers(shown: &Presentation, language: Language, dispatch: &Callback<Action>
         });
         html! {
             <button type="button" class="answer" aria-pressed={(shown.prediction == Some(index)).to_string()} {onclick}>
-                { inline(text.in_language(language)) }
+                { inline_about(text.in_language(language), &client_names(shown)) }
             </button>
         }
     };

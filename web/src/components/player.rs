@@ -6,9 +6,10 @@ use locklab_core::view::AxisMode;
 use yew::{Callback, Event, Html, InputEvent, classes, html};
 
 use super::icon::{Icon, icon};
+use super::picture_options::{detail_toggle, save_buttons};
 use crate::browser;
 use crate::messages::messages;
-use crate::state::{Action, Move, Speed, State, TRACK_LENGTH, Viewport, ViewportAction};
+use crate::state::{Action, Move, Speed, State, TRACK_LENGTH, View, Viewport, ViewportAction};
 
 pub fn player(state: &State, dispatch: &Callback<Action>) -> Html {
     let State { language, playing, cursor, .. } = state;
@@ -54,7 +55,7 @@ pub fn player(state: &State, dispatch: &Callback<Action>) -> Html {
     }
 }
 
-/// Renders the speed, the axis toggle and the zoom buttons.
+/// Renders the options of the picture. A lesson has no speed or zoom, and no share menu to save its picture.
 fn view_options(state: &State, dispatch: &Callback<Action>) -> Html {
     let messages = messages(state.language);
     let on_speed = dispatch.reform(|event: Event| {
@@ -69,21 +70,28 @@ fn view_options(state: &State, dispatch: &Callback<Action>) -> Html {
     };
     html! {
         <span class="view-options">
-            <select key={state.speed.label()} class="speed" aria-label={messages.speed} title={messages.speed}
-                onchange={on_speed}>
-                { for Speed::ALL.map(|speed| html! {
-                    <option value={speed.label()} selected={speed == state.speed}>{ speed.label() }</option>
-                }) }
-            </select>
+            if state.view != View::Lessons {
+                <select key={state.speed.label()} class="speed" aria-label={messages.speed} title={messages.speed}
+                    onchange={on_speed}>
+                    { for Speed::ALL.map(|speed| html! {
+                        <option value={speed.label()} selected={speed == state.speed}>{ speed.label() }</option>
+                    }) }
+                </select>
+            }
+            { detail_toggle(state, dispatch) }
             <button type="button" class="stretch" title={messages.stretch_hint} aria-pressed={is_stretched.to_string()}
                 disabled={state.common_end().is_some()} onclick={dispatch.reform(move |_| Action::SetAxis(other_axis))}>
                 { messages.stretch }
             </button>
-            <span class="zoom" role="group" aria-label={messages.zoom}>
-                { zoom(messages.zoom_out, Icon::ZoomOut, "zoom-out", ViewportAction::ZoomOut) }
-                { zoom(messages.zoom_in, Icon::ZoomIn, "zoom-in", ViewportAction::ZoomIn) }
-                { zoom(messages.zoom_reset, Icon::ResetZoom, "zoom-reset", ViewportAction::ResetZoom) }
-            </span>
+            if state.view == View::Lessons {
+                { save_buttons(state) }
+            } else {
+                <span class="zoom" role="group" aria-label={messages.zoom}>
+                    { zoom(messages.zoom_out, Icon::ZoomOut, "zoom-out", ViewportAction::ZoomOut) }
+                    { zoom(messages.zoom_in, Icon::ZoomIn, "zoom-in", ViewportAction::ZoomIn) }
+                    { zoom(messages.zoom_reset, Icon::ResetZoom, "zoom-reset", ViewportAction::ResetZoom) }
+                </span>
+            }
         </span>
     }
 }

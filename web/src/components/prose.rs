@@ -10,13 +10,23 @@ const UNITS: [&str; 5] = ["s", "ms", "µs", "min", "h"];
 
 /// Renders block-level Markdown.
 pub fn prose(source: &str) -> Html {
-    html! { <div class="prose">{ render(source) }</div> }
+    prose_about(source, &[])
+}
+
+/// Like [`prose`]. A name in bold gets the color of that one of the `clients`.
+pub fn prose_about(source: &str, clients: &[&str]) -> Html {
+    html! { <div class="prose">{ render(source, clients) }</div> }
 }
 
 /// Renders inline Markdown without an enclosing paragraph.
 pub fn inline(source: &str) -> Html {
+    inline_about(source, &[])
+}
+
+/// Like [`inline`], with the colors of [`prose_about`].
+pub fn inline_about(source: &str, clients: &[&str]) -> Html {
     // Headings only have inline content, so a quiz answer such as "2." is not parsed as a list.
-    render(&format!("# {}", source.replace('\n', " ")))
+    render(&format!("# {}", source.replace('\n', " ")), clients)
 }
 
 /// Renders plain text in which backticks mark code. Unlike Markdown, it leaves `*` and `_` in commands alone.
@@ -60,18 +70,23 @@ pub fn typeset(text: &str) -> String {
     })
 }
 
-fn render(source: &str) -> Html {
-    render_children(&mut Parser::new(source).into_offset_iter(), source)
+fn render(source: &str, clients: &[&str]) -> Html {
+    render_children(&mut Parser::new(source).into_offset_iter(), source, clients)
 }
 
 /// Consumes events up to the end of the enclosing element.
-fn render_children(events: &mut OffsetIter<'_>, source: &str) -> Html {
+fn render_children(events: &mut OffsetIter<'_>, source: &str, clients: &[&str]) -> Html {
     let mut nodes = Vec::new();
     let mut text = String::new();
     while let Some((event, range)) = events.next() {
         let node = match event {
             Event::End(_) => break,
-            Event::Start(tag) => element(&tag, render_children(events, source)),
+            Event::Start(Tag::Strong) => {
+                let client = clients.iter().position(|name| *name == source[range.clone()].trim_matches('*'));
+                let class = client.map(|index| format!("client-name client-{}", index % 6));
+                html! { <strong {class}>{ render_children(events, source, clients) }</strong> }
+            }
+            Event::Start(tag) => element(&tag, render_children(events, source, clients)),
             Event::Code(code) => html! { <code>{ code.to_string() }</code> },
             Event::HardBreak => html! { <br /> },
             Event::Text(part) | Event::Html(part) | Event::InlineHtml(part) => {
@@ -95,7 +110,6 @@ fn element(tag: &Tag<'_>, children: Html) -> Html {
     match tag {
         Tag::Paragraph => html! { <p>{ children }</p> },
         Tag::Emphasis => html! { <em>{ children }</em> },
-        Tag::Strong => html! { <strong>{ children }</strong> },
         Tag::CodeBlock(_) => html! { <pre>{ children }</pre> },
         Tag::List(Some(start)) => html! { <ol start={start.to_string()}>{ children }</ol> },
         Tag::List(None) => html! { <ul>{ children }</ul> },
@@ -127,7 +141,7 @@ mod tests {
     async fn renders_markdown_and_escapes_raw_html() {
         #[component]
         fn Sample() -> Html {
-            html! { <>{ render("*a* `b`\n<i>[c](javascript:x)\n\n租\n约") }{ inline("2.") }</> }
+            html! { <>{ render("*a* `b`\n<i>[c](javascript:x)\n\n租\n约", &[]) }{ inline("2.") }</> }
         }
         let html = LocalServerRenderer::<Sample>::new().hydratable(false).render().await;
         assert_eq!(html, "<p><em>a</em> <code>b</code> &lt;i&gt;c</p><p>租约</p>2.");

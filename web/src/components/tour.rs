@@ -4,19 +4,30 @@ use locklab_core::i18n::Language;
 use yew::{Html, html};
 
 use crate::messages::messages;
-use crate::state::{Chapter, TOUR};
+use crate::state::{Chapter, TourLength};
 
 /// Renders the stops, and marks the one with the stem `current`.
-pub fn stops(current: Option<&str>, language: Language) -> Html {
+pub fn stops(length: TourLength, current: Option<&str>, language: Language) -> Html {
     html! {
         <nav class="tour" aria-label={messages(language).tour}>
-            { for TOUR.iter().map(|stop| html! {
-                <a href={format!("#tour/{}", stop.stem)} data-stop={stop.name.english()}
+            { for length.stops().iter().map(|stop| html! {
+                <a href={format!("#{}/{}", length.slug(), stop.stem)} data-stop={stop.name.english()}
                     title={Chapter::find(stop.stem).map(|chapter| chapter.lesson(language).title.as_str())}
                     aria-current={(current == Some(stop.stem)).then_some("step")}>
                     { stop.name.in_language(language) }
                 </a>
             }) }
         </nav>
+    }
+}
+
+/// Renders how long the tour takes, with a link to its other length. That stays at the stop `stem` if it has it.
+pub fn lengths(current: TourLength, stem: &str, language: Language) -> Html {
+    html! {
+        for length in TourLength::ALL {
+            <a class="tour-length" href={(length != current).then(|| format!("#{}/{stem}", length.slug()))}>
+                { length.label().in_language(language).to_owned() }
+            </a>
+        }
     }
 }

@@ -1,4 +1,4 @@
-//! The lessons in `docs/lessons`, and the tour, which is a short path through them.
+//! The lessons in `docs/lessons`, and the tour, which is a path through them in two lengths.
 
 use std::sync::LazyLock;
 
@@ -68,6 +68,7 @@ pub static COURSE: LazyLock<Vec<Chapter>> = LazyLock::new(|| {
         "17-deadlock"
         "18-do-you-need-a-lock"
         "19-sentinel-and-cluster"
+        "20-lock-misuse"
     };
     let chapter = |(stem, english, chinese)| {
         let parse = |text, language| Lesson::parse(text, language).unwrap_or_else(|error| panic!("{stem}: {error}"));
@@ -83,15 +84,74 @@ pub struct Stop {
     pub name: Text,
     /// The stem of its lesson, or [`TABLE`].
     pub stem: &'static str,
+    /// The Markdown of further slides before the lesson, which sum up the stops that were skipped.
+    pub before: Vec<Text>,
+    /// The Markdown of a further slide after the lesson, over the picture that answered its question.
+    pub after: Option<Text>,
+}
+
+impl Stop {
+    fn new(name: Text, stem: &'static str) -> Stop {
+        Stop { name, stem, before: Vec::new(), after: None }
+    }
+}
+
+/// How much of the tour to take.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum TourLength {
+    /// Every stop.
+    #[default]
+    Full,
+    /// The shortest way from the lost update to fencing.
+    Short,
+}
+
+impl TourLength {
+    /// Both lengths.
+    pub const ALL: [TourLength; 2] = [TourLength::Full, TourLength::Short];
+
+    /// Returns the first segment of its routes.
+    pub const fn slug(self) -> &'static str {
+        match self {
+            TourLength::Full => "tour",
+            TourLength::Short => "short-tour",
+        }
+    }
+
+    /// Returns its stops in order.
+    pub fn stops(self) -> &'static [Stop] {
+        match self {
+            TourLength::Full => &*TOUR,
+            TourLength::Short => &*SHORT_TOUR,
+        }
+    }
+
+    /// Returns the time to allow for it. A test checks this against its words and slides.
+    pub fn minutes(self) -> u32 {
+        match self {
+            TourLength::Full => 25,
+            TourLength::Short => 10,
+        }
+    }
+
+    /// Returns its name and duration.
+    pub fn label(self) -> Text {
+        let minutes = self.minutes();
+        match self {
+            TourLength::Full => tr!("Full tour: {minutes} min", minutes),
+            TourLength::Short => tr!("Short tour: {minutes} min", minutes),
+        }
+    }
 }
 
 /// The stop that shows the comparison table instead of a lesson.
 pub const TABLE: &str = "table";
 
 /// The stops in order. A stop's lesson uses no term that it or an earlier stop does not introduce.
-pub static TOUR: LazyLock<[Stop; 11]> = LazyLock::new(|| {
+pub static TOUR: LazyLock<[Stop; 12]> = LazyLock::new(|| {
     [
         (tr!("stop" => "Start"), "00-lost-update"),
+        (tr!("stop" => "Misuse"), "20-lock-misuse"),
         (Text::same("v1"), "01-setnx"),
         (Text::same("v2"), "02-setnx-and-expire"),
         (Text::same("v3"), "03-foreign-release"),
@@ -103,5 +163,26 @@ pub static TOUR: LazyLock<[Stop; 11]> = LazyLock::new(|| {
         (tr!("stop" => "Table"), TABLE),
         (tr!("stop" => "No lock?"), "18-do-you-need-a-lock"),
     ]
-    .map(|(name, stem)| Stop { name, stem })
+    .map(|(name, stem)| Stop::new(name, stem))
+});
+
+static SHORT_TOUR: LazyLock<[Stop; 4]> = LazyLock::new(|| {
+    let skipped = vec![
+        tr!("We skip ahead to v5. One `SET` now creates the key with its TTL. The value is an *owner token*, which a \
+             small script checks, so that a client releases only its own lock."),
+        tr!(
+            "If a lease expires during a sale, a second client gets in: they are *concurrent holders*. So each holder \
+             runs a *watchdog*, a timer that renews its lease."
+        ),
+    ];
+    let end =
+        tr!("That is the end of the short tour: a lock makes clients take turns, a lease survives a crash, and a \
+                   fencing token stops a late write. The full tour adds mistakes in using a lock, and failures of \
+                   Redis itself.");
+    [
+        Stop::new(tr!("stop" => "Start"), "00-lost-update"),
+        Stop::new(Text::same("v1"), "01-setnx"),
+        Stop { before: skipped, ..Stop::new(Text::same("v5"), "08-watchdog-limits") },
+        Stop { after: Some(end), ..Stop::new(tr!("Fencing"), "09-fencing") },
+    ]
 });

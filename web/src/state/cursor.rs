@@ -2,7 +2,7 @@
 
 use locklab_core::checker::Property;
 use locklab_core::time::{Span, Time};
-use locklab_core::view::Step;
+use locklab_core::view::{Point, Step};
 
 use super::fault::floor_power_of_ten;
 use super::{LoadedRun, Run, Viewport};
@@ -46,6 +46,8 @@ pub enum Move {
     Scrub(i64),
     /// To a time in the run.
     At(Time),
+    /// To just before a point, which may be in the middle of an instant.
+    Before(Point),
     /// To the step that shows the event with this index, or else to the time of the event.
     Event(usize),
     /// Forward by an amount of playback time.
@@ -111,9 +113,12 @@ impl Speed {
 }
 
 impl Cursor {
-    /// Returns the position of the first overlap of two holders, or else of the first violation, or else the end.
+    /// Returns the position of the first rejected write, or else overlap of two holders, or else violation, or the end.
     pub fn at_first_violation(loaded: &LoadedRun) -> Cursor {
         let Ok(run) = loaded.run() else { return Cursor::default() };
+        if let Some(rejected) = run.scene.exchanges.iter().find(|exchange| exchange.is_rejected()) {
+            return at_event(run, rejected.anchor().event as usize);
+        }
         let overlap = run.scene.highlights.iter().find(|highlight| highlight.property == Property::MutualExclusion);
         let from = overlap.map_or(Time::START, |overlap| overlap.from);
         let violation = run.steps.iter().position(|step| step.is_violation && step.at.time >= from);
@@ -135,6 +140,7 @@ impl Cursor {
             Move::Scrub(x) => at_position(run, x),
             Move::Event(event) => at_event(run, event),
             Move::At(at) => at_time(run, at),
+            Move::Before(point) => before(run, point),
             Move::Advance { millis } => at_position(run, self.x + playback_distance(run, millis)),
         }
     }
@@ -184,6 +190,16 @@ fn at_position(run: &Run, x: i64) -> Cursor {
 fn at_time(run: &Run, at: Time) -> Cursor {
     let at = at.min(run.scene.end);
     Cursor { at, ..at_position(run, run.track.x_of_time(at)) }.include_simultaneous_events(run)
+}
+
+fn before(run: &Run, point: Point) -> Cursor {
+    let last = point.event.checked_sub(1).filter(|last| run.scene.times.get(*last as usize) == Some(&point.time));
+    Cursor {
+        step: run.steps.partition_point(|step| step.at.event < point.event).saturating_sub(1),
+        events: point.event as usize,
+        at: point.time,
+        x: last.map_or_else(|| run.track.start_of_time(point.time), |last| run.track.x_of_event(last)),
+    }
 }
 
 /// Returns the track units covered in `millis` of playback, at least one.

@@ -2,9 +2,12 @@
 
 use std::rc::Rc;
 
+use locklab_core::api::Error;
+use locklab_core::i18n::Language;
 use serde::{Deserialize, Serialize};
 
-use super::{COURSE, Chapter, Deck, SlideKind, State, TABLE, TOUR, TOUR_ROUTE, View};
+use super::slides::run_demo;
+use super::{COURSE, Chapter, Deck, Excerpt, Slide, SlideKind, State, TABLE, TourLength, View};
 
 /// The open lesson, and how it is shown.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -15,10 +18,31 @@ pub struct LessonsState {
     pub previous: Option<&'static Chapter>,
     /// Whether the user follows the tour instead of the whole course.
     pub is_tour: bool,
+    /// The length of the tour that the user follows, or last followed.
+    pub tour_length: TourLength,
     /// The part that another window presents, if the teacher's notes are shown in place of the lesson.
     pub notes: Option<Stage>,
-    /// Whether to use large text, for a projector.
-    pub uses_large_text: bool,
+}
+
+impl LessonsState {
+    /// Builds the slides of a lesson, and connects them to the tour if the user is on it.
+    fn deck(&self, chapter: &Chapter) -> Result<Deck, Error> {
+        let mut deck = Deck::of_lesson(chapter)?;
+        let stops = self.tour_length.stops();
+        let index = stops.iter().position(|stop| stop.stem == chapter.stem);
+        let Some(index) = index.filter(|_| self.is_tour) else { return Ok(deck) };
+        let previous = stops[..index].last().and_then(|stop| Chapter::find(stop.stem));
+        let demo = previous.and_then(|previous| previous.lesson(Language::English).variations.last());
+        deck.preceding_run = demo.map(|demo| run_demo(demo, &[])).transpose()?;
+        for text in stops[index].before.iter().rev() {
+            deck.slides.insert(0, Slide { text: text.clone(), ..deck.slides[0].clone() });
+        }
+        let answer = deck.slides.iter().find(|slide| slide.gives_answer).cloned();
+        if let Some((text, answer)) = stops[index].after.clone().zip(answer) {
+            deck.slides.push(Slide { text, kind: SlideKind::Sentence, gives_answer: false, ..answer });
+        }
+        Ok(deck)
+    }
 }
 
 /// A part of a lesson.
@@ -28,7 +52,7 @@ pub enum Stage {
     Question,
     /// The rest of the first run.
     Reveal,
-    /// The second run and the key points.
+    /// The further runs and the key points.
     Variation,
 }
 
@@ -37,8 +61,6 @@ pub enum Stage {
 pub enum LessonAction {
     /// Moves the teacher's notes to the lesson (by its stem) and stage presented in another window.
     Follow(String, Stage),
-    /// Toggles large text.
-    ToggleLargeText,
 }
 
 impl State {
@@ -51,10 +73,15 @@ impl State {
         }
     }
 
+    /// Returns whether the slides of a lesson, or the tour's table, are shown.
+    pub fn is_in_lesson(&self) -> bool {
+        self.open_stem().is_some() && self.lessons.notes.is_none()
+    }
+
     /// Returns the route of the following or the preceding lesson, in the tour if the user is on it.
     pub fn neighbor_route(&self, is_forward: bool) -> Option<String> {
         let stems: Vec<&str> = match self.lessons.is_tour {
-            true => TOUR.iter().map(|stop| stop.stem).collect(),
+            true => self.lessons.tour_length.stops().iter().map(|stop| stop.stem).collect(),
             false => COURSE.iter().map(|chapter| chapter.stem).collect(),
         };
         let index = stems.iter().position(|stem| Some(*stem) == self.open_stem())?;
@@ -77,6 +104,15 @@ impl State {
         Some((self.open_stem()?, stage))
     }
 
+    /// Returns the code of the current slide, compared with that of the run before.
+    pub fn excerpt(&self) -> Option<Excerpt> {
+        let shown = self.presentation.as_ref()?;
+        let mut earlier = shown.deck.slides[..shown.index].iter().map(|slide| &slide.loaded);
+        let previous = earlier.rfind(|loaded| !Rc::ptr_eq(loaded, &shown.slide().loaded));
+        let previous = previous.or(shown.deck.preceding_run.as_ref());
+        Excerpt::new(&self.loaded, previous.map(Rc::as_ref), self.cursor.events, self.language)
+    }
+
     /// Returns the route of the list, or that of the open lesson with its slide number.
     pub(super) fn lessons_route(&self) -> String {
         let Some(stem) = self.open_stem() else { return self.course_slug().to_owned() };
@@ -89,12 +125,11 @@ impl State {
     }
 
     fn course_slug(&self) -> &'static str {
-        if self.lessons.is_tour { TOUR_ROUTE } else { "lessons" }
+        if self.lessons.is_tour { self.lessons.tour_length.slug() } else { "lessons" }
     }
 
     pub(super) fn apply_lesson_action(mut self, action: LessonAction) -> State {
         match action {
-            LessonAction::ToggleLargeText => self.lessons.uses_large_text ^= true,
             LessonAction::Follow(stem, stage) if self.view == View::Lessons && self.lessons.notes.is_some() => {
                 self = self.navigate(&format!("lessons/{stem}/notes"));
                 self.lessons.notes = self.lessons.notes.and(Some(stage));
@@ -104,28 +139,35 @@ impl State {
         self
     }
 
-    /// Opens the next lesson, or the end of the previous one. The list comes after the last.
+    /// Opens the next lesson, or the end of the previous one. The list comes after the last, except on a projector.
     pub(super) fn turn_lesson(self, is_forward: bool) -> State {
         let route = match (self.neighbor_route(is_forward), is_forward) {
             (Some(route), true) => route,
             (Some(route), false) => format!("{route}/{}", usize::MAX),
-            (None, true) if self.open_stem().is_some() => "lessons".to_owned(),
+            (None, true) if self.open_stem().is_some() && self.projected.is_none() => "lessons".to_owned(),
             (None, _) => return self,
         };
         State { visits: self.visits + 1, ..self }.navigate(&route)
     }
 
-    /// Opens the route `lessons/{path}` or `tour/{path}`.
+    /// Opens a stop of the tour of this length.
+    pub(super) fn navigate_to_tour(mut self, path: &str, length: TourLength) -> State {
+        self.lessons.tour_length = length;
+        self.navigate_to_lessons(path, true)
+    }
+
+    /// Opens the route `lessons/{path}`, or that path in the tour.
     pub(super) fn navigate_to_lessons(mut self, path: &str, is_tour: bool) -> State {
         let (stem, rest) = path.split_once('/').unwrap_or((path, ""));
-        let stem = if is_tour && !TOUR.iter().any(|stop| stop.stem == stem) { TOUR[0].stem } else { stem };
+        let stops = self.lessons.tour_length.stops();
+        let stem = if is_tour && !stops.iter().any(|stop| stop.stem == stem) { stops[0].stem } else { stem };
         let (chapter, notes) = (Chapter::find(stem), (rest == "notes").then_some(Stage::Question));
         self.lessons = LessonsState { chapter, previous: self.lessons.chapter, is_tour, notes, ..self.lessons };
         if is_tour && stem == TABLE {
             return self.navigate_to_matrix(false);
         }
         let state = State { view: View::Lessons, ..self };
-        match chapter.map(Deck::of_lesson) {
+        match chapter.map(|chapter| state.lessons.deck(chapter)) {
             Some(Ok(deck)) => state.present(deck, rest.parse::<usize>().unwrap_or(0).saturating_sub(1)),
             Some(Err(error)) => State { error: Some(error), view: View::Run, ..state },
             None => state,

@@ -5,17 +5,21 @@ mod audit;
 mod comparison;
 mod course;
 mod cursor;
+mod export;
 mod fault;
 mod game;
 mod highlight;
 mod highlight_lock;
 mod import;
 mod job;
+mod layout;
 mod lessons;
+mod listing;
 mod matrix;
 mod messages;
 mod parameter;
 mod playback;
+mod projector;
 mod review;
 mod run;
 mod search;
@@ -28,7 +32,7 @@ mod viewport;
 pub use analysis::{AnalysisAction, AnalysisState};
 pub use audit::{AuditAction, AuditState};
 pub use comparison::{Comparison, RunDiff};
-pub use course::{COURSE, Chapter, Stop, TABLE, TOUR};
+pub use course::{COURSE, Chapter, Stop, TABLE, TOUR, TourLength};
 pub use cursor::{Cursor, Move, Speed, TRACK_LENGTH};
 pub use fault::{DragHandle, FaultEdit, FaultTiming, LaneFault};
 pub use game::{Game, GameAction};
@@ -36,10 +40,13 @@ pub use highlight::{TokenKind, tokenize};
 pub use highlight_lock::tokenize_lock;
 pub use import::{ImportAction, MAX_FILE_BYTES, PendingImport};
 pub use job::JobStatus;
+pub use layout::{Layout, LayoutInput};
 pub use lessons::{LessonAction, LessonsState, Stage};
+pub use listing::{CodeLine, Excerpt, executed_lines};
 pub use matrix::{MatrixAction, MatrixState};
 pub use parameter::{Parameter, ParameterValue};
 pub use playback::{Presentation, SlideAction};
+pub use projector::{Picture, Session};
 pub use review::{ReviewAction, ReviewState};
 pub use run::{LoadedRun, MAX_STEPS, Run};
 pub use search::{SearchAction, SearchState};
@@ -55,7 +62,7 @@ use locklab_core::api::{Error, ReplayWarning};
 use locklab_core::i18n::Language;
 use locklab_core::replay::Override;
 use locklab_core::time::Time;
-use locklab_core::view::svg::Theme;
+use locklab_core::view::svg::{Detail, Theme};
 use locklab_core::view::{AxisMode, Element, LaneOwner};
 use yew::Reducible;
 
@@ -75,6 +82,10 @@ pub struct State {
     pub panel: Panel,
     /// The scale of the time axis. Compared runs are always drawn to scale.
     pub axis: AxisMode,
+    /// How much the timelines show.
+    pub detail: Detail,
+    /// The picture of presentation mode, or `None` outside that mode.
+    pub projected: Option<Picture>,
     /// The primary run.
     pub loaded: Rc<LoadedRun>,
     /// The undo history.
@@ -186,6 +197,10 @@ pub enum Action {
     ShowPanel(Panel),
     /// Sets the scale of the time axis.
     SetAxis(AxisMode),
+    /// Sets how much the timelines show.
+    SetDetail(Detail),
+    /// Enters presentation mode, or changes its picture.
+    Project(Picture),
     /// Runs the current scenario with this lock.
     SelectLock(String),
     /// Adds a lock to the side-by-side comparison, or removes it.
@@ -218,7 +233,7 @@ pub enum Action {
     Hover(Option<Selection>),
     /// Pins a tooltip. `None` or the currently pinned target unpins it.
     Pin(Option<Selection>),
-    /// Closes the scenario picker, or else the pinned tooltip, or else the slides of a run.
+    /// Closes the first that is open: presentation mode, the scenario picker, the pinned tooltip or a run's slides.
     Escape,
     /// Starts or pauses playback.
     TogglePlayback,
@@ -261,6 +276,8 @@ impl State {
             view: View::Run,
             panel: Panel::default(),
             axis: AxisMode::default(),
+            detail: Detail::Full,
+            projected: None,
             cursor: Cursor::at_first_violation(&loaded),
             undo_tree: UndoTree::new(loaded.source.clone()),
             loaded,
@@ -290,7 +307,7 @@ impl State {
     /// Returns the state after `action`. Has no side effects.
     pub fn apply(&self, action: Action) -> State {
         let state = State { visits: self.visits + u32::from(action.opens_page()), ..self.clone() };
-        match action {
+        let state = match action {
             Action::SetLanguage(language) => State { language, ..state },
             Action::SetTheme(theme) => State { theme, ..state },
             Action::TogglePicker => State { picker_open: !self.picker_open, ..state },
@@ -298,6 +315,8 @@ impl State {
             Action::ShowPanel(Panel::State) => State { panel: Panel::State, ..state },
             Action::ShowPanel(panel) => State { panel, ..state }.end_presentation(),
             Action::SetAxis(axis) => State { axis, viewport: Viewport::default(), ..state }.close_tooltips(),
+            Action::SetDetail(detail) => State { detail, ..state }.close_tooltips(),
+            Action::Project(picture) => state.project(picture),
             Action::SelectLock(lock) => {
                 State { draft: self.draft.clone(), ..state.load(Ok(self.loaded.source.with_lock(&lock))) }
             }
@@ -321,6 +340,7 @@ impl State {
             Action::Viewport(action) => State { viewport: self.viewport.apply(action, self.cursor_on_axis()), ..state },
             Action::Hover(hovered) => State { hovered, ..state },
             Action::Pin(selection) => state.toggle_pin(selection),
+            Action::Escape if self.projected.is_some() => state.stop_projecting(),
             Action::Escape if self.picker_open => State { picker_open: false, ..state },
             Action::Escape if self.pinned.is_none() && self.view != View::Lessons => state.end_presentation(),
             Action::Escape => state.toggle_pin(None),
@@ -338,7 +358,8 @@ impl State {
             Action::Import(action) => state.apply_import_action(action),
             Action::PinStep => state.pin_current_step(),
             Action::DismissError => State { error: None, ..state },
-        }
+        };
+        state.ensure_slides(0)
     }
 
     fn select_scenario(self, name: &str) -> State {

@@ -2,12 +2,15 @@
 
 use std::rc::Rc;
 
-use locklab_core::view::AxisMode;
+use locklab_core::view::{AxisMode, Point};
 
 use super::{Cursor, Deck, Move, Position, Slide, SlideKind, State, TRACK_LENGTH, View, Viewport};
 
 /// The time that the cursor takes to cross the whole axis between slides, at normal speed.
 const CROSSING_MILLIS: i64 = 10_000;
+
+/// The longest time from one slide to the next, at normal speed. The cursor goes faster to keep it.
+const MAX_TRANSITION_MILLIS: i64 = 2_000;
 
 /// A deck that is being presented. During playback, the cursor is on its way to the next slide.
 #[derive(Clone, Debug, PartialEq)]
@@ -37,6 +40,11 @@ impl Presentation {
         &self.deck.slides[self.index]
     }
 
+    /// Returns the slides of the current run, up to the current one.
+    pub fn run_so_far(&self) -> impl Iterator<Item = &Slide> {
+        self.deck.slides[..=self.index].iter().filter(|slide| Rc::ptr_eq(&slide.loaded, &self.slide().loaded))
+    }
+
     /// Returns the next slide, unless this is the last.
     pub fn next(&self) -> Option<&Slide> {
         self.deck.slides.get(self.index + 1)
@@ -46,7 +54,7 @@ impl Presentation {
 impl Slide {
     fn cursor(&self) -> Cursor {
         match (self.position, self.loaded.run()) {
-            (Position::At(at), _) => Cursor::default().apply(&self.loaded, Move::At(at)),
+            (Position::At(point), _) => Cursor::default().apply(&self.loaded, Move::Before(point)),
             (Position::End, Ok(run)) => Cursor::default().apply(&self.loaded, Move::At(run.scene.end)),
             (Position::Start, _) | (Position::End, Err(_)) => Cursor::default(),
         }
@@ -57,6 +65,12 @@ impl State {
     /// Returns whether the events after the cursor, and the verdict, are hidden.
     pub fn hides_future(&self) -> bool {
         self.presentation.as_ref().map_or(self.playing, |shown| shown.slide().position != Position::End)
+    }
+
+    /// Returns the indices of the events that the current slide is about, while the cursor rests on it.
+    pub fn focus(&self) -> &[u32] {
+        let slide = self.presentation.as_ref().map(Presentation::slide);
+        slide.filter(|slide| slide.cursor() == self.cursor).map_or(&[], |slide| &slide.focus)
     }
 
     pub(super) fn apply_slide_action(mut self, action: SlideAction) -> State {
@@ -75,6 +89,7 @@ impl State {
             }
             SlideAction::Predict(_) => self,
             SlideAction::Next if is_last && self.view == View::Lessons => self.turn_lesson(true),
+            SlideAction::Next if is_last && self.projected.is_some() => self,
             SlideAction::Next if is_last => self.end_presentation(),
             SlideAction::Next if self.playing => self.show_slide(index + 1),
             SlideAction::Next => State { playing: true, ..self }.advance_playback(0),
@@ -132,13 +147,15 @@ impl State {
         if !self.playing {
             return self;
         }
-        let Some((index, next)) = self.presentation.as_ref().and_then(|shown| Some((shown.index, shown.next()?)))
-        else {
+        let Some((shown, next)) = self.presentation.as_ref().and_then(|shown| Some((shown, shown.next()?))) else {
             let cursor = self.cursor.apply(&self.loaded, Move::Advance { millis });
             return State { playing: !cursor.is_at_end(&self.loaded), cursor, ..self }.scroll_to_cursor();
         };
         let until = self.linear_end();
-        let position = self.cursor_on_axis() + i64::from(millis) * i64::from(TRACK_LENGTH) / CROSSING_MILLIS;
+        let index = shown.index;
+        let distance = next.cursor().position(until) - shown.slide().cursor().position(until);
+        let speed = (i64::from(TRACK_LENGTH) / CROSSING_MILLIS).max(distance / MAX_TRANSITION_MILLIS);
+        let position = self.cursor_on_axis() + i64::from(millis) * speed;
         let cursor = match millis {
             0 => self.cursor.clone(),
             _ => self.cursor.apply(&self.loaded, Move::to_position(position, until, Viewport::default())),
@@ -155,7 +172,7 @@ impl State {
         let position = match self.cursor.events {
             0 => Position::Start,
             _ if self.cursor.is_at_end(&self.loaded) => Position::End,
-            _ => Position::At(self.cursor.at),
+            _ => Position::At(Point { time: self.cursor.at, event: self.cursor.events as u32 }),
         };
         if let Some(shown) = &mut self.presentation {
             let slides = shown.deck.slides.iter().enumerate();

@@ -104,6 +104,12 @@ impl LoadedRun {
         LoadedRun::new(&source).ok()
     }
 
+    /// Returns the name of a file that is exported from this run.
+    pub fn file_name(&self, extension: &str) -> String {
+        let stem = self.source.name().rsplit('/').next().unwrap_or("run");
+        format!("{stem}-{}.{extension}", self.lock)
+    }
+
     fn imported(source: &RunSource, history: &History) -> LoadedRun {
         LoadedRun {
             source: source.clone(),
@@ -118,10 +124,12 @@ impl LoadedRun {
     }
 
     /// Prepares the run for a lesson about the properties in `focus`. If it violates none of them, all are marked.
+    /// Two holders always are.
     pub(super) fn for_lesson(mut self, focus: &[Property]) -> LoadedRun {
         if let Ok(run) = self.run.as_mut().map(Rc::make_mut) {
-            if run.report.violated().any(|property| focus.contains(&property)) {
-                run.scene.highlights.retain(|highlight| focus.contains(&highlight.property));
+            let is_taught = |property| property == Property::MutualExclusion || focus.contains(&property);
+            if run.report.violated().any(is_taught) {
+                run.scene.highlights.retain(|highlight| is_taught(highlight.property));
                 run.steps = view::steps(&run.scene);
             }
             run.scene.has_round_times = true;

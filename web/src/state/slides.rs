@@ -5,10 +5,9 @@ use std::rc::Rc;
 use locklab_core::api::{Error, parse_overrides};
 use locklab_core::checker::{Property, RunVerdict};
 use locklab_core::i18n::{Language, Text};
-use locklab_core::teach::lesson::{Demo, Lesson, Narration};
-use locklab_core::time::Time;
+use locklab_core::teach::lesson::{Cue, Demo, Lesson, Narration};
 use locklab_core::tr;
-use locklab_core::view::key_moments;
+use locklab_core::view::{Element, Focus, Point, decisive_events, key_moments};
 
 use super::{Chapter, LoadedRun, Run, RunSource};
 
@@ -19,6 +18,8 @@ pub struct Deck {
     pub slides: Vec<Slide>,
     /// Each answer, and whether it is correct.
     pub answers: Vec<(Text, bool)>,
+    /// The last run of the previous stop, if the deck is part of the tour.
+    pub preceding_run: Option<Rc<LoadedRun>>,
 }
 
 /// A stop of the playback.
@@ -28,6 +29,8 @@ pub struct Slide {
     pub loaded: Rc<LoadedRun>,
     /// How much of the run has happened.
     pub position: Position,
+    /// The indices of the events that the text is about.
+    pub focus: Vec<u32>,
     /// The text, in Markdown.
     pub text: Text,
     /// What else the slide shows.
@@ -43,8 +46,8 @@ pub struct Slide {
 pub enum Position {
     /// Before the first event.
     Start,
-    /// After all events up to this time.
-    At(Time),
+    /// Just before this point.
+    At(Point),
     /// After the last event.
     End,
 }
@@ -65,7 +68,30 @@ pub enum SlideKind {
 impl Slide {
     fn new(loaded: &Rc<LoadedRun>, position: Position, text: Text) -> Slide {
         let kind = if position == Position::End { SlideKind::Verdict } else { SlideKind::Sentence };
-        Slide { loaded: loaded.clone(), position, text, kind, gives_answer: false, action: None }
+        Slide { loaded: loaded.clone(), position, focus: Vec::new(), text, kind, gives_answer: false, action: None }
+    }
+
+    /// Creates a slide that stops after the events with these indices.
+    fn about(loaded: &Rc<LoadedRun>, run: &Run, focus: Vec<u32>, text: Text) -> Slide {
+        let position = Position::At(Focus::new(&run.scene, &focus).end());
+        Slide { focus, ..Slide::new(loaded, position, text) }
+    }
+
+    fn cued(loaded: &Rc<LoadedRun>, cue: &Cue, text: Text) -> Result<Slide, Error> {
+        let run = checked(loaded)?;
+        let find = |name: &String| Cue::find(&run.history, name).ok_or_else(|| unknown_name(name));
+        let slide = Slide::about(loaded, run, cue.events.iter().map(find).collect::<Result<_, _>>()?, text);
+        let Some(event) = cue.before.as_ref().map(find).transpose()? else { return Ok(slide) };
+        let next = match run.scene.owners[event as usize] {
+            Element::Exchange(index) => run.scene.exchanges[index as usize].sent,
+            _ => Point { time: run.scene.times[event as usize], event },
+        };
+        Ok(Slide { position: Position::At(next), ..slide })
+    }
+
+    /// Creates the slide of a finished run.
+    fn verdict(loaded: &Rc<LoadedRun>, run: &Run, text: Text) -> Slide {
+        Slide { focus: decisive_events(&run.scene), ..Slide::new(loaded, Position::End, text) }
     }
 }
 
@@ -73,30 +99,31 @@ impl Deck {
     /// Narrates the key moments of any run, and asks for its verdict before the decisive one.
     pub(super) fn of_run(loaded: &Rc<LoadedRun>) -> Option<Deck> {
         let run = loaded.run().ok()?;
-        let mut deck = Deck { slides: Vec::new(), answers: verdict_answers(run) };
+        let mut deck = Deck { answers: verdict_answers(run), ..Deck::default() };
         // A change may make the question false.
         let question = Some(loaded.scenario.question.clone());
         let question = question.filter(|question| !question.english().is_empty() && !loaded.is_changed());
         deck.slides.push(Slide::new(loaded, Position::Start, question.unwrap_or_else(|| tr!("The run begins."))));
         for moment in key_moments(&run.scene) {
             if moment.is_decisive && !deck.answers.is_empty() {
-                deck.ask(tr!("How will this run end?"));
+                deck.keep_picture(SlideKind::Question, tr!("How will this run end?"));
             }
-            deck.slides.push(Slide::new(loaded, Position::At(moment.at), moment.sentence));
+            deck.slides.push(Slide::about(loaded, run, moment.events, moment.sentence));
         }
         let summary = run.report.data_summary(&run.history).unwrap_or_default();
-        deck.slides.push(Slide { gives_answer: true, ..Slide::new(loaded, Position::End, summary) });
+        deck.slides.push(Slide { gives_answer: true, ..Slide::verdict(loaded, run, summary) });
+        deck.let_intervals_grow();
         Some(deck)
     }
 
-    /// Runs both parts of a lesson, and checks its answers against the first.
+    /// Runs all parts of a lesson, and checks its answers against the first.
     ///
     /// # Errors
     /// Fails if the lesson names an unknown scenario, lock, setting or event.
     pub fn of_lesson(chapter: &Chapter) -> Result<Deck, Error> {
         let lesson = chapter.lesson(Language::English);
         let focus: Vec<Property> = lesson.answers.iter().flat_map(|answer| answer.claim.properties()).collect();
-        let (first, second) = (run_demo(&lesson.reveal, &focus)?, run_demo(&lesson.variation, &focus)?);
+        let first = run_demo(&lesson.reveal, &focus)?;
         let mut deck = Deck::default();
         let run = checked(&first)?;
         for (index, answer) in lesson.answers.iter().enumerate() {
@@ -106,30 +133,52 @@ impl Deck {
 
         deck.introduce(chapter, &first, |lesson| &lesson.reveal);
         deck.narrate(chapter, &first, |lesson| &lesson.lead_up)?;
-        deck.ask(chapter.text(|lesson| &lesson.question));
+        let question = chapter.text(|lesson| &lesson.question);
+        match &lesson.question_cue {
+            Some(cue) => deck.slides.push(Slide { kind: SlideKind::Question, ..Slide::cued(&first, cue, question)? }),
+            None => deck.keep_picture(SlideKind::Question, question),
+        }
         let after_question = deck.slides.len();
         deck.play_out(chapter, &first, |lesson| &lesson.reveal)?;
         // Only a sentence that was written for it is sure to be the answer.
         let answer = if lesson.reveal.narration.is_empty() { deck.slides.len() - 1 } else { after_question };
         deck.slides[answer].gives_answer = true;
 
-        let change = deck.slides.len();
-        deck.introduce(chapter, &second, |lesson| &lesson.variation);
-        deck.play_out(chapter, &second, |lesson| &lesson.variation)?;
-        deck.slides[change].action =
-            Some(chapter.text(|lesson| lesson.variation.action.as_deref().unwrap_or_default()));
-        let key_points = chapter.text(|lesson| &lesson.key_points);
-        deck.slides.push(Slide { kind: SlideKind::KeyPoints, ..Slide::new(&second, Position::End, key_points) });
+        for (index, variation) in lesson.variations.iter().enumerate() {
+            let loaded = run_demo(variation, &focus)?;
+            let change = deck.slides.len();
+            deck.introduce(chapter, &loaded, |lesson| &lesson.variations[index]);
+            deck.play_out(chapter, &loaded, |lesson| &lesson.variations[index])?;
+            deck.slides[change].action =
+                Some(chapter.text(|lesson| lesson.variations[index].action.as_deref().unwrap_or_default()));
+        }
+        deck.keep_picture(SlideKind::KeyPoints, chapter.text(|lesson| &lesson.key_points));
+        deck.let_intervals_grow();
         Ok(deck)
     }
 
-    /// Adds the question, at the position of the last slide.
-    fn ask(&mut self, text: Text) {
-        let question = |last: &Slide| Slide { kind: SlideKind::Question, text, ..last.clone() };
-        self.slides.extend(self.slides.last().map(question));
+    /// Moves each slide on a little if a bar has only just begun, but never up to the events of a later slide.
+    fn let_intervals_grow(&mut self) {
+        for slides in self.slides.chunk_by_mut(|slide, next| Rc::ptr_eq(&slide.loaded, &next.loaded)) {
+            let positions: Vec<Position> = slides.iter().map(|slide| slide.position).collect();
+            for slide in slides {
+                let (Position::At(point), Ok(run)) = (slide.position, slide.loaded.run()) else { continue };
+                let limit = match positions.iter().find(|position| **position > slide.position) {
+                    Some(Position::At(next)) => next.time,
+                    _ => run.scene.end,
+                };
+                slide.position = Position::At(point.max(Focus::new(&run.scene, &slide.focus).moment(limit)));
+            }
+        }
     }
 
-    fn introduce(&mut self, chapter: &Chapter, loaded: &Rc<LoadedRun>, demo: fn(&Lesson) -> &Demo) {
+    /// Adds a slide with the picture of the last one.
+    fn keep_picture(&mut self, kind: SlideKind, text: Text) {
+        let next = |last: &Slide| Slide { kind, text, gives_answer: false, action: None, ..last.clone() };
+        self.slides.extend(self.slides.last().map(next));
+    }
+
+    fn introduce(&mut self, chapter: &Chapter, loaded: &Rc<LoadedRun>, demo: impl Fn(&Lesson) -> &Demo) {
         for index in 0..demo(chapter.lesson(Language::English)).introduction.len() {
             let text = chapter.text(|lesson| &demo(lesson).introduction[index]);
             self.slides.push(Slide::new(loaded, Position::Start, text));
@@ -143,17 +192,24 @@ impl Deck {
         part: impl Fn(&Lesson) -> &Vec<Narration>,
     ) -> Result<(), Error> {
         for (index, narration) in part(chapter.lesson(Language::English)).iter().enumerate() {
-            let at = narration.cue.time(&checked(loaded)?.history).map_err(unknown_name)?;
-            let at = at.ok_or_else(|| unknown_name(&narration.text))?;
-            self.slides.push(Slide::new(loaded, Position::At(at), chapter.text(|lesson| &part(lesson)[index].text)));
+            self.slides.push(Slide::cued(loaded, &narration.cue, chapter.text(|lesson| &part(lesson)[index].text))?);
         }
         Ok(())
     }
 
     /// Adds the rest of a run and its conclusion.
-    fn play_out(&mut self, chapter: &Chapter, loaded: &Rc<LoadedRun>, demo: fn(&Lesson) -> &Demo) -> Result<(), Error> {
+    fn play_out(
+        &mut self,
+        chapter: &Chapter,
+        loaded: &Rc<LoadedRun>,
+        demo: impl Fn(&Lesson) -> &Demo,
+    ) -> Result<(), Error> {
         self.narrate(chapter, loaded, |lesson| &demo(lesson).narration)?;
-        self.slides.push(Slide::new(loaded, Position::End, chapter.text(|lesson| &demo(lesson).conclusion)));
+        let mut verdict = Slide::verdict(loaded, checked(loaded)?, chapter.text(|lesson| &demo(lesson).conclusion));
+        if let Some(cue) = &demo(chapter.lesson(Language::English)).conclusion_cue {
+            verdict.focus = Slide::cued(loaded, cue, Text::default())?.focus;
+        }
+        self.slides.push(verdict);
         Ok(())
     }
 }
@@ -174,7 +230,7 @@ fn verdict_answers(run: &Run) -> Vec<(Text, bool)> {
     answers.into_iter().enumerate().map(|(index, answer)| (answer, index == correct)).collect()
 }
 
-fn run_demo(demo: &Demo, focus: &[Property]) -> Result<Rc<LoadedRun>, Error> {
+pub(super) fn run_demo(demo: &Demo, focus: &[Property]) -> Result<Rc<LoadedRun>, Error> {
     let source = RunSource::built_in(&demo.scenario)?.with_lock(&demo.lock);
     let source = parse_overrides(&demo.settings)?.into_iter().fold(source, |source, each| source.with_override(each));
     Ok(Rc::new(LoadedRun::new(&source)?.for_lesson(focus)))

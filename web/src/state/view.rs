@@ -9,7 +9,7 @@ use locklab_core::time::{Span, Time};
 use locklab_core::view::AxisMode;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
-use super::{Action, AuditAction, Cursor, ImportAction, MAX_COMPARED, Move, ReviewAction, State};
+use super::{Action, AuditAction, Cursor, ImportAction, MAX_COMPARED, Move, ReviewAction, State, TourLength};
 use crate::messages::view_name;
 
 /// A longer text is left out of the URL.
@@ -51,7 +51,7 @@ pub enum Panel {
 pub const LOADED_RUN_ROUTE: &str = "file";
 
 /// The route of the tour's first stop, where a first visit starts.
-pub const TOUR_ROUTE: &str = "tour";
+pub const TOUR_ROUTE: &str = TourLength::Full.slug();
 
 impl View {
     /// The views in the navigation bar, in order.
@@ -98,8 +98,26 @@ impl State {
         }
     }
 
-    /// Returns the document title: the open scenario, lesson or level, or else the view name.
+    /// Returns the document title.
     pub fn title(&self) -> String {
+        format!("{} · Locklab", self.subject())
+    }
+
+    /// Returns the title of a picture that stands alone. It names the user's changes, which may contradict the rest.
+    pub fn picture_title(&self) -> String {
+        let changes = match &self.presentation {
+            _ if !self.loaded.is_lesson => self.loaded.changes.as_ref(),
+            Some(shown) => shown.run_so_far().find_map(|slide| slide.action.as_ref()),
+            None => None,
+        };
+        match changes {
+            Some(changes) => format!("{} · {}", self.subject(), changes.in_language(self.language)),
+            None => self.subject(),
+        }
+    }
+
+    /// Returns the title of the open scenario, lesson or level, or else the view name.
+    fn subject(&self) -> String {
         let language = self.language;
         let subject = match self.view {
             View::Run | View::Embed => Some(self.loaded.scenario.title.in_language(language).to_owned()),
@@ -107,7 +125,7 @@ impl State {
             View::Game => self.game.level().map(|level| level.title().in_language(language).to_owned()),
             View::Search | View::Matrix | View::Review => None,
         };
-        format!("{} · Locklab", subject.unwrap_or_else(|| view_name(self.view, language).to_owned()))
+        subject.unwrap_or_else(|| view_name(self.view, language).to_owned())
     }
 
     /// Returns the route of the timeline view for the current run.
@@ -160,7 +178,8 @@ impl State {
             Some(View::Matrix) => self.navigate_to_matrix(rest == "all"),
             Some(View::Review) => self.navigate_to_review(rest),
             Some(view) => State { view, playing: false, ..self },
-            None if slug == TOUR_ROUTE => self.navigate_to_lessons(rest, true),
+            None if slug == TOUR_ROUTE => self.navigate_to_tour(rest, TourLength::Full),
+            None if slug == TourLength::Short.slug() => self.navigate_to_tour(rest, TourLength::Short),
             None if self.view == View::Embed => self.open_permalink(route),
             None => State { view: View::Run, ..self }.open_permalink(route),
         }

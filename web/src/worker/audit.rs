@@ -4,7 +4,7 @@ use locklab_core::api::Error;
 use locklab_core::audit::Audit;
 use locklab_core::i18n::Text;
 use locklab_core::time::Span;
-use locklab_core::view::document::Extent;
+use locklab_core::view::document::{Embedding, Extent};
 use serde::{Deserialize, Serialize};
 
 /// The report of `locklab audit`, ready to be displayed.
@@ -43,7 +43,7 @@ pub fn audit(log: &str) -> Result<AuditPage, Error> {
         work: family.draft.work,
     });
     Ok(AuditPage {
-        article: Text::from_fn(|language| document.html_article(language)),
+        article: Text::from_fn(|language| document.html_article(language, &Embedding::default())),
         file: Text::from_fn(|language| document.html(language)),
         drafts: drafts.collect(),
     })

@@ -9,7 +9,7 @@ use locklab_core::locks;
 use locklab_core::teach::lesson::{Demo, Lesson};
 use locklab_core::view::svg::{Hover, Options, StyleSheet, svg};
 use locklab_core::view::{AxisMode, Diagram, Point};
-use locklab_web::{Action, COURSE, Chapter, Deck, MatrixAction, Position, State, TOUR};
+use locklab_web::{Action, COURSE, Chapter, Deck, MatrixAction, Position, SlideKind, State, TourLength};
 
 use crate::worker::run_job;
 use crate::{next_slide, render, text_of};
@@ -33,7 +33,8 @@ fn every_lesson_has_one_right_answer_two_outcomes_and_moments_in_order() {
         let runs: Vec<_> = deck.slides.chunk_by(|slide, next| slide.loaded == next.loaded).collect();
         assert!(runs.iter().all(|slides| slides.is_sorted_by_key(|slide| slide.position)), "{stem}");
         let verdicts: Vec<_> = runs.iter().map(|slides| &slides[0].loaded.run().unwrap().report.verdicts).collect();
-        assert!(matches!(verdicts[..], [first, second] if first != second), "{stem}");
+        assert!(matches!(verdicts[..], [first, .., last] if first != last), "{stem}");
+        assert_eq!(runs.len(), 1 + chapter.lesson(Language::English).variations.len(), "{stem}");
     }
 }
 
@@ -46,12 +47,15 @@ fn a_lesson_has_the_same_structure_in_both_languages() {
             assert!(!demo.conclusion.is_empty(), "{}", lesson.title);
             (run, cues, demo.introduction.len(), demo.action.is_some())
         };
-        let is_narrated = !lesson.variation.introduction.is_empty() && !lesson.variation.narration.is_empty();
-        assert!(is_narrated && lesson.variation.action.is_some(), "{}", lesson.title);
+        for variation in &lesson.variations {
+            let is_narrated = !variation.introduction.is_empty() && !variation.narration.is_empty();
+            assert!(is_narrated && variation.action.is_some(), "{}", lesson.title);
+        }
+        let variations: Vec<_> = lesson.variations.iter().map(demo).collect();
         assert!(!lesson.reveal.introduction.is_empty() && !lesson.teacher_notes.is_empty(), "{}", lesson.title);
         let claims: Vec<_> = lesson.answers.iter().map(|answer| answer.claim.clone()).collect();
         let cues: Vec<_> = lesson.lead_up.iter().map(|narration| narration.cue.clone()).collect();
-        (cues, claims, demo(&lesson.reveal), demo(&lesson.variation), lesson.key_points.matches("\n- ").count())
+        (cues, claims, demo(&lesson.reveal), variations, lesson.key_points.matches("\n- ").count())
     };
     for chapter in COURSE.iter() {
         let [english, chinese] = Language::ALL.map(|language| structure(chapter.lesson(language)));
@@ -68,14 +72,14 @@ fn screen(state: &State, language: Language) -> (String, String) {
     let (style, hover) = (StyleSheet::External, Hover::Page);
     let options = Options { language, present, axis, style, hover, ..Options::default() };
     let (header, snapshot) = (&run.history.header, &run.snapshots.after(state.cursor.events));
-    let diagram = Diagram { header, scene: &run.scene, snapshot, step: None, max_records: 2 };
+    let diagram = Diagram { header, scene: &run.scene, snapshot, step: None, focus: &[], max_records: 2 };
     let pictures = svg(&run.scene, &options) + &diagram.svg(language);
     let texts = pictures.lines().filter(|line| line.contains("<text")).map(text_of);
     (slide.text.in_language(language).replace("\n  ", " ").replace('\n', " "), texts.collect::<Vec<_>>().join("\n"))
 }
 
 /// Returns every slide of a lesson in order.
-fn slides(chapter: &Chapter) -> impl Iterator<Item = State> + use<> {
+pub fn slides(chapter: &Chapter) -> impl Iterator<Item = State> + use<> {
     let first = State::new(Language::English).apply(Action::Navigate(format!("lessons/{}", chapter.stem)));
     std::iter::successors(Some(first), |state| {
         state.presentation.as_ref()?.next()?;
@@ -83,8 +87,44 @@ fn slides(chapter: &Chapter) -> impl Iterator<Item = State> + use<> {
     })
 }
 
+/// Returns every slide of the tour in order.
+fn tour_slides(length: TourLength) -> Vec<State> {
+    let first = State::new(Language::English).apply(Action::Navigate(length.slug().to_owned()));
+    let states = std::iter::successors(Some(first), |state| Some(next_slide(state)));
+    states.take_while(|state| state.open_stem().is_some()).filter(|state| state.presentation.is_some()).collect()
+}
+
+/// Estimates the time for a slide: 200 words a minute, 2 s for the picture, and 10 s to choose an answer.
+fn seconds_for(state: &State) -> f64 {
+    let slide = state.presentation.as_ref().unwrap().slide();
+    let words = slide.text.english().split_whitespace().count() as f64;
+    words * 0.3 + if slide.kind == SlideKind::Question { 12.0 } else { 2.0 }
+}
+
+#[test]
+fn the_tour_takes_as_long_as_it_says() {
+    for length in TourLength::ALL {
+        let slides = tour_slides(length);
+        let minutes = slides.iter().map(seconds_for).sum::<f64>() / 60.0;
+        assert!((0.75..=1.0).contains(&(minutes / f64::from(length.minutes()))), "{length:?} takes {minutes} minutes");
+        assert!(render(slides[0].clone()).contains(length.label().english()));
+    }
+}
+
+#[test]
+fn the_short_tour_keeps_its_route_and_ends_after_fencing() {
+    let last = tour_slides(TourLength::Short).pop().unwrap();
+    let route = last.route().unwrap();
+    assert!(route.starts_with("short-tour/09-fencing/") && TourLength::Short.minutes() <= 10, "{route}");
+    assert!(render(State::new(Language::English).apply(Action::Navigate(route))).contains("end of the short tour"));
+}
+
 #[test]
 fn the_tour_introduces_each_term_before_it_shows_it_and_uses_round_numbers() {
+    TourLength::ALL.into_iter().for_each(assert_terms_and_numbers);
+}
+
+fn assert_terms_and_numbers(length: TourLength) {
     const TERMS: [[&str; 2]; 14] = [
         ["critical section", "临界区"],
         ["lost update", "丢失更新"],
@@ -101,7 +141,7 @@ fn the_tour_introduces_each_term_before_it_shows_it_and_uses_round_numbers() {
         ["failover", "故障转移"],
         ["version", "版本号"],
     ];
-    let slides: Vec<State> = TOUR.iter().filter_map(|stop| Chapter::find(stop.stem)).flat_map(slides).collect();
+    let slides = tour_slides(length);
     for (column, language) in Language::ALL.into_iter().enumerate() {
         let screens: Vec<_> = slides.iter().map(|state| screen(state, language)).collect();
         for term in TERMS.map(|term| term[column]) {
@@ -110,7 +150,10 @@ fn the_tour_introduces_each_term_before_it_shows_it_and_uses_round_numbers() {
                 let text = text.replace("version 1 (v1)", "");
                 text.match_indices(term).any(|(start, _)| !text[..start].ends_with(|c: char| c.is_ascii_alphabetic()))
             };
-            let (text, _) = screens.iter().find(|(text, pictures)| shows(text) || shows(pictures)).expect(term);
+            let Some((text, _)) = screens.iter().find(|(text, pictures)| shows(text) || shows(pictures)) else {
+                assert_eq!(length, TourLength::Short, "`{term}` is never shown");
+                continue;
+            };
             assert!(text.contains(&format!("*{term}*")), "`{term}` is first shown at: {text}");
         }
         for (text, pictures) in &screens {

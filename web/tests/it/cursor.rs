@@ -58,11 +58,11 @@ fn leases_count_down_between_steps() {
 fn the_lock_definition_marks_each_clients_line() {
     let state = with_run("expiry/gc-pause", "token-lua");
     let html = render(move_cursor(&state, Move::Last));
-    let marked: Vec<&str> = html.split("class=\"current-line\">").skip(1).collect();
+    let marked: Vec<&str> = html.split(" current-line\">").skip(1).collect();
     assert!(!marked.is_empty());
     let state = move_cursor(&state, Move::First);
     let html = render(State { language: Language::English, ..state });
-    let line = html.split("class=\"current-line\">").nth(1).expect("A has sent a command");
+    let line = html.split(" current-line\">").nth(1).expect("A has sent a command");
     assert!(
         line.contains(">A</span>")
             && line.split("</li>").next().is_some_and(|line| crate::text_of(line).contains("SET {key}"))

@@ -22,7 +22,11 @@ fn the_answer_is_hidden_until_the_prediction() {
 
     let answered = asked.apply(Action::Slide(SlideAction::Predict(0))).apply(Action::Tick(u32::MAX));
     let html = render(answered.clone());
-    assert!(html.contains("is-incorrect") && html.contains("The answer: Never.") && html.contains("deadlock (A)"));
+    assert!(
+        html.contains("is-incorrect")
+            && html.contains("The answer: Never.")
+            && html.contains("deadlock (B still waiting)")
+    );
     assert_eq!(answered.apply(Action::Slide(SlideAction::Predict(2))), answered, "it is too late to change");
 }
 
@@ -48,7 +52,7 @@ fn next_visits_every_stop_and_previous_retraces_it() {
 fn a_link_restores_the_slide() {
     let state = open("tour/08-watchdog-limits/10");
     assert_eq!(state.route().as_deref(), Some("tour/08-watchdog-limits/10"));
-    assert!(render(state).contains("1\u{a0}s to go"));
+    assert!(render(state).contains("1\u{a0}s left"));
     assert_eq!(open("lessons/01-setnx/999").route().as_deref(), Some("lessons/01-setnx/11"));
     assert_eq!(open("lessons/99-nothing").route().as_deref(), Some("lessons"));
 }

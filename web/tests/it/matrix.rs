@@ -69,6 +69,18 @@ fn cells_have_labels_and_details() {
 }
 
 #[test]
+fn the_table_of_the_tour_has_only_words_until_a_cell_is_opened() {
+    let full = with_one_cell();
+    let tour = full.apply(Action::Navigate("tour/table".into()));
+    for figure in ["unsafe*", "ok ≤", "</span><small>", "6/14"] {
+        assert!(render(full.clone()).contains(figure) && !render(tour.clone()).contains(figure), "{figure}");
+    }
+    let html = render(update(&tour, MatrixAction::ToggleDetails(Some(("token-lua".into(), FailureMode::Pause)))));
+    let (cells, details) = html.split_once("cell-result").expect("the details are open");
+    assert!(cells.contains("✕ unsafe") && details.contains("data corrupted in") && details.contains("Overlap: "));
+}
+
+#[test]
 fn the_matrix_is_localized() {
     let html = render(with_one_cell().apply(Action::SetLanguage(Language::Chinese)));
     assert!(html.contains("客户端暂停") && html.contains("次数据损坏") && !html.contains("client pauses"));

@@ -12,7 +12,7 @@ fn play_stops_at_each_key_event_and_asks_before_the_decisive_one() {
     let mut state = play(&with_run("expiry/gc-pause", "token-lua"));
     let mut sentences = Vec::new();
     while let Some(shown) = &state.presentation {
-        sentences.push(shown.slide().text.english().to_owned());
+        sentences.push(shown.slide().text.english().replace("**", ""));
         let html = render(state.clone());
         // The hidden explanation is part of the markup, but not of the stage.
         let stage = html.split("side-panel").next().unwrap();
@@ -47,7 +47,7 @@ fn a_pause_keeps_the_future_hidden_and_the_end_shows_it() {
 #[test]
 fn playback_starts_at_the_cursor_once_it_was_moved_and_follows_it() {
     let moved = with_run("expiry/gc-pause", "token-lua").apply(Action::MoveCursor(Move::At(Time(5_000_000))));
-    let sentence = |state: &State| state.presentation.as_ref().unwrap().slide().text.english().to_owned();
+    let sentence = |state: &State| state.presentation.as_ref().unwrap().slide().text.english().replace("**", "");
     let played = play(&moved);
     assert_eq!(sentence(&played), "A's lease expires.");
     assert_eq!(sentence(&played.apply(Action::MoveCursor(Move::At(Time(3_000_000))))), "A is paused for 15s.");

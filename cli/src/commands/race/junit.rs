@@ -3,20 +3,24 @@
 use locklab_core::i18n::{Language, Text};
 use locklab_core::race::{Finding, RaceReport, TrialSummary, Verdict};
 use locklab_core::tr;
+use locklab_core::view::document::Remark;
 
 use crate::output::junit::{self, Case, Status};
 
 /// Renders the XML document. A trial that showed nothing, or only the limit of a lease, is skipped.
 pub fn render(report: &RaceReport, class: &str, language: Language) -> String {
     let findings = report.races.iter().chain(&report.limits).flat_map(describe);
-    let details: Vec<Text> = findings.chain(report.warnings.iter().cloned()).collect();
+    let details: Vec<Text> = findings.chain(report.warnings.iter().map(Remark::full_text)).collect();
     let search = Case {
         class: class.to_owned(),
         name: "search".to_owned(),
         status: if report.verdict == Verdict::NoRaceFound { Status::Passed } else { Status::Failed },
         message: report.headline(),
         output: Some(Text::from_fn(|language| {
-            let lines = [report.headline()].into_iter().chain(details.clone()).chain(report.observations.clone());
+            let lines = [report.headline()]
+                .into_iter()
+                .chain(details.clone())
+                .chain(report.observations.iter().map(Remark::full_text));
             lines.map(|line| line.in_language(language).to_owned()).collect::<Vec<_>>().join("\n")
         })),
         details,

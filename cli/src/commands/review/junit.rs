@@ -19,7 +19,7 @@ pub fn render(report: &ReviewReport, language: Language) -> String {
     let findings = report.findings.iter().map(|finding| {
         let status = if report.fails(finding) { Status::Failed } else { Status::Skipped };
         let fields = finding.details().into_iter().chain([(tr!("Fix"), finding.fix.clone())]);
-        let mut details = Vec::from_iter(report.excerpt(&finding.lines).map(Text::same));
+        let mut details = Vec::from_iter(report.excerpt(&finding.lines).map(|lines| Text::same(lines.to_string())));
         details.push(finding.cause.clone());
         details.extend(fields.map(|(label, text)| tr!("{label}: {text}", label, text)));
         details.extend(finding.patch.iter().chain([&finding.reproduce]).map(Text::same));

@@ -33,6 +33,8 @@ fn the_starter_runs_and_every_format_has_its_race() {
     assert!(output.code == Some(1) && output.stdout.starts_with("发现竞态：-1 left in stock"), "{}", output.stdout);
     let html = fs::read_to_string(path("r.html")).unwrap();
     assert!(html.contains("<svg") && html.contains("DECR stock") && !html.contains("src="));
+    let (_, body) = html.split_once("<body>").unwrap();
+    assert!(body.find("<svg") < body.find("<dl>") && !body.contains("--"), "{body}");
     let junit = fs::read_to_string(path("r.xml")).unwrap();
     assert!(junit.contains("name=\"pause:A2\"") && junit.contains("failures=\"2\""), "{junit}");
 }

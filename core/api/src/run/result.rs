@@ -158,10 +158,9 @@ impl CheckedRun {
 
     /// Lays out the timeline, with the violations highlighted and the evidence for their causes cited.
     pub fn scene(&self) -> Scene {
-        let mut scene = locklab_view::scene(&self.history, Highlight::from_report(&self.report, &self.history.header));
+        let scene = locklab_view::scene(&self.history, Highlight::from_report(&self.report, &self.history.header));
         let evidence = self.explanation.causes.iter().flat_map(|cause| cause.commands.iter().chain([&cause.event]));
-        scene.cited = evidence.filter_map(|event| scene.owners.get(*event).copied()).collect();
-        scene
+        scene.citing(evidence.copied())
     }
 
     /// Returns the command that repeats the run. `flags` is empty or starts with a space.

@@ -113,6 +113,9 @@ impl Tracker {
             self.come_back(sender, step, family);
         } else if !self.names_holder(request) && self.is_stranger(request) {
             family.count(Count::UnknownTokens);
+        } else if !self.names_holder(request) && self.holder.as_ref().is_some_and(|hold| hold.start == Start::Unseen) {
+            // If this token gets the lock later, the request was an attempt.
+            self.waiters.add(request, request.token());
         }
     }
 

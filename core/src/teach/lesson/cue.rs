@@ -1,33 +1,70 @@
-//! The moments of a run that a lesson narrates.
+//! The events of a run that a sentence of a lesson is about.
 
-use locklab_checker::{UnknownName, first_event};
-use locklab_history::History;
-use locklab_history::time::{Span, Time};
+use locklab_checker::matching_events;
+use locklab_explain::names;
+use locklab_history::{
+    ClientEvent, EventKind, FaultEvent, GrantEnd, GrantEvent, History, LeaseIndex, LockEvent, Machine, MessageFault,
+};
 
-/// A moment of a run, written as `at 2s` or `at A.read`.
+/// The events that a sentence names, written as `at B.wrote A.wrote` or `at A.entered before A.wrote`.
+///
+/// A name is one of those in a scenario's `events`, or a machine with `waiting`, `sent`, `expired`, `down`, `promoted`,
+/// `delayed`, `partitioned` or `clock-jumped`. It means the first such event; `A.sent#2` means the second.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Cue {
-    /// A time since the start.
-    Time(Time),
-    /// The first event with this name.
-    Event(String),
+pub struct Cue {
+    /// The events to highlight; at least one. The run stops after the last.
+    pub events: Vec<String>,
+    /// An event that is about to happen. The run then goes on until just before it.
+    pub before: Option<String>,
 }
 
 impl Cue {
-    /// Returns `None` unless `text` starts with `at`.
+    /// Returns `None` unless `text` starts with `at` and a name.
     pub fn parse(text: &str) -> Option<Cue> {
-        let moment = text.trim().strip_prefix("at ")?;
-        Some(moment.parse::<Span>().map_or_else(|_| Cue::Event(moment.to_owned()), |span| Cue::Time(Time(span.0))))
+        let words: Vec<String> = text.split_whitespace().map(str::to_owned).collect();
+        let (events, before) = match words.strip_prefix(&["at".to_owned()])? {
+            [events @ .., keyword, next] if keyword == "before" => (events, Some(next.clone())),
+            events => (events, None),
+        };
+        (!events.is_empty()).then(|| Cue { events: events.to_vec(), before })
     }
 
-    /// Returns the time of the moment, or `None` if the event does not occur.
-    ///
-    /// # Errors
-    /// Fails on an unknown client or event name.
-    pub fn time(&self, history: &History) -> Result<Option<Time>, UnknownName> {
-        match self {
-            Cue::Time(time) => Ok(Some(*time)),
-            Cue::Event(name) => Ok(first_event(history, name)?.map(|event| event.at)),
-        }
+    /// Returns the index of the event with this name, or `None` if the name is unknown or the run has no such event.
+    pub fn find(history: &History, name: &str) -> Option<u32> {
+        let (name, ordinal) = name.split_once('#').unwrap_or((name, "1"));
+        let events = matching_events(history, name).unwrap_or_else(|_| machine_events(history, name));
+        events.get(ordinal.parse::<usize>().ok()?.checked_sub(1)?).map(|index| *index as u32)
     }
+}
+
+/// Returns the indices of the events with a name that only lessons use.
+fn machine_events(history: &History, name: &str) -> Vec<usize> {
+    let leases = LeaseIndex::new(history);
+    let events = history.events.iter().enumerate().filter(|(_, event)| {
+        subject_and_verb(&event.kind, &leases).is_some_and(|(machine, verb)| {
+            name.split_once('.') == Some((names::machine(&history.header, machine).english(), verb))
+        })
+    });
+    events.map(|(index, _)| index).collect()
+}
+
+fn subject_and_verb(event: &EventKind, leases: &LeaseIndex) -> Option<(Machine, &'static str)> {
+    Some(match event {
+        EventKind::Client { client, event: ClientEvent::Lock { event: LockEvent::Acquiring, .. } } => {
+            (Machine::Client(*client), "waiting")
+        }
+        EventKind::Sent { client, .. } => (Machine::Client(*client), "sent"),
+        EventKind::Grant { lock, event: event @ GrantEvent::Ended { reason: GrantEnd::Expired, .. } } => {
+            (Machine::Client(leases.find(*lock, event.grant())?.holder), "expired")
+        }
+        EventKind::Fault(FaultEvent::Down { node }) => (Machine::Node(*node), "down"),
+        EventKind::Fault(FaultEvent::Promoted { node }) => (Machine::Node(*node), "promoted"),
+        EventKind::Fault(FaultEvent::Partitioned { from, .. }) => (*from, "partitioned"),
+        EventKind::Fault(FaultEvent::ClockJumped { machine, .. }) => (*machine, "clock-jumped"),
+        EventKind::Fault(
+            FaultEvent::Request { client, fault: MessageFault::Delayed(_), .. }
+            | FaultEvent::Reply { client, fault: MessageFault::Delayed(_), .. },
+        ) => (Machine::Client(*client), "delayed"),
+        _ => return None,
+    })
 }

@@ -1,4 +1,4 @@
-//! Lessons: a multiple-choice question, two runs and the key points.
+//! Lessons: a multiple-choice question, two or more runs and the key points.
 //!
 //! A lesson is a Markdown file whose console blocks specify the runs. A list item with a [`Cue`] in an HTML comment
 //! narrates one moment of a run. Each answer has a [`Claim`] in such a comment; checking the claims against the first
@@ -21,12 +21,14 @@ pub struct Lesson {
     pub lead_up: Vec<Narration>,
     /// The question.
     pub question: String,
+    /// The events that the question is about, unless they are those of the sentence before it.
+    pub question_cue: Option<Cue>,
     /// The possible answers; at least two.
     pub answers: Vec<Answer>,
     /// The run that answers the question.
     pub reveal: Demo,
-    /// A second run with one change, usually the fix.
-    pub variation: Demo,
+    /// The further runs, each with one change; at least one. The last is usually the fix.
+    pub variations: Vec<Demo>,
     /// The key points, as a list.
     pub key_points: String,
     /// Notes that are shown only to the teacher.
@@ -36,7 +38,7 @@ pub struct Lesson {
 /// A sentence about one moment of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Narration {
-    /// The moment.
+    /// The events that it names.
     pub cue: Cue,
     /// The sentence.
     pub text: String,
@@ -68,4 +70,6 @@ pub struct Demo {
     pub narration: Vec<Narration>,
     /// The commentary on the finished run.
     pub conclusion: String,
+    /// The events that the commentary is about, unless they are those that the verdict rests on.
+    pub conclusion_cue: Option<Cue>,
 }

@@ -34,7 +34,7 @@ pub enum LessonErrorKind {
     #[error("expected at least two answers")]
     TooFewAnswers,
     /// An item of a narration has no cue.
-    #[error("expected a moment after the sentence, such as `<!-- at A.read -->`")]
+    #[error("expected the events that the sentence is about, such as `<!-- at A.read -->`")]
     MissingCue,
     /// A run is missing.
     #[error("expected a console block with `locklab run SCENARIO --lock LOCK`")]
@@ -79,9 +79,10 @@ impl Lesson {
             title: title.content().to_owned(),
             lead_up: introduction.narration()?,
             question: prose(question.blocks),
+            question_cue: question.cue()?,
             answers,
             reveal: Demo { introduction: paragraphs(introduction.blocks), ..reveal?.demo()? },
-            variation: variation?.demo()?,
+            variations: variation?.demos()?,
             key_points: key_points?.items().map(|item| item.source).collect::<Vec<_>>().join("\n"),
             teacher_notes: prose(rest),
         })
@@ -157,12 +158,28 @@ impl Section<'_> {
         Ok(answers)
     }
 
+    /// Parses the comment that ends the section on a line of its own, if there is one.
+    fn cue(&self) -> Result<Option<Cue>, LessonError> {
+        let Some(comment) = self.blocks.last().filter(|block| block.tag == Tag::HtmlBlock) else { return Ok(None) };
+        let cue = Cue::parse(comment.source.trim_start_matches("<!--").trim_end_matches("-->"));
+        cue.map(Some).ok_or(LessonError { line: comment.line, kind: LessonErrorKind::MissingCue })
+    }
+
     fn narration(&self) -> Result<Vec<Narration>, LessonError> {
         let narrate = |item: &Block| {
             let narration = item.commented().and_then(|(text, cue)| Some(Narration { cue: Cue::parse(cue)?, text }));
             narration.ok_or(LessonError { line: item.line, kind: LessonErrorKind::MissingCue })
         };
         self.items().map(narrate).collect()
+    }
+
+    /// Parses one run for each subheading.
+    fn demos(&self) -> Result<Vec<Demo>, LessonError> {
+        if self.blocks.is_empty() {
+            return Err(LessonError { line: self.end_line, kind: LessonErrorKind::MissingRun });
+        }
+        let parts = self.blocks.chunk_by(|_, next| !matches!(next.tag, Tag::Heading { .. }));
+        parts.map(|blocks| Section { blocks, end_line: self.end_line }.demo()).collect()
     }
 
     fn demo(&self) -> Result<Demo, LessonError> {
@@ -182,6 +199,7 @@ impl Section<'_> {
             introduction: paragraphs(&self.blocks[..index]),
             narration: self.narration()?,
             conclusion: prose(&self.blocks[index..]),
+            conclusion_cue: self.cue()?,
         })
     }
 }

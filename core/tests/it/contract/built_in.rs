@@ -4,9 +4,11 @@ use std::collections::BTreeSet;
 
 use locklab_core::locks::{self, LockSpec};
 use locklab_core::review::{Extent, FindingClass, ReviewRequest, Subject};
+use locklab_core::view::document;
 use toml_edit::{DocumentMut, Item};
 
 use super::{assert_none, keys, review};
+use crate::web_reports::assert_web_style;
 
 fn table() -> DocumentMut {
     include_str!("../data/built-in-findings.toml").parse().expect("valid TOML")
@@ -20,6 +22,7 @@ fn defects(row: &Item) -> impl Iterator<Item = (&str, &str)> {
 
 fn mismatch(lock: &LockSpec, row: &Item) -> Option<String> {
     let report = review(&ReviewRequest::new(Subject::BuiltIn(lock.name.to_string())), Extent::Coverage);
+    assert_web_style(&report.document(document::Extent::Full), &report.definition);
     let found = [FindingClass::Defect, FindingClass::Warning].map(|class| keys(&report, class));
     let warnings = row.get("warnings").and_then(Item::as_str).unwrap_or_default().split_whitespace();
     let expected: [BTreeSet<String>; 2] =

@@ -118,7 +118,7 @@ fn advice_for_nearly_every_lock_is_a_note() {
     let request = Lock([ACQUIRES[0], RENEWALS[7], RELEASES[0]]).request(Spelling::default());
     let report = review(&ReviewRequest { only: vec!["acquire-1/pause".to_owned()], ..request }, Extent::Sweep);
     assert_eq!(keys(&report, FindingClass::Warning).len(), 0);
-    assert!(report.notes[0].english().contains("slow acquire"), "{:?}", report.notes);
+    assert!(report.notes[0].text.english().contains("slow acquire"), "{:?}", report.notes);
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use locklab_explain::names::{self, clock_offset};
 use locklab_history::time::{Short, Span};
 use locklab_history::wire::{ClientId, NodeId, Record, RecordValue};
-use locklab_history::{CellId, Guard, Machine, NodeRole, ResourceKind};
+use locklab_history::{CellId, Guard, Machine, NodeRole, ResourceKind, Step};
 use locklab_i18n::{Text, tr};
 
 use super::Diagram;
@@ -140,7 +140,12 @@ impl Diagram<'_> {
                 vec![tr!("paused in critical section"), tr!("paused")]
             }
             _ if is_paused => vec![tr!("paused")],
-            Belief::Idle => vec![tr!("idle")],
+            Belief::Idle => match client.step {
+                Some(Step::Unlock { .. }) => vec![tr!("releasing")],
+                Some(Step::Lock { .. }) | None => vec![tr!("idle")],
+                Some(_) if !self.header.guarantees.exclusion => vec![tr!("working")],
+                Some(_) => vec![tr!("working outside the lock"), tr!("working")],
+            },
             Belief::Waiting => vec![tr!("waiting for the lock"), tr!("waiting")],
             Belief::Holding => match client.awaited.and_then(|lock| self.header.locks.get(usize::from(lock.0))) {
                 Some(lock) => vec![tr!("waiting for {key}", key = lock.key), tr!("waiting")],
@@ -151,7 +156,7 @@ impl Diagram<'_> {
         let has_lease = self.snapshot.leases.held_by(id).next().is_some();
         let lease = match (is_inside, has_lease) {
             (true, false) if self.header.guarantees.exclusion && self.header.untracked().is_none() => {
-                Row::Note(Tone::Violation, vec![tr!("no lease")])
+                Row::Note(Tone::Violation, vec![tr!("no valid lease"), tr!("no lease")])
             }
             _ if client.clock_offset != 0 => clock_row(client.clock_offset),
             (_, true) if client.belief == Belief::Waiting => {

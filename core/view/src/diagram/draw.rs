@@ -18,7 +18,7 @@ const BOLD_FONT_SIZE: i64 = 14;
 const ROW_HEIGHT: i64 = 18;
 const TITLE_HEIGHT: i64 = 22;
 const CARD_GAP: i64 = 6;
-const TIER_GAP: i64 = 38;
+const TIER_GAP: i64 = 42;
 const MAX_CARDS_PER_ROW: usize = 5;
 
 /// The height of a link between neighbouring servers above their cards. Longer links pass over shorter ones.
@@ -46,21 +46,36 @@ impl Diagram<'_> {
             "svg",
             &[("class", &"diagram"), ("viewBox", &format!("0 0 {WIDTH} {height}")), ("aria-hidden", &"true")],
         );
-        painter.title(&self.heading(), WIDTH / 2, 13, WIDTH);
-        let mut last_messages = BTreeMap::new();
+        match self.alarm() {
+            Some(alarm) => painter.alarm(&alarm),
+            None => painter.title(&self.heading(), WIDTH / 2, 13, WIDTH),
+        }
+        // The last message of each client, to the servers above it and to the resource below it.
+        let mut labels = [BTreeMap::new(), BTreeMap::new()];
         for link in self.links() {
             let (Some(from), Some(to)) = (frames.get(&link.from), frames.get(&link.to)) else { continue };
-            let center = painter.link(&link, *from, *to);
-            if let LinkKind::Message { tone, label, .. } = link.kind {
-                last_messages.insert([link.from, link.to].contains(&Machine::Resource), (tone, label, center));
+            painter.link(&link, *from, *to);
+            if let (LinkKind::Message { label, .. }, Some(client)) =
+                (link.kind, link.from.client().or(link.to.client()))
+            {
+                labels[usize::from([link.from, link.to].contains(&Machine::Resource))].insert(client, label);
             }
+        }
+        for holder in self.concurrent_holders() {
+            painter.rect("concurrent", frames[&Machine::Client(holder)], 7);
         }
         for card in tiers.iter().flatten() {
             painter.card(card, frames[&card.machine]);
         }
-        // Several labels between the same two tiers would overlap.
-        for (tone, label, center) in last_messages.into_values() {
-            painter.message_label(tone, &label, center);
+        let emphasis = if self.focus.is_empty() { "" } else { " focus" };
+        for (labels, is_below) in labels.iter().zip([false, true]) {
+            for (client, label) in labels {
+                let card = frames[&Machine::Client(*client)];
+                let y = if is_below { card.y + card.height + 3 } else { card.y - ROW_HEIGHT - 3 };
+                let width = if labels.len() == 1 { WIDTH / 2 } else { card.width + CARD_GAP };
+                let room = Frame { x: card.x + (card.width - width) / 2, y, width, height: ROW_HEIGHT };
+                painter.message_label(&format!("{}{emphasis}", tone_class(Tone::Client(*client))), label, room);
+            }
         }
         painter.out.finish()
     }
@@ -86,6 +101,11 @@ fn arrange(tiers: &[Vec<Card>; 3], mut y: i64) -> (BTreeMap<Machine, Frame>, i64
         y += TIER_GAP - CARD_GAP;
     }
     (frames, y - TIER_GAP + 2)
+}
+
+/// Moves a client's `port` to the far side of its label, in the direction of the `other` end of the link.
+fn past_label(client: Frame, port: (i64, i64), other: (i64, i64)) -> (i64, i64) {
+    (client.x + client.width / 2, port.1 + (other.1 - port.1).signum() * (ROW_HEIGHT + 3))
 }
 
 struct Painter {
@@ -131,8 +151,8 @@ impl Painter {
         self.out.close();
     }
 
-    /// Draws a link between the facing edges of two cards, or as an arch if they are on one row. Returns its center.
-    fn link(&mut self, link: &Link, from: Frame, to: Frame) -> (i64, i64) {
+    /// Draws a link between the facing edges of two cards, or as an arch if they are on one row.
+    fn link(&mut self, link: &Link, from: Frame, to: Frame) {
         let level = (from.y == to.y).then(|| ((from.x - to.x).abs() / from.width.max(1)).clamp(1, MAX_ARCH_LEVELS));
         let port = |card: Frame, other: Frame| {
             let (x, other_x) = (card.x + card.width / 2, other.x + other.width / 2);
@@ -143,6 +163,12 @@ impl Painter {
             (x + offset, if other.y > card.y { card.y + card.height } else { card.y })
         };
         let (start, end) = (port(from, to), port(to, from));
+        let (start, end) = match link.kind {
+            // A message starts or ends at its label, which is on the client's side.
+            LinkKind::Message { .. } if link.from.client().is_some() => (past_label(from, start, end), end),
+            LinkKind::Message { .. } => (start, past_label(to, end, start)),
+            _ => (start, end),
+        };
         let rise = level.unwrap_or(0) * ARCH_HEIGHT;
         let along = |percent: i64| {
             (start.0 + (end.0 - start.0) * percent / 100, start.1 + (end.1 - start.1) * percent / 100 - rise)
@@ -171,18 +197,23 @@ impl Painter {
             }
         }
         self.out.close();
-        along(50)
     }
 
-    /// Draws a label beside a link, on the side that has more room.
-    fn message_label(&mut self, tone: Tone, label: &Text, (x, y): (i64, i64)) {
-        const DISTANCE: i64 = 28;
-        let text = fit_text(label.in_language(self.language), FONT_SIZE, WIDTH / 2 - DISTANCE - 12);
-        let width = text_width(&text, FONT_SIZE) + 10;
-        let left = if x <= WIDTH / 2 { x + DISTANCE } else { x - DISTANCE - width };
-        self.out.open("g", &[("class", &format!("message {}", tone_class(tone)))]);
-        self.rect("body", Frame { x: left, y: y - 9, width, height: 18 }, 9);
-        self.text("note", left + width / 2, y + 4, &text);
+    /// Draws the label of a message in the middle of `room`, or as close to it as the edges of the picture allow.
+    fn message_label(&mut self, class: &str, label: &Text, room: Frame) {
+        let text = fit_text(label.in_language(self.language), FONT_SIZE, room.width - 6);
+        let width = (text_width(&text, FONT_SIZE) + 10).min(room.width);
+        let x = (room.x + (room.width - width) / 2).min(WIDTH - width - 1).max(1);
+        self.out.open("g", &[("class", &format!("message {class}"))]);
+        self.rect("body", Frame { x, width, ..room }, 9);
+        self.text("note", x + width / 2, room.y + 13, &text);
+        self.out.close();
+    }
+
+    fn alarm(&mut self, text: &Text) {
+        self.out.open("g", &[("class", &"alarm")]);
+        self.rect("banner", Frame { x: 0, y: 0, width: WIDTH, height: ROW_HEIGHT + 1 }, 5);
+        self.title(text, WIDTH / 2, 14, WIDTH);
         self.out.close();
     }
 

@@ -1,12 +1,15 @@
 //! The lines between machines: connections, replication, partitions and messages.
 
+use std::collections::BTreeMap;
+
 use locklab_explain::names;
+use locklab_history::time::Time;
 use locklab_history::wire::{ClientId, NodeId};
 use locklab_history::{ActiveFault, Header, Machine};
 use locklab_i18n::{Text, tr};
 
 use super::Diagram;
-use crate::{Element, Exchange, ExchangeTarget, LaneId, LaneOwner, Point, Tone};
+use crate::{Element, Exchange, ExchangeTarget, Focus, LaneId, LaneOwner, Point, Tone};
 
 pub(super) struct Link {
     pub from: Machine,
@@ -70,7 +73,8 @@ impl Diagram<'_> {
             }
         }
         links.extend(self.scene.exchanges.iter().filter_map(|exchange| self.in_flight(exchange)));
-        links.extend(self.current_exchanges().into_iter().filter_map(|exchange| self.arrived(exchange)));
+        let shown = if self.focus.is_empty() { self.current_exchanges() } else { self.exchanges_in_focus() };
+        links.extend(shown.into_iter().filter_map(|exchange| self.arrived(exchange)));
         links
     }
 
@@ -81,20 +85,35 @@ impl Diagram<'_> {
 
     /// Returns the request or reply of `exchange` if it has been sent and arrives later.
     fn in_flight(&self, exchange: &Exchange) -> Option<Link> {
-        let progress = |from: Point, until: Point| {
-            let is_under_way = (from.event as usize) < self.snapshot.events && self.snapshot.at < until.time;
-            let (elapsed, latency) = (self.snapshot.at.since(from.time).0, until.time.since(from.time).0);
+        let progress = |from: Point, until: Time| {
+            let is_under_way = (from.event as usize) < self.snapshot.events && self.snapshot.at < until;
+            let (elapsed, latency) = (self.snapshot.at.since(from.time).0, until.since(from.time).0);
             is_under_way.then(|| Progress::InFlight((u128::from(elapsed) * 100 / u128::from(latency.max(1))) as i64))
         };
         let executed = exchange.executed?;
-        if let Some(progress) = progress(exchange.sent, executed) {
+        if let Some(progress) = progress(exchange.sent, executed.time) {
             // The label of a resource request is its result, which is not known yet.
             let label =
                 if matches!(exchange.target, ExchangeTarget::Service(_)) { &exchange.label } else { &exchange.request };
             return self.message((exchange.client, exchange.server), exchange.tone, label.clone(), progress);
         }
-        let progress = progress(executed, exchange.received?)?;
-        self.message((exchange.server, exchange.client), exchange.tone, exchange.reply.clone()?, progress)
+        // The server has not answered a command that blocks.
+        if exchange.blocked_description.is_some() {
+            return None;
+        }
+        let progress = progress(executed, exchange.received.map(|at| at.time).or(exchange.reply_due)?)?;
+        let label = tr!("reply: {reply}", reply = exchange.reply.as_ref()?);
+        self.message((exchange.server, exchange.client), exchange.tone, label, progress)
+    }
+
+    /// Returns the requests in focus, unless their client has since sent another one to the same machine.
+    fn exchanges_in_focus(&self) -> Vec<&Exchange> {
+        let focus = Focus::new(self.scene, self.focus);
+        let exchanges = (0..).map(Element::Exchange).zip(&self.scene.exchanges);
+        let past = exchanges.filter(|(_, exchange)| (exchange.sent.event as usize) < self.snapshot.events);
+        let latest: BTreeMap<_, _> =
+            past.map(|entry @ (_, exchange)| ((exchange.client, exchange.server), entry)).collect();
+        latest.into_values().filter(|(element, _)| focus.contains(*element)).map(|(_, exchange)| exchange).collect()
     }
 
     /// Returns the request that the current step describes, after the resource request that led up to it in no time.
@@ -107,17 +126,27 @@ impl Diagram<'_> {
         same_instant.filter(is_access).take(usize::from(!is_access(&current))).chain([current]).collect()
     }
 
-    /// Returns the request of `exchange` if it has just arrived or is lost.
+    /// Returns the request of `exchange` if it has arrived or is lost.
     fn arrived(&self, exchange: &Exchange) -> Option<Link> {
         let (label, progress) = match (exchange.executed, exchange.target, &exchange.reply) {
             (None, ..) => (exchange.label.clone(), Progress::Lost),
-            (Some(executed), ..) if executed.time != self.snapshot.at => return None,
+            (Some(executed), ..) if executed.event as usize >= self.snapshot.events => return None,
+            (Some(executed), ..) if executed.time != self.snapshot.at && self.in_flight(exchange).is_some() => {
+                return None;
+            }
             (_, ExchangeTarget::Service(_), Some(reply)) if exchange.blocked_description.is_none() => {
                 (tr!("{label} → {reply}", label = exchange.label, reply), Progress::Arrived)
             }
             _ => (exchange.label.clone(), Progress::Arrived),
         };
-        self.message((exchange.client, exchange.server), exchange.tone, label, progress)
+        let Some(fan) = exchange.fan.filter(|_| !self.focus.is_empty()) else {
+            return self.message((exchange.client, exchange.server), exchange.tone, label, progress);
+        };
+        // A node that cannot be reached already has a cut link, or is shown as down.
+        exchange.executed?;
+        // The nodes that refused get a gray arrow.
+        let tone = if exchange.changed_key { exchange.tone } else { Tone::Plain };
+        self.message((exchange.client, exchange.server), tone, self.scene.fans[fan as usize].label.clone(), progress)
     }
 
     fn message(&self, (from, to): (LaneId, LaneId), tone: Tone, label: Text, progress: Progress) -> Option<Link> {

@@ -14,7 +14,7 @@ use locklab_history::wire::{ClientId, NodeId};
 use locklab_history::{Header, NodeRole};
 use locklab_i18n::{Text, tr};
 
-use super::{Scene, Snapshot, Step};
+use super::{Point, Scene, Snapshot, Step};
 
 /// The machines of a run and the messages between them, at one instant.
 #[derive(Clone, Copy, Debug)]
@@ -27,6 +27,8 @@ pub struct Diagram<'r> {
     pub snapshot: &'r Snapshot,
     /// The most recent playback step. Its request is shown even if it has no latency.
     pub step: Option<&'r Step>,
+    /// The indices of the events that the picture is about. Their requests replace that of `step`.
+    pub focus: &'r [u32],
     /// The number of records to leave room for on each server; see [`super::Snapshots::max_records`].
     pub max_records: usize,
 }
@@ -40,7 +42,24 @@ impl Diagram<'_> {
             .into_iter()
             .map(|line| tr!("{name}: {state}", name = line.name, state = line.state()));
         let links = self.links().into_iter().filter_map(|link| link.describe(self.header));
-        [self.heading()].into_iter().chain(machines).chain(links).collect()
+        self.alarm().into_iter().chain([self.heading()]).chain(machines).chain(links).collect()
+    }
+
+    /// Returns the clients that are in a critical section which should exclude each other.
+    fn concurrent_holders(&self) -> BTreeSet<ClientId> {
+        let present = Point { time: self.snapshot.at, event: self.snapshot.events as u32 };
+        let overlaps = self.scene.highlights.iter().filter(|highlight| highlight.is_overlap_at(self.scene, present));
+        overlaps.flat_map(|overlap| overlap.clients.iter().copied()).collect()
+    }
+
+    /// Names the concurrent holders, if there are any. The picture shows this in place of its heading.
+    fn alarm(&self) -> Option<Text> {
+        let names: Vec<_> = self.concurrent_holders().into_iter().map(|id| names::client(self.header, id)).collect();
+        match names.len() {
+            0 | 1 => None,
+            2 => Some(tr!("{names} are both in the critical section", names)),
+            _ => Some(tr!("{names} are all in the critical section", names)),
+        }
     }
 
     /// States who holds the lock according to the lock service, or each client's share of a quorum.

@@ -1,10 +1,12 @@
 //! Writes a document as an HTML page that loads nothing. Only a page with a player has a script.
 
+use std::collections::BTreeMap;
+
 use locklab_i18n::Language;
 
 use super::inline::{Link, Span, map_code_spans};
 use super::table::Layout;
-use super::{Block, Document, Inline, Item, ListKind, Table, Tone, player};
+use super::{Block, Document, FindingHeading, Inline, Item, ListKind, Medium, Table, Tone, player};
 use crate::markup::{Markup, escape};
 use crate::{AxisMode, Scene, svg};
 
@@ -13,74 +15,126 @@ const HEAD: &str = r#"<meta charset="utf-8">
 <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'">
 "#;
 
-/// The width of a timeline, in pixels.
-const TIMELINE_WIDTH: u32 = 1_120;
+const STYLE: &str = concat!(include_str!("style.css"), include_str!("file.css"));
+
+/// The width of a finding's timeline on a phone, in pixels. One that scrolled would hide its violation.
+const PHONE_TIMELINE_WIDTH: u32 = 340;
+
+/// How a report fits into the page around it.
+#[derive(Clone, Debug)]
+pub struct Embedding {
+    /// The start of the ids in its timelines, so that several reports can share a page.
+    pub id: &'static str,
+    /// The width of a timeline, in pixels.
+    pub timeline_width: u32,
+    /// The markup at the end of a finding, by its [key](FindingHeading::key). It is not escaped.
+    pub controls: BTreeMap<String, String>,
+}
+
+impl Default for Embedding {
+    fn default() -> Embedding {
+        Embedding { id: "timeline", timeline_width: 1_120, controls: BTreeMap::new() }
+    }
+}
 
 impl Document {
     /// Renders the document as a self-contained HTML page.
     pub fn html(&self, language: Language) -> String {
         let title = self.blocks.iter().find_map(|block| match block {
-            Block::Title(text) => Some(text.plain(language)),
+            Block::Title(text) => Some(text.on_web().plain(language)),
             _ => None,
         });
         let mut page = Markup::default();
         page.raw("<!doctype html>\n");
-        page.open("html", &[("lang", &language.tag())]);
+        page.open("html", &[("lang", &language.tag()), ("class", &"locklab")]);
         page.open("head", &[]);
         page.raw(HEAD);
         page.text("title", &[], title.as_deref().unwrap_or("Locklab"));
-        page.raw(&format!("<style>\n{}{}</style>\n", svg::STYLE, include_str!("style.css")));
+        page.raw(&format!("<style>\n{}{STYLE}</style>\n", svg::STYLE));
         page.close();
         page.open("body", &[]);
-        let mut writer = Writer { language, page, timelines: 0 };
-        writer.container("main", self);
-        writer.page.finish()
+        page.open("main", &[]);
+        page.raw(&self.html_article(language, &Embedding::default()));
+        page.finish()
     }
 
-    /// Renders the document as an `article` element, for a page that has its own styles.
-    pub fn html_article(&self, language: Language) -> String {
-        let mut writer = Writer { language, page: Markup::default(), timelines: 0 };
-        writer.container("article", self);
+    /// Renders the document as an `article` element, for a page that serves this module's `style.css`.
+    pub fn html_article(&self, language: Language, embedding: &Embedding) -> String {
+        let mut writer = Writer { language, embedding, page: Markup::default(), timelines: 0 };
+        writer.page.open("article", &[("class", &"report")]);
+        writer.blocks(web_blocks(self));
         writer.page.finish()
     }
 }
 
-struct Writer {
+struct Writer<'a> {
     language: Language,
+    embedding: &'a Embedding,
     page: Markup,
     /// The number of timelines so far, which keeps their ids apart.
     timelines: usize,
 }
 
-impl Writer {
-    fn document(&mut self, document: &Document) {
-        for block in &document.blocks {
+impl Writer<'_> {
+    fn blocks(&mut self, blocks: Vec<&Block>) {
+        for block in blocks {
             match block {
                 Block::Title(text) => self.element("h1", text),
                 Block::Heading(text) => self.element("h2", text),
                 Block::Section { heading, body } => {
                     self.page.open("section", &[]);
                     self.element("h2", heading);
-                    self.document(body);
+                    self.blocks(findings_first(body));
                     self.page.close();
                 }
                 Block::Details { heading, body, is_open } => {
                     self.page.open("details", if *is_open { &[("open", &"")] } else { &[] });
                     self.element("summary", heading);
-                    self.document(body);
+                    self.blocks(web_blocks(body));
                     self.page.close();
                 }
+                Block::Finding { heading, body, is_open } => self.finding(heading, body, *is_open),
                 Block::Paragraph(text) | Block::Line(text) => self.element("p", text),
                 Block::List { kind, items } => self.list(*kind, items),
                 Block::Table(table) => self.table(table),
-                Block::Code(text) | Block::Command(text) | Block::Figure(text) => self.page.text("pre", &[], text),
-                Block::Timeline(scene) => self.timeline(scene),
+                Block::Code(text) | Block::Command(text) => self.page.text("pre", &[], text),
+                Block::Figure(figure) => figure.write_html(&mut self.page),
+                Block::Timeline(scene) => self.timeline(scene, self.embedding.timeline_width, "drawing scrolling"),
                 Block::Player(scene, history) => player::write(&mut self.page, scene, history, self.language),
                 Block::Anchor(name) => self.page.text("div", &[("id", name)], ""),
-                Block::Gap => {}
-                Block::Shortenable { full, .. } => self.document(full),
+                Block::Gap | Block::Only(..) | Block::Shortenable { .. } => unreachable!("`web_blocks` resolves these"),
             }
         }
+    }
+
+    fn finding(&mut self, heading: &FindingHeading, body: &Document, is_open: bool) {
+        self.page
+            .open("details", if is_open { &[("class", &"finding"), ("open", &"")] } else { &[("class", &"finding")] });
+        self.page.open("summary", &[]);
+        for tag in &heading.tags {
+            self.page.open("span", &[("class", &"finding-tag")]);
+            self.inline(tag);
+            self.page.close();
+        }
+        self.inline(&heading.title);
+        self.page.close();
+
+        let mut blocks = web_blocks(body);
+        if let Some(sentence) = blocks.iter().position(|block| matches!(block, Block::Paragraph(_))) {
+            self.blocks(vec![blocks.remove(sentence)]);
+        }
+        for block in &blocks {
+            if let Block::Timeline(scene) = block {
+                self.timeline(scene, self.embedding.timeline_width, "drawing wide");
+                self.timeline(scene, PHONE_TIMELINE_WIDTH, "drawing narrow");
+            }
+        }
+        blocks.retain(|block| !matches!(block, Block::Timeline(_)));
+        self.blocks(blocks);
+        if let Some(controls) = self.embedding.controls.get(&heading.key) {
+            self.page.raw(controls);
+        }
+        self.page.close();
     }
 
     fn list(&mut self, kind: ListKind, items: &[Item]) {
@@ -91,10 +145,16 @@ impl Writer {
         };
         self.page.open(list_tag, &[]);
         for Item { label, body } in items {
+            let blocks = web_blocks(body);
+            if blocks.is_empty() {
+                continue;
+            }
             if kind == ListKind::Fields {
                 self.element("dt", label);
             }
-            self.container(item_tag, body);
+            self.page.open(item_tag, &[]);
+            self.blocks(blocks);
+            self.page.close();
         }
         self.page.close();
     }
@@ -123,28 +183,54 @@ impl Writer {
         self.page.close();
     }
 
-    fn timeline(&mut self, scene: &Scene) {
+    fn timeline(&mut self, scene: &Scene, width: u32, class: &str) {
         self.timelines += 1;
-        let (language, style, prefix) =
-            (self.language, svg::StyleSheet::External, format!("timeline-{}-", self.timelines));
-        let axis = if scene.is_about_order { AxisMode::Adaptive } else { AxisMode::Linear };
-        let options = svg::Options { language, axis, width: TIMELINE_WIDTH, style, prefix, ..svg::Options::default() };
-        self.page.open("div", &[("class", &"drawing scrolling"), ("tabindex", &0)]);
+        let cited = (0..).zip(&scene.owners).filter(|(_, owner)| scene.cited.contains(owner));
+        let options = svg::Options {
+            focus: cited.map(|(event, _)| event).collect(),
+            language: self.language,
+            axis: if scene.is_about_order { AxisMode::Adaptive } else { AxisMode::Linear },
+            width,
+            style: svg::StyleSheet::External,
+            prefix: format!("{}-{}-", self.embedding.id, self.timelines),
+            ..svg::Options::default()
+        };
+        self.page.open("div", &[("class", &class), ("tabindex", &0)]);
         self.page.raw(&svg::svg(scene, &options));
-        self.page.close();
-    }
-
-    fn container(&mut self, tag: &'static str, content: &Document) {
-        self.page.open(tag, &[]);
-        self.document(content);
         self.page.close();
     }
 
     fn element(&mut self, tag: &'static str, text: &Inline) {
         self.page.open(tag, &[]);
-        text.spans.iter().for_each(|part| self.page.raw(&span(part, self.language)));
+        self.inline(text);
         self.page.close();
     }
+
+    fn inline(&mut self, text: &Inline) {
+        text.on_web().spans.iter().for_each(|part| self.page.raw(&span(part, self.language)));
+    }
+}
+
+/// Returns the blocks that a web page shows.
+fn web_blocks(document: &Document) -> Vec<&Block> {
+    let mut blocks = Vec::new();
+    for block in &document.blocks {
+        match block {
+            Block::Only(Medium::Web, body) | Block::Shortenable { full: body, .. } => blocks.extend(web_blocks(body)),
+            Block::Only(Medium::CommandLine, _) | Block::Gap => {}
+            Block::Paragraph(text) if text.on_web().is_empty() => {}
+            _ => blocks.push(block),
+        }
+    }
+    blocks
+}
+
+/// Returns the blocks of a section, with its findings directly after its opening paragraphs.
+fn findings_first(section: &Document) -> Vec<&Block> {
+    let mut blocks = web_blocks(section);
+    let opening = blocks.iter().take_while(|block| matches!(block, Block::Paragraph(_))).count();
+    let findings: Vec<&Block> = blocks.extract_if(.., |block| matches!(block, Block::Finding { .. })).collect();
+    [&blocks[..opening], &findings, &blocks[opening..]].concat()
 }
 
 fn span(Span { text, tone, link }: &Span, language: Language) -> String {

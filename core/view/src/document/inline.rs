@@ -9,6 +9,8 @@ use locklab_i18n::{Language, Localize, Text};
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Inline {
     pub(super) spans: Vec<Span>,
+    /// What a web page shows instead.
+    web: Option<Vec<Span>>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -47,7 +49,7 @@ impl Tone {
     /// Returns `text` in this tone.
     pub fn text(self, text: impl Localize) -> Inline {
         let text = Text::from_fn(|language| text.localize(language));
-        Inline { spans: vec![Span { text, tone: self, link: None }] }
+        Inline { spans: vec![Span { text, tone: self, link: None }], web: None }
     }
 }
 
@@ -65,8 +67,28 @@ impl Inline {
     /// Links the text to an [anchor](super::Document::anchor) of the same HTML page.
     pub fn link(mut self, anchor: String, tooltip: Text) -> Inline {
         let link = Link { anchor, tooltip };
-        self.spans.iter_mut().for_each(|span| span.link = Some(link.clone()));
+        self.all_spans().for_each(|span| span.link = Some(link.clone()));
         self
+    }
+
+    /// Gives the text another wording for a web page. An empty one leaves out its paragraph or field.
+    pub fn or_on_web(self, text: impl Into<Inline>) -> Inline {
+        Inline { web: Some(text.into().spans), ..self }
+    }
+
+    /// Returns all of the text in one tone.
+    pub fn with_tone(mut self, tone: Tone) -> Inline {
+        self.all_spans().for_each(|span| span.tone = tone);
+        self
+    }
+
+    /// Returns the wording for a web page.
+    pub(super) fn on_web(&self) -> Inline {
+        Inline { spans: self.web.as_ref().unwrap_or(&self.spans).clone(), web: None }
+    }
+
+    fn all_spans(&mut self) -> impl Iterator<Item = &mut Span> {
+        self.spans.iter_mut().chain(self.web.iter_mut().flatten())
     }
 
     /// Returns the text without tones and links.
@@ -89,7 +111,11 @@ impl<T: Into<Inline>> Add<T> for Inline {
     type Output = Inline;
 
     fn add(mut self, other: T) -> Inline {
-        self.spans.extend(other.into().spans);
+        let other = other.into();
+        if self.web.is_some() || other.web.is_some() {
+            self.web = Some([self.on_web().spans, other.on_web().spans].concat());
+        }
+        self.spans.extend(other.spans);
         self
     }
 }

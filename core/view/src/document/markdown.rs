@@ -4,7 +4,7 @@ use locklab_i18n::{Language, Localize, tr};
 
 use super::inline::{Span, map_code_spans};
 use super::table::Grid;
-use super::{Block, Document, Inline, Item, ListKind, Table, Tone};
+use super::{Block, Document, FindingHeading, Inline, Item, ListKind, Medium, Table, Tone};
 
 /// The width of a timeline, in characters.
 const TIMELINE_WIDTH: usize = 110;
@@ -29,20 +29,24 @@ fn render(block: &Block, language: Language) -> Option<String> {
     Some(match block {
         Block::Title(text) => format!("# {}\n", plain(text)),
         Block::Heading(text) => format!("## {}\n", plain(text)),
-        Block::Section { heading, body } | Block::Details { heading, body, .. } => {
+        Block::Section { heading, body }
+        | Block::Details { heading, body, .. }
+        | Block::Finding { heading: FindingHeading { title: heading, .. }, body, .. } => {
             format!("## {}\n\n{}", plain(heading), body.markdown(language))
         }
         Block::Paragraph(text) | Block::Line(text) => inline(text, language) + "\n",
         Block::List { kind, items } => items.iter().map(|entry| item(*kind, entry, language)).collect(),
         Block::Table(content) => table(content, language),
-        Block::Code(text) | Block::Figure(text) => fenced("text", text),
+        Block::Code(text) => fenced("text", text),
+        Block::Figure(figure) => fenced("text", &figure.text()),
         Block::Command(command) => fenced("sh", command),
         Block::Timeline(scene) | Block::Player(scene, _) => fenced(
             "text",
             crate::abridged_timeline(scene, language, TIMELINE_WIDTH, TIMELINE_LINES).to_string().trim_end(),
         ),
         Block::Shortenable { full, .. } => full.markdown(language),
-        Block::Anchor(_) | Block::Gap => return None,
+        Block::Only(Medium::CommandLine, body) => body.markdown(language),
+        Block::Only(Medium::Web, _) | Block::Anchor(_) | Block::Gap => return None,
     })
 }
 

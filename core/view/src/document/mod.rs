@@ -17,23 +17,29 @@
 //! assert_eq!(doc.markdown(Language::English), "# 1 defect\n\n## No expiry\n\n- **Fix**: Use `SET` with `PX`.\n");
 //! ```
 
+mod figure;
 mod fit;
 mod html;
 mod inline;
 mod markdown;
+mod medium;
 mod player;
 mod table;
 mod terminal;
 #[cfg(test)]
 mod tests;
 
+pub use figure::{Bucket, Excerpt, Histogram};
 pub use fit::SCREEN_LINES;
+pub use html::Embedding;
 pub use inline::{Inline, Tone};
+pub use medium::{Medium, Remark};
 pub use table::Table;
 pub use terminal::escape_controls;
 
 use locklab_history::History;
 
+use self::figure::Figure;
 use super::Scene;
 
 /// A sequence of blocks, in every language.
@@ -72,6 +78,17 @@ pub enum Priority {
     Low,
 }
 
+/// The heading of a [finding](Document::finding).
+#[derive(Clone, Debug)]
+pub struct FindingHeading {
+    /// Identifies the finding for [`Embedding::controls`].
+    pub key: String,
+    /// The heading.
+    pub title: Inline,
+    /// Words such as "Defect", which a web page shows before the title.
+    pub tags: Vec<Inline>,
+}
+
 /// Each variant is described at the method of [`Document`] that adds it.
 #[derive(Clone, Debug)]
 enum Block {
@@ -79,13 +96,15 @@ enum Block {
     Heading(Inline),
     Section { heading: Inline, body: Document },
     Details { heading: Inline, body: Document, is_open: bool },
+    Finding { heading: FindingHeading, body: Document, is_open: bool },
+    Only(Medium, Document),
     Paragraph(Inline),
     Line(Inline),
     List { kind: ListKind, items: Vec<Item> },
     Table(Table),
     Code(String),
     Command(String),
-    Figure(String),
+    Figure(Figure),
     Timeline(Box<Scene>),
     Player(Box<Scene>, Box<History>),
     Anchor(String),
@@ -184,6 +203,19 @@ impl Document {
         self.blocks.push(Block::Details { heading: heading.into(), body, is_open });
     }
 
+    /// Adds the details of a finding. On a web page, they begin with their first paragraph and their timelines, and
+    /// precede the lists of the enclosing section.
+    pub fn finding(&mut self, heading: FindingHeading, is_open: bool, body: impl FnOnce(&mut Document)) {
+        let body = self.nested(body);
+        self.blocks.push(Block::Finding { heading, body, is_open });
+    }
+
+    /// Adds a part that only one medium shows. It ends a list, and cannot be shortened.
+    pub fn only(&mut self, medium: Medium, body: impl FnOnce(&mut Document)) {
+        let body = self.nested(body);
+        self.blocks.push(Block::Only(medium, body));
+    }
+
     /// Adds a paragraph.
     pub fn paragraph(&mut self, text: impl Into<Inline>) {
         let text = text.into();
@@ -241,7 +273,22 @@ impl Document {
 
     /// Adds a picture that is drawn with characters, such as a chart.
     pub fn figure(&mut self, figure: &str) {
-        self.blocks.push(Block::Figure(figure.trim_end().to_owned()));
+        self.blocks.push(Block::Figure(Figure::Characters(figure.to_owned())));
+    }
+
+    /// Adds a unified diff without file names.
+    pub fn diff(&mut self, diff: &str) {
+        self.blocks.push(Block::Figure(Figure::Diff(diff.to_owned())));
+    }
+
+    /// Adds numbered lines of a source file.
+    pub fn excerpt(&mut self, excerpt: Excerpt) {
+        self.blocks.push(Block::Figure(Figure::Excerpt(excerpt)));
+    }
+
+    /// Adds a histogram.
+    pub fn histogram(&mut self, histogram: Histogram) {
+        self.blocks.push(Block::Figure(Figure::Histogram(histogram)));
     }
 
     /// Adds a timeline: an image in HTML, and text otherwise.

@@ -8,7 +8,7 @@ use unicode_width::UnicodeWidthStr;
 
 use super::fit::{Selection, fit};
 use super::table::{GAP, Grid, Layout, Row};
-use super::{Block, Document, Inline, Item, ListKind, Table, Tone};
+use super::{Block, Document, FindingHeading, Inline, Item, ListKind, Medium, Table, Tone};
 use crate::Scene;
 use crate::wrap::segments;
 
@@ -73,7 +73,9 @@ impl Writer {
             match block {
                 Block::Title(text) => self.line(&self.paint(text, Tone::Strong)),
                 Block::Heading(text) => self.heading(text),
-                Block::Section { heading, body } | Block::Details { heading, body, .. } => {
+                Block::Section { heading, body }
+                | Block::Details { heading, body, .. }
+                | Block::Finding { heading: FindingHeading { title: heading, .. }, body, .. } => {
                     self.heading(heading);
                     self.nested(INDENT, |writer| writer.document(body));
                 }
@@ -86,9 +88,11 @@ impl Writer {
                     let levels = if self.indent == 0 { 2 } else { 1 };
                     self.nested(&INDENT.repeat(levels), |writer| writer.verbatim(code));
                 }
-                Block::Command(text) | Block::Figure(text) => self.verbatim(text),
+                Block::Command(text) => self.verbatim(text),
+                Block::Figure(figure) => self.verbatim(&figure.text()),
                 Block::Timeline(scene) | Block::Player(scene, _) => self.timeline(scene),
-                Block::Anchor(_) => {}
+                Block::Only(Medium::CommandLine, body) => self.document(body),
+                Block::Only(Medium::Web, _) | Block::Anchor(_) => {}
                 Block::Gap => self.gap(),
                 Block::Shortenable { full, .. } => self.document(full),
             }

@@ -14,8 +14,8 @@ use super::exchange::Exchanges;
 use super::lanes::{lane_of, lanes};
 use super::messages;
 use super::{
-    Bar, BarKind, Element, Highlight, LaneId, LaneOwner, Mark, MarkKind, Point, Prominence, Scene, Tone, fan, fault,
-    fold, replication,
+    Bar, BarKind, Element, Highlight, LaneId, LaneOwner, Mark, MarkKind, Outline, Point, Prominence, Scene, Tone, fan,
+    fault, fold, replication,
 };
 use crate::highlight;
 
@@ -80,6 +80,7 @@ impl<'h> Builder<'h> {
             times: history.events.iter().map(|event| event.at).collect(),
             owners: Vec::with_capacity(history.events.len()),
             cited: Vec::new(),
+            outline: Outline::default(),
             has_round_times: false,
             is_about_order: false,
         };
@@ -110,6 +111,8 @@ impl<'h> Builder<'h> {
         fan::group(&mut self.scene, self.history);
         fold::fold(&mut self.scene, self.history);
         highlight::anchor_to_events(&mut self.scene);
+        highlight::name_waiters(&mut self.scene);
+        self.scene.outline = self.outline();
         self.scene
     }
 

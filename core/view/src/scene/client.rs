@@ -119,7 +119,11 @@ impl Builder<'_> {
             | LockEvent::Released => {
                 return self.add_note(owner, point, Prominence::Low, description);
             }
-            LockEvent::Reentered { .. } | LockEvent::OwnershipChecked { is_owner: true } => {
+            LockEvent::Reentered { .. } => {
+                self.close(waiting, point);
+                return self.add_note(owner, point, Prominence::Normal, description);
+            }
+            LockEvent::OwnershipChecked { is_owner: true } => {
                 return self.add_note(owner, point, Prominence::Normal, description);
             }
             LockEvent::Acquired { .. } => {

@@ -7,7 +7,8 @@ use locklab_history::{CodeLocation, Header};
 /// What a command does, apart from its keys and values.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum CommandKind {
-    SetNx,
+    /// `SET NX`, with the option that gives the key a TTL.
+    SetNx(Option<&'static str>),
     SelectForUpdate,
     /// A script of the lock definition, whether it is sent as source or by its hash.
     Script(String),
@@ -20,7 +21,7 @@ impl CommandKind {
         let name = command.name();
         let flag = |flag: &str| command.args().iter().skip(1).any(|arg| arg.eq_ignore_ascii_case(flag.as_bytes()));
         match name.as_str() {
-            "SET" if flag("NX") => CommandKind::SetNx,
+            "SET" if flag("NX") => CommandKind::SetNx(["EX", "PX", "EXAT", "PXAT"].into_iter().find(|ttl| flag(ttl))),
             "SELECT" if flag("FOR") => CommandKind::SelectForUpdate,
             "SELECT" if command.is_sql() => CommandKind::Named(pg_function(command).unwrap_or(name)),
             "EVAL" | "EVALSHA" => {
@@ -33,7 +34,8 @@ impl CommandKind {
     /// Returns a short label, such as `SET NX` or `@release`.
     pub fn label(self) -> String {
         match self {
-            CommandKind::SetNx => "SET NX".into(),
+            CommandKind::SetNx(None) => "SET NX".into(),
+            CommandKind::SetNx(Some(ttl)) => format!("SET NX {ttl}"),
             CommandKind::SelectForUpdate => "SELECT FOR UPDATE".into(),
             CommandKind::Script(name) => name,
             CommandKind::Named(name) => shorten(&name),

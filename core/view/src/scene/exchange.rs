@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use locklab_explain::names;
-use locklab_history::time::Time;
+use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, Command, NodeId, RequestId};
 use locklab_history::{CellId, CodeLocation, Effect, EventKind, LossReason, Operation, Outcome, Phase};
 use locklab_i18n::{Text, tr};
@@ -128,6 +128,12 @@ impl Builder<'_> {
         }
     }
 
+    pub(super) fn on_reply_delayed(&mut self, point: Point, client: ClientId, request: RequestId, by: Span) {
+        if let Some(index) = self.exchanges.by_request.get(&(client, request)) {
+            self.scene.exchanges[*index as usize].reply_due = Some(point.time + by);
+        }
+    }
+
     pub(super) fn on_restart(&mut self, client: ClientId) {
         self.exchanges.restart_boundary.insert(client, self.scene.exchanges.len() as u32);
     }
@@ -171,6 +177,7 @@ impl Builder<'_> {
             return self.add_duplicate(LaneOwner::Resource, point, description);
         }
         (exchange.executed, exchange.outcome) = (Some(point), Some(effect.outcome.clone()));
+        exchange.operation = Some(effect.operation);
         if let (Some(token), false) = (&token, effect.operation == Operation::Call) {
             exchange.request = tr!("{request_text} with token {token}", request_text = exchange.request, token);
         }
@@ -181,11 +188,7 @@ impl Builder<'_> {
             exchange.tone = Tone::Rejected;
         }
         exchange.reply = Some(reply_text);
-        let label = messages::effect_label(effect.operation, &effect.outcome);
-        exchange.label = match token.filter(|_| effect.operation != Operation::Read) {
-            Some(token) => tr!("{label} (token {token})", label, token),
-            None => label,
-        };
+        exchange.label = messages::effect_label(self.header.resource.guard, effect, token);
         self.describe(index);
         Element::Exchange(index)
     }
@@ -279,8 +282,10 @@ impl Builder<'_> {
             sent,
             executed: None,
             received: None,
+            reply_due: None,
             failure: None,
             target,
+            operation: None,
             outcome: None,
             tone: Tone::Client(client),
             label,

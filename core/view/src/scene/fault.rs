@@ -3,7 +3,7 @@
 use locklab_explain::fault_wording::{FaultWording, pause_label};
 use locklab_explain::names;
 use locklab_history::wire::{LockId, NodeId};
-use locklab_history::{ActiveFault, FaultChange, FaultEvent, Machine, NodeRole};
+use locklab_history::{ActiveFault, FaultChange, FaultEvent, Machine, MessageFault, NodeRole};
 use locklab_i18n::{Text, tr};
 
 use super::build::{BarKey, Builder};
@@ -33,6 +33,9 @@ impl Builder<'_> {
                 for lock in 0..self.header.locks.len() as u8 {
                     self.close(BarKey::Waiting(client, LockId(lock)), point);
                 }
+            }
+            FaultEvent::Reply { client, request, fault: MessageFault::Delayed(by), .. } => {
+                self.on_reply_delayed(point, client, request, by);
             }
             FaultEvent::Restarted { client } => self.on_restart(client),
             FaultEvent::FailureDetected { node } => {

@@ -30,7 +30,10 @@ impl Builder<'_> {
                         self.add_mark(owner, point, MarkKind::Note, tone, Prominence::Normal, label, description);
                     }
                 }
-                self.open(key, owner, lock.0, BarKind::Lease, tone, point, Text::same(name), description)
+                let note = Text::same(self.lock_key(lock).unwrap_or_default());
+                let bar = self.open(key, owner, lock.0, BarKind::Lease, tone, point, Text::same(name), description);
+                self.scene.bars.last_mut().expect("a bar was just opened").note = note;
+                bar
             }
             GrantEvent::ExpiryChanged { expires_at, by, .. } => {
                 let expiry = messages::lease_expiry(expires_at);

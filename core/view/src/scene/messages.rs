@@ -72,15 +72,28 @@ pub(super) fn outcome(guard: Guard, effect: &Effect) -> Text {
     }
 }
 
-/// Returns a short label for the resource's reply.
-pub(super) fn effect_label(operation: Operation, outcome: &Outcome) -> Text {
-    match (outcome, operation) {
-        (Outcome::Accepted(result), Operation::Read) => {
-            tr!("reads {value}", value = value(&result.value))
+/// Returns a short label for the resource's reply. `token` is the request's token, if that is worth showing.
+pub(super) fn effect_label(guard: Guard, effect: &Effect, token: Option<String>) -> Text {
+    let label = match (&effect.outcome, &token) {
+        (Outcome::Accepted(result), _) if effect.operation == Operation::Read => {
+            return if result.value.is_empty() {
+                tr!("reads")
+            } else {
+                tr!("reads {value}", value = value(&result.value))
+            };
+        }
+        (Outcome::Accepted(_), _) if effect.operation == Operation::Call => return tr!("calls the third party"),
+        (Outcome::Rejected { conflict }, Some(token)) if guard == Guard::Fencing && *token != shorten(conflict) => {
+            return tr!("{token} < {highest}: rejected", token, highest = shorten(conflict));
         }
         (Outcome::Accepted(result), _) => tr!("writes {value}", value = value(&result.value)),
+        (Outcome::Rejected { .. }, _) if guard == Guard::Version => tr!("old version: rejected"),
         (Outcome::Rejected { .. }, _) => tr!("rejected"),
         (Outcome::SoldOut, _) => tr!("sold out"),
+    };
+    match token {
+        Some(token) => tr!("{label} (token {token})", label, token),
+        None => label,
     }
 }
 

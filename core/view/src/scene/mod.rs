@@ -12,18 +12,20 @@ mod fold;
 mod grant;
 mod lanes;
 mod messages;
+mod outline;
 mod replication;
 mod signature;
 
 pub use build::scene;
 pub use fan::Fan;
 pub(super) use messages::{loss, value};
+pub use outline::Outline;
 pub use replication::Replication;
 
 use locklab_checker::Property;
 use locklab_history::time::Time;
 use locklab_history::wire::{ClientId, LockId, NodeId};
-use locklab_history::{LossReason, Outcome, Phase};
+use locklab_history::{LossReason, Operation, Outcome, Phase};
 use locklab_i18n::Text;
 
 /// A run as lanes, bars, marks and exchanges.
@@ -57,6 +59,8 @@ pub struct Scene {
     pub owners: Vec<Element>,
     /// The elements that an explanation cites as evidence, which an abridged timeline keeps.
     pub cited: Vec<Element>,
+    /// What the simple level of detail draws.
+    pub outline: Outline,
     /// Whether the axis shows only round times, as in a lesson, even where it is not to scale.
     pub has_round_times: bool,
     /// Whether the order of the events matters more than their times, so that a report spaces them evenly.
@@ -64,6 +68,11 @@ pub struct Scene {
 }
 
 impl Scene {
+    /// Cites the elements of the events with these indices. Indices that are out of range are ignored.
+    pub fn citing(self, events: impl Iterator<Item = usize>) -> Scene {
+        Scene { cited: events.filter_map(|event| self.owners.get(event).copied()).collect(), ..self }
+    }
+
     /// Returns the lane of `owner`, if there is one.
     pub fn lane_of(&self, owner: LaneOwner) -> Option<LaneId> {
         self.lanes.iter().position(|lane| lane.owner == owner).map(|index| LaneId(index as u16))
@@ -317,10 +326,14 @@ pub struct Exchange {
     pub executed: Option<Point>,
     /// The point at which the client received the reply, if it did.
     pub received: Option<Point>,
+    /// The time at which a reply that a fault has delayed arrives, even if the client is no longer there.
+    pub reply_due: Option<Time>,
     /// The point at which the request failed without a reply, and the reason.
     pub failure: Option<(Point, LossReason)>,
     /// The kind of request.
     pub target: ExchangeTarget,
+    /// The operation of a request that reached the resource.
+    pub operation: Option<Operation>,
     /// The result of a request that reached the resource.
     pub outcome: Option<Outcome>,
     /// The color.

@@ -5,13 +5,14 @@ use std::collections::BTreeMap;
 use locklab_history::time::Rounded;
 use locklab_i18n::tr;
 
+use super::emphasis::Emphasis;
 use super::geometry::Rect;
 use super::labels::Priority;
 use super::layout::{LABEL_HEIGHT, LaneBounds};
 use super::{Renderer, tone_class};
 use crate::{Bar, BarKind, Element, LaneId, Point};
 
-impl Renderer<'_> {
+impl<'s> Renderer<'s> {
     /// Draws bars back to front, so that faults appear on top of lock state.
     pub(super) fn bars(&mut self) {
         self.out.open("g", &[("class", &"bars")]);
@@ -27,7 +28,7 @@ impl Renderer<'_> {
         self.out.close();
     }
 
-    fn bar(&mut self, element: Element, bar: &Bar, sections: &Sections) {
+    fn bar(&mut self, element: Element, bar: &'s Bar, sections: &Sections) {
         let Some(bounds) = self.layout.bounds(bar.lane) else { return };
         let (from, until) = (self.x(bar.from), self.x(bar.until));
         // Merge adjacent bars that are too narrow to see.
@@ -35,7 +36,7 @@ impl Renderer<'_> {
         let empty = bar.from.time == bar.until.time && !matches!(bar.kind, BarKind::Section);
         // Dense timelines omit work bars within a critical section.
         let in_section = bar.kind == BarKind::Work && sections.contains(bar);
-        if in_section && self.dense {
+        if in_section && self.dense || !self.is_drawn(element) {
             return;
         }
         if empty || !self.is_visible(from, until) || self.is_merged(class(bar.kind), (bar.lane, bar.lane), until, gap) {
@@ -54,7 +55,14 @@ impl Renderer<'_> {
         if matches!(bar.kind, BarKind::Paused | BarKind::Down) {
             self.hatching.push(Rect { left: from, top: bounds.bars - 1, right: until, bottom: bounds.bars_end + 1 });
         }
-        self.bar_labels(bar, bounds, (from, until), in_section);
+        // A dotted line does not stand out by itself, as other bars do.
+        if let (BarKind::Waiting, Emphasis::Focus, Some(label)) =
+            (bar.kind, self.emphasis, self.scene.outline.labels.get(&element))
+        {
+            let row = label_row(bar, bounds);
+            return self.label_beside(Priority::Low, &tone_class(bar.tone), self.localize(label), from, &[row]);
+        }
+        self.bar_labels(bar, self.label_of(element, &bar.label), bounds, (from, until), in_section);
     }
 
     fn bar_shape(&mut self, bar: &Bar, bounds: LaneBounds, from: i64, until: i64) {
@@ -80,7 +88,7 @@ impl Renderer<'_> {
         }
     }
 
-    fn bar_labels(&mut self, bar: &Bar, bounds: LaneBounds, range: (i64, i64), in_section: bool) {
+    fn bar_labels(&mut self, bar: &Bar, label: &str, bounds: LaneBounds, range: (i64, i64), in_section: bool) {
         let (priority, class) = match bar.kind {
             BarKind::Paused | BarKind::Down | BarKind::Crashed => (Priority::Pill, "in-bar"),
             BarKind::Section => (Priority::High, "on-bar"),
@@ -88,14 +96,23 @@ impl Renderer<'_> {
             BarKind::Work if in_section => (Priority::Low, "on-bar"),
             BarKind::Work => (Priority::Low, "plain"),
             BarKind::ClockOffset => (Priority::Low, "fault"),
+            BarKind::Waiting => (Priority::Low, "plain"),
             // A fault's mark has the same label.
-            BarKind::Waiting | BarKind::Partition | BarKind::Slow => return,
+            BarKind::Partition | BarKind::Slow => return,
         };
         let mut rows = if bar.kind == BarKind::ClockOffset { bounds.label_rows() } else { Vec::new() };
-        rows.push(bounds.bar_top(bar.row) + (bounds.bar_height - LABEL_HEIGHT) / 2);
-        self.label_within(priority, class, self.localize(&bar.label), range, &rows);
+        rows.push(label_row(bar, bounds));
+        self.label_within(priority, class, label, range, &rows);
+        if self.is_simple() {
+            let fallbacks = self.labels.len();
+            match priority {
+                Priority::Pill => self.label_beside(priority, class, label, range.0, &bounds.marker_rows()),
+                _ => self.label_within(priority, class, self.localize(&bar.label), range, &rows),
+            }
+            self.make_fallbacks(fallbacks);
+        }
         self.label_within(priority, class, self.localize(&bar.note), range, &rows);
-        if bar.kind == BarKind::Lease && !bar.open && !self.dense {
+        if bar.kind == BarKind::Lease && !bar.open && !self.dense && !self.is_simple() {
             self.show_from(bar.until);
             let held = tr!("held {span}", span = Rounded(bar.until.time.since(bar.from.time)));
             self.label_within(Priority::Low, class, self.localize(&held), range, &rows);
@@ -132,6 +149,11 @@ impl Sections {
         let begun = lane.partition_point(|(from, _)| *from <= work.from);
         begun.checked_sub(1).is_some_and(|last| work.from < lane[last].1)
     }
+}
+
+/// Returns the top edge of a label that lies on `bar`.
+fn label_row(bar: &Bar, bounds: LaneBounds) -> i64 {
+    bounds.bar_top(bar.row) + (bounds.bar_height - LABEL_HEIGHT) / 2
 }
 
 fn z_index(kind: BarKind) -> u8 {

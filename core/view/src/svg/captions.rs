@@ -50,7 +50,8 @@ pub(super) fn arrange(
     let last_x = i64::from(options.width) - 2;
     let mut seen = BTreeSet::new();
     let mut visible = Vec::new();
-    for (index, highlight) in scene.highlights.iter().enumerate() {
+    let highlights = scene.highlights.iter().enumerate();
+    for (index, highlight) in highlights.filter(|(_, highlight)| options.detail.shows_violation(scene, highlight)) {
         visible.extend(range(highlight).map(|range| (!seen.insert(highlight.property), index, range)));
     }
     visible.sort_unstable();

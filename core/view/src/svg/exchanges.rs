@@ -2,15 +2,21 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use locklab_history::LossReason;
+use locklab_history::time::Time;
+
 use super::Renderer;
 use super::geometry::Rect;
 use super::labels::Priority;
 use super::legend::Symbol;
 use crate::wrap::truncate;
-use crate::{Element, Exchange, ExchangeTarget};
+use crate::{Element, Exchange, ExchangeTarget, Point};
 
 /// The distance in pixels from a server to a lost-message marker. Keeps the marker off other clients' lanes.
 const LOST_MARKER_OFFSET: i64 = 10;
+
+/// The distance in pixels at which a request stops short of the marker of its result.
+const MARKER_RADIUS: i64 = 6;
 
 /// The number of simultaneous requests that one label names.
 const MAX_STACKED: usize = 3;
@@ -21,15 +27,16 @@ impl Renderer<'_> {
         let scene = self.scene;
         let mut labelled_fans = BTreeSet::new();
         // Requests that are drawn on top of each other share a label, which lists them in order.
-        let mut stacks: BTreeMap<_, Vec<&Exchange>> = BTreeMap::new();
+        let mut stacks: BTreeMap<_, Vec<usize>> = BTreeMap::new();
         for (index, exchange) in scene.exchanges.iter().enumerate() {
             if self.may_be_visible(exchange.sent, exchange.last())
+                && self.is_drawn(Element::Exchange(index as u32))
                 && let Some((sent, executed)) = self.exchange(Element::Exchange(index as u32), exchange)
                 && exchange.fan.is_none_or(|fan| labelled_fans.insert(fan))
             {
                 let is_command = outcome(exchange).is_none();
                 let x = if is_command { sent } else { executed };
-                stacks.entry((exchange.client, is_command, x)).or_default().push(exchange);
+                stacks.entry((exchange.client, is_command, x)).or_default().push(index);
             }
         }
         for (&(client, is_command, x), stack) in &stacks {
@@ -72,15 +79,21 @@ impl Renderer<'_> {
         }
         let unchanged = if exchange.fan.is_some() && !exchange.changed_key { " unchanged" } else { "" };
         let class = format!("exchange {}{unchanged}", self.lane_class(exchange.client));
-        self.show_from(exchange.anchor());
+        self.show_from(first_sight(exchange));
         self.group(element, &class, exchange.sent, exchange.last());
         match (exchange.executed, outcome(exchange)) {
             (None, _) if exchange.fan.is_some() => self.lost_request(sent, start, server.middle),
             (None, _) => self.lost_request(sent, start, end - LOST_MARKER_OFFSET),
+            (Some(at), _) if !self.is_future && !self.has_happened(at) => {
+                self.in_flight("request", (sent, start), (executed, end));
+            }
             (Some(_), None) => self.arrow("request", (sent, start), (executed, end)),
             (Some(_), Some(symbol)) => self.effect(symbol, (sent, start), (executed, end)),
         }
-        if exchange.executed.is_some() {
+        let is_answered = self.has_happened(exchange.anchor()) && exchange.blocked_description.is_none();
+        if let Some(due) = self.awaited_reply(exchange).filter(|_| is_answered) {
+            self.in_flight("reply", (executed, end), (self.x_at(due), start));
+        } else if exchange.executed.is_some() {
             let is_awaited = !self.has_happened(exchange.last());
             if is_awaited {
                 self.out.open("g", &[("class", &"future")]);
@@ -94,16 +107,37 @@ impl Renderer<'_> {
         Some((sent, executed))
     }
 
+    /// Returns the time of arrival of a reply that takes time, unless the client has received it.
+    fn awaited_reply(&self, exchange: &Exchange) -> Option<Time> {
+        match exchange.received {
+            Some(at) => (!self.has_happened(at) && at.time > exchange.anchor().time).then_some(at.time),
+            None => exchange.reply_due.filter(|_| !exchange.is_lost()),
+        }
+    }
+
+    /// Draws a message as far as it has come.
+    fn in_flight(&mut self, class: &str, from: (i64, i64), to: (i64, i64)) {
+        self.obstacles.add_line((from, to));
+        let tip = self.travelled(from, to);
+        self.halo(tip.0, tip.1);
+        self.segment(class, from, tip);
+        self.head(from, tip);
+    }
+
     /// Draws the reply if it was lost or took a visible amount of time.
     fn reply(&mut self, exchange: &Exchange, executed: i64, last: i64, (start, end): (i64, i64)) {
         if exchange.is_lost() {
-            let (x, y) = (executed + 8, end - LOST_MARKER_OFFSET);
-            self.line("reply", (executed + 3, end), (x, y));
+            // A reply that is still awaited when the connection breaks is lost only then.
+            let is_cut_off = matches!(exchange.failure, Some((_, LossReason::Disconnected)));
+            let lost = if is_cut_off { last } else { executed };
+            let (x, y) = (lost + 8, end - LOST_MARKER_OFFSET);
+            self.line("reply", (lost + 3, end), (x, y));
             self.lost(x, y);
         } else if exchange.received.is_some_and(|received| received.time > exchange.anchor().time)
             && last - executed >= 3
         {
-            self.arrow("reply", (executed, end), (last, start));
+            let answered = if exchange.blocked_description.is_some() { last } else { executed };
+            self.arrow("reply", (answered, end), (last, start));
         }
     }
 
@@ -116,14 +150,25 @@ impl Renderer<'_> {
     fn effect(&mut self, symbol: Symbol, from: (i64, i64), to: (i64, i64)) {
         if !self.dense {
             self.obstacles.add_faint_line((from, to));
-            self.segment("access", from, to);
+            self.halo(to.0, to.1);
+            let tip = (to.0, to.1 - MARKER_RADIUS);
+            self.segment("access", from, tip);
+            if symbol != Symbol::Read {
+                self.head(from, tip);
+            }
         }
         self.obstacles.add(Rect::around(to.0, to.1, 8));
         self.effect_marker(symbol, to.0, to.1);
     }
 
     /// Labels one client's commands where they leave it, or its resource requests where they arrive.
-    fn stack_label(&mut self, stack: &[&Exchange], positions: [i64; 3]) {
+    fn stack_label(&mut self, indices: &[usize], positions: [i64; 3]) {
+        let scene = self.scene;
+        let is_in_focus = |index: &usize| self.focus.contains(Element::Exchange(*index as u32));
+        let last_in_focus = indices.iter().rposition(is_in_focus);
+        // A slide can stop between two requests of one instant.
+        let indices = last_in_focus.map_or(indices, |last| &indices[..=last]);
+        let stack: Vec<&Exchange> = indices.iter().map(|index| &scene.exchanges[*index]).collect();
         let (first, last) = (stack[0], stack[stack.len() - 1]);
         let (Some(client), Some(server)) = (self.layout.bounds(first.client), self.layout.bounds(first.server)) else {
             return;
@@ -135,7 +180,7 @@ impl Renderer<'_> {
             }
             parts.join(", ")
         };
-        let mut texts = vec![list(stack.iter().map(|exchange| self.exchange_label(exchange)).collect())];
+        let mut texts = vec![list(indices.iter().map(|index| self.exchange_label(*index)).collect())];
         if stack.len() > 1 {
             texts.push(list(stack.iter().map(|exchange| self.localize(&exchange.label).to_owned()).collect()));
             texts.push(format!("…, {}", self.localize(&last.label)));
@@ -148,12 +193,23 @@ impl Renderer<'_> {
             rows.splice(1..1, self.layout.requests);
             rows
         };
-        self.show_from(last.anchor());
+        self.show_from(if outcome(last).is_none() { first_sight(last) } else { last.anchor() });
+        self.emphasize(last_in_focus.is_some(), true);
+        let first_label = self.labels.len();
         self.label_in_order(priority, &self.lane_class(first.client), &texts, positions, &rows);
+        if outcome(first).is_some() {
+            self.prefer_under(first_label, positions[1], server.middle);
+        }
     }
 
-    fn exchange_label(&self, exchange: &Exchange) -> String {
-        let label = self.localize(&exchange.label);
+    fn exchange_label(&self, index: usize) -> String {
+        let exchange = &self.scene.exchanges[index];
+        let label = self.label_of(Element::Exchange(index as u32), &exchange.label);
+        let is_under_way =
+            !self.has_happened(exchange.anchor()) || exchange.fan.is_none() && self.awaited_reply(exchange).is_some();
+        if is_under_way && self.has_happened(first_sight(exchange)) {
+            return label.to_owned();
+        }
         match (exchange.fan, exchange.reply.as_ref().filter(|_| outcome(exchange).is_none())) {
             (Some(fan), _) => self.localize(&self.scene.fans[fan as usize].label).to_owned(),
             (None, Some(reply)) => format!("{label} → {}", truncate(self.localize(reply), 16)),
@@ -171,9 +227,13 @@ impl Renderer<'_> {
         self.out.leaf("line", &[("class", &class), ("x1", &from.0), ("y1", &from.1), ("x2", &to.0), ("y2", &to.1)]);
     }
 
-    /// Draws an arrow. Dense timelines omit the heads, which would overlap.
-    fn arrow(&mut self, class: &str, from: (i64, i64), to: (i64, i64)) {
+    pub(super) fn arrow(&mut self, class: &str, from: (i64, i64), to: (i64, i64)) {
         self.line(class, from, to);
+        self.head(from, to);
+    }
+
+    /// Draws the head of an arrow. Dense timelines omit the heads, which would overlap.
+    fn head(&mut self, from: (i64, i64), to: (i64, i64)) {
         if !self.dense {
             self.out.leaf("path", &[("class", &"head"), ("d", &arrowhead(from, to))]);
         }
@@ -184,6 +244,11 @@ impl Renderer<'_> {
         self.obstacles.add(Rect::around(x, y, 5));
         self.lost_marker(x, y);
     }
+}
+
+/// Returns the point from which a request is drawn: its sending if it takes time to arrive, or else its arrival.
+fn first_sight(exchange: &Exchange) -> Point {
+    if exchange.sent.time < exchange.anchor().time { exchange.sent } else { exchange.anchor() }
 }
 
 fn label_priority(exchange: &Exchange) -> Priority {

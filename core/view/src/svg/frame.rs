@@ -5,25 +5,21 @@ use locklab_i18n::{Localize, tr};
 
 use super::geometry::{fit_text, text_width};
 use super::layout::{BOLD_FONT_SIZE, LABEL_FONT_SIZE, NAME_GAP};
-use super::{Renderer, STYLE, StyleSheet, Theme, tone_class};
+use super::{Renderer, STYLE, StyleSheet, tone_class};
 use crate::{AxisMode, LaneOwner, Prominence, Tone};
 
 impl Renderer<'_> {
     pub(super) fn begin(&mut self) {
         let height = self.height();
         let width = self.options.width;
-        let theme = match self.options.theme {
-            Theme::Auto => "locklab",
-            Theme::Light => "locklab light",
-            Theme::Dark => "locklab dark",
-        };
+        let theme = self.options.theme.class();
         let prefix = &self.options.prefix;
         let (title_id, summary_id) = (format!("{prefix}title"), format!("{prefix}summary"));
         self.out.open(
             "svg",
             &[
                 ("xmlns", &"http://www.w3.org/2000/svg"),
-                ("class", &theme),
+                ("class", &format!("{theme}{}", if self.is_simple() { " simple" } else { "" })),
                 ("lang", &self.options.language.tag()),
                 ("viewBox", &format!("0 0 {width} {height}")),
                 ("width", &width),
@@ -122,9 +118,10 @@ impl Renderer<'_> {
         for bounds in self.layout.lanes.clone() {
             let name = self.localize(&self.scene.lanes[usize::from(bounds.lane.0)].name).to_owned();
             let x = self.layout.left - NAME_GAP;
+            let class = self.lane_class(bounds.lane);
             self.out.text(
                 "text",
-                &[("x", &x), ("y", &(bounds.middle + 4)), ("text-anchor", &"end")],
+                &[("class", &class), ("x", &x), ("y", &(bounds.middle + 4)), ("text-anchor", &"end")],
                 &fit_text(&name, BOLD_FONT_SIZE, x),
             );
         }
@@ -142,8 +139,7 @@ impl Renderer<'_> {
             if x < free_from || x > end || !self.is_visible(x, x) {
                 continue;
             }
-            let label = match self.scene.has_round_times && self.options.axis == AxisMode::Adaptive && at.0 < 1_000_000
-            {
+            let label = match self.has_round_times() && self.options.axis == AxisMode::Adaptive && at.0 < 1_000_000 {
                 true => Rounded(Span(at.0)).localize(self.options.language),
                 false => at.localize(self.options.language),
             };
@@ -161,6 +157,10 @@ impl Renderer<'_> {
         self.out.close();
     }
 
+    fn has_round_times(&self) -> bool {
+        self.scene.has_round_times || self.is_simple()
+    }
+
     /// Returns candidate ticks in the rendered range: event times, or round numbers on a linear axis.
     fn tick_times(&self) -> Vec<Time> {
         let (first, last) = self.rendered_range();
@@ -169,7 +169,7 @@ impl Renderer<'_> {
         let (first, last) = (instant(first), instant(last));
         let end = self.axis.end();
         if self.options.axis == AxisMode::Linear {
-            let spacing = 56;
+            let spacing = if self.is_simple() { 100 } else { 56 };
             let min_step = (end.0 / (self.axis.width().max(spacing) / spacing).cast_unsigned()).max(1);
             let power = 10_u64.pow(min_step.ilog10());
             let step = [1, 2, 5, 10]
@@ -182,7 +182,7 @@ impl Renderer<'_> {
         let exchanges = self.scene.exchanges.iter().map(|exchange| exchange.anchor().time);
         let marks = self.scene.marks.iter().filter(|mark| mark.prominence > Prominence::Low).map(|mark| mark.at.time);
         let candidates = exchanges.chain(marks).chain([Time::START, end]);
-        let round = |at: Time| if self.scene.has_round_times { Time(Rounded(Span(at.0)).span().0) } else { at };
+        let round = |at: Time| if self.has_round_times() { Time(Rounded(Span(at.0)).span().0) } else { at };
         let mut times: Vec<Time> = candidates.map(round).filter(|time| (first..=last).contains(time)).collect();
         times.sort_unstable();
         times.dedup();
@@ -191,15 +191,17 @@ impl Renderer<'_> {
 
     /// Draws the cursor in its own group, so that a page can move it to a separate layer.
     pub(super) fn cursor(&mut self) {
-        let top = self.layout.lanes.first().map_or(0, |bounds| bounds.top);
-        let x = self.layout.left;
         self.out.open("g", &[("class", &"cursor-group")]);
         self.open_plot();
-        self.out.leaf(
-            "line",
-            &[("class", &"cursor"), ("x1", &x), ("x2", &x), ("y1", &top), ("y2", &(self.layout.axis + 4))],
-        );
+        self.cursor_line("cursor", 0);
         self.close_plot();
         self.out.close();
+    }
+
+    pub(super) fn cursor_line(&mut self, class: &str, offset: i64) {
+        let top = self.layout.lanes.first().map_or(0, |bounds| bounds.top);
+        let bottom = self.layout.axis + 4;
+        let x = self.layout.left + offset;
+        self.out.leaf("line", &[("class", &class), ("x1", &x), ("x2", &x), ("y1", &top), ("y2", &bottom)]);
     }
 }

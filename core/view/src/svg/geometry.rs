@@ -65,12 +65,16 @@ impl Obstacles {
         self.faint_lines.push(line);
     }
 
+    /// Returns whether `rect` touches nothing but lines.
+    pub fn is_clear_of_shapes(&self, rect: &Rect) -> bool {
+        !self.rects.range(rect.buckets()).flat_map(|(_, rects)| rects).any(|other| other.overlaps(rect))
+    }
+
     /// Adds and returns the first candidate that touches no obstacle, or else the first that touches only faint lines.
     pub fn reserve_first(&mut self, candidates: impl IntoIterator<Item = Rect>) -> Option<Rect> {
-        let mut free = candidates.into_iter().filter(|rect| {
-            let mut nearby = self.rects.range(rect.buckets()).flat_map(|(_, rects)| rects);
-            !nearby.any(|other| other.overlaps(rect)) && !self.lines.iter().any(|line| rect.is_crossed_by(*line))
-        });
+        let mut free = candidates
+            .into_iter()
+            .filter(|rect| self.is_clear_of_shapes(rect) && !self.lines.iter().any(|line| rect.is_crossed_by(*line)));
         let is_clear = |rect: &Rect| !self.faint_lines.iter().any(|line| rect.is_crossed_by(*line));
         let first = free.next()?;
         let rect = [first].into_iter().chain(free).find(is_clear).unwrap_or(first);

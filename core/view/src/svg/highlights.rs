@@ -1,8 +1,10 @@
 //! Draws each violation as a shaded region with a bracket and a caption.
 
+use locklab_checker::Property;
+
 use super::Renderer;
 use super::captions::{Caption, GAP, ROW_HEIGHT, arrange};
-use super::geometry::text_width;
+use super::geometry::{Rect, text_width};
 use super::layout::LABEL_FONT_SIZE;
 use crate::{Highlight, LaneOwner};
 
@@ -17,7 +19,9 @@ impl Renderer<'_> {
                 .filter(|(from, until)| from <= until)
         });
         for (index, highlight) in scene.highlights.iter().enumerate() {
-            self.highlight(index, highlight, captions.get(&index));
+            if self.options.detail.shows_violation(scene, highlight) {
+                self.highlight(index, highlight, captions.get(&index));
+            }
         }
         self.out.close();
     }
@@ -34,6 +38,7 @@ impl Renderer<'_> {
             return;
         }
         let is_over = self.has_reached(highlight.until_in(self.scene));
+        self.emphasize(self.focus.reveals(highlight), is_over && !self.is_still_overlapping(highlight));
         let until = until.min(self.present_x()).max(from);
         let is_involved = |owner: LaneOwner| match owner {
             LaneOwner::Client(client) => highlight.clients.contains(&client),
@@ -54,7 +59,7 @@ impl Renderer<'_> {
             "g",
             &[
                 ("id", &id),
-                ("class", &"element highlight broken"),
+                ("class", &format!("element highlight broken{}", self.emphasis.class())),
                 ("data-x", &x),
                 ("data-at", &at),
                 ("data-first", &start.event),
@@ -70,6 +75,9 @@ impl Renderer<'_> {
                 "rect",
                 &[("class", &"shade"), ("x", &from), ("y", &bounds.top), ("width", &width), ("height", &height)],
             );
+        }
+        if let (Property::MutualExclusion, [first, .., last]) = (highlight.property, &lanes[..]) {
+            self.overlap_frame(Rect { left: from, top: first.top, right: until, bottom: last.bottom });
         }
         match caption {
             Some(caption) if is_over => self.caption(caption, from, until),
@@ -90,6 +98,18 @@ impl Renderer<'_> {
             None => {}
         }
         self.out.close();
+    }
+
+    fn is_still_overlapping(&self, highlight: &Highlight) -> bool {
+        self.options.present.is_some_and(|present| highlight.is_overlap_at(self.scene, present))
+    }
+
+    /// Frames the lanes of concurrent holders. The frame is wider than the overlap, so even an instant is visible.
+    fn overlap_frame(&mut self, overlap: Rect) {
+        const MARGIN: i64 = 4;
+        let Rect { left, top, right, bottom } = overlap;
+        let path = format!("M{0},{top} H{1} V{bottom} H{0} Z", left - MARGIN, right + MARGIN);
+        self.out.leaf("path", &[("class", &"overlap"), ("d", &path)]);
     }
 
     /// Draws a caption with a bracket that spans the violation, or a pointer if it is instantaneous.

@@ -1,17 +1,19 @@
 //! Places labels after all shapes are drawn, so that no label touches a command's arrow or another label.
 //!
-//! A label without a free position is omitted, leaving only the tooltip.
+//! A label without a free position is omitted, leaving only the tooltip. One that is in focus has a background,
+//! chooses first, and may cover a line.
 
 use super::Renderer;
+use super::emphasis::Emphasis;
 use super::geometry::{Rect, text_width};
-use super::layout::{LABEL_FONT_SIZE, LABEL_HEIGHT};
+use super::layout::{BOLD_FONT_SIZE, LABEL_FONT_SIZE, LABEL_HEIGHT};
 
 /// The order in which labels choose their positions.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Priority {
     /// The label of a fault's bar. It has a background, so only it may be placed on hatching.
     Pill,
-    /// A rejection, which is often the point of the picture.
+    /// What is often the point of the picture: a rejection and, at the simple level, a fault or an expiry.
     Highest,
     High,
     Normal,
@@ -21,6 +23,7 @@ pub(super) enum Priority {
 /// A label that has not been placed yet.
 pub(super) struct Label {
     priority: Priority,
+    emphasis: Emphasis,
     class: String,
     text: String,
     /// The possible positions, best first.
@@ -33,6 +36,13 @@ pub(super) struct Label {
     is_fallback: bool,
 }
 
+impl Label {
+    /// Returns whether it names an event in focus. The label of a bar stays as it is, because the bar stands out.
+    fn is_callout(&self) -> bool {
+        self.emphasis == Emphasis::Focus && (!self.is_inside || self.priority == Priority::Pill)
+    }
+}
+
 /// The distances at which a label is tried beside its anchor, in pixels. The larger ones clear a neighboring arrow.
 const GAPS: [i64; 6] = [7, 10, 14, 20, 28, 36];
 
@@ -42,10 +52,10 @@ const PILL_PADDING: i64 = 6;
 impl Renderer<'_> {
     /// Requests a label to the right or left of `x`. `rows` are the possible top edges, best first.
     pub(super) fn label_beside(&mut self, priority: Priority, class: &str, text: &str, x: i64, rows: &[i64]) {
-        if self.dense && class != "fault" {
+        if self.dense && class != "fault" && self.emphasis != Emphasis::Focus {
             return;
         }
-        let width = text_width(text, LABEL_FONT_SIZE);
+        let width = self.label_width(text, priority == Priority::Pill || self.emphasis == Emphasis::Focus);
         let (first, last) = self.label_limits(x);
         let lefts = GAPS.map(|gap| x + gap).into_iter().chain(GAPS.map(|gap| x - gap - width));
         let lefts = lefts.filter(|left| *left >= first && left + width <= last);
@@ -65,12 +75,43 @@ impl Renderer<'_> {
     ) {
         let first = self.labels.len();
         texts.iter().for_each(|text| self.label_beside(priority, class, text, x, rows));
-        for (index, label) in self.labels[first..].iter_mut().enumerate() {
-            label.is_fallback = index > 0;
+        self.make_fallbacks(first + 1);
+        for label in self.labels[first..].iter_mut().filter(|label| !label.is_callout()) {
             // A label that starts just after the previous anchor would seem to be that one's.
             let is_misleading =
                 |rect: &Rect| (previous..previous.saturating_add(GAPS[3])).contains(&rect.left) && rect.right < x;
             label.candidates.retain(|rect| previous < rect.right && rect.left < next && !is_misleading(rect));
+        }
+    }
+
+    /// Uses each label with this index or a later one only if the labels before it have no place.
+    pub(super) fn make_fallbacks(&mut self, first: usize) {
+        self.labels.iter_mut().skip(first).for_each(|label| label.is_fallback = true);
+    }
+
+    /// Makes the labels that have this index or a later one try the positions to the left of `x` first.
+    pub(super) fn prefer_left_of(&mut self, first: usize, x: i64) {
+        self.labels[first..].iter_mut().for_each(|label| label.candidates.sort_by_key(|rect| rect.left > x));
+    }
+
+    /// Makes the labels that have this index or a later one try the place under the marker at `(x, y)` before any other
+    /// below it. To one side, they could be under another marker.
+    pub(super) fn prefer_under(&mut self, first: usize, x: i64, y: i64) {
+        let (min_left, max_right) = self.label_limits(x);
+        for label in &mut self.labels[first..] {
+            let Some(index) = label.candidates.iter().position(|rect| rect.top > y) else { continue };
+            let beside = label.candidates[index];
+            let width = beside.right - beside.left;
+            let left = (x - width / 2).min(max_right - width).max(min_left);
+            label.candidates.insert(index, Rect { left, right: left + width, ..beside });
+        }
+    }
+
+    fn label_width(&self, text: &str, has_background: bool) -> i64 {
+        match (has_background, self.emphasis) {
+            (true, Emphasis::Focus) => text_width(text, BOLD_FONT_SIZE) + PILL_PADDING,
+            (true, _) => text_width(text, LABEL_FONT_SIZE) + 2 * PILL_PADDING,
+            (false, _) => text_width(text, LABEL_FONT_SIZE),
         }
     }
 
@@ -90,7 +131,7 @@ impl Renderer<'_> {
         range: (i64, i64),
         rows: &[i64],
     ) {
-        let width = text_width(text, LABEL_FONT_SIZE) + if priority == Priority::Pill { 2 * PILL_PADDING } else { 0 };
+        let width = self.label_width(text, priority == Priority::Pill);
         let (from, until) = self.clamp_to_viewport(range.0, range.1);
         let lefts = (from + 7..until - width).step_by(8);
         let positions = rows.iter().flat_map(|top| lefts.clone().map(move |left| (left, *top)));
@@ -109,43 +150,75 @@ impl Renderer<'_> {
             let candidates = positions
                 .map(|(left, top)| Rect { left, top, right: left + width, bottom: top + LABEL_HEIGHT })
                 .collect();
-            let (class, text, is_future) = (class.to_owned(), text.to_owned(), self.is_future);
-            self.labels.push(Label { priority, class, text, candidates, is_future, is_inside, is_fallback: false });
+            self.labels.push(Label {
+                priority,
+                emphasis: self.emphasis,
+                class: class.to_owned(),
+                text: text.to_owned(),
+                candidates,
+                is_future: self.is_future,
+                is_inside,
+                is_fallback: false,
+            });
         }
     }
 
     /// Places and draws the requested labels.
     pub(super) fn place_labels(&mut self) {
         let mut labels = std::mem::take(&mut self.labels);
-        labels.sort_by_key(|label| label.priority);
+        labels.sort_by_key(|label| (!label.is_callout(), label.priority));
         self.out.open("g", &[("class", &"labels")]);
         let mut is_placed = false;
-        for Label { priority, class, text, candidates, is_future, is_inside, is_fallback } in labels {
-            if is_fallback && is_placed {
+        for label in labels {
+            if label.is_fallback && is_placed {
                 continue;
             }
-            if priority > Priority::Pill {
-                self.hatching.drain(..).for_each(|rect| self.obstacles.add(rect));
-            }
-            let place = self.obstacles.reserve_first(candidates);
+            let place = self.reserve(&label);
             is_placed = place.is_some();
             let Some(rect) = place else { continue };
             // Keep a space between neighbors on a row.
             self.obstacles.add(Rect { left: rect.left - 4, right: rect.right + 4, ..rect });
-            if is_future || is_inside && rect.right > self.present_x() {
-                continue;
+            // At the simple level, a fault has no other label.
+            let waits_for_bar = label.is_inside && !(self.is_simple() && label.priority == Priority::Pill);
+            if !label.is_future && (!waits_for_bar || rect.right <= self.present_x()) {
+                self.draw_label(&label, rect);
             }
-            let mut x = rect.left;
-            if priority == Priority::Pill {
-                let (y, width, height) = (rect.top - 1, rect.right - x, LABEL_HEIGHT + 2);
-                self.out.leaf(
-                    "rect",
-                    &[("class", &"pill"), ("x", &x), ("y", &y), ("width", &width), ("height", &height), ("rx", &8)],
-                );
-                x += PILL_PADDING;
-            }
-            self.out.text("text", &[("class", &class), ("x", &x), ("y", &(rect.top + 11))], &text);
         }
         self.out.close();
+    }
+
+    fn reserve(&mut self, label: &Label) -> Option<Rect> {
+        if label.priority > Priority::Pill && !label.is_callout() {
+            self.hatching.drain(..).for_each(|rect| self.obstacles.add(rect));
+        }
+        let place = self.obstacles.reserve_first(label.candidates.iter().copied());
+        if place.is_none()
+            && (label.is_callout() || self.is_simple() && label.priority < Priority::Low && !label.is_inside)
+        {
+            return label.candidates.iter().copied().find(|rect| self.obstacles.is_clear_of_shapes(rect));
+        }
+        place
+    }
+
+    fn draw_label(&mut self, label: &Label, rect: Rect) {
+        let emphasis = if label.is_callout() { " callout" } else { label.emphasis.class() };
+        let class = format!("{}{emphasis}", label.class);
+        let mut x = rect.left;
+        if label.priority == Priority::Pill || label.is_callout() {
+            let width = rect.right - rect.left;
+            self.out.leaf(
+                "rect",
+                &[
+                    ("class", &format!("pill {class}")),
+                    ("x", &x),
+                    ("y", &(rect.top - 1)),
+                    ("width", &width),
+                    ("height", &(LABEL_HEIGHT + 2)),
+                    ("rx", &8),
+                ],
+            );
+            x += if label.is_callout() { width / 2 } else { PILL_PADDING };
+        }
+        self.out.text("text", &[("class", &class), ("x", &x), ("y", &(rect.top + 11))], &label.text);
     }
 }

@@ -1,8 +1,8 @@
 //! Computes the positions of lanes and their label rows. All sizes are in pixels.
 
-use super::Options;
 use super::captions;
 use super::geometry::text_width;
+use super::{Detail, Options};
 use crate::{Axis, LaneId, LaneOwner, MarkKind, Prominence, Scene};
 
 /// The font size of labels.
@@ -104,13 +104,17 @@ pub(super) fn layout(scene: &Scene, options: &Options, axis: &Axis) -> Layout {
     let captions_top = if options.headline.is_some() { 32 } else { 4 };
     let caption_rows = if options.captions { captions::rows_needed(scene, options, axis, left) } else { 0 };
     let owner = |lane: LaneId| scene.lanes[usize::from(lane.0)].owner;
-    let is_shown = |lane: &LaneId| matches!(owner(*lane), LaneOwner::Client(_)) || scene.is_used(*lane);
+    let is_shown = |lane: &LaneId| options.detail.shows_lane(scene, *lane);
     let shown: Vec<LaneId> = (0..scene.lanes.len() as u16).map(LaneId).filter(is_shown).collect();
     let mut y = captions_top + caption_rows * captions::ROW_HEIGHT + 2;
     let (mut lanes, mut requests) = (Vec::new(), None);
     for lane in &shown {
         let is_compact = options.spacing == Spacing::Compact;
-        if !is_compact && requests.is_none() && matches!(owner(*lane), LaneOwner::Lock(_) | LaneOwner::Node(_)) {
+        if !is_compact
+            && options.detail == Detail::Full
+            && requests.is_none()
+            && matches!(owner(*lane), LaneOwner::Lock(_) | LaneOwner::Node(_))
+        {
             requests = Some(y - LANE_GAP);
             y += ROW_HEIGHT - LANE_GAP;
         }

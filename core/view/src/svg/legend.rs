@@ -114,11 +114,10 @@ fn legend_label(symbol: Symbol) -> Text {
 
 impl Renderer<'_> {
     fn symbols(&self) -> Symbols {
-        self.options.legend.unwrap_or_else(|| {
-            let differs = if self.options.differences.is_empty() { Symbols::default() } else { Symbols::DIFFERENCE };
-            let axis = if self.options.axis == AxisMode::Linear { Symbols::default() } else { Symbols::STRETCHED };
-            Symbols::used_by(self.scene).union(differs).union(axis)
-        })
+        let differs = if self.options.differences.is_empty() { Symbols::default() } else { Symbols::DIFFERENCE };
+        let symbols = self.options.legend.unwrap_or_else(|| Symbols::used_by(self.scene).union(differs));
+        // Even a picture without a legend must not pass for one that is to scale.
+        if self.options.axis == AxisMode::Linear { symbols } else { symbols.union(Symbols::STRETCHED) }
     }
 
     pub(super) fn legend(&mut self) {

@@ -4,8 +4,10 @@ use std::collections::BTreeMap;
 
 use locklab_history::time::Time;
 
+use super::emphasis::Emphasis;
 use super::geometry::Rect;
 use super::labels::Priority;
+use super::layout::LaneBounds;
 use super::{Renderer, Spacing, cross, tone_class};
 use crate::{BarKind, Element, LaneId, Mark, MarkKind, Prominence};
 
@@ -17,13 +19,18 @@ impl Renderer<'_> {
         let mut labels = self.fault_labels();
         for prominent in [true, false] {
             for (index, mark) in scene.marks.iter().enumerate() {
-                let is_drawn = mark.prominence > Prominence::Low && self.may_be_visible(mark.at, mark.at);
+                let element = Element::Mark(index as u32);
+                let is_drawn = mark.prominence > Prominence::Low
+                    && self.is_drawn(element)
+                    && self.may_be_visible(mark.at, mark.at);
                 if is_drawn && (mark.prominence == Prominence::High) == prominent {
                     let label = match mark.kind {
-                        MarkKind::Fault => labels.remove(&(mark.lane, mark.at.time)).unwrap_or_default(),
-                        _ => self.localize(&mark.label).to_owned(),
+                        MarkKind::Fault => {
+                            labels.remove(&(self.lane_of_mark(element, mark), mark.at.time)).unwrap_or_default()
+                        }
+                        _ => self.label_of(element, &mark.label).to_owned(),
                     };
-                    self.mark(Element::Mark(index as u32), mark, &label);
+                    self.mark(element, mark, &label);
                 }
             }
         }
@@ -33,8 +40,10 @@ impl Renderer<'_> {
     /// Returns one label for the faults of each instant. It does not repeat the words that they all start with.
     fn fault_labels(&self) -> BTreeMap<(LaneId, Time), String> {
         let mut labels: BTreeMap<_, Vec<&str>> = BTreeMap::new();
-        for mark in self.scene.marks.iter().filter(|mark| mark.kind == MarkKind::Fault) {
-            labels.entry((mark.lane, mark.at.time)).or_default().push(self.localize(&mark.label));
+        let marks = (0..).map(Element::Mark).zip(&self.scene.marks);
+        for (element, mark) in marks.filter(|(element, mark)| mark.kind == MarkKind::Fault && self.is_drawn(*element)) {
+            let instant = (self.lane_of_mark(element, mark), mark.at.time);
+            labels.entry(instant).or_default().push(self.label_of(element, &mark.label));
         }
         let join = |labels: Vec<&str>| {
             let mut prefixes = labels[0].rmatch_indices(' ').map(|(end, _)| &labels[0][..=end]);
@@ -45,16 +54,21 @@ impl Renderer<'_> {
         labels.into_iter().map(|(instant, labels)| (instant, join(labels))).collect()
     }
 
+    fn lane_of_mark(&self, element: Element, mark: &Mark) -> LaneId {
+        self.scene.outline.moved.get(&element).copied().filter(|_| self.is_simple()).unwrap_or(mark.lane)
+    }
+
     fn mark(&mut self, element: Element, mark: &Mark, label: &str) {
         // The end of its bar shows the end of a fault, which leaves the one row of labels to its start.
-        if self.options.spacing == Spacing::Compact && mark.kind == MarkKind::Recovery {
+        if self.options.spacing == Spacing::Compact && mark.kind == MarkKind::Recovery && !self.focus.contains(element)
+        {
             return;
         }
         // In a dense timeline, the bar already shows the entry and exit.
         if self.dense && matches!(mark.kind, MarkKind::Entered | MarkKind::Left) {
             return;
         }
-        let Some(bounds) = self.layout.bounds(mark.lane) else { return };
+        let Some(bounds) = self.layout.bounds(self.lane_of_mark(element, mark)) else { return };
         let x = self.x(mark.at);
         let may_merge = self.dense || mark.kind == MarkKind::Recovery;
         if !self.is_visible(x, x) || may_merge && self.is_merged(kind_name(mark.kind), (mark.lane, mark.lane), x, 4) {
@@ -65,6 +79,15 @@ impl Renderer<'_> {
         self.group(element, &format!("mark {class}"), mark.at, mark.at);
         let top = bounds.bar_top(mark.row);
         let y = bounds.middle + top - bounds.bars;
+        if let Some(source) = self.scene.outline.grants.get(&element).filter(|_| self.is_simple()) {
+            self.grant(*source, (x, top + bounds.bar_height), &class);
+            self.out.close();
+            let rows: Vec<i64> = bounds.label_rows().into_iter().rev().collect();
+            return self.label_beside(Priority::High, &class, label, x, &rows);
+        }
+        if !matches!(mark.kind, MarkKind::Entered | MarkKind::Left | MarkKind::Note) {
+            self.halo(x, y);
+        }
         self.marker(mark.kind, x, y, top - 1, top + bounds.bar_height + 1);
         self.out.close();
         // The bar of the critical section says the same.
@@ -72,17 +95,34 @@ impl Renderer<'_> {
             return self.obstacles.add(Rect::around(x, top - 4, 4));
         }
         self.obstacles.add(Rect { left: x - 9, right: x + 9, ..Rect::around(x, y, 7) });
+        self.mark_label(mark, label, bounds, x);
+    }
+
+    /// Draws a grant as an arrow from the lane of the lease to the client's bar.
+    fn grant(&mut self, source: LaneId, client: (i64, i64), tone: &str) {
+        let Some(lease) = self.layout.bounds(source) else { return };
+        self.out.open("g", &[("class", &format!("exchange {tone}"))]);
+        self.arrow("request", (client.0, lease.bars), client);
+        self.out.close();
+    }
+
+    fn mark_label(&mut self, mark: &Mark, label: &str, bounds: LaneBounds, x: i64) {
+        let class = tone_class(mark.tone);
         let first_label = self.labels.len();
-        let mut rows = match mark.lane {
+        let mut rows = match bounds.lane {
             LaneId(0) => bounds.marker_rows(),
             // Leave the row below a client's bar to its requests.
             _ => bounds.label_rows().into_iter().rev().collect(),
         };
-        if rows.is_empty() {
+        if rows.is_empty() || self.is_simple() || self.emphasis == Emphasis::Focus {
             rows.push(bounds.middle_row());
         }
         let is_important = mark.prominence == Prominence::High && mark.kind != MarkKind::Recovery;
-        let priority = if is_important { Priority::Normal } else { Priority::Low };
+        let priority = match (is_important, self.is_simple()) {
+            (true, true) => Priority::Highest,
+            (true, false) => Priority::Normal,
+            (false, _) => Priority::Low,
+        };
         if self.dense {
             return self.label_beside(priority, &class, label, x, &rows);
         }
@@ -99,6 +139,10 @@ impl Renderer<'_> {
             .collect();
         self.label_beside(priority, &class, label, x, &rows);
         self.keep_labels_off(first_label, &others);
+        // The end of a lease is named under that lease, not under the next one.
+        if matches!(mark.kind, MarkKind::Expired | MarkKind::Removed | MarkKind::Lost) {
+            self.prefer_left_of(first_label, x);
+        }
     }
 
     fn marker(&mut self, kind: MarkKind, x: i64, y: i64, top: i64, bottom: i64) {
@@ -128,7 +172,10 @@ impl Renderer<'_> {
         for (index, fold) in scene.folds.iter().enumerate() {
             let Some(bounds) = self.layout.bounds(fold.client) else { continue };
             let (from, until) = (self.x(fold.from), self.x(fold.until));
-            if !self.is_visible(from, until) || self.is_merged("fold", (fold.client, fold.server), until, 2) {
+            if !self.is_drawn(Element::Fold(index as u32))
+                || !self.is_visible(from, until)
+                || self.is_merged("fold", (fold.client, fold.server), until, 2)
+            {
                 continue;
             }
             let (from, until) = self.clamp_to_rendered(from, until);

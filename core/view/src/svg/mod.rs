@@ -17,11 +17,13 @@
 //!   and `data-last`.
 //! - The last group, of class `cursor-group`, contains a hidden `cursor` line at the plot's left edge.
 //! - With [`Options::present`], what has not happened yet has the class `future`, which hides it.
+//! - With [`Options::focus`], what it names has the class `focus`, and anything else that is over has `past`.
 //! - With a [`Zoom`], content that scrolls is in groups of class `moving`, clipped to the plot.
 
 mod bars;
 mod captions;
 mod differences;
+mod emphasis;
 mod exchanges;
 mod frame;
 mod geometry;
@@ -38,6 +40,7 @@ mod zoom;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use self::emphasis::Emphasis;
 pub(super) use self::exchanges::arrowhead;
 pub(super) use self::geometry::fit_text;
 pub use self::geometry::text_width;
@@ -51,7 +54,7 @@ use locklab_history::time::Time;
 use locklab_i18n::{Language, Text};
 
 use crate::markup::Markup;
-use crate::{Axis, AxisMode, Difference, Element, LaneId, LaneOwner, Point, Scene, Tone};
+use crate::{Axis, AxisMode, Difference, Element, Focus, LaneId, LaneOwner, Point, Scene, Tone};
 
 /// The timeline's style sheet.
 pub const STYLE: &str = include_str!("style.css");
@@ -91,8 +94,16 @@ pub struct Options {
     pub spacing: Spacing,
     /// The first point that has not happened yet, or `None` to show the whole run. It does not affect the layout.
     pub present: Option<Point>,
+    /// Where to draw a fixed cursor, in pixels from the plot's left edge.
+    pub cursor: Option<i64>,
     /// The least left edge of the plot in pixels, which aligns runs whose lanes have names of different lengths.
     pub min_left: i64,
+    /// How much of the run to draw.
+    pub detail: Detail,
+    /// The indices of the events that the picture is about. With `present`, the rest of the past is dimmed.
+    pub focus: Vec<u32>,
+    /// The indices of the events that earlier pictures were about. The simple level keeps their requests.
+    pub mentioned: Vec<u32>,
 }
 
 impl Default for Options {
@@ -114,9 +125,23 @@ impl Default for Options {
             tick_labels: true,
             spacing: Spacing::Roomy,
             present: None,
+            cursor: None,
             min_left: 0,
+            detail: Detail::Full,
+            focus: Vec::new(),
+            mentioned: Vec::new(),
         }
     }
+}
+
+/// A level of detail.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub enum Detail {
+    /// Every command and its reply.
+    #[default]
+    Full,
+    /// Grants, faults, expiries, writes and violations, in plain words and round times.
+    Simple,
 }
 
 /// A color theme.
@@ -129,6 +154,17 @@ pub enum Theme {
     Light,
     /// Light on dark.
     Dark,
+}
+
+impl Theme {
+    /// Returns the classes of a root element with this theme.
+    pub fn class(self) -> &'static str {
+        match self {
+            Theme::Auto => "locklab",
+            Theme::Light => "locklab light",
+            Theme::Dark => "locklab dark",
+        }
+    }
 }
 
 /// The location of the style sheet.
@@ -195,6 +231,10 @@ struct Renderer<'s> {
     difference_markers: Vec<(i64, i64)>,
     /// Whether the shapes and labels being drawn belong to the future, which is laid out but not shown.
     is_future: bool,
+    focus: Focus<'s>,
+    mentioned: Focus<'s>,
+    /// The emphasis of the shapes and labels being drawn.
+    emphasis: Emphasis,
     /// Whether to omit details because the timeline is crowded.
     dense: bool,
     /// The rightmost pixel drawn for each kind of shape and pair of lanes.
@@ -216,6 +256,9 @@ impl<'s> Renderer<'s> {
             hatching: Vec::new(),
             difference_markers: Vec::new(),
             is_future: false,
+            focus: Focus::new(scene, &options.focus),
+            mentioned: Focus::new(scene, &options.mentioned),
+            emphasis: Emphasis::Normal,
             dense: false,
             last_drawn: BTreeMap::new(),
         }
@@ -229,6 +272,9 @@ impl Renderer<'_> {
         self.begin();
         self.lanes();
         self.open_plot();
+        if let Some(offset) = self.options.cursor {
+            self.cursor_line("cursor shown", offset);
+        }
         self.ticks();
         self.highlights();
         self.place_differences();
@@ -282,7 +328,10 @@ impl Renderer<'_> {
     fn is_dense(&self) -> bool {
         let visible = self.layout.left..=self.layout.left + self.layout.width;
         let mut fans = BTreeSet::new();
-        let distinct = self.scene.exchanges.iter().filter(|exchange| exchange.fan.is_none_or(|fan| fans.insert(fan)));
+        let drawn =
+            (0..).map(Element::Exchange).zip(&self.scene.exchanges).filter(|(element, _)| self.is_drawn(*element));
+        let distinct =
+            drawn.map(|(_, exchange)| exchange).filter(|exchange| exchange.fan.is_none_or(|fan| fans.insert(fan)));
         let anchors = distinct.map(|exchange| exchange.anchor());
         let shown =
             anchors.filter(|anchor| self.may_be_visible(*anchor, *anchor) && visible.contains(&self.x(*anchor)));
@@ -292,7 +341,8 @@ impl Renderer<'_> {
     /// Opens an element's group and adds its tooltip.
     fn group(&mut self, element: Element, class: &str, first: Point, last: Point) {
         let id = format!("{}{element}", self.options.prefix);
-        let class = format!("element {class}{}", self.future_class());
+        self.emphasize(self.focus.contains(element), self.has_happened(last));
+        let class = format!("element {class}{}{}", self.emphasis.class(), self.future_class());
         if self.options.hover == Hover::Page {
             return self.out.open_collapsible(&[("id", &id), ("class", &class), ("data-at", &first.time.0)]);
         }

@@ -23,12 +23,18 @@ impl Renderer<'_> {
         if self.is_future { " future" } else { "" }
     }
 
+    /// Returns how far a message has come on its way from `start` to `end`.
+    pub(super) fn travelled(&self, start: (i64, i64), end: (i64, i64)) -> (i64, i64) {
+        let x = self.present_x().min(end.0).max(start.0);
+        (x, start.1 + (end.1 - start.1) * (x - start.0) / (end.0 - start.0).max(1))
+    }
+
     /// Returns the x coordinate up to which intervals have grown.
     pub(super) fn present_x(&self) -> i64 {
         let Some(Point { time, event }) = self.options.present else { return i64::MAX };
         let x = match event.checked_sub(1).filter(|last| self.scene.times.get(*last as usize) == Some(&time)) {
             Some(last) => self.axis.x_of_event(last),
-            None => self.axis.x_of_time(time),
+            None => self.axis.start_of_time(time),
         };
         self.layout.left + x - self.scroll_offset()
     }

@@ -31,15 +31,11 @@ impl Renderer<'_> {
         let tone = tone_class(replication.tone);
         self.obstacles.add_line((start, end));
         self.show_from(replication.sent);
-        self.out.open("g", &[("class", &format!("exchange {tone}{}", self.future_class()))]);
+        let end_is_in_focus = !self.focus.is_empty() && self.focus.end().time == replication.until.time;
+        self.emphasize(end_is_in_focus, self.has_happened(replication.until));
+        self.out.open("g", &[("class", &format!("exchange {tone}{}{}", self.emphasis.class(), self.future_class()))]);
         self.show_from(replication.until);
-        if self.is_future {
-            let (length, travelled) = ((end.0 - start.0).max(1), self.present_x().clamp(start.0, end.0) - start.0);
-            let tip = (start.0 + travelled, start.1 + (end.1 - start.1) * travelled / length);
-            self.segment("reply", start, tip);
-        } else {
-            self.segment("reply", start, end);
-        }
+        self.segment("reply", start, if self.is_future { self.travelled(start, end) } else { end });
         self.out.open("g", &[("class", &format!("exchange{}", self.future_class()))]);
         if replication.is_lost {
             self.lost(end.0, end.1);

@@ -167,7 +167,7 @@ fn quorum_timeline_fits_five_nodes() {
                          ┊  │   █    █    █    █    │    │      lost
               0.103s     ┊  │   █    █    █    █    │    │    A to node-4: SET lock A-1 NX PX 10000; request
                          ┊  │   █    █    █    █    │    │      lost
-              0.104s     ┊  │   █    █    █    █    │    │    A: reply lost (SET NX)
+              0.104s     ┊  │   █    █    █    █    │    │    A: reply lost (SET NX PX)
                0.11s     █  │   █    █    █    █    │    │    A enters the critical section (lease valid for
                          █  │   █    █    █    █    │    │      9.79s)
                 0.5s     █  ├───█───▶█    █    █    │    │    B to node-1: SET lock B-1 NX PX 10000 → nil
@@ -258,7 +258,7 @@ fn polling_is_folded() {
     let scene = scene(&gc_pause(), Vec::new());
     assert_eq!(scene.folds.len(), 1);
     assert_eq!(scene.folds[0].count, 90);
-    let tries = scene.exchanges.iter().filter(|exchange| exchange.label.english() == "SET NX").count();
+    let tries = scene.exchanges.iter().filter(|exchange| exchange.label.english() == "SET NX PX").count();
     assert_eq!(tries, 3, "A's acquire, B's first attempt and B's successful attempt");
 }
 

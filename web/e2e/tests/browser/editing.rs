@@ -221,6 +221,11 @@ fn a_run_can_be_downloaded_linked_and_embedded() -> anyhow::Result<()> {
             let text: String = page.execute(newest, vec![]).await?.convert()?;
             assert!(text.starts_with(prefix), "{format}: {:.40}", text);
         }
+        let png = "return new Promise((done) => {
+            HTMLAnchorElement.prototype.click = function () { done(this.href); };
+            document.querySelector('[data-format=png]').click();
+        })";
+        assert!(page.execute(png, vec![]).await?.convert::<String>()?.starts_with("data:image/png;base64,"));
         page.click("button.copy").await?;
         assert_eq!(page.text_of("button.copy").await?, "Copied");
         let spy = "window.copied = []; navigator.clipboard.writeText = (text) => Promise.resolve(copied.push(text));";

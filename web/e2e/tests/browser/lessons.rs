@@ -2,8 +2,10 @@
 
 use locklab_e2e::{Appearance, By, ElementQueryable, Language, Page, Scheme, Size, visit, visit_in_firefox};
 
+use crate::accessibility::ensure_accessible;
 use crate::workbench::{ensure_in_viewport, ensure_legible};
 
+const ESCAPE: &str = "\u{e00c}";
 const PAGE_UP: &str = "\u{e00e}";
 const PAGE_DOWN: &str = "\u{e00f}";
 
@@ -80,8 +82,8 @@ fn the_question_and_both_verdicts_of_every_stop_fit_one_screen() -> anyhow::Resu
                 for slide in [".answers", ".outcome", ".outcome"] {
                     advance_to(page, slide).await?;
                     let context = format!("{stop}, {slide}, {size:?}");
-                    let visible = [".tour", ".slide", ".continue", ".timeline svg", ".diagram", "body"];
-                    ensure_in_viewport(page, &visible[..if size == Size::Phone { 3 } else { 6 }], &context).await?;
+                    let visible = [".tour", ".slide", ".continue", ".timeline svg", ".diagram", ".slide-code", "body"];
+                    ensure_in_viewport(page, &visible[..if size == Size::Phone { 3 } else { 7 }], &context).await?;
                     ensure_legible(page, &context).await?;
                 }
             }
@@ -91,17 +93,28 @@ fn the_question_and_both_verdicts_of_every_stop_fit_one_screen() -> anyhow::Resu
 }
 
 #[test]
-fn a_remote_presents_a_lesson_in_large_text_without_scrolling() -> anyhow::Result<()> {
-    visit(Appearance { language: Language::Chinese, ..Appearance::default() }, async |page| {
+fn a_remote_presents_a_lesson_in_large_labels_without_scrolling() -> anyhow::Result<()> {
+    visit(Appearance { language: Language::Chinese, size: Size::Projector, scheme: Scheme::Light }, async |page| {
         page.browser().reduce_motion().await?;
         page.open("#lessons/19-sentinel-and-cluster").await?;
-        page.click("button.enlarge").await?;
-        for (key, slide) in [(PAGE_DOWN, 2), (PAGE_DOWN, 3), (PAGE_DOWN, 4), (PAGE_UP, 3)] {
+        page.click("button.present").await?;
+        page.element(".projector").await?;
+        page.refresh().await?;
+        page.element(".projector").await?;
+        for (key, slide) in [(PAGE_DOWN, 2), (" ", 3), (PAGE_DOWN, 4), (PAGE_UP, 3)] {
             page.active_element().await?.send_keys(key).await?;
             page.element(".narrator:not(.is-moving)").await?;
-            assert!(page.text_of(".slide-number").await?.starts_with(&format!("{slide} /")));
-            ensure_in_viewport(page, &["body", ".slide", ".timeline svg", ".diagram"], "large text").await?;
+            let number = page.element(".slide-number").await?.prop("textContent").await?.unwrap_or_default();
+            assert!(number.starts_with(&format!("{slide} /")), "{number}");
+            ensure_in_viewport(page, &["body", ".slide", ".timeline svg"], "presentation mode").await?;
         }
+        let scale = "return document.querySelector('.timeline text').getScreenCTM().a";
+        assert!(page.execute(scale, vec![]).await?.convert::<f64>()? >= 2.0, "labels of 12 pixels are doubled");
+        page.click(".picture[aria-pressed=false]").await?;
+        ensure_in_viewport(page, &["body", ".diagram"], "the presented diagram").await?;
+        ensure_accessible(page, "presentation mode").await?;
+        page.active_element().await?.send_keys(ESCAPE).await?;
+        page.element("main.lesson").await?;
         page.ensure_clean_console().await
     })
 }

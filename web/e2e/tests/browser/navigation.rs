@@ -99,7 +99,7 @@ fn a_typed_definition_survives_a_reload_and_gets_its_fix() -> anyhow::Result<()>
         reviewed(".line-numbers li:nth-child(4).has-error").await?;
         page.save_screenshot("review-editor").await?;
         page.click(".apply-patch").await?;
-        reviewed(".review-result .verdict-ok").await?;
+        reviewed(".review-result h1 .success").await?;
         assert!(value_of(page, ".review-form textarea").await?.contains("script "));
         page.click(".syntax-help summary").await?;
         page.save_screenshot("review-editor-fixed").await?;

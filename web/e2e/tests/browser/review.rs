@@ -17,7 +17,7 @@ fn a_review_can_be_explored_downloaded_and_dropped_back() -> anyhow::Result<()> 
         page.click(".views a[href='#review']").await?;
         page.click("button.start").await?;
         page.query(By::Css(".finding")).wait(Duration::from_secs(120), Duration::from_millis(200)).first().await?;
-        let headline = page.text_of(".verdict-error .outcome").await?;
+        let headline = page.text_of(".report h1 .error").await?;
         for appearance in Appearance::pairwise() {
             page.browser().emulate(appearance).await?;
             page.ensure_no_overflow().await?;
@@ -25,7 +25,7 @@ fn a_review_can_be_explored_downloaded_and_dropped_back() -> anyhow::Result<()> 
         }
         page.browser().emulate(Appearance::default()).await?;
 
-        page.click(".finding > a").await?;
+        page.click(".finding a").await?;
         page.element(".violation-list [data-property=no-foreign-release]").await?;
         page.back().await?;
         let spy = "const create = URL.createObjectURL; URL.createObjectURL = (blob) => create(window.saved = blob)";
@@ -39,7 +39,7 @@ fn a_review_can_be_explored_downloaded_and_dropped_back() -> anyhow::Result<()> 
 
         page.open("").await?;
         drop_file(page, &file).await?;
-        assert_eq!(page.text_of(".review .outcome").await?, headline);
+        assert_eq!(page.text_of(".report h1").await?, headline);
         page.ensure_clean_console().await
     })
 }
@@ -49,7 +49,7 @@ fn a_dropped_log_is_audited() -> anyhow::Result<()> {
     let log = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../core/tests/it/data/monitor/v3.txt").canonicalize()?;
     visit(Appearance::default(), async |page| {
         drop_file(page, &log).await?;
-        assert!(page.text_of(".audit h1").await?.starts_with("Defects: 2"));
+        assert!(page.text_of(".audit h1").await?.starts_with("The audit found 2 defects"));
         page.element(".audit details svg").await?;
         for appearance in Appearance::pairwise() {
             page.browser().emulate(appearance).await?;

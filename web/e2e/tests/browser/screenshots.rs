@@ -52,7 +52,7 @@ fn page() -> anyhow::Result<()> {
 #[test]
 #[ignore = "overwrites docs/pictures; run with cargo xtask screenshots"]
 fn compare() -> anyhow::Result<()> {
-    capture("compare", "", &["select.compare option[value=fenced]"], ".timeline ~ .timeline svg")
+    capture("compare", "", &["select.compare option[value=fenced]"], ".timelines > * + * svg")
 }
 
 #[test]

@@ -62,15 +62,18 @@ fn navigation_wins_over_a_concurrent_url_update() -> anyhow::Result<()> {
 }
 
 #[test]
-fn a_placeholder_is_shown_without_the_module() -> anyhow::Result<()> {
+fn the_first_slide_or_a_placeholder_is_shown_without_the_module() -> anyhow::Result<()> {
     let server = StaticServer::start("/")?;
     with_browser(Appearance::default(), async |browser| {
         let driver = browser.driver();
         driver.cdp().send_raw("Network.enable", json!({})).await?;
         driver.cdp().send_raw("Network.setBlockedURLs", json!({ "urls": ["*.wasm"] })).await?;
-        driver.goto(server.url()).await?;
-        let text = driver.query(By::Css(".loading:not(:has(progress))")).first().await?.text().await?;
-        assert!(text.contains("Can a lock") && text.contains("Failed to load"), "{text}");
+        for (suffix, expected) in [("", "A shop has 10 items"), ("?lang=zh#tour", "商店有"), ("#review", "Can a lock")]
+        {
+            driver.goto(format!("{}{suffix}", server.url())).await?;
+            let text = driver.query(By::Css("body:not(:has(progress))")).first().await?.text().await?;
+            assert!(text.contains(expected) && text.contains("Failed to load"), "{text}");
+        }
         Ok(())
     })
 }
@@ -97,7 +100,7 @@ fn the_page_works_under_a_subpath_of_a_static_server() -> anyhow::Result<()> {
     let server = StaticServer::start("/tools/locklab/")?;
     with_browser(Appearance::default(), async |browser| {
         browser.driver().goto(server.url()).await?;
-        let heading = browser.driver().query(By::Css("h1")).first().await?;
+        let heading = browser.driver().query(By::Css("body:not(:has(.loading)) h1")).first().await?;
         assert_eq!(heading.text().await?, "Locklab");
         assert_eq!(browser.console_errors().await?, Vec::<String>::new());
         Ok(())

@@ -289,11 +289,11 @@ fn the_page_works_offline_after_the_first_visit() -> anyhow::Result<()> {
     with_browser(Appearance::default(), async |browser| {
         let driver = browser.driver();
         driver.goto(server.url()).await?;
-        driver.query(By::Css("h1")).first().await?;
+        driver.query(By::Css("body:not(:has(.loading)) h1")).first().await?;
         driver.execute("return navigator.serviceWorker.ready.then(() => true)", vec![]).await?;
         drop(server);
         driver.refresh().await?;
-        let heading = driver.query(By::Css("h1")).first().await?;
+        let heading = driver.query(By::Css("body:not(:has(.loading)) h1")).first().await?;
         assert_eq!(heading.text().await?, "Locklab");
         driver.query(By::Css(".timeline svg")).first().await?;
         Ok(())

@@ -94,10 +94,10 @@ fn two_locks_side_by_side_fit_a_projector() -> anyhow::Result<()> {
                 page.click(&format!("select.compare option[value={lock}]")).await?;
                 // Redlock fails in the same way as one Redis.
                 let mark = if lock == "redlock" { "svg" } else { ".first-difference" };
-                page.element(&format!(".timeline ~ .timeline {mark}")).await?;
-                ensure_in_viewport(page, &[".compared", ".timeline ~ .timeline svg", ".control.play"], name).await?;
+                page.element(&format!(".timelines > * + * {mark}")).await?;
+                ensure_in_viewport(page, &[".compared", ".timelines > * + * svg", ".control.play"], name).await?;
                 ensure_legible(page, name).await?;
-                assert!(page.find_all(By::Css(".timeline:has(~ .timeline) .axis text")).await?.is_empty());
+                assert!(page.find_all(By::Css(".timelines > :not(:last-child) .axis text")).await?.is_empty());
             }
         }
         page.ensure_clean_console().await

@@ -5,7 +5,7 @@ use yew::{Html, html};
 
 use crate::components::prose::inline;
 use crate::messages::messages;
-use crate::state::COURSE;
+use crate::state::{COURSE, TourLength};
 
 pub fn list(language: Language) -> Html {
     let messages = messages(language);
@@ -14,7 +14,13 @@ pub fn list(language: Language) -> Html {
             <section class="intro">
                 <h2>{ messages.course }</h2>
                 <p class="question">{ messages.course_intro }</p>
-                <p><a class="primary" href="#tour">{ messages.start_tour }</a></p>
+                <p>
+                    for length in TourLength::ALL {
+                        <a class="primary" href={format!("#{}", length.slug())}>
+                            { length.label().in_language(language).to_owned() }
+                        </a>
+                    }
+                </p>
             </section>
             <ol class="course">
                 { for COURSE.iter().enumerate().map(|(number, chapter)| html! {

@@ -3,16 +3,18 @@
 mod list;
 mod notes;
 
-use yew::{Callback, Html, classes, html};
+use yew::{Callback, Html, html};
 
 use self::list::list;
 use self::notes::notes;
 use super::machine_state::MachineState;
 use super::narrator::narrator;
+use super::picture_options::present_button;
 use super::playback::Playback;
+use super::run::slide_code;
 use super::tour;
 use crate::messages::messages;
-use crate::state::{Action, Chapter, LessonAction, State};
+use crate::state::{Action, Chapter, State};
 
 pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
     let language = state.language;
@@ -30,10 +32,11 @@ fn lesson(state: &State, chapter: &Chapter, dispatch: &Callback<Action>) -> Html
     let (language, lessons) = (state.language, &state.lessons);
     let messages = messages(language);
     html! {
-        <main key="lesson" class={classes!("lesson", lessons.uses_large_text.then_some("large"))}>
+        <main key="lesson" class="lesson">
             <div class="lesson-nav">
                 if lessons.is_tour {
-                    { tour::stops(Some(chapter.stem), language) }
+                    { tour::stops(lessons.tour_length, Some(chapter.stem), language) }
+                    { tour::lengths(lessons.tour_length, chapter.stem, language) }
                 } else {
                     <a class="all-lessons" href="#lessons">{ messages.all_lessons }</a>
                 }
@@ -44,10 +47,7 @@ fn lesson(state: &State, chapter: &Chapter, dispatch: &Callback<Action>) -> Html
             <div class="card lesson-text">
                 <div class="lesson-title">
                     <h2>{ &chapter.lesson(language).title }</h2>
-                    <button type="button" class="enlarge" aria-pressed={lessons.uses_large_text.to_string()}
-                        onclick={dispatch.reform(|_| Action::Lesson(LessonAction::ToggleLargeText))}>
-                        { messages.enlarge }
-                    </button>
+                    { present_button(state, dispatch) }
                     <a class="notes-link" href={format!("#lessons/{}/notes", chapter.stem)} target="_blank" rel="noopener">
                         { messages.teachers_notes }
                     </a>
@@ -58,7 +58,9 @@ fn lesson(state: &State, chapter: &Chapter, dispatch: &Callback<Action>) -> Html
                 <Playback state={state.clone()} dispatch={dispatch.clone()} />
             </section>
             <div class="card lesson-diagram">
-                <MachineState {language} loaded={state.loaded.clone()} cursor={state.cursor.clone()} />
+                <MachineState {language} loaded={state.loaded.clone()} cursor={state.cursor.clone()}
+                    focus={state.focus().to_vec()} />
+                { slide_code(state) }
             </div>
         </main>
     }

@@ -43,7 +43,7 @@ pub fn notes(language: Language, chapter: &Chapter, deck: &Deck, stage: Stage) -
             </section>
             <section class="card" aria-current={current(Stage::Variation)}>
                 <h3>{ messages.change_one_thing }</h3>
-                { prose(&document.variation.conclusion) }
+                { for document.variations.iter().map(|variation| prose(&variation.conclusion)) }
             </section>
             <p><a href={format!("#lessons/{}", chapter.stem)}>{ messages.to_the_lesson }</a></p>
         </>

@@ -28,7 +28,6 @@ pub fn Detail(properties: &DetailProperties) -> Html {
     use_effect_with(open.clone(), |_| browser::dom::reveal(".detail"));
     let messages = messages(*language);
     let (_, failure_mode) = open;
-    let coverage = entry.result.coverage.in_language(*language);
     html! {
         <section class="detail" role="status">
             <button type="button" class="close" aria-label={messages.close}
@@ -37,12 +36,9 @@ pub fn Detail(properties: &DetailProperties) -> Html {
             </button>
             <h3>{ title }{ " · " }{ failure_mode.title().in_language(*language) }</h3>
             <p class="cell-result"><strong>{ with_code(entry.result.summary().in_language(*language)) }</strong></p>
-            if !coverage.is_empty() {
-                <p class="muted small">{ messages.coverage }{ " " }{ with_code(coverage) }</p>
-            }
-            if let Some(threshold) = entry.result.threshold {
-                <p class="cell-threshold">{ with_code(threshold.describe(*failure_mode).in_language(*language)) }</p>
-            }
+            { for entry.result.figures(*failure_mode).iter().map(|line| html! {
+                <p class="muted small">{ with_code(line.in_language(*language)) }</p>
+            }) }
             if let Some(code) = &entry.replay_code {
                 <p><a class="open-run" href={format!("#{code}")}>{ messages.open_run }</a></p>
             }

@@ -6,9 +6,10 @@ mod row;
 use locklab_core::compare::{FailureMode, Timing, counter_note, workload_note};
 use locklab_core::i18n::Language;
 use locklab_core::tr;
-use yew::{Callback, Html, InputEvent, KeyboardEvent, html};
+use yew::{Callback, Html, InputEvent, KeyboardEvent, classes, html};
 
 use self::row::{Row, cell_id};
+use super::picture_options::present_button;
 use super::run::error_message;
 use super::tour;
 use crate::browser;
@@ -32,6 +33,7 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
         })
     };
     let rows = matrix.rows();
+    let is_brief = state.lessons.is_tour;
     // The tour's introduction says the same in simpler words.
     let has_counter = !state.lessons.is_tour && rows.iter().any(|row| row.fencing_counter().is_some());
     let counter = has_counter.then(counter_note);
@@ -40,7 +42,7 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
         <main key="matrix" class="matrix">
             if let Some(next) = state.neighbor_route(true) {
                 <div class="lesson-nav">
-                    { tour::stops(Some(TABLE), language) }
+                    { tour::stops(state.lessons.tour_length, Some(TABLE), language) }
                     <a class="primary continue" href={format!("#{next}")}>{ messages.last_stop }</a>
                 </div>
             }
@@ -58,6 +60,10 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
                         <input type="search" class="filter" aria-label={messages.filter} value={matrix.filter.clone()}
                             placeholder={messages.filter_hint} oninput={filter} />
                     }
+                    if is_brief {
+                        <span class="muted">{ messages.click_for_counts }</span>
+                        { present_button(state, dispatch) }
+                    }
                     if done < total {
                         <label class="matrix-progress">
                             <span class="muted label">{ progress.in_language(language) }</span>
@@ -69,7 +75,7 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
                     <div class="errors" role="alert">{ error_message(error, language) }</div>
                 }
             </section>
-            { legend(language) }
+            { legend(is_brief, language) }
             <section class="card matrix-card">
                 if rows.is_empty() {
                     <p>{ messages.no_rows }</p>
@@ -84,7 +90,7 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
                                     let open = matrix.open.as_ref().filter(|open| open.0 == name);
                                     html! {
                                         <Row key={name} {language} mechanism={*mechanism} {index} columns={matrix.columns()}
-                                            entries={matrix.entries(mechanism)}
+                                            {is_brief} entries={matrix.entries(mechanism)}
                                             label={state.tour_label(index).map(|label| label.in_language(language))}
                                             open={open.cloned()} dispatch={dispatch.clone()} />
                                     }
@@ -115,9 +121,15 @@ fn table_header(language: Language, columns: &[FailureMode]) -> Html {
     }
 }
 
-fn legend(language: Language) -> Html {
+fn legend(is_brief: bool, language: Language) -> Html {
     let messages = messages(language);
-    let symbols = [
+    let brief = [
+        ("✓", messages.legend_brief_safe),
+        ("✕", messages.legend_brief_corrupted),
+        ("■", messages.legend_stuck),
+        ("○", messages.legend_unavailable),
+    ];
+    let full = [
         ("✓", messages.legend_safe),
         ("✕", messages.legend_corrupted),
         ("■", messages.legend_stuck),
@@ -126,9 +138,10 @@ fn legend(language: Language) -> Html {
         ("*", messages.legend_overlap),
         ("≤", messages.legend_threshold),
     ];
+    let symbols = if is_brief { brief.iter() } else { full.iter() };
     html! {
-        <dl class="matrix-legend small">
-            { for symbols.map(|(symbol, meaning)| html! { <div><dt>{ symbol }</dt><dd>{ meaning }</dd></div> }) }
+        <dl class={classes!("matrix-legend", "small", is_brief.then_some("is-brief"))}>
+            { for symbols.map(|&(symbol, meaning)| html! { <div><dt>{ symbol }</dt><dd>{ meaning }</dd></div> }) }
         </dl>
     }
 }

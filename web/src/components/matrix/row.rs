@@ -20,6 +20,8 @@ pub struct RowProperties {
     pub mechanism: Mechanism<'static>,
     /// Shown in place of the mechanism's title.
     pub label: Option<&'static str>,
+    /// Whether a cell shows only its word, and leaves the figures to its details.
+    pub is_brief: bool,
     /// Index among the visible rows.
     pub index: usize,
     pub columns: &'static [FailureMode],
@@ -76,7 +78,7 @@ fn title(RowProperties { language, mechanism, label, .. }: &RowProperties) -> St
 }
 
 fn cell(properties: &RowProperties, column: usize, failure_mode: FailureMode, entry: &CompareCell) -> Html {
-    let RowProperties { language, mechanism, index, open, dispatch, .. } = properties;
+    let RowProperties { language, mechanism, is_brief, index, open, dispatch, .. } = properties;
     let result = &entry.result;
     let name = mechanism.name();
     let summary = match result.threshold {
@@ -96,11 +98,11 @@ fn cell(properties: &RowProperties, column: usize, failure_mode: FailureMode, en
                 aria-pressed={open.as_ref().is_some_and(|open| open.1 == failure_mode).to_string()}
                 onclick={dispatch.reform(move |_| Action::Matrix(MatrixAction::ToggleDetails(Some(key.clone()))))}>
                 <span aria-hidden="true">
-                    <span class="cell-word">{ word(result, *language) }</span>
-                    if result.runs > 0 {
+                    <span class="cell-word">{ word(result, *is_brief, *language) }</span>
+                    if result.runs > 0 && !is_brief {
                         <small>{ run_counts(result) }</small>
                     }
-                    if let Some(threshold) = result.threshold {
+                    if let Some(threshold) = result.threshold.filter(|_| !is_brief) {
                         <small class="cell-threshold">
                             { tr!("ok ≤ {span}", span = threshold.safe).in_language(*language) }
                         </small>
@@ -112,8 +114,8 @@ fn cell(properties: &RowProperties, column: usize, failure_mode: FailureMode, en
     }
 }
 
-/// Returns the symbol and the word for a result, with an asterisk if critical sections overlapped.
-fn word(result: &CellResult, language: Language) -> String {
+/// Returns the symbol and the word for a result. In a full cell, an asterisk means that critical sections overlapped.
+fn word(result: &CellResult, is_brief: bool, language: Language) -> String {
     let symbol = match result.verdict {
         CellVerdict::Safe => "✓",
         CellVerdict::Corrupted => "✕",
@@ -122,7 +124,11 @@ fn word(result: &CellResult, language: Language) -> String {
         CellVerdict::NotTested { .. } | CellVerdict::Unknown => "?",
         CellVerdict::NotApplicable { .. } => "–",
     };
-    format!("{symbol} {}{}", result.verdict.title().in_language(language), if result.overlapped > 0 { "*" } else { "" })
+    format!(
+        "{symbol} {}{}",
+        result.verdict.title().in_language(language),
+        if result.overlapped > 0 && !is_brief { "*" } else { "" }
+    )
 }
 
 /// Formats `failed/total`, or only the total if no run failed.

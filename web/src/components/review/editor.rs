@@ -41,7 +41,7 @@ fn marks(review: &ReviewState, language: Language) -> Vec<Mark> {
         finding.lines.iter().filter(is_unchanged).map(move |line| Mark {
             line: usize::from(*line),
             is_error: finding.class == FindingClass::Defect,
-            title: Some(finding.heading().in_language(language).to_owned()),
+            title: Some(finding.title.in_language(language).to_owned()),
         })
     });
     marks.collect()

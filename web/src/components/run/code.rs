@@ -1,17 +1,24 @@
-//! The lock definition, with a marker on the line that each client last executed.
+//! The code in the workbench and on a slide, with a marker on the line that each client last executed.
 
 use std::rc::Rc;
 
-use locklab_core::history::EventKind;
+use locklab_core::history::Event;
 use locklab_core::i18n::Language;
-use locklab_core::view::translate_code;
+use locklab_core::tr;
+use similar::ChangeTag;
 use yew::{Html, Properties, classes, component, html, use_effect_with, use_node_ref};
 
 use crate::browser;
-use crate::components::chip::chip;
+use crate::components::chip::{chip, lock_version};
 use crate::components::code_field::highlight_token;
 use crate::messages::messages;
-use crate::state::{Cursor, LoadedRun, TokenKind, tokenize_lock};
+use crate::state::{CodeLine, Cursor, LoadedRun, Run, State, TokenKind, executed_lines};
+
+/// The number of lines that fit under the diagram even if some of them wrap.
+const LINES_UNDER_DIAGRAM: usize = 6;
+
+/// The number of lines to keep in view after the running one, which is enough for a short script.
+const LINES_AHEAD: usize = 4;
 
 #[derive(PartialEq, Properties)]
 pub struct CodeProperties {
@@ -25,39 +32,18 @@ pub struct CodeProperties {
 #[component]
 pub fn Code(properties: &CodeProperties) -> Html {
     let CodeProperties { language, loaded, cursor, hides_summary } = properties;
-    let list = use_node_ref();
-    use_effect_with((list.clone(), last_line(loaded, cursor)), |(list, line)| {
-        if let Some((list, line)) = list.cast().zip(*line) {
-            browser::dom::reveal_list_item(&list, &format!("line-{line}"));
-        }
-    });
     let Ok(run) = loaded.run() else { return Html::default() };
-    let messages = messages(*language);
-    let header = &run.history.header;
-    let snapshot = run.snapshots.after(cursor.events);
-    let clients_at_line = |number: usize| {
-        let clients = snapshot.clients.iter().zip(&header.clients).enumerate();
-        clients.filter(move |(_, (client, _))| client.location.is_some_and(|code| usize::from(code.line) == number))
-    };
-    let definition: String = translate_code(&header.definition, *language).lines().map(compact).collect();
-    let tokens = tokenize_lock(&definition);
-    let lines = tokens.split_inclusive(|(_, token)| token.ends_with('\n'));
+    let mut lines = CodeLine::definition(run, *language);
+    for (index, client) in run.snapshots.after(cursor.events).clients.iter().enumerate() {
+        let number = client.location.map(|location| usize::from(location.line));
+        if let Some(line) = lines.iter_mut().find(|line| Some(line.number) == number) {
+            line.clients.push(index);
+        }
+    }
     html! {
         <section class="card code">
-            <h3>{ messages.code }{ " " }<span class="muted mono">{ &header.lock }</span></h3>
-            <ol class="lock-source" ref={list} tabindex="0" title={messages.code_hint}>
-                { for (1..).zip(lines).map(|(number, line)| {
-                    let markers: Vec<Html> =
-                        clients_at_line(number).map(|(index, (_, info))| chip(index, &info.name)).collect();
-                    let current = (!markers.is_empty()).then_some("current-line");
-                    html! {
-                        <li id={format!("line-{number}")} class={classes!(current)}>
-                            <code>{ for line.iter().copied().map(token) }</code>
-                            <span class="marks">{ for markers }</span>
-                        </li>
-                    }
-                }) }
-            </ol>
+            <h3>{ messages(*language).code }{ " " }<span class="muted mono">{ &run.history.header.lock }</span></h3>
+            <Listing language={*language} loaded={loaded.clone()} events={cursor.events} {lines} />
             if !hides_summary {
                 <p class="muted small summary">{ loaded.summary.in_language(*language) }</p>
             }
@@ -65,14 +51,80 @@ pub fn Code(properties: &CodeProperties) -> Html {
     }
 }
 
-/// Fits a line to a narrow panel: halves its indentation and removes the padding before its replies or comment.
-fn compact(line: &str) -> String {
-    let indent = line.len() - line.trim_start_matches(' ').len();
-    let line = &line[indent / 2..];
-    let padded = [" -> ", "  # "].into_iter().find_map(|start| line.find(start));
-    match padded.map(|at| line.split_at(at)).filter(|(command, _)| !command.trim().is_empty()) {
-        Some((command, rest)) => format!("{} {}\n", command.trim_end(), rest.trim_start()),
-        None => format!("{line}\n"),
+/// Renders the code of a slide: the application's steps above the lock, with the changes since the previous run.
+pub fn slide_code(state: &State) -> Html {
+    let State { language, loaded, cursor, .. } = state;
+    let (Ok(run), Some(excerpt)) = (loaded.run(), state.excerpt()) else { return Html::default() };
+    let is_changed = excerpt.programs.iter().flatten().chain(&excerpt.lock).any(|line| line.change != ChangeTag::Equal);
+    // Nothing has happened in the diagram yet, so a long diff can have its space.
+    let is_expanded = cursor.events == 0 && is_changed && excerpt.lock.len() > LINES_UNDER_DIAGRAM;
+    html! {
+        <section class={classes!("slide-code", is_expanded.then_some("is-expanded"))}>
+            <h3>
+                { tr!("The clients' code").in_language(*language).to_owned() }{ " " }{ lock_version(&loaded.lock) }
+                if is_changed {
+                    <ins>{ tr!("changed since the last run").in_language(*language).to_owned() }</ins>
+                }
+            </h3>
+            for steps in &excerpt.programs {
+                <ol class="program">{ for steps.iter().map(|step| item(step, None, run)) }</ol>
+            }
+            if !excerpt.lock.is_empty() {
+                <Listing language={*language} loaded={loaded.clone()} events={cursor.events} lines={excerpt.lock} />
+            }
+        </section>
+    }
+}
+
+#[derive(PartialEq, Properties)]
+struct ListingProperties {
+    language: Language,
+    loaded: Rc<LoadedRun>,
+    events: usize,
+    lines: Vec<CodeLine>,
+}
+
+/// Lists lines of a lock, and scrolls to the one that runs.
+#[component]
+fn Listing(properties: &ListingProperties) -> Html {
+    let ListingProperties { language, loaded, events, lines } = properties;
+    let list = use_node_ref();
+    let past = loaded.run().ok().and_then(|run| run.history.events.get(..*events)).unwrap_or_default();
+    use_effect_with((list.clone(), line_to_reveal(lines, past), lines.len()), |(list, index, count)| {
+        if let Some((list, index)) = list.cast().zip(*index) {
+            for index in [(index + LINES_AHEAD).min(count - 1), index] {
+                browser::dom::reveal_list_item(&list, &format!("line-{index}"));
+            }
+        }
+    });
+    let Ok(run) = loaded.run() else { return Html::default() };
+    html! {
+        <ol class="lock-source" ref={list} tabindex="0" title={messages(*language).code_hint}>
+            { for lines.iter().enumerate().map(|(index, line)| item(line, Some(format!("line-{index}")), run)) }
+        </ol>
+    }
+}
+
+/// Returns the index of the line that was executed last, or else of the first new line.
+fn line_to_reveal(lines: &[CodeLine], past: &[Event]) -> Option<usize> {
+    match executed_lines(past).next_back() {
+        Some(number) => lines.iter().position(|line| line.number == number),
+        None => lines.iter().position(|line| line.change == ChangeTag::Insert),
+    }
+}
+
+fn item(line: &CodeLine, id: Option<String>, run: &Run) -> Html {
+    let clients = &run.history.header.clients;
+    let tag = match line.change {
+        ChangeTag::Equal => "code",
+        ChangeTag::Insert => "ins",
+        ChangeTag::Delete => "del",
+    };
+    html! {
+        <li {id} class={line.clients.first().map(|client| format!("client-{} current-line", client % 6))}>
+            <@{tag} class="mono">{ for line.tokens.iter().map(|(kind, text)| token((*kind, text))) }</@>
+            <span class="marks">{ for line.clients.iter().map(|index| chip(*index, &clients[*index].name)) }</span>
+        </li>
     }
 }
 
@@ -82,12 +134,4 @@ fn token((kind, text): (TokenKind, &str)) -> Html {
         true => html! { <span class="replies">{ text.trim_end() }</span> },
         false => highlight_token((kind, text)),
     }
-}
-
-/// Returns the line of the last command that any client sent.
-fn last_line(loaded: &LoadedRun, cursor: &Cursor) -> Option<u16> {
-    loaded.run().ok()?.history.events.get(..cursor.events)?.iter().rev().find_map(|event| match &event.kind {
-        EventKind::Sent { location, .. } => location.map(|location| location.line),
-        _ => None,
-    })
 }

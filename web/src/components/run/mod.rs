@@ -22,7 +22,7 @@ mod verdict;
 use yew::{Callback, Html, classes, html};
 
 pub use self::changed::changes_banner;
-pub use self::code::Code;
+pub use self::code::{Code, slide_code};
 pub use self::explanation::Explanation;
 pub use self::faults::fault_description;
 use self::imported::import_info;
@@ -36,6 +36,7 @@ use self::scenario_picker::ScenarioPicker;
 use self::share::Share;
 use self::verdict::verdict_line;
 use super::narrator::narrator;
+use super::picture_options::{present_button, save_buttons};
 use super::playback::Playback;
 use super::prose::typeset;
 use super::tour;
@@ -51,12 +52,13 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
     };
     html! {
         <main key="run" class={classes!("workbench", mode)}>
-            { tour::stops(None, language) }
+            { tour::stops(state.lessons.tour_length, None, language) }
             <div class="tools">
                 <ScenarioPicker {language} open={state.picker_open} selected={loaded.source.name().to_owned()}
                     dispatch={dispatch.clone()} />
                 { open_file(language, state.import.as_ref().map(|import| &*import.name), dispatch) }
-                <Share {language} loaded={loaded.clone()} />
+                { present_button(state, dispatch) }
+                <Share {language} loaded={loaded.clone()} picture_buttons={save_buttons(state)} />
             </div>
             if let Some(error) = &state.error {
                 { notice(language, error, dispatch) }

@@ -42,7 +42,7 @@ pub fn side_panel(state: &State, dispatch: &Callback<Action>) -> Html {
                 }
             </div>
             <div class="panel" hidden={shown != Panel::State}>
-                <MachineState {language} loaded={loaded.clone()} cursor={cursor.clone()} />
+                <MachineState {language} loaded={loaded.clone()} cursor={cursor.clone()} focus={state.focus().to_vec()} />
                 <Code {language} loaded={loaded.clone()} cursor={cursor.clone()} />
             </div>
             <div class="panel" hidden={shown != Panel::Explanation}>

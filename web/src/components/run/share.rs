@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use locklab_core::i18n::Language;
 use locklab_core::view;
-use locklab_core::view::svg::{Options, height_of, svg};
+use locklab_core::view::svg::{Options, height_of};
 use yew::{Callback, Html, Properties, component, html, use_state_eq};
 
 use crate::browser;
@@ -15,6 +15,8 @@ use crate::state::{LoadedRun, Run};
 pub struct ShareProperties {
     pub language: Language,
     pub loaded: Rc<LoadedRun>,
+    /// The buttons that save the picture on the screen.
+    pub picture_buttons: Html,
 }
 
 /// Layouts used to size an embed (phone, article column, full page): the timeline width and the total height of the
@@ -23,7 +25,6 @@ const EMBED_LAYOUTS: [(u32, i64); 3] = [(336, 320), (600, 250), (980, 270)];
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ExportFormat {
-    Svg,
     Html,
     Json,
     Toml,
@@ -31,13 +32,11 @@ enum ExportFormat {
 }
 
 impl ExportFormat {
-    const ALL: [ExportFormat; 5] =
-        [ExportFormat::Svg, ExportFormat::Html, ExportFormat::Mermaid, ExportFormat::Json, ExportFormat::Toml];
+    const ALL: [ExportFormat; 4] = [ExportFormat::Html, ExportFormat::Mermaid, ExportFormat::Json, ExportFormat::Toml];
 
     /// Returns the label, file extension and MIME type.
     fn metadata(self) -> (&'static str, &'static str, &'static str) {
         match self {
-            ExportFormat::Svg => ("SVG", "svg", "image/svg+xml"),
             ExportFormat::Html => ("HTML", "html", "text/html"),
             ExportFormat::Mermaid => ("Mermaid", "mmd", "text/vnd.mermaid"),
             ExportFormat::Json => ("JSON", "jsonl", "application/jsonl"),
@@ -47,9 +46,6 @@ impl ExportFormat {
 
     fn export(self, loaded: &LoadedRun, run: &Run, language: Language) -> String {
         match self {
-            ExportFormat::Svg => {
-                svg(&run.scene, &Options { language, headline: Some(run.report.headline()), ..Options::default() })
-            }
             ExportFormat::Html => run.html(language),
             ExportFormat::Mermaid => view::mermaid::render(&run.scene, language),
             ExportFormat::Json => run.history.to_jsonl(),
@@ -60,7 +56,7 @@ impl ExportFormat {
 
 #[component]
 pub fn Share(properties: &ShareProperties) -> Html {
-    let ShareProperties { language, loaded } = properties;
+    let ShareProperties { language, loaded, picture_buttons } = properties;
     let replay_code = &loaded.replay_code();
     let messages = messages(*language);
     let copied = use_state_eq(|| None::<String>);
@@ -103,6 +99,8 @@ pub fn Share(properties: &ShareProperties) -> Html {
                     <h2>{ messages.reproduce }</h2>
                     <p><code class="command">{ format!("locklab replay {replay_code}") }</code></p>
                 }
+                <h2>{ messages.save_picture }</h2>
+                <p class="buttons">{ picture_buttons.clone() }</p>
                 <h2>{ messages.save }</h2>
                 <p class="buttons">{ for formats.map(|format| download_button(format, loaded, *language)) }</p>
                 <p class="muted small">{ messages.digest }{ " " }<code class="digest">{ &run.digest }</code></p>
@@ -127,9 +125,7 @@ fn download_button(format: ExportFormat, loaded: &Rc<LoadedRun>, language: Langu
     let loaded = loaded.clone();
     let on_click = Callback::from(move |_| {
         let Ok(run) = loaded.run() else { return };
-        let stem = loaded.source.name().rsplit('/').next().unwrap_or("run");
-        let file = format!("{stem}-{}.{extension}", loaded.lock);
-        browser::files::download(&file, mime, &format.export(&loaded, run, language));
+        browser::files::download(&loaded.file_name(extension), mime, &format.export(&loaded, run, language));
     });
     html! { <button type="button" class="save" data-format={extension} onclick={on_click}>{ name }</button> }
 }

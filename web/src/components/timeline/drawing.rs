@@ -1,10 +1,8 @@
 //! The rendered SVG of a timeline, and conversions between pixels, track units and time.
 
-use locklab_core::i18n::Language;
 use locklab_core::time::{Span, Time};
-use locklab_core::view::Axis;
-use locklab_core::view::svg::{Hover, Options, Spacing, StyleSheet, Symbols, Theme, plot_of, svg_with_axis};
-use locklab_core::view::{AxisMode, Difference, Element, LaneOwner, Point};
+use locklab_core::view::svg::{Options, plot_of};
+use locklab_core::view::{Element, LaneOwner, Point};
 use yew::AttrValue;
 
 use crate::state::{LoadedRun, Move, Run, TRACK_LENGTH, Target, Viewport};
@@ -12,31 +10,12 @@ use crate::state::{LoadedRun, Move, Run, TRACK_LENGTH, Target, Viewport};
 /// The inputs of a rendering, used as its memoization key.
 #[derive(Clone, PartialEq)]
 pub struct DrawingInput {
-    pub language: Language,
-    pub theme: Theme,
-    pub width: u32,
+    pub options: Options,
     pub loaded: std::rc::Rc<LoadedRun>,
     /// The end of the time axis if it is drawn to scale.
     pub until: Option<Time>,
-    pub index: usize,
-    pub compared: Option<Compared>,
-    pub spacing: Spacing,
-    /// The first point to hide.
-    pub present: Option<Point>,
     /// The range to render.
     pub viewport: Viewport,
-}
-
-/// The part that a timeline plays in a comparison.
-#[derive(Clone, PartialEq)]
-pub struct Compared {
-    /// Elements to mark as different from the other run.
-    pub differing: std::rc::Rc<[Difference]>,
-    pub first_difference: Option<Time>,
-    /// The symbols of all runs, if this is the last timeline, which has the shared axis labels and legend.
-    pub legend: Option<Symbols>,
-    /// The left edge that all plots share, in pixels.
-    pub left: i64,
 }
 
 /// A rendered timeline and its geometry.
@@ -53,36 +32,12 @@ pub struct Drawing {
 
 impl Drawing {
     pub fn render(input: &DrawingInput) -> Option<Drawing> {
-        let DrawingInput { language, theme, width, loaded, until, index, compared, spacing, present, viewport } = input;
-        let compared = compared.as_ref();
+        let DrawingInput { options, loaded, until, viewport } = input;
         let run = loaded.run().ok()?;
-        let prefix = if *index == 0 { String::new() } else { format!("compared-{index}-") };
-        let options = Options {
-            language: *language,
-            theme: *theme,
-            width: (*width).max(200),
-            axis: if until.is_some() { AxisMode::Linear } else { AxisMode::Adaptive },
-            style: StyleSheet::External,
-            prefix: prefix.clone(),
-            hover: Hover::Page,
-            zoom: None,
-            headline: None,
-            // Compared runs share a legend, and list their violations in their headings.
-            captions: compared.is_none(),
-            legend: compared.map(|compared| compared.legend.unwrap_or_default()),
-            differences: compared.map_or_else(Vec::new, |compared| compared.differing.to_vec()),
-            first_difference: compared.and_then(|compared| compared.first_difference),
-            tick_labels: compared.is_none_or(|compared| compared.legend.is_some()),
-            spacing: *spacing,
-            present: *present,
-            min_left: compared.map_or(0, |compared| compared.left),
-        };
-        let (left, plot_width) = plot_of(&run.scene, &options);
-        let axis = until.map_or_else(|| run.track.clone(), |until| Axis::linear(&run.scene, until, TRACK_LENGTH));
-        let options = Options { zoom: viewport.zoom(plot_width), ..options };
-        let markup = svg_with_axis(&run.scene, &axis, &options).into();
+        let (left, plot_width) = plot_of(&run.scene, options);
+        let markup = run.timeline(options, *until, *viewport).into();
         let lanes = run.scene.lanes.iter().map(|lane| lane.owner).collect();
-        Some(Drawing { markup, prefix, left, plot_width, viewport: *viewport, lanes })
+        Some(Drawing { markup, prefix: options.prefix.clone(), left, plot_width, viewport: *viewport, lanes })
     }
 
     /// Converts a track position to pixels from the left edge.

@@ -9,13 +9,10 @@ mod tooltip;
 
 use std::rc::Rc;
 
-use locklab_core::i18n::Language;
 use locklab_core::time::Time;
-use locklab_core::view::Point;
-use locklab_core::view::svg::{Spacing, Theme};
+use locklab_core::view::svg::Options;
 use yew::{Callback, Html, Properties, component, html, use_memo, use_node_ref};
 
-pub use self::drawing::Compared;
 use self::drawing::{Drawing, DrawingInput, Scale};
 pub use self::fault::fault_controls;
 use self::hooks::{use_pointers, use_render_range, use_wheel};
@@ -25,19 +22,13 @@ use crate::state::{Action, Cursor, LoadedRun, Selection, Viewport};
 
 #[derive(Clone, PartialEq, Properties)]
 pub struct TimelineProperties {
-    pub language: Language,
-    pub theme: Theme,
-    pub width: u32,
+    pub options: Options,
     pub loaded: Rc<LoadedRun>,
     pub cursor: Cursor,
     /// The end of the time axis if it is drawn to scale.
     pub until: Option<Time>,
     /// The position among the compared timelines. The primary run is 0.
     pub index: usize,
-    pub compared: Option<Compared>,
-    pub spacing: Spacing,
-    /// Whether to show only what has happened up to the cursor.
-    pub hides_future: bool,
     pub viewport: Viewport,
     /// The tooltip's target, which may be on another timeline.
     pub selection: Option<Selection>,
@@ -48,21 +39,10 @@ pub struct TimelineProperties {
 
 #[component]
 pub fn Timeline(properties: &TimelineProperties) -> Html {
-    let TimelineProperties { language, theme, width, loaded, until, index, viewport, .. } = properties;
+    let TimelineProperties { options, loaded, until, index, viewport, .. } = properties;
     let container = use_node_ref();
     let rendered = use_render_range(*viewport, properties.cursor.x);
-    let input = DrawingInput {
-        language: *language,
-        theme: *theme,
-        width: *width,
-        loaded: loaded.clone(),
-        until: *until,
-        index: *index,
-        compared: properties.compared.clone(),
-        spacing: properties.spacing,
-        present: properties.hides_future.then(|| present(properties)),
-        viewport: rendered,
-    };
+    let input = DrawingInput { options: options.clone(), loaded: loaded.clone(), until: *until, viewport: rendered };
     let drawing = use_memo(input, Drawing::render);
     use_dom_updates(&container, &drawing, properties);
     let scale = match &*drawing {
@@ -83,21 +63,12 @@ pub fn Timeline(properties: &TimelineProperties) -> Html {
             <Markup drawing={drawing.clone()} />
             <svg class="cursor-overlay" aria-hidden="true"></svg>
             if let Some(selection) = selection {
-                <Tooltip language={*language} loaded={loaded.clone()} {selection} until={*until}
+                <Tooltip language={options.language} loaded={loaded.clone()} {selection} until={*until}
                     x={rendered.left + viewport.to_pixels(selection.x - viewport.from, rendered.plot_width)}
                     is_pinned={properties.is_pinned} dispatch={properties.dispatch.clone()} />
             }
         </div>
     }
-}
-
-/// Returns the first point after the cursor, whose event count refers to the primary run.
-fn present(TimelineProperties { loaded, cursor, index, .. }: &TimelineProperties) -> Point {
-    let events = match loaded.run() {
-        Ok(run) if *index > 0 => run.scene.times.partition_point(|time| *time <= cursor.at),
-        _ => cursor.events,
-    };
-    Point { time: cursor.at, event: events as u32 }
 }
 
 /// Compared by pointer, because the SVG text can be very large.
@@ -124,7 +95,7 @@ fn use_dom_updates(container: &yew::NodeRef, drawing: &Rc<Option<Drawing>>, prop
     let TimelineProperties { loaded, cursor, until, viewport, .. } = properties;
     let (container, drawing, loaded, until, index) =
         (container.clone(), drawing.clone(), loaded.clone(), *until, properties.index);
-    let width = properties.width;
+    let width = properties.options.width;
     let drawing_id = MarkupProperties { drawing: drawing.clone() };
     let pinned = properties.selection.filter(|_| properties.is_pinned);
     yew::use_effect_with((drawing_id.clone(), pinned), {

@@ -25,7 +25,7 @@ pub fn plan(scenario: &Scenario, calibration: &Calibration) -> Result<Plan, Live
     let lock = LockSpec::program(node_count(scenario), calibration.issues_fencing_tokens);
     let mut plan = Plan::new(scenario, &lock)?;
     if let Some(feature) = unsupported(scenario, &plan, calibration.calls) {
-        return Err(LiveError::not_applicable(tr!("--exec does not support {feature}", feature)));
+        return Err(LiveError::not_applicable(tr!("a run of real code does not support {feature}", feature)));
     }
     calibration.apply(&mut plan);
     plan.time_limit = plan.time_limit.or_else(|| Some(time_limit(&plan)));

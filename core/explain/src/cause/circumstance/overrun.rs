@@ -29,6 +29,9 @@ pub fn used_up<'a>(trace: &Trace<'a>, lease: &Lease, since: usize, section: Rang
         Consumer::Delay(delayed) => {
             (CauseKind::Delay, tr!("{name} spent {delayed} waiting for replies", name, delayed))
         }
+        Consumer::Work if section.start > lease.end => {
+            (CauseKind::LongWork, tr!("{name}'s lease did not outlast its acquire", name))
+        }
         Consumer::Work => {
             (CauseKind::LongWork, tr!("{name}'s work took longer than its lease and no renewal came in time", name))
         }
@@ -38,10 +41,8 @@ pub fn used_up<'a>(trace: &Trace<'a>, lease: &Lease, since: usize, section: Rang
     } else {
         tr!("while it was still in the critical section")
     };
-    let renewed = match trace.origin(since).map(|call| call.phase) {
-        Some(Phase::Renew) => tr!(", last renewed at {at},", at = trace.time(since)),
-        _ => Text::default(),
-    };
+    let was_renewed = trace.origin(since).is_some_and(|call| call.phase == Phase::Renew);
+    let renewed = if was_renewed { tr!(", last renewed at {at},", at = trace.time(since)) } else { Text::default() };
     let claim = tr!(
         "{reason}, so its {length} lease{renewed} expired at {at}, {moment}.",
         reason,
@@ -53,10 +54,15 @@ pub fn used_up<'a>(trace: &Trace<'a>, lease: &Lease, since: usize, section: Rang
     let operation = if kind == CauseKind::LongWork { Phase::Renew } else { Phase::Acquire };
     let finding = kind.at(lease.end, claim).by(holder, operation);
     let starved = trace.time_with(since..lease.end, |faults| faults.contains(ActiveFault::RenewalStarved(holder)));
-    if starved == Span::ZERO {
-        return finding;
+    if starved > Span::ZERO {
+        finding.with_fix(tr!(
+            "Give the watchdog its own thread, and stop the work when the lease ends by the local clock."
+        ))
+    } else if kind == CauseKind::LongWork && was_renewed {
+        finding.with_fix(tr!("Find out why the renewals stopped, and stop the work when the lease ends."))
+    } else {
+        finding
     }
-    finding.with_fix(tr!("Give the watchdog its own thread, and stop the work when the lease ends by the local clock."))
 }
 
 /// Chooses a pause or a delay if the lease would otherwise have been enough, or else the work.

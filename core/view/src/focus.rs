@@ -1,0 +1,200 @@
+//! What a picture shows of the events that a sentence names, and the moment at which it shows them.
+
+use std::collections::BTreeSet;
+
+use locklab_history::time::{Span, Time};
+use locklab_history::{Outcome, Phase};
+
+use crate::{
+    Bar, BarKind, Element, Exchange, ExchangeTarget, Highlight, LaneOwner, Mark, MarkKind, Point, Prominence, Scene,
+};
+
+/// An interval that has just begun may grow to this fraction of the run, so that it can be seen from a distance.
+const GROWTH_DIVISOR: u64 = 16;
+
+/// With more highlighted writes than this, none would stand out.
+const MAX_DECISIVE_WRITES: usize = 3;
+
+/// The elements that show some events: their own, the commands behind them, and their immediate effects.
+#[derive(Clone, Debug)]
+pub struct Focus<'s> {
+    scene: &'s Scene,
+    /// The named events and their immediate effects.
+    events: BTreeSet<u32>,
+    elements: BTreeSet<Element>,
+}
+
+impl<'s> Focus<'s> {
+    /// Finds the elements for the events with these indices. Indices that are out of range are ignored.
+    pub fn new(scene: &'s Scene, events: &[u32]) -> Focus<'s> {
+        let mut focus = Focus { scene, events: BTreeSet::new(), elements: BTreeSet::new() };
+        for event in events.iter().copied().filter(|event| (*event as usize) < scene.owners.len()) {
+            focus.add_event(event);
+        }
+        let bars = (0..).zip(&scene.bars).filter(|(_, bar)| focus.delimits(bar));
+        let bars: Vec<Element> = bars.map(|(index, _)| Element::Bar(index)).collect();
+        focus.elements.extend(bars);
+        focus
+    }
+
+    /// Returns whether no event was named.
+    pub fn is_empty(&self) -> bool {
+        self.events.is_empty()
+    }
+
+    /// Returns whether `element` shows one of the events.
+    pub fn contains(&self, element: Element) -> bool {
+        self.elements.contains(&element)
+    }
+
+    /// Returns whether one of the events makes a violation evident.
+    pub fn reveals(&self, violation: &Highlight) -> bool {
+        self.events.contains(&violation.evident_at(self.scene).event)
+    }
+
+    /// Returns the first point after the events and their immediate effects.
+    pub fn end(&self) -> Point {
+        let after = |last: &u32| Point { time: self.scene.times[*last as usize], event: last + 1 };
+        self.events.last().map(after).unwrap_or_default()
+    }
+
+    /// Returns the first point to hide: [`Focus::end`], or a little later if an interval begins there.
+    ///
+    /// It stays before the next fault, entry, exit, expiry and write, and before `limit`.
+    pub fn moment(&self, limit: Time) -> Point {
+        let end = self.end();
+        let growth = Span(self.scene.end.0 / GROWTH_DIVISOR);
+        let room = self.next_distraction(end, growth).min(limit).since(end.time).min(growth);
+        if room == Span::ZERO || !self.begins_interval(end.time, growth) {
+            return end;
+        }
+        // Stop well short of an event that follows closely, or it would seem to have happened.
+        let room = if room.0 < growth.0 / 4 { Span(room.0.div_ceil(2)) } else { room };
+        // The last round time before the room runs out.
+        let unit = 10_u64.pow((room.0 / 4).max(1).ilog10());
+        let time = Time(((end.time + room).0 - 1) / unit * unit).max(end.time);
+        Point { time, event: self.scene.times.partition_point(|at| *at <= time) as u32 }
+    }
+
+    fn add_event(&mut self, event: u32) {
+        let scene = self.scene;
+        self.add_with_effects(event);
+        match scene.owners[event as usize] {
+            Element::Exchange(index) => self.add_exchange(index, scene.times[event as usize]),
+            Element::Mark(index) => {
+                let mark = &scene.marks[index as usize];
+                self.events.insert(mark.at.event);
+                if let Some(command) = command_behind(scene, mark) {
+                    self.add_exchange(command, mark.at.time);
+                }
+            }
+            Element::Bar(_) | Element::Fold(_) => {}
+        }
+    }
+
+    /// Adds a request and its copies to other nodes, with the effects that they have had by `now`.
+    fn add_exchange(&mut self, index: u32, now: Time) {
+        let scene = self.scene;
+        let fan = scene.exchanges[index as usize].fan;
+        for (other, exchange) in (0..).zip(&scene.exchanges) {
+            if other == index || fan.is_some() && exchange.fan == fan {
+                self.elements.insert(Element::Exchange(other));
+                if exchange.anchor().time <= now {
+                    self.add_with_effects(exchange.anchor().event);
+                }
+            }
+        }
+    }
+
+    fn add_with_effects(&mut self, event: u32) {
+        let scene = self.scene;
+        let effects = (event + 1..scene.owners.len() as u32).take_while(|next| is_effect(scene, event, *next));
+        for event in [event].into_iter().chain(effects) {
+            self.events.insert(event);
+            self.elements.insert(scene.owners[event as usize]);
+        }
+    }
+
+    /// Returns whether one of the events starts `bar`, or ends it if it is a lease, a key or a pause.
+    fn delimits(&self, bar: &Bar) -> bool {
+        let has_notable_end = matches!(bar.kind, BarKind::Lease | BarKind::Record | BarKind::Paused);
+        self.events.contains(&bar.from.event) || has_notable_end && self.events.contains(&bar.until.event)
+    }
+
+    /// Returns whether a bar or a message in focus is still too short to see at `now`, and goes on.
+    fn begins_interval(&self, now: Time, growth: Span) -> bool {
+        self.elements.iter().any(|element| {
+            let interval = match *element {
+                Element::Bar(index) => {
+                    let bar = &self.scene.bars[index as usize];
+                    bar.from.time..bar.until.time
+                }
+                Element::Exchange(index) => {
+                    let exchange = &self.scene.exchanges[index as usize];
+                    exchange.sent.time..exchange.reply_due.unwrap_or(exchange.last().time)
+                }
+                Element::Mark(_) | Element::Fold(_) => return false,
+            };
+            interval.contains(&now) && now.since(interval.start).0 < growth.0 / 2
+        })
+    }
+
+    /// Returns the time of the first event from `end` on that would need a sentence of its own.
+    fn next_distraction(&self, end: Point, growth: Span) -> Time {
+        let marks = self.scene.marks.iter();
+        let marks = marks.filter(|mark| mark.prominence == Prominence::High || mark.kind == MarkKind::Left);
+        let accesses = self.scene.exchanges.iter().filter(|exchange| match exchange.target {
+            ExchangeTarget::Write(_) => true,
+            // A client usually reads as it enters, which must not leave its bar a sliver.
+            ExchangeTarget::Read => exchange.is_rejected() || exchange.anchor().time.since(end.time).0 > growth.0 / 2,
+            ExchangeTarget::Service(_) => false,
+        });
+        let points = marks.map(|mark| mark.at).chain(accesses.map(Exchange::anchor));
+        points.filter(|point| point.event >= end.event).map(|point| point.time).min().unwrap_or(self.scene.end)
+    }
+}
+
+/// Returns the events that a verdict rests on: the last writes up to the last damage, or else the first rejection, or
+/// else the last writes of the run.
+pub fn decisive_events(scene: &Scene) -> Vec<u32> {
+    let damage = scene.highlights.iter().filter(|violation| violation.involves_resource);
+    let damage = damage.map(|violation| violation.evident_at(scene).event).max();
+    let rejection = scene.exchanges.iter().find(|access| matches!(access.outcome, Some(Outcome::Rejected { .. })));
+    if let (None, Some(rejection)) = (damage, rejection) {
+        return vec![rejection.anchor().event];
+    }
+    let writes = scene.exchanges.iter().filter(|access| matches!(access.target, ExchangeTarget::Write(_)));
+    let writes = writes.map(|write| write.anchor().event).filter(|write| damage.is_none_or(|damage| *write <= damage));
+    writes.rev().take(MAX_DECISIVE_WRITES).collect()
+}
+
+/// Returns the index of the command whose reply led to a client's mark, such as its entry.
+fn command_behind(scene: &Scene, mark: &Mark) -> Option<u32> {
+    let is_command = |exchange: &Exchange| match (exchange.target, mark.kind) {
+        (ExchangeTarget::Service(phase), MarkKind::Failed(Some(failed))) => phase == failed,
+        (ExchangeTarget::Service(phase), MarkKind::Entered) => phase == Phase::Acquire,
+        (target, _) => matches!(target, ExchangeTarget::Service(_)),
+    };
+    let index = scene.exchanges.iter().rposition(|exchange| {
+        let last = exchange.last();
+        exchange.client == mark.lane && last.time == mark.at.time && last < mark.at && is_command(exchange)
+    });
+    index.map(|index| index as u32)
+}
+
+/// Returns whether the event `next` only completes `cause`, or records what that did to a server or a crashed client.
+fn is_effect(scene: &Scene, cause: u32, next: u32) -> bool {
+    let is_related = match scene.owners[next as usize] {
+        owner if owner == scene.owners[cause as usize] => true,
+        Element::Mark(index) => {
+            let mark = &scene.marks[index as usize];
+            match scene.lanes[usize::from(mark.lane.0)].owner {
+                LaneOwner::Node(_) | LaneOwner::Lock(_) => true,
+                _ => mark.kind == MarkKind::Left && mark.prominence == Prominence::Low,
+            }
+        }
+        Element::Bar(index) => matches!(scene.bars[index as usize].kind, BarKind::Lease | BarKind::ClockOffset),
+        Element::Exchange(_) | Element::Fold(_) => false,
+    };
+    is_related && scene.times[next as usize] == scene.times[cause as usize]
+}

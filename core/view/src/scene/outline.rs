@@ -1,0 +1,209 @@
+//! The outline of a run: its grants, faults, expiries and writes, in words that need no legend.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use locklab_checker::Property;
+use locklab_explain::names;
+use locklab_history::{ClientEvent, EventKind, FaultEvent, Guard, LockEvent, Mode, Operation, Phase, ResourceKind};
+use locklab_i18n::{Text, tr};
+
+use super::build::Builder;
+use super::command::CommandKind;
+use super::lanes::lane_owner;
+use super::{Bar, BarKind, Element, Exchange, ExchangeTarget, LaneId, Mark, MarkKind, Point, Prominence};
+
+/// What the simple level of detail draws of a scene.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Outline {
+    /// The elements that are left out, unless a sentence names them.
+    pub omitted: BTreeSet<Element>,
+    /// The labels that replace those of elements.
+    pub labels: BTreeMap<Element, Text>,
+    /// The faults that are drawn on the lane of their machine instead of the fault lane.
+    pub moved: BTreeMap<Element, LaneId>,
+    /// The lane of the lease behind each entry into the critical section that has one.
+    pub grants: BTreeMap<Element, LaneId>,
+}
+
+impl Builder<'_> {
+    /// Must run after folding, which renumbers the elements.
+    pub(super) fn outline(&self) -> Outline {
+        let mut outline = Outline::default();
+        outline.omitted.extend((0..self.scene.folds.len() as u32).map(Element::Fold));
+        for (element, bar) in (0..).map(Element::Bar).zip(&self.scene.bars) {
+            outline.labels.extend(self.bar_label(bar).map(|label| (element, label)));
+            if matches!(bar.kind, BarKind::Work | BarKind::ClockOffset) {
+                outline.omitted.insert(element);
+            }
+        }
+        let has_lost_update =
+            self.scene.highlights.iter().any(|violation| violation.property == Property::NoLostUpdate);
+        for (element, exchange) in (0..).map(Element::Exchange).zip(&self.scene.exchanges) {
+            outline.labels.extend(self.write_label(exchange).map(|label| (element, label)));
+            if !self.is_essential(element, exchange, has_lost_update) {
+                outline.omitted.insert(element);
+            }
+        }
+        let mut leases = BTreeMap::new();
+        let mut bars = self.scene.bars.iter().filter(|bar| bar.kind == BarKind::Lease).peekable();
+        for (element, mark) in (0..).map(Element::Mark).zip(&self.scene.marks) {
+            while let Some(lease) = bars.next_if(|lease| lease.from <= mark.at) {
+                leases.insert(lease.tone, lease);
+            }
+            let lease = leases.get(&mark.tone).copied().filter(|lease| mark.at < lease.until);
+            self.outline_mark(&mut outline, element, mark, lease);
+        }
+        outline
+    }
+
+    /// Words an accepted write to a register, whose value is only the name of the writer.
+    fn write_label(&self, exchange: &Exchange) -> Option<Text> {
+        let EventKind::Effect(effect) = &self.history.events[exchange.executed?.event as usize].kind else {
+            return None;
+        };
+        let resource = &self.header.resource;
+        let is_write = matches!(effect.operation, Operation::Write | Operation::Atomic);
+        if resource.kind != ResourceKind::Register || !is_write || exchange.is_rejected() {
+            return None;
+        }
+        Some(match self.display_token(effect.token.as_ref()).filter(|_| resource.guard == Guard::Fencing) {
+            Some(token) => tr!("write with {token}: accepted", token),
+            None => tr!("{name} writes", name = self.scene.lanes[usize::from(exchange.client.0)].name),
+        })
+    }
+
+    /// Returns whether a request is a write, a read that matters, or a command that ends another client's lease.
+    fn is_essential(&self, element: Element, exchange: &Exchange, has_lost_update: bool) -> bool {
+        match exchange.target {
+            ExchangeTarget::Write(_) => true,
+            ExchangeTarget::Read => {
+                exchange.is_rejected() || self.header.resource.kind != ResourceKind::Register || has_lost_update
+            }
+            ExchangeTarget::Service(_) => {
+                let next = self.scene.last_immediate_effect(element, exchange.anchor()) as usize + 1;
+                let Some(Element::Mark(index)) = self.scene.owners.get(next) else { return false };
+                let effect = &self.scene.marks[*index as usize];
+                effect.kind == MarkKind::Removed && effect.prominence == Prominence::High
+            }
+        }
+    }
+
+    /// `lease` is the valid lease of the mark's client, if it has one.
+    fn outline_mark(&self, outline: &mut Outline, element: Element, mark: &Mark, lease: Option<&Bar>) {
+        let mut is_essential = mark.prominence == Prominence::High;
+        let label = match (&self.history.events[mark.at.event as usize].kind, mark.kind) {
+            (EventKind::Fault(fault), kind) => {
+                is_essential = kind != MarkKind::Recovery && !self.is_setup(mark, fault);
+                let label = label_on_machine(fault, &mark.label);
+                if label.is_some() {
+                    outline.moved.insert(element, self.lane(lane_owner(fault.machines().0)));
+                }
+                label.or_else(|| self.label_on_fault_lane(fault))
+            }
+            (_, MarkKind::Entered) => {
+                outline.grants.extend(lease.map(|lease| (element, lease.lane)));
+                lease.map(|_| self.grant_label(element, mark))
+            }
+            (EventKind::Grant { .. }, MarkKind::Expired) => Some(tr!("lock expires")),
+            (EventKind::Grant { .. }, MarkKind::Lost) => Some(tr!("lock lost")),
+            (EventKind::Client { .. }, MarkKind::Lost) => Some(tr!("learns it lost the lock")),
+            (_, MarkKind::Failed(Some(Phase::Acquire))) if self.enters_anyway(mark) => {
+                Some(tr!("gets no lock, but goes on"))
+            }
+            (_, MarkKind::Failed(Some(Phase::Acquire))) => Some(tr!("gets no lock")),
+            _ => None,
+        };
+        outline.labels.extend(label.map(|label| (element, label)));
+        if !is_essential {
+            outline.omitted.insert(element);
+        }
+    }
+
+    /// Returns whether the client of a failed acquire enters the critical section at the same instant.
+    fn enters_anyway(&self, failure: &Mark) -> bool {
+        let events = failure.at.event as usize..self.scene.owners.len();
+        let mut same_instant = events.take_while(|event| self.scene.times[*event] == failure.at.time);
+        same_instant.any(|event| match self.scene.owners[event] {
+            Element::Mark(index) => {
+                let mark = &self.scene.marks[index as usize];
+                mark.kind == MarkKind::Entered && mark.lane == failure.lane
+            }
+            _ => false,
+        })
+    }
+
+    fn label_on_fault_lane(&self, fault: &FaultEvent) -> Option<Text> {
+        match fault {
+            FaultEvent::Partitioned { from, to, .. } => {
+                let name = names::machine(self.header, *from);
+                Some(tr!("{name} cut off from {peer}", name, peer = names::machine(self.header, *to)))
+            }
+            FaultEvent::Operator { command, .. } => {
+                Some(tr!("an operator runs {command}", command = CommandKind::new(self.header, command, None).label()))
+            }
+            _ => None,
+        }
+    }
+
+    /// Returns whether a fault only prepares the data, before any client has sent a request.
+    fn is_setup(&self, mark: &Mark, fault: &FaultEvent) -> bool {
+        matches!(fault, FaultEvent::Operator { .. })
+            && self.scene.exchanges.first().is_some_and(|first| mark.at < first.sent)
+    }
+
+    fn grant_label(&self, element: Element, entry: &Mark) -> Text {
+        let own_events = (0..entry.at.event as usize).rev().take_while(|event| self.scene.owners[*event] == element);
+        let token = own_events.map(|event| &self.history.events[event].kind).find_map(|kind| match kind {
+            EventKind::Client { event: ClientEvent::Lock { event: LockEvent::Acquired { token, .. }, .. }, .. } => {
+                self.display_token(token.as_ref())
+            }
+            _ => None,
+        });
+        let grant = self.key_at(entry.at).map_or_else(|| tr!("gets the lock"), |key| tr!("locks {key}", key));
+        let grant = match self.history.events[entry.at.event as usize].kind {
+            EventKind::Client { event: ClientEvent::Entered { mode: Mode::Shared, .. }, .. } => {
+                tr!("{grant} (shared)", grant)
+            }
+            _ => grant,
+        };
+        match token {
+            Some(token) => tr!("{grant}, token {token}", grant, token),
+            None => grant,
+        }
+    }
+
+    fn bar_label(&self, bar: &Bar) -> Option<Text> {
+        match bar.kind {
+            BarKind::Section => Some(tr!("working")),
+            BarKind::Waiting => {
+                Some(self.key_at(bar.from).map_or_else(|| tr!("waiting"), |key| tr!("waiting for {key}", key)))
+            }
+            BarKind::Lease => Some(tr!("held by {name}", name = bar.label)),
+            _ => None,
+        }
+    }
+
+    /// Returns the key of the lock that a client's event concerns, if the run has several.
+    fn key_at(&self, point: Point) -> Option<&str> {
+        match self.history.events[point.event as usize].kind {
+            EventKind::Client { event: ClientEvent::Entered { lock, .. } | ClientEvent::Lock { lock, .. }, .. } => {
+                self.lock_key(lock)
+            }
+            _ => None,
+        }
+    }
+}
+
+/// Returns the label of a fault that concerns a single machine. It is empty if the fault has a labelled bar there.
+fn label_on_machine(fault: &FaultEvent, label: &Text) -> Option<Text> {
+    match fault {
+        FaultEvent::Paused { .. } | FaultEvent::Crashed { .. } | FaultEvent::Down { .. } => Some(Text::default()),
+        FaultEvent::Promoted { .. } => Some(tr!("becomes master")),
+        FaultEvent::ClockJumped { by, .. } => Some(tr!("clock {offset}", offset = names::clock_offset(*by))),
+        FaultEvent::Resumed { .. }
+        | FaultEvent::Restarted { .. }
+        | FaultEvent::Up { .. }
+        | FaultEvent::ClockDrifted { .. } => Some(label.clone()),
+        _ => None,
+    }
+}

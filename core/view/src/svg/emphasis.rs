@@ -1,0 +1,102 @@
+//! Decides which elements are drawn at a level of detail, and which of them stand out.
+
+use locklab_checker::Property;
+use locklab_history::Phase;
+use locklab_i18n::Text;
+
+use super::{Detail, Renderer};
+use crate::{Element, ExchangeTarget, Focus, Highlight, LaneId, LaneOwner, Scene};
+
+/// How much a shape or a label stands out.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Emphasis {
+    /// The picture is about it.
+    Focus,
+    Normal,
+    /// It is over, and the picture is about something else.
+    Past,
+}
+
+impl Emphasis {
+    /// Returns the CSS class, after a space.
+    pub fn class(self) -> &'static str {
+        match self {
+            Emphasis::Focus => " focus",
+            Emphasis::Normal => "",
+            Emphasis::Past => " past",
+        }
+    }
+}
+
+impl Detail {
+    /// Returns whether a violation is drawn. The simple level leaves out one that only leads up to a worse one.
+    pub(super) fn shows_violation(self, scene: &Scene, violation: &Highlight) -> bool {
+        let worse = match violation.property {
+            Property::NoOverrun => Property::MutualExclusion,
+            Property::NoStaleWrite => Property::NoLostUpdate,
+            _ => return true,
+        };
+        self == Detail::Full || !scene.highlights.iter().any(|other| other.property == worse)
+    }
+
+    /// Returns whether a lane has anything to show.
+    pub(super) fn shows_lane(self, scene: &Scene, lane: LaneId) -> bool {
+        let outline = &scene.outline;
+        match scene.lanes[usize::from(lane.0)].owner {
+            LaneOwner::Client(_) => true,
+            _ if self == Detail::Full => scene.is_used(lane),
+            LaneOwner::Faults => (0..).map(Element::Mark).zip(&scene.marks).any(|(element, mark)| {
+                mark.lane == lane && !outline.omitted.contains(&element) && !outline.moved.contains_key(&element)
+            }),
+            _ => scene.is_used(lane) || outline.moved.values().any(|other| *other == lane),
+        }
+    }
+}
+
+impl<'s> Renderer<'s> {
+    pub(super) fn is_simple(&self) -> bool {
+        self.options.detail == Detail::Simple
+    }
+
+    pub(super) fn is_drawn(&self, element: Element) -> bool {
+        let is_named = |focus: &Focus| focus.contains(element) && !self.is_shown_as_grant(element, focus);
+        !self.is_simple()
+            || !self.scene.outline.omitted.contains(&element)
+            || is_named(&self.focus)
+            || matches!(element, Element::Exchange(_)) && is_named(&self.mentioned)
+    }
+
+    /// Returns whether `element` is a command that led to a grant in `focus`, whose arrow takes its place.
+    fn is_shown_as_grant(&self, element: Element, focus: &Focus) -> bool {
+        let Element::Exchange(index) = element else { return false };
+        let command = &self.scene.exchanges[index as usize];
+        let mut grants = self.scene.outline.grants.keys().filter(|grant| focus.contains(**grant));
+        command.target == ExchangeTarget::Service(Phase::Acquire)
+            && grants.any(|grant| {
+                matches!(grant, Element::Mark(entry) if self.scene.marks[*entry as usize].lane == command.client)
+            })
+    }
+
+    /// Returns the label of an element at this level of detail. `full` is its own.
+    pub(super) fn label_of(&self, element: Element, full: &'s Text) -> &'s str {
+        self.localize(self.scene.outline.labels.get(&element).filter(|_| self.is_simple()).unwrap_or(full))
+    }
+
+    /// Sets the emphasis of the following shapes and labels. Neither what still goes on nor a whole run is dimmed.
+    pub(super) fn emphasize(&mut self, is_in_focus: bool, is_over: bool) {
+        self.emphasis = if is_in_focus {
+            Emphasis::Focus
+        } else if is_over && !self.focus.is_empty() && self.options.present.is_some() {
+            Emphasis::Past
+        } else {
+            Emphasis::Normal
+        };
+    }
+
+    /// Draws a halo for the marker at `(x, y)` if that is in focus.
+    pub(super) fn halo(&mut self, x: i64, y: i64) {
+        if self.emphasis == Emphasis::Focus {
+            self.out.leaf("circle", &[("class", &"halo"), ("cx", &x), ("cy", &y), ("r", &13)]);
+        }
+    }
+}

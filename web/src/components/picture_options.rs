@@ -1,0 +1,48 @@
+//! The buttons that simplify, present and save the picture.
+
+use locklab_core::view::svg::Detail;
+use yew::{Callback, Html, html};
+
+use crate::browser::{dom, files};
+use crate::messages::messages;
+use crate::state::{Action, Picture, State};
+
+pub fn present_button(state: &State, dispatch: &Callback<Action>) -> Html {
+    let messages = messages(state.language);
+    html! {
+        <button type="button" class="present" title={messages.present_hint} disabled={state.loaded.run().is_err()}
+            onclick={dispatch.reform(|_| Action::Project(Picture::Timeline))}>
+            { messages.present }
+        </button>
+    }
+}
+
+pub fn detail_toggle(state: &State, dispatch: &Callback<Action>) -> Html {
+    let messages = messages(state.language);
+    let is_simple = state.detail == Detail::Simple;
+    let other = if is_simple { Detail::Full } else { Detail::Simple };
+    html! {
+        <button type="button" class="simplify" title={messages.simple_hint} aria-pressed={is_simple.to_string()}
+            onclick={dispatch.reform(move |_| Action::SetDetail(other))}>
+            { messages.simple }
+        </button>
+    }
+}
+
+pub fn save_buttons(state: &State) -> Html {
+    let svg = save_button(state, "svg", |name, svg| files::download(name, files::SVG_TYPE, svg));
+    [svg, save_button(state, "png", files::download_as_png)].into_iter().collect()
+}
+
+fn save_button(state: &State, extension: &'static str, download: fn(&str, &str)) -> Html {
+    let title = messages(state.language).save_picture;
+    let state = state.clone();
+    let onclick = Callback::from(move |_| {
+        download(&state.loaded.file_name(extension), &state.export_picture(dom::size_of(".timelines")));
+    });
+    html! {
+        <button type="button" class="save" data-format={extension} {title} {onclick}>
+            { extension.to_ascii_uppercase() }
+        </button>
+    }
+}

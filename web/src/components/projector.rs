@@ -1,0 +1,88 @@
+//! Presentation mode: the slide's text above one picture, with options that appear only when they are wanted.
+
+use gloo::timers::callback::Timeout;
+use yew::{Callback, Html, MouseEvent, PointerEvent, classes, component, html, use_mut_ref, use_state_eq};
+
+use super::icon::Icon;
+use super::machine_state::MachineState;
+use super::matrix;
+use super::narrator::narrator;
+use super::picture_options::{detail_toggle, save_buttons};
+use super::playback::{Playback, PlaybackProperties};
+use super::player::control;
+use super::run::slide_code;
+use crate::messages::messages;
+use crate::state::{Action, Picture, SlideAction, State, View};
+
+/// The options disappear when the pointer has rested for this long.
+const IDLE_MILLIS: u32 = 2_500;
+
+/// A slide's text is set smaller if it has more bytes than this, which is about three lines.
+const MAX_SHORT_BYTES: usize = 240;
+
+#[component]
+pub fn Projector(properties: &PlaybackProperties) -> Html {
+    let PlaybackProperties { state, dispatch } = properties;
+    let is_pointing = use_state_eq(|| false);
+    let timer = use_mut_ref(|| None);
+    let setter = is_pointing.setter();
+    let on_pointer = Callback::from(move |_: PointerEvent| {
+        let setter = setter.clone();
+        setter.set(true);
+        timer.replace(Some(Timeout::new(IDLE_MILLIS, move || setter.set(false))));
+    });
+    html! {
+        <div class={classes!("projector", is_pointing.then_some("is-pointing"))} onpointermove={on_pointer.clone()}
+            onpointerdown={on_pointer}>
+            { if state.view == View::Matrix { matrix::view(state, dispatch) } else { slide(state, dispatch) } }
+            { options(state, dispatch) }
+        </div>
+    }
+}
+
+fn slide(state: &State, dispatch: &Callback<Action>) -> Html {
+    let picture = match state.projected_picture() {
+        Some(Picture::Code) => slide_code(state),
+        Some(Picture::Timeline) | None => html! { <Playback state={state.clone()} dispatch={dispatch.clone()} /> },
+        Some(Picture::Diagram) => html! {
+            <MachineState language={state.language} loaded={state.loaded.clone()} cursor={state.cursor.clone()}
+                focus={state.focus().to_vec()} />
+        },
+    };
+    let length = state.presentation.as_ref().map_or(0, |shown| shown.slide().text.in_language(state.language).len());
+    html! {
+        <main class={classes!("projected", (length > MAX_SHORT_BYTES).then_some("has-long-text"))}>
+            <h1>{ state.picture_title() }{ " · " }<span class="mono">{ &state.loaded.lock }</span></h1>
+            { narrator(state, dispatch) }
+            { picture }
+        </main>
+    }
+}
+
+fn options(state: &State, dispatch: &Callback<Action>) -> Html {
+    let messages = messages(state.language);
+    let turn = |label, glyph, class, action| control(label, glyph, class, Some(Action::Slide(action)), dispatch);
+    let pictures =
+        [(Picture::Timeline, messages.timeline), (Picture::Diagram, messages.diagram), (Picture::Code, messages.code)];
+    // A button that took the focus on a click would also take the space key.
+    let keep_focus = Callback::from(|event: MouseEvent| event.prevent_default());
+    html! {
+        <nav class="projector-options" aria-label={messages.controls} onmousedown={keep_focus}>
+            { turn(messages.previous_slide, Icon::Back, "back", SlideAction::Previous) }
+            { turn(messages.next_slide, Icon::Next, "next", SlideAction::Next) }
+            if state.view != View::Matrix {
+                { for pictures.map(|(picture, name)| html! {
+                    <button type="button" class="picture" aria-pressed={(state.projected == Some(picture)).to_string()}
+                        onclick={dispatch.reform(move |_| Action::Project(picture))}>
+                        { name }
+                    </button>
+                }) }
+                { detail_toggle(state, dispatch) }
+                if state.projected_picture() != Some(Picture::Code) {
+                    { save_buttons(state) }
+                }
+            }
+            <button type="button" class="leave" onclick={dispatch.reform(|_| Action::Escape)}>{ messages.leave }</button>
+        </nav>
+    }
+}

@@ -1,0 +1,203 @@
+//! Decides how the pictures are drawn. The screen and the exports both take their options from here.
+
+use std::rc::Rc;
+
+use locklab_core::i18n::Language;
+use locklab_core::time::Time;
+use locklab_core::view::svg::{
+    Detail, Hover, Options, Spacing, StyleSheet, Symbols, Theme, height_of, plot_of, svg_with_axis,
+};
+use locklab_core::view::{Axis, AxisMode, Diagram, Element, Point, Scene};
+
+use super::{Comparison, Cursor, LoadedRun, Run, State, TRACK_LENGTH, View, Viewport};
+
+/// A timeline is enlarged only while this many pixels remain for its layout.
+const MIN_ENLARGED_WIDTH: u32 = 700;
+
+/// Below this width in pixels, the page scrolls and the timelines have no frame of fixed height.
+const MIN_FRAMED_WIDTH: u32 = 600;
+
+/// Presentation mode enlarges an area of at most this size to fill its frame, which doubles all text at 1920x1080.
+const MAX_PROJECTED_WIDTH: u32 = 940;
+const MAX_PROJECTED_HEIGHT: u32 = 380;
+
+/// The approximate height of a compared run's heading, in pixels.
+const HEADING_HEIGHT: i64 = 44;
+
+/// A timeline with more lanes than this needs most of a small screen.
+const MAX_SHORT_LANES: usize = 6;
+
+/// All that the layout depends on. It stays the same while the cursor moves.
+#[derive(Clone, Debug, PartialEq)]
+pub struct LayoutInput {
+    runs: Vec<Rc<LoadedRun>>,
+    /// The runs of other slides that must fit at the same zoom.
+    other_runs: Vec<Rc<LoadedRun>>,
+    frame: Option<(u32, u32)>,
+    view: View,
+    is_projected: bool,
+    language: Language,
+    theme: Theme,
+    axis: AxisMode,
+    detail: Detail,
+}
+
+/// The timelines of the primary and compared runs, fitted to a frame.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Layout {
+    /// The enlargement in percent.
+    pub zoom: u32,
+    /// The number of timelines in a row.
+    pub columns: usize,
+    /// The options for each whole run.
+    options: Vec<Options>,
+}
+
+impl State {
+    /// Returns the primary run, followed by the compared runs.
+    pub fn runs(&self) -> Vec<Rc<LoadedRun>> {
+        [&self.loaded].into_iter().chain(&self.compared).cloned().collect()
+    }
+
+    /// Collects the input of the layout. `frame` is the available width and height in pixels, once they are known.
+    pub fn layout_input(&self, frame: Option<(u32, u32)>) -> LayoutInput {
+        let is_projected = self.projected.is_some();
+        let slides = self.presentation.iter().flat_map(|shown| &shown.deck.slides);
+        let mut other_runs: Vec<Rc<LoadedRun>> = slides.map(|slide| slide.loaded.clone()).collect();
+        other_runs.retain(|loaded| is_projected && !Rc::ptr_eq(loaded, &self.loaded));
+        other_runs.dedup();
+        let axis = if self.linear_end().is_some() { AxisMode::Linear } else { AxisMode::Adaptive };
+        let State { view, language, theme, detail, .. } = *self;
+        LayoutInput { runs: self.runs(), other_runs, frame, view, is_projected, language, theme, axis, detail }
+    }
+
+    /// Returns the options of the timeline with this index, at the current moment.
+    pub fn timeline_options(&self, layout: &Layout, index: usize) -> Options {
+        // The cursor and the focus count the events of the primary run.
+        let compared = index.checked_sub(1).and_then(|index| self.compared[index].run().ok());
+        let events = match compared {
+            Some(run) if self.cursor.events > 0 => run.scene.times.partition_point(|time| *time <= self.cursor.at),
+            _ => self.cursor.events,
+        };
+        let slides = self.presentation.iter().filter(|_| index == 0).flat_map(|shown| shown.run_so_far());
+        Options {
+            mentioned: slides.flat_map(|slide| slide.focus.iter().copied()).collect(),
+            present: self.hides_future().then_some(Point { time: self.cursor.at, event: events as u32 }),
+            focus: if index == 0 { self.focus().to_vec() } else { Vec::new() },
+            ..layout.options[index].clone()
+        }
+    }
+}
+
+impl Run {
+    /// Passes the state diagram at the cursor to `render`.
+    pub fn with_diagram<T>(&self, cursor: &Cursor, focus: &[u32], render: impl FnOnce(Diagram<'_>) -> T) -> T {
+        let mut snapshot = self.snapshots.after(cursor.events);
+        snapshot.at = cursor.at;
+        // Of several steps at one instant, show the request that caused the others.
+        let current =
+            self.steps.iter().take(cursor.step + 1).rev().filter(|step| (step.at.event as usize) < cursor.events);
+        let mut current = current.take_while(|step| step.at.time == cursor.at);
+        let diagram = Diagram {
+            header: &self.history.header,
+            scene: &self.scene,
+            snapshot: &snapshot,
+            step: current.find(|step| matches!(step.element, Some(Element::Exchange(_)))),
+            focus,
+            max_records: self.snapshots.max_records(),
+        };
+        render(diagram)
+    }
+
+    /// Draws a part of the timeline. `until` is the end of the axis if that is drawn to scale.
+    pub fn timeline(&self, options: &Options, until: Option<Time>, viewport: Viewport) -> String {
+        let (_, plot_width) = plot_of(&self.scene, options);
+        let axis = until.map_or_else(|| self.track.clone(), |until| Axis::linear(&self.scene, until, TRACK_LENGTH));
+        svg_with_axis(&self.scene, &axis, &Options { zoom: viewport.zoom(plot_width), ..options.clone() })
+    }
+}
+
+impl LayoutInput {
+    /// Returns whether a run has many lanes.
+    pub fn is_tall(&self) -> bool {
+        scenes(&self.runs).any(|scene| scene.lanes.len() > MAX_SHORT_LANES)
+    }
+
+    /// Returns the largest layout that fits. Text never shrinks: timelines that are too high even when compact scroll.
+    pub fn fit(&self, comparison: &Comparison) -> Layout {
+        // Only these views have a frame of fixed height.
+        let Some((width, height)) = self.frame.filter(|_| matches!(self.view, View::Run | View::Lessons)) else {
+            return self.layout(comparison, 100, 1, Spacing::Roomy);
+        };
+        if width < MIN_FRAMED_WIDTH {
+            return self.layout(comparison, 100, 1, if self.is_tall() { Spacing::Compact } else { Spacing::Roomy });
+        }
+        let projected_zoom = (width * 100 / MAX_PROJECTED_WIDTH).min(height * 100 / MAX_PROJECTED_HEIGHT);
+        let min_zoom = if self.is_projected { projected_zoom.max(100) } else { 100 };
+        let max_columns = if self.is_projected { self.runs.len().min(2) } else { 1 };
+        for columns in 1..=max_columns {
+            let max_zoom = min_zoom.max(width * 100 / MIN_ENLARGED_WIDTH / columns as u32);
+            for spacing in [Spacing::Roomy, Spacing::Compact] {
+                let zooms = (min_zoom..=max_zoom).step_by(3);
+                let layouts = zooms.map(|zoom| self.layout(comparison, zoom, columns, spacing));
+                if let Some(layout) = layouts.take_while(|layout| self.height(layout) <= i64::from(height)).last() {
+                    return layout;
+                }
+            }
+        }
+        self.layout(comparison, min_zoom, max_columns, Spacing::Compact)
+    }
+
+    fn layout(&self, comparison: &Comparison, zoom: u32, columns: usize, spacing: Spacing) -> Layout {
+        let has_legend = !self.is_projected && self.view != View::Lessons;
+        let width = self.frame.map_or(Options::default().width, |(width, _)| width * 100 / zoom / columns as u32);
+        let alone = Options {
+            language: self.language,
+            theme: self.theme,
+            width: width.max(200),
+            axis: self.axis,
+            style: StyleSheet::External,
+            hover: Hover::Page,
+            legend: (!has_legend).then(Symbols::default),
+            spacing,
+            detail: self.detail,
+            ..Options::default()
+        };
+        if self.runs.len() == 1 {
+            return Layout { zoom, columns, options: vec![alone] };
+        }
+        let min_left = scenes(&self.runs).map(|scene| plot_of(scene, &alone).0).max().unwrap_or(0);
+        let options = comparison.runs.iter().enumerate().map(|(index, diff)| {
+            let is_lowest = index + columns >= self.runs.len();
+            Options {
+                prefix: if index == 0 { String::new() } else { format!("compared-{index}-") },
+                // Compared runs share a legend, and list their violations in their headings.
+                captions: false,
+                legend: Some(if is_lowest && has_legend { comparison.symbols } else { Symbols::default() }),
+                differences: if has_legend { diff.differing.to_vec() } else { Vec::new() },
+                first_difference: comparison.first_difference().filter(|_| has_legend),
+                tick_labels: is_lowest,
+                min_left,
+                ..alone.clone()
+            }
+        });
+        Layout { zoom, columns, options: options.collect() }
+    }
+
+    /// Returns the height that a layout needs on the screen, in pixels.
+    fn height(&self, layout: &Layout) -> i64 {
+        let zoomed = |scene, options: &Options| (height_of(scene, options) + 2) * i64::from(layout.zoom) / 100;
+        let heading = if self.runs.len() > 1 { HEADING_HEIGHT } else { 0 };
+        let runs = self.runs.iter().zip(&layout.options);
+        let heights: Vec<i64> =
+            runs.map(|(loaded, options)| heading + loaded.run().map_or(0, |run| zoomed(&run.scene, options))).collect();
+        let shown = heights.chunks(layout.columns).filter_map(|row| row.iter().max()).sum();
+        scenes(&self.other_runs)
+            .map(|scene| zoomed(scene, &Options { axis: AxisMode::suited_to(scene), ..layout.options[0].clone() }))
+            .fold(shown, i64::max)
+    }
+}
+
+fn scenes(runs: &[Rc<LoadedRun>]) -> impl Iterator<Item = &Scene> {
+    runs.iter().filter_map(|loaded| Some(&loaded.run().ok()?.scene))
+}

@@ -1,0 +1,213 @@
+//! The code of a run as the page lists it: the whole lock definition, or the excerpt that a slide shows.
+
+use locklab_core::history::{ClientEvent, Event, EventKind, LeaveReason, LockEvent, Step};
+use locklab_core::i18n::Language;
+use locklab_core::view::translate_code;
+use similar::{ChangeTag, TextDiff};
+
+use super::{LoadedRun, Run, TokenKind, tokenize_lock};
+
+/// A line of a lock definition, or a step of the application.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct CodeLine {
+    /// The position in the definition or among the steps, starting at 1.
+    pub number: usize,
+    /// The text in English, without a line break.
+    pub source: String,
+    /// The text to display.
+    pub tokens: Vec<(TokenKind, String)>,
+    /// The indices of the clients that are at this line.
+    pub clients: Vec<usize>,
+    /// How the line differs from the previous run's code.
+    pub change: ChangeTag,
+}
+
+impl CodeLine {
+    fn new(number: usize, source: &str, tokens: &[(TokenKind, &str)]) -> CodeLine {
+        let tokens = tokens.iter().map(|(kind, text)| (*kind, (*text).to_owned())).collect();
+        CodeLine { number, source: source.trim_end().to_owned(), tokens, clients: Vec::new(), change: ChangeTag::Equal }
+    }
+
+    /// Returns every line of a run's lock definition.
+    pub fn definition(run: &Run, language: Language) -> Vec<CodeLine> {
+        let english = &run.history.header.definition;
+        let translated: String = translate_code(english, language).lines().map(compact).collect();
+        let tokens = tokenize_lock(&translated);
+        let lines = english.lines().zip(tokens.split_inclusive(|(_, token)| token.ends_with('\n')));
+        (1..).zip(lines).map(|(number, (source, tokens))| CodeLine::new(number, &compact(source), tokens)).collect()
+    }
+}
+
+/// The code on a slide.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Excerpt {
+    /// The application's steps. Clients with the same steps share an entry.
+    pub programs: Vec<Vec<CodeLine>>,
+    /// The sections of the lock that the run uses. A script follows its call if that is new or running.
+    pub lock: Vec<CodeLine>,
+}
+
+impl Excerpt {
+    /// Returns the code after the first `events` events. It has the removed lines only until the run starts.
+    pub fn new(loaded: &LoadedRun, previous: Option<&LoadedRun>, events: usize, language: Language) -> Option<Excerpt> {
+        let run = loaded.run().ok()?;
+        let definition = CodeLine::definition(run, language);
+        let mut lock = used_sections(run, &definition);
+        if let Some(old) = previous.and_then(|previous| previous.run().ok())
+            && old.history.header.definition != run.history.header.definition
+            && !lock.is_empty()
+        {
+            lock = compare(&used_sections(old, &CodeLine::definition(old, language)), &lock);
+            lock.retain(|line| events == 0 || line.change != ChangeTag::Delete);
+        }
+
+        let mut programs: Vec<Vec<CodeLine>> = Vec::new();
+        for (client, settings) in loaded.scenario.clients.iter().enumerate() {
+            let mut steps = program(loaded, client)?;
+            if let Some(old) = previous.and_then(|previous| program(previous, client)) {
+                steps = compare(&old, &steps);
+                steps.retain(|step| step.change != ChangeTag::Delete);
+            }
+            let place = Place::after(run.history.events.get(..events)?, client, &settings.steps);
+            if let Some(line) = lock.iter_mut().find(|line| Some(line.number) == place.line) {
+                line.clients.push(client);
+            }
+            let current = steps.iter().position(|step| step.number == place.step);
+            let row = programs.iter().position(|other| text(other) == text(&steps)).unwrap_or(programs.len());
+            if row == programs.len() {
+                programs.push(steps);
+            }
+            if let Some(current) = current {
+                programs[row][current].clients.push(client);
+            }
+        }
+        Some(Excerpt { programs, lock: lock.iter().flat_map(|line| with_script(line, &definition, events)).collect() })
+    }
+}
+
+/// Where a client is in the code. While it works, it stays at the step before.
+#[derive(Default)]
+struct Place {
+    /// The number of its step, or 0 if it is not running.
+    step: usize,
+    /// The line of the last command that it has sent since that step began.
+    line: Option<usize>,
+}
+
+impl Place {
+    fn after(events: &[Event], index: usize, steps: &[Step]) -> Place {
+        let mut place = Place::default();
+        for event in events {
+            let is_past = events.last().is_some_and(|last| event.at < last.at);
+            match &event.kind {
+                EventKind::Sent { client, location: Some(location), .. } if usize::from(client.0) == index => {
+                    place.line = Some(location.line.into());
+                }
+                EventKind::Client { client, event } if usize::from(client.0) == index => match event {
+                    ClientEvent::Step { step: Step::Work(_) } => {}
+                    ClientEvent::Step { step } => place = Place::find(steps, place.step, |next| next == *step),
+                    // The watchdog sleeps between its renewals.
+                    ClientEvent::Lock { event: LockEvent::Renewed { .. }, .. } if is_past => place.line = None,
+                    // A client that gives up unlocks without announcing the step.
+                    ClientEvent::Left { reason: LeaveReason::Releasing, .. } => {
+                        place = Place::find(steps, place.step.saturating_sub(1), |next| {
+                            matches!(next, Step::Unlock { .. })
+                        });
+                    }
+                    ClientEvent::Started { .. } | ClientEvent::Finished { .. } => place = Place::default(),
+                    _ => {}
+                },
+                _ => {}
+            }
+        }
+        place
+    }
+
+    /// Finds the first wanted step from the index `start` on, or else the last one before it, which is a retry.
+    fn find(steps: &[Step], start: usize, is_wanted: impl Fn(Step) -> bool) -> Place {
+        let index = (start..steps.len()).chain((0..start).rev()).find(|index| is_wanted(steps[*index]));
+        Place { step: index.map_or(0, |index| index + 1), line: None }
+    }
+}
+
+/// Returns a client's steps without its work, and without its lock calls if they send nothing.
+fn program(loaded: &LoadedRun, client: usize) -> Option<Vec<CodeLine>> {
+    let history = &loaded.run().ok()?.history;
+    let settings = loaded.scenario.clients.get(client)?;
+    let has_lock = executed_lines(&history.events).next().is_some();
+    let mut lines = Vec::new();
+    for (number, step) in (1..).zip(&settings.steps) {
+        if matches!(step, Step::Work(_)) || (step.slot().is_some() && !has_lock) {
+            continue;
+        }
+        let slot = step.slot().filter(|_| history.header.locks.len() > 1);
+        let lock = slot.map(|slot| settings.locks[usize::from(slot)].0);
+        let source = step.format(lock.map(|lock| history.header.locks[usize::from(lock.0)].key.clone()));
+        lines.push(CodeLine::new(number, &source, &[(TokenKind::Plain, &source)]));
+    }
+    Some(lines)
+}
+
+/// Returns the line of each command among the events.
+pub fn executed_lines(events: &[Event]) -> impl DoubleEndedIterator<Item = usize> {
+    events.iter().filter_map(|event| match &event.kind {
+        EventKind::Sent { location, .. } => location.map(|location| location.line.into()),
+        _ => None,
+    })
+}
+
+fn sections(definition: &[CodeLine]) -> impl Iterator<Item = &[CodeLine]> {
+    definition.chunk_by(|_, next| next.source.starts_with(char::is_whitespace))
+}
+
+/// Returns the sections that the run executes, and the release even if no client gets that far.
+fn used_sections(run: &Run, definition: &[CodeLine]) -> Vec<CodeLine> {
+    let executed: Vec<usize> = executed_lines(&run.history.events).collect();
+    let used = sections(definition).filter(|section| {
+        let is_release = section[0].source == "release:" && section.len() > 1;
+        is_release || section.iter().any(|line| executed.contains(&line.number))
+    });
+    used.flatten().cloned().collect()
+}
+
+/// Returns the line, followed by the script that it calls if the line is running, or is new and the run has not begun.
+fn with_script(line: &CodeLine, definition: &[CodeLine], events: usize) -> Vec<CodeLine> {
+    let is_open = (events == 0 && line.change == ChangeTag::Insert) || !line.clients.is_empty();
+    let name = line.source.split(' ').find_map(|word| word.strip_prefix('@')).filter(|_| is_open);
+    let heading = name.map(|name| format!("script {name}:"));
+    let script = sections(definition).find(|section| Some(&section[0].source) == heading.as_ref());
+    let mut lines = vec![line.clone()];
+    for statement in script.unwrap_or_default().iter().skip(1) {
+        let mut statement = CodeLine { change: line.change, ..statement.clone() };
+        statement.tokens.insert(0, (TokenKind::Plain, "  ".to_owned()));
+        lines.push(statement);
+    }
+    lines
+}
+
+/// Merges two versions, as a unified diff does.
+fn compare(old: &[CodeLine], new: &[CodeLine]) -> Vec<CodeLine> {
+    let old_text = text(old);
+    let new_text = text(new);
+    let diff = TextDiff::from_lines(&old_text, &new_text);
+    let lines = diff.iter_all_changes().filter_map(|change| {
+        let line = change.new_index().map(|index| &new[index]).or(change.old_index().map(|index| &old[index]))?;
+        Some(CodeLine { change: change.tag(), ..line.clone() })
+    });
+    lines.collect()
+}
+
+fn text(lines: &[CodeLine]) -> String {
+    lines.iter().flat_map(|line| [line.source.as_str(), "\n"]).collect()
+}
+
+/// Fits a line to a narrow panel: halves its indentation and removes the padding before its replies or comment.
+fn compact(line: &str) -> String {
+    let indent = line.len() - line.trim_start_matches(' ').len();
+    let line = &line[indent / 2..];
+    let padded = [" -> ", "  # "].into_iter().find_map(|start| line.find(start));
+    match padded.map(|at| line.split_at(at)).filter(|(command, _)| !command.trim().is_empty()) {
+        Some((command, rest)) => format!("{} {}\n", command.trim_end(), rest.trim_start()),
+        None => format!("{line}\n"),
+    }
+}

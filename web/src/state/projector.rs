@@ -1,0 +1,88 @@
+//! Presentation mode, in which a slide's text and one picture fill the window.
+
+use locklab_core::view::svg::Detail;
+use serde::{Deserialize, Serialize};
+
+use super::{Deck, State, View, Viewport};
+
+/// The picture that presentation mode shows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Picture {
+    /// The timelines of the primary and compared runs.
+    Timeline,
+    /// The state diagram of the primary run.
+    Diagram,
+    /// The code of the primary run.
+    Code,
+}
+
+/// What a reload must restore besides the URL.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Session {
+    projected: Option<Picture>,
+    is_simple: bool,
+    /// The slide's index. The URL of a run has only a position, which several slides can share.
+    slide: usize,
+    /// The digest of the run that has this slide. The tab may load another URL next.
+    run: Option<String>,
+}
+
+impl State {
+    /// Returns the picture on the projector. An introduction that quotes code shows that instead of an empty timeline.
+    pub fn projected_picture(&self) -> Option<Picture> {
+        let slide = self.presentation.as_ref().filter(|_| self.loaded.is_lesson).map(|shown| shown.slide());
+        let introduces_code = self.cursor.events == 0 && slide.is_some_and(|slide| slide.text.english().contains('`'));
+        self.projected
+            .map(|picture| if picture == Picture::Timeline && introduces_code { Picture::Code } else { picture })
+    }
+
+    /// Returns what to save for a reload.
+    pub fn session(&self) -> Session {
+        let slide = self.presentation.as_ref().map_or(0, |shown| shown.index);
+        let run = self.loaded.run().ok().map(|run| run.digest.clone());
+        Session { projected: self.projected, is_simple: self.detail == Detail::Simple, slide, run }
+    }
+
+    /// Restores a session, after its URL has been opened.
+    pub fn resume(self, session: Session) -> State {
+        let detail = if session.is_simple { Detail::Simple } else { Detail::Full };
+        let slide = if session.run == self.session().run { session.slide } else { 0 };
+        State { projected: session.projected, detail, ..self }.ensure_slides(slide)
+    }
+
+    pub(super) fn project(self, picture: Picture) -> State {
+        let detail = if self.projected.is_some() { self.detail } else { Detail::Simple };
+        State {
+            projected: Some(picture),
+            detail,
+            viewport: Viewport::default(),
+            picker_open: false,
+            error: None,
+            ..self
+        }
+        .close_tooltips()
+    }
+
+    pub(super) fn stop_projecting(self) -> State {
+        let state = State { projected: None, detail: Detail::Full, ..self };
+        if state.view == View::Run { state.end_presentation() } else { state }
+    }
+
+    /// In presentation mode, gives a run without slides its deck, open at `index`. Leaves the mode if the view has
+    /// nothing to present, or has an error to show.
+    pub(super) fn ensure_slides(self, index: usize) -> State {
+        if self.projected.is_none() || self.is_in_lesson() {
+            return self;
+        }
+        if self.view != View::Run || self.error.is_some() {
+            return self.stop_projecting();
+        }
+        if self.presentation.is_some() {
+            return self;
+        }
+        match Deck::of_run(&self.loaded) {
+            Some(deck) => self.present(deck, index),
+            None => self.stop_projecting(),
+        }
+    }
+}

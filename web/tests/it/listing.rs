@@ -1,0 +1,54 @@
+//! The code on a slide.
+
+use locklab_core::history::{ClientEvent, EventKind, Operation};
+use locklab_core::i18n::Language;
+use locklab_web::{Action, COURSE, State};
+use similar::ChangeTag;
+
+fn open(route: &str) -> State {
+    State::new(Language::English).apply(Action::Navigate(route.to_owned()))
+}
+
+fn changes(route: &str) -> Vec<String> {
+    let excerpt = open(route).excerpt().unwrap();
+    let lines = excerpt.programs.iter().flatten().chain(&excerpt.lock).filter(|line| line.change != ChangeTag::Equal);
+    lines.map(|line| format!("{}{}", line.change, line.source.trim())).collect()
+}
+
+#[test]
+fn a_slide_marks_what_differs_from_the_previous_run_or_stop() {
+    assert!(changes("tour/01-setnx").is_empty());
+    assert_eq!(changes("tour/01-setnx/99"), ["+EXPIRE {key} {ttl_s}"]);
+    assert_eq!(changes("tour/20-lock-misuse/99"), ["+lock", "+unlock"]);
+    let fencing = changes("tour/09-fencing").join("\n");
+    assert!(fencing.contains("+return redis.call('INCR', KEYS[2])") && fencing.contains("-EVAL @renew"), "{fencing}");
+    assert!(changes("lessons/09-fencing").is_empty());
+}
+
+#[test]
+fn a_client_is_marked_at_the_command_or_write_that_it_sends() {
+    for route in COURSE.iter().flat_map(|chapter| [1, 99].map(|slide| format!("lessons/{}/{slide}", chapter.stem))) {
+        let mut state = open(&route);
+        let history = state.loaded.run().unwrap().history.clone();
+        for (index, event) in history.events.iter().enumerate().take(300) {
+            state.cursor.events = index + 1;
+            match &event.kind {
+                EventKind::Sent { client, location: Some(location), .. } => {
+                    let lock = state.excerpt().unwrap().lock;
+                    let marked = lock.iter().find(|line| line.clients.contains(&client.0.into()));
+                    assert_eq!(marked.map(|line| line.number), Some(location.line.into()), "{route}, {index}");
+                }
+                EventKind::Client {
+                    client,
+                    event: ClientEvent::ResourceRequest { operation: Operation::Write, .. },
+                } => {
+                    let excerpt = state.excerpt().unwrap();
+                    let lines = excerpt.programs.iter().flatten().chain(&excerpt.lock);
+                    let marked = lines.filter(|line| line.clients.contains(&client.0.into()));
+                    assert_eq!(marked.map(|line| &line.source).collect::<Vec<_>>(), ["write"], "{route}, {index}");
+                }
+                _ => {}
+            }
+        }
+    }
+}

@@ -1,0 +1,162 @@
+//! Every slide shows what its sentence says.
+
+use std::collections::BTreeSet;
+
+use locklab_core::i18n::Language;
+use locklab_core::view::svg::{Detail, Hover, Options, StyleSheet, svg};
+use locklab_core::view::{AxisMode, BarKind, Diagram, Element, ExchangeTarget, Focus, Point, Prominence, Scene, Tone};
+use locklab_core::wire::ClientId;
+use locklab_web::{Action, COURSE, Position, Slide, SlideAction, SlideKind, State};
+
+use crate::course::slides;
+
+/// A slide that narrates a moment of a run.
+struct Narrated<'s> {
+    state: &'s State,
+    slide: &'s Slide,
+    scene: &'s Scene,
+    present: Point,
+}
+
+impl Narrated<'_> {
+    fn timeline(&self, language: Language, detail: Detail) -> String {
+        let options = Options {
+            language,
+            detail,
+            width: 800,
+            axis: AxisMode::suited_to(self.scene),
+            present: Some(self.present),
+            focus: self.state.focus().to_vec(),
+            style: StyleSheet::External,
+            hover: Hover::Page,
+            ..Options::default()
+        };
+        svg(self.scene, &options)
+    }
+
+    fn stops_at_its_events(&self) -> bool {
+        let end = Focus::new(self.scene, &self.slide.focus).end();
+        let marks = self.scene.marks.iter().filter(|mark| mark.prominence == Prominence::High).map(|mark| mark.at);
+        let writes = self.scene.exchanges.iter().filter(|access| matches!(access.target, ExchangeTarget::Write(_)));
+        let mut notable = marks.chain(writes.map(|write| write.anchor()));
+        // A question looks ahead, to the event that it asks about.
+        let may_go_on = self.slide.kind == SlideKind::Question;
+        end <= self.present
+            && (may_go_on || !notable.any(|point| (end.event..self.present.event).contains(&point.event)))
+    }
+
+    /// Each event has a highlighted shape, and each read or write a highlighted label.
+    fn highlights_its_events(&self, language: Language, detail: Detail) -> bool {
+        let drawing = self.timeline(language, detail);
+        let tags = drawing.split('<').filter(|tag| tag.contains(" focus") && !tag.contains(" future"));
+        let ids = tags.filter_map(|tag| tag.split_once("id=\"")?.1.split('"').next()?.parse().ok());
+        let highlighted: Vec<Element> = ids.collect();
+        let callouts: String = drawing.split('<').filter(|tag| tag.contains(" callout")).collect();
+        self.slide.focus.iter().all(|event| {
+            let owner = self.scene.owners[*event as usize];
+            let is_labelled = match owner {
+                Element::Exchange(index) if self.scene.exchanges[index as usize].outcome.is_some() => {
+                    let plain = self.scene.outline.labels.get(&owner).filter(|_| detail == Detail::Simple);
+                    let label = plain.unwrap_or(&self.scene.exchanges[index as usize].label);
+                    callouts.contains(&label.in_language(language).replace('<', "&lt;"))
+                }
+                _ => true,
+            };
+            let own = Focus::new(self.scene, &[*event]);
+            is_labelled && highlighted.iter().any(|element| own.contains(*element))
+        })
+    }
+
+    /// Each client that the sentence names does something that is highlighted, or that still goes on.
+    fn shows_its_clients(&self) -> bool {
+        let focus = Focus::new(self.scene, &self.slide.focus);
+        let bars = (0..).map(Element::Bar).zip(&self.scene.bars);
+        let bars = bars.filter(|(id, bar)| focus.contains(*id) || (bar.from..=bar.until).contains(&self.present));
+        let marks = (0..).map(Element::Mark).zip(&self.scene.marks).filter(|(id, _)| focus.contains(*id));
+        let tones: Vec<Tone> = bars.map(|(_, bar)| bar.tone).chain(marks.map(|(_, mark)| mark.tone)).collect();
+        let clients = &self.state.loaded.run().unwrap().history.header.clients;
+        let mut named = (0..).map(ClientId).zip(clients);
+        self.slide.kind == SlideKind::Question
+            || named.all(|(id, client)| {
+                let mut requests = (0..).map(Element::Exchange).zip(&self.scene.exchanges);
+                !self.slide.text.english().contains(&format!("**{}**", client.name))
+                    || tones.contains(&Tone::Client(id))
+                    || requests.any(|(element, request)| {
+                        focus.contains(element)
+                            && self.scene.lanes[usize::from(request.client.0)].name.english() == client.name
+                    })
+            })
+    }
+
+    /// Two clients inside one lock get the banner of the diagram and the frame of the timeline.
+    fn shows_two_holders(&self) -> bool {
+        let run = self.state.loaded.run().unwrap();
+        let header = &run.history.header;
+        let mut snapshot = run.snapshots.after(self.state.cursor.events);
+        snapshot.at = self.present.time;
+        let inside = snapshot.clients.iter().filter(|client| client.sections > 0).count();
+        let has_two_holders = inside > 1 && header.guarantees.exclusion && header.locks.len() == 1;
+        let diagram =
+            Diagram { header, scene: self.scene, snapshot: &snapshot, step: None, focus: &[], max_records: 2 };
+        diagram.svg(Language::English).contains("both in the critical section") == has_two_holders
+            && (!has_two_holders || self.timeline(Language::English, Detail::Simple).contains("class=\"overlap\""))
+    }
+
+    /// A critical section in focus is at least 2% of the axis wide, unless it is that short.
+    fn has_no_sliver(&self) -> bool {
+        let focus = Focus::new(self.scene, &self.slide.focus);
+        let least = self.scene.end.0 / 50;
+        let bars = (0..).map(Element::Bar).zip(&self.scene.bars);
+        let mut sections = bars.filter(|(id, bar)| bar.kind == BarKind::Section && focus.contains(*id));
+        AxisMode::suited_to(self.scene) == AxisMode::Adaptive
+            || sections.all(|(_, bar)| {
+                self.present.time.since(bar.from.time).0 >= least || bar.until.time.since(bar.from.time).0 < least
+            })
+    }
+}
+
+fn arrives_within_three_seconds(state: &State) -> bool {
+    let is_last = state.presentation.as_ref().unwrap().next().is_none();
+    is_last
+        || !(0..30)
+            .fold(state.apply(Action::Slide(SlideAction::Next)), |state, _| state.apply(Action::Tick(100)))
+            .playing
+}
+
+/// Only a name in bold gets its color. In English, "A" can also be the article.
+fn colors_every_client(slide: &Slide) -> bool {
+    let clients = &slide.loaded.run().unwrap().history.header.clients;
+    Language::ALL.into_iter().all(|language| {
+        let plain: String = slide.text.in_language(language).split("**").step_by(2).collect();
+        let mut words = plain.split('`').step_by(2).flat_map(|text| text.split(|c: char| !c.is_ascii_alphanumeric()));
+        words.all(|word| {
+            (language, word) == (Language::English, "A") || clients.iter().all(|client| client.name != word)
+        })
+    })
+}
+
+#[test]
+fn every_slide_shows_what_its_sentence_says() {
+    let mut failures = BTreeSet::new();
+    for state in COURSE.iter().flat_map(slides) {
+        let shown = state.presentation.as_ref().unwrap();
+        let slide = shown.slide();
+        let mut check = |name: &str, holds: bool| {
+            failures.extend((!holds).then(|| format!("{}/{}: {name}", state.open_stem().unwrap(), shown.index + 1)));
+        };
+        check("takes too long", arrives_within_three_seconds(&state));
+        check("has a client without a color", colors_every_client(slide));
+        let Position::At(present) = slide.position else { continue };
+        let narrated = Narrated { state: &state, slide, scene: &state.loaded.run().unwrap().scene, present };
+        check("names no event", !state.focus().is_empty());
+        check("shows a later event", narrated.stops_at_its_events());
+        check("names a client that it does not show", narrated.shows_its_clients());
+        check("is wrong about two holders", narrated.shows_two_holders());
+        check("has a sliver", narrated.has_no_sliver());
+        for language in Language::ALL {
+            check("hides an event", narrated.highlights_its_events(language, Detail::Full));
+            check("hides an event at the simple level", narrated.highlights_its_events(language, Detail::Simple));
+        }
+    }
+    assert!(failures.is_empty(), "{failures:#?}");
+}
