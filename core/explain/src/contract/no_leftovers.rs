@@ -185,7 +185,8 @@ fn no_rollback<'a>(trace: &Trace<'a>, acquire: &Operation) -> Option<Finding<'a>
 fn may_be_undone(trace: &Trace, write: &Call, calls: &[Call]) -> bool {
     let mut later = calls.iter().filter(|call| call.sent > write.sent && call.node == write.node);
     later.any(|call| {
-        !call.is_repeat_of(write) && !call.is_housekeeping() && !(write.wrote && trace.is_on_side_key(call))
+        let is_unrelated = call.is_housekeeping() || (write.wrote && trace.is_on_side_key(call));
+        !call.is_repeat_of(write) && !is_unrelated
     })
 }
 

@@ -29,6 +29,9 @@ pub enum Probe {
     Release,
 }
 
+/// Performs one experiment.
+type RunExperiment<'a, E> = dyn Fn(&[Undo], Probe) -> Result<Trial, E> + 'a;
+
 /// What a change is for, best candidate for the lease first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Role {
@@ -62,11 +65,7 @@ impl Acquisition {
     ///
     /// # Errors
     /// Returns the first error of `run`, which performs one experiment. For n changes, there are at most 3n + 4.
-    pub fn examine<E>(
-        control: &Trial,
-        holder: ClientId,
-        run: &dyn Fn(&[Undo], Probe) -> Result<Trial, E>,
-    ) -> Result<Acquisition, E> {
+    pub fn examine<E>(control: &Trial, holder: ClientId, run: &RunExperiment<'_, E>) -> Result<Acquisition, E> {
         let changes = change::of_acquire(control, holder);
         let mut lab = Lab { control, holder, run, changes: &changes, missing: Members::List, known: BTreeMap::new() };
         let roles = lab.roles()?;
@@ -80,7 +79,7 @@ type Subset = BTreeSet<usize>;
 struct Lab<'a, E> {
     control: &'a Trial,
     holder: ClientId,
-    run: &'a dyn Fn(&[Undo], Probe) -> Result<Trial, E>,
+    run: &'a RunExperiment<'a, E>,
     changes: &'a [Change],
     missing: Members,
     /// Whether the rival got in, for each experiment so far.
