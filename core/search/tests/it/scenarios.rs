@@ -7,7 +7,7 @@ use locklab_locks::LockSpec;
 use locklab_scenario::{Scenario, library};
 use locklab_search::{Answer, Progress, Search, scenario_budget};
 
-const MAX_STATES: usize = 4_000;
+const MAX_STATES: usize = 16_000;
 
 #[test]
 #[ignore = "slow; run by cargo xtask test --all"]
