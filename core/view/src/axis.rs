@@ -153,6 +153,14 @@ impl Axis {
         }
     }
 
+    /// Returns the position just before `point`: that of the previous event at its instant, or the instant's start.
+    pub fn x_before(&self, point: Point) -> i64 {
+        match point.event.checked_sub(1).filter(|last| self.times.get(*last as usize) == Some(&point.time)) {
+            Some(last) => self.x_of_event(last),
+            None => self.start_of_time(point.time),
+        }
+    }
+
     /// Returns the time at pixel `x`. This inverts [`Axis::x_of_time`] to pixel precision.
     pub fn time_at(&self, x: i64) -> Time {
         let next = self.knots.partition_point(|knot| self.scaled_x(*knot) <= x).max(1);

@@ -28,6 +28,9 @@ impl<'s> Focus<'s> {
     /// Finds the elements for the events with these indices. Indices that are out of range are ignored.
     pub fn new(scene: &'s Scene, events: &[u32]) -> Focus<'s> {
         let mut focus = Focus { scene, events: BTreeSet::new(), elements: BTreeSet::new() };
+        if events.is_empty() {
+            return focus;
+        }
         for event in events.iter().copied().filter(|event| (*event as usize) < scene.owners.len()) {
             focus.add_event(event);
         }

@@ -1,11 +1,12 @@
 //! Client names and lock names.
 
 use locklab_core::locks;
+use locklab_core::view::svg::client_class;
 use yew::{Html, html};
 
 /// Renders a client's name in its timeline color.
 pub fn chip(index: usize, name: &str) -> Html {
-    html! { <span class={format!("chip client-{}", index % 6)}>{ name.to_owned() }</span> }
+    html! { <span class={format!("chip {}", client_class(index))}>{ name.to_owned() }</span> }
 }
 
 /// Renders the version under which the main story knows a lock, such as `v4`, if it has one.

@@ -3,6 +3,7 @@
 use locklab_core::api::CoverageReport;
 use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
+use locklab_core::view::svg::client_class;
 use pulldown_cmark::{Event, OffsetIter, Parser, Tag};
 use yew::{Html, html};
 
@@ -83,7 +84,7 @@ fn render_children(events: &mut OffsetIter<'_>, source: &str, clients: &[&str]) 
             Event::End(_) => break,
             Event::Start(Tag::Strong) => {
                 let client = clients.iter().position(|name| *name == source[range.clone()].trim_matches('*'));
-                let class = client.map(|index| format!("client-name client-{}", index % 6));
+                let class = client.map(|index| format!("client-name {}", client_class(index)));
                 html! { <strong {class}>{ render_children(events, source, clients) }</strong> }
             }
             Event::Start(tag) => element(&tag, render_children(events, source, clients)),

@@ -193,12 +193,11 @@ fn at_time(run: &Run, at: Time) -> Cursor {
 }
 
 fn before(run: &Run, point: Point) -> Cursor {
-    let last = point.event.checked_sub(1).filter(|last| run.scene.times.get(*last as usize) == Some(&point.time));
     Cursor {
         step: run.steps.partition_point(|step| step.at.event < point.event).saturating_sub(1),
         events: point.event as usize,
         at: point.time,
-        x: last.map_or_else(|| run.track.start_of_time(point.time), |last| run.track.x_of_event(last)),
+        x: run.track.x_before(point),
     }
 }
 

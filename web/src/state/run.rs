@@ -123,8 +123,8 @@ impl LoadedRun {
         }
     }
 
-    /// Prepares the run for a lesson about the properties in `focus`. If it violates none of them, all are marked.
-    /// Two holders always are.
+    /// Prepares the run for a lesson about the properties in `focus`. Only those and mutual exclusion are marked,
+    /// unless the run violates none of them.
     pub(super) fn for_lesson(mut self, focus: &[Property]) -> LoadedRun {
         if let Ok(run) = self.run.as_mut().map(Rc::make_mut) {
             let is_taught = |property| property == Property::MutualExclusion || focus.contains(&property);

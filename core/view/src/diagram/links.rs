@@ -87,7 +87,8 @@ impl Diagram<'_> {
     fn in_flight(&self, exchange: &Exchange) -> Option<Link> {
         let progress = |from: Point, until: Time| {
             let is_under_way = (from.event as usize) < self.snapshot.events && self.snapshot.at < until;
-            let (elapsed, latency) = (self.snapshot.at.since(from.time).0, until.since(from.time).0);
+            let elapsed = self.snapshot.at.since(from.time).0;
+            let latency = until.since(from.time).0;
             is_under_way.then(|| Progress::InFlight((u128::from(elapsed) * 100 / u128::from(latency.max(1))) as i64))
         };
         let executed = exchange.executed?;

@@ -7,7 +7,7 @@ use locklab_history::History;
 use locklab_i18n::{Language, Localize, Text, tr};
 
 use crate::markup::Markup;
-use crate::svg::{Options, StyleSheet, axis_of, svg};
+use crate::svg::{Options, StyleSheet, axis_of, client_class, svg};
 use crate::{LaneOwner, Scene, Snapshots};
 
 /// The maximum number of playback steps. Later events are still drawn.
@@ -54,7 +54,7 @@ fn controls(page: &mut Markup, scene: &Scene, history: &History, language: Langu
     page.open("dl", &[("id", &"state")]);
     for line in Snapshots::new(history).after(0).lines(&history.header) {
         let class = match line.owner {
-            LaneOwner::Client(client) => format!("client-{}", client.0 % 6),
+            LaneOwner::Client(client) => client_class(client.0.into()),
             _ => "plain".into(),
         };
         page.text("dt", &[("class", &class)], line.name.in_language(language));

@@ -130,7 +130,8 @@ impl Renderer<'_> {
             // A reply that is still awaited when the connection breaks is lost only then.
             let is_cut_off = matches!(exchange.failure, Some((_, LossReason::Disconnected)));
             let lost = if is_cut_off { last } else { executed };
-            let (x, y) = (lost + 8, end - LOST_MARKER_OFFSET);
+            let x = lost + 8;
+            let y = end - LOST_MARKER_OFFSET;
             self.line("reply", (lost + 3, end), (x, y));
             self.lost(x, y);
         } else if exchange.received.is_some_and(|received| received.time > exchange.anchor().time)

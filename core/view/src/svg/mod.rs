@@ -376,10 +376,15 @@ impl Renderer<'_> {
     }
 }
 
+/// Returns the CSS class that colors the client with this index. [`STYLE`] has six colors, which then repeat.
+pub fn client_class(index: usize) -> String {
+    format!("client-{}", index % 6)
+}
+
 pub(super) fn tone_class(tone: Tone) -> String {
     match tone {
         Tone::Plain => "plain".into(),
-        Tone::Client(client) => format!("client-{}", client.0 % 6),
+        Tone::Client(client) => client_class(client.0.into()),
         Tone::Fault => "fault".into(),
         Tone::Violation => "broken".into(),
         Tone::Rejected => "rejected".into(),

@@ -31,11 +31,7 @@ impl Renderer<'_> {
 
     /// Returns the x coordinate up to which intervals have grown.
     pub(super) fn present_x(&self) -> i64 {
-        let Some(Point { time, event }) = self.options.present else { return i64::MAX };
-        let x = match event.checked_sub(1).filter(|last| self.scene.times.get(*last as usize) == Some(&time)) {
-            Some(last) => self.axis.x_of_event(last),
-            None => self.axis.start_of_time(time),
-        };
-        self.layout.left + x - self.scroll_offset()
+        let Some(present) = self.options.present else { return i64::MAX };
+        self.layout.left + self.axis.x_before(present) - self.scroll_offset()
     }
 }

@@ -5,6 +5,7 @@ use std::rc::Rc;
 use locklab_core::history::Event;
 use locklab_core::i18n::Language;
 use locklab_core::tr;
+use locklab_core::view::svg::client_class;
 use similar::ChangeTag;
 use yew::{Html, Properties, classes, component, html, use_effect_with, use_node_ref};
 
@@ -121,7 +122,7 @@ fn item(line: &CodeLine, id: Option<String>, run: &Run) -> Html {
         ChangeTag::Delete => "del",
     };
     html! {
-        <li {id} class={line.clients.first().map(|client| format!("client-{} current-line", client % 6))}>
+        <li {id} class={line.clients.first().map(|client| format!("{} current-line", client_class(*client)))}>
             <@{tag} class="mono">{ for line.tokens.iter().map(|(kind, text)| token((*kind, text))) }</@>
             <span class="marks">{ for line.clients.iter().map(|index| chip(*index, &clients[*index].name)) }</span>
         </li>
