@@ -13,6 +13,9 @@ use super::syntax::{is_among, is_known};
 const OPTIONS: [&str; 13] =
     ["NX", "XX", "EX", "PX", "EXAT", "PXAT", "GET", "KEEPTTL", "GT", "LT", "IFEQ", "IFNE", "PERSIST"];
 
+/// Arguments that switch a part of a script on or off. Like its numbers, they are constants of the lock.
+const BOOLEANS: [&str; 2] = ["true", "false"];
+
 /// Stands for one or more arguments that a report does not show.
 const HIDDEN: &str = "...";
 
@@ -25,7 +28,7 @@ const SHOWN_SCRIPT_CHARS: usize = 8;
 /// The meaning of an argument.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Argument {
-    /// A command name, an option or a number of keys.
+    /// A command name, an option, a boolean or a number of keys.
     Word(String),
     /// The source or digest of a script, or the name of a function.
     Script,
@@ -87,6 +90,7 @@ fn meaning(hold: &Hold, request: &Request, index: usize) -> Argument {
         _ if is_among(argument, &OPTIONS) || is_known(&text.to_ascii_uppercase()) => {
             Argument::Word(text.to_ascii_uppercase())
         }
+        _ if request.is_script && is_among(argument, &BOOLEANS) => Argument::Word(text),
         _ => number,
     }
 }
