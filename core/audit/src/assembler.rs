@@ -13,8 +13,9 @@ use super::request::Request;
 /// The limit on open transactions. A filtered log can lack their ends.
 const MAX_TRANSACTIONS: usize = 10_000;
 
-/// The limit on the commands of one script. Further ones count as unreadable.
+/// The limits on the commands of one script. Further ones count as unreadable.
 const MAX_SCRIPT_COMMANDS: usize = 10_000;
+const MAX_SCRIPT_BYTES: usize = 16 << 20;
 
 /// The longest time between two lines of one script. They are microseconds apart unless the server is descheduled, so
 /// the lower limit applies once the log is known to lack calls.
@@ -26,6 +27,8 @@ const MAX_FILTERED_SCRIPT_PAUSE: Span = Span::from_millis(2);
 pub(super) struct Assembler {
     /// The last request, to which further commands of its script may be added.
     open: Option<Request>,
+    /// The size of the commands that have been added to it.
+    script_bytes: usize,
     /// The time of the last line.
     last: Option<Time>,
     /// Whether a script without its call has followed a request that cannot have run it.
@@ -36,7 +39,7 @@ pub(super) struct Assembler {
     transactions: BTreeSet<Arc<str>>,
 }
 
-/// A `[0 lua]` line that follows an unreadable line of its script, or exceeds [`MAX_SCRIPT_COMMANDS`].
+/// A `[0 lua]` line that follows an unreadable line of its script, or exceeds the limits on a script.
 #[derive(Debug)]
 pub(super) struct StrayScriptCommand;
 
@@ -52,7 +55,9 @@ impl Assembler {
         } else if let Some(open) = &mut self.open {
             let limit = if self.is_filtered { MAX_FILTERED_SCRIPT_PAUSE } else { MAX_SCRIPT_PAUSE };
             if open.is_script && pause <= limit {
-                if open.calls.len() >= MAX_SCRIPT_COMMANDS {
+                self.script_bytes +=
+                    line.command.args().iter().map(|word| word.len() + size_of_val(word)).sum::<usize>();
+                if open.calls.len() >= MAX_SCRIPT_COMMANDS || self.script_bytes > MAX_SCRIPT_BYTES {
                     return Err(StrayScriptCommand);
                 }
                 open.add_call(line.command);
@@ -61,6 +66,7 @@ impl Assembler {
             self.is_filtered |= !open.is_script || open.lacks_call();
         }
         self.is_interrupted = false;
+        self.script_bytes = 0;
         Ok(self.open.replace(Request::new(line, is_in_transaction)))
     }
 

@@ -268,6 +268,13 @@ fn keys_that_are_deleted_in_bulk_are_not_locks() {
     assert!(try_audit(&log(&lines.iter().map(String::as_str).collect::<Vec<_>>()), &[]).is_none());
 }
 
+#[test]
+fn the_size_of_a_script_is_limited() {
+    let call = format!("1 lua SET page {};", "x".repeat(1 << 20));
+    let lines = format!("1 a EVALSHA 0f 0; {} 900 a SET job aaaaaaaa NX EX 9; 901 a DEL job", call.repeat(17));
+    assert_eq!(try_audit(&short_log(&lines), &[]).unwrap().log.skipped_lines, 2);
+}
+
 /// Writes a log from lines that are separated by semicolons. `@check` is a compare-and-delete script.
 fn short_log(lines: &str) -> String {
     const CHECK: &str = "if redis.call('get',KEYS[1])==ARGV[1] then return redis.call('del',KEYS[1]) end return 0";
