@@ -13,6 +13,8 @@ pub(super) enum Count {
     Holds,
     /// Holds whose acquire is not in the log.
     UnseenStarts,
+    /// Holds whose first request can be either an acquire or a renewal.
+    AmbiguousStarts,
     /// Holds that were released in time.
     Released,
     /// Holds that had no expiry from their acquire to their release.
@@ -49,6 +51,14 @@ pub(super) enum Count {
     Refused,
     /// Those of them with another token than the holder's.
     RivalTokens,
+    /// Those of them on the holder's connection, which several clients therefore share.
+    RefusedBesideHolder,
+    /// Attempts with the token of a refused one.
+    KeptTokens,
+    /// Acquires that came too long after a refusal on their connection to tell a retry from a new request.
+    SlowRetries,
+    /// Waiters for which their key had no room.
+    ForgottenWaiters,
     /// Attempts and reads that found the lease of another connection.
     Visits,
     /// Waiters that got the key after its release.

@@ -271,8 +271,9 @@ impl Statistics {
     fn write(&self, doc: &mut Document) {
         doc.field(Tone::Muted.text(tr!("Times held")), self.describe_holds());
         doc.field(Tone::Muted.text(tr!("Hold time")), self.hold_time.description());
-        let waits = clauses([self.wait_time.map(describe_times), nonzero(tr!("refused attempts"), self.refused)]);
         if self.wait_time.is_some() || self.refused > 0 {
+            let times = self.wait_time.map_or_else(|| tr!("the longest wait is unknown"), describe_times);
+            let waits = clauses([Some(times), nonzero(tr!("refused attempts"), self.refused)]);
             doc.field(Tone::Muted.text(tr!("Wait time")), waits);
         }
         doc.field(Tone::Muted.text(tr!("Lease")), self.describe_lease());
@@ -310,6 +311,9 @@ impl Statistics {
             Some(Quantiles { minimum, maximum, .. }) => tr!("TTL {minimum} to {maximum}", minimum, maximum),
         };
         let margin = match self.margin {
+            Margin::Exceeded(overrun) if self.unordered_releases > 0 => {
+                Some(tr!("exceeded by at least {overrun}", overrun))
+            }
             Margin::Exceeded(overrun) => Some(tr!("exceeded by {overrun}", overrun)),
             Margin::Left(margin) => Some(tr!("smallest margin {margin}", margin)),
             Margin::Unknown => self.ttl.map(|_| tr!("margin unknown")),

@@ -118,15 +118,23 @@ impl Usage<'_> {
         let family = self.family;
         let sample = self.sample;
         let is_string = !sample.is_in_collection && sample.entry().member.is_none();
-        let is_released = self.releases() >= MIN_REPETITIONS && self.is_usual(self.releases());
-        if !is_string || !is_released || !family.has(Count::Visits) {
+        if !is_string || !self.is_usual(self.releases()) || !family.has(Count::Visits) {
+            return None;
+        }
+        // Nobody guards the creation of a cached value with `WATCH`.
+        let is_watched =
+            sample.test.as_ref().is_some_and(|test| test.request.is_in_transaction && !test.returns_value());
+        let is_watched_flag = is_watched && !sample.has_unique_token() && !self.is_used_as_data();
+        // The key of a job is not taken in turns. But a client that was kept out until the expiry has competed for it.
+        if is_watched_flag && self.has_telling_overlap() {
+            return Some(Evidence::Contention);
+        }
+        if self.releases() < MIN_REPETITIONS {
             return None;
         }
         if family.is_common_property() {
-            // Through a pool, any connection removes it. But nobody guards the creation of a cached value with `WATCH`.
-            let is_watched =
-                sample.test.as_ref().is_some_and(|test| test.request.is_in_transaction && !test.returns_value());
-            return (is_watched && !sample.has_unique_token() && !self.is_used_as_data()).then_some(Evidence::Released);
+            // Through a pool, any connection removes it.
+            return is_watched_flag.then_some(Evidence::Released);
         }
         // A value that is always the same says only that the entry is taken, or is a cached flag.
         let is_flag = !family.has(Count::NewValues) && !family.has(Count::WithCheck) && !sample.has_unique_token();

@@ -250,8 +250,11 @@ impl Family {
 
     fn add_hold(&mut self, mut hold: Hold) {
         self.count(Count::Holds);
-        if hold.start == Start::Ambiguous && self.only_renews_with(&hold.acquire().shape()) {
-            hold.set_start_unseen();
+        if hold.start == Start::Ambiguous && self.phase(&hold.acquire().shape()) == Some(Phase::Renew) {
+            self.count(Count::AmbiguousStarts);
+            if !self.acquires_with(&hold.acquire().shape()) {
+                hold.set_start_unseen();
+            }
         }
         if hold.start == Start::Unseen {
             self.count(Count::UnseenStarts);
@@ -264,10 +267,6 @@ impl Family {
         }
         self.offer_endless(&hold);
         self.offer_sample(hold);
-    }
-
-    fn only_renews_with(&self, shape: &str) -> bool {
-        self.phase(shape) == Some(Phase::Renew) && !self.acquires_with(shape)
     }
 
     /// Keeps the last hold without an expiry, which is the one that may be stuck.

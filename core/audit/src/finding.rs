@@ -58,6 +58,12 @@ pub enum Status {
     Possible,
 }
 
+impl Status {
+    fn of(lapse: &Lapse) -> Status {
+        if lapse.basis == Some(Basis::Token) { Status::Certain } else { Status::Probable }
+    }
+}
+
 impl AuditFinding {
     /// Returns the finding as `id:operation`.
     pub fn key(&self) -> String {
@@ -168,18 +174,19 @@ fn check_example(lapse: &Lapse, family: &Family, is_doubtful: bool) -> Vec<Audit
     let overlaps = report.verdict(Property::MutualExclusion).is_violated();
     let mut findings = Vec::new();
     for cause in locklab_explain::findings(&history, &report) {
-        if cause.kind == CauseKind::Unexplained {
+        let breaks_rule = cause.rule.is_some();
+        // What a release did to the next lease depends on the order of the releases.
+        if cause.kind == CauseKind::Unexplained || (breaks_rule && lapse.later_release.is_some()) {
             continue;
         }
         // A holder that is merely late, breaks no rule and overlaps nobody is only a warning.
-        let breaks_rule = cause.rule.is_some();
         let is_defect = (breaks_rule || overlaps) && !is_doubtful;
         findings.push(AuditFinding {
             id: cause.kind,
             operation: cause.operation,
             class: if is_defect { FindingClass::Defect } else { FindingClass::Warning },
             accepted: false,
-            status: if lapse.basis == Some(Basis::Token) { Status::Certain } else { Status::Probable },
+            status: Status::of(lapse),
             cause: if overlaps { with_overlap(&cause.summary, lapse, family) } else { cause.summary },
             fix: cause.fix,
             lines: lines.clone(),
@@ -190,19 +197,21 @@ fn check_example(lapse: &Lapse, family: &Family, is_doubtful: bool) -> Vec<Audit
     findings
 }
 
-/// Reports a holder that came back after `request` had deleted its lease.
+/// Reports a holder that came back after `request` had deleted its lease, or cut it short.
 fn cleared(lapse: &Lapse, request: &Request, family: &Family, is_doubtful: bool) -> AuditFinding {
-    let cause = tr!(
-        "The {command} on line {line} deleted A's lock without its token, and A went on working.",
-        command = request.command.name().escape_debug().to_string(),
-        line = request.line.to_string()
-    );
+    let command = request.command.name().escape_debug().to_string();
+    let line = request.line.to_string();
+    let cause = if lapse.ending == Ending::Expired {
+        tr!("The {command} on line {line} shortened A's lease without its token, and A went on working.", command, line)
+    } else {
+        tr!("The {command} on line {line} deleted A's lock without its token, and A went on working.", command, line)
+    };
     AuditFinding {
         id: CauseKind::Operator,
         operation: Phase::Release,
         class: if lapse.has_rival() && !is_doubtful { FindingClass::Defect } else { FindingClass::Warning },
         accepted: false,
-        status: Status::Certain,
+        status: Status::of(lapse),
         cause: if lapse.has_rival() { with_overlap(&cause, lapse, family) } else { cause },
         fix: CauseKind::Operator.remedy(),
         lines: Incident::new(lapse).lines,
@@ -215,6 +224,14 @@ fn cleared(lapse: &Lapse, request: &Request, family: &Family, is_doubtful: bool)
 fn with_overlap(cause: &Text, lapse: &Lapse, family: &Family) -> Text {
     if lapse.ending == Ending::Overtaken {
         return tr!("{cause} A and B had both found the lock free, so both were holders.", cause);
+    }
+    if let Some(release) = &lapse.later_release {
+        return tr!(
+            "{cause} The log does not show who sent which release. If A sent the one shown, it removed B's lock. If \
+             it sent the one on line {line}, it was later still.",
+            cause,
+            line = release.line.to_string()
+        );
     }
     let is_sender_unknown = match lapse.basis {
         Some(Basis::Elimination) => true,

@@ -54,7 +54,17 @@ pub(super) struct Hold {
     pub is_doubtful: bool,
     /// Whether the holder's last request was a script whose commands are not in the log.
     pub is_unobserved: bool,
+    /// Another client's change of the expiry, unless the holder has renewed the lease since.
+    pub shortening: Option<Shortening>,
     pub store: Store,
+}
+
+/// A request that cut a lease short, without its token and on another connection.
+#[derive(Clone, Debug)]
+pub(super) struct Shortening {
+    pub request: Arc<Request>,
+    /// When the lease would have ended otherwise.
+    pub former_end: Time,
 }
 
 /// Whether the first step of a hold is its acquire.
@@ -151,6 +161,7 @@ impl Hold {
             asked: request.at,
             is_doubtful: false,
             is_unobserved: false,
+            shortening: None,
             store,
         })
     }
@@ -191,6 +202,16 @@ impl Hold {
 
     pub fn may_be_acquired_with(&self, shape: &str) -> bool {
         self.start != Start::Unseen && self.acquire().shape() == shape
+    }
+
+    /// Returns whether a script that has passed its test with this token takes a new lease, and renews none.
+    pub fn is_acquired_again_by(&self, request: &Arc<Request>) -> bool {
+        let first = self.acquire();
+        if self.start != Start::Unseen {
+            return first.shape() == request.shape();
+        }
+        // Only the renewal is known, so any other way of storing the token is taken for the acquire.
+        first.names_on(self.entry()) != request.names_on(self.entry()) && Hold::begin(self.entry(), request).is_some()
     }
 
     /// Returns whether `request` presents the token and makes its write depend on it.
@@ -250,6 +271,13 @@ impl Hold {
             self.ttl = self.expires_at.map(|end| time_to_live(end, request));
         }
         Step { request: request.clone(), phase, change, reply }
+    }
+
+    /// Runs another client's request that brings the expiry forward.
+    pub fn shorten(&mut self, request: &Arc<Request>) {
+        let former_end = self.shortening.as_ref().map(|earlier| earlier.former_end).or(self.expires_at);
+        self.shortening = former_end.map(|former_end| Shortening { request: request.clone(), former_end });
+        self.apply(request);
     }
 
     /// Returns what a request would do to the lease.

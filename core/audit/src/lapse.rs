@@ -18,8 +18,10 @@ pub(super) struct Lapse {
     /// When the lease ended.
     pub ended: Time,
     pub ending: Ending,
-    /// The request that has cleared the lease.
+    /// The request that has cleared the lease, or cut it short.
     pub cleared_by: Option<Arc<Request>>,
+    /// The second of two releases, if either can be this holder's and the other its successor's. `hold` has the first.
+    pub later_release: Option<Arc<Request>>,
     /// Why the holder is thought to have come back, if it is.
     pub basis: Option<Basis>,
     /// Whether a new attempt has come on the holder's connection, so that a read on it says nothing about this hold.
@@ -70,6 +72,8 @@ pub(super) struct Returns {
     pub failed_renewals: u64,
     /// How often the holder changed or removed the lease of another client.
     pub foreign_changes: u64,
+    /// How often it is unknown which of two releases was the holder's. Its times are then lower bounds.
+    pub unordered_releases: u64,
     /// The first example of each kind.
     pub examples: BTreeMap<ExampleKind, Lapse>,
 }
@@ -79,6 +83,7 @@ pub(super) struct Returns {
 pub(super) struct ExampleKind {
     ending: Ending,
     has_rival: bool,
+    is_cleared: bool,
     /// The operation with which the late holder changed another client's lease.
     foreign_change: Option<Phase>,
 }
@@ -120,6 +125,31 @@ impl Lapse {
         self.rivals.push(victim);
     }
 
+    /// Takes the successor's release for this holder's, unless the log suggests that this holder sent `second`.
+    ///
+    /// The holder has then overrun its lease by at least that much, whichever of the two it sent.
+    pub fn take_first_release(&mut self, second: &Arc<Request>) -> Option<Step> {
+        let successor = self.rivals.first_mut()?;
+        let first = successor.last();
+        let as_logged = u8::from(successor.shares_connection(first)) + u8::from(self.hold.shares_connection(second));
+        let swapped = u8::from(self.hold.shares_connection(first)) + u8::from(successor.shares_connection(second));
+        let has_owner_check = successor.steps.iter().any(|step| step.change == Change::None);
+        if as_logged > swapped || has_owner_check || first.presents(&successor.token) {
+            return None;
+        }
+        self.later_release = Some(second.clone());
+        successor.steps.pop()
+    }
+
+    /// Blames the client that shortened the lease, if it would otherwise have lasted until its loss mattered.
+    fn blame_shortening(&mut self) {
+        let Some(shortening) = self.hold.shortening.as_ref().filter(|_| self.ending == Ending::Expired) else { return };
+        let needed_until = self.rivals.first().map_or(self.hold.last(), Hold::acquire).at;
+        if needed_until < shortening.former_end {
+            self.cleared_by = Some(shortening.request.clone());
+        }
+    }
+
     /// Returns the holder's requests from the end of its lease on.
     fn late_steps(&self) -> impl Iterator<Item = &Step> {
         self.hold.later_steps().iter().filter(|step| step.request.at >= self.ended)
@@ -130,9 +160,12 @@ impl Returns {
     /// Records a holder that came back. A client that got the lock after its last request is no rival.
     pub fn add(&mut self, mut lapse: Lapse) {
         let last_line = lapse.last_line();
-        let last = lapse.hold.last();
         lapse.rivals.retain(|rival| rival.acquire().line <= last_line);
-        let foreign_change = lapse.late_steps().find(|step| step.change != Change::None).map(|step| step.phase);
+        lapse.blame_shortening();
+        let last = lapse.hold.last();
+        let change = lapse.late_steps().find(|step| step.change != Change::None);
+        let foreign_change = change.filter(|_| lapse.later_release.is_none()).map(|step| step.phase);
+        self.unordered_releases += u64::from(lapse.later_release.is_some());
         if lapse.has_come_back() {
             self.hold_times.add(last.at.since(lapse.hold.acquire().at));
         }
@@ -147,7 +180,9 @@ impl Returns {
         if lapse.ending != Ending::Removed && is_certain {
             let has_rival = lapse.has_rival();
             self.overlaps += u64::from(has_rival);
-            self.examples.entry(ExampleKind { ending: lapse.ending, has_rival, foreign_change }).or_insert(lapse);
+            let is_cleared = lapse.cleared_by.is_some();
+            let kind = ExampleKind { ending: lapse.ending, has_rival, is_cleared, foreign_change };
+            self.examples.entry(kind).or_insert(lapse);
         }
     }
 
@@ -157,6 +192,7 @@ impl Returns {
         self.overlaps += other.overlaps;
         self.failed_renewals += other.failed_renewals;
         self.foreign_changes += other.foreign_changes;
+        self.unordered_releases += other.unordered_releases;
         for (kind, lapse) in &other.examples {
             self.examples.entry(*kind).or_insert_with(|| lapse.clone());
         }

@@ -30,6 +30,8 @@ pub struct Statistics {
     pub overlaps: u64,
     /// The releases and renewals that changed another client's lease.
     pub foreign_changes: u64,
+    /// The late releases that cannot be told from the next holder's. The earlier of the two is taken for the late one.
+    pub unordered_releases: u64,
     /// The locks that were still held at the end.
     pub still_held: u64,
     /// The successful renewals.
@@ -44,7 +46,7 @@ pub struct Statistics {
     pub ttl: Option<Quantiles>,
     /// The time from an acquire to its holder's release, or to its last command after the lease had ended.
     pub hold_time: HoldTime,
-    /// The time from a client's first attempt to its success. Only attempts with one token or connection are linked.
+    /// The time from a client's first attempt to its success. `None` if the attempts cannot be linked.
     pub wait_time: Option<Quantiles>,
     /// How close the holders came to the end of their leases.
     pub margin: Margin,
@@ -71,7 +73,7 @@ pub struct HoldTime {
 pub enum Longest {
     /// Every hold began and ended in the log.
     Exactly(Span),
-    /// A hold began before the log, or outlasted it.
+    /// A hold may have begun before the log, outlasted it, or ended with a later release.
     AtLeast(Span),
     /// A holder lost its lease and was not seen again, or could not be followed.
     Unknown,
@@ -91,13 +93,14 @@ pub enum Margin {
 
 impl HoldTime {
     /// Summarizes a family, given the times of the holds whose end was seen.
-    fn new(family: &Family, ended: &Durations) -> HoldTime {
+    fn new(family: &Family, returns: &Returns, ended: &Durations) -> HoldTime {
         let holds = family.holds();
         let complete = ended.count().saturating_sub(family.total(Count::UnseenStarts));
         let has_unknown_end = ended.count() + family.open_times.count() < holds || has_lost_track(family);
+        let may_be_longer = complete < holds || family.has(Count::AmbiguousStarts) || returns.unordered_releases > 0;
         let maximum = match ended.maximum().max(family.open_times.maximum()).filter(|_| !has_unknown_end) {
             None => Longest::Unknown,
-            Some(time) if complete < holds => Longest::AtLeast(time),
+            Some(time) if may_be_longer => Longest::AtLeast(time),
             Some(time) => Longest::Exactly(time),
         };
         HoldTime {
@@ -133,6 +136,14 @@ fn has_lost_track(family: &Family) -> bool {
         || family.unfollowed() > 0
 }
 
+/// Returns whether the log shows which attempts are one client's. If not, the wait times would be too short.
+fn are_attempts_linked(family: &Family) -> bool {
+    let is_pooled = family.has(Count::OtherConnection) || family.has(Count::RefusedBesideHolder);
+    let are_linked_by_connection = !is_pooled && !family.has(Count::SlowRetries);
+    let are_linked = family.has(Count::KeptTokens) || are_linked_by_connection;
+    !family.has(Count::Refused) || (are_linked && !family.has(Count::ForgottenWaiters))
+}
+
 impl Statistics {
     /// Summarizes a family, whose credible late holders are `returns`.
     pub(super) fn new(family: &Family, returns: &Returns) -> Statistics {
@@ -147,14 +158,15 @@ impl Statistics {
             came_back: returns.overruns.count(),
             overlaps: returns.overlaps,
             foreign_changes: returns.foreign_changes,
+            unordered_releases: returns.unordered_releases,
             still_held: family.open_times.count(),
             renewals: family.total(Count::Renewals),
             late_renewals: family.total(Count::LateRenewals),
             failed_renewals: returns.failed_renewals,
             resynchronized: family.total(Count::Resynchronized),
             ttl: family.ttls.quantiles(),
-            hold_time: HoldTime::new(family, &hold_times),
-            wait_time: family.wait_times.quantiles(),
+            hold_time: HoldTime::new(family, returns, &hold_times),
+            wait_time: family.wait_times.quantiles().filter(|_| are_attempts_linked(family)),
             margin: Margin::new(family, returns),
             longest_open: family.open_times.maximum(),
             histogram: histogram(&hold_times, family.ttls.median()),

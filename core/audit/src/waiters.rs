@@ -5,7 +5,9 @@ use std::sync::Arc;
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::Bytes;
 
+use super::count::Count;
 use super::entry::Entry;
+use super::family::Family;
 use super::hold::Hold;
 use super::request::Request;
 
@@ -22,27 +24,49 @@ pub(super) struct Waiters {
     queue: Vec<Waiter>,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Waiter {
     /// The time of the first attempt.
     since: Time,
+    /// The time of the first attempt with `token`.
+    token_since: Time,
     /// The last attempt.
     last: Arc<Request>,
     token: Option<Bytes>,
-    /// Whether the client has sent the same token twice, so that its connection is not needed to recognize it.
-    keeps_token: bool,
+    link: Link,
+}
+
+/// How the next attempt of a waiter is recognized.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Link {
+    /// By its token, or else by its connection.
+    Connection,
+    /// Only by its token, which the client has sent twice.
+    Token,
+    /// Another token has followed on its connection. If this one returns, they belong to two clients.
+    Superseded,
 }
 
 impl Waiters {
     /// Records a refused attempt, with the token that tells its client from others.
-    pub fn add(&mut self, request: &Arc<Request>, token: Option<&Bytes>) {
-        let earlier = self.take(request);
+    pub fn add(&mut self, request: &Arc<Request>, token: Option<&Bytes>, family: &mut Family) {
+        let earlier = self.take(request, family);
         let keeps_token = earlier.as_ref().is_some_and(|waiter| waiter.has_token_of(request));
         let since = earlier.map_or(request.at, |waiter| waiter.since);
         if self.queue.len() == MAX_WAITERS {
-            self.queue.remove(0);
+            let index = self.queue.iter().position(|waiter| waiter.link == Link::Superseded).unwrap_or(0);
+            let forgotten = self.queue.remove(index);
+            if forgotten.link != Link::Superseded && forgotten.is_polling_at(request.at) {
+                family.count(Count::ForgottenWaiters);
+            }
         }
-        self.queue.push(Waiter { since, last: request.clone(), token: token.cloned(), keeps_token });
+        self.queue.push(Waiter {
+            since,
+            token_since: if keeps_token { since } else { request.at },
+            last: request.clone(),
+            token: token.cloned(),
+            link: if keeps_token { Link::Token } else { Link::Connection },
+        });
     }
 
     /// Returns the time of the last refused attempt on the connection of `request`.
@@ -57,11 +81,17 @@ impl Waiters {
     /// Removes the waiter that has got the lock, and returns the time of its first attempt.
     ///
     /// Returns `None` if its last attempt was too long ago to be part of the same wait.
-    pub fn remove(&mut self, hold: &Hold) -> Option<Time> {
-        let waiter = self.take(hold.acquire())?;
-        let pause = hold.acquire().at.since(waiter.last.at);
+    pub fn remove(&mut self, hold: &Hold, family: &mut Family) -> Option<Time> {
+        let acquire = hold.acquire();
         let longest_pause = hold.ttl.unwrap_or(Span::ZERO) + MAX_POLL_INTERVAL;
-        if pause <= longest_pause { Some(waiter.since) } else { None }
+        let is_recent = |waiter: &Waiter| acquire.at <= waiter.last.at + longest_pause;
+        if let Some(waiter) = self.take(acquire, family) {
+            return is_recent(&waiter).then_some(waiter.since);
+        }
+        if self.queue.iter().any(|waiter| waiter.is_followed_by(acquire) && is_recent(waiter)) {
+            family.count(Count::SlowRetries);
+        }
+        None
     }
 
     /// Returns the hold of the waiter whose last attempt has succeeded after all, as its later `request` shows.
@@ -69,14 +99,26 @@ impl Waiters {
         let index = self.queue.iter().rposition(|waiter| waiter.has_token_of(request))?;
         let waiter = self.queue.remove(index);
         let hold = Hold::begin(entry, &waiter.last)?;
-        Some(Hold { asked: waiter.since, ..hold })
+        Some(Hold { asked: waiter.token_since, ..hold })
     }
 
-    /// Removes the waiter that sent `request`, which is recognized by its token or else by its connection.
-    fn take(&mut self, request: &Request) -> Option<Waiter> {
-        let by_token = self.queue.iter().rposition(|waiter| waiter.has_token_of(request));
-        let index = by_token.or_else(|| self.queue.iter().rposition(|waiter| waiter.is_polling_with(request)))?;
-        Some(self.queue.remove(index))
+    /// Takes the waiter that sent `request`, which is recognized by its token or else by its connection.
+    fn take(&mut self, request: &Request, family: &mut Family) -> Option<Waiter> {
+        if let Some(index) = self.queue.iter().rposition(|waiter| waiter.has_token_of(request)) {
+            family.count(Count::KeptTokens);
+            let waiter = self.queue.remove(index);
+            return Some(Waiter { since: waiter.token_since, ..waiter });
+        }
+        let index = self.queue.iter().rposition(|waiter| waiter.is_followed_by(request))?;
+        let waiter = &mut self.queue[index];
+        if !waiter.is_polling_at(request.at) {
+            return None;
+        }
+        if waiter.token.is_none() {
+            return Some(self.queue.remove(index));
+        }
+        waiter.link = Link::Superseded;
+        Some(waiter.clone())
     }
 }
 
@@ -85,8 +127,12 @@ impl Waiter {
         self.token.as_ref().is_some_and(|token| request.presents(token))
     }
 
-    /// Returns whether `request` looks like the next attempt of a client that does not keep its token.
-    fn is_polling_with(&self, request: &Request) -> bool {
-        !self.keeps_token && self.last.shares_connection(request) && request.at <= self.last.at + MAX_POLL_INTERVAL
+    /// Returns whether `request` may be the next attempt of a client that does not keep its token.
+    fn is_followed_by(&self, request: &Request) -> bool {
+        self.link == Link::Connection && self.last.shares_connection(request)
+    }
+
+    fn is_polling_at(&self, time: Time) -> bool {
+        time <= self.last.at + MAX_POLL_INTERVAL
     }
 }

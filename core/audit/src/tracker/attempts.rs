@@ -35,9 +35,7 @@ impl Tracker {
             family.count(Count::Overwritten);
         }
         let has_same_value = holder.token == candidate.token;
-        if !holder.shares_connection(request) {
-            family.count(Count::Visits);
-        }
+        family.count(refusal_count(holder, request));
         if !has_same_value && request.may_be_token(&candidate.token) {
             family.count(Count::RivalTokens);
         }
@@ -51,7 +49,7 @@ impl Tracker {
         if has_same_value && !candidate.has_unique_token() {
             family.count(Count::SharedValue);
         }
-        self.waiters.add(request, request.token().filter(|_| !has_same_value));
+        self.waiters.add(request, request.token().filter(|_| !has_same_value), family);
     }
 
     /// Returns whether a script has found its own token in the way of its conditional write, and renewed the lease.
@@ -97,10 +95,10 @@ impl Tracker {
         let is_own_operation = is_renewal_or_release && (names_former_holder || self.names_holder(request));
         if !is_own_operation && self.is_attempt(request, &shape, family) {
             family.count(Count::Refused);
-            if self.holder.as_ref().is_some_and(|hold| !hold.shares_connection(request)) {
-                family.count(Count::Visits);
+            if let Some(holder) = &self.holder {
+                family.count(refusal_count(holder, request));
             }
-            return self.waiters.add(request, request.token());
+            return self.waiters.add(request, request.token(), family);
         }
         // The holder's own renewal or release has failed, so the server no longer had its lease.
         if self.names_holder(request) && is_renewal_or_release && !names_former_holder {
@@ -115,7 +113,7 @@ impl Tracker {
             family.count(Count::UnknownTokens);
         } else if !self.names_holder(request) && self.holder.as_ref().is_some_and(|hold| hold.start == Start::Unseen) {
             // If this token gets the lock later, the request was an attempt.
-            self.waiters.add(request, request.token());
+            self.waiters.add(request, request.token(), family);
         }
     }
 
@@ -139,4 +137,9 @@ impl Tracker {
             request.token().is_some() && !self.names_holder(request) && !self.names_former_holder(request);
         has_old_holder && is_stranger && family.phase(shape).is_none()
     }
+}
+
+/// Returns what a refused attempt counts as, by its connection.
+fn refusal_count(holder: &Hold, attempt: &Request) -> Count {
+    if holder.shares_connection(attempt) { Count::RefusedBesideHolder } else { Count::Visits }
 }

@@ -35,7 +35,7 @@ impl Tracker {
         if hold.start == Start::Seen && hold.acquire().is_script {
             family.add_acquire(hold.acquire().shape());
         }
-        if let Some(asked) = self.waiters.remove(&hold) {
+        if let Some(asked) = self.waiters.remove(&hold, family) {
             hold.asked = asked;
             // A handover needs a release. If the last lapse has no successor yet, that lapse has freed the key.
             let follows_lapse = self.lapses.last().is_some_and(|lapse| !lapse.has_rival());
@@ -49,6 +49,7 @@ impl Tracker {
     pub(super) fn set_holder(&mut self, hold: Hold) {
         self.holder = Some(hold);
         self.is_state_known = true;
+        self.has_had_holder = true;
     }
 
     /// Ends the lease if it has expired by `now`.
@@ -71,7 +72,7 @@ impl Tracker {
         let has_value = !hold.is_in_collection && !hold.store.owners().is_empty();
         let vacant_until = has_value.then(|| hold.store.key_expiry().unwrap_or(Time::NEVER));
         let source = hold.acquire().source.clone();
-        self.last_release = Some(Release { token: hold.token.clone(), source, vacant_until });
+        self.last_release = Some(Release { line: hold.last().line, token: hold.token.clone(), source, vacant_until });
         family.add_released(hold);
     }
 
@@ -97,6 +98,7 @@ impl Tracker {
             ended,
             ending,
             cleared_by: None,
+            later_release: None,
             basis: None,
             is_connection_reused: false,
             rivals: Vec::new(),

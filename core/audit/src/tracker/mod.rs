@@ -35,6 +35,11 @@ pub(super) struct Gaps {
 }
 
 impl Gaps {
+    /// Returns whether a lease as long as that of `hold`, taken in a gap, could have lasted until its first request.
+    fn may_hide_start_of(self, hold: &Hold) -> bool {
+        hold.ttl.is_none_or(|ttl| hold.acquire().at < self.unreadable.unwrap_or(self.start) + ttl)
+    }
+
     fn has_unreadable_line_since(self, time: Time) -> bool {
         self.unreadable.is_some_and(|unreadable| unreadable >= time)
     }
@@ -47,6 +52,7 @@ pub(super) struct Tracker {
     holder: Option<Hold>,
     /// Whether `holder` can be trusted when it is `None`. If not, a client that the log has not shown may hold the key.
     is_state_known: bool,
+    has_had_holder: bool,
     /// The holds that ended without a release, oldest first.
     lapses: Vec<Lapse>,
     /// A former holder that can no longer come back, but whose acquire may have failed (`Hold::is_doubtful`). It is
@@ -65,6 +71,7 @@ pub(super) struct Tracker {
 /// What is remembered of a released hold.
 #[derive(Debug)]
 struct Release {
+    line: u64,
     token: Bytes,
     source: Option<Arc<str>>,
     /// Until when the key still exists with a vacant value, which makes a conditional write fail.
@@ -77,6 +84,7 @@ impl Tracker {
             entry,
             holder: None,
             is_state_known: false,
+            has_had_holder: false,
             lapses: Vec::new(),
             unconfirmed: None,
             waiters: Waiters::default(),
@@ -113,7 +121,7 @@ impl Tracker {
             Access::Read if self.names_former_holder(request) => self.failed_test(request, family),
             Access::Read => self.plain_read(request, family),
             Access::Conditional => self.attempt(request, gaps, family),
-            Access::Checked => self.checked_write(request, family),
+            Access::Checked => self.checked_write(request, gaps, family),
             Access::Blind => self.blind_write(request, family),
             Access::Unknown if self.holder.is_some() => family.count(Count::UnknownCommands),
             Access::Unknown => self.is_state_known = false,

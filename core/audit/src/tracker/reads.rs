@@ -104,7 +104,7 @@ impl Tracker {
                 Found::OtherLease => {
                     family.count(Count::Refused);
                     family.count(Count::Visits);
-                    self.waiters.add(&step.request, None);
+                    self.waiters.add(&step.request, None, family);
                 }
                 Found::OwnLease => family.count(Count::OwnReads),
                 Found::Nothing => {}

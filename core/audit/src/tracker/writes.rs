@@ -6,27 +6,28 @@ use locklab_history::Phase;
 use locklab_history::time::Time;
 use locklab_servers::redis::Value;
 
-use super::Tracker;
 use super::former::FormerHolder;
+use super::{Gaps, Tracker};
 use crate::count::Count;
 use crate::family::Family;
 use crate::hold::{Change, Hold, MARGIN, Start, Step};
 use crate::lapse::{Ending, Lapse};
 use crate::request::Request;
+use crate::syntax::Verb;
 
 /// Two tokens of one lock differ in length by less than this. A value that differs by more is something else.
 const TOKEN_LENGTH_TOLERANCE: usize = 4;
 
 impl Tracker {
     /// Handles a script whose test passed. Its sender held the lock, or has now got it.
-    pub(super) fn checked_write(&mut self, request: &Arc<Request>, family: &mut Family) {
+    pub(super) fn checked_write(&mut self, request: &Arc<Request>, gaps: Gaps, family: &mut Family) {
         if self.names_holder(request) {
             // A former holder may have used the same value, so the sender still has to be identified.
             self.attribute_write(request, family);
         } else if let Some(hold) = self.take_continued_hold(request) {
             self.reinstate(hold, request, family);
         } else if let Some(hold) = Hold::begin(&self.entry, request) {
-            self.checked_acquire(hold, family);
+            self.checked_acquire(hold, gaps, family);
         } else if let Some(hold) = self.waiters.promote(&self.entry, request) {
             self.reinstate(hold, request, family);
         } else if self.has_unknown_token(request) {
@@ -39,7 +40,7 @@ impl Tracker {
     }
 
     /// Handles a script that has stored a new token after its test.
-    fn checked_acquire(&mut self, mut hold: Hold, family: &mut Family) {
+    fn checked_acquire(&mut self, mut hold: Hold, gaps: Gaps, family: &mut Family) {
         let now = hold.acquire().at;
         if let Some(holder) = &self.holder
             && holder.is_in_collection
@@ -50,7 +51,7 @@ impl Tracker {
         }
         self.settle_reads_before(hold.acquire(), family);
         self.end_early(now, family);
-        if !self.is_state_known {
+        if !self.is_state_known && (self.has_had_holder || gaps.may_hide_start_of(&hold)) {
             hold.start = Start::Ambiguous;
         }
         self.grant(hold, family);
@@ -70,10 +71,11 @@ impl Tracker {
     }
 
     /// Takes the former hold whose token `request` presents, unless the request is a new acquire with that token.
-    fn take_continued_hold(&mut self, request: &Request) -> Option<Hold> {
-        let index = self.lapses.iter().rposition(|lapse| {
-            request.presents(&lapse.hold.token) && !lapse.hold.may_be_acquired_with(&request.shape())
-        })?;
+    fn take_continued_hold(&mut self, request: &Arc<Request>) -> Option<Hold> {
+        let index = self
+            .lapses
+            .iter()
+            .rposition(|lapse| request.presents(&lapse.hold.token) && !lapse.hold.is_acquired_again_by(request))?;
         Some(self.lapses.remove(index).hold)
     }
 
@@ -121,6 +123,10 @@ impl Tracker {
         let phase = self.lapses[sender.index].hold.try_out(request).phase;
         if let Some(check) = self.take_check(request) {
             self.lapses[sender.index].hold.add(Step { phase, ..check });
+        } else if phase == Phase::Release
+            && let Some(release) = self.take_unordered_release(sender, request)
+        {
+            return self.come_back(sender, release, family);
         }
         let step = match &mut self.holder {
             Some(victim) => Step { phase, ..victim.apply(request) },
@@ -142,18 +148,30 @@ impl Tracker {
         }
     }
 
+    /// Takes the last release, if it was the successor's in the model but may as well have been that of `sender`.
+    fn take_unordered_release(&mut self, sender: FormerHolder, request: &Arc<Request>) -> Option<Step> {
+        let lapse = &mut self.lapses[sender.index];
+        let follows_successor = lapse.rivals.first()?.last().line == self.last_release.as_ref()?.line;
+        let is_anonymous = !lapse.has_come_back() && !request.presents(&lapse.hold.token);
+        if follows_successor && is_anonymous { lapse.take_first_release(request) } else { None }
+    }
+
     /// Applies a write that is the current holder's, as far as the log shows.
     fn own_write(&mut self, request: &Arc<Request>, family: &mut Family) {
         let check = self.take_check(request);
         let Some(hold) = &mut self.holder else { return self.write_to_free_key(request, family) };
         let may_be_holder =
             check.is_some() || request.lacks_call() || hold.shares_connection(request) || request.presents(&hold.token);
-        if family.has_tokens() && !may_be_holder {
+        // The first release with a token may be yet to come.
+        let may_have_tokens = family.has_tokens() || (hold.has_unique_token() && request.is(Verb::Expire));
+        if may_have_tokens && !may_be_holder {
             match hold.try_out(request).change {
-                Change::Deleted => return self.clear(request, family),
-                Change::Expiry(Some(end)) if end <= request.at + MARGIN => return self.clear(request, family),
-                Change::Expiry(Some(end)) if Some(end) < hold.expires_at => return self.overrule(family),
-                Change::Expiry(_) | Change::Replaced | Change::None => {}
+                Change::Deleted if family.has_tokens() => return self.clear(request, family),
+                Change::Expiry(Some(end)) if family.has_tokens() && end <= request.at + MARGIN => {
+                    return self.clear(request, family);
+                }
+                Change::Expiry(Some(end)) if Some(end) < hold.expires_at => return hold.shorten(request),
+                Change::Deleted | Change::Expiry(_) | Change::Replaced | Change::None => {}
             }
         }
         let left = hold.expires_at.map(|end| end.since(request.at));
@@ -167,7 +185,7 @@ impl Tracker {
                 self.is_state_known = false;
                 return;
             }
-            Change::Expiry(_) | Change::Deleted => {}
+            Change::Expiry(_) | Change::Deleted => hold.shortening = None,
         }
         let shape = request.shape();
         step.phase = purpose(&step, &shape, hold, family);
