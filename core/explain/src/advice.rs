@@ -39,7 +39,7 @@ fn for_error(code: &str) -> Text {
 
 fn for_quorum(kind: CauseKind) -> Option<Text> {
     Some(match kind {
-        CauseKind::NoRollback => tr!("Release the lock on every node whenever an acquire fails or is cancelled."),
+        CauseKind::NoRollback => tr!("Release the lock on every node whenever an attempt fails or is cancelled."),
         CauseKind::Restart => tr!("Persist every write, or keep a restarted node out of service for one TTL."),
         _ => return None,
     })

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use locklab_history::wire::NodeId;
-use locklab_history::{EventKind, History};
+use locklab_history::{ClientEvent, EventKind, History, LockEvent, Token};
 
 use super::point::{Operation, Points};
 
@@ -37,6 +37,16 @@ impl Baseline<'_> {
             _ => None,
         });
         first_written.unwrap_or_default()
+    }
+
+    /// Returns whether the acquire gives its caller a fencing token.
+    pub fn has_fencing_token(&self) -> bool {
+        self.alone.events.iter().any(|event| match &event.kind {
+            EventKind::Client { event: ClientEvent::Lock { event: LockEvent::Acquired { token, .. }, .. }, .. } => {
+                matches!(token, Some(Token::Fencing(_)))
+            }
+            _ => false,
+        })
     }
 
     /// Returns the key whose write granted the first lease, preferring one with a TTL, as an eviction policy does.

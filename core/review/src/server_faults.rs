@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use locklab_history::time::Span;
-use locklab_history::wire::NodeId;
+use locklab_history::wire::{ClientId, NodeId};
 use locklab_history::{Header, Machine, WriteError};
 use locklab_i18n::{Text, tr};
 use locklab_scenario::{Fault, FaultKind, FaultTime};
@@ -15,8 +15,8 @@ use super::point::{Operation, Point};
 use super::profile::LockProfile;
 use super::settings::Deployment;
 use super::timing::{
-    CLOCK_SKEW, DOWNTIME, FAULTY_NODE_WAIT, FULL_LEASE_WORK, LONG_LAG, LONG_WORK, MAX_FAULTY_NODE_WAIT, REFUSED_WRITES,
-    SLOW_COMMAND, WAITER_START, WAITER_START_AFTER_FAILOVER,
+    CLOCK_SKEW, CONTENDED_WORK, DOWNTIME, FAULTY_NODE_WAIT, FULL_LEASE_WORK, LONG_LAG, LONG_WORK, MAX_FAULTY_NODE_WAIT,
+    REFUSED_WRITES, SLOW_COMMAND, WAITER_START, WAITER_START_AFTER_FAILOVER,
 };
 use super::trial::Trial;
 use super::{deployment, workloads};
@@ -81,14 +81,34 @@ fn lost_lease(profile: &LockProfile, fault: FaultKind, qualifier: &str, title: T
 
 /// Cuts A off, from the start, from as many nodes as its quorum can do without.
 fn with_bare_majority(mut trial: Trial) -> Trial {
-    let nodes = trial.settings.nodes;
-    let majority = nodes / 2 + 1;
-    let partitions = (majority..nodes).map(|node| faults::partition(HOLDER, NodeId(node), None));
+    let partitions = cut_off_from_minority(HOLDER, trial.settings.nodes);
     let from_start = partitions.map(|kind| Fault { kind, at: FaultTime::at(Span::ZERO) });
     // The fault that the trial is about stays last.
     trial.faults = from_start.chain(trial.faults).collect();
     trial.title = tr!("{title}, while A has only a bare majority", title = trial.title);
     trial
+}
+
+fn cut_off_from_minority(client: ClientId, nodes: u8) -> impl Iterator<Item = FaultKind> {
+    let majority = nodes / 2 + 1;
+    (majority..nodes).map(move |node| faults::partition(client, NodeId(node), None))
+}
+
+/// Returns the trial in which the nodes' fencing counters diverge, if the lock has such counters.
+///
+/// While A has a bare majority, B's attempts succeed on the other nodes only. After B, C gets the same majority as A.
+pub(super) fn diverging_counters(profile: &LockProfile, baseline: &Baseline<'_>) -> Option<Trial> {
+    let settings = profile.settings;
+    if settings.nodes < FAULT_TOLERANT_NODES || !baseline.has_fencing_token() {
+        return None;
+    }
+    let title = tr!("Three clients get the lock from different majorities");
+    let mut trial = Trial::new("holding", "changing-majority", title, settings).working(CONTENDED_WORK);
+    let last = ClientId(trial.clients.len() as u16);
+    trial.clients.push(Client { starts: profile.of_ttl(LONG_WORK), ..Client::waiter(settings.ttl) });
+    trial.anchors.clear();
+    let partitions = [HOLDER, last].into_iter().flat_map(|client| cut_off_from_minority(client, settings.nodes));
+    Some(trial.with_faults(partitions, &FaultTime::at(Span::ZERO)))
 }
 
 /// Returns the trials in which the first or the last node of a quorum fails, if the quorum can do without it.

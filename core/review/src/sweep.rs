@@ -35,6 +35,7 @@ pub(super) fn trials(profile: &LockProfile, baseline: &Baseline<'_>, points: &[P
     trials.extend(server_faults::faulty_nodes(profile, &baseline.alone.header, points));
     trials.extend(points.iter().flat_map(|point| point_faults::trials(profile, point)));
     trials.extend(server_faults::lost_leases(profile, baseline.lease_key()));
+    trials.extend(server_faults::diverging_counters(profile, baseline));
     trials.extend(skewed_clocks(profile));
     if !profile.is_simulated {
         let mut program_only = workloads::program(profile, baseline.lease_key());

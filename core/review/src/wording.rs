@@ -147,7 +147,7 @@ impl ReviewReport {
 
     fn not_covered(&self, medium: Medium) -> Text {
         let mut items = vec![match self.environment {
-            Environment::Simulator => tr!("Reentrant locking, and faults in shared mode."),
+            Environment::Simulator => tr!("Reentrant locking, and most faults in shared mode."),
             _ => tr!("Shared mode, and server clock jumps."),
         }];
         if self.settings.topology.is_none() && self.settings.nodes == 1 {

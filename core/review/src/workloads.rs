@@ -136,7 +136,7 @@ fn two_threads(name: &str, title: Text, settings: Settings) -> Trial {
 pub(super) fn full_semaphore(settings: Settings, permits: usize) -> Trial {
     let mut trial = fault_free("full", tr!("More clients than permits"), settings).working(LONG_WORK);
     trial.clients.resize((permits + EXCESS_CLIENTS).min(MAX_CLIENTS), Client::waiter(settings.ttl));
-    trial
+    staggered(trial)
 }
 
 /// Returns the trial in which a writer arrives after one of two readers has left, and a reader while the writer works.
@@ -147,7 +147,16 @@ pub(super) fn readers(settings: Settings) -> Trial {
         scheduled_client(WRITER, Mode::Exclusive, settings.ttl),
         scheduled_client(LATE_READER, Mode::Shared, settings.ttl),
     ];
-    Trial { clients, ..fault_free("readers", tr!("Readers and a writer"), settings) }
+    staggered(Trial { clients, ..fault_free("readers", tr!("Readers and a writer"), settings) })
+}
+
+/// Starts the clients one microsecond apart. A real server never runs two commands in the same microsecond, so holders
+/// that coexist may use its clock as their token.
+fn staggered(mut trial: Trial) -> Trial {
+    for (micros, client) in (0..).zip(&mut trial.clients) {
+        client.starts += Span(micros);
+    }
+    trial
 }
 
 fn scheduled_client(schedule: Schedule, mode: Mode, ttl: Span) -> Client {

@@ -70,7 +70,7 @@ impl<S: Sink> World<Model, S> {
             version => tr!("the model of {version}", version = version.to_string()),
         };
         let reason = tr!(
-            "{server} cannot execute {command}: {error}. If the command is correct, run it on real servers with locklab run --live",
+            "{server} cannot execute {command}: {error}. If the command is correct, use a live run, which has real servers",
             server,
             command = unsupported.command_text(),
             error = unsupported.error.as_str()

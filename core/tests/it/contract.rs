@@ -1,5 +1,6 @@
 //! Tests of the contract and of the reviews that apply it: exactness, stability, the built-in locks and a corpus.
 
+mod blame;
 mod built_in;
 mod corpus;
 mod exactness;

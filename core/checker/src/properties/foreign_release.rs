@@ -2,6 +2,7 @@
 
 use std::hash::{Hash, Hasher};
 
+use locklab_history::time::Time;
 use locklab_history::wire::ClientId;
 use locklab_history::{ActiveLease, Event, EventKind, GrantEnd, GrantEvent, Mode, Phase};
 
@@ -14,7 +15,8 @@ use crate::{Manner, Property, Violation};
 /// client in the critical section.
 ///
 /// Ownership is by client, so comparing a token that two clients share does not help. An acquire counts if it
-/// extends the lease (`mutual-exclusion` covers takeovers). Live holders may change an expiry that they share.
+/// extends the lease (`mutual-exclusion` covers takeovers). Live holders may change an expiry that they share, also in
+/// the command with which they leave. They may extend a crashed reader's lease for as long as one of them remains.
 ///
 /// Exercised once a release or renewal is executed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -24,6 +26,10 @@ pub struct Monitor {
     renewals: u32,
     /// Extensions by an acquire, which count unless the same command makes its sender a holder too.
     pending: Vec<Violation>,
+    /// Extensions of a crashed reader's lease, which count once that lease is all that keeps a writer out.
+    prolonged: Vec<Violation>,
+    /// The lease that the current command has ended for its own client.
+    given_up: Option<ActiveLease>,
     evidence: Evidence,
 }
 
@@ -48,31 +54,73 @@ impl Monitor {
     }
 
     fn on_change(&mut self, state: &RunState, lease: &ActiveLease, by: Option<ClientId>, manner: Manner) {
+        if manner != Manner::Extended {
+            self.prolonged.retain(|extension| !is_about(extension, lease));
+        }
         if by == Some(lease.holder) {
+            self.given_up = self.given_up.or((manner == Manner::Removed).then_some(*lease));
             return;
         }
         let clients = by.into_iter().chain([lease.holder]).collect();
         let violation = Violation::at(Property::NoForeignRelease, state.now, state.event_count, clients);
         let violation = violation.with_lock(lease.lock).with_grant(Some(lease.grant)).with_manner(manner);
         let removed = manner == Manner::Removed;
-        match by {
-            None if removed && state.section(lease.holder, lease.lock).is_some() => self.record(violation),
-            Some(by) if is_unauthorized(state, lease, by, removed) => self.record(violation),
-            Some(_) if manner == Manner::Extended && lease.holder_crashed_at.is_some() => self.record(violation),
-            Some(by) if manner == Manner::Extended && state.valid_lease(by, lease.lock).is_none() => {
-                self.pending.push(violation)
+        let Some(by) = by else {
+            if removed && state.section(lease.holder, lease.lock).is_some() {
+                self.record(violation);
             }
+            return;
+        };
+        let own = state.valid_lease(by, lease.lock).or(self.given_up.as_ref());
+        let is_sharing = own.is_some_and(|own| can_coexist(state, own, lease));
+        let is_acquiring = state.client(by).and_then(|client| client.phase) == Some(Phase::Acquire);
+        let is_abandoned = lease.holder_crashed_at.is_some();
+        match manner {
+            _ if !is_acquiring && (removed || !is_sharing) => self.record(violation),
+            Manner::Extended if is_abandoned && lease.mode == Mode::Shared => self.prolong(lease, violation),
+            Manner::Extended if is_abandoned => self.record(violation),
+            Manner::Extended if own.is_none() => self.pending.push(violation),
             _ => {}
+        }
+    }
+
+    /// Remembers the first extension of a crashed reader's `lease`.
+    fn prolong(&mut self, lease: &ActiveLease, extension: Violation) {
+        if !self.prolonged.iter().any(|earlier| is_about(earlier, lease)) {
+            self.prolonged.push(extension);
+        }
+    }
+
+    /// Records the extensions of a lock that has no other leases left, and forgets those of leases that have ended.
+    fn confirm_prolonged(&mut self, state: &RunState) {
+        let extensions = std::mem::take(&mut self.prolonged);
+        let valid = state.leases.iter().filter(|lease| lease.is_valid(state.now));
+        for extension in &extensions {
+            let Some(lease) = valid.clone().find(|lease| is_about(extension, lease)) else { continue };
+            let mut of_lock = valid.clone().filter(|other| other.lock == lease.lock);
+            if of_lock.all(|other| extensions.iter().any(|extension| is_about(extension, other))) {
+                self.record(extension.clone());
+            } else {
+                self.prolonged.push(extension.clone());
+            }
         }
     }
 }
 
 impl PropertyMonitor for Monitor {
+    fn elapse(&mut self, state: &RunState, _: Time) {
+        self.confirm_prolonged(state);
+    }
+
     fn step(&mut self, before: &RunState, event: &Event) {
         if let EventKind::Executed { client: Some(_), phase: Phase::Release | Phase::Renew, .. } = event.kind {
             self.exercised = true;
         }
+        if let EventKind::End(_) = event.kind {
+            self.confirm_prolonged(before);
+        }
         let EventKind::Grant { lock, event: ref change } = event.kind else {
+            self.given_up = None;
             return std::mem::take(&mut self.pending).into_iter().for_each(|violation| self.record(violation));
         };
         let (grant, by, expiry) = match *change {
@@ -98,18 +146,20 @@ impl PropertyMonitor for Monitor {
         self.evidence.sorted()
     }
 
-    fn hash_state<H: Hasher>(&self, _: &RunState, hasher: &mut H) {
+    fn hash_state<H: Hasher>(&self, state: &RunState, hasher: &mut H) {
         (self.releases + self.renewals > 0, self.exercised, self.pending.is_empty()).hash(hasher);
+        for lease in state.leases.iter().filter(|lease| self.prolonged.iter().any(|found| is_about(found, lease))) {
+            (lease.lock, lease.holder).hash(hasher);
+        }
     }
 }
 
-/// Returns whether client `by`'s change to another client's lease counts as a violation.
-fn is_unauthorized(state: &RunState, lease: &ActiveLease, by: ClientId, removed: bool) -> bool {
-    let phase = state.client(by).and_then(|client| client.phase);
-    if phase == Some(Phase::Acquire) {
-        return false;
-    }
-    let is_semaphore = state.lock(lease.lock).is_some_and(|lock| lock.permits.is_some());
-    let shares = |own: &ActiveLease| is_semaphore || (lease.mode == Mode::Shared && own.mode == Mode::Shared);
-    removed || lease.holder_crashed_at.is_some() || !state.valid_lease(by, lease.lock).is_some_and(shares)
+fn is_about(violation: &Violation, lease: &ActiveLease) -> bool {
+    violation.lock == Some(lease.lock) && violation.grant == Some(lease.grant)
+}
+
+/// Returns whether the lock allows both leases at once.
+fn can_coexist(state: &RunState, own: &ActiveLease, other: &ActiveLease) -> bool {
+    let is_semaphore = state.lock(other.lock).is_some_and(|lock| lock.permits.is_some());
+    own.lock == other.lock && (is_semaphore || (own.mode == Mode::Shared && other.mode == Mode::Shared))
 }

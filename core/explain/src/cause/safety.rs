@@ -9,6 +9,7 @@ use locklab_i18n::tr;
 
 use super::analysis::Analysis;
 use super::circumstance;
+use crate::contract::has_lost_expiry;
 use crate::finding::Finding;
 use crate::trace::{Hold, MisorderedAcquires, Trace};
 use crate::{CauseKind, Rule};
@@ -93,6 +94,9 @@ impl<'a> Analysis<'_, 'a> {
         match lease.ended_by {
             Some((GrantEnd::Removed, None)) => {
                 circumstance::operator(trace, lease.end).or_else(|| Some(circumstance::lost(trace, lease)))
+            }
+            Some((GrantEnd::Removed, Some(_))) if has_lost_expiry(trace, lease) => {
+                self.at_event(lease.end).or_else(|| Some(circumstance::lost(trace, lease)))
             }
             // A takeover within the rounding of the expiry breaks no rule.
             Some((GrantEnd::Removed, Some(_))) => self.at_event(lease.end).or_else(|| self.expiry(lease)),

@@ -21,7 +21,9 @@ pub fn check<'a>(trace: &Trace<'a>, report: &Report) -> Vec<Finding<'a>> {
     let deadlocks = report.verdict(Property::NoDeadlock).violations().iter();
     let abandoned: Vec<&Lease> = deadlocks.filter_map(|deadlock| trace.lease_of(deadlock)).collect();
     let acquires = trace.operations.iter().filter(|operation| operation.has_succeeded());
-    let mut breaches: Vec<Finding> = acquires.filter_map(|acquire| stale_deadline(trace, acquire)).collect();
+    let mut breaches: Vec<Finding> = acquires
+        .filter_map(|acquire| inherited_expiry(trace, acquire).or_else(|| stale_deadline(trace, acquire)))
+        .collect();
     for lease in trace.leases.iter() {
         // A lock that asks for no TTL may end with its session, so only an abandoned lease shows that it has no end.
         let needs_end = trace.header.ttl.is_some() || abandoned.iter().any(|other| other.start == lease.start);
@@ -31,6 +33,35 @@ pub fn check<'a>(trace: &Trace<'a>, report: &Report) -> Vec<Finding<'a>> {
         breaches.extend(first.map(|breach| breach.affecting(lease)));
     }
     breaches
+}
+
+/// Finds that an acquire took over a lease that its client had left behind, and kept the old expiry.
+fn inherited_expiry<'a>(trace: &Trace<'a>, acquire: &Operation) -> Option<Finding<'a>> {
+    let Operation { client, lock, start, end, .. } = *acquire;
+    let is_nested = trace.hold_at(client, Some(lock), start).is_some_and(|hold| hold.contains(start));
+    // The expiry of a session does not depend on the acquire.
+    if is_nested || trace.header.service() == Service::Coordinator {
+        return None;
+    }
+    let lease = trace.last_lease(client, lock, start..end).filter(|lease| lease.end > end)?;
+    let term = lease.terms.iter().rfind(|term| term.position < end).filter(|term| term.position < start)?;
+    let left = term.expires_at?.since(trace.time(start));
+    let ttl = trace.requested_ttl(client, end)?;
+    if left >= trace.at_least(percent_of(ttl, MIN_LEASE_PERCENT)) {
+        return None;
+    }
+    // An acquire that reports success without looking at the owner breaks rule 4 instead.
+    let call = trace.calls(client, Phase::Acquire, start..end).filter(Call::is_answered).rfind(|call| {
+        flow::reads_own_token(trace, call) || (call.is_script() && flow::sends_token_of(trace, lease, *call))
+    })?;
+    let claim = tr!(
+        "{name} asked for a TTL of {ttl}, but its acquire accepted the lease of an earlier one, which had only {left} left.",
+        name = trace.name(client),
+        ttl,
+        left
+    );
+    let fix = tr!("Set the TTL again when the acquire finds the caller's own token.");
+    Some(CauseKind::WrongTtl.at_call(call, claim).citing(trace.origin(term.position)).affecting(lease).with_fix(fix))
 }
 
 /// Finds that an acquire got a short lease or none, because it stored the deadline of an attempt that was refused.
@@ -99,6 +130,9 @@ fn wrong_terms<'a>(trace: &Trace<'a>, lease: &Lease, needs_end: bool) -> impl It
     lease.terms.iter().enumerate().filter_map(move |(index, term)| {
         let call = holders_call(trace, lease, term.position)?;
         let is_initial = index == 0;
+        if !is_initial && creates_another_lease(trace, lease, call) {
+            return None;
+        }
         let later_terms = &lease.terms[index + 1..];
         match term.expires_at {
             None if needs_end => endless(trace, lease, later_terms, call),
@@ -108,6 +142,12 @@ fn wrong_terms<'a>(trace: &Trace<'a>, lease: &Lease, needs_end: bool) -> impl It
             Some(_) => wrong_length(trace, lease, term, call),
         }
     })
+}
+
+/// Returns whether `call` gave its client a second lease, whose expiry is then the one that it asked for.
+fn creates_another_lease(trace: &Trace, lease: &Lease, call: Call) -> bool {
+    let mut leases = trace.leases.during(lease.lock, call.executed..trace.last_effect(call));
+    leases.any(|other| other.holder == call.client && other.start > call.executed)
 }
 
 /// Describes a `call` that left `lease` without an end.

@@ -6,7 +6,7 @@ use locklab_history::{GrantEnd, Lease, Machine, Mode, Phase};
 use locklab_i18n::tr;
 
 use super::flow;
-use super::lease_end::{end_reason, was_removed_by_holder};
+use super::lease_end::{end_reason, has_lost_expiry, was_removed_by_holder};
 use super::rule::Rule;
 use crate::CauseKind;
 use crate::finding::Finding;
@@ -109,6 +109,11 @@ fn breach<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>) -> Option<Findin
     let remaining = term.expires_at.unwrap_or(Time::NEVER).since(trace.time(call.executed));
     // `at_least` subtracts the timing margin of a real program's run.
     if trace.at_least(remaining) <= SERVER_ROUNDING {
+        return None;
+    }
+    // An acquire that finds only the remains of a lease is right to clear them.
+    let has_looked = call.is_script() || !flow::attempt(trace, call).is_empty();
+    if has_looked && has_lost_expiry(trace, lease) {
         return None;
     }
     // To clear the lease of a client that has crashed harms nobody.

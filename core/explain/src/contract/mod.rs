@@ -21,6 +21,7 @@ mod rule;
 mod success_needs_lease;
 
 pub use chain::follows_from;
+pub use lease_end::has_lost_expiry;
 pub use rule::Rule;
 
 use locklab_checker::Report;

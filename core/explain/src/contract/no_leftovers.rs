@@ -3,7 +3,7 @@
 use locklab_checker::{Manner, Property, Report, Violation};
 use locklab_history::time::Span;
 use locklab_history::wire::ClientId;
-use locklab_history::{Lease, LockEvent, LockFailure, NEVER, Phase, Service};
+use locklab_history::{FaultEvent, Lease, LockEvent, LockFailure, NEVER, Phase, Service};
 use locklab_i18n::tr;
 
 use super::flow;
@@ -40,12 +40,15 @@ fn leak<'a>(trace: &Trace<'a>, violation: &Violation) -> Option<Finding<'a>> {
         finding = flow::with_repetition(trace, finding, created..violation.event);
     }
     finding = match finding.kind {
-        CauseKind::OwnKey => with_misread_reply(trace, finding, lease),
+        CauseKind::OwnKey => match stale_vote(trace, lease, operation) {
+            Some(vote) => as_missing_rollback(trace, finding, vote, violation),
+            None => with_misread_reply(trace, finding, lease),
+        },
         CauseKind::NoRollback => with_failed_rollback(trace, finding, lease, operation),
         _ => finding,
     };
-    let unused_since = match finding.kind {
-        CauseKind::OwnKey => violation.from,
+    let unused_since = match violation.manner {
+        Some(Manner::OwnKey) => violation.from,
         _ => trace.time(violation.event).min(trace.time(operation.end)),
     };
     let is_unavoidable = match finding.kind {
@@ -53,12 +56,38 @@ fn leak<'a>(trace: &Trace<'a>, violation: &Violation) -> Option<Finding<'a>> {
         CauseKind::OwnKey => creator.is_some_and(|call| call.failed < call.executed && call.sent < operation.start),
         // Nor can a release know that such a request has replaced its lease.
         CauseKind::IneffectiveRelease if was_overwritten_late(trace, lease, operation) => true,
+        // Nor can it recognize a lease whose owner has been evicted.
+        CauseKind::IneffectiveRelease if was_partly_evicted(trace, lease, operation) => true,
         // A program that cannot connect sends nothing, and may not say so.
         CauseKind::IneffectiveRelease => attempt.is_empty() && was_cut_off(trace, operation),
         _ => false,
     };
     let finding = finding.citing(attempt).citing(creator);
     Some(classify(trace, finding, lease, violation.until.since(unused_since)).negligible_if(is_unavoidable))
+}
+
+/// Returns a vote for `lease` that an earlier attempt of `acquire` had got, and did not try to undo when it failed.
+fn stale_vote<'a>(trace: &Trace<'a>, lease: &Lease, acquire: &Operation) -> Option<Call<'a>> {
+    let creator = trace.creator(lease).filter(|_| trace.header.uses_quorum())?;
+    let calls: Vec<Call> = trace.calls_of(lease.holder, acquire.start..creator.sent).collect();
+    let previous_try = calls.iter().rfind(|call| call.node == creator.node && call.is_repeat_of(&creator))?;
+    let mut votes = calls.iter().filter(|call| trace.time(call.sent) <= trace.time(previous_try.end()));
+    votes.rfind(|call| call.is_answered() && trace.has_stored(**call) && !may_be_undone(trace, call, &calls)).copied()
+}
+
+/// Blames the missing rollback of `vote` for a lease that its holder never knew of.
+fn as_missing_rollback<'a>(
+    trace: &Trace<'a>,
+    finding: Finding<'a>,
+    vote: Call<'a>,
+    violation: &Violation,
+) -> Finding<'a> {
+    let claim = tr!(
+        "{name}'s failed attempts left their votes in place. Together these made a majority, which stayed unused {until}.",
+        name = trace.name(vote.client),
+        until = names::until(violation)
+    );
+    Finding { kind: CauseKind::NoRollback, claim, ..finding }.citing([vote])
 }
 
 /// Adds that the client got every reply, and still did not see that it had taken `lease`.
@@ -140,6 +169,15 @@ fn was_overwritten_late(trace: &Trace, lease: &Lease, release: &Operation) -> bo
     })
 }
 
+/// Returns whether the server evicted one of the keys of `lease`, which lasted nevertheless, before `release`.
+fn was_partly_evicted(trace: &Trace, lease: &Lease, release: &Operation) -> bool {
+    let Some(creator) = trace.creator(lease).filter(|_| !trace.header.uses_quorum()) else { return false };
+    trace.faults(lease.start..release.end).any(|fault| match fault.event {
+        FaultEvent::Evicted { key, .. } => trace.changes(creator).any(|change| *change.key == **key),
+        _ => false,
+    })
+}
+
 fn was_cut_off(trace: &Trace, operation: &Operation) -> bool {
     trace.time_with(operation.start..operation.end, |faults| trace.is_cut_off(faults, operation.client)) > Span::ZERO
 }
@@ -171,6 +209,8 @@ fn no_rollback<'a>(trace: &Trace<'a>, acquire: &Operation) -> Option<Finding<'a>
     // A queue can also grant the lock after the failure, in the course of another client's command.
     let leftover = trace.leases.during(lock, end..next).find(|lease| lease.holder == client && lease.start < next);
     match leftover {
+        // The acquire has only extended what an earlier one had left.
+        Some(lease) if lease.start < start && !trace.has_changed_value(write) => None,
         Some(lease) => {
             let unused = trace.end_time(lease).since(trace.time(end.max(lease.start)));
             Some(classify(trace, finding, lease, unused))

@@ -3,21 +3,23 @@
 use std::collections::BTreeSet;
 
 use locklab_checker::{Property, Report};
-use locklab_history::{Lease, Phase, Term};
+use locklab_history::time::Time;
+use locklab_history::{Lease, Mode, Phase, Term};
 use locklab_i18n::tr;
 
 use super::flow;
 use crate::finding::Finding;
-use crate::trace::{Call, Trace};
+use crate::tolerance::{BRIEF_PERCENT, SERVER_ROUNDING};
+use crate::trace::{Call, Influence, Trace};
 use crate::{CauseKind, names};
 
-/// A grant event by which a client changed or ended a lease that it had no right to.
+/// The event by which a client changed or ended a lease, or a vote for one, that it had no right to.
 struct ForeignChange<'t> {
     lease: &'t Lease,
     position: usize,
 }
 
-/// Finds the commands that violate `no-foreign-release`, and the refused acquires that shorten the holder's lease.
+/// Finds the commands that violate `no-foreign-release`, and those that weaken a lease in a way that it allows.
 pub fn check<'a>(trace: &Trace<'a>, report: &Report, earlier: &[Finding]) -> Vec<Finding<'a>> {
     let takeovers: BTreeSet<usize> = earlier.iter().map(|breach| breach.event).collect();
     let mut breaches = Vec::new();
@@ -25,7 +27,9 @@ pub fn check<'a>(trace: &Trace<'a>, report: &Report, earlier: &[Finding]) -> Vec
         if let Some(call) = trace.origin(position)
             && !takeovers.contains(&call.executed)
         {
-            breaches.push(variant(trace, lease, call, position).affecting(lease));
+            let breach = variant(trace, lease, call, position).affecting(lease);
+            let breach = if is_mild_extension(trace, lease, call, position) { breach.warning() } else { breach };
+            breaches.push(breach.negligible_if(is_restoration(lease, position)));
         }
     }
     breaches
@@ -41,12 +45,40 @@ fn foreign_changes<'t>(trace: &'t Trace, report: &Report) -> Vec<ForeignChange<'
     for lease in trace.leases.iter() {
         let changed_terms = &lease.terms[1..];
         for (old, new) in lease.terms.iter().zip(changed_terms) {
-            if is_shortening(old, new) && is_by_refused_acquire(trace, lease, new) {
+            let is_known = changes.iter().any(|change| change.position == new.position);
+            if !is_known && is_shortening(old, new) && is_unauthorized(trace, lease, new) {
                 changes.push(ForeignChange { lease, position: new.position });
             }
         }
+        changes.extend(vote_removal(trace, lease).map(|call| ForeignChange { lease, position: call.executed }));
     }
     changes
+}
+
+/// Returns the first command that deleted one of the votes for `lease`, and left it a majority.
+fn vote_removal<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Call<'a>> {
+    if !trace.header.uses_quorum() || can_be_shared(trace, lease) || trace.header.locks.len() > 1 {
+        return None;
+    }
+    let ended_by = trace.origin(lease.end).map(|call| call.client);
+    let calls = trace.events(lease.start..lease.end).filter_map(|(position, _)| trace.origin(position));
+    let mut others = calls.filter(|call| call.client != lease.holder && Some(call.client) != ended_by);
+    others.find(|call| deletes_key_of(trace, *call, lease))
+}
+
+/// Returns whether other clients can hold the lock beside `lease`.
+fn can_be_shared(trace: &Trace, lease: &Lease) -> bool {
+    let lock = trace.header.locks.get(usize::from(lease.lock.0));
+    lease.mode == Mode::Shared || lock.is_some_and(|lock| lock.permits.is_some())
+}
+
+fn deletes_key_of(trace: &Trace, call: Call, lease: &Lease) -> bool {
+    let deletions = trace.changes(call).filter(|change| change.record.is_none());
+    let mut deleted = deletions.filter_map(|change| trace.record_before(&call, change.key));
+    // An acquire may clear a vote that has no TTL, once the deadline in its value has passed.
+    deleted.any(|record| {
+        record.created_by == Some(lease.holder) && (call.phase != Phase::Acquire || record.expires_at.is_some())
+    })
 }
 
 /// Returns whether `new` ends before `old`. To give an end to a lease that had none is a repair, and does not count.
@@ -54,14 +86,54 @@ fn is_shortening(old: &Term, new: &Term) -> bool {
     matches!((old.expires_at, new.expires_at), (Some(old), Some(new)) if new < old)
 }
 
-/// Returns whether `term` was set by an acquire command that left its own client without a lease.
-fn is_by_refused_acquire(trace: &Trace, lease: &Lease, term: &Term) -> bool {
-    let Some(call) = trace.origin(term.position) else { return false };
+/// Returns whether the shorter `term` was set by a refused acquire, or by a release that took more off the lease than
+/// others had added to it.
+fn is_unauthorized(trace: &Trace, lease: &Lease, term: &Term) -> bool {
+    let Some(call) = trace.origin(term.position).filter(|call| call.client != lease.holder) else { return false };
     let mut leases = trace.leases.during(lease.lock, call.executed..trace.last_effect(call));
-    call.phase == Phase::Acquire && !leases.any(|other| other.holder == call.client)
+    match call.phase {
+        Phase::Acquire => !leases.any(|other| other.holder == call.client),
+        Phase::Release => own_expiry(lease, term.position).since(expiry(term)) > SERVER_ROUNDING,
+        Phase::Renew | Phase::Check | Phase::Resource => false,
+    }
 }
 
-/// Says why nothing stopped `call`, which caused the grant event at `position`.
+/// Returns whether an acquire extended `lease` without taking it for its own, and only a little or after a fault.
+fn is_mild_extension(trace: &Trace, lease: &Lease, call: Call, position: usize) -> bool {
+    let Some(term) = lease.terms.iter().find(|term| term.position == position) else { return false };
+    let own = own_expiry(lease, position);
+    if call.phase != Phase::Acquire || expiry(term) <= own {
+        return false;
+    }
+    let Some(acquire) = trace.operation_at(call.client, call.sent) else { return false };
+    let got_own_lease = trace.last_lease(call.client, lease.lock, call.executed..acquire.end).is_some();
+    if acquire.has_succeeded() && !got_own_lease {
+        return false;
+    }
+    let added = expiry(term).since(own);
+    let mut influences = trace.influences(call.client, acquire.start..call.executed);
+    let needed_fault = influences.any(|influence| influence != Influence::Interleaving);
+    added < trace.percent_of_ttl(BRIEF_PERCENT) || (needed_fault && !trace.is_long_block(added))
+}
+
+/// Returns whether the change at `position` only gave back what another client had taken off `lease`.
+fn is_restoration(lease: &Lease, position: usize) -> bool {
+    let Some([old, new]) = lease.terms.windows(2).find(|terms| terms[1].position == position) else { return false };
+    let own = own_expiry(lease, position);
+    expiry(old) < expiry(new).min(own) && expiry(new).since(own) <= SERVER_ROUNDING
+}
+
+/// Returns the expiry that the holder itself had last set before `position`.
+fn own_expiry(lease: &Lease, position: usize) -> Time {
+    let own = lease.terms.iter().rfind(|term| term.position < position && term.by == Some(lease.holder));
+    own.map_or(Time::NEVER, expiry)
+}
+
+fn expiry(term: &Term) -> Time {
+    term.expires_at.unwrap_or(Time::NEVER)
+}
+
+/// Says why nothing stopped `call`, which caused the event at `position`.
 fn variant<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>, position: usize) -> Finding<'a> {
     late_expiry(trace, lease, call, position)
         .or_else(|| flow::race(trace, lease, call))
@@ -71,8 +143,7 @@ fn variant<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>, position: usize
 
 /// Finds that `call` was meant to give an end to the lease that its own attempt had created without one.
 fn late_expiry<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>, position: usize) -> Option<Finding<'a>> {
-    let is_removal = position == lease.end;
-    if is_removal {
+    if is_removal(lease, position) {
         return None;
     }
     let creator = flow::attempt(trace, call).into_iter().find(|earlier| has_created_endless_lease(trace, earlier))?;
@@ -82,6 +153,11 @@ fn late_expiry<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>, position: u
         holder = trace.name(lease.holder)
     );
     Some(CauseKind::SeparateExpiry.at_call(call, claim).citing([creator]).warning())
+}
+
+/// Returns whether the event at `position` removed `lease` or a vote for it, rather than changing its expiry.
+fn is_removal(lease: &Lease, position: usize) -> bool {
+    lease.terms.iter().all(|term| term.position != position)
 }
 
 fn has_created_endless_lease(trace: &Trace, call: &Call) -> bool {
@@ -97,9 +173,19 @@ fn no_owner_check<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>, position
         changed = names::change(lease, position),
         holder = trace.name(lease.holder)
     );
-    let finding = CauseKind::NoOwnerCheck.at_call(call, claim);
+    let mut finding = CauseKind::NoOwnerCheck.at_call(call, claim);
+    if position == call.executed {
+        let node = names::node(trace.header, call.node);
+        finding = finding.adding(tr!("This happened on {node}, and the other nodes still made a majority.", node));
+    }
+    let is_removal = is_removal(lease, position);
+    let mut leases = trace.leases.during(lease.lock, call.executed..trace.last_effect(call));
+    let is_co_holder = can_be_shared(trace, lease) && leases.any(|other| other.holder == call.client);
     match call.phase {
-        Phase::Acquire => finding.with_fix(tr!("Write the value and the TTL only if the attempt wins the lock.")),
+        _ if is_co_holder && !is_removal => finding.with_fix(tr!(
+            "Store a deadline for each holder, remove the entries that are past it, and let the key expire with the latest."
+        )),
+        Phase::Acquire if !is_removal => finding.with_fix(tr!("Write the value and the TTL only if the attempt wins the lock.")),
         _ if flow::has_distinct_tokens(trace, lease, call) => finding
             .with_fix(tr!("Compare the stored token with this client's own, in the same script as this command.")),
         _ => finding,

@@ -90,6 +90,24 @@ impl<'a> Trace<'a> {
         })
     }
 
+    /// Returns what a command found under `key` on its node.
+    pub fn record_before(&self, call: &Call, key: &str) -> Option<&'a Record> {
+        self.events(0..call.position()).rev().find_map(|(_, kind)| match kind {
+            EventKind::Key { node, key: changed, record, .. } if *node == call.node && **changed == *key => {
+                Some(record.as_deref())
+            }
+            _ => None,
+        })?
+    }
+
+    /// Returns whether a command changed more of the lock's keys than their expiry.
+    pub fn has_changed_value(&self, call: Call) -> bool {
+        self.changes(call).any(|change| {
+            let before = self.record_before(&call, change.key);
+            before.map(|record| &record.value) != change.record.map(|record| &record.value)
+        })
+    }
+
     /// Returns whether a command stored a record, as opposed to only reading or deleting.
     pub fn has_stored(&self, call: Call) -> bool {
         self.all_changes(call).any(|change| change.record.is_some())

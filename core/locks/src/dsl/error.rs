@@ -107,8 +107,10 @@ pub enum ErrorKind {
     BatchSize { count: usize },
     /// A pattern that an earlier pattern already covers.
     UnreachablePattern { pattern: String },
-    /// A variable, parameter, label or script name that is malformed, reserved or already in use.
+    /// A variable, parameter, label or script name that is malformed or already in use.
     InvalidName { found: String },
+    /// A variable or parameter that is named like a built-in placeholder.
+    ReservedName { found: String },
     /// A parameter value that is neither an integer nor a duration.
     InvalidValue { found: String },
     /// A duration placeholder without a unit suffix, or an integer placeholder with one.
@@ -282,6 +284,9 @@ impl ErrorKind {
             ),
             ErrorKind::UnreachablePattern { pattern } => {
                 tr!("unreachable pattern \"{pattern}\"; an earlier pattern already covers it", pattern)
+            }
+            ErrorKind::ReservedName { found } => {
+                tr!("the name \"{found}\" is reserved for a built-in placeholder; choose another", found)
             }
             ErrorKind::InvalidName { found } => tr!(
                 "invalid name \"{found}\"; choose an unused name of lowercase letters, digits and underscores",

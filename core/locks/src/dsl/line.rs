@@ -155,8 +155,12 @@ impl LineParser {
         if let Some(index) = settable.iter().find(|index| self.scope.variables[usize::from(**index)] == name) {
             return Ok(*index);
         }
-        let taken = self.scope.variables.iter().any(|variable| variable == name);
-        if taken || !is_name(name) || is_reserved(name) || self.parameter(name).is_some() {
+        if is_reserved(name) {
+            return Err(raw.error(name, ErrorKind::ReservedName { found: name.to_owned() }));
+        }
+        // Any other variable is local to its section, so another section can have one of the same name.
+        let is_taken = name == FENCE && self.scope.variables.iter().any(|variable| variable == name);
+        if is_taken || !is_name(name) || self.parameter(name).is_some() {
             return Err(invalid_name());
         }
         let index = u8::try_from(self.scope.variables.len()).map_err(|_| invalid_name())?;

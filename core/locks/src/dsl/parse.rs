@@ -479,7 +479,10 @@ fn parse_parameter(raw: SourceLine, others: &[(String, Value)]) -> Result<(Strin
     let (name, value) = line.split_once('=').ok_or_else(|| invalid_value(line))?;
     let (name, value) = (name.trim_end(), value.trim());
     let taken = others.iter().any(|(other, _)| other == name);
-    if taken || !is_name(name) || is_reserved(name) || others.len() >= usize::from(u8::MAX) {
+    if is_reserved(name) {
+        return Err(raw.error(name, ErrorKind::ReservedName { found: name.to_owned() }));
+    }
+    if taken || !is_name(name) || others.len() >= usize::from(u8::MAX) {
         return Err(raw.error(name, ErrorKind::InvalidName { found: name.to_owned() }));
     }
     let value = match (value.parse::<i64>(), value.parse::<Span>()) {

@@ -108,7 +108,7 @@ check
     expect![[r#"
         line 2, column 9: invalid parameter value "foo"; expected an integer or a duration such as `100ms`
         line 3, column 8: invalid parameter value ""; expected an integer or a duration such as `100ms`
-        line 4, column 5: invalid name "ttl"; choose an unused name of lowercase letters, digits and underscores
+        line 4, column 5: the name "ttl" is reserved for a built-in placeholder; choose another
         line 5, column 1: unknown section "script"; expected one of `acquire:`, `release:`, `renew every ...:`, `check:`, `shared acquire:`, `holder:`, `parameters:`, `script NAME:`"#]].assert_eq(&diagnostics("parameters:\n    x = foo\n    y =\n    ttl = 5s\nscript:\n    return 1\n"));
 }
 
@@ -215,7 +215,7 @@ fn errors_show_the_position_and_valid_alternatives() {
         SET {key} -> SET "{key}
             line 2, column 9: unterminated string
         SET {key} -> token = SET {key}
-            line 2, column 5: invalid name "token"; choose an unused name of lowercase letters, digits and underscores
+            line 2, column 5: the name "token" is reserved for a built-in placeholder; choose another
         SET {key} -> Fence = SET {key}
             line 2, column 5: invalid name "Fence"; choose an unused name of lowercase letters, digits and underscores
         SET {key} {token} NX PX {ttl_ms} -> 
@@ -293,7 +293,7 @@ fn errors_show_the_position_and_valid_alternatives() {
             return 0\n ->     return 0 0\n
             line 12, column 5: Lua 5.1 syntax error: '<eof>' expected near '0'
         release:\n -> parameters:\n    key = 1\nrelease:\n
-            line 4, column 5: invalid name "key"; choose an unused name of lowercase letters, digits and underscores
+            line 4, column 5: the name "key" is reserved for a built-in placeholder; choose another
         release:\n -> parameters:\n    replicas = many\nrelease:\n
             line 4, column 16: invalid parameter value "many"; expected an integer or a duration such as `100ms`
         release:\n -> parameters:\n    replicas\nrelease:\n
@@ -347,6 +347,13 @@ fn variables_are_scoped_to_their_section() {
     let out_of_scope = "acquire:\nrelease:\n  old = GET {key}\ncheck:\n  ECHO {old}\n";
     expect!["line 5, column 9: unknown placeholder {old}; expected one of {key} {key_tag} {token} {client} {ttl_ms} {ttl_s} {wait_s} {now_ms} {now_s} {until_ms} {until_s} {elapsed_ms}"]
         .assert_eq(&diagnostics(out_of_scope));
+}
+
+#[test]
+fn two_sections_can_each_have_a_variable_of_the_same_name() {
+    let reader = "    owner = GET {key}\n    if {owner} != {token}: lost\n";
+    let text = format!("acquire:\n    SET {{key}} {{token}} NX -> OK: next\nrelease:\n{reader}check:\n{reader}");
+    assert_eq!(diagnostics(&text), "ok: 5 lines");
 }
 
 #[test]

@@ -5,7 +5,7 @@ use std::mem::{Discriminant, discriminant};
 
 use locklab_checker::Property;
 use locklab_explain::CauseKind;
-use locklab_history::time::Span;
+use locklab_history::time::{Span, Time};
 use locklab_history::wire::{NodeId, RecordValue};
 use locklab_history::{ClientEvent, EventKind, LockEvent, Phase, WriteError};
 use locklab_scenario::{FaultKind, FaultTime, MessageDirection, Milestone};
@@ -95,7 +95,8 @@ impl Probe {
             shows_target && old.report.verdict(Property::NoOverrun).is_violated()
         };
         let keeps_results = may_differ || results(new, self.operation) == results(old, self.operation);
-        keeps_results && (!is_fault_free || self.keeps_writes(&writes(old), &writes(new)))
+        let keeps_waiting = may_differ || !is_everyday_use || refusal_times(new) == refusal_times(old);
+        keeps_results && keeps_waiting && (!is_fault_free || self.keeps_writes(&writes(old), &writes(new)))
     }
 
     fn keeps_writes(&self, old: &[Write<'_>], new: &[Write<'_>]) -> bool {
@@ -160,6 +161,17 @@ fn results(run: &Witness, operation: Phase) -> Vec<&'static str> {
         });
     }
     results
+}
+
+/// Returns when each acquire gave up, which shows for how long it waited.
+fn refusal_times(run: &Witness) -> Vec<Time> {
+    let refusals = run.history.events.iter().filter(|event| {
+        matches!(
+            event.kind,
+            EventKind::Client { event: ClientEvent::Lock { event: LockEvent::AcquireFailed { .. }, .. }, .. }
+        )
+    });
+    refusals.map(|event| event.at).collect()
 }
 
 /// `NOSCRIPT` does not count, because that is how a client learns that it has to send a script.

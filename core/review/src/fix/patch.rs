@@ -25,6 +25,8 @@ struct Edit {
     lease: Lease,
     /// The section of the finding.
     section: &'static str,
+    /// The numbers of the lines that the finding cites.
+    cited: Vec<u16>,
     /// The reply of the section's write to a client that does not own the lease.
     refusal: &'static str,
 }
@@ -38,7 +40,8 @@ pub(super) fn candidates(source: &Source, lease: &Lease, finding: &Finding) -> V
     };
     let mut texts = vec![source.clone().finish(source)];
     for steps in recipes(finding) {
-        let mut edit = Edit { source: source.clone(), lease: lease.clone(), section, refusal: "0" };
+        let cited = finding.lines.clone();
+        let mut edit = Edit { source: source.clone(), lease: lease.clone(), section, cited, refusal: "0" };
         if steps.iter().all(|step| step(&mut edit).is_some()) {
             let text = edit.source.finish(source);
             if !texts.contains(&text) {
@@ -81,12 +84,13 @@ impl Edit {
         self.source.commands_on(self.section, &self.lease.key)
     }
 
-    /// Returns the index of the first of them that may change it.
+    /// Returns the index of the first of them that may change it, preferring one that the finding cites.
     fn write(&self) -> Option<usize> {
-        self.commands().into_iter().find(|index| {
+        let writes = self.commands().into_iter().filter(|index| {
             let name = self.source.code(*index).word(0);
             !CHECKS.contains(&name) && name != "WATCH"
-        })
+        });
+        writes.min_by_key(|index| !self.cited.contains(&self.source.lines[*index].number))
     }
 
     fn code(&mut self, index: usize) -> &mut Code {

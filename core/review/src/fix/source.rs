@@ -13,7 +13,9 @@ impl Source {
     pub fn finish(mut self, original: &Source) -> String {
         for index in 0..self.lines.len() {
             let code = self.lines[index].code.clone();
-            let is_unread = code.binding.as_ref().is_some_and(|name| original.reads(name) && !self.reads(name));
+            let section = &self.lines[index].section;
+            let is_unread =
+                code.binding.as_ref().is_some_and(|name| original.reads(name, section) && !self.reads(name, section));
             if is_unread && code.is_command() {
                 self.lines[index].code.binding = None;
             } else if is_unread || (original.jumps_to(&code) && !self.jumps_to(&code)) {
@@ -87,16 +89,24 @@ impl Source {
         keys(code) == [key] && code.binding.as_deref() != Some(FENCE) && !texts.any(|text| text.contains("PUBLISH"))
     }
 
-    fn statements(&self) -> impl Iterator<Item = &Code> {
-        self.lines.iter().filter(|line| !line.section.is_empty() && line.script().is_none()).map(|line| &line.code)
+    fn statements(&self) -> impl Iterator<Item = &Statement> {
+        self.lines.iter().filter(|line| !line.section.is_empty() && line.script().is_none())
     }
 
-    fn reads(&self, variable: &str) -> bool {
-        variable == FENCE || self.statements().any(|code| reads(code, variable))
+    /// Returns whether a line reads the value that `section` gives to `variable`, and not one of its own section.
+    fn reads(&self, variable: &str, section: &str) -> bool {
+        let mut readers = self.statements().filter(|line| reads(&line.code, variable));
+        variable == FENCE || readers.any(|line| line.section == section || !self.sets_before(variable, line))
+    }
+
+    /// Returns whether an earlier line in the section of `reader` sets `variable`.
+    fn sets_before(&self, variable: &str, reader: &Statement) -> bool {
+        let mut earlier = self.statements().take_while(|line| *line != reader);
+        earlier.any(|line| line.section == reader.section && line.code.binding.as_deref() == Some(variable))
     }
 
     fn jumps_to(&self, label: &Code) -> bool {
-        self.statements().flat_map(outcomes).any(|outcome| is_jump_to(&outcome, label))
+        self.statements().flat_map(|line| outcomes(&line.code)).any(|outcome| is_jump_to(&outcome, label))
     }
 }
 

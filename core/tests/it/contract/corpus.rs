@@ -31,7 +31,8 @@ fn expected(list: &str) -> BTreeSet<String> {
     list.split(',').map(str::trim).filter(|key| !["", "none"].contains(key)).map(str::to_owned).collect()
 }
 
-fn request(text: &str) -> ReviewRequest {
+/// Returns a request for the review of a definition, with the options in its comment.
+pub fn request(text: &str) -> ReviewRequest {
     let mut request = definition(text);
     for option in header(text, "Options").unwrap_or_default().split_whitespace().collect::<Vec<_>>().chunks(2) {
         match option {

@@ -1,15 +1,16 @@
 //! Why the attempts on a free lock did not succeed: an error, a faulty node, or the lock's own logic.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use locklab_history::{ActiveFault, ActiveFaults, EventKind, KeyChange, Machine, NEVER, Phase};
 use locklab_i18n::{Text, tr};
 
-use crate::CauseKind;
 use crate::contract::flow;
 use crate::finding::Finding;
 use crate::tolerance::{SLOW_REPLY_PERCENT, is_most_of};
 use crate::trace::{Call, Operation, Trace};
+use crate::{CauseKind, names};
 
 /// Says what kept the attempts within `range` from a free lock.
 ///
@@ -75,13 +76,43 @@ fn meets_marker(trace: &Trace, call: &Call) -> bool {
 
 /// Names the kind of faulty node that the lock failed to tolerate. If there was none, blames the lock's own logic.
 fn on_quorum<'a>(trace: &Trace<'a>, calls: &[Call<'a>], range: Range<usize>, claim: Text) -> Finding<'a> {
+    if let Some(refusal) = refusal_by_leftover(trace, calls, &range) {
+        let node = names::node(trace.header, refusal.node);
+        let finding = CauseKind::Stalled.at(range.start, claim).citing([refusal]);
+        return finding.adding(tr!("{node} refused it because of a vote that had been left there.", node));
+    }
     let last_held_up = calls.iter().copied().rfind(|call| is_unserved(call, &range) || is_slow(trace, call, &range));
     match last_held_up {
         Some(call) if trace.is_refused(&call) => CauseKind::FailedNode.at(range.start, claim).citing([call]),
-        Some(call) => CauseKind::SilentNode.at(range.start, claim).citing([call]),
+        Some(call) => silent_node(trace, call, range, claim),
         None if trace.was_ever(range.clone(), has_failed_node) => CauseKind::FailedNode.at(range.start, claim),
         None => CauseKind::Stalled.at(range.start, claim).citing(calls.last().copied()),
     }
+}
+
+/// Returns the first answer of a node within `range`, if it was a refusal because of an old vote.
+///
+/// The acquire then lacked the vote of a node that worked, so the failure of another one proves nothing.
+fn refusal_by_leftover<'a>(trace: &Trace<'a>, calls: &[Call<'a>], range: &Range<usize>) -> Option<Call<'a>> {
+    let mut nodes = BTreeSet::new();
+    let answered = calls.iter().filter(|call| call.is_answered() && call.executed >= range.start);
+    let mut first_answers = answered.filter(|call| !trace.is_on_side_key(call) && nodes.insert(call.node));
+    let has_met_vote = |call: &&Call| call.first_key().is_some_and(|key| trace.record_before(call, key).is_some());
+    first_answers.find(|call| !call.wrote && has_met_vote(call)).copied()
+}
+
+/// Blames the node that did not answer `call` in time, with the remedy that the client still lacks.
+fn silent_node<'a>(trace: &Trace<'a>, call: Call<'a>, range: Range<usize>, claim: Text) -> Finding<'a> {
+    let finding = CauseKind::SilentNode.at(range.start, claim).citing([call]);
+    if call.failed == NEVER {
+        return finding;
+    }
+    let timeout = trace.span(call.sent..call.failed);
+    finding.with_fix(if timeout > trace.percent_of_ttl(SLOW_REPLY_PERCENT) {
+        tr!("Use a timeout far below the TTL, and count it as one missing vote. This request took {timeout}.", timeout)
+    } else {
+        tr!("Count a timeout as one missing vote, and go on to the other nodes.")
+    })
 }
 
 /// Returns the last command that was answered within `range`, if all those answers were permanent errors.

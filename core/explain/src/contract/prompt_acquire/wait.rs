@@ -11,7 +11,7 @@ use super::vacancy::Vacancy;
 use super::{refusal, unanswered};
 use crate::contract::lease_end::was_removed_by_holder;
 use crate::finding::Finding;
-use crate::tolerance::{JITTER_PERCENT, MAX_SLEEP_PERCENT, SAME_MOMENT_PERCENT};
+use crate::tolerance::{JITTER_PERCENT, MAX_SLEEP_PERCENT, SAME_MOMENT_PERCENT, is_most_of};
 use crate::trace::{Call, Influence, Operation, Trace};
 use crate::{CauseClass, CauseKind, names};
 
@@ -43,6 +43,15 @@ fn sleep_limit(trace: &Trace) -> Span {
     trace.percent_of_ttl(MAX_SLEEP_PERCENT).min(wait_limit(trace))
 }
 
+/// Returns when `acquire` sent the command that ended `vacancy`, unless that command itself waited for the lock.
+fn successful_try(trace: &Trace, acquire: &Operation, vacancy: &Vacancy) -> Time {
+    let lease = trace.last_lease(acquire.client, acquire.lock, acquire.start..acquire.end);
+    let creator =
+        lease.filter(|lease| trace.time(lease.start) == vacancy.period.end).and_then(|lease| trace.creator(lease));
+    let is_prompt = |call: &Call| trace.span(call.sent..call.end()) < trace.percent_of_ttl(SAME_MOMENT_PERCENT);
+    creator.filter(is_prompt).map_or(Time::NEVER, |call| trace.time(call.sent))
+}
+
 /// The longest part of a vacancy in which a client was both acquiring and healthy.
 struct Wait<'t, 'a> {
     trace: &'t Trace<'a>,
@@ -63,7 +72,7 @@ impl<'t, 'a> Wait<'t, 'a> {
         let is_endless = acquire.end == NEVER && trace.has_ended_idle();
         let acquire_end = if is_endless { Time::NEVER } else { trace.time(acquire.end) };
         let start = vacancy.period.start.max(trace.time(acquire.start));
-        let end = vacancy.period.end.min(acquire_end);
+        let end = vacancy.period.end.min(acquire_end).min(successful_try(trace, acquire, vacancy));
         if end.since(start) <= sleep_limit(trace) {
             return None;
         }
@@ -102,7 +111,9 @@ impl<'t, 'a> Wait<'t, 'a> {
     /// Returns whether an outstanding reply to `call` kept the client from trying again.
     fn is_pending(&self, call: &Call) -> bool {
         let outlasts_wait = call.end() >= self.range.end;
-        let awaits_node = self.trace.header.uses_quorum() && call.received == NEVER && call.failed > self.range.start;
+        let is_lost = call.received == NEVER && call.failed > self.range.start;
+        let is_late = is_most_of(self.trace.span(call.sent.max(self.range.start)..call.end()), self.length);
+        let awaits_node = self.trace.header.uses_quorum() && (is_lost || is_late);
         (outlasts_wait || awaits_node) && call.phase != Phase::Renew && !self.trace.is_blocked(call)
     }
 

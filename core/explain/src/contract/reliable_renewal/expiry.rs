@@ -33,9 +33,23 @@ pub fn check<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<Findin
         return unanswered(trace, lease, *pending);
     }
     if renewals.last().is_some_and(|call| is_later_renewal(trace, call, lease.last_term().position)) {
-        return Some(ineffective(trace, lease, since));
+        // A holder that is told of the failure can stop in time.
+        let was_told = trace.loss_report(lease.holder, since..lease.end).is_some();
+        let needed_fault = trace.is_influenced(lease.holder, since..lease.end);
+        return Some(ineffective(trace, lease, since).defect_if(!was_told || !needed_fault));
+    }
+    if let Some(pending) = pending_vote(trace, lease, hold) {
+        return unanswered(trace, lease, pending);
     }
     too_late(trace, lease, hold)
+}
+
+/// Returns a request that the last successful renewal sent to another node, and for which the holder was still waiting.
+fn pending_vote<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<Call<'a>> {
+    let last = trace.origin(lease.last_term().position)?;
+    let earlier = trace.calls(lease.holder, Phase::Renew, hold.entered..last.sent).rev();
+    let mut same_renewal = earlier.take_while(|call| call.node != last.node || !call.is_repeat_of(&last));
+    same_renewal.find(|call| call.end() > lease.end)
 }
 
 /// Returns where the command that set the last term was sent or, if there was none, where that term began.

@@ -1,0 +1,95 @@
+//! In single trials, the review blames the right operation, and gives advice that the lock does not follow yet.
+
+use expect_test::expect;
+use locklab_core::review::{Extent, ReviewRequest};
+
+use super::corpus::request;
+use super::review;
+
+/// Returns the findings of one trial that break a rule, each with its cause and its advice.
+fn wording(text: &str, trial: &str) -> String {
+    let report = review(&ReviewRequest { only: vec![trial.to_owned()], ..request(text) }, Extent::Coverage);
+    let breaches = report.findings.iter().filter(|finding| finding.rule.is_some());
+    breaches.map(|found| format!("{}: {}\n{}\n", found.key(), found.cause.english(), found.fix.english())).collect()
+}
+
+#[test]
+fn a_lock_whose_timeout_fired_is_not_told_to_set_one() {
+    expect![[r#"
+        silent-node-blocks-quorum:acquire: The lock was free, but A's acquire failed at 0.05s.
+        Count a timeout as one missing vote, and go on to the other nodes.
+        no-rollback:acquire: A's acquire reported failure after it had taken the lock, and left the lease in place until 10.051s.
+        Release the lock on every node whenever an attempt fails or is cancelled.
+    "#]].assert_eq(&wording(include_str!("../../corpus/iceux-redlock.lock"), "node-1/partition-silent"));
+}
+
+#[test]
+fn a_waiter_that_sleeps_until_a_late_message_is_not_said_to_have_tried() {
+    expect![[r#"
+        missed-wakeup:acquire: The lock was free from 2.515s until 14.017s, but B did not try again in that time.
+        Wait for only a small part of the TTL and then try again: an expiry sends no signal, and a signal can be missed.
+    "#]]
+    .assert_eq(&wording(include_str!("../../corpus/loolaz-mutex.lock"), "release-2/pause/again"));
+}
+
+#[test]
+fn a_waiter_that_waits_for_a_late_reply_is_not_said_to_sleep() {
+    let lock = include_str!("../../corpus/redlock-toolkit-forced-release.lock");
+    expect![[r#"
+        silent-node-blocks-quorum:acquire: The lock was free from 15s until 46.5s, but B did not acquire it.
+        Give each node a timeout far below the TTL, and check that the Redis client applies it to reads.
+    "#]]
+    .assert_eq(&wording(lock, "wait-1@node-1/delay-request"));
+}
+
+#[test]
+fn votes_that_were_left_behind_are_not_blamed_on_a_failed_node() {
+    let lock = include_str!("../data/locks/quorum-without-rollback.lock");
+    expect![[r#"
+        no-rollback:acquire: A's failed attempts left their votes in place. Together these made a majority, which stayed unused until 9.51s.
+        Release the lock on every node whenever an attempt fails or is cancelled.
+    "#]].assert_eq(&wording(lock, "holding/clock-server/again"));
+}
+
+#[test]
+fn an_acquire_may_not_delete_a_vote_of_the_holder() {
+    let lock = include_str!("../data/locks/blind-rollback-on-a-quorum.lock");
+    expect![[r#"
+        no-owner-check:acquire: B's acquire removed A's lock, because no owner check stopped it. This happened on node-1, and the other nodes still made a majority.
+        Compare the stored token with this client's own, in the same script as this command.
+    "#]].assert_eq(&wording(lock, "wait-1@node-1/reset-request"));
+}
+
+#[test]
+fn an_acquire_that_restores_a_shortened_lease_is_not_blamed() {
+    let lock = include_str!("../data/locks/release-shortens-other-permits.lock");
+    expect![[r#"
+        no-owner-check:release: B's release shortened A's lock, because no owner check stopped it.
+        Store a deadline for each holder, remove the entries that are past it, and let the key expire with the latest.
+    "#]]
+    .assert_eq(&wording(lock, "release-1/delay-request/passing-rival"));
+}
+
+#[test]
+fn a_release_is_not_blamed_for_a_token_that_the_acquire_replaced() {
+    let lock = include_str!("../data/locks/getset-replaces-the-owner.lock");
+    expect![[r#"
+        no-owner-check:acquire: B's acquire erased the TTL of A's lock, because no owner check stopped it.
+        Write the value and the TTL only if the attempt wins the lock.
+        separate-expiry:acquire: A's acquire left the lock without a TTL until a later command set one.
+        Create the lock and set its TTL in one atomic command, such as SET with NX and PX.
+    "#]]
+    .assert_eq(&wording(lock, "wait-1/reset-reply"));
+}
+
+#[test]
+fn a_release_is_not_blamed_for_an_evicted_owner() {
+    let lock = include_str!("../data/locks/owner-in-a-second-key.lock");
+    expect![[""]].assert_eq(&wording(lock, "holding/evict"));
+}
+
+#[test]
+fn an_acquire_that_stored_nothing_has_nothing_to_roll_back() {
+    let lock = include_str!("../data/locks/refused-acquire-extends.lock");
+    expect![[""]].assert_eq(&wording(lock, "release-1/delay-request/alone"));
+}
