@@ -47,6 +47,8 @@ pub(super) enum Count {
     SameConnection,
     /// Renewals and releases on another connection.
     OtherConnection,
+    /// Releases on a rival's connection: one that had found the entry taken, or that took it after the expiry.
+    RemovedByRival,
     /// Attempts on a key that was held.
     Refused,
     /// Those of them with another token than the holder's.

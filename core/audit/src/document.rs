@@ -222,9 +222,10 @@ impl FamilyReport {
             doc.shortenable(
                 if is_background { Priority::Low } else { Priority::High },
                 |doc| {
-                    doc.paragraph(heading.title.clone());
-                    if finding.status != Status::Possible {
-                        finding.write_origin(doc);
+                    if finding.status == Status::Possible {
+                        doc.paragraph(heading.title.clone());
+                    } else {
+                        doc.finding(heading.clone(), true, |doc| finding.write_origin(doc));
                     }
                 },
                 |doc| {

@@ -72,9 +72,8 @@ impl Usage<'_> {
     /// The server lets one client write the entry, nobody uses its value, and it is released.
     fn exclusive_writes(&self) -> Option<Evidence> {
         let family = self.family;
-        let abandoned = family.total(Count::Expired) - self.returns.overruns.count();
         // A deduplication key is left to expire.
-        let is_released = self.releases() > 0 && self.releases() >= abandoned;
+        let is_released = self.releases() > 0 && self.releases() >= self.abandoned();
         if !family.has(Count::ConditionalWrites) || !is_released || self.is_used_as_data() {
             return None;
         }
@@ -121,13 +120,13 @@ impl Usage<'_> {
         if !is_string || !self.is_usual(self.releases()) || !family.has(Count::Visits) {
             return None;
         }
-        // Nobody guards the creation of a cached value with `WATCH`.
+        // The creation of a cached value is rarely guarded with `WATCH`.
         let is_watched =
             sample.test.as_ref().is_some_and(|test| test.request.is_in_transaction && !test.returns_value());
         let is_watched_flag = is_watched && !sample.has_unique_token() && !self.is_used_as_data();
         // The key of a job is not taken in turns. But a client that was kept out until the expiry has competed for it.
         if is_watched_flag && self.has_telling_overlap() {
-            return Some(Evidence::Contention);
+            return Some(if self.may_be_invalidated() { Evidence::Released } else { Evidence::Contention });
         }
         if self.releases() < MIN_REPETITIONS {
             return None;
@@ -142,6 +141,15 @@ impl Usage<'_> {
         let takes_turns = family.has(Count::Turns)
             && ((is_flag && self.returns.overlaps > 0) || is_atomic || family.has(Count::RivalTokens));
         Some(if takes_turns { Evidence::Contention } else { Evidence::Released })
+    }
+
+    /// Returns whether the removals do not pair up with the holds, as when any writer invalidates a cache.
+    fn may_be_invalidated(&self) -> bool {
+        let family = self.family;
+        // A release on another connection can be a pool's, but only if every holder is known to release.
+        let has_other_removers = family.total(Count::SameConnection) < self.releases();
+        let has_unpaired_holds = has_other_removers && self.abandoned() > 0;
+        has_unpaired_holds || family.has(Count::StrayChanges) || family.has(Count::RemovedByRival)
     }
 
     /// A leader renews its entry and never releases it.
@@ -169,6 +177,11 @@ impl Usage<'_> {
     /// Returns the number of holds that were released, in time or late.
     fn releases(&self) -> u64 {
         self.family.total(Count::Released) + self.returns.hold_times.count()
+    }
+
+    /// Returns the number of leases that expired, and whose holder was not seen again.
+    fn abandoned(&self) -> u64 {
+        self.family.total(Count::Expired) - self.returns.overruns.count()
     }
 
     /// Returns whether something happened for at least half of the holds.

@@ -11,6 +11,9 @@ use super::request::Request;
 /// The names of the clients in an example.
 pub(super) const NAMES: [&str; 3] = ["A", "B", "C"];
 
+/// Stands for the client of a line whose sender the log does not show.
+const UNKNOWN_CLIENT: &str = "?";
+
 /// A line of the log, without its values.
 #[derive(Clone, Debug, Serialize)]
 pub struct LogLine {
@@ -20,7 +23,7 @@ pub struct LogLine {
     pub at: Time,
     /// The same time, as in `2023-11-14 22:13:20.250 UTC`.
     pub time: String,
-    /// The client's name in the example.
+    /// The client's name in the example, or `?` if the sender is unknown.
     pub client: &'static str,
     /// The client's address, unless the log lacks the call of its script.
     pub address: Option<String>,
@@ -32,14 +35,23 @@ impl LogLine {
     /// Cites a request of the client that has the hold at `index`.
     pub(super) fn new(holds: &[&Hold], index: usize, request: &Request) -> LogLine {
         let hold = holds[index];
+        // Only its order links such a request to the hold, and its connection speaks against that.
+        let is_unlinked =
+            request.line > hold.acquire().line && !request.presents(&hold.token) && !hold.shares_connection(request);
+        let is_contradicted = is_unlinked && holds.iter().any(|other| other.shares_connection(request));
         LogLine {
             number: request.line,
             at: request.at,
             time: date_and_time(request.at),
-            client: NAMES[index],
+            client: if is_contradicted { UNKNOWN_CLIENT } else { NAMES[index] },
             address: request.source.as_ref().map(|source| source.replace(char::is_control, "?")),
             command: describe(hold, request, &hold.entry().key.to_string_lossy(), &token_name(holds, index)),
         }
+    }
+
+    /// Cites a request that changed the lease of `hold`, but is not known to be any holder's.
+    pub(super) fn anonymous(hold: &Hold, request: &Request) -> LogLine {
+        LogLine { client: UNKNOWN_CLIENT, ..LogLine::new(&[hold], 0, request) }
     }
 }
 

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use locklab_history::Phase;
 use locklab_history::time::{Span, Time};
-use locklab_history::wire::Reply;
 
 use super::count::Count;
 use super::durations::Durations;
@@ -169,8 +168,7 @@ impl Family {
         } else {
             self.count(Count::OtherConnection);
         }
-        // A write that returns the old value, such as `GETDEL`, is also a read.
-        if !request.is_script && matches!(step.reply, Some(Reply::Bulk(_))) {
+        if step.returns_old_value() {
             self.count(Count::Reads);
         }
         if step.phase == Phase::Renew {
@@ -190,8 +188,21 @@ impl Family {
     }
 
     /// Records a hold that was released in time.
-    pub fn add_released(&mut self, mut hold: Hold) {
+    pub fn add_released(&mut self, hold: Hold) {
         self.count(Count::Released);
+        self.measure_released(hold);
+    }
+
+    /// Takes back a release on another connection, which was counted but not measured, because it was not the holder's.
+    pub fn withdraw_release(&mut self, shape: &str) {
+        for count in [Count::Released, Count::OtherConnection] {
+            self.counts.insert(count, self.total(count).saturating_sub(1));
+        }
+        self.phases.remove(shape);
+    }
+
+    /// Records the times of a hold whose release has been counted.
+    pub fn measure_released(&mut self, mut hold: Hold) {
         hold.is_doubtful = false;
         if hold.is_endless() {
             self.count(Count::Endless);
@@ -225,6 +236,8 @@ impl Family {
         if let Some(basis) = basis {
             if lapse.hold.shares_connection(lapse.hold.last()) {
                 self.count(Count::SameConnection);
+            } else if lapse.rivals.iter().any(|rival| rival.shares_connection(lapse.hold.last())) {
+                self.count(Count::RemovedByRival);
             }
             if basis == Basis::Token && lapse.hold.has_unique_token() {
                 self.count(Count::LateWithToken);

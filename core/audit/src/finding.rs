@@ -201,20 +201,34 @@ fn check_example(lapse: &Lapse, family: &Family, is_doubtful: bool) -> Vec<Audit
 fn cleared(lapse: &Lapse, request: &Request, family: &Family, is_doubtful: bool) -> AuditFinding {
     let command = request.command.name().escape_debug().to_string();
     let line = request.line.to_string();
-    let cause = if lapse.ending == Ending::Expired {
-        tr!("The {command} on line {line} shortened A's lease without its token, and A went on working.", command, line)
+    // A holder has no reason to come back after its own deletion, but may well shorten its own lease.
+    let may_be_own = lapse.ending == Ending::Expired;
+    let cause = if may_be_own {
+        tr!(
+            "The {command} on line {line} shortened A's lease without its token, and A went on working. Either a third \
+             client sent it, or A did through its connection pool.",
+            command,
+            line
+        )
     } else {
         tr!("The {command} on line {line} deleted A's lock without its token, and A went on working.", command, line)
     };
+    let mut fix = CauseKind::Operator.remedy();
+    if may_be_own {
+        fix = tr!("{fix} If A sent it, ask for a TTL that covers the rest of the work.", fix);
+    }
+    let mut lines = Incident::new(lapse).lines;
+    lines.push(LogLine::anonymous(&lapse.hold, request));
+    lines.sort_by_key(|line| line.number);
     AuditFinding {
         id: CauseKind::Operator,
         operation: Phase::Release,
         class: if lapse.has_rival() && !is_doubtful { FindingClass::Defect } else { FindingClass::Warning },
         accepted: false,
-        status: Status::of(lapse),
+        status: if may_be_own { Status::Probable } else { Status::of(lapse) },
         cause: if lapse.has_rival() { with_overlap(&cause, lapse, family) } else { cause },
-        fix: CauseKind::Operator.remedy(),
-        lines: Incident::new(lapse).lines,
+        fix,
+        lines,
         history: None,
         simulation: None,
     }

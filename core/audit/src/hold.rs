@@ -92,6 +92,11 @@ impl Step {
     pub fn returns_value(&self) -> bool {
         !matches!(self.reply, Some(Reply::Integer(_)))
     }
+
+    /// Returns whether a write is also a read, because it returns the old value as `GETDEL` does.
+    pub fn returns_old_value(&self) -> bool {
+        !self.request.is_script && matches!(self.reply, Some(Reply::Bulk(_)))
+    }
 }
 
 /// What a request did to the current lease, whoever held it.

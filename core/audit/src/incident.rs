@@ -50,8 +50,9 @@ impl Incident {
         let steps = steps_until(lapse.last_line(), &holds);
         // The history counts whole milliseconds, so its start is rounded down to one.
         let start = Time(steps[0].step.request.at.0 / MICROS_PER_MILLI * MICROS_PER_MILLI);
+        let ttl = lapse.hold.ttl;
         let mut builder =
-            Builder { holds: &holds, start, now: start, events: Vec::new(), lines: Vec::new(), lease: None };
+            Builder { holds: &holds, start, now: start, events: Vec::new(), lines: Vec::new(), lease: None, ttl };
         for ClientStep { client, step } in steps {
             builder.step(client, step);
         }
@@ -114,6 +115,8 @@ struct Builder<'a> {
     events: Vec<Event>,
     lines: Vec<LogLine>,
     lease: Option<Lease>,
+    /// The TTL that the late holder has last asked for, according to the history so far.
+    ttl: Option<Span>,
 }
 
 /// The lease that the server has.
@@ -142,6 +145,9 @@ impl<'a> Builder<'a> {
             self.add_lock_event(client, LockEvent::Releasing);
         }
         let was_holder = self.lease.is_some_and(|lease| lease.holder == client);
+        if was_holder && client == LATE_HOLDER {
+            self.state_new_ttl(step);
+        }
         self.command(client, step, is_acquire);
         let ends_release = request.line == hold.last().line && step.phase == Phase::Release;
         if is_acquire {
@@ -152,6 +158,17 @@ impl<'a> Builder<'a> {
             let seems_successful = was_holder || step.change != Change::None;
             let failure = LockEvent::ReleaseFailed { reason: LockFailure::NotHolder };
             self.add_lock_event(client, if seems_successful { LockEvent::Released } else { failure });
+        }
+    }
+
+    /// Adds an `extend` step if a renewal asks for another TTL. A shorter term would otherwise look like a slow reply.
+    fn state_new_ttl(&mut self, step: &Step) {
+        let (Phase::Renew, Change::Expiry(Some(end))) = (step.phase, step.change) else { return };
+        let ttl = Span::from_millis(end.since(step.request.at).as_millis());
+        if self.ttl.is_some_and(|stated| stated.0.abs_diff(ttl.0) > MICROS_PER_MILLI) {
+            self.ttl = Some(ttl);
+            let step = locklab_history::Step::Extend { slot: 0, ttl: self.ttl };
+            self.add_client_event(LATE_HOLDER, ClientEvent::Step { step });
         }
     }
 

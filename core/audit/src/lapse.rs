@@ -89,6 +89,24 @@ pub(super) struct ExampleKind {
 }
 
 impl Lapse {
+    pub fn new(hold: Hold, ended: Time, ending: Ending) -> Lapse {
+        Lapse {
+            hold,
+            ended,
+            ending,
+            cleared_by: None,
+            later_release: None,
+            basis: None,
+            is_connection_reused: false,
+            rivals: Vec::new(),
+        }
+    }
+
+    /// Returns the lapse of a hold whose lease another client's `request` has deleted.
+    pub fn cleared(hold: Hold, request: &Arc<Request>) -> Lapse {
+        Lapse { cleared_by: Some(request.clone()), ..Lapse::new(hold, request.at, Ending::Cleared) }
+    }
+
     /// Returns whether the holder is thought to have sent a request after its lease had ended.
     pub fn has_come_back(&self) -> bool {
         self.basis.is_some()

@@ -68,12 +68,19 @@ impl Tracker {
 
     /// Ends the lease that its holder has released in time.
     pub(super) fn release(&mut self, family: &mut Family) {
-        let Some(hold) = self.take_holder() else { return };
+        if let Some(hold) = self.take_released() {
+            family.add_released(hold);
+        }
+    }
+
+    /// Takes the holder, and remembers its release.
+    pub(super) fn take_released(&mut self) -> Option<Hold> {
+        let hold = self.take_holder()?;
         let has_value = !hold.is_in_collection && !hold.store.owners().is_empty();
         let vacant_until = has_value.then(|| hold.store.key_expiry().unwrap_or(Time::NEVER));
         let source = hold.acquire().source.clone();
         self.last_release = Some(Release { line: hold.last().line, token: hold.token.clone(), source, vacant_until });
-        family.add_released(hold);
+        Some(hold)
     }
 
     /// Ends a lease that the log has shown to be gone at `now`. It counts as expired if it was about to expire.
@@ -90,19 +97,16 @@ impl Tracker {
     /// Ends the current lease, although its holder has not released it.
     pub(super) fn lapse(&mut self, ended: Time, ending: Ending, family: &mut Family) {
         let Some(hold) = self.take_holder() else { return };
+        self.add_lapse(Lapse::new(hold, ended, ending), family);
+    }
+
+    /// Adds a former holder that may still come back.
+    pub(super) fn add_lapse(&mut self, lapse: Lapse, family: &mut Family) {
         if self.lapses.len() == MAX_LAPSES {
             self.settle_oldest(family);
         }
-        self.lapses.push(Lapse {
-            hold,
-            ended,
-            ending,
-            cleared_by: None,
-            later_release: None,
-            basis: None,
-            is_connection_reused: false,
-            rivals: Vec::new(),
-        });
+        let index = self.lapses.partition_point(|other| other.ended <= lapse.ended);
+        self.lapses.insert(index, lapse);
     }
 
     /// Returns whether the entry has a holder that its token will identify if it comes back.
@@ -113,16 +117,16 @@ impl Tracker {
     /// Ends the current lease because of a request that no holder sent.
     pub fn clear(&mut self, request: &Arc<Request>, family: &mut Family) {
         self.expire(request.at, family);
-        if self.holder.is_some() {
-            self.lapse(request.at, Ending::Cleared, family);
-            self.lapses.last_mut().expect("the lease has just lapsed").cleared_by = Some(request.clone());
+        if let Some(hold) = self.take_holder() {
+            self.add_lapse(Lapse::cleared(hold, request), family);
         }
     }
 
     /// Takes the holder, and notes it as the successor of the former holders that have none yet.
     pub(super) fn take_holder(&mut self) -> Option<Hold> {
         let hold = self.holder.take()?;
-        for lapse in &mut self.lapses {
+        let presumed = self.presumed_releases.iter_mut().map(|release| &mut release.otherwise);
+        for lapse in self.lapses.iter_mut().chain(presumed) {
             lapse.offer_successor(&hold);
         }
         Some(hold)

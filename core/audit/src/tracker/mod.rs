@@ -7,6 +7,7 @@
 mod attempts;
 mod former;
 mod holder;
+mod presumed;
 mod reads;
 mod writes;
 
@@ -15,6 +16,7 @@ use std::sync::Arc;
 use locklab_history::time::Time;
 use locklab_history::wire::Bytes;
 
+use self::presumed::PresumedRelease;
 use self::reads::Read;
 use super::access::Access;
 use super::count::Count;
@@ -58,6 +60,8 @@ pub(super) struct Tracker {
     /// A former holder that can no longer come back, but whose acquire may have failed (`Hold::is_doubtful`). It is
     /// kept out of the statistics for now, because the log may still show that an unseen client held the key.
     unconfirmed: Option<Lapse>,
+    /// The releases that their holders may still refute, oldest first.
+    presumed_releases: Vec<PresumedRelease>,
     waiters: Waiters,
     /// The reads whose purpose is not known yet, oldest first.
     reads: Vec<Read>,
@@ -87,6 +91,7 @@ impl Tracker {
             has_had_holder: false,
             lapses: Vec::new(),
             unconfirmed: None,
+            presumed_releases: Vec::new(),
             waiters: Waiters::default(),
             reads: Vec::new(),
             last_release: None,
@@ -116,6 +121,7 @@ impl Tracker {
         }
         self.expire(request.at, family);
         let Some(access) = access else { return self.script_without_commands(request) };
+        self.decide_presumed_release(request, family);
         match access {
             Access::Read if request.is_script && !request.lacks_call() => self.failed_test(request, family),
             Access::Read if self.names_former_holder(request) => self.failed_test(request, family),
@@ -134,6 +140,7 @@ impl Tracker {
     pub fn close(mut self, now: Time, family: &mut Family) {
         self.expire(now, family);
         self.settle_reads(family, |_| true);
+        self.confirm_presumed_releases(family);
         self.confirm_doubtful(family);
         while !self.lapses.is_empty() {
             self.settle_oldest(family);

@@ -137,6 +137,15 @@ impl Tracker {
         true
     }
 
+    /// Returns whether the connection of `request` has asked for the entry, and found the current lease in its way.
+    pub(super) fn is_from_visitor(&self, request: &Request) -> bool {
+        let Some(hold) = &self.holder else { return false };
+        self.reads.iter().any(|Read { step, found, .. }| {
+            let found_this_lease = *found == Found::OtherLease && step.request.line > hold.acquire().line;
+            found_this_lease && step.request.shares_connection(request)
+        })
+    }
+
     /// Takes the read of the value that is the owner check of `request`.
     pub(super) fn take_check(&mut self, request: &Request) -> Option<Step> {
         let is_free = self.holder.is_none();

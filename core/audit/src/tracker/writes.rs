@@ -13,7 +13,6 @@ use crate::family::Family;
 use crate::hold::{Change, Hold, MARGIN, Start, Step};
 use crate::lapse::{Ending, Lapse};
 use crate::request::Request;
-use crate::syntax::Verb;
 
 /// Two tokens of one lock differ in length by less than this. A value that differs by more is something else.
 const TOKEN_LENGTH_TOLERANCE: usize = 4;
@@ -162,16 +161,24 @@ impl Tracker {
         let Some(hold) = &mut self.holder else { return self.write_to_free_key(request, family) };
         let may_be_holder =
             check.is_some() || request.lacks_call() || hold.shares_connection(request) || request.presents(&hold.token);
+        let mut if_cleared = None;
         // The first release with a token may be yet to come.
-        let may_have_tokens = family.has_tokens() || (hold.has_unique_token() && request.is(Verb::Expire));
-        if may_have_tokens && !may_be_holder {
-            match hold.try_out(request).change {
-                Change::Deleted if family.has_tokens() => return self.clear(request, family),
+        if !may_be_holder && (family.has_tokens() || hold.has_unique_token()) {
+            let trial = hold.try_out(request);
+            let may_be_release = trial.phase == Phase::Release && !family.has_tokens();
+            match trial.change {
+                Change::Deleted if may_be_release => if_cleared = Some(Lapse::cleared(hold.clone(), request)),
+                Change::Deleted => return self.clear(request, family),
                 Change::Expiry(Some(end)) if family.has_tokens() && end <= request.at + MARGIN => {
                     return self.clear(request, family);
                 }
-                Change::Expiry(Some(end)) if Some(end) < hold.expires_at => return hold.shorten(request),
-                Change::Deleted | Change::Expiry(_) | Change::Replaced | Change::None => {}
+                Change::Expiry(Some(end)) if Some(end) < hold.expires_at && !may_be_release => {
+                    if trial.returns_old_value() {
+                        family.count(Count::Reads);
+                    }
+                    return hold.shorten(request);
+                }
+                Change::Expiry(_) | Change::Replaced | Change::None => {}
             }
         }
         let left = hold.expires_at.map(|end| end.since(request.at));
@@ -200,7 +207,18 @@ impl Tracker {
         }
         self.confirm_doubtful(family);
         if change == Change::Deleted {
-            self.release(family);
+            self.end_with_removal(request, if_cleared, family);
+        }
+    }
+
+    /// Ends the lease that `request` has removed. `if_cleared` is its lapse, if the sender may be a third client.
+    fn end_with_removal(&mut self, request: &Request, if_cleared: Option<Lapse>, family: &mut Family) {
+        if self.is_from_visitor(request) {
+            family.count(Count::RemovedByRival);
+        }
+        match if_cleared {
+            Some(lapse) => self.presume_release(lapse, family),
+            None => self.release(family),
         }
     }
 
