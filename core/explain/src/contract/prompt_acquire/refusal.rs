@@ -76,10 +76,10 @@ fn meets_marker(trace: &Trace, call: &Call) -> bool {
 
 /// Names the kind of faulty node that the lock failed to tolerate. If there was none, blames the lock's own logic.
 fn on_quorum<'a>(trace: &Trace<'a>, calls: &[Call<'a>], range: Range<usize>, claim: Text) -> Finding<'a> {
-    if let Some(refusal) = refusal_by_leftover(trace, calls, &range) {
+    if let Some(refusal) = first_refusal(trace, calls, &range) {
         let node = names::node(trace.header, refusal.node);
         let finding = CauseKind::Stalled.at(range.start, claim).citing([refusal]);
-        return finding.adding(tr!("{node} refused it because of a vote that had been left there.", node));
+        return finding.adding(tr!("The key already existed on {node}.", node));
     }
     let last_held_up = calls.iter().copied().rfind(|call| is_unserved(call, &range) || is_slow(trace, call, &range));
     match last_held_up {
@@ -90,10 +90,10 @@ fn on_quorum<'a>(trace: &Trace<'a>, calls: &[Call<'a>], range: Range<usize>, cla
     }
 }
 
-/// Returns the first answer of a node within `range`, if it was a refusal because of an old vote.
+/// Returns the first answer of a node within `range`, if it was a refusal because of an existing vote.
 ///
 /// The acquire then lacked the vote of a node that worked, so the failure of another one proves nothing.
-fn refusal_by_leftover<'a>(trace: &Trace<'a>, calls: &[Call<'a>], range: &Range<usize>) -> Option<Call<'a>> {
+fn first_refusal<'a>(trace: &Trace<'a>, calls: &[Call<'a>], range: &Range<usize>) -> Option<Call<'a>> {
     let mut nodes = BTreeSet::new();
     let answered = calls.iter().filter(|call| call.is_answered() && call.executed >= range.start);
     let mut first_answers = answered.filter(|call| !trace.is_on_side_key(call) && nodes.insert(call.node));
