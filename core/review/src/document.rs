@@ -186,9 +186,11 @@ fn write_timeline_and_log(doc: &mut Document, Finding { history, commands, log, 
     }
 }
 
-/// Draws the history of a finding, with its violations. `cited` are the indices of the events that stand out.
+/// Draws the history of a finding, with its violations. Where the first one begins stands out, as do the events with
+/// the indices in `cited`.
 pub fn write_timeline(doc: &mut Document, history: &History, cited: &[usize]) {
     let scene = locklab_view::scene(history, Highlight::from_report(&check(history), &history.header));
+    let first_violation = scene.highlights.iter().map(|violation| violation.evident_at(&scene).event as usize).min();
     doc.gap();
-    doc.timeline(scene.citing(cited.iter().copied()));
+    doc.timeline(scene.citing(cited.iter().copied().chain(first_violation)));
 }

@@ -3,10 +3,12 @@
 use std::collections::BTreeSet;
 
 use locklab_history::time::{Span, Time};
+use locklab_history::wire::ClientId;
 use locklab_history::{Outcome, Phase};
 
 use crate::{
     Bar, BarKind, Element, Exchange, ExchangeTarget, Highlight, LaneOwner, Mark, MarkKind, Point, Prominence, Scene,
+    Tone,
 };
 
 /// An interval that has just begun may grow to this fraction of the run, so that it can be seen from a distance.
@@ -48,6 +50,25 @@ impl<'s> Focus<'s> {
     /// Returns whether `element` shows one of the events.
     pub fn contains(&self, element: Element) -> bool {
         self.elements.contains(&element)
+    }
+
+    /// Returns the requests among the elements, in order.
+    pub fn exchanges(&self) -> impl DoubleEndedIterator<Item = &'s Exchange> {
+        self.elements.iter().filter_map(|element| match element {
+            Element::Exchange(index) => Some(&self.scene.exchanges[*index as usize]),
+            _ => None,
+        })
+    }
+
+    /// Returns the clients whose requests, marks or bars show the events.
+    pub fn clients(&self) -> BTreeSet<ClientId> {
+        let tones = self.elements.iter().filter_map(|element| match *element {
+            Element::Exchange(index) => Some(self.scene.exchanges[index as usize].tone),
+            Element::Mark(index) => Some(self.scene.marks[index as usize].tone),
+            Element::Bar(index) => Some(self.scene.bars[index as usize].tone),
+            Element::Fold(_) => None,
+        });
+        tones.filter_map(|tone| if let Tone::Client(client) = tone { Some(client) } else { None }).collect()
     }
 
     /// Returns whether one of the events makes a violation evident.

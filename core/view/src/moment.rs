@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use locklab_checker::Property;
 use locklab_history::Operation;
 use locklab_history::time::Time;
 use locklab_i18n::{Text, tr};
@@ -47,11 +48,23 @@ pub fn key_moments(scene: &Scene) -> Vec<Moment> {
         .or(clauses.keys().next_back().copied());
     let moment = |(at, clauses): (Time, Vec<(u32, Text)>)| {
         let (events, clauses): (Vec<u32>, Vec<Text>) = clauses.into_iter().unzip();
-        let clauses = Text::join_clauses(clauses.into_iter().take(MAX_CLAUSES));
-        let clauses = Text::from_fn(|language| with_bold_clients(clauses.in_language(language), scene));
-        Moment { events, sentence: sentence(&clauses), is_decisive: Some(at) == decisive }
+        let mut text = sentence(&Text::join_clauses(clauses.into_iter().take(MAX_CLAUSES)));
+        if let Some(overlap) = overlap_from(scene, at) {
+            text = tr!("{text} {overlap}", text, overlap);
+        }
+        let sentence = Text::from_fn(|language| with_bold_clients(text.in_language(language), scene));
+        Moment { events, sentence, is_decisive: Some(at) == decisive }
     };
     clauses.into_iter().map(moment).collect()
+}
+
+/// Says who the concurrent holders are, if their overlap begins at this time.
+fn overlap_from(scene: &Scene, at: Time) -> Option<Text> {
+    let mut overlaps = scene.highlights.iter().filter(|violation| violation.property == Property::MutualExclusion);
+    let clients = &overlaps.find(|overlap| overlap.from == at)?.clients;
+    let lanes = clients.iter().filter_map(|client| scene.lane_of(LaneOwner::Client(*client)));
+    let names: Vec<&str> = lanes.map(|lane| name(scene, lane).english()).collect();
+    Some(tr!("{names} are now concurrent holders.", names))
 }
 
 fn with_bold_clients(text: &str, scene: &Scene) -> String {
@@ -79,8 +92,11 @@ fn marks(scene: &Scene) -> impl Iterator<Item = (Point, Text)> {
     let prominent =
         marks.filter(|(element, mark)| mark.kind == MarkKind::Recovery || !scene.outline.omitted.contains(element));
     let prominent = prominent.map(|(_, mark)| mark);
-    // All faults share one lane, so their labels tell them apart.
-    let first = prominent.filter(move |mark| seen.insert((mark.lane, mark.kind, mark.label.english())));
+    // All faults share one lane, so their labels tell them apart. That of a recovery does not say what has recovered.
+    let first = prominent.filter(move |mark| {
+        let subject = if mark.kind == MarkKind::Recovery { &mark.description } else { &mark.label };
+        seen.insert((mark.lane, mark.kind, subject.english()))
+    });
     first.map(|mark| match mark.kind {
         MarkKind::Entered => (mark.at, tr!("{name} enters the critical section", name = name(scene, mark.lane))),
         _ => (mark.at, mark.description.clone()),

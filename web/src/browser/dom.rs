@@ -65,6 +65,18 @@ pub fn reveal_list_item(list: &HtmlElement, id: &str) {
     }
 }
 
+/// Scrolls a list so that the items from `first` to `last` are in its middle, or as many of them as fit.
+pub fn reveal_list_items(list: &HtmlElement, first: &str, last: &str) {
+    let item = |id| by_id(id).filter(|item| list.contains(Some(item)));
+    let Some((first, last)) = item(first).zip(item(last)) else { return };
+    let top = first.offset_top();
+    let bottom = last.offset_top() + last.offset_height();
+    if top < list.scroll_top() || bottom > list.scroll_top() + list.client_height() {
+        let spare = (list.client_height() - (bottom - top)).max(0);
+        list.set_scroll_top(top - spare / 2);
+    }
+}
+
 /// Focuses an element. Returns `false` if it does not exist.
 pub fn focus(id: &str) -> bool {
     by_id(id).is_some_and(|element| element.focus().is_ok())

@@ -110,7 +110,7 @@ impl State {
         let mut earlier = shown.deck.slides[..shown.index].iter().map(|slide| &slide.loaded);
         let previous = earlier.rfind(|loaded| !Rc::ptr_eq(loaded, &shown.slide().loaded));
         let previous = previous.or(shown.deck.preceding_run.as_ref());
-        Excerpt::new(&self.loaded, previous.map(Rc::as_ref), self.cursor.events, self.language)
+        Excerpt::new(&self.loaded, previous.map(Rc::as_ref), self.cursor.events, self.focus(), self.language)
     }
 
     /// Returns the route of the list, or that of the open lesson with its slide number.

@@ -2,7 +2,8 @@
 
 use locklab_core::history::{ClientEvent, Event, EventKind, LeaveReason, LockEvent, Step};
 use locklab_core::i18n::Language;
-use locklab_core::view::translate_code;
+use locklab_core::view::{Focus, translate_code};
+use locklab_core::wire::ClientId;
 use similar::{ChangeTag, TextDiff};
 
 use super::{LoadedRun, Run, TokenKind, tokenize_lock};
@@ -42,14 +43,33 @@ impl CodeLine {
 #[derive(Debug, PartialEq, Eq)]
 pub struct Excerpt {
     /// The application's steps. Clients with the same steps share an entry.
-    pub programs: Vec<Vec<CodeLine>>,
-    /// The sections of the lock that the run uses. A script follows its call if that is new or running.
+    pub programs: Vec<Program>,
+    /// The sections of the lock that the run uses. A script follows its call if that is new, running or in focus.
     pub lock: Vec<CodeLine>,
+    /// The index in `lock` of the command in focus, or else of the line at which a client in focus is.
+    pub subject: Option<usize>,
+}
+
+/// The steps of one or more clients.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Program {
+    /// The indices of the clients.
+    pub clients: Vec<usize>,
+    /// The steps.
+    pub steps: Vec<CodeLine>,
 }
 
 impl Excerpt {
-    /// Returns the code after the first `events` events. It has the removed lines only until the run starts.
-    pub fn new(loaded: &LoadedRun, previous: Option<&LoadedRun>, events: usize, language: Language) -> Option<Excerpt> {
+    /// Returns the code after the first `events` events, for a slide about the events with the indices in `focus`.
+    ///
+    /// It has the removed lines only until the run starts.
+    pub fn new(
+        loaded: &LoadedRun,
+        previous: Option<&LoadedRun>,
+        events: usize,
+        focus: &[u32],
+        language: Language,
+    ) -> Option<Excerpt> {
         let run = loaded.run().ok()?;
         let definition = CodeLine::definition(run, language);
         let mut lock = used_sections(run, &definition);
@@ -61,7 +81,7 @@ impl Excerpt {
             lock.retain(|line| events == 0 || line.change != ChangeTag::Delete);
         }
 
-        let mut programs: Vec<Vec<CodeLine>> = Vec::new();
+        let mut programs: Vec<Program> = Vec::new();
         for (client, settings) in loaded.scenario.clients.iter().enumerate() {
             let mut steps = program(loaded, client)?;
             if let Some(old) = previous.and_then(|previous| program(previous, client)) {
@@ -73,15 +93,33 @@ impl Excerpt {
                 line.clients.push(client);
             }
             let current = steps.iter().position(|step| step.number == place.step);
-            let row = programs.iter().position(|other| text(other) == text(&steps)).unwrap_or(programs.len());
+            let row = programs.iter().position(|other| text(&other.steps) == text(&steps)).unwrap_or(programs.len());
             if row == programs.len() {
-                programs.push(steps);
+                programs.push(Program { clients: Vec::new(), steps });
             }
+            programs[row].clients.push(client);
             if let Some(current) = current {
-                programs[row][current].clients.push(client);
+                programs[row].steps[current].clients.push(client);
             }
         }
-        Some(Excerpt { programs, lock: lock.iter().flat_map(|line| with_script(line, &definition, events)).collect() })
+
+        let focus = Focus::new(&run.scene, focus);
+        let sendings = focus.exchanges().filter_map(|exchange| run.history.events.get(exchange.sent.event as usize));
+        let named = executed_lines(sendings).next_back();
+        let is_open = |line: &CodeLine| {
+            (events == 0 && line.change == ChangeTag::Insert) || !line.clients.is_empty() || Some(line.number) == named
+        };
+        let lock: Vec<CodeLine> = lock.iter().flat_map(|line| with_script(line, &definition, is_open(line))).collect();
+        let clients = focus.clients();
+        let is_in_focus = |client: &usize| clients.contains(&ClientId(*client as u16));
+        let subject = (lock.iter().position(|line| Some(line.number) == named))
+            .or_else(|| lock.iter().position(|line| line.clients.iter().any(is_in_focus)));
+        Some(Excerpt { programs, lock, subject })
+    }
+
+    /// Returns the steps of all programs, and then the lines of the lock.
+    pub fn lines(&self) -> impl Iterator<Item = &CodeLine> {
+        self.programs.iter().flat_map(|program| &program.steps).chain(&self.lock)
     }
 }
 
@@ -134,7 +172,7 @@ impl Place {
 fn program(loaded: &LoadedRun, client: usize) -> Option<Vec<CodeLine>> {
     let history = &loaded.run().ok()?.history;
     let settings = loaded.scenario.clients.get(client)?;
-    let has_lock = executed_lines(&history.events).next().is_some();
+    let has_lock = executed_lines(history.events.iter()).next().is_some();
     let mut lines = Vec::new();
     for (number, step) in (1..).zip(&settings.steps) {
         if matches!(step, Step::Work(_)) || (step.slot().is_some() && !has_lock) {
@@ -149,8 +187,10 @@ fn program(loaded: &LoadedRun, client: usize) -> Option<Vec<CodeLine>> {
 }
 
 /// Returns the line of each command among the events.
-pub fn executed_lines(events: &[Event]) -> impl DoubleEndedIterator<Item = usize> {
-    events.iter().filter_map(|event| match &event.kind {
+pub fn executed_lines<'e>(
+    events: impl DoubleEndedIterator<Item = &'e Event>,
+) -> impl DoubleEndedIterator<Item = usize> {
+    events.filter_map(|event| match &event.kind {
         EventKind::Sent { location, .. } => location.map(|location| location.line.into()),
         _ => None,
     })
@@ -162,7 +202,7 @@ fn sections(definition: &[CodeLine]) -> impl Iterator<Item = &[CodeLine]> {
 
 /// Returns the sections that the run executes, and the release even if no client gets that far.
 fn used_sections(run: &Run, definition: &[CodeLine]) -> Vec<CodeLine> {
-    let executed: Vec<usize> = executed_lines(&run.history.events).collect();
+    let executed: Vec<usize> = executed_lines(run.history.events.iter()).collect();
     let used = sections(definition).filter(|section| {
         let is_release = section[0].source == "release:" && section.len() > 1;
         is_release || section.iter().any(|line| executed.contains(&line.number))
@@ -170,9 +210,8 @@ fn used_sections(run: &Run, definition: &[CodeLine]) -> Vec<CodeLine> {
     used.flatten().cloned().collect()
 }
 
-/// Returns the line, followed by the script that it calls if the line is running, or is new and the run has not begun.
-fn with_script(line: &CodeLine, definition: &[CodeLine], events: usize) -> Vec<CodeLine> {
-    let is_open = (events == 0 && line.change == ChangeTag::Insert) || !line.clients.is_empty();
+/// Returns the line, followed by the script that it calls if that `is_open`.
+fn with_script(line: &CodeLine, definition: &[CodeLine], is_open: bool) -> Vec<CodeLine> {
     let name = line.source.split(' ').find_map(|word| word.strip_prefix('@')).filter(|_| is_open);
     let heading = name.map(|name| format!("script {name}:"));
     let script = sections(definition).find(|section| Some(&section[0].source) == heading.as_ref());

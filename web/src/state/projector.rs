@@ -28,12 +28,16 @@ pub struct Session {
 }
 
 impl State {
-    /// Returns the picture on the projector. An introduction that quotes code shows that instead of an empty timeline.
+    /// Returns the picture on the projector.
+    ///
+    /// The timeline of an introduction is still empty, so that shows the code which it quotes, or else the machines.
     pub fn projected_picture(&self) -> Option<Picture> {
-        let slide = self.presentation.as_ref().filter(|_| self.loaded.is_lesson).map(|shown| shown.slide());
-        let introduces_code = self.cursor.events == 0 && slide.is_some_and(|slide| slide.text.english().contains('`'));
-        self.projected
-            .map(|picture| if picture == Picture::Timeline && introduces_code { Picture::Code } else { picture })
+        let introduction = self.presentation.as_ref().filter(|_| self.loaded.is_lesson && self.cursor.events == 0);
+        Some(match (self.projected?, introduction) {
+            (Picture::Timeline, Some(shown)) if shown.slide().text.english().contains('`') => Picture::Code,
+            (Picture::Timeline, Some(_)) => Picture::Diagram,
+            (picture, _) => picture,
+        })
     }
 
     /// Returns what to save for a reload.

@@ -7,7 +7,7 @@ use locklab_core::checker::{Property, RunVerdict};
 use locklab_core::i18n::{Language, Text};
 use locklab_core::teach::lesson::{Cue, Demo, Lesson, Narration};
 use locklab_core::tr;
-use locklab_core::view::{Element, Focus, Point, decisive_events, key_moments};
+use locklab_core::view::{Element, Focus, LaneOwner, Point, decisive_events, key_moments};
 
 use super::{Chapter, LoadedRun, Run, RunSource};
 
@@ -110,8 +110,7 @@ impl Deck {
             }
             deck.slides.push(Slide::about(loaded, run, moment.events, moment.sentence));
         }
-        let summary = run.report.data_summary(&run.history).unwrap_or_default();
-        deck.slides.push(Slide { gives_answer: true, ..Slide::verdict(loaded, run, summary) });
+        deck.slides.push(Slide { gives_answer: true, ..Slide::verdict(loaded, run, conclusion(loaded, run)) });
         deck.let_intervals_grow();
         Some(deck)
     }
@@ -214,6 +213,17 @@ impl Deck {
     }
 }
 
+/// Returns the scenario's takeaway if it is about this run, or else what happened to the data or to the lock.
+fn conclusion(loaded: &LoadedRun, run: &Run) -> Text {
+    let takeaway = &loaded.scenario.takeaway;
+    let is_as_written = !loaded.is_changed() && loaded.featured_locks().first() == Some(&loaded.lock.as_str());
+    if is_as_written && !takeaway.english().is_empty() {
+        return takeaway.clone();
+    }
+    let violations = || Text::join_clauses(run.report.violated().map(Property::violation));
+    run.report.data_summary(&run.history).unwrap_or_else(violations)
+}
+
 /// Returns the possible results of a run, or nothing if it has no verdict to predict.
 fn verdict_answers(run: &Run) -> Vec<(Text, bool)> {
     let correct = match run.report.run_verdict {
@@ -222,11 +232,13 @@ fn verdict_answers(run: &Run) -> Vec<(Text, bool)> {
         RunVerdict::DataCorrupted => 2,
         RunVerdict::Unknown | RunVerdict::NotTested => return Vec::new(),
     };
-    let answers = [
-        tr!("No property is violated."),
-        tr!("The lock fails, but no data is corrupted."),
-        tr!("The data is corrupted."),
-    ];
+    let has_data = run.scene.lane_of(LaneOwner::Resource).is_some_and(|lane| run.scene.is_used(lane));
+    let mut answers = vec![tr!("No property is violated.")];
+    if has_data || run.report.run_verdict == RunVerdict::DataCorrupted {
+        answers.extend([tr!("The lock fails, but no data is corrupted."), tr!("The data is corrupted.")]);
+    } else {
+        answers.push(tr!("The lock fails."));
+    }
     answers.into_iter().enumerate().map(|(index, answer)| (answer, index == correct)).collect()
 }
 

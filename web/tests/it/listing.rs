@@ -11,7 +11,7 @@ fn open(route: &str) -> State {
 
 fn changes(route: &str) -> Vec<String> {
     let excerpt = open(route).excerpt().unwrap();
-    let lines = excerpt.programs.iter().flatten().chain(&excerpt.lock).filter(|line| line.change != ChangeTag::Equal);
+    let lines = excerpt.lines().filter(|line| line.change != ChangeTag::Equal);
     lines.map(|line| format!("{}{}", line.change, line.source.trim())).collect()
 }
 
@@ -43,7 +43,7 @@ fn a_client_is_marked_at_the_command_or_write_that_it_sends() {
                     event: ClientEvent::ResourceRequest { operation: Operation::Write, .. },
                 } => {
                     let excerpt = state.excerpt().unwrap();
-                    let lines = excerpt.programs.iter().flatten().chain(&excerpt.lock);
+                    let lines = excerpt.lines();
                     let marked = lines.filter(|line| line.clients.contains(&client.0.into()));
                     assert_eq!(marked.map(|line| &line.source).collect::<Vec<_>>(), ["write"], "{route}, {index}");
                 }
@@ -51,4 +51,11 @@ fn a_client_is_marked_at_the_command_or_write_that_it_sends() {
             }
         }
     }
+}
+
+#[test]
+fn the_command_that_a_slide_is_about_is_in_view_with_its_script() {
+    let excerpt = open("tour/09-fencing/3").excerpt().unwrap();
+    let shown: Vec<&str> = excerpt.lock[excerpt.subject.unwrap()..].iter().map(|line| line.source.as_str()).collect();
+    assert!(shown[0].contains("@acquire") && shown[1].contains("redis.call"), "{shown:?}");
 }

@@ -24,11 +24,11 @@ fn play_stops_at_each_key_event_and_asks_before_the_decisive_one() {
         "A enters the critical section.",
         "A is paused for 15s.",
         "A's lease expires.",
-        "B enters the critical section.",
+        "B enters the critical section. A and B are now concurrent holders.",
         "B's write is accepted.",
         "How will this run end?",
         "A resumes, A's write is accepted.",
-        "1 stale write accepted, 1 update lost",
+        state.loaded.scenario.takeaway.english(),
     ];
     assert_eq!(sentences, expected);
 }

@@ -67,6 +67,17 @@ impl Narrated<'_> {
         })
     }
 
+    /// Neither picture shortens a label with an ellipsis.
+    fn has_whole_labels(&self, language: Language) -> bool {
+        let run = self.state.loaded.run().unwrap();
+        let diagram = run.with_diagram(&self.state.cursor, self.state.focus(), |diagram| diagram.svg(language));
+        let timeline = self.timeline(language, Detail::Full);
+        [diagram, timeline]
+            .iter()
+            .flat_map(|svg| svg.split('<'))
+            .all(|tag| !tag.starts_with("text") || !tag.contains('…'))
+    }
+
     /// Each client that the sentence names does something that is highlighted, or that still goes on.
     fn shows_its_clients(&self) -> bool {
         let focus = Focus::new(self.scene, &self.slide.focus);
@@ -154,6 +165,7 @@ fn every_slide_shows_what_its_sentence_says() {
         check("is wrong about two holders", narrated.shows_two_holders());
         check("has a sliver", narrated.has_no_sliver());
         for language in Language::ALL {
+            check("cuts a label off", narrated.has_whole_labels(language));
             check("hides an event", narrated.highlights_its_events(language, Detail::Full));
             check("hides an event at the simple level", narrated.highlights_its_events(language, Detail::Simple));
         }

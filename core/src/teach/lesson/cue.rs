@@ -8,8 +8,9 @@ use locklab_history::{
 
 /// The events that a sentence names, written as `at B.wrote A.wrote` or `at A.entered before A.wrote`.
 ///
-/// A name is one of those in a scenario's `events`, or a machine with `waiting`, `sent`, `expired`, `down`, `promoted`,
-/// `delayed`, `partitioned` or `clock-jumped`. It means the first such event; `A.sent#2` means the second.
+/// A name is one of those in a scenario's `events`, or a machine with `waiting`, `sent`, `checked-clock`, `expired`,
+/// `down`, `promoted`, `delayed`, `partitioned` or `clock-jumped`. It means the first such event; `A.sent#2` means the
+/// second.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cue {
     /// The events to highlight; at least one. The run stops after the last.
@@ -52,6 +53,9 @@ fn subject_and_verb(event: &EventKind, leases: &LeaseIndex) -> Option<(Machine, 
     Some(match event {
         EventKind::Client { client, event: ClientEvent::Lock { event: LockEvent::Acquiring, .. } } => {
             (Machine::Client(*client), "waiting")
+        }
+        EventKind::Client { client, event: ClientEvent::Lock { event: LockEvent::ValidityChecked, .. } } => {
+            (Machine::Client(*client), "checked-clock")
         }
         EventKind::Sent { client, .. } => (Machine::Client(*client), "sent"),
         EventKind::Grant { lock, event: event @ GrantEvent::Ended { reason: GrantEnd::Expired, .. } } => {

@@ -100,18 +100,24 @@ impl Diagram<'_> {
         self.header.locks.iter().any(|lock| lock.key == key)
     }
 
+    /// Returns the clients that have a lease on the lock with this key, oldest first.
+    fn holders_of(&self, key: &str) -> Vec<ClientId> {
+        let locks = &self.header.locks;
+        let leases = self.snapshot.leases.iter();
+        let leases = leases.filter(|lease| locks.get(usize::from(lease.lock.0)).is_some_and(|lock| lock.key == key));
+        leases.map(|lease| lease.holder).collect()
+    }
+
     fn key_row(&self, id: NodeId, node: &NodeSnapshot, key: &str, record: &Record) -> Row {
         let value = record_value(record);
         let remaining = self.snapshot.remaining(record);
         let is_number = matches!(&record.value, RecordValue::Text(stored) if stored.parse::<i64>().is_ok());
         let is_counter = remaining.is_none() && !self.is_lock_key(key) && is_number;
         // A client can take over a key that another one created.
-        let mut leases = self.snapshot.leases.iter();
-        let lease =
-            leases.find(|lease| self.header.locks.get(usize::from(lease.lock.0)).is_some_and(|lock| lock.key == key));
-        let holder = lease.filter(|_| self.snapshot.is_master(id)).map(|lease| lease.holder);
-        let owner = holder.or(record.created_by).filter(|_| !is_counter);
-        let names = match owner.map(|owner| names::client(self.header, owner)) {
+        let holders = if self.snapshot.is_master(id) { self.holders_of(key) } else { Vec::new() };
+        let owner = holders.first().copied().or(record.created_by).filter(|_| !is_counter);
+        let owners = owner.into_iter().chain(holders.into_iter().skip(1)).map(|id| names::client(self.header, id));
+        let names = match owners.reduce(|list, name| format!("{list}, {name}")) {
             Some(owner) if value.contains(&owner) => vec![format!("{key} = {value}"), format!("{key}: {owner}"), owner],
             Some(owner) => vec![format!("{key} = {value} ({owner})"), format!("{key}: {owner}"), owner],
             None => vec![format!("{key} = {value}"), value],

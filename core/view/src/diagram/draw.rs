@@ -72,7 +72,7 @@ impl Diagram<'_> {
             for (client, label) in labels {
                 let card = frames[&Machine::Client(*client)];
                 let y = if is_below { card.y + card.height + 3 } else { card.y - ROW_HEIGHT - 3 };
-                let width = if labels.len() == 1 { WIDTH / 2 } else { card.width + CARD_GAP };
+                let width = if labels.len() == 1 { WIDTH - 2 } else { card.width + CARD_GAP };
                 let room = Frame { x: card.x + (card.width - width) / 2, y, width, height: ROW_HEIGHT };
                 painter.message_label(&format!("{}{emphasis}", tone_class(Tone::Client(*client))), label, room);
             }

@@ -129,14 +129,15 @@ impl Diagram<'_> {
 
     /// Returns the request of `exchange` if it has arrived or is lost.
     fn arrived(&self, exchange: &Exchange) -> Option<Link> {
-        let (label, progress) = match (exchange.executed, exchange.target, &exchange.reply) {
+        let has_reply = exchange.received.is_some_and(|at| (at.event as usize) < self.snapshot.events);
+        let (label, progress) = match (exchange.executed, exchange.target) {
             (None, ..) => (exchange.label.clone(), Progress::Lost),
             (Some(executed), ..) if executed.event as usize >= self.snapshot.events => return None,
             (Some(executed), ..) if executed.time != self.snapshot.at && self.in_flight(exchange).is_some() => {
                 return None;
             }
-            (_, ExchangeTarget::Service(_), Some(reply)) if exchange.blocked_description.is_none() => {
-                (tr!("{label} → {reply}", label = exchange.label, reply), Progress::Arrived)
+            (_, ExchangeTarget::Service(_)) if exchange.blocked_description.is_none() || has_reply => {
+                (exchange.label_with_reply(), Progress::Arrived)
             }
             _ => (exchange.label.clone(), Progress::Arrived),
         };

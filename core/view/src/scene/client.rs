@@ -112,8 +112,8 @@ impl Builder<'_> {
                 let row = self.row(client, lock);
                 return self.open(waiting, owner, row, BarKind::Waiting, tone, point, Text::default(), description);
             }
-            LockEvent::ValidityChecked
-            | LockEvent::InvalidValue(_)
+            LockEvent::ValidityChecked => (MarkKind::Note, Prominence::Low, tr!("checks its clock")),
+            LockEvent::InvalidValue(_)
             | LockEvent::Releasing
             | LockEvent::ReleasedNested { .. }
             | LockEvent::Released => {

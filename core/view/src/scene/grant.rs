@@ -31,7 +31,8 @@ impl Builder<'_> {
                     }
                 }
                 let note = Text::same(self.lock_key(lock).unwrap_or_default());
-                let bar = self.open(key, owner, lock.0, BarKind::Lease, tone, point, Text::same(name), description);
+                let row = self.lease_row(lock);
+                let bar = self.open(key, owner, row, BarKind::Lease, tone, point, Text::same(name), description);
                 self.scene.bars.last_mut().expect("a bar was just opened").note = note;
                 bar
             }
@@ -44,8 +45,9 @@ impl Builder<'_> {
                 self.add_mark(owner, point, MarkKind::Renewed, tone, Prominence::Normal, Text::default(), description)
             }
             GrantEvent::Ended { reason, by, .. } => {
-                let bar_lane = self.open.get(&key).map(|index| self.scene.bars[*index as usize].lane);
-                let owner = bar_lane.map_or(owner, |lane| self.scene.lanes[usize::from(lane.0)].owner);
+                let bar = self.open.get(&key).map(|index| &self.scene.bars[*index as usize]);
+                let owner = bar.map_or(owner, |bar| self.scene.lanes[usize::from(bar.lane.0)].owner);
+                let row = bar.map_or(0, |bar| bar.row);
                 self.close(key, point);
                 let other = by.map(|by| names::client(self.header, by));
                 let remover = self.remover(point, by == holder, other.as_deref());
@@ -65,9 +67,22 @@ impl Builder<'_> {
                         (MarkKind::Removed, Prominence::High, tr!("deleted"))
                     }
                 };
-                self.add_mark(owner, point, kind, tone, prominence, label, description)
+                let mark = self.add_mark(owner, point, kind, tone, prominence, label, description);
+                self.scene.marks.last_mut().expect("a mark was just added").row = row;
+                mark
             }
         }
+    }
+
+    /// Returns the row of a new lease. Each lock has one, except that the holders of the only lock get one each.
+    fn lease_row(&self, lock: LockId) -> u8 {
+        const LAST_ROW: u8 = 3;
+        if self.header.locks.len() > 1 {
+            return lock.0;
+        }
+        let leases = self.open.iter().filter(|(key, _)| matches!(key, BarKey::Lease(..)));
+        let taken: Vec<u8> = leases.map(|(_, index)| self.scene.bars[*index as usize].row).collect();
+        (0..LAST_ROW).find(|row| !taken.contains(row)).unwrap_or(LAST_ROW)
     }
 
     /// Attributes the removal of a lease to the last command executed at that instant.

@@ -27,6 +27,7 @@ use locklab_history::time::Time;
 use locklab_history::wire::{ClientId, LockId, NodeId};
 use locklab_history::{LossReason, Operation, Outcome, Phase};
 use locklab_i18n::Text;
+use unicode_width::UnicodeWidthStr;
 
 /// A run as lanes, bars, marks and exchanges.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -81,7 +82,10 @@ impl Scene {
     /// Returns whether anything is drawn on `lane`.
     pub fn is_used(&self, lane: LaneId) -> bool {
         self.bars.iter().any(|bar| bar.lane == lane)
-            || self.marks.iter().any(|mark| mark.lane == lane && mark.prominence > Prominence::Low)
+            || self
+                .marks
+                .iter()
+                .any(|mark| mark.lane == lane && mark.prominence > Prominence::Low && mark.kind != MarkKind::End)
             || self.exchanges.iter().any(|exchange| exchange.client == lane || exchange.server == lane)
             || self.replications.iter().any(|replication| replication.target == lane)
             || self.folds.iter().any(|fold| fold.client == lane)
@@ -363,6 +367,20 @@ impl Exchange {
     pub fn is_rejected(&self) -> bool {
         self.target == ExchangeTarget::Write(Some(false))
             || (self.target == ExchangeTarget::Read && self.tone == Tone::Rejected)
+    }
+
+    /// Returns the label with the reply, or with only the code of a long error. Other long replies are left out.
+    pub fn label_with_reply(&self) -> Text {
+        const MAX_REPLY_COLUMNS: usize = 16;
+        Text::from_fn(|language| {
+            let label = self.label.in_language(language);
+            let Some(reply) = self.reply.as_ref().map(|reply| reply.in_language(language)) else {
+                return label.to_owned();
+            };
+            let code = reply.split(' ').next().filter(|word| word.chars().all(char::is_alphanumeric));
+            let brief = [reply].into_iter().chain(code).find(|text| text.width() <= MAX_REPLY_COLUMNS);
+            brief.map_or_else(|| label.to_owned(), |brief| format!("{label} → {brief}"))
+        })
     }
 
     /// Returns the exchange's last known point.

@@ -93,6 +93,8 @@ impl<'s> Renderer<'s> {
             BarKind::Paused | BarKind::Down | BarKind::Crashed => (Priority::Pill, "in-bar"),
             BarKind::Section => (Priority::High, "on-bar"),
             BarKind::Lease | BarKind::Record => (Priority::High, "in-bar"),
+            // A dimmed label cannot be read on a bar that is not dimmed.
+            BarKind::Work if in_section && self.emphasis == Emphasis::Past => return,
             BarKind::Work if in_section => (Priority::Low, "on-bar"),
             BarKind::Work => (Priority::Low, "plain"),
             BarKind::ClockOffset => (Priority::Low, "fault"),
@@ -110,6 +112,10 @@ impl<'s> Renderer<'s> {
                 _ => self.label_within(priority, class, self.localize(&bar.label), range, &rows),
             }
             self.make_fallbacks(fallbacks);
+            // On what follows a short outage, the label would say that the server was down then.
+            if bar.kind == BarKind::Down {
+                self.prefer_left_of(fallbacks, range.0);
+            }
         }
         self.label_within(priority, class, self.localize(&bar.note), range, &rows);
         if bar.kind == BarKind::Lease && !bar.open && !self.dense && !self.is_simple() {

@@ -7,10 +7,9 @@ use locklab_history::time::Time;
 
 use super::Renderer;
 use super::geometry::Rect;
-use super::labels::Priority;
+use super::labels::{Priority, between};
 use super::legend::Symbol;
-use crate::wrap::truncate;
-use crate::{Element, Exchange, ExchangeTarget, Point};
+use crate::{Element, Exchange, ExchangeTarget, LaneId, Point};
 
 /// The distance in pixels from a server to a lost-message marker. Keeps the marker off other clients' lanes.
 const LOST_MARKER_OFFSET: i64 = 10;
@@ -28,7 +27,10 @@ impl Renderer<'_> {
         let mut labelled_fans = BTreeSet::new();
         // Requests that are drawn on top of each other share a label, which lists them in order.
         let mut stacks: BTreeMap<_, Vec<usize>> = BTreeMap::new();
-        for (index, exchange) in scene.exchanges.iter().enumerate() {
+        // The marker of a retry would otherwise cover that of the rejection before it.
+        let mut exchanges: Vec<(usize, &Exchange)> = scene.exchanges.iter().enumerate().collect();
+        exchanges.sort_by_key(|(_, exchange)| exchange.is_rejected());
+        for (index, exchange) in exchanges {
             if self.may_be_visible(exchange.sent, exchange.last())
                 && self.is_drawn(Element::Exchange(index as u32))
                 && let Some((sent, executed)) = self.exchange(Element::Exchange(index as u32), exchange)
@@ -39,11 +41,15 @@ impl Renderer<'_> {
                 stacks.entry((exchange.client, is_command, x)).or_default().push(index);
             }
         }
-        for (&(client, is_command, x), stack) in &stacks {
-            let key = |x| (client, is_command, x);
-            let previous = stacks.range(key(i64::MIN)..key(x)).next_back().map_or(i64::MIN, |((.., x), _)| *x);
-            let next = stacks.range(key(x + 1)..key(i64::MAX)).next().map_or(i64::MAX, |((.., x), _)| *x);
-            self.stack_label(stack, [previous, x, next]);
+        // The labels of one client's commands share its rows. Those of all resource requests share the resource's.
+        let row_of = |client, is_command: bool| is_command.then_some(client);
+        let mut anchors: BTreeMap<Option<LaneId>, BTreeSet<i64>> = BTreeMap::new();
+        for &(client, is_command, x) in stacks.keys() {
+            anchors.entry(row_of(client, is_command)).or_default().insert(x);
+        }
+        for ((client, is_command, x), mut stack) in stacks {
+            stack.sort_unstable();
+            self.stack_label(&stack, between(&anchors[&row_of(client, is_command)], x));
         }
         self.out.close();
     }
@@ -184,7 +190,8 @@ impl Renderer<'_> {
         let mut texts = vec![list(indices.iter().map(|index| self.exchange_label(*index)).collect())];
         if stack.len() > 1 {
             texts.push(list(stack.iter().map(|exchange| self.localize(&exchange.label).to_owned()).collect()));
-            texts.push(format!("…, {}", self.localize(&last.label)));
+            texts.push(self.exchange_label(indices[indices.len() - 1]));
+            texts.push(self.localize(&last.label).to_owned());
         }
         let priority = stack.iter().map(|exchange| label_priority(exchange)).min().unwrap_or(Priority::Normal);
         let rows = if outcome(first).is_some() {
@@ -211,10 +218,10 @@ impl Renderer<'_> {
         if is_under_way && self.has_happened(first_sight(exchange)) {
             return label.to_owned();
         }
-        match (exchange.fan, exchange.reply.as_ref().filter(|_| outcome(exchange).is_none())) {
-            (Some(fan), _) => self.localize(&self.scene.fans[fan as usize].label).to_owned(),
-            (None, Some(reply)) => format!("{label} → {}", truncate(self.localize(reply), 16)),
-            (None, None) => label.to_owned(),
+        match exchange.fan {
+            Some(fan) => self.localize(&self.scene.fans[fan as usize].label).to_owned(),
+            None if outcome(exchange).is_none() => self.localize(&exchange.label_with_reply()).to_owned(),
+            None => label.to_owned(),
         }
     }
 

@@ -70,6 +70,11 @@ impl Obstacles {
         !self.rects.range(rect.buckets()).flat_map(|(_, rects)| rects).any(|other| other.overlaps(rect))
     }
 
+    /// Returns whether no line crosses `rect`, not even a faint one.
+    pub fn is_clear_of_lines(&self, rect: &Rect) -> bool {
+        !self.lines.iter().chain(&self.faint_lines).any(|line| rect.is_crossed_by(*line))
+    }
+
     /// Adds and returns the first candidate that touches no obstacle, or else the first that touches only faint lines.
     pub fn reserve_first(&mut self, candidates: impl IntoIterator<Item = Rect>) -> Option<Rect> {
         let mut free = candidates

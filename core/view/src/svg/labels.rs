@@ -3,6 +3,8 @@
 //! A label without a free position is omitted, leaving only the tooltip. One that is in focus has a background,
 //! chooses first, and may cover a line.
 
+use std::collections::BTreeSet;
+
 use super::Renderer;
 use super::emphasis::Emphasis;
 use super::geometry::{Rect, text_width};
@@ -26,12 +28,12 @@ pub(super) struct Label {
     emphasis: Emphasis,
     class: String,
     text: String,
+    /// The x coordinate of what it names, unless it is inside an interval.
+    anchor: Option<i64>,
     /// The possible positions, best first.
     candidates: Vec<Rect>,
     /// Whether its element has not happened yet. It then only takes up space.
     is_future: bool,
-    /// Whether it is inside an interval, and so has to wait until that has grown around it.
-    is_inside: bool,
     /// Whether it is a shorter form of the previous label, for use if that has no place.
     is_fallback: bool,
 }
@@ -39,7 +41,23 @@ pub(super) struct Label {
 impl Label {
     /// Returns whether it names an event in focus. The label of a bar stays as it is, because the bar stands out.
     fn is_callout(&self) -> bool {
-        self.emphasis == Emphasis::Focus && (!self.is_inside || self.priority == Priority::Pill)
+        self.emphasis == Emphasis::Focus && (!self.is_inside() || self.priority == Priority::Pill)
+    }
+
+    /// Returns whether it is inside an interval, and so has to wait until that has grown around it.
+    fn is_inside(&self) -> bool {
+        self.anchor.is_none()
+    }
+
+    /// Returns the space between the anchor and a position beside it.
+    fn gap(&self, position: &Rect) -> Option<Rect> {
+        const CLEARANCE: i64 = 3;
+        let x = self.anchor?;
+        if position.left > x {
+            Some(Rect { left: x + CLEARANCE, right: position.left, ..*position })
+        } else {
+            (position.right < x).then_some(Rect { left: position.right, right: x - CLEARANCE, ..*position })
+        }
     }
 }
 
@@ -48,6 +66,13 @@ const GAPS: [i64; 6] = [7, 10, 14, 20, 28, 36];
 
 /// The padding on each side of a label with a background, in pixels.
 const PILL_PADDING: i64 = 6;
+
+/// Returns `x` between its neighbors among `anchors`.
+pub(super) fn between(anchors: &BTreeSet<i64>, x: i64) -> [i64; 3] {
+    let previous = anchors.range(..x).next_back().copied().unwrap_or(i64::MIN);
+    let next = anchors.range(x + 1..).next().copied().unwrap_or(i64::MAX);
+    [previous, x, next]
+}
 
 impl Renderer<'_> {
     /// Requests a label to the right or left of `x`. `rows` are the possible top edges, best first.
@@ -60,7 +85,7 @@ impl Renderer<'_> {
         let lefts = GAPS.map(|gap| x + gap).into_iter().chain(GAPS.map(|gap| x - gap - width));
         let lefts = lefts.filter(|left| *left >= first && left + width <= last);
         let positions = rows.iter().flat_map(|top| lefts.clone().map(move |left| (left, *top)));
-        self.request_label(priority, class, text, (width, false), positions);
+        self.request_label(priority, class, text, (width, Some(x)), positions);
     }
 
     /// Like [`Self::label_beside`], for the first of several texts that fits. The label stays on its own side of the
@@ -76,11 +101,22 @@ impl Renderer<'_> {
         let first = self.labels.len();
         texts.iter().for_each(|text| self.label_beside(priority, class, text, x, rows));
         self.make_fallbacks(first + 1);
-        for label in self.labels[first..].iter_mut().filter(|label| !label.is_callout()) {
-            // A label that starts just after the previous anchor would seem to be that one's.
-            let is_misleading =
-                |rect: &Rect| (previous..previous.saturating_add(GAPS[3])).contains(&rect.left) && rect.right < x;
-            label.candidates.retain(|rect| previous < rect.right && rect.left < next && !is_misleading(rect));
+        self.keep_in_order(first, [previous, x, next]);
+    }
+
+    /// Keeps the labels that have this index or a later one on their own side of the `previous` and the `next` anchor.
+    /// One that is in focus may go past them if it has no other place.
+    pub(super) fn keep_in_order(&mut self, first: usize, [previous, x, next]: [i64; 3]) {
+        // A label that starts just after the previous anchor would seem to be that one's.
+        let is_misleading =
+            |rect: &Rect| (previous..previous.saturating_add(GAPS[3])).contains(&rect.left) && rect.right < x;
+        let is_in_order = |rect: &Rect| previous < rect.right && rect.left < next && !is_misleading(rect);
+        for label in &mut self.labels[first..] {
+            if label.is_callout() {
+                label.candidates.sort_by_key(|rect| !is_in_order(rect));
+            } else {
+                label.candidates.retain(is_in_order);
+            }
         }
     }
 
@@ -135,7 +171,7 @@ impl Renderer<'_> {
         let (from, until) = self.clamp_to_viewport(range.0, range.1);
         let lefts = (from + 7..until - width).step_by(8);
         let positions = rows.iter().flat_map(|top| lefts.clone().map(move |left| (left, *top)));
-        self.request_label(priority, class, text, (width, true), positions);
+        self.request_label(priority, class, text, (width, None), positions);
     }
 
     fn request_label(
@@ -143,7 +179,7 @@ impl Renderer<'_> {
         priority: Priority,
         class: &str,
         text: &str,
-        (width, is_inside): (i64, bool),
+        (width, anchor): (i64, Option<i64>),
         positions: impl Iterator<Item = (i64, i64)>,
     ) {
         if !text.is_empty() {
@@ -157,7 +193,7 @@ impl Renderer<'_> {
                 text: text.to_owned(),
                 candidates,
                 is_future: self.is_future,
-                is_inside,
+                anchor,
                 is_fallback: false,
             });
         }
@@ -169,35 +205,40 @@ impl Renderer<'_> {
         labels.sort_by_key(|label| (!label.is_callout(), label.priority));
         self.out.open("g", &[("class", &"labels")]);
         let mut is_placed = false;
-        for label in labels {
+        for (index, label) in labels.iter().enumerate() {
             if label.is_fallback && is_placed {
                 continue;
             }
-            let place = self.reserve(&label);
+            let has_fallback = labels.get(index + 1).is_some_and(|next| next.is_fallback);
+            let place = self.reserve(label, has_fallback);
             is_placed = place.is_some();
             let Some(rect) = place else { continue };
             // Keep a space between neighbors on a row.
             self.obstacles.add(Rect { left: rect.left - 4, right: rect.right + 4, ..rect });
             // At the simple level, a fault has no other label.
-            let waits_for_bar = label.is_inside && !(self.is_simple() && label.priority == Priority::Pill);
+            let waits_for_bar = label.is_inside() && !(self.is_simple() && label.priority == Priority::Pill);
             if !label.is_future && (!waits_for_bar || rect.right <= self.present_x()) {
-                self.draw_label(&label, rect);
+                self.draw_label(label, rect);
             }
         }
         self.out.close();
     }
 
-    fn reserve(&mut self, label: &Label) -> Option<Rect> {
+    /// Finds a place for a label. If it `has_fallback`, that is better than a place away from the anchor.
+    fn reserve(&mut self, label: &Label, has_fallback: bool) -> Option<Rect> {
         if label.priority > Priority::Pill && !label.is_callout() {
             self.hatching.drain(..).for_each(|rect| self.obstacles.add(rect));
         }
-        let place = self.obstacles.reserve_first(label.candidates.iter().copied());
-        if place.is_none()
-            && (label.is_callout() || self.is_simple() && label.priority < Priority::Low && !label.is_inside)
-        {
-            return label.candidates.iter().copied().find(|rect| self.obstacles.is_clear_of_shapes(rect));
-        }
-        place
+        // Beyond another line, a label would seem to belong to that one.
+        let is_adjacent = |rect: &&Rect| label.gap(rect).is_none_or(|gap| self.obstacles.is_clear_of_lines(&gap));
+        let (adjacent, others): (Vec<&Rect>, Vec<&Rect>) = label.candidates.iter().partition(is_adjacent);
+        let may_cover_lines =
+            label.is_callout() || self.is_simple() && label.priority < Priority::Low && !label.is_inside();
+        [adjacent, if has_fallback { Vec::new() } else { others }].into_iter().find_map(|candidates| {
+            let mut candidates = candidates.into_iter().copied();
+            let free = self.obstacles.reserve_first(candidates.clone());
+            free.or_else(|| candidates.find(|rect| may_cover_lines && self.obstacles.is_clear_of_shapes(rect)))
+        })
     }
 
     fn draw_label(&mut self, label: &Label, rect: Rect) {

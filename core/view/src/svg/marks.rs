@@ -1,12 +1,12 @@
 //! Draws instantaneous events and folds.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use locklab_history::time::Time;
 
 use super::emphasis::Emphasis;
 use super::geometry::Rect;
-use super::labels::Priority;
+use super::labels::{Priority, between};
 use super::layout::LaneBounds;
 use super::{Renderer, Spacing, cross, tone_class};
 use crate::{BarKind, Element, LaneId, Mark, MarkKind, Prominence};
@@ -20,7 +20,8 @@ impl Renderer<'_> {
         for prominent in [true, false] {
             for (index, mark) in scene.marks.iter().enumerate() {
                 let element = Element::Mark(index as u32);
-                let is_drawn = mark.prominence > Prominence::Low
+                let is_named = self.focus.contains(element) && !self.localize(&mark.label).is_empty();
+                let is_drawn = (mark.prominence > Prominence::Low || is_named)
                     && self.is_drawn(element)
                     && self.may_be_visible(mark.at, mark.at);
                 if is_drawn && (mark.prominence == Prominence::High) == prominent {
@@ -139,10 +140,25 @@ impl Renderer<'_> {
             .collect();
         self.label_beside(priority, &class, label, x, &rows);
         self.keep_labels_off(first_label, &others);
+        if bounds.lane == LaneId(0) {
+            self.keep_in_order(first_label, between(&self.fault_positions(), x));
+        }
         // The end of a lease is named under that lease, not under the next one.
         if matches!(mark.kind, MarkKind::Expired | MarkKind::Removed | MarkKind::Lost) {
             self.prefer_left_of(first_label, x);
         }
+    }
+
+    /// Returns the x coordinates of the markers that begin a fault on the fault lane.
+    fn fault_positions(&self) -> BTreeSet<i64> {
+        let marks = (0..).map(Element::Mark).zip(&self.scene.marks);
+        let faults = marks.filter(|(element, mark)| {
+            self.lane_of_mark(*element, mark) == LaneId(0)
+                && mark.prominence == Prominence::High
+                && mark.kind != MarkKind::Recovery
+                && self.is_drawn(*element)
+        });
+        faults.map(|(_, mark)| self.x(mark.at)).collect()
     }
 
     fn marker(&mut self, kind: MarkKind, x: i64, y: i64, top: i64, bottom: i64) {

@@ -2,7 +2,6 @@
 
 use std::rc::Rc;
 
-use locklab_core::history::Event;
 use locklab_core::i18n::Language;
 use locklab_core::tr;
 use locklab_core::view::svg::client_class;
@@ -41,10 +40,11 @@ pub fn Code(properties: &CodeProperties) -> Html {
             line.clients.push(index);
         }
     }
+    let revealed = line_to_reveal(&lines, run, cursor);
     html! {
         <section class="card code">
             <h3>{ messages(*language).code }{ " " }<span class="muted mono">{ &run.history.header.lock }</span></h3>
-            <Listing language={*language} loaded={loaded.clone()} events={cursor.events} {lines} />
+            <Listing language={*language} loaded={loaded.clone()} {revealed} {lines} />
             if !hides_summary {
                 <p class="muted small summary">{ loaded.summary.in_language(*language) }</p>
             }
@@ -56,9 +56,10 @@ pub fn Code(properties: &CodeProperties) -> Html {
 pub fn slide_code(state: &State) -> Html {
     let State { language, loaded, cursor, .. } = state;
     let (Ok(run), Some(excerpt)) = (loaded.run(), state.excerpt()) else { return Html::default() };
-    let is_changed = excerpt.programs.iter().flatten().chain(&excerpt.lock).any(|line| line.change != ChangeTag::Equal);
+    let is_changed = excerpt.lines().any(|line| line.change != ChangeTag::Equal);
     // Nothing has happened in the diagram yet, so a long diff can have its space.
     let is_expanded = cursor.events == 0 && is_changed && excerpt.lock.len() > LINES_UNDER_DIAGRAM;
+    let revealed = excerpt.subject.or_else(|| line_to_reveal(&excerpt.lock, run, cursor));
     html! {
         <section class={classes!("slide-code", is_expanded.then_some("is-expanded"))}>
             <h3>
@@ -67,11 +68,16 @@ pub fn slide_code(state: &State) -> Html {
                     <ins>{ tr!("changed since the last run").in_language(*language).to_owned() }</ins>
                 }
             </h3>
-            for steps in &excerpt.programs {
-                <ol class="program">{ for steps.iter().map(|step| item(step, None, run)) }</ol>
+            for program in &excerpt.programs {
+                <div class="program">
+                    if excerpt.programs.len() > 1 {
+                        <span class="owners">{ for program.clients.iter().map(|client| owner(*client, run)) }</span>
+                    }
+                    <ol>{ for program.steps.iter().map(|step| item(step, None, run)) }</ol>
+                </div>
             }
             if !excerpt.lock.is_empty() {
-                <Listing language={*language} loaded={loaded.clone()} events={cursor.events} lines={excerpt.lock} />
+                <Listing language={*language} loaded={loaded.clone()} {revealed} lines={excerpt.lock} />
             }
         </section>
     }
@@ -81,21 +87,21 @@ pub fn slide_code(state: &State) -> Html {
 struct ListingProperties {
     language: Language,
     loaded: Rc<LoadedRun>,
-    events: usize,
+    /// The index of the line to keep in view, or `None` for the first.
+    revealed: Option<usize>,
     lines: Vec<CodeLine>,
 }
 
 /// Lists lines of a lock, and scrolls to the one that runs.
 #[component]
 fn Listing(properties: &ListingProperties) -> Html {
-    let ListingProperties { language, loaded, events, lines } = properties;
+    let ListingProperties { language, loaded, revealed, lines } = properties;
     let list = use_node_ref();
-    let past = loaded.run().ok().and_then(|run| run.history.events.get(..*events)).unwrap_or_default();
-    use_effect_with((list.clone(), line_to_reveal(lines, past), lines.len()), |(list, index, count)| {
-        if let Some((list, index)) = list.cast().zip(*index) {
-            for index in [(index + LINES_AHEAD).min(count - 1), index] {
-                browser::dom::reveal_list_item(&list, &format!("line-{index}"));
-            }
+    let first = revealed.unwrap_or(0);
+    let last = (first + LINES_AHEAD).min(lines.len().saturating_sub(1));
+    use_effect_with((list.clone(), first, last, lines.len()), |(list, first, last, _)| {
+        if let Some(list) = list.cast() {
+            browser::dom::reveal_list_items(&list, &format!("line-{first}"), &format!("line-{last}"));
         }
     });
     let Ok(run) = loaded.run() else { return Html::default() };
@@ -107,11 +113,17 @@ fn Listing(properties: &ListingProperties) -> Html {
 }
 
 /// Returns the index of the line that was executed last, or else of the first new line.
-fn line_to_reveal(lines: &[CodeLine], past: &[Event]) -> Option<usize> {
-    match executed_lines(past).next_back() {
+fn line_to_reveal(lines: &[CodeLine], run: &Run, cursor: &Cursor) -> Option<usize> {
+    let past = run.history.events.get(..cursor.events).unwrap_or_default();
+    match executed_lines(past.iter()).next_back() {
         Some(number) => lines.iter().position(|line| line.number == number),
         None => lines.iter().position(|line| line.change == ChangeTag::Insert),
     }
+}
+
+/// Renders the name of a client that runs a program.
+fn owner(client: usize, run: &Run) -> Html {
+    html! { <b class={client_class(client)}>{ &run.history.header.clients[client].name }</b> }
 }
 
 fn item(line: &CodeLine, id: Option<String>, run: &Run) -> Html {
