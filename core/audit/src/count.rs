@@ -39,6 +39,12 @@ pub(super) enum Count {
     LateRenewals,
     /// Renewals and releases that presented the owner token.
     WithToken,
+    /// Those of them that were releases.
+    TokenReleases,
+    /// Removals that did not present the holder's unique token, and may have been its release.
+    TokenlessReleases,
+    /// Those of them whose holder still presented its token when another client had got the lock.
+    TokensAfterRelease,
     /// Holders that came back with a token which no other argument equals by chance.
     LateWithToken,
     /// Renewals and releases that followed a read of the value.
@@ -59,7 +65,7 @@ pub(super) enum Count {
     KeptTokens,
     /// Acquires that came too long after a refusal on their connection to tell a retry from a new request.
     SlowRetries,
-    /// Waiters for which their key had no room.
+    /// Waiters for which their key had no room, or that paused so long that they may have given up in between.
     ForgottenWaiters,
     /// Attempts and reads that found the lease of another connection.
     Visits,

@@ -301,6 +301,9 @@ impl Statistics {
             nonzero(tr!("still held"), self.still_held),
             nonzero(tr!("left out as contradictory"), self.resynchronized),
         ]);
+        if ends.english().is_empty() {
+            return Text::same(self.holds.to_string());
+        }
         tr!("{holds} ({ends})", holds = self.holds, ends)
     }
 

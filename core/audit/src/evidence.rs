@@ -9,7 +9,7 @@ use super::hold::Hold;
 use super::lapse::Returns;
 
 /// Something that happens less often may be a coincidence.
-const MIN_REPETITIONS: u64 = 3;
+pub(super) const MIN_REPETITIONS: u64 = 3;
 
 /// The reason to take a family for a lock, strongest first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]

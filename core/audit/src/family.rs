@@ -67,6 +67,7 @@ struct SampleQuality {
     has_deletion: bool,
     has_release: bool,
     has_renewal: bool,
+    last_line: u64,
 }
 
 impl Family {
@@ -159,6 +160,9 @@ impl Family {
         let may_be_count = !hold.has_unique_token() && (is_first_script || is_vacated);
         if hold.is_compared_by(request) && !repeats_first_step && !may_be_count {
             self.count(Count::WithToken);
+            if step.phase == Phase::Release {
+                self.count(Count::TokenReleases);
+            }
         }
         if check.is_some() || request.lacks_call() {
             self.count(Count::WithCheck);
@@ -193,12 +197,14 @@ impl Family {
         self.measure_released(hold);
     }
 
-    /// Takes back a release on another connection, which was counted but not measured, because it was not the holder's.
-    pub fn withdraw_release(&mut self, shape: &str) {
-        for count in [Count::Released, Count::OtherConnection] {
+    /// Takes back the release of `hold`, which was counted but not measured, because it was not the holder's.
+    pub fn withdraw_release(&mut self, hold: &Hold, has_check: bool) {
+        let release = hold.last();
+        let connection = if hold.shares_connection(release) { Count::SameConnection } else { Count::OtherConnection };
+        for count in [Count::Released, connection].into_iter().chain(has_check.then_some(Count::WithCheck)) {
             self.counts.insert(count, self.total(count).saturating_sub(1));
         }
-        self.phases.remove(shape);
+        self.phases.remove(&release.shape());
     }
 
     /// Records the times of a hold whose release has been counted.
@@ -234,7 +240,8 @@ impl Family {
         self.label_late_checks(&mut lapse);
         let basis = if lapse.ending == Ending::Overtaken { Some(Basis::Race) } else { lapse.basis };
         if let Some(basis) = basis {
-            if lapse.hold.shares_connection(lapse.hold.last()) {
+            let mut releases = lapse.later_release.as_deref().into_iter().chain([lapse.hold.last()]);
+            if releases.any(|release| lapse.hold.shares_connection(release)) {
                 self.count(Count::SameConnection);
             } else if lapse.rivals.iter().any(|rival| rival.shares_connection(lapse.hold.last())) {
                 self.count(Count::RemovedByRival);
@@ -304,6 +311,7 @@ impl Family {
             has_deletion: hold.steps.iter().any(|step| step.change == Change::Deleted),
             has_release: hold.steps.iter().any(|step| step.phase == Phase::Release),
             has_renewal: hold.steps.iter().any(|step| step.phase == Phase::Renew),
+            last_line: hold.last().line,
         }
     }
 

@@ -60,7 +60,9 @@ pub enum Status {
 
 impl Status {
     fn of(lapse: &Lapse) -> Status {
-        if lapse.basis == Some(Basis::Token) { Status::Certain } else { Status::Probable }
+        // With one script for both, a late renewal looks like the attempt of a client that has been restarted.
+        let may_be_attempt = lapse.hold.last().is_script && lapse.hold.may_be_acquired_with(&lapse.hold.last().shape());
+        if lapse.basis == Some(Basis::Token) && !may_be_attempt { Status::Certain } else { Status::Probable }
     }
 }
 
@@ -201,9 +203,10 @@ fn check_example(lapse: &Lapse, family: &Family, is_doubtful: bool) -> Vec<Audit
 fn cleared(lapse: &Lapse, request: &Request, family: &Family, is_doubtful: bool) -> AuditFinding {
     let command = request.command.name().escape_debug().to_string();
     let line = request.line.to_string();
-    // A holder has no reason to come back after its own deletion, but may well shorten its own lease.
-    let may_be_own = lapse.ending == Ending::Expired;
-    let cause = if may_be_own {
+    let is_shortening = lapse.ending == Ending::Expired;
+    let names_key = request.calls_on(lapse.hold.entry()).next().is_some();
+    let may_be_release = names_key && (lapse.hold.shares_connection(request) || !family.has(Count::TokenReleases));
+    let cause = if is_shortening {
         tr!(
             "The {command} on line {line} shortened A's lease without its token, and A went on working. Either a third \
              client sent it, or A did through its connection pool.",
@@ -214,7 +217,7 @@ fn cleared(lapse: &Lapse, request: &Request, family: &Family, is_doubtful: bool)
         tr!("The {command} on line {line} deleted A's lock without its token, and A went on working.", command, line)
     };
     let mut fix = CauseKind::Operator.remedy();
-    if may_be_own {
+    if is_shortening {
         fix = tr!("{fix} If A sent it, ask for a TTL that covers the rest of the work.", fix);
     }
     let mut lines = Incident::new(lapse).lines;
@@ -225,7 +228,7 @@ fn cleared(lapse: &Lapse, request: &Request, family: &Family, is_doubtful: bool)
         operation: Phase::Release,
         class: if lapse.has_rival() && !is_doubtful { FindingClass::Defect } else { FindingClass::Warning },
         accepted: false,
-        status: if may_be_own { Status::Probable } else { Status::of(lapse) },
+        status: if is_shortening || may_be_release { Status::Probable } else { Status::of(lapse) },
         cause: if lapse.has_rival() { with_overlap(&cause, lapse, family) } else { cause },
         fix,
         lines,

@@ -146,13 +146,13 @@ impl Lapse {
     /// Takes the successor's release for this holder's, unless the log suggests that this holder sent `second`.
     ///
     /// The holder has then overrun its lease by at least that much, whichever of the two it sent.
-    pub fn take_first_release(&mut self, second: &Arc<Request>) -> Option<Step> {
+    pub fn take_first_release(&mut self, second: &Arc<Request>, is_pooled: bool) -> Option<Step> {
         let successor = self.rivals.first_mut()?;
         let first = successor.last();
         let as_logged = u8::from(successor.shares_connection(first)) + u8::from(self.hold.shares_connection(second));
         let swapped = u8::from(self.hold.shares_connection(first)) + u8::from(successor.shares_connection(second));
         let has_owner_check = successor.steps.iter().any(|step| step.change == Change::None);
-        if as_logged > swapped || has_owner_check || first.presents(&successor.token) {
+        if (as_logged > swapped && !is_pooled) || has_owner_check || first.presents(&successor.token) {
             return None;
         }
         self.later_release = Some(second.clone());

@@ -220,6 +220,13 @@ fn ambiguities(family: &Family) -> Vec<Remark> {
             count = family.total(Count::Cleared)
         ));
     }
+    if family.has(Count::TokensAfterRelease) {
+        reasons.push(tr!(
+            "Holders that used their token after their lock was removed and taken again: {count}. If the removal was \
+             not their own release, they overlapped the next holder.",
+            count = family.total(Count::TokensAfterRelease)
+        ));
+    }
     if family.has(Count::UnknownTokens) {
         reasons.push(tr!(
             "Failed renewals or releases by clients that the log does not show as holders: {count}. If such a client \

@@ -86,9 +86,11 @@ impl Waiters {
         let longest_pause = hold.ttl.unwrap_or(Span::ZERO) + MAX_POLL_INTERVAL;
         let is_recent = |waiter: &Waiter| acquire.at <= waiter.last.at + longest_pause;
         if let Some(waiter) = self.take(acquire, family) {
-            return is_recent(&waiter).then_some(waiter.since);
-        }
-        if self.queue.iter().any(|waiter| waiter.is_followed_by(acquire) && is_recent(waiter)) {
+            if is_recent(&waiter) {
+                return Some(waiter.since);
+            }
+            family.count(Count::ForgottenWaiters);
+        } else if self.queue.iter().any(|waiter| waiter.is_followed_by(acquire) && is_recent(waiter)) {
             family.count(Count::SlowRetries);
         }
         None

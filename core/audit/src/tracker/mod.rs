@@ -60,7 +60,7 @@ pub(super) struct Tracker {
     /// A former holder that can no longer come back, but whose acquire may have failed (`Hold::is_doubtful`). It is
     /// kept out of the statistics for now, because the log may still show that an unseen client held the key.
     unconfirmed: Option<Lapse>,
-    /// The releases that their holders may still refute, oldest first.
+    /// The releases that the log may still refute, oldest first.
     presumed_releases: Vec<PresumedRelease>,
     waiters: Waiters,
     /// The reads whose purpose is not known yet, oldest first.
@@ -121,7 +121,9 @@ impl Tracker {
         }
         self.expire(request.at, family);
         let Some(access) = access else { return self.script_without_commands(request) };
-        self.decide_presumed_release(request, family);
+        if self.follow_presumed_release(request, access, family) {
+            return;
+        }
         match access {
             Access::Read if request.is_script && !request.lacks_call() => self.failed_test(request, family),
             Access::Read if self.names_former_holder(request) => self.failed_test(request, family),
@@ -140,7 +142,7 @@ impl Tracker {
     pub fn close(mut self, now: Time, family: &mut Family) {
         self.expire(now, family);
         self.settle_reads(family, |_| true);
-        self.confirm_presumed_releases(family);
+        self.presumed_releases.drain(..).for_each(|release| release.settle(family));
         self.confirm_doubtful(family);
         while !self.lapses.is_empty() {
             self.settle_oldest(family);

@@ -11,7 +11,7 @@ use super::{Gaps, Tracker};
 use crate::count::Count;
 use crate::family::Family;
 use crate::hold::{Change, Hold, MARGIN, Start, Step};
-use crate::lapse::{Ending, Lapse};
+use crate::lapse::{Basis, Ending, Lapse};
 use crate::request::Request;
 
 /// Two tokens of one lock differ in length by less than this. A value that differs by more is something else.
@@ -49,7 +49,10 @@ impl Tracker {
             family.count(Count::SecondOwners);
         }
         self.settle_reads_before(hold.acquire(), family);
-        self.end_early(now, family);
+        let follows_release = self.holder.is_none() && self.last_release.is_some();
+        if !follows_release {
+            self.end_early(now, family);
+        }
         if !self.is_state_known && (self.has_had_holder || gaps.may_hide_start_of(&hold)) {
             hold.start = Start::Ambiguous;
         }
@@ -123,7 +126,7 @@ impl Tracker {
         if let Some(check) = self.take_check(request) {
             self.lapses[sender.index].hold.add(Step { phase, ..check });
         } else if phase == Phase::Release
-            && let Some(release) = self.take_unordered_release(sender, request)
+            && let Some(release) = self.take_unordered_release(sender, request, family)
         {
             return self.come_back(sender, release, family);
         }
@@ -148,27 +151,33 @@ impl Tracker {
     }
 
     /// Takes the last release, if it was the successor's in the model but may as well have been that of `sender`.
-    fn take_unordered_release(&mut self, sender: FormerHolder, request: &Arc<Request>) -> Option<Step> {
+    fn take_unordered_release(
+        &mut self,
+        sender: FormerHolder,
+        request: &Arc<Request>,
+        family: &Family,
+    ) -> Option<Step> {
         let lapse = &mut self.lapses[sender.index];
         let follows_successor = lapse.rivals.first()?.last().line == self.last_release.as_ref()?.line;
         let is_anonymous = !lapse.has_come_back() && !request.presents(&lapse.hold.token);
-        if follows_successor && is_anonymous { lapse.take_first_release(request) } else { None }
+        let is_pooled = !family.may_trust(Basis::Connection);
+        if follows_successor && is_anonymous { lapse.take_first_release(request, is_pooled) } else { None }
     }
 
     /// Applies a write that is the current holder's, as far as the log shows.
     fn own_write(&mut self, request: &Arc<Request>, family: &mut Family) {
         let check = self.take_check(request);
         let Some(hold) = &mut self.holder else { return self.write_to_free_key(request, family) };
-        let may_be_holder =
-            check.is_some() || request.lacks_call() || hold.shares_connection(request) || request.presents(&hold.token);
-        let mut if_cleared = None;
-        // The first release with a token may be yet to come.
-        if !may_be_holder && (family.has_tokens() || hold.has_unique_token()) {
+        let is_anonymous = !request.lacks_call() && !request.presents(&hold.token);
+        // A third client may also read the value first. That is no owner check where scripts compare the token.
+        let has_check = check.is_some() && !family.has(Count::TokenReleases);
+        let may_be_stranger = is_anonymous && !has_check && !hold.shares_connection(request);
+        if may_be_stranger && (family.has_tokens() || hold.has_unique_token()) {
             let trial = hold.try_out(request);
-            let may_be_release = trial.phase == Phase::Release && !family.has_tokens();
+            // The first release with a token may be yet to come.
+            let may_be_release = trial.phase == Phase::Release && !family.has(Count::TokenReleases);
             match trial.change {
-                Change::Deleted if may_be_release => if_cleared = Some(Lapse::cleared(hold.clone(), request)),
-                Change::Deleted => return self.clear(request, family),
+                Change::Deleted if !may_be_release || !hold.has_unique_token() => return self.clear(request, family),
                 Change::Expiry(Some(end)) if family.has_tokens() && end <= request.at + MARGIN => {
                     return self.clear(request, family);
                 }
@@ -178,9 +187,10 @@ impl Tracker {
                     }
                     return hold.shorten(request);
                 }
-                Change::Expiry(_) | Change::Replaced | Change::None => {}
+                Change::Deleted | Change::Expiry(_) | Change::Replaced | Change::None => {}
             }
         }
+        let if_cleared = (is_anonymous && hold.has_unique_token()).then(|| Lapse::cleared(hold.clone(), request));
         let left = hold.expires_at.map(|end| end.since(request.at));
         let mut step = hold.apply(request);
         let change = step.change;
@@ -202,22 +212,22 @@ impl Tracker {
             hold.add(Step { phase: step.phase, ..check });
         }
         hold.add(step);
-        if change == Change::Deleted && request.presents(&hold.token) {
-            self.last_token = Some(hold.token.clone());
-        }
         self.confirm_doubtful(family);
         if change == Change::Deleted {
-            self.end_with_removal(request, if_cleared, family);
+            self.end_with_removal(request, if_cleared, has_check, family);
         }
     }
 
     /// Ends the lease that `request` has removed. `if_cleared` is its lapse, if the sender may be a third client.
-    fn end_with_removal(&mut self, request: &Request, if_cleared: Option<Lapse>, family: &mut Family) {
+    fn end_with_removal(&mut self, request: &Request, if_cleared: Option<Lapse>, has_check: bool, family: &mut Family) {
+        if self.names_holder(request) {
+            self.last_token = self.holder.as_ref().map(|hold| hold.token.clone());
+        }
         if self.is_from_visitor(request) {
             family.count(Count::RemovedByRival);
         }
         match if_cleared {
-            Some(lapse) => self.presume_release(lapse, family),
+            Some(lapse) => self.presume_release(lapse, has_check, family),
             None => self.release(family),
         }
     }
