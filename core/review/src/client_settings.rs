@@ -24,11 +24,13 @@ pub(super) const MAX_DELAY: Span = Span::from_secs(3_600);
 /// One microsecond. Scaling does not turn a delay into no delay.
 const MIN_SCALED_DELAY: Span = Span(1);
 
-/// Returns whether a lock needs an assumed read timeout: it has none, and never blocks on a command in `baseline`.
+/// Returns whether a lock needs an assumed read timeout: it has none, and is not known to block on a command.
 pub(super) fn needs_timeout(lock: &LockSpec, baseline: &Baseline<'_>) -> bool {
     let has_timeout = lock.defaults.timeout.is_some() || lock.defaults.connection.is_active();
     let histories = [baseline.alone, baseline.contended, baseline.long_work];
-    lock.requires == ServerRequirement::Redis && !has_timeout && !histories.into_iter().any(has_blocking_command)
+    let may_block = histories.into_iter().any(has_blocking_command)
+        || matches!(&lock.implementation, Implementation::Interpreted(definition) if definition.uses_blocking_pop());
+    lock.requires == ServerRequirement::Redis && !has_timeout && !may_block
 }
 
 /// Returns whether the server executed a command without replying at once, as it does for `BLPOP`.

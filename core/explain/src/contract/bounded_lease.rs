@@ -107,7 +107,10 @@ fn expired_at_once<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> 
     }
     // A deadline can pass while the command is on its way.
     let start = trace.operation_at(call.client, call.sent)?.start;
-    if trace.influences(call.client, start..call.executed).any(|influence| influence == Influence::Time) {
+    let has_deadline = call.command.str_args()?.iter().any(|argument| flow::has_timestamp(trace, &call, argument));
+    let may_be_outdated = has_deadline || trace.lost_time(call.client, start..call.sent) > Span::ZERO;
+    let mut influences = trace.influences(call.client, start..call.executed);
+    if may_be_outdated && influences.any(|influence| influence == Influence::Time) {
         return None;
     }
     let claim = tr!(
@@ -237,7 +240,16 @@ fn wrong_length<'a>(trace: &Trace<'a>, lease: &Lease, term: &Term, call: Call<'a
     if added.is_some_and(|added| added.0.abs_diff(ttl.0) <= SERVER_ROUNDING.0) {
         return Some(finding.with_fix(tr!("Set the requested TTL, without adding to what is left.")));
     }
+    if is_too_short && previous.is_none() && has_kept_expiry(trace, call, term) {
+        return Some(finding.with_fix(tr!("Set the key's TTL on every acquire, not only when the key is created.")));
+    }
     Some(finding)
+}
+
+/// Returns whether `term` ends with the expiry that a key already had before `call` changed it.
+fn has_kept_expiry(trace: &Trace, call: Call, term: &Term) -> bool {
+    let mut records = trace.changes(call).filter_map(|change| trace.record_before(&call, change.key));
+    records.any(|record| record.expires_at == term.expires_at)
 }
 
 fn percent_of(ttl: Span, percent: u64) -> Span {

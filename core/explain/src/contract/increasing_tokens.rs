@@ -27,12 +27,18 @@ fn breach<'a>(trace: &Trace<'a>, violation: &Violation) -> Option<Finding<'a>> {
         old = earlier.fencing_token()?
     );
     // The counter is a side key, which `Trace::last_attempt` would leave out.
-    let last = trace.calls(later.client, Phase::Acquire, later.start..later.end).rfind(|call| !call.is_housekeeping());
+    let mut calls = trace.calls(later.client, Phase::Acquire, later.start..later.end);
+    let last = calls.rfind(|call| call.is_answered() && !call.is_housekeeping());
     let before = last.map(|last| flow::attempt(trace, last)).unwrap_or_default();
     let finding =
         CauseKind::TokenOrder.at(violation.event, claim).by(later.client, Phase::Acquire).citing(before).citing(last);
     if outlived_its_lease(trace, &earlier) || outlived_its_lease(trace, &later) {
         return Some(finding.with_fix(tr!("Take the token in the same atomic step as the grant.")));
+    }
+    if trace.header.uses_quorum() {
+        return Some(finding.with_fix(tr!(
+            "Independent nodes do not agree on an order. Take the token from one counter that all clients share, such as one in a consensus store."
+        )));
     }
     Some(finding)
 }

@@ -181,7 +181,14 @@ fn no_owner_check<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>, position
     let is_removal = is_removal(lease, position);
     let mut leases = trace.leases.during(lease.lock, call.executed..trace.last_effect(call));
     let is_co_holder = can_be_shared(trace, lease) && leases.any(|other| other.holder == call.client);
+    if is_co_holder && !is_removal && trace.has_crashed(lease.holder, lease.start..position) {
+        finding = finding.adding(tr!("{holder} had already crashed.", holder = trace.name(lease.holder)));
+    }
+    let is_shortened =
+        lease.terms.windows(2).any(|pair| pair[1].position == position && is_shortening(&pair[0], &pair[1]));
     match call.phase {
+        Phase::Release if is_co_holder && (is_removal || is_shortened) => finding
+            .with_fix(tr!("Remove only this client's entry. The key must last for as long as the other holders' leases.")),
         _ if is_co_holder && !is_removal => finding.with_fix(tr!(
             "Store a deadline for each holder, remove the entries that are past it, and let the key expire with the latest."
         )),

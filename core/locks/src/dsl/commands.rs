@@ -22,6 +22,11 @@ impl Definition {
         self.lines.iter().filter_map(Line::verb).any(|verb| verb.eq_ignore_ascii_case(name))
     }
 
+    /// Returns whether a writer or a reader may wait for an element of a list or sorted set.
+    pub fn uses_blocking_pop(&self) -> bool {
+        self.lines.iter().any(Line::is_blocking_pop) || self.shared.as_deref().is_some_and(Self::uses_blocking_pop)
+    }
+
     /// Returns whether a writer or a reader may send `MULTI` or `WATCH`.
     pub fn uses_transactions(&self) -> bool {
         self.may_send("MULTI") || self.may_send("WATCH") || self.shared.as_deref().is_some_and(Self::uses_transactions)

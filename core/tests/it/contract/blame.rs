@@ -65,7 +65,7 @@ fn an_acquire_that_restores_a_shortened_lease_is_not_blamed() {
     let lock = include_str!("../data/locks/release-shortens-other-permits.lock");
     expect![[r#"
         no-owner-check:release: B's release shortened A's lock, because no owner check stopped it.
-        Store a deadline for each holder, remove the entries that are past it, and let the key expire with the latest.
+        Remove only this client's entry. The key must last for as long as the other holders' leases.
     "#]]
     .assert_eq(&wording(lock, "release-1/delay-request/passing-rival"));
 }
@@ -92,4 +92,66 @@ fn a_release_is_not_blamed_for_an_evicted_owner() {
 fn an_acquire_that_stored_nothing_has_nothing_to_roll_back() {
     let lock = include_str!("../data/locks/refused-acquire-extends.lock");
     expect![[""]].assert_eq(&wording(lock, "release-1/delay-request/alone"));
+}
+
+#[test]
+fn an_entry_that_a_failover_brought_back_need_not_be_renewed() {
+    let lock = include_str!("../data/locks/renewed-semaphore.lock");
+    expect![""].assert_eq(&wording(lock, "release-1/failover/again"));
+}
+
+#[test]
+fn a_release_must_remove_every_key_that_keeps_others_out() {
+    let lock = include_str!("../data/locks/release-leaves-one-of-two-keys.lock");
+    expect![[r#"
+        ineffective-release:release: A held the lock, but its release left the lease in place until 13.334s. Its EVAL changed the lock, and answered 1.
+        Make the release remove the entry that the acquire has stored.
+    "#]].assert_eq(&wording(lock, "no-fault/contended"));
+}
+
+#[test]
+fn a_ttl_that_was_not_set_again_is_not_taken_for_a_wrong_unit() {
+    let lock = include_str!("../data/locks/only-the-first-reader-sets-a-ttl.lock");
+    expect![[r#"
+        wrong-ttl:acquire: D asked for a TTL of 10 s, but `EVAL @r 2 lock lock:r D-1 10000` set a lease of 3 s.
+        Set the key's TTL on every acquire, not only when the key is created.
+    "#]]
+    .assert_eq(&wording(lock, "acquire-2/crash"));
+}
+
+#[test]
+fn a_counter_on_each_node_is_not_told_to_count() {
+    let lock = include_str!("../../corpus/lockguard-fence.lock");
+    expect![[r#"
+        token-order:acquire: C received fencing token 3, although the earlier holder, B, had 9.
+        Independent nodes do not agree on an order. Take the token from one counter that all clients share, such as one in a consensus store.
+    "#]].assert_eq(&wording(lock, "holding/changing-majority"));
+}
+
+#[test]
+fn a_token_in_a_transaction_counts_as_a_token() {
+    let lock = "acquire:\n  MULTI\n  SET {key} {token} NX PX {ttl_ms} -> *: ignore\n  EXEC -> [OK]: next, *: retry\n\
+                release:\n  DEL {key}\n";
+    expect![[r#"
+        no-owner-check:release: A's release removed B's lock, because no owner check stopped it.
+        Compare the stored token with this client's own, in the same script as this command.
+    "#]]
+    .assert_eq(&wording(lock, "no-fault/long-work"));
+}
+
+#[test]
+fn a_clock_jump_does_not_excuse_a_ttl_of_zero() {
+    let lock = "acquire:\n  SETNX {key} {token} -> 1: next, 0: retry\n  EXPIRE {key} 0\nrelease:\n  DEL {key}\n";
+    let report =
+        review(&ReviewRequest { only: vec!["holding/clock-server".to_owned()], ..request(lock) }, Extent::Coverage);
+    let keys: Vec<String> = report.findings.iter().map(|finding| finding.key()).collect();
+    expect!["wrong-ttl:acquire, unreported-loss:release"].assert_eq(&keys.join(", "));
+}
+
+#[test]
+fn no_read_timeout_is_assumed_for_a_lock_that_blocks_only_rarely() {
+    let lock = "acquire:\n  SET {key} busy NX PX {ttl_ms} -> OK: done, nil: next\n  GET {key} -> nil: next, *: retry\n  \
+                BLPOP {key}:signal 3 -> *: retry\nrelease:\n  DEL {key}\n";
+    let report = review(&ReviewRequest { only: vec!["no-fault/race".to_owned()], ..request(lock) }, Extent::Coverage);
+    assert!(serde_json::to_string(&report).unwrap().contains("read_timeout=forever"));
 }

@@ -67,7 +67,9 @@ pub fn sends_token_of(trace: &Trace, lease: &Lease, call: Call) -> bool {
 pub fn has_distinct_tokens(trace: &Trace, lease: &Lease, call: Call) -> bool {
     let Some(creator) = trace.creator(lease).filter(|creator| !creator.command.is_sql()) else { return false };
     let tokens = stored_tokens(trace, creator);
-    let mut sent = tokens.iter().filter(|token| sends(&creator, token));
+    // In a transaction, an earlier command has the token.
+    let attempt = super::attempt(trace, creator);
+    let mut sent = tokens.iter().filter(|token| attempt.iter().chain([&creator]).any(|call| sends(call, token)));
     sent.any(|token| !is_time(trace, &creator, token) && !is_own_token(trace, &call, token))
 }
 

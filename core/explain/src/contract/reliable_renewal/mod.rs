@@ -21,6 +21,11 @@ pub fn check<'a>(trace: &Trace<'a>, earlier: &[Finding]) -> Vec<Finding<'a>> {
 /// Judges the hold that relied on `lease`, if there was one.
 fn breach<'a>(trace: &Trace<'a>, lease: &Lease, earlier: &[Finding]) -> Option<Finding<'a>> {
     let hold = trace.hold_at(lease.holder, Some(lease.lock), lease.end).filter(|hold| hold.requested < lease.end)?;
+    // A client can also have an old entry, which it has given up and so does not renew.
+    let mut others = trace.leases.during(lease.lock, lease.end..lease.end);
+    if others.any(|other| other.holder == lease.holder && other.start < hold.entered) {
+        return None;
+    }
     if let Some(finding) = false_loss::check(trace, lease, hold) {
         return Some(finding);
     }

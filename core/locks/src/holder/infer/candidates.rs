@@ -87,7 +87,7 @@ impl<'a> Sample<'a> {
         let takes_permit =
             self.acquisition.changes.iter().any(|(role, change)| *role <= Role::Exclusion && change.existed());
         match role {
-            Role::Owner | Role::Exclusion | Role::Receipt => layouts.collect(),
+            Role::Leftover | Role::Owner | Role::Exclusion | Role::Receipt => layouts.collect(),
             // A permit that was taken from a pool names no holder. The entry whose time brings it back does.
             Role::Side if takes_permit => layouts.filter(|layout| layout.lease.has_time()).collect(),
             Role::Side | Role::Undecided => Vec::new(),

@@ -86,10 +86,19 @@ impl Change {
 
     /// Returns whether the entry was as before the acquire after the last command of a run.
     pub fn is_reverted_in(&self, trial: &Trial) -> bool {
+        values(&self.final_record(trial), self.name.as_deref()) == values(&self.before, self.name.as_deref())
+    }
+
+    /// Returns whether the clients of a run have left the whole key as the acquire did.
+    pub fn is_untouched_in(&self, trial: &Trial) -> bool {
+        self.after.is_some() && self.final_record(trial) == self.after
+    }
+
+    /// Returns the whole key at the last reply of a run.
+    fn final_record(&self, trial: &Trial) -> Option<Arc<Record>> {
         let events = &trial.history.events;
         let last_reply = events.iter().rposition(|event| matches!(event.kind, EventKind::Received { .. }));
-        let last = last_record(&events[..last_reply.unwrap_or(0)], self.node, &self.key);
-        values(&last, self.name.as_deref()) == values(&self.before, self.name.as_deref())
+        last_record(&events[..last_reply.unwrap_or(0)], self.node, &self.key)
     }
 
     /// Returns the commands that restore the entry. Of the two for a plain member, one fails with `WRONGTYPE`.

@@ -35,6 +35,8 @@ type RunExperiment<'a, E> = dyn Fn(&[Undo], Probe) -> Result<Trial, E> + 'a;
 /// What a change is for, best candidate for the lease first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Role {
+    /// It keeps rivals out even after the release has removed the rest of the lease.
+    Leftover,
     /// The release depends on it, and it is in a key that keeps rivals out.
     Owner,
     /// It keeps rivals out.
@@ -64,7 +66,7 @@ impl Acquisition {
     /// Experiments on the acquire of `holder` in `control`, which is the run of [`Probe::Release`] with nothing undone.
     ///
     /// # Errors
-    /// Returns the first error of `run`, which performs one experiment. For n changes, there are at most 3n + 4.
+    /// Returns the first error of `run`, which performs one experiment. For n changes, there are at most 3n + 5.
     pub fn examine<E>(control: &Trial, holder: ClientId, run: &RunExperiment<'_, E>) -> Result<Acquisition, E> {
         let changes = change::of_acquire(control, holder);
         let mut lab = Lab { control, holder, run, changes: &changes, missing: Members::List, known: BTreeMap::new() };
@@ -97,9 +99,11 @@ impl<E> Lab<'_, E> {
             let intended = self.intended(&needed);
             (intended.clone(), self.keys(&intended).len() <= 1)
         };
+        let leftovers = if has_entered && is_settled { self.leftovers(&lease)? } else { Subset::new() };
         let keys = self.keys(&lease);
         let roles = self.changes.iter().enumerate().map(|(index, change)| match needed.contains(&index) {
             _ if !is_settled => Role::Undecided,
+            _ if leftovers.contains(&index) => Role::Leftover,
             true if keys.contains(&*change.key) => Role::Owner,
             true => Role::Receipt,
             false if lease.contains(&index) => Role::Exclusion,
@@ -122,6 +126,13 @@ impl<E> Lab<'_, E> {
             }
         }
         Ok(excluding)
+    }
+
+    /// Returns the part of the `lease` that the release leaves alone, if that part is enough to keep the rival out.
+    fn leftovers(&mut self, lease: &Subset) -> Result<Subset, E> {
+        let untouched = lease & &self.select(|change| change.is_untouched_in(self.control));
+        let is_part = !untouched.is_empty() && untouched != *lease;
+        Ok(if is_part && !self.admits_rival(&self.all() - &untouched)? { untouched } else { Subset::new() })
     }
 
     /// Returns what a lock that excludes nobody, or admits nobody, treats as its lease: the changes that its release
