@@ -1,6 +1,7 @@
 //! What the keys of one family have shown so far.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use locklab_history::Phase;
 use locklab_history::time::{Span, Time};
@@ -9,12 +10,16 @@ use super::count::Count;
 use super::durations::Durations;
 use super::hold::{Change, Hold, Start, Step};
 use super::lapse::{Basis, Ending, Lapse, Returns};
+use super::request::Request;
 
 /// A renewal is late if less than the TTL divided by this was left.
 const LATE_RENEWAL_DIVISOR: u64 = 10;
 
 /// The limit on the scripts whose purpose is remembered, in case a client generates them.
 const MAX_SHAPES: usize = 64;
+
+/// The limit on the connections that are remembered as those of holders.
+const MAX_CONNECTIONS: usize = 256;
 
 /// A family with this many entries for each renewal or release is not worth a tracker for every new entry.
 const MAX_ENTRIES_PER_CHANGE: u64 = 1_000;
@@ -37,6 +42,8 @@ pub(super) struct Family {
     phases: BTreeMap<String, Phase>,
     /// The scripts that have acquired a lease.
     acquires: BTreeSet<String>,
+    /// The connections on which a lease was acquired, up to a limit.
+    connections: BTreeSet<Arc<str>>,
     /// The names of the commands that ran on the entries, up to a limit.
     pub command_names: BTreeSet<String>,
     pub ttls: Durations,
@@ -117,6 +124,17 @@ impl Family {
     pub fn add_acquire(&mut self, shape: String) {
         if self.acquires.len() < MAX_SHAPES {
             self.acquires.insert(shape);
+        }
+    }
+
+    /// Returns whether the connection of `request` is known to have acquired a lease, which an operator's has not.
+    pub fn has_acquired_on(&self, request: &Request) -> bool {
+        request.source.as_ref().is_some_and(|source| self.connections.contains(source))
+    }
+
+    pub fn add_connection(&mut self, source: Option<Arc<str>>) {
+        if self.connections.len() < MAX_CONNECTIONS {
+            self.connections.extend(source);
         }
     }
 
@@ -241,9 +259,9 @@ impl Family {
         let basis = if lapse.ending == Ending::Overtaken { Some(Basis::Race) } else { lapse.basis };
         if let Some(basis) = basis {
             let mut releases = lapse.later_release.as_deref().into_iter().chain([lapse.hold.last()]);
-            if releases.any(|release| lapse.hold.shares_connection(release)) {
+            if releases.clone().any(|release| lapse.hold.shares_connection(release)) {
                 self.count(Count::SameConnection);
-            } else if lapse.rivals.iter().any(|rival| rival.shares_connection(lapse.hold.last())) {
+            } else if releases.all(|release| lapse.rivals.iter().any(|rival| rival.shares_connection(release))) {
                 self.count(Count::RemovedByRival);
             }
             if basis == Basis::Token && lapse.hold.has_unique_token() {
@@ -382,6 +400,7 @@ impl Family {
         }
         self.phases.extend(other.phases);
         self.acquires.extend(other.acquires);
+        self.connections.extend(other.connections);
         self.command_names.extend(other.command_names);
         self.successions.extend(other.successions);
         self.open_margins.merge(&other.open_margins);

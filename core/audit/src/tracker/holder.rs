@@ -32,6 +32,7 @@ impl Tracker {
                 family.count(Count::NewValues);
             }
         }
+        family.add_connection(hold.acquire().source.clone());
         if hold.start == Start::Seen && hold.acquire().is_script {
             family.add_acquire(hold.acquire().shape());
         }

@@ -32,15 +32,22 @@ pub(super) struct PresumedRelease {
 impl PresumedRelease {
     /// Returns whether the log speaks against the holder as the sender.
     fn is_refuted(&self, family: &Family) -> bool {
-        let is_on_own_connection = self.released.shares_connection(self.released.last());
-        let has_come_back = self.otherwise.has_come_back();
-        if family.has(Count::TokenReleases) {
-            return has_come_back || !is_on_own_connection;
+        let removal = self.released.last();
+        let has_token_releases = family.has(Count::TokenReleases);
+        if has_token_releases && self.may_have_overlapped() {
+            return true;
         }
-        // A lock may need its token only for renewals, and one of those can still follow the release.
+        // A lock may need its token only for renewals, or its clients may run different versions.
         let is_usual = family.total(Count::TokenlessReleases) >= MIN_REPETITIONS;
-        let looks_like_release = is_on_own_connection || self.has_check || is_usual;
-        (has_come_back || family.has_tokens()) && !looks_like_release
+        let looks_like_release = self.released.shares_connection(removal)
+            || (is_usual && family.has_acquired_on(removal))
+            || (self.has_check && !has_token_releases);
+        (self.otherwise.has_come_back() || family.has_tokens()) && !looks_like_release
+    }
+
+    /// Returns whether the holder presented its token after another client had got the lock.
+    fn may_have_overlapped(&self) -> bool {
+        self.otherwise.rivals.iter().any(|rival| rival.acquire().line < self.otherwise.last_line())
     }
 
     /// Measures the hold, or else withdraws the release and returns what has happened instead.
@@ -49,7 +56,7 @@ impl PresumedRelease {
             family.withdraw_release(&self.released, self.has_check);
             return Some(self.otherwise);
         }
-        if self.otherwise.rivals.iter().any(|rival| rival.acquire().line < self.otherwise.last_line()) {
+        if self.may_have_overlapped() {
             family.count(Count::TokensAfterRelease);
         }
         family.measure_released(self.released);

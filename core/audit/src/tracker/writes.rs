@@ -169,13 +169,14 @@ impl Tracker {
         let check = self.take_check(request);
         let Some(hold) = &mut self.holder else { return self.write_to_free_key(request, family) };
         let is_anonymous = !request.lacks_call() && !request.presents(&hold.token);
-        // A third client may also read the value first. That is no owner check where scripts compare the token.
-        let has_check = check.is_some() && !family.has(Count::TokenReleases);
-        let may_be_stranger = is_anonymous && !has_check && !hold.shares_connection(request);
+        let has_check = check.is_some();
+        // A third client may also read the value first. That proves little where releases present the token.
+        let is_checked_as_usual = has_check && !family.has(Count::TokenReleases);
+        let may_be_stranger = is_anonymous && !is_checked_as_usual && !hold.shares_connection(request);
         if may_be_stranger && (family.has_tokens() || hold.has_unique_token()) {
             let trial = hold.try_out(request);
             // The first release with a token may be yet to come.
-            let may_be_release = trial.phase == Phase::Release && !family.has(Count::TokenReleases);
+            let may_be_release = trial.phase == Phase::Release && (has_check || !family.has(Count::TokenReleases));
             match trial.change {
                 Change::Deleted if !may_be_release || !hold.has_unique_token() => return self.clear(request, family),
                 Change::Expiry(Some(end)) if family.has_tokens() && end <= request.at + MARGIN => {
