@@ -110,6 +110,11 @@ fn a_release_must_remove_every_key_that_keeps_others_out() {
 }
 
 #[test]
+fn a_release_need_not_remove_a_cooldown() {
+    assert_eq!(wording(include_str!("../data/locks/cooldown-key.lock"), "no-fault/alone"), "");
+}
+
+#[test]
 fn a_ttl_that_was_not_set_again_is_not_taken_for_a_wrong_unit() {
     let lock = include_str!("../data/locks/only-the-first-reader-sets-a-ttl.lock");
     expect![[r#"

@@ -3,6 +3,7 @@
 use std::cmp::Ordering;
 use std::sync::Arc;
 
+use locklab_history::time::Time;
 use locklab_history::wire::{ClientId, Command, NodeId, Record, RecordValue};
 use locklab_history::{Event, EventKind};
 
@@ -92,6 +93,11 @@ impl Change {
     /// Returns whether the clients of a run have left the whole key as the acquire did.
     pub fn is_untouched_in(&self, trial: &Trial) -> bool {
         self.after.is_some() && self.final_record(trial) == self.after
+    }
+
+    /// Returns the expiry of the whole key when the acquire returned.
+    pub fn key_expiry(&self) -> Option<Time> {
+        self.after.as_ref()?.expires_at
     }
 
     /// Returns the whole key at the last reply of a run.

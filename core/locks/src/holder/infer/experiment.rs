@@ -129,10 +129,13 @@ impl<E> Lab<'_, E> {
     }
 
     /// Returns the part of the `lease` that the release leaves alone, if that part is enough to keep the rival out.
+    ///
+    /// A key with an expiry of its own does not count, because it is meant to stay, as a cooldown is.
     fn leftovers(&mut self, lease: &Subset) -> Result<Subset, E> {
         let untouched = lease & &self.select(|change| change.is_untouched_in(self.control));
-        let is_part = !untouched.is_empty() && untouched != *lease;
-        Ok(if is_part && !self.admits_rival(&self.all() - &untouched)? { untouched } else { Subset::new() })
+        let expiries: Vec<_> = (lease - &untouched).into_iter().map(|index| self.changes[index].key_expiry()).collect();
+        let left = &untouched & &self.select(|change| expiries.contains(&change.key_expiry()));
+        Ok(if left.is_empty() || self.admits_rival(&self.all() - &left)? { Subset::new() } else { left })
     }
 
     /// Returns what a lock that excludes nobody, or admits nobody, treats as its lease: the changes that its release
