@@ -407,10 +407,10 @@ impl AuditFinding {
         doc.field(Tone::Hint.text(tr!("Fix")), &self.fix);
         doc.only(Medium::Web, |doc| {
             doc.field(Tone::Muted.text(tr!("Id")), Tone::Muted.text(format!("`{}`", self.key())));
-            self.simulation.iter().for_each(|history| write_timeline(doc, history, &[]));
+            self.simulation.iter().for_each(|history| write_timeline(doc, history, &self.commands));
         });
         if let Some(history) = &self.history {
-            doc.in_full(|doc| write_timeline(doc, history, &[]));
+            doc.in_full(|doc| write_timeline(doc, history, &self.commands));
         }
     }
 }

@@ -44,6 +44,9 @@ pub struct AuditFinding {
     /// If nothing happened, the simulated run that shows what can.
     #[serde(skip)]
     pub(super) simulation: Option<History>,
+    /// The indices of the commands at fault, in either history.
+    #[serde(skip)]
+    pub(super) commands: Vec<usize>,
 }
 
 /// How well a log supports a finding, strongest first.
@@ -87,6 +90,7 @@ impl AuditFinding {
             lines: steps.map(|step| LogLine::new(&[sample], 0, &step.request)).collect(),
             history: None,
             simulation: Some(defect.history.clone()),
+            commands: defect.commands.clone(),
         }
     }
 }
@@ -138,6 +142,7 @@ fn no_expiry(family: &Family, is_doubtful: bool) -> Option<AuditFinding> {
         lines: vec![LogLine::new(&[hold], 0, hold.acquire())],
         history: None,
         simulation: None,
+        commands: Vec::new(),
     })
 }
 
@@ -163,6 +168,7 @@ fn unreleased(family: &Family, statistics: &Statistics) -> Option<AuditFinding> 
         lines: (0..holds.len()).map(|index| LogLine::new(&holds, index, holds[index].acquire())).collect(),
         history: None,
         simulation: None,
+        commands: Vec::new(),
     })
 }
 
@@ -194,6 +200,7 @@ fn check_example(lapse: &Lapse, family: &Family, is_doubtful: bool) -> Vec<Audit
             lines: lines.clone(),
             history: Some(history.clone()),
             simulation: None,
+            commands: cause.commands,
         });
     }
     findings
@@ -234,6 +241,7 @@ fn cleared(lapse: &Lapse, request: &Request, family: &Family, is_doubtful: bool)
         lines,
         history: None,
         simulation: None,
+        commands: Vec::new(),
     }
 }
 

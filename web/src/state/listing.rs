@@ -107,7 +107,8 @@ impl Excerpt {
         let sendings = focus.exchanges().filter_map(|exchange| run.history.events.get(exchange.sent.event as usize));
         let named = executed_lines(sendings).next_back();
         let is_open = |line: &CodeLine| {
-            (events == 0 && line.change == ChangeTag::Insert) || !line.clients.is_empty() || Some(line.number) == named
+            let is_new = previous.is_none() || line.change == ChangeTag::Insert;
+            (events == 0 && is_new) || !line.clients.is_empty() || Some(line.number) == named
         };
         let lock: Vec<CodeLine> = lock.iter().flat_map(|line| with_script(line, &definition, is_open(line))).collect();
         let clients = focus.clients();
@@ -146,6 +147,8 @@ impl Place {
                     ClientEvent::Step { step } => place = Place::find(steps, place.step, |next| next == *step),
                     // The watchdog sleeps between its renewals.
                     ClientEvent::Lock { event: LockEvent::Renewed { .. }, .. } if is_past => place.line = None,
+                    // The check follows the commands, and the history has no line for it.
+                    ClientEvent::Lock { event: LockEvent::ValidityChecked, .. } => place.line = None,
                     // A client that gives up unlocks without announcing the step.
                     ClientEvent::Left { reason: LeaveReason::Releasing, .. } => {
                         place = Place::find(steps, place.step.saturating_sub(1), |next| {

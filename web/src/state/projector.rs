@@ -3,18 +3,7 @@
 use locklab_core::view::svg::Detail;
 use serde::{Deserialize, Serialize};
 
-use super::{Deck, State, View, Viewport};
-
-/// The picture that presentation mode shows.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Picture {
-    /// The timelines of the primary and compared runs.
-    Timeline,
-    /// The state diagram of the primary run.
-    Diagram,
-    /// The code of the primary run.
-    Code,
-}
+use super::{Deck, Picture, State, View, Viewport};
 
 /// What a reload must restore besides the URL.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -28,14 +17,10 @@ pub struct Session {
 }
 
 impl State {
-    /// Returns the picture on the projector.
-    ///
-    /// The timeline of an introduction is still empty, so that shows the code which it quotes, or else the machines.
+    /// Returns the picture on the projector. A slide can have another one in place of the timeline.
     pub fn projected_picture(&self) -> Option<Picture> {
-        let introduction = self.presentation.as_ref().filter(|_| self.loaded.is_lesson && self.cursor.events == 0);
-        Some(match (self.projected?, introduction) {
-            (Picture::Timeline, Some(shown)) if shown.slide().text.english().contains('`') => Picture::Code,
-            (Picture::Timeline, Some(_)) => Picture::Diagram,
+        Some(match (self.projected?, &self.presentation) {
+            (Picture::Timeline, Some(shown)) => shown.slide().picture,
             (picture, _) => picture,
         })
     }

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use locklab_core::api::{Error, parse_overrides};
 use locklab_core::checker::{Property, RunVerdict};
 use locklab_core::i18n::{Language, Text};
-use locklab_core::teach::lesson::{Cue, Demo, Lesson, Narration};
+use locklab_core::teach::lesson::{Cue, Demo, Lesson, Narration, Picture};
 use locklab_core::tr;
 use locklab_core::view::{Element, Focus, LaneOwner, Point, decisive_events, key_moments};
 
@@ -33,6 +33,8 @@ pub struct Slide {
     pub focus: Vec<u32>,
     /// The text, in Markdown.
     pub text: Text,
+    /// The picture that shows the text best, where there is room for only one.
+    pub picture: Picture,
     /// What else the slide shows.
     pub kind: SlideKind,
     /// Whether the slide says if the prediction was right.
@@ -68,7 +70,16 @@ pub enum SlideKind {
 impl Slide {
     fn new(loaded: &Rc<LoadedRun>, position: Position, text: Text) -> Slide {
         let kind = if position == Position::End { SlideKind::Verdict } else { SlideKind::Sentence };
-        Slide { loaded: loaded.clone(), position, focus: Vec::new(), text, kind, gives_answer: false, action: None }
+        Slide {
+            loaded: loaded.clone(),
+            position,
+            focus: Vec::new(),
+            text,
+            picture: Picture::Timeline,
+            kind,
+            gives_answer: false,
+            action: None,
+        }
     }
 
     /// Creates a slide that stops after the events with these indices.
@@ -80,7 +91,8 @@ impl Slide {
     fn cued(loaded: &Rc<LoadedRun>, cue: &Cue, text: Text) -> Result<Slide, Error> {
         let run = checked(loaded)?;
         let find = |name: &String| Cue::find(&run.history, name).ok_or_else(|| unknown_name(name));
-        let slide = Slide::about(loaded, run, cue.events.iter().map(find).collect::<Result<_, _>>()?, text);
+        let events = cue.events.iter().map(find).collect::<Result<_, _>>()?;
+        let slide = Slide { picture: cue.picture, ..Slide::about(loaded, run, events, text) };
         let Some(event) = cue.before.as_ref().map(find).transpose()? else { return Ok(slide) };
         let next = match run.scene.owners[event as usize] {
             Element::Exchange(index) => run.scene.exchanges[index as usize].sent,
@@ -178,9 +190,9 @@ impl Deck {
     }
 
     fn introduce(&mut self, chapter: &Chapter, loaded: &Rc<LoadedRun>, demo: impl Fn(&Lesson) -> &Demo) {
-        for index in 0..demo(chapter.lesson(Language::English)).introduction.len() {
-            let text = chapter.text(|lesson| &demo(lesson).introduction[index]);
-            self.slides.push(Slide::new(loaded, Position::Start, text));
+        for (index, paragraph) in demo(chapter.lesson(Language::English)).introduction.iter().enumerate() {
+            let text = chapter.text(|lesson| &demo(lesson).introduction[index].text);
+            self.slides.push(Slide { picture: paragraph.picture, ..Slide::new(loaded, Position::Start, text) });
         }
     }
 
@@ -207,6 +219,7 @@ impl Deck {
         let mut verdict = Slide::verdict(loaded, checked(loaded)?, chapter.text(|lesson| &demo(lesson).conclusion));
         if let Some(cue) = &demo(chapter.lesson(Language::English)).conclusion_cue {
             verdict.focus = Slide::cued(loaded, cue, Text::default())?.focus;
+            verdict.picture = cue.picture;
         }
         self.slides.push(verdict);
         Ok(())

@@ -45,7 +45,8 @@ fn a_lesson_has_the_same_structure_in_both_languages() {
             let cues: Vec<_> = demo.narration.iter().map(|narration| narration.cue.clone()).collect();
             let run = (demo.scenario.clone(), demo.lock.clone(), demo.settings.clone());
             assert!(!demo.conclusion.is_empty(), "{}", lesson.title);
-            (run, cues, demo.introduction.len(), demo.action.is_some())
+            let pictures: Vec<_> = demo.introduction.iter().map(|paragraph| paragraph.picture).collect();
+            (run, cues, pictures, demo.action.is_some())
         };
         for variation in &lesson.variations {
             let is_narrated = !variation.introduction.is_empty() && !variation.narration.is_empty();

@@ -3,8 +3,10 @@
 use std::collections::BTreeSet;
 
 use locklab_core::i18n::Language;
-use locklab_core::view::svg::{Detail, Hover, Options, StyleSheet, svg};
-use locklab_core::view::{AxisMode, BarKind, Diagram, Element, ExchangeTarget, Focus, Point, Prominence, Scene, Tone};
+use locklab_core::view::svg::{Detail, Hover, Options, StyleSheet, client_class, svg};
+use locklab_core::view::{
+    AxisMode, BarKind, Diagram, Element, ExchangeTarget, Focus, LaneOwner, Point, Prominence, Scene, Tone,
+};
 use locklab_core::wire::ClientId;
 use locklab_web::{Action, COURSE, Position, Slide, SlideAction, SlideKind, State};
 
@@ -51,14 +53,18 @@ impl Narrated<'_> {
         let tags = drawing.split('<').filter(|tag| tag.contains(" focus") && !tag.contains(" future"));
         let ids = tags.filter_map(|tag| tag.split_once("id=\"")?.1.split('"').next()?.parse().ok());
         let highlighted: Vec<Element> = ids.collect();
-        let callouts: String = drawing.split('<').filter(|tag| tag.contains(" callout")).collect();
+        let callouts: Vec<&str> = drawing.split('<').filter(|tag| tag.contains(" callout")).collect();
         self.slide.focus.iter().all(|event| {
             let owner = self.scene.owners[*event as usize];
             let is_labelled = match owner {
                 Element::Exchange(index) if self.scene.exchanges[index as usize].outcome.is_some() => {
                     let plain = self.scene.outline.labels.get(&owner).filter(|_| detail == Detail::Simple);
                     let label = plain.unwrap_or(&self.scene.exchanges[index as usize].label);
-                    callouts.contains(&label.in_language(language).replace('<', "&lt;"))
+                    let label = label.in_language(language).replace('<', "&lt;");
+                    // Two clients can have the same label.
+                    let lane = self.scene.exchanges[index as usize].client;
+                    let LaneOwner::Client(client) = self.scene.lanes[usize::from(lane.0)].owner else { return false };
+                    callouts.iter().any(|tag| tag.contains(&label) && tag.contains(&client_class(client.0.into())))
                 }
                 _ => true,
             };

@@ -6,6 +6,8 @@ use locklab_history::{
     ClientEvent, EventKind, FaultEvent, GrantEnd, GrantEvent, History, LeaseIndex, LockEvent, Machine, MessageFault,
 };
 
+use super::Picture;
+
 /// The events that a sentence names, written as `at B.wrote A.wrote` or `at A.entered before A.wrote`.
 ///
 /// A name is one of those in a scenario's `events`, or a machine with `waiting`, `sent`, `checked-clock`, `expired`,
@@ -17,17 +19,23 @@ pub struct Cue {
     pub events: Vec<String>,
     /// An event that is about to happen. The run then goes on until just before it.
     pub before: Option<String>,
+    /// What a projector shows: the timeline, unless the cue ends with words such as `in diagram`.
+    pub picture: Picture,
 }
 
 impl Cue {
-    /// Returns `None` unless `text` starts with `at` and a name.
+    /// Returns `None` unless `text` starts with `at` and a name, and any picture that it names exists.
     pub fn parse(text: &str) -> Option<Cue> {
+        let (text, picture) = match text.split_once(" in ") {
+            Some((events, name)) => (events, Picture::from_name(name)?),
+            None => (text, Picture::Timeline),
+        };
         let words: Vec<String> = text.split_whitespace().map(str::to_owned).collect();
         let (events, before) = match words.strip_prefix(&["at".to_owned()])? {
             [events @ .., keyword, next] if keyword == "before" => (events, Some(next.clone())),
             events => (events, None),
         };
-        (!events.is_empty()).then(|| Cue { events: events.to_vec(), before })
+        (!events.is_empty()).then(|| Cue { events: events.to_vec(), before, picture })
     }
 
     /// Returns the index of the event with this name, or `None` if the name is unknown or the run has no such event.

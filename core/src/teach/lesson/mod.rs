@@ -7,10 +7,12 @@
 mod claim;
 mod cue;
 mod parse;
+mod picture;
 
 pub use claim::{Claim, ClaimError};
 pub use cue::Cue;
 pub use parse::{LessonError, LessonErrorKind};
+pub use picture::Picture;
 
 /// A lesson in one language. All texts are Markdown.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -33,6 +35,15 @@ pub struct Lesson {
     pub key_points: String,
     /// Notes that are shown only to the teacher.
     pub teacher_notes: String,
+}
+
+/// A paragraph to read before a run starts.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Introduction {
+    /// The paragraph.
+    pub text: String,
+    /// What a projector shows: the diagram, unless a comment such as `<!-- in code -->` ends the paragraph.
+    pub picture: Picture,
 }
 
 /// A sentence about one moment of a run.
@@ -65,7 +76,7 @@ pub struct Demo {
     /// The name of the change that this run makes, such as "Fix: add a lock".
     pub action: Option<String>,
     /// The paragraphs to read before the run starts.
-    pub introduction: Vec<String>,
+    pub introduction: Vec<Introduction>,
     /// The moments to stop at, in order.
     pub narration: Vec<Narration>,
     /// The commentary on the finished run.

@@ -3,7 +3,7 @@
 use locklab_i18n::{Language, msg};
 use pulldown_cmark::{Event, HeadingLevel, Parser, Tag};
 
-use super::{Answer, Claim, ClaimError, Cue, Demo, Lesson, Narration};
+use super::{Answer, Claim, ClaimError, Cue, Demo, Introduction, Lesson, Narration, Picture};
 
 /// An error in a lesson file.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -36,6 +36,9 @@ pub enum LessonErrorKind {
     /// An item of a narration has no cue.
     #[error("expected the events that the sentence is about, such as `<!-- at A.read -->`")]
     MissingCue,
+    /// The comment after an introduction names no picture.
+    #[error("expected `<!-- in timeline -->`, `<!-- in diagram -->` or `<!-- in code -->`")]
+    UnknownPicture,
     /// A run is missing.
     #[error("expected a console block with `locklab run SCENARIO --lock LOCK`")]
     MissingRun,
@@ -81,7 +84,7 @@ impl Lesson {
             question: prose(question.blocks),
             question_cue: question.cue()?,
             answers,
-            reveal: Demo { introduction: paragraphs(introduction.blocks), ..reveal?.demo()? },
+            reveal: Demo { introduction: introductions(introduction.blocks)?, ..reveal?.demo()? },
             variations: variation?.demos()?,
             key_points: key_points?.items().map(|item| item.source).collect::<Vec<_>>().join("\n"),
             teacher_notes: prose(rest),
@@ -101,12 +104,12 @@ impl Block<'_> {
     fn content(&self) -> &str {
         self.source.split_once(' ').map_or("", |(_, content)| content.trim())
     }
+}
 
-    /// Splits the content into its text and the HTML comment that ends it.
-    fn commented(&self) -> Option<(String, &str)> {
-        let (text, comment) = self.content().strip_suffix("-->")?.split_once("<!--")?;
-        Some((text.trim().to_owned(), comment))
-    }
+/// Splits Markdown into its text and the HTML comment that ends it.
+fn split_comment(source: &str) -> Option<(String, &str)> {
+    let (text, comment) = source.strip_suffix("-->")?.split_once("<!--")?;
+    Some((text.trim().to_owned(), comment))
 }
 
 fn blocks(text: &str) -> Vec<Block<'_>> {
@@ -124,12 +127,24 @@ fn blocks(text: &str) -> Vec<Block<'_>> {
     blocks
 }
 
-fn paragraphs(blocks: &[Block]) -> Vec<String> {
-    blocks.iter().filter(|block| block.tag == Tag::Paragraph).map(|block| block.source.to_owned()).collect()
+fn paragraphs<'b>(blocks: &'b [Block]) -> impl Iterator<Item = &'b Block<'b>> {
+    blocks.iter().filter(|block| block.tag == Tag::Paragraph)
+}
+
+fn introductions(blocks: &[Block]) -> Result<Vec<Introduction>, LessonError> {
+    let introduce = |block: &Block| {
+        let Some((text, comment)) = split_comment(block.source) else {
+            return Ok(Introduction { text: block.source.to_owned(), picture: Picture::Diagram });
+        };
+        let picture = comment.trim().strip_prefix("in ").and_then(Picture::from_name);
+        let picture = picture.ok_or(LessonError { line: block.line, kind: LessonErrorKind::UnknownPicture })?;
+        Ok(Introduction { text, picture })
+    };
+    paragraphs(blocks).map(introduce).collect()
 }
 
 fn prose(blocks: &[Block]) -> String {
-    paragraphs(blocks).join("\n\n")
+    paragraphs(blocks).map(|block| block.source).collect::<Vec<_>>().join("\n\n")
 }
 
 /// The blocks between two headings.
@@ -147,7 +162,7 @@ impl Section<'_> {
     fn answers(&self) -> Result<Vec<Answer>, LessonError> {
         let answers = self.items().map(|item| {
             let error = |kind| LessonError { line: item.line, kind };
-            let (text, claim) = item.commented().ok_or_else(|| error(LessonErrorKind::MissingClaim))?;
+            let (text, claim) = split_comment(item.content()).ok_or_else(|| error(LessonErrorKind::MissingClaim))?;
             let claim = Claim::parse(claim).map_err(|cause| error(cause.into()))?;
             Ok(Answer { text, claim })
         });
@@ -167,7 +182,8 @@ impl Section<'_> {
 
     fn narration(&self) -> Result<Vec<Narration>, LessonError> {
         let narrate = |item: &Block| {
-            let narration = item.commented().and_then(|(text, cue)| Some(Narration { cue: Cue::parse(cue)?, text }));
+            let narration =
+                split_comment(item.content()).and_then(|(text, cue)| Some(Narration { cue: Cue::parse(cue)?, text }));
             narration.ok_or(LessonError { line: item.line, kind: LessonErrorKind::MissingCue })
         };
         self.items().map(narrate).collect()
@@ -196,7 +212,7 @@ impl Section<'_> {
             lock: values.next().unwrap_or_default(),
             settings: values.collect(),
             action: heading.map(|heading| heading.content().to_owned()),
-            introduction: paragraphs(&self.blocks[..index]),
+            introduction: introductions(&self.blocks[..index])?,
             narration: self.narration()?,
             conclusion: prose(&self.blocks[index..]),
             conclusion_cue: self.cue()?,

@@ -72,7 +72,7 @@ pub(super) fn arrange(
         let Some((left, row)) = positions.find(|&(left, top)| {
             let rect =
                 Rect { left: left.min(from) - 4, top, right: (left + width).max(until) + 4, bottom: top + height };
-            obstacles.reserve_first([rect]).is_some()
+            obstacles.reserve(rect)
         }) else {
             continue;
         };

@@ -64,6 +64,17 @@ impl<'s> Renderer<'s> {
             || !self.scene.outline.omitted.contains(&element)
             || is_named(&self.focus)
             || matches!(element, Element::Exchange(_)) && is_named(&self.mentioned)
+            || self.repeats_drawn_command(element)
+    }
+
+    /// Returns whether `element` is a fold whose first occurrence is drawn, and would otherwise seem the only one.
+    fn repeats_drawn_command(&self, element: Element) -> bool {
+        let Element::Fold(index) = element else { return false };
+        let fold = &self.scene.folds[index as usize];
+        let first = self.scene.exchanges.iter().rposition(|exchange| {
+            exchange.client == fold.client && exchange.server == fold.server && exchange.sent < fold.from
+        });
+        first.is_some_and(|index| self.is_drawn(Element::Exchange(index as u32)))
     }
 
     /// Returns whether `element` is a command that led to a grant in `focus`, whose arrow takes its place.

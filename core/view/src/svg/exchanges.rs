@@ -6,8 +6,9 @@ use locklab_history::LossReason;
 use locklab_history::time::Time;
 
 use super::Renderer;
+use super::ambiguity::Anchor;
 use super::geometry::Rect;
-use super::labels::{Priority, between};
+use super::labels::Priority;
 use super::legend::Symbol;
 use crate::{Element, Exchange, ExchangeTarget, LaneId, Point};
 
@@ -42,14 +43,18 @@ impl Renderer<'_> {
             }
         }
         // The labels of one client's commands share its rows. Those of all resource requests share the resource's.
-        let row_of = |client, is_command: bool| is_command.then_some(client);
-        let mut anchors: BTreeMap<Option<LaneId>, BTreeSet<i64>> = BTreeMap::new();
-        for &(client, is_command, x) in stacks.keys() {
-            anchors.entry(row_of(client, is_command)).or_default().insert(x);
-        }
+        let mut rows: BTreeMap<Option<LaneId>, Vec<(i64, Vec<usize>)>> = BTreeMap::new();
         for ((client, is_command, x), mut stack) in stacks {
             stack.sort_unstable();
-            self.stack_label(&stack, between(&anchors[&row_of(client, is_command)], x));
+            rows.entry(is_command.then_some(client)).or_default().push((x, stack));
+        }
+        for mut row in rows.into_values() {
+            row.sort_unstable();
+            for (index, (x, stack)) in row.iter().enumerate() {
+                let previous = row[..index].last().map(|(x, _)| *x);
+                let next = row.get(index + 1).map(|(x, _)| *x);
+                self.stack_label(stack, Anchor { previous, x: *x, next });
+            }
         }
         self.out.close();
     }
@@ -97,7 +102,9 @@ impl Renderer<'_> {
             (Some(_), Some(symbol)) => self.effect(symbol, (sent, start), (executed, end)),
         }
         let is_answered = self.has_happened(exchange.anchor()) && exchange.blocked_description.is_none();
-        if let Some(due) = self.awaited_reply(exchange).filter(|_| is_answered) {
+        // On its way, a reply points at the lanes in between, which misleads in a picture about their clients.
+        let is_subject = self.focus.is_empty() || self.focus.contains(element);
+        if let Some(due) = self.awaited_reply(exchange).filter(|_| is_answered && is_subject) {
             self.in_flight("reply", (executed, end), (self.x_at(due), start));
         } else if exchange.executed.is_some() {
             let is_awaited = !self.has_happened(exchange.last());
@@ -169,7 +176,7 @@ impl Renderer<'_> {
     }
 
     /// Labels one client's commands where they leave it, or its resource requests where they arrive.
-    fn stack_label(&mut self, indices: &[usize], positions: [i64; 3]) {
+    fn stack_label(&mut self, indices: &[usize], anchor: Anchor) {
         let scene = self.scene;
         let is_in_focus = |index: &usize| self.focus.contains(Element::Exchange(*index as u32));
         let last_in_focus = indices.iter().rposition(is_in_focus);
@@ -204,9 +211,12 @@ impl Renderer<'_> {
         self.show_from(if outcome(last).is_none() { first_sight(last) } else { last.anchor() });
         self.emphasize(last_in_focus.is_some(), true);
         let first_label = self.labels.len();
-        self.label_in_order(priority, &self.lane_class(first.client), &texts, positions, &rows);
+        for text in &texts {
+            self.label_at(priority, &self.lane_class(first.client), text, anchor, &rows);
+        }
+        self.make_fallbacks(first_label + 1);
         if outcome(first).is_some() {
-            self.prefer_under(first_label, positions[1], server.middle);
+            self.prefer_under(first_label, anchor.x, server.middle);
         }
     }
 

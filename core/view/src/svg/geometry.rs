@@ -70,21 +70,23 @@ impl Obstacles {
         !self.rects.range(rect.buckets()).flat_map(|(_, rects)| rects).any(|other| other.overlaps(rect))
     }
 
-    /// Returns whether no line crosses `rect`, not even a faint one.
-    pub fn is_clear_of_lines(&self, rect: &Rect) -> bool {
-        !self.lines.iter().chain(&self.faint_lines).any(|line| rect.is_crossed_by(*line))
+    /// Returns the lines that cross `rect`, without the faint ones.
+    pub fn lines_across(&self, rect: Rect) -> impl Iterator<Item = Line> {
+        self.lines.iter().copied().filter(move |line| rect.is_crossed_by(*line))
     }
 
-    /// Adds and returns the first candidate that touches no obstacle, or else the first that touches only faint lines.
-    pub fn reserve_first(&mut self, candidates: impl IntoIterator<Item = Rect>) -> Option<Rect> {
-        let mut free = candidates
-            .into_iter()
-            .filter(|rect| self.is_clear_of_shapes(rect) && !self.lines.iter().any(|line| rect.is_crossed_by(*line)));
-        let is_clear = |rect: &Rect| !self.faint_lines.iter().any(|line| rect.is_crossed_by(*line));
-        let first = free.next()?;
-        let rect = [first].into_iter().chain(free).find(is_clear).unwrap_or(first);
-        self.add(rect);
-        Some(rect)
+    /// Returns the faint lines that cross `rect`.
+    pub fn faint_lines_across(&self, rect: Rect) -> impl Iterator<Item = Line> {
+        self.faint_lines.iter().copied().filter(move |line| rect.is_crossed_by(*line))
+    }
+
+    /// Adds `rect` if it touches nothing but lines, and returns whether it was added.
+    pub fn reserve(&mut self, rect: Rect) -> bool {
+        let is_free = self.is_clear_of_shapes(&rect);
+        if is_free {
+            self.add(rect);
+        }
+        is_free
     }
 }
 
@@ -124,7 +126,7 @@ mod tests {
             for (left, top, width) in candidates {
                 let rect = Rect { left, top, right: left + width, bottom: top + 12 };
                 let free = occupied.iter().all(|other| !other.overlaps(&rect));
-                prop_assert_eq!(obstacles.reserve_first([rect]).is_some(), free);
+                prop_assert_eq!(obstacles.reserve(rect), free);
                 if free {
                     occupied.push(rect);
                 }

@@ -3,9 +3,8 @@
 //! A label without a free position is omitted, leaving only the tooltip. One that is in focus has a background,
 //! chooses first, and may cover a line.
 
-use std::collections::BTreeSet;
-
 use super::Renderer;
+use super::ambiguity::{Ambiguity, Anchor};
 use super::emphasis::Emphasis;
 use super::geometry::{Rect, text_width};
 use super::layout::{BOLD_FONT_SIZE, LABEL_FONT_SIZE, LABEL_HEIGHT};
@@ -28,8 +27,8 @@ pub(super) struct Label {
     emphasis: Emphasis,
     class: String,
     text: String,
-    /// The x coordinate of what it names, unless it is inside an interval.
-    anchor: Option<i64>,
+    /// What it names, unless it is inside an interval.
+    anchor: Option<Anchor>,
     /// The possible positions, best first.
     candidates: Vec<Rect>,
     /// Whether its element has not happened yet. It then only takes up space.
@@ -48,17 +47,6 @@ impl Label {
     fn is_inside(&self) -> bool {
         self.anchor.is_none()
     }
-
-    /// Returns the space between the anchor and a position beside it.
-    fn gap(&self, position: &Rect) -> Option<Rect> {
-        const CLEARANCE: i64 = 3;
-        let x = self.anchor?;
-        if position.left > x {
-            Some(Rect { left: x + CLEARANCE, right: position.left, ..*position })
-        } else {
-            (position.right < x).then_some(Rect { left: position.right, right: x - CLEARANCE, ..*position })
-        }
-    }
 }
 
 /// The distances at which a label is tried beside its anchor, in pixels. The larger ones clear a neighboring arrow.
@@ -67,57 +55,29 @@ const GAPS: [i64; 6] = [7, 10, 14, 20, 28, 36];
 /// The padding on each side of a label with a background, in pixels.
 const PILL_PADDING: i64 = 6;
 
-/// Returns `x` between its neighbors among `anchors`.
-pub(super) fn between(anchors: &BTreeSet<i64>, x: i64) -> [i64; 3] {
-    let previous = anchors.range(..x).next_back().copied().unwrap_or(i64::MIN);
-    let next = anchors.range(x + 1..).next().copied().unwrap_or(i64::MAX);
-    [previous, x, next]
-}
-
 impl Renderer<'_> {
-    /// Requests a label to the right or left of `x`. `rows` are the possible top edges, best first.
+    /// Requests a label at `x`. `rows` are the possible top edges, best first.
     pub(super) fn label_beside(&mut self, priority: Priority, class: &str, text: &str, x: i64, rows: &[i64]) {
+        self.label_at(priority, class, text, Anchor::without_neighbors(x), rows);
+    }
+
+    /// Requests a label to the right or left of an anchor, or else across it.
+    pub(super) fn label_at(&mut self, priority: Priority, class: &str, text: &str, anchor: Anchor, rows: &[i64]) {
         if self.dense && class != "fault" && self.emphasis != Emphasis::Focus {
             return;
         }
+        let x = anchor.x;
         let width = self.label_width(text, priority == Priority::Pill || self.emphasis == Emphasis::Focus);
         let (first, last) = self.label_limits(x);
-        let lefts = GAPS.map(|gap| x + gap).into_iter().chain(GAPS.map(|gap| x - gap - width));
-        let lefts = lefts.filter(|left| *left >= first && left + width <= last);
-        let positions = rows.iter().flat_map(|top| lefts.clone().map(move |left| (left, *top)));
-        self.request_label(priority, class, text, (width, Some(x)), positions);
-    }
-
-    /// Like [`Self::label_beside`], for the first of several texts that fits. The label stays on its own side of the
-    /// `previous` and the `next` anchor, so that labels read in order.
-    pub(super) fn label_in_order(
-        &mut self,
-        priority: Priority,
-        class: &str,
-        texts: &[String],
-        [previous, x, next]: [i64; 3],
-        rows: &[i64],
-    ) {
-        let first = self.labels.len();
-        texts.iter().for_each(|text| self.label_beside(priority, class, text, x, rows));
-        self.make_fallbacks(first + 1);
-        self.keep_in_order(first, [previous, x, next]);
-    }
-
-    /// Keeps the labels that have this index or a later one on their own side of the `previous` and the `next` anchor.
-    /// One that is in focus may go past them if it has no other place.
-    pub(super) fn keep_in_order(&mut self, first: usize, [previous, x, next]: [i64; 3]) {
-        // A label that starts just after the previous anchor would seem to be that one's.
-        let is_misleading =
-            |rect: &Rect| (previous..previous.saturating_add(GAPS[3])).contains(&rect.left) && rect.right < x;
-        let is_in_order = |rect: &Rect| previous < rect.right && rect.left < next && !is_misleading(rect);
-        for label in &mut self.labels[first..] {
-            if label.is_callout() {
-                label.candidates.sort_by_key(|rect| !is_in_order(rect));
-            } else {
-                label.candidates.retain(is_in_order);
-            }
+        let beside = [GAPS.map(|gap| x + gap), GAPS.map(|gap| x - gap - width)].concat();
+        let across = [x - width / 2, x - PILL_PADDING, x + PILL_PADDING - width];
+        let across = across.map(|left| left.min(last - width).max(first));
+        let mut positions = Vec::new();
+        for lefts in [&beside[..], &across] {
+            positions.extend(rows.iter().flat_map(|top| lefts.iter().map(|left| (*left, *top))));
         }
+        positions.retain(|(left, _)| *left >= first && left + width <= last);
+        self.request_label(priority, class, text, (width, Some(anchor)), positions.into_iter());
     }
 
     /// Uses each label with this index or a later one only if the labels before it have no place.
@@ -179,7 +139,7 @@ impl Renderer<'_> {
         priority: Priority,
         class: &str,
         text: &str,
-        (width, anchor): (i64, Option<i64>),
+        (width, anchor): (i64, Option<Anchor>),
         positions: impl Iterator<Item = (i64, i64)>,
     ) {
         if !text.is_empty() {
@@ -202,7 +162,9 @@ impl Renderer<'_> {
     /// Places and draws the requested labels.
     pub(super) fn place_labels(&mut self) {
         let mut labels = std::mem::take(&mut self.labels);
-        labels.sort_by_key(|label| (!label.is_callout(), label.priority));
+        // Of the labels in focus, that of a fault's bar has the most positions to choose from.
+        let is_flexible = |label: &Label| label.is_callout() && label.priority == Priority::Pill;
+        labels.sort_by_key(|label| (!label.is_callout(), is_flexible(label), label.priority));
         self.out.open("g", &[("class", &"labels")]);
         let mut is_placed = false;
         for (index, label) in labels.iter().enumerate() {
@@ -210,7 +172,7 @@ impl Renderer<'_> {
                 continue;
             }
             let has_fallback = labels.get(index + 1).is_some_and(|next| next.is_fallback);
-            let place = self.reserve(label, has_fallback);
+            let place = self.best_position(label, has_fallback);
             is_placed = place.is_some();
             let Some(rect) = place else { continue };
             // Keep a space between neighbors on a row.
@@ -225,20 +187,31 @@ impl Renderer<'_> {
     }
 
     /// Finds a place for a label. If it `has_fallback`, that is better than a place away from the anchor.
-    fn reserve(&mut self, label: &Label, has_fallback: bool) -> Option<Rect> {
+    fn best_position(&mut self, label: &Label, has_fallback: bool) -> Option<Rect> {
         if label.priority > Priority::Pill && !label.is_callout() {
             self.hatching.drain(..).for_each(|rect| self.obstacles.add(rect));
         }
-        // Beyond another line, a label would seem to belong to that one.
-        let is_adjacent = |rect: &&Rect| label.gap(rect).is_none_or(|gap| self.obstacles.is_clear_of_lines(&gap));
-        let (adjacent, others): (Vec<&Rect>, Vec<&Rect>) = label.candidates.iter().partition(is_adjacent);
-        let may_cover_lines =
-            label.is_callout() || self.is_simple() && label.priority < Priority::Low && !label.is_inside();
-        [adjacent, if has_fallback { Vec::new() } else { others }].into_iter().find_map(|candidates| {
-            let mut candidates = candidates.into_iter().copied();
-            let free = self.obstacles.reserve_first(candidates.clone());
-            free.or_else(|| candidates.find(|rect| may_cover_lines && self.obstacles.is_clear_of_shapes(rect)))
-        })
+        let faults = if label.priority == Priority::Pill { &[] } else { &self.hatching[..] };
+        let mut best: Option<(Ambiguity, Rect)> = None;
+        for rect in label.candidates.iter().copied().filter(|rect| self.obstacles.is_clear_of_shapes(rect)) {
+            let ambiguity = Ambiguity::of(rect, label.anchor, &self.obstacles, faults);
+            if ambiguity == Ambiguity::default() {
+                return Some(rect);
+            }
+            let is_allowed = self.tolerates(label, ambiguity) && !(has_fallback && ambiguity.is_detached);
+            if is_allowed && best.is_none_or(|(least, _)| ambiguity < least) {
+                best = Some((ambiguity, rect));
+            }
+        }
+        best.map(|(_, rect)| rect)
+    }
+
+    /// Returns whether a label is better drawn with this ambiguity than omitted.
+    fn tolerates(&self, label: &Label, ambiguity: Ambiguity) -> bool {
+        let is_misleading = ambiguity.is_out_of_order || ambiguity.covers_slanted_line;
+        let is_essential = self.is_simple() && label.priority < Priority::Low && !label.is_inside();
+        let is_legible = !ambiguity.covers_own_line && (is_essential || !ambiguity.covers_other_line);
+        label.is_callout() || (is_legible && !is_misleading)
     }
 
     fn draw_label(&mut self, label: &Label, rect: Rect) {

@@ -1,12 +1,13 @@
 //! Draws instantaneous events and folds.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use locklab_history::time::Time;
 
+use super::ambiguity::Anchor;
 use super::emphasis::Emphasis;
 use super::geometry::Rect;
-use super::labels::{Priority, between};
+use super::labels::Priority;
 use super::layout::LaneBounds;
 use super::{Renderer, Spacing, cross, tone_class};
 use crate::{BarKind, Element, LaneId, Mark, MarkKind, Prominence};
@@ -115,8 +116,13 @@ impl Renderer<'_> {
             // Leave the row below a client's bar to its requests.
             _ => bounds.label_rows().into_iter().rev().collect(),
         };
+        let ends_lease = matches!(mark.kind, MarkKind::Expired | MarkKind::Removed | MarkKind::Lost);
+        // Under the lane, the label would be nearer to the lease in the next row.
+        if ends_lease && bounds.bar_top(mark.row + 1) < bounds.bars_end {
+            rows.retain(|top| *top < bounds.bars);
+        }
         if rows.is_empty() || self.is_simple() || self.emphasis == Emphasis::Focus {
-            rows.push(bounds.middle_row());
+            rows.push(bounds.middle_row() + bounds.bar_top(mark.row) - bounds.bars);
         }
         let is_important = mark.prominence == Prominence::High && mark.kind != MarkKind::Recovery;
         let priority = match (is_important, self.is_simple()) {
@@ -134,23 +140,21 @@ impl Renderer<'_> {
             .map(|bar| Rect {
                 left: self.x(bar.from),
                 right: self.x(bar.until),
-                top: bounds.bars,
-                bottom: bounds.bars_end,
+                top: bounds.bar_top(bar.row),
+                bottom: bounds.bar_top(bar.row) + bounds.bar_height,
             })
             .collect();
-        self.label_beside(priority, &class, label, x, &rows);
+        let anchor = if bounds.lane == LaneId(0) { self.among_faults(x) } else { Anchor::without_neighbors(x) };
+        self.label_at(priority, &class, label, anchor, &rows);
         self.keep_labels_off(first_label, &others);
-        if bounds.lane == LaneId(0) {
-            self.keep_in_order(first_label, between(&self.fault_positions(), x));
-        }
         // The end of a lease is named under that lease, not under the next one.
-        if matches!(mark.kind, MarkKind::Expired | MarkKind::Removed | MarkKind::Lost) {
+        if ends_lease {
             self.prefer_left_of(first_label, x);
         }
     }
 
-    /// Returns the x coordinates of the markers that begin a fault on the fault lane.
-    fn fault_positions(&self) -> BTreeSet<i64> {
+    /// Returns `x` between the nearest markers that begin a fault on the fault lane.
+    fn among_faults(&self, x: i64) -> Anchor {
         let marks = (0..).map(Element::Mark).zip(&self.scene.marks);
         let faults = marks.filter(|(element, mark)| {
             self.lane_of_mark(*element, mark) == LaneId(0)
@@ -158,7 +162,9 @@ impl Renderer<'_> {
                 && mark.kind != MarkKind::Recovery
                 && self.is_drawn(*element)
         });
-        faults.map(|(_, mark)| self.x(mark.at)).collect()
+        let positions = faults.map(|(_, mark)| self.x(mark.at));
+        let previous = positions.clone().filter(|other| *other < x).max();
+        Anchor { previous, x, next: positions.filter(|other| *other > x).min() }
     }
 
     fn marker(&mut self, kind: MarkKind, x: i64, y: i64, top: i64, bottom: i64) {

@@ -20,6 +20,7 @@
 //! - With [`Options::focus`], what it names has the class `focus`, and anything else that is over has `past`.
 //! - With a [`Zoom`], content that scrolls is in groups of class `moving`, clipped to the plot.
 
+mod ambiguity;
 mod bars;
 mod captions;
 mod differences;

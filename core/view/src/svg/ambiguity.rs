@@ -1,0 +1,96 @@
+//! Rates the position of a label by how easily it could be taken for another event's.
+
+use super::geometry::{Line, Obstacles, Rect};
+
+/// A label that starts this soon after a neighbor's anchor seems to be that one's, in pixels.
+const NEIGHBOR_REACH: i64 = 20;
+
+/// A line this close to the anchor does not separate it from its label, in pixels.
+const CLEARANCE: i64 = 3;
+
+/// The x coordinates of what a label names, and of the nearest events whose labels share its rows.
+#[derive(Clone, Copy)]
+pub(super) struct Anchor {
+    pub previous: Option<i64>,
+    pub x: i64,
+    pub next: Option<i64>,
+}
+
+/// What speaks against a position. Less is better, and the fields are in order of importance.
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Ambiguity {
+    /// It is on a neighbor's side, so that the labels would read in the wrong order.
+    pub is_out_of_order: bool,
+    /// Another event's line runs between it and the anchor.
+    pub is_detached: bool,
+    /// On the bar of a pause or an outage, the event would seem to happen during it.
+    covers_fault: bool,
+    /// A label on a slanted line reads as the name of that message.
+    pub covers_slanted_line: bool,
+    pub covers_other_line: bool,
+    covers_neighbor: bool,
+    pub covers_own_line: bool,
+    covers_faint_line: bool,
+}
+
+impl Anchor {
+    pub fn without_neighbors(x: i64) -> Anchor {
+        Anchor { previous: None, x, next: None }
+    }
+
+    fn owns(self, (from, to): Line) -> bool {
+        from.0 == self.x || to.0 == self.x
+    }
+
+    fn is_out_of_order(self, rect: Rect) -> bool {
+        let seems_to_name =
+            |previous| rect.right < self.x && (previous..previous + NEIGHBOR_REACH).contains(&rect.left);
+        self.previous.is_some_and(|previous| rect.right <= previous || seems_to_name(previous))
+            || self.next.is_some_and(|next| rect.left >= next)
+    }
+
+    fn is_detached(self, rect: Rect, obstacles: &Obstacles) -> bool {
+        let gap = if rect.left > self.x {
+            Rect { left: self.x + CLEARANCE, right: rect.left, ..rect }
+        } else {
+            Rect { left: rect.right, right: self.x - CLEARANCE, ..rect }
+        };
+        let mut lines = obstacles.lines_across(gap).chain(obstacles.faint_lines_across(gap));
+        gap.left <= gap.right && lines.any(|line| !self.owns(line))
+    }
+}
+
+impl Ambiguity {
+    /// Rates `rect`. The label of an interval has no anchor.
+    pub fn of(rect: Rect, anchor: Option<Anchor>, obstacles: &Obstacles, faults: &[Rect]) -> Ambiguity {
+        let (own, others): (Vec<Line>, Vec<Line>) =
+            obstacles.lines_across(rect).partition(|line| anchor.is_some_and(|anchor| anchor.owns(*line)));
+        let mut neighbors = anchor.into_iter().flat_map(|anchor| [anchor.previous, anchor.next]).flatten();
+        Ambiguity {
+            is_out_of_order: anchor.is_some_and(|anchor| anchor.is_out_of_order(rect)),
+            is_detached: anchor.is_some_and(|anchor| anchor.is_detached(rect, obstacles)),
+            covers_fault: faults.iter().any(|bar| bar.overlaps(&rect)),
+            covers_slanted_line: others.iter().any(|(from, to)| from.0 != to.0),
+            covers_other_line: !others.is_empty(),
+            covers_neighbor: neighbors.any(|x| (rect.left..rect.right).contains(&x)),
+            covers_own_line: !own.is_empty(),
+            covers_faint_line: obstacles.faint_lines_across(rect).next().is_some(),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_label_is_better_on_its_own_arrow_than_on_the_one_before() {
+        let mut obstacles = Obstacles::default();
+        obstacles.add_line(((100, 0), (120, 100)));
+        obstacles.add_line(((130, 0), (330, 100)));
+        let anchor = Anchor { previous: Some(100), x: 130, next: None };
+        let rate =
+            |left| Ambiguity::of(Rect { left, top: 4, right: left + 60, bottom: 18 }, Some(anchor), &obstacles, &[]);
+        assert!(rate(170) < rate(137) && rate(137) < rate(63));
+    }
+}
