@@ -106,8 +106,9 @@ impl Excerpt {
         let focus = Focus::new(&run.scene, focus);
         let sendings = focus.exchanges().filter_map(|exchange| run.history.events.get(exchange.sent.event as usize));
         let named = executed_lines(sendings).next_back();
+        let acquire = sections(&lock).next().unwrap_or_default();
         let is_open = |line: &CodeLine| {
-            let is_new = previous.is_none() || line.change == ChangeTag::Insert;
+            let is_new = (previous.is_none() && acquire.contains(line)) || line.change == ChangeTag::Insert;
             (events == 0 && is_new) || !line.clients.is_empty() || Some(line.number) == named
         };
         let lock: Vec<CodeLine> = lock.iter().flat_map(|line| with_script(line, &definition, is_open(line))).collect();

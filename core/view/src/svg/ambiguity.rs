@@ -21,12 +21,12 @@ pub(super) struct Anchor {
 pub(super) struct Ambiguity {
     /// It is on a neighbor's side, so that the labels would read in the wrong order.
     pub is_out_of_order: bool,
-    /// Another event's line runs between it and the anchor.
-    pub is_detached: bool,
     /// On the bar of a pause or an outage, the event would seem to happen during it.
     covers_fault: bool,
     /// A label on a slanted line reads as the name of that message.
     pub covers_slanted_line: bool,
+    /// Another event's line runs between it and the anchor.
+    pub is_detached: bool,
     pub covers_other_line: bool,
     covers_neighbor: bool,
     pub covers_own_line: bool,

@@ -194,7 +194,9 @@ impl Renderer<'_> {
         let faults = if label.priority == Priority::Pill { &[] } else { &self.hatching[..] };
         let mut best: Option<(Ambiguity, Rect)> = None;
         for rect in label.candidates.iter().copied().filter(|rect| self.obstacles.is_clear_of_shapes(rect)) {
-            let ambiguity = Ambiguity::of(rect, label.anchor, &self.obstacles, faults);
+            // Other labels keep their place while the run plays. One in focus need not avoid what is not drawn yet.
+            let right = if label.is_callout() { self.present_x().clamp(rect.left, rect.right) } else { rect.right };
+            let ambiguity = Ambiguity::of(Rect { right, ..rect }, label.anchor, &self.obstacles, faults);
             if ambiguity == Ambiguity::default() {
                 return Some(rect);
             }
