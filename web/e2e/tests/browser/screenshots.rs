@@ -64,7 +64,7 @@ fn review() -> anyhow::Result<()> {
 #[test]
 #[ignore = "overwrites docs/pictures; run with cargo xtask screenshots"]
 fn lesson() -> anyhow::Result<()> {
-    capture("lesson", "#tour/03-foreign-release/5", &[], ".answers")
+    capture("lesson", "#tour/03-foreign-release/6", &[], ".answers")
 }
 
 /// Moves the time slider of a lesson to this many thousandths of the run.
