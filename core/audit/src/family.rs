@@ -133,12 +133,6 @@ impl Family {
         }
     }
 
-    /// Returns whether the lock's clients are known to release it as `removal` does, without a token.
-    pub fn is_usual_release(&self, removal: &Request) -> bool {
-        let is_from_client = removal.source.as_ref().is_some_and(|source| self.connections.contains(source));
-        is_from_client && self.total(Count::TokenlessRemovals) >= MIN_REPETITIONS && !self.has(Count::TokenReleases)
-    }
-
     /// Returns whether the removal that has cleared a lease may have been its holder's own release.
     fn may_be_own_release(&self, lapse: &Lapse) -> bool {
         let names_key = |removal: &&Request| removal.calls_on(lapse.hold.entry()).next().is_some();
@@ -229,10 +223,11 @@ impl Family {
     }
 
     /// Takes back the release of `hold`, which was counted but not measured, because it may not be the holder's.
-    pub fn withdraw_release(&mut self, hold: &Hold, has_check: bool) {
+    pub fn withdraw_release(&mut self, hold: &Hold) {
         let release = hold.last();
         let connection = connection_count(hold, release);
-        for count in [Count::Released, connection].into_iter().chain(has_check.then_some(Count::WithCheck)) {
+        let check = hold.ends_with_checked_step().then_some(Count::WithCheck);
+        for count in [Count::Released, connection].into_iter().chain(check) {
             self.counts.insert(count, self.total(count).saturating_sub(1));
         }
         self.phases.remove(&release.shape());

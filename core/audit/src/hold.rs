@@ -195,6 +195,11 @@ impl Hold {
         &self.steps[1..]
     }
 
+    /// Returns whether a separate owner check came before the last request.
+    pub fn ends_with_checked_step(&self) -> bool {
+        matches!(self.later_steps(), [.., check, _] if check.change == Change::None)
+    }
+
     /// Returns whether the token is long enough to tell one client from another.
     pub fn has_unique_token(&self) -> bool {
         self.token.len() >= MIN_TOKEN_BYTES
@@ -279,10 +284,10 @@ impl Hold {
     }
 
     /// Runs another client's request that brings the expiry forward.
-    pub fn shorten(&mut self, request: &Arc<Request>) -> Step {
+    pub fn shorten(&mut self, request: &Arc<Request>) {
         let former_end = self.shortening.as_ref().map(|earlier| earlier.former_end).or(self.expires_at);
         self.shortening = former_end.map(|former_end| Shortening { request: request.clone(), former_end });
-        self.apply(request)
+        self.apply(request);
     }
 
     /// Returns what a request would do to the lease.

@@ -125,7 +125,7 @@ impl Tracker {
         let is_repeated = self.last_token.as_ref().is_some_and(|token| request.presents(token));
         // Until the log has shown an acquire, a refused attempt can look the same.
         let knows_acquire = self.holder.as_ref().is_some_and(|hold| hold.start == Start::Seen);
-        knows_acquire && self.has_unknown_token(request) && !is_repeated && !self.waiters.has_token_of(request)
+        knows_acquire && request.token().is_some() && !is_repeated && !self.waiters.has_token_of(request)
     }
 
     /// Returns whether a script that changed nothing was meant to acquire the lock.

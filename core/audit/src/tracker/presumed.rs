@@ -22,8 +22,6 @@ const MAX_PRESUMED_RELEASES: usize = 4;
 #[derive(Debug)]
 pub(super) struct PresumedRelease {
     released: Hold,
-    /// Whether a read of the value came before it.
-    has_check: bool,
     /// What has happened if the release was not the holder's.
     pub otherwise: Lapse,
 }
@@ -31,14 +29,13 @@ pub(super) struct PresumedRelease {
 impl PresumedRelease {
     /// Returns whether the log gives no reason to doubt that the holder sent the removal.
     fn is_release(&self, family: &Family) -> bool {
-        let removal = self.released.last();
         let uses_tokens = family.has_tokens() || self.otherwise.has_come_back();
-        !uses_tokens || self.released.shares_connection(removal) || family.is_usual_release(removal)
+        !uses_tokens || self.released.shares_connection(self.released.last())
     }
 
     /// Takes back the release, and returns the lease as one that was cleared.
     fn withdraw(self, family: &mut Family) -> Lapse {
-        family.withdraw_release(&self.released, self.has_check);
+        family.withdraw_release(&self.released);
         self.otherwise
     }
 
@@ -54,14 +51,14 @@ impl PresumedRelease {
 
 impl Tracker {
     /// Ends the lease with a release that may not be its holder's.
-    pub(super) fn presume_release(&mut self, otherwise: Lapse, has_check: bool, family: &mut Family) {
+    pub(super) fn presume_release(&mut self, otherwise: Lapse, family: &mut Family) {
         let Some(released) = self.take_released() else { return };
         family.count(Count::Released);
         family.count(Count::TokenlessRemovals);
         if self.presumed_releases.len() == MAX_PRESUMED_RELEASES {
             self.presumed_releases.remove(0).settle(family);
         }
-        self.presumed_releases.push(PresumedRelease { released, has_check, otherwise });
+        self.presumed_releases.push(PresumedRelease { released, otherwise });
     }
 
     /// Notes a request that presents the token of a presumed release. Returns whether it needs no further handling.
@@ -89,13 +86,9 @@ impl Tracker {
             otherwise.hold.add(Hold::observe(None, &self.entry, request, Phase::Check));
             return true;
         }
-        // What a write does depends on its sender, so the decision cannot wait.
-        let release = self.presumed_releases.remove(index);
-        if release.is_release(family) && !release.otherwise.has_rival() {
-            release.settle(family);
-        } else {
-            self.add_lapse(release.withdraw(family), family);
-        }
+        // What a write does depends on its sender, so the hold has to be among the former ones before it is applied.
+        let lapse = self.presumed_releases.remove(index).withdraw(family);
+        self.add_lapse(lapse, family);
         false
     }
 }

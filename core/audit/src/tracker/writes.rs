@@ -14,9 +14,6 @@ use crate::hold::{Change, Hold, MARGIN, Start, Step};
 use crate::lapse::{Basis, Ending, Lapse};
 use crate::request::Request;
 
-/// Two tokens of one lock differ in length by less than this. A value that differs by more is something else.
-const TOKEN_LENGTH_TOLERANCE: usize = 4;
-
 impl Tracker {
     /// Handles a script whose test passed. Its sender held the lock, or has now got it.
     pub(super) fn checked_write(&mut self, request: &Arc<Request>, gaps: Gaps, family: &mut Family) {
@@ -29,7 +26,7 @@ impl Tracker {
             self.checked_acquire(hold, gaps, family);
         } else if let Some(hold) = self.waiters.promote(&self.entry, request) {
             self.reinstate(hold, request, family);
-        } else if self.has_unknown_token(request) {
+        } else if request.token().is_some() {
             self.unseen_holder(request, family);
         } else if request.lacks_call() {
             self.own_write(request, family);
@@ -91,12 +88,6 @@ impl Tracker {
         self.overrule(family);
         self.set_holder(hold);
         self.own_write(request, family);
-    }
-
-    /// Returns whether a request that names no known holder has a value that looks like a token of this lock.
-    pub(super) fn has_unknown_token(&self, request: &Request) -> bool {
-        let Some(token) = request.token() else { return false };
-        self.holder.as_ref().is_none_or(|hold| token.len().abs_diff(hold.token.len()) < TOKEN_LENGTH_TOLERANCE)
     }
 
     /// Decides whether the holder or a former holder sent a write, and applies it.
@@ -171,12 +162,8 @@ impl Tracker {
         let Some(hold) = &mut self.holder else { return self.write_to_free_key(request, family) };
         let has_token = hold.has_unique_token() || family.has_tokens();
         let omits_token = has_token && !request.lacks_call() && !request.presents(&hold.token);
-        let has_check = check.is_some();
-        if omits_token && may_be_foreign_shortening(request, hold, has_check, family) {
-            if hold.shorten(request).returns_old_value() {
-                family.count(Count::Reads);
-            }
-            return;
+        if omits_token && may_be_foreign_shortening(request, hold, check.is_some(), family) {
+            return hold.shorten(request);
         }
         let if_cleared = omits_token.then(|| Lapse::cleared(hold.clone(), request));
         let left = hold.expires_at.map(|end| end.since(request.at));
@@ -202,12 +189,12 @@ impl Tracker {
         hold.add(step);
         self.confirm_doubtful(family);
         if change == Change::Deleted {
-            self.end_with_removal(request, if_cleared, has_check, family);
+            self.end_with_removal(request, if_cleared, family);
         }
     }
 
     /// Ends the lease that `request` has removed. `if_cleared` is its lapse, if the sender may be a third client.
-    fn end_with_removal(&mut self, request: &Request, if_cleared: Option<Lapse>, has_check: bool, family: &mut Family) {
+    fn end_with_removal(&mut self, request: &Request, if_cleared: Option<Lapse>, family: &mut Family) {
         if self.names_holder(request) {
             self.last_token = self.holder.as_ref().map(|hold| hold.token.clone());
         }
@@ -215,7 +202,7 @@ impl Tracker {
             family.count(Count::RemovedByRival);
         }
         match if_cleared {
-            Some(lapse) => self.presume_release(lapse, has_check, family),
+            Some(lapse) => self.presume_release(lapse, family),
             None => self.release(family),
         }
     }
