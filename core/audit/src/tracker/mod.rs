@@ -5,8 +5,10 @@
 //! server really had, and so overrules it. A hold that is overruled is forgotten, and never reported as a violation.
 
 mod attempts;
+mod checked;
 mod former;
 mod holder;
+mod late;
 mod presumed;
 mod reads;
 mod writes;

@@ -1,7 +1,8 @@
-//! Removals that do not present the holder's token.
+//! Writes that do not present the holder's token.
 //!
-//! Such a removal is the holder's release, possibly through a connection pool, or else a third client's doing. It is
-//! counted as a release at first, and withdrawn if the rest of the log leaves both readings open.
+//! Such a write is the holder's, possibly through a connection pool, or else a third client's. A removal is counted as
+//! a release at first, and withdrawn if the rest of the log leaves both readings open. A shortening is remembered with
+//! the hold, and judged if the holder overruns the shorter lease.
 
 use std::sync::Arc;
 
@@ -11,7 +12,7 @@ use super::Tracker;
 use crate::access::Access;
 use crate::count::Count;
 use crate::family::Family;
-use crate::hold::Hold;
+use crate::hold::{Change, Hold, Step};
 use crate::lapse::{Basis, Lapse};
 use crate::request::Request;
 
@@ -50,8 +51,20 @@ impl PresumedRelease {
 }
 
 impl Tracker {
+    /// Applies a write without the holder's token, with the owner `check` that came before it.
+    pub(super) fn write_without_token(&mut self, request: &Arc<Request>, check: Option<Step>, family: &mut Family) {
+        let hold = self.holder.as_mut().expect("the key has a holder");
+        if may_be_foreign_shortening(request, hold, check.as_ref(), family) {
+            return hold.shorten(request);
+        }
+        let otherwise = Lapse::cleared(hold.clone(), request);
+        if self.apply_as_holder(request, check, family) == Change::Deleted {
+            self.presume_release(otherwise, family);
+        }
+    }
+
     /// Ends the lease with a release that may not be its holder's.
-    pub(super) fn presume_release(&mut self, otherwise: Lapse, family: &mut Family) {
+    fn presume_release(&mut self, otherwise: Lapse, family: &mut Family) {
         let Some(released) = self.take_released() else { return };
         family.count(Count::Released);
         family.count(Count::TokenlessRemovals);
@@ -91,4 +104,16 @@ impl Tracker {
         self.add_lapse(lapse, family);
         false
     }
+}
+
+/// Returns whether a request without the token brings the expiry forward, and nothing shows it to be the holder's.
+fn may_be_foreign_shortening(request: &Arc<Request>, hold: &Hold, check: Option<&Step>, family: &Family) -> bool {
+    if hold.shares_connection(request) {
+        return false;
+    }
+    let trial = hold.try_out(request);
+    let shortens = matches!(trial.change, Change::Expiry(Some(end)) if Some(end) < hold.expires_at);
+    // A lock without a compare-and-delete script may work like this.
+    let looks_like_holder = (check.is_some() || trial.phase == Phase::Release) && !family.has(Count::TokenReleases);
+    shortens && !looks_like_holder
 }
