@@ -20,6 +20,8 @@ pub(super) enum Count {
     RetakenOnOtherConnection,
     /// Acquires of a released entry that stored another value than its last holder's.
     RetakenWithOtherValue,
+    /// Acquires that stored another value than the last one on their connection, so that it is no fixed id.
+    ChangedTokens,
 
     // How clients wait.
     /// Attempts on an entry that was held.
@@ -62,6 +64,8 @@ pub(super) enum Count {
     SameConnection,
     /// Renewals and releases on another connection than that of the acquire.
     OtherConnection,
+    /// Renewals and releases on a connection on which no lease had been acquired.
+    NewConnection,
     /// Leases that expired, whether or not their holder came back.
     Expired,
     /// Leases that were deleted without their token, and whose holder is not known to have gone on working.

@@ -5,12 +5,13 @@ use std::sync::Arc;
 
 use locklab_history::Phase;
 use locklab_history::time::{Span, Time};
+use locklab_history::wire::Bytes;
 
 use super::count::Count;
 use super::durations::Durations;
 use super::evidence::MIN_REPETITIONS;
 use super::hold::{Change, Hold, Start, Step};
-use super::lapse::{Basis, Ending, Lapse, Returns};
+use super::lapse::{Attribution, Basis, Ending, Lapse, Returns};
 use super::request::Request;
 
 /// A renewal is late if less than the TTL divided by this was left.
@@ -43,8 +44,8 @@ pub(super) struct Family {
     phases: BTreeMap<String, Phase>,
     /// The scripts that have acquired a lease.
     acquires: BTreeSet<String>,
-    /// The connections on which a lease was acquired, up to a limit.
-    connections: BTreeSet<Arc<str>>,
+    /// The connections on which a lease was acquired, up to a limit, each with its last token.
+    connections: BTreeMap<Arc<str>, Bytes>,
     /// The names of the commands that ran on the entries, up to a limit.
     pub command_names: BTreeSet<String>,
     pub ttls: Durations,
@@ -59,11 +60,11 @@ pub(super) struct Family {
     /// The time from the start of a lease, or its last renewal, to each renewal.
     pub renewal_intervals: Durations,
     /// The holders that came back, by the evidence for that.
-    returns: BTreeMap<Basis, Returns>,
+    returns: BTreeMap<Attribution, Returns>,
     /// The hold that shows most of the lock's commands.
     pub sample: Option<Hold>,
     /// The first lease that went to another client without a known release, by the evidence that its holder came back.
-    successions: BTreeMap<Option<Basis>, Lapse>,
+    successions: BTreeMap<Option<Attribution>, Lapse>,
     /// A hold without any expiry, if possible one whose acquire is known to have succeeded.
     pub endless: Option<Hold>,
 }
@@ -143,10 +144,22 @@ impl Family {
         lapse.hold.shares_connection(removal) || !(releases_need_token || lapse.late_steps().any(is_release))
     }
 
-    pub fn add_connection(&mut self, source: Option<Arc<str>>) {
-        if self.connections.len() < MAX_CONNECTIONS {
-            self.connections.extend(source);
+    /// Remembers the connection on which `hold` was acquired.
+    pub fn add_connection(&mut self, hold: &Hold) {
+        let Some(source) = &hold.acquire().source else { return };
+        if self.connections.get(source).is_some_and(|token| *token != hold.token) {
+            self.count(Count::ChangedTokens);
         }
+        if self.connections.len() < MAX_CONNECTIONS {
+            self.connections.insert(source.clone(), hold.token.clone());
+        }
+    }
+
+    /// Returns whether `request` came on a connection on which neither `hold` nor another lease was acquired.
+    fn is_on_new_connection(&self, hold: &Hold, request: &Request) -> bool {
+        let is_unknown = request.source.as_ref().is_some_and(|source| !self.connections.contains_key(source));
+        // If the log lacks the connection of the acquire, any other may be the same.
+        is_unknown && hold.acquire().source.is_some() && !hold.shares_connection(request)
     }
 
     pub fn add_purpose(&mut self, shape: String, phase: Phase) {
@@ -207,6 +220,9 @@ impl Family {
 
     fn add_renewal(&mut self, hold: &Hold, step: &Step, left: Option<Span>) {
         self.count(Count::Renewals);
+        if self.is_on_new_connection(hold, &step.request) {
+            self.count(Count::NewConnection);
+        }
         self.renewal_intervals.add(step.request.at.since(hold.last().at));
         if let Some(left) = left
             && let Some(ttl) = hold.ttl
@@ -239,6 +255,9 @@ impl Family {
         if hold.is_endless() {
             self.count(Count::ReleasedWithoutTtl);
         }
+        if self.is_on_new_connection(&hold, hold.last()) {
+            self.count(Count::NewConnection);
+        }
         self.hold_times.add(hold.last().at.since(hold.acquire().at));
         self.add_hold(hold);
     }
@@ -263,29 +282,49 @@ impl Family {
         if lapse.ending == Ending::Expired {
             self.count(Count::Expired);
         }
-        let may_have_overlapped = lapse.basis == Some(Basis::TokenAfterRemoval) && lapse.is_seen_after_successor();
-        if may_have_overlapped || (lapse.ending == Ending::Expired && lapse.has_rival()) {
-            self.successions.entry(lapse.basis).or_insert_with(|| lapse.clone());
+        let attribution = self.attribution(&lapse);
+        let has_token = matches!(lapse.basis, Some(Basis::Token | Basis::TokenAfterRemoval));
+        let may_have_overlapped = match lapse.ending {
+            Ending::Expired => lapse.has_rival(),
+            Ending::Cleared => has_token && lapse.is_seen_after_successor(),
+            Ending::Removed | Ending::Overtaken => false,
+        };
+        if may_have_overlapped {
+            self.successions.entry(attribution).or_insert_with(|| lapse.clone());
         }
         if lapse.ending == Ending::Cleared && lapse.basis != Some(Basis::Token) {
             self.count(Count::Cleared);
         }
         self.label_late_checks(&mut lapse);
-        let basis = if lapse.ending == Ending::Overtaken { Some(Basis::Race) } else { lapse.basis };
-        if let Some(basis) = basis {
+        if let Some(attribution) = attribution {
             let mut releases = lapse.later_release.as_deref().into_iter().chain([lapse.hold.last()]);
             if releases.clone().any(|release| lapse.hold.shares_connection(release)) {
                 self.count(Count::SameConnection);
             } else if releases.all(|release| lapse.rivals.iter().any(|rival| rival.shares_connection(release))) {
                 self.count(Count::RemovedByRival);
             }
-            self.returns.entry(basis).or_default().add(lapse.clone());
+            self.returns.entry(attribution).or_default().add(lapse.clone());
         }
         // A late read or attempt may not belong to the hold, so it must not become a part of the sample.
         if matches!(lapse.basis, None | Some(Basis::Read | Basis::ReadOnConnection | Basis::TokenInAttempt)) {
             lapse.hold.steps.retain(|step| step.request.at < lapse.ended || step.change != Change::None);
         }
         self.add_hold(lapse.hold);
+    }
+
+    /// Returns the evidence that the holder of a lapse came back, if there is any.
+    fn attribution(&self, lapse: &Lapse) -> Option<Attribution> {
+        let basis = if lapse.ending == Ending::Overtaken { Basis::Race } else { lapse.basis? };
+        let is_new = |request: &Request| self.is_on_new_connection(&lapse.hold, request);
+        let is_on_new_connection = match (basis, &lapse.later_release) {
+            (Basis::Elimination, Some(later_release)) => is_new(lapse.hold.last()) || is_new(later_release),
+            // A request that has changed another client's lease did harm, whoever sent it.
+            (Basis::Token | Basis::Elimination | Basis::Read, _) => {
+                lapse.late_steps().all(|step| step.change == Change::None && is_new(&step.request))
+            }
+            _ => false,
+        };
+        Some(Attribution { basis, is_on_new_connection })
     }
 
     /// Gives each late step that changed nothing the purpose that its command or script has when it succeeds.
@@ -366,8 +405,8 @@ impl Family {
     /// Returns the holders that came back, according to the evidence that the whole log has left credible.
     pub fn returns(&self) -> Returns {
         let mut all = Returns::default();
-        for (basis, returns) in &self.returns {
-            if self.is_credible(*basis) {
+        for (attribution, returns) in &self.returns {
+            if self.is_credible(*attribution) {
                 all.merge(returns);
             }
         }
@@ -376,17 +415,22 @@ impl Family {
 
     /// Returns examples of leases that went to another client while their holder may or may not have been working.
     pub fn ambiguous_lapses(&self) -> impl Iterator<Item = &Lapse> {
-        self.successions.values().filter(|lapse| lapse.basis.is_none_or(|basis| !self.is_credible(basis)))
+        let is_ambiguous = |attribution: Option<Attribution>| !attribution.is_some_and(|it| self.is_credible(it));
+        self.successions.iter().filter(move |(attribution, _)| is_ambiguous(**attribution)).map(|(_, lapse)| lapse)
     }
 
     /// Returns whether a kind of evidence counts: nothing speaks against it, and the rest of the log speaks for it.
     ///
     /// A holder that came back by other evidence is left out of the figures, and gives at most a warning.
-    fn is_credible(&self, basis: Basis) -> bool {
-        let Some(returns) = self.returns.get(&basis) else { return false };
+    fn is_credible(&self, attribution: Attribution) -> bool {
+        let Some(returns) = self.returns.get(&attribution) else { return false };
+        let Attribution { basis, is_on_new_connection } = attribution;
+        if is_on_new_connection && !self.explains_new_connection(basis) {
+            return false;
+        }
         let are_checks_usual =
             self.has(Count::WithCheck) && 2 * self.total(Count::WithCheck) >= self.total(Count::Released);
-        // Unless holders change their connections, a request on a new one may as well be an operator's.
+        // Unless holders change their connections, a request on another one may as well be a third client's.
         let is_pooled = self.has(Count::OtherConnection);
         let is_supported = match basis {
             // Other requests than the late ones show that clients keep their connections.
@@ -401,6 +445,14 @@ impl Family {
             Basis::TokenInAttempt | Basis::TokenAfterRemoval => false,
         };
         is_supported && self.may_trust(basis)
+    }
+
+    /// Returns whether the log gives a reason to take a request on a new connection for a former holder's.
+    fn explains_new_connection(&self, basis: Basis) -> bool {
+        let changes = self.total(Count::Released) + self.total(Count::Renewals);
+        let is_usual = 2 * self.total(Count::NewConnection) > changes;
+        // A token that is made for one acquire does not survive a restart.
+        is_usual || (basis == Basis::Token && self.has(Count::ChangedTokens))
     }
 
     /// Returns whether the holders identify themselves with their owner token, which only a lock needs.
@@ -429,8 +481,8 @@ impl Family {
         self.open_times.merge(&other.open_times);
         self.margins.merge(&other.margins);
         self.renewal_intervals.merge(&other.renewal_intervals);
-        for (basis, returns) in &other.returns {
-            self.returns.entry(*basis).or_default().merge(returns);
+        for (attribution, returns) in &other.returns {
+            self.returns.entry(*attribution).or_default().merge(returns);
         }
         if let Some(hold) = &other.endless {
             self.offer_endless(hold);

@@ -148,10 +148,18 @@ fn no_expiry(family: &Family, is_doubtful: bool) -> Option<AuditFinding> {
 fn ambiguous(lapse: &Lapse, statistics: &Statistics) -> Option<AuditFinding> {
     let holds = [&lapse.hold, lapse.rivals.first()?];
     let mut lines: Vec<_> = (0..holds.len()).map(|index| LogLine::new(&holds, index, holds[index].acquire())).collect();
-    let late = lapse.hold.last();
+    let late = lapse.later_release.as_deref().unwrap_or(lapse.hold.last());
     let line = late.line.to_string();
     let readings = match lapse.basis.filter(|_| lapse.is_seen_after_successor()) {
         None => tr!("The log cannot tell a crash from an overrun: if A was still working, both were holders."),
+        Some(Basis::Token) => {
+            lines.push(LogLine::new(&holds, 0, late));
+            tr!(
+                "Line {line} has A's token, but came on a new connection. Either A was still working and both were \
+                 holders, or A has a fixed id and sent it after a restart.",
+                line
+            )
+        }
         Some(Basis::TokenInAttempt) => {
             lines.push(LogLine::new(&holds, 0, late));
             tr!(
@@ -169,7 +177,8 @@ fn ambiguous(lapse: &Lapse, statistics: &Statistics) -> Option<AuditFinding> {
             )
         }
         Some(_) => {
-            lines.push(LogLine::anonymous(&lapse.hold, late));
+            let candidates = [lapse.hold.last()].into_iter().chain(lapse.later_release.as_deref());
+            lines.extend(candidates.map(|request| LogLine::anonymous(&lapse.hold, request)));
             tr!(
                 "Line {line} does not show its sender. Either A sent it and both were holders, or another client did \
                  and A had stopped.",

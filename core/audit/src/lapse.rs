@@ -65,6 +65,14 @@ pub(super) enum Basis {
     TokenAfterRemoval,
 }
 
+/// All that speaks for and against taking late requests for a former holder's.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Attribution {
+    pub basis: Basis,
+    /// Whether they came on a connection that has acquired nothing, as an operator's or a restarted client's would.
+    pub is_on_new_connection: bool,
+}
+
 /// The holders that came back after their lease had ended.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Returns {

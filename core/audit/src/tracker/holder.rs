@@ -32,7 +32,7 @@ impl Tracker {
                 family.count(Count::RetakenWithOtherValue);
             }
         }
-        family.add_connection(hold.acquire().source.clone());
+        family.add_connection(&hold);
         if hold.start == Start::Seen && hold.acquire().is_script {
             family.add_acquire(hold.acquire().shape());
         }
