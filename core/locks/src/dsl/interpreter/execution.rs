@@ -78,6 +78,12 @@ impl Execution<'_> {
                 Step::new(Outcome::Next, rejection)
             }
             (None, Err(_), Some(exec)) => return self.handle(exec, response),
+            // An acquire without a reply may have succeeded, so it is rolled back if the client can release then.
+            (None, Err(reason @ (LockFailure::TimedOut | LockFailure::Disconnected)), None)
+                if line.section == Section::Acquire && !self.program.definition.release_needs_hold =>
+            {
+                Step::new(Outcome::ReleaseThenRefused, reason)
+            }
             (None, Err(reason), None) => Step::unhandled(line.section, reason),
         };
         let goes_on = matches!(step.outcome, Outcome::Next | Outcome::Ignore | Outcome::Done);
@@ -156,13 +162,12 @@ impl Step {
         Step { outcome, reason, ignored: false, transaction: Transaction::Closed }
     }
 
-    /// Handles a response that matches no case. An acquire without a reply may have succeeded, so it is rolled back.
+    /// Handles a response that matches no case.
     fn unhandled(section: Section, reason: LockFailure) -> Step {
-        let outcome = match (section, &reason) {
-            (Section::Acquire, LockFailure::TimedOut | LockFailure::Disconnected) => Outcome::ReleaseThenRefused,
-            (Section::Acquire, _) => Outcome::Refused,
-            (Section::Renew, _) => Outcome::Retry,
-            (Section::Release | Section::Check, _) => Outcome::Lost,
+        let outcome = match section {
+            Section::Acquire => Outcome::Refused,
+            Section::Renew => Outcome::Retry,
+            Section::Release | Section::Check => Outcome::Lost,
         };
         Step::new(outcome, reason)
     }
