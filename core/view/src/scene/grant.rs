@@ -94,11 +94,21 @@ impl Builder<'_> {
         });
         match (other, command) {
             _ if by_holder => Remover::Holder,
-            (Some(name), Some((Some(_), Phase::Acquire | Phase::Renew))) => Remover::Successor(name),
+            (Some(name), Some((Some(client), Phase::Acquire | Phase::Renew))) if self.is_granted_at(point, client) => {
+                Remover::Successor(name)
+            }
             (Some(name), _) => Remover::Client(name),
             (None, Some((None, _))) => Remover::Operator,
             (None, _) => Remover::Server,
         }
+    }
+
+    /// Returns whether `client` gets a lease at the instant of `point`.
+    fn is_granted_at(&self, point: Point, client: ClientId) -> bool {
+        let after = self.history.events[point.event as usize..].iter();
+        after.take_while(|event| event.at == point.time).any(|event| {
+            matches!(event.kind, EventKind::Grant { event: GrantEvent::Granted { holder, .. }, .. } if holder == client)
+        })
     }
 
     pub(super) fn on_key_change(
