@@ -170,7 +170,8 @@ pub fn reply(reply: &Reply) -> String {
     match reply {
         Reply::Integer(number) => number.to_string(),
         Reply::Nil | Reply::NilArray => "nil".into(),
-        Reply::Error(text) => shorten_reply(text),
+        // The reply stands inside a sentence, which has its own full stop.
+        Reply::Error(text) => shorten_reply(text.trim_end_matches('.')),
         Reply::Array(items) if is_confirmation(items) => "done".into(),
         other => shorten_reply(&other.to_string()),
     }

@@ -32,7 +32,11 @@ pub fn check<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<Findin
         .citing(trace.creator(lease));
     let arrived_after_timeout = removal.failed <= removal.executed;
     if arrived_after_timeout {
-        let fix = tr!("Use a new token for each attempt, so that a late command cannot match it.");
+        let fix = if flow::sends_token_of(trace, lease, removal) {
+            tr!("Use a new token for each attempt, so that a late command cannot match it.")
+        } else {
+            tr!("Make this command check a token that is new for each attempt, so that it does nothing if it is late.")
+        };
         return Some(finding.warning().with_fix(fix));
     }
     if removal.phase == Phase::Renew {
