@@ -194,10 +194,12 @@ fn coverage(review: &Review) -> ReviewCoverage {
         _ => Vec::new(),
     };
     let lines_not_run = review.header().map(|header| CoverageReport::new(&total, header).lines_not_run);
+    let is_single_master = review.settings.topology.is_none() && review.settings.nodes == 1;
     ReviewCoverage {
         points: review.points.all.len() as u32,
         revealed_points: review.points.revealed() as u32,
         has_untried_points: review.points.is_truncated,
+        has_untried_topologies: review.runner.is_redis() && is_single_master,
         skipped_trials: review.budget.skipped,
         undeclared_calls: undeclared_calls.into_iter().map(str::to_owned).collect(),
         is_filtered: review.request.is_filtered(),

@@ -46,7 +46,7 @@ pub struct ReviewReport {
     pub fencing: Fencing,
     /// One finding per mistake or limit, by class, with the accepted ones last in their class.
     pub findings: Vec<Finding>,
-    /// What looked like further defects, but may only follow from others.
+    /// What looked like further findings, but may only follow from a defect.
     #[serde(default)]
     pub recheck: Vec<Recheck>,
     /// The definition with every verified fix applied, if the request asked for it.
@@ -59,7 +59,7 @@ pub struct ReviewReport {
     pub trials: Vec<TrialReport>,
 }
 
-/// A further defect that was not seen to stand on its own. It does not fail the review.
+/// A further finding that was not seen to stand on its own. It does not fail the review.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Recheck {
     /// Its name, as `id:operation`.
@@ -86,6 +86,8 @@ pub struct ReviewCoverage {
     pub revealed_points: u32,
     /// Whether a limit left further commands without faults.
     pub has_untried_points: bool,
+    /// Whether the lock could also run on Sentinel or Cluster, which the review did not try.
+    pub has_untried_topologies: bool,
     /// The number of a program's trials that did not fit the time budget.
     pub skipped_trials: u32,
     /// The optional calls that a program's adapter did not declare.

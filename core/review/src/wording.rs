@@ -150,7 +150,7 @@ impl ReviewReport {
             Environment::Simulator => tr!("Reentrant locking, and most faults in shared mode."),
             _ => tr!("Shared mode, and server clock jumps."),
         }];
-        if self.settings.topology.is_none() && self.settings.nodes == 1 {
+        if self.coverage.has_untried_topologies {
             items.push(with_flag(tr!("Redis Sentinel and Cluster"), "--topology", medium));
         }
         if self.coverage.has_untried_points {
