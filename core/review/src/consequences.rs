@@ -40,13 +40,13 @@ pub(super) fn accounts_for(mistake: &Candidate<'_>, effect: &Candidate<'_>) -> b
 fn lacks_safeguard(mistake: &Candidate<'_>, rule: Rule, kind: CauseKind) -> bool {
     match mistake.cause.rule {
         // Commands that cannot tell whose lease they meet also cannot notice that the one they meant has ended.
-        Some(Rule::OwnerOnly) if rule.builds_on() == mistake.cause.rule || kind == CauseKind::SelfRemoval => true,
+        Some(Rule::OwnerOnly) if rule == Rule::ReportedLoss || kind == CauseKind::SelfRemoval => true,
         // They break the rule even without the race, the clock error or the failure that the other run blames.
         Some(broken) => {
             // A false success has the variants of the test that it has passed.
             let is_variant =
                 rule == Rule::SuccessNeedsLease && broken != Rule::BoundedLease && broken.variants().contains(&kind);
-            mistake.cause.kind.is_unconditional() && (broken == rule || rule.builds_on() == Some(broken) || is_variant)
+            mistake.cause.kind.is_unconditional() && (broken == rule || is_variant)
         }
         None => false,
     }

@@ -1,8 +1,8 @@
-//! A further defect must stand on its own. One that may only follow from another is listed to be checked again.
+//! A further finding must stand on its own. One that may only follow from a defect is listed to be checked again.
 //!
-//! Such a defect disappears with the verified edit of another, or occurs only in runs in which another has already
-//! acted. It stays a defect if it has a verified edit of its own. A defect that acts in every run explains no other,
-//! because no run could show one without it.
+//! Such a finding occurs only in runs in which that defect has already acted, or is itself a defect that disappears
+//! with the other's verified edit. It stays a finding if it has a verified edit of its own. A defect that acts in
+//! every run explains nothing, because no run could show a finding without it.
 
 use locklab_explain::{CauseClass, RootCause};
 
@@ -13,16 +13,25 @@ use super::report::{Finding, FindingClass, Recheck, ReviewReport, finding_key};
 use super::state::Review;
 use super::trial::Measurement;
 
-/// Moves the defects that do not stand on their own from the findings of `report` to its list for a later check.
+/// A run in which a finding occurs.
+struct Occurrence<'a> {
+    entry: &'a Entry,
+    witness: &'a Witness,
+    cause: &'a RootCause,
+}
+
+/// Moves the findings that do not stand on their own from those of `report` to its list for a later check.
 pub(super) fn set_aside(review: &Review, fixes: &[Fix], report: &mut ReviewReport) {
-    let mut standing: Vec<String> = Vec::new();
-    // The defects are in the order in which they first occur, so one can follow only from those before it.
-    for key in report.findings_of(FindingClass::Defect).map(Finding::key).collect::<Vec<String>>() {
-        let explanations: Vec<&String> = standing.iter().filter(|other| !acts_in_every_run(review, other)).collect();
+    let mut explanations: Vec<String> = Vec::new();
+    // The defects come first, in the order in which they first occur, so a finding can follow only from an earlier one.
+    for finding in report.findings.iter().filter(|finding| blames_the_code(finding)) {
+        let key = finding.key();
         let has_edit = fixes.iter().any(|fix| fix.edited.contains(&key));
-        match (!has_edit).then(|| sources(review, fixes, &key, &explanations)).filter(|after| !after.is_empty()) {
-            Some(after) => report.recheck.push(Recheck { key, after }),
-            None => standing.push(key),
+        let after = if has_edit { Vec::new() } else { sources(review, fixes, finding, &explanations) };
+        if !after.is_empty() {
+            report.recheck.push(Recheck { key, after });
+        } else if finding.class == FindingClass::Defect && !acts_in_every_run(review, &key) {
+            explanations.push(key);
         }
     }
     let is_set_aside = |key: &String| report.recheck.iter().any(|recheck| recheck.key == *key);
@@ -31,38 +40,51 @@ pub(super) fn set_aside(review: &Review, fixes: &[Fix], report: &mut ReviewRepor
     report.verdict = verdict(review, &report.findings, &report.incomplete);
 }
 
-/// Returns those of `others` from which the defect `key` may follow. It stands on its own if there are none.
-fn sources(review: &Review, fixes: &[Fix], key: &String, others: &[&String]) -> Vec<String> {
-    let runs: Vec<(&Entry, &Witness, &RootCause)> = review
-        .selected()
-        .flat_map(|entry| entry.witnesses().filter_map(move |witness| Some((entry, witness, defect(witness, key)?))))
-        .collect();
-    let mut others = others.to_vec();
-    // An edit is an experiment, if the review of the edited lock has a trial that showed the defect.
-    for fix in fixes.iter().filter(|fix| runs.iter().any(|(entry, ..)| entry.trial.extent <= fix.extent)) {
-        let (edited, rest): (Vec<&String>, _) = others.into_iter().partition(|other| fix.edited.contains(other));
-        if !edited.is_empty() && !fix.defects.contains(key) {
-            return edited.into_iter().cloned().collect();
-        }
-        others = rest;
-    }
-    let precedes_all = |other: &&String| {
-        let precedes = |(_, witness, own): &(_, &Witness, &RootCause)| {
-            cause(witness, other).is_some_and(|earlier| earlier.first_event < own.first_event)
-        };
-        !runs.is_empty() && runs.iter().all(precedes)
+fn blames_the_code(finding: &Finding) -> bool {
+    finding.class == FindingClass::Defect || (finding.class == FindingClass::Warning && finding.rule.is_some())
+}
+
+/// Returns those of the `defects` from which `finding` may follow. It stands on its own if there are none.
+fn sources(review: &Review, fixes: &[Fix], finding: &Finding, defects: &[String]) -> Vec<String> {
+    let occurrences = occurrences(review, finding);
+    let mut defects = defects.to_vec();
+    // An edit is an experiment on a defect, if the review of the edited lock has a trial that showed it.
+    let is_experiment = |fix: &&Fix| {
+        finding.class == FindingClass::Defect && occurrences.iter().any(|run| run.entry.trial.extent <= fix.extent)
     };
-    others.into_iter().filter(precedes_all).cloned().collect()
+    for fix in fixes.iter().filter(is_experiment) {
+        let (edited, rest): (Vec<String>, _) = defects.into_iter().partition(|defect| fix.edited.contains(defect));
+        if !edited.is_empty() && !fix.defects.contains(&finding.key()) {
+            return edited;
+        }
+        defects = rest;
+    }
+    defects.retain(|defect| !occurrences.is_empty() && occurrences.iter().all(|run| run.comes_after(defect)));
+    defects
+}
+
+/// Returns the runs that show `finding`. For a defect, those in which it is only a warning do not count.
+fn occurrences<'a>(review: &'a Review, finding: &Finding) -> Vec<Occurrence<'a>> {
+    let key = finding.key();
+    let mut occurrences = Vec::new();
+    for entry in review.selected() {
+        for witness in entry.witnesses() {
+            occurrences.extend(cause(witness, &key).map(|cause| Occurrence { entry, witness, cause }));
+        }
+    }
+    occurrences.retain(|run| finding.class == FindingClass::Warning || run.cause.class != CauseClass::Warning);
+    occurrences
+}
+
+impl Occurrence<'_> {
+    fn comes_after(&self, key: &str) -> bool {
+        cause(self.witness, key).is_some_and(|earlier| earlier.first_event < self.cause.first_event)
+    }
 }
 
 fn acts_in_every_run(review: &Review, key: &str) -> bool {
     let mut everyday = [Measurement::Alone, Measurement::Contended].into_iter().filter_map(|trial| review.entry(trial));
     everyday.any(|entry| entry.witnesses().any(|witness| cause(witness, key).is_some()))
-}
-
-/// Returns the cause of a run that has this key, if it is a defect there.
-fn defect<'a>(witness: &'a Witness, key: &str) -> Option<&'a RootCause> {
-    cause(witness, key).filter(|cause| cause.class != CauseClass::Warning)
 }
 
 fn cause<'a>(witness: &'a Witness, key: &str) -> Option<&'a RootCause> {

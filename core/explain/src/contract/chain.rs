@@ -22,13 +22,6 @@ pub fn follows_from(trace: &Trace, effect: &Finding, cause: &Finding) -> bool {
         Some(Rule::OwnerOnly) => {
             cause.rule == Some(Rule::SuccessNeedsLease) && is_in_same_operation(trace, effect, cause)
         }
-        // The lease: a client cannot keep or end one that was tampered with, or that it does not know about.
-        Some(Rule::NoLeftovers | Rule::ReliableRenewal) => {
-            is_earlier
-                && effect.lease.is_some()
-                && effect.lease == cause.lease
-                && cause.rule != Some(Rule::BoundedLease)
-        }
         // The server's data: what an operation has left behind is in the way of later attempts.
         Some(Rule::PromptAcquire) => {
             let was_refused = effect.kind == CauseKind::Stalled;

@@ -87,14 +87,3 @@ rules! {
         msg!("An expiry sends no signal, a message can be lost, and a minority of the nodes can fail. \
               None of these may stop a waiter.");
 }
-
-impl Rule {
-    /// Returns the rule that demands the test whose result this rule is about.
-    pub fn builds_on(self) -> Option<Rule> {
-        match self {
-            Rule::SuccessNeedsLease => Some(Rule::ExclusiveAcquire),
-            Rule::ReportedLoss => Some(Rule::OwnerOnly),
-            _ => None,
-        }
-    }
-}

@@ -18,8 +18,6 @@ fn a_lock_whose_timeout_fired_is_not_told_to_set_one() {
     expect![[r#"
         silent-node-blocks-quorum:acquire: The lock was free, but A's acquire failed at 0.05s.
         Count a timeout as one missing vote, and go on to the other nodes.
-        no-rollback:acquire: A's acquire reported failure after it had taken the lock, and left the lease in place until 10.051s.
-        Release the lock on every node whenever an attempt fails or is cancelled.
     "#]].assert_eq(&wording(include_str!("../../corpus/iceux-redlock.lock"), "node-1/partition-silent"));
 }
 

@@ -43,9 +43,19 @@ fn a_defect_that_only_follows_another_is_to_be_checked_again() {
 }
 
 #[test]
+fn a_warning_that_only_follows_a_defect_is_to_be_checked_again() {
+    let lock = include_str!("../data/locks/fail-open-with-renewal.lock").replace("0: stop", "0: lost");
+    let report = trials(&lock, &["acquire-1/reset-request", "release-1/failover/again"]);
+    assert_eq!(report.recheck[0].key, "ineffective-renewal:renew");
+    assert!(keys(&report, FindingClass::Warning).is_empty());
+}
+
+#[test]
 fn a_release_that_shortens_its_own_entry_returns_no_permit() {
     let lock = include_str!("../data/locks/release-with-grace-period.lock");
-    assert_eq!(defects(&trials(lock, &["no-fault/race", "acquire-1/delay-request/again"])), ["check-then-act:acquire"]);
+    let report =
+        trials(lock, &["no-fault/race", "acquire-1/delay-request/again", "wait-1/delay-request/passing-rival"]);
+    assert_eq!(defects(&report), ["check-then-act:acquire"]);
 }
 
 #[test]
