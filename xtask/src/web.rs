@@ -52,7 +52,8 @@ fn copy_assets(shell: &Shell, staging: &Path) -> anyhow::Result<()> {
         shell.copy_file(file, staging)?;
     }
     // The content security policy forbids inline styles, so the styles of drawings and reports are served as a file.
-    let styles = ["svg", "diagram", "document"].map(|view| shell.read_file(format!("core/view/src/{view}/style.css")));
+    let styles =
+        ["svg", "diagram", "document"].map(|view| shell.read_file(format!("core/crates/view/src/{view}/style.css")));
     let styles = styles.into_iter().collect::<Result<String, _>>()?;
     shell.write_file(staging.join("drawing.css"), styles)?;
     Ok(())

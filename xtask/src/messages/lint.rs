@@ -10,7 +10,7 @@ use super::{find, sources_by_catalog, translation};
 use crate::tidy::{Tree, Violation};
 
 /// The file that has each language's own name, which is never translated.
-const LANGUAGE_NAMES: &str = "core/i18n/src/language.rs";
+const LANGUAGE_NAMES: &str = "core/crates/i18n/src/language.rs";
 
 pub fn check(tree: &Tree) -> Vec<Violation> {
     let groups = match sources_by_catalog(tree) {

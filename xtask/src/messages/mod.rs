@@ -18,10 +18,10 @@ use crate::tidy::Tree;
 use crate::workspace;
 
 /// The folder with the pseudocode (`.txt`) and the definitions (`.lock`) of the built-in locks.
-const LOCKS: &str = "core/locks/src/";
+const LOCKS: &str = "core/crates/locks/src/";
 
 /// The crate that translates that code for display, and therefore has its lines in its catalog.
-const LOCK_CODE_TRANSLATOR: &str = "core/view";
+const LOCK_CODE_TRANSLATOR: &str = "core/crates/view";
 
 /// `cargo xtask messages`: rewrites the catalogs in source order, with an empty translation for each new message.
 pub fn update() -> anyhow::Result<()> {

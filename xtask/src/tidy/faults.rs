@@ -16,7 +16,7 @@ const IDENTIFIERS: [&str; 3] = ["RefuseWrites", "WritesRefused", "AcceptWrites"]
 
 /// The field in which the simulator keeps the sample fault's state.
 const STATE: &str = "write_error";
-const SIMULATOR: &str = "core/simulator/src/";
+const SIMULATOR: &str = "core/crates/simulator/src/";
 
 pub fn check(tree: &Tree) -> Vec<Violation> {
     let listed = listed_files(tree.text(GUIDE).unwrap_or_default());

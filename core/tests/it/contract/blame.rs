@@ -18,7 +18,8 @@ fn a_lock_whose_timeout_fired_is_not_told_to_set_one() {
     expect![[r#"
         silent-node-blocks-quorum:acquire: The lock was free, but A's acquire failed at 0.05s.
         Count a timeout as one missing vote, and go on to the other nodes.
-    "#]].assert_eq(&wording(include_str!("../../corpus/iceux-redlock.lock"), "node-1/partition-silent"));
+    "#]]
+    .assert_eq(&wording(include_str!("../../corpus/iceux-redlock.lock"), "node-1/partition-silent"));
 }
 
 #[test]

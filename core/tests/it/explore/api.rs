@@ -10,7 +10,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 /// Two clients and a short lease, which keeps the state space small.
-const SMALL: &str = include_str!("../../../search/tests/it/small.toml");
+const SMALL: &str = include_str!("../../../crates/search/tests/it/small.toml");
 
 fn spec(lock: &str) -> RunSpec {
     RunSpec { lock: Some(lock.into()), ..RunSpec::new(ScenarioSource::new("small", SMALL)) }
