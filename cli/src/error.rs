@@ -3,8 +3,8 @@
 use std::io::{self, ErrorKind, Write};
 use std::process::ExitCode;
 
-use locklab_core::api;
 use locklab_core::i18n::{Language, Text};
+use locklab_core::jobs;
 use locklab_core::scenario::FileErrors;
 use locklab_core::tr;
 use locklab_core::view::document::{Tone, escape_controls};
@@ -122,12 +122,12 @@ pub fn hide_password(argument: &str) -> String {
     }
 }
 
-impl From<api::Error> for CliError {
-    fn from(error: api::Error) -> CliError {
+impl From<jobs::Error> for CliError {
+    fn from(error: jobs::Error) -> CliError {
         match error {
-            api::Error::File(errors) => CliError::File(errors),
-            api::Error::Invalid { message, hint } => CliError::Input { message, hint },
-            api::Error::Server { message, hint } => CliError::Server { message, hint },
+            jobs::Error::File(errors) => CliError::File(errors),
+            jobs::Error::Invalid { message, hint } => CliError::Input { message, hint },
+            jobs::Error::Server { message, hint } => CliError::Server { message, hint },
         }
     }
 }

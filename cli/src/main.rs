@@ -3,8 +3,8 @@
 mod args;
 mod commands;
 mod error;
+mod execution;
 mod input;
-mod jobs;
 mod live;
 mod output;
 mod runner;

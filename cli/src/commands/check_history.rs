@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 
 use clap::Args;
-use locklab_core::api::RunResult;
 use locklab_core::i18n::Language;
+use locklab_core::jobs::RunResult;
 
 use crate::error::{CliError, Exit};
 use crate::input::history;

@@ -4,7 +4,7 @@
 
 use std::path::Path;
 
-use locklab_core::api::{LoadedScenario, ScenarioSource};
+use locklab_core::jobs::{LoadedScenario, ScenarioSource};
 use locklab_core::locks::{self, LockSpec};
 use locklab_core::scenario::{self, ClientSettings, Scenario};
 use locklab_core::time::Span;

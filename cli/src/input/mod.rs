@@ -12,7 +12,7 @@ use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
-use locklab_core::api::ScenarioSource;
+use locklab_core::jobs::ScenarioSource;
 
 use crate::error::{CliError, collect_all};
 

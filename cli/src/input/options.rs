@@ -7,8 +7,8 @@ use std::path::PathBuf;
 use std::str::FromStr;
 
 use clap::{Args, ValueEnum};
-use locklab_core::api::Shard;
 use locklab_core::i18n::{Language, Text};
+use locklab_core::jobs::Shard;
 use locklab_core::tr;
 use locklab_core::view::document::Extent;
 

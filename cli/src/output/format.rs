@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 
 use clap::ValueEnum;
 use clap::builder::PossibleValue;
-use locklab_core::api::Shard;
 use locklab_core::i18n::Text;
+use locklab_core::jobs::Shard;
 use locklab_core::tr;
 
 use super::Output;

@@ -1,10 +1,10 @@
 //! Checks that the same request gives the same report in the CLI and in the web UI.
 
-use locklab_core::api::compare::CompareReport;
-use locklab_core::api::design::DesignRequest;
-use locklab_core::api::explore::ExploreRequest;
-use locklab_core::api::{self, RunSpec, ScenarioSource};
 use locklab_core::compare::FailureMode;
+use locklab_core::jobs::compare::CompareReport;
+use locklab_core::jobs::design::DesignRequest;
+use locklab_core::jobs::explore::ExploreRequest;
+use locklab_core::jobs::{self, RunSpec, ScenarioSource};
 use locklab_web::worker::{self, Job, Message};
 use locklab_web::{LoadedRun, RunSource};
 use serde::de::DeserializeOwned;
@@ -18,7 +18,7 @@ const SPEC: &str = "expiry/gc-pause --lock token-lua --set ttl=4s";
 fn spec() -> RunSpec {
     RunSpec {
         lock: Some("token-lua".to_owned()),
-        overrides: api::parse_overrides(&["ttl=4s".to_owned()]).expect("valid override"),
+        overrides: jobs::parse_overrides(&["ttl=4s".to_owned()]).expect("valid override"),
         ..RunSpec::new(ScenarioSource::built_in("expiry/gc-pause").expect("built-in scenario"))
     }
 }

@@ -11,7 +11,7 @@ mod stability;
 
 use std::collections::BTreeSet;
 
-use locklab_core::api::{Job, run_job};
+use locklab_core::jobs::{Job, run_job};
 use locklab_core::review::{Extent, Finding, FindingClass, ReviewJob, ReviewReport, ReviewRequest, Subject};
 
 /// Returns a request for the review of a definition.

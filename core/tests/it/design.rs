@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use locklab_core::api::compare::LockSelector;
-use locklab_core::api::design::{Action, AlternativeSpec, DesignCell, DesignReport, DesignRequest, review_design};
-use locklab_core::api::{self, Error, RunSpec, ScenarioSource};
 use locklab_core::checker::{Amount, RunVerdict};
 use locklab_core::choices::Choices;
 use locklab_core::compare::design::{Change, Condition, Standard, Subject, System};
 use locklab_core::compare::{CellVerdict, FailureMode};
 use locklab_core::i18n::{Language, Localize};
+use locklab_core::jobs::compare::LockSelector;
+use locklab_core::jobs::design::{Action, AlternativeSpec, DesignCell, DesignReport, DesignRequest, review_design};
+use locklab_core::jobs::{self, Error, RunSpec, ScenarioSource};
 use locklab_core::scenario::{Scenario, format_faults};
 use locklab_core::simulator::Plan;
 use locklab_core::{ReplayCode, find_lock};
@@ -53,7 +53,7 @@ fn verdict(settings: &str, condition: Condition) -> CellVerdict {
 fn replay(cell: &DesignCell) -> Option<RunVerdict> {
     let code: ReplayCode = cell.replay_code.as_ref()?.parse().unwrap();
     let (spec, _) = RunSpec::from_replay_code::<Error>(&code, |_| unreachable!("the scenario is embedded")).unwrap();
-    let result = api::run(&spec).unwrap_or_else(|error| panic!("{}: {error}", cell.condition));
+    let result = jobs::run(&spec).unwrap_or_else(|error| panic!("{}: {error}", cell.condition));
     assert_eq!(result.verify_replay(&code), None, "{}", cell.condition);
     result.verdict()
 }
@@ -190,7 +190,7 @@ fn an_update_that_redis_forgets_is_lost() {
         let run = |faults: &str| {
             let clients = format!("A.steps={steps} ; A.starts=2s ; B.steps={steps} ; B.starts=5s");
             let scenario = scenario(&format!("{in_redis} ; servers.lag=1s ; {clients} ; fault={faults}"));
-            api::run(&RunSpec::from(&scenario)).unwrap().verdict()
+            jobs::run(&RunSpec::from(&scenario)).unwrap().verdict()
         };
         assert_eq!(run("[{failover='replica-1',at='2.5s'}]"), Some(RunVerdict::DataCorrupted), "{steps}");
         assert_ne!(run("[{failover='replica-1',at='4s'}]"), Some(RunVerdict::DataCorrupted), "{steps}");

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 
 use expect_test::expect_file;
-use locklab_core::api::{Job, run_job};
+use locklab_core::jobs::{Job, run_job};
 use locklab_core::locks;
 use locklab_core::replay::Override;
 use locklab_core::review::{

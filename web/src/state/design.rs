@@ -1,6 +1,6 @@
 //! State of the design review of the open scenario, which starts when its view opens.
 
-use locklab_core::api::design::DesignRequest;
+use locklab_core::jobs::design::DesignRequest;
 
 use super::{JobStatus, State, View, messages};
 use crate::worker::{DesignPage, Job, Message, Progress};

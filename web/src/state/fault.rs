@@ -1,8 +1,8 @@
 //! Editing faults on the timeline: maps timeline elements to scenario faults, and edits to scenario changes.
 
-use locklab_core::api::Error;
 use locklab_core::history::{EventKind, Machine};
 use locklab_core::i18n::Text;
+use locklab_core::jobs::Error;
 use locklab_core::replay::Override;
 use locklab_core::scenario::{self, Fault, FaultKind, FaultTime, FaultType, Trigger};
 use locklab_core::time::{Span, Time};

@@ -3,8 +3,8 @@
 
 use std::rc::Rc;
 
-use locklab_core::api::Error;
 use locklab_core::history::History;
+use locklab_core::jobs::Error;
 use locklab_core::review::Subject;
 
 use super::review::pasted;

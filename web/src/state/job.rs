@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use locklab_core::api::Error;
+use locklab_core::jobs::Error;
 
 use crate::worker::{Message, Progress};
 

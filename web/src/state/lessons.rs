@@ -2,8 +2,8 @@
 
 use std::rc::Rc;
 
-use locklab_core::api::Error;
 use locklab_core::i18n::Language;
+use locklab_core::jobs::Error;
 use serde::{Deserialize, Serialize};
 
 use super::slides::run_demo;

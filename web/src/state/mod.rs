@@ -59,8 +59,8 @@ pub use viewport::{Viewport, ViewportAction};
 
 use std::rc::Rc;
 
-use locklab_core::api::{Error, ReplayWarning};
 use locklab_core::i18n::Language;
+use locklab_core::jobs::{Error, ReplayWarning};
 use locklab_core::replay::Override;
 use locklab_core::time::Time;
 use locklab_core::view::svg::{Detail, Theme};

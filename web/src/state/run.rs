@@ -1,14 +1,14 @@
-//! Executes a run through `core::api` and prepares it for display.
+//! Executes a run through `core::jobs` and prepares it for display.
 //!
 //! Runs execute on the UI thread so that dragging a slider updates the timeline immediately.
 
 use std::rc::Rc;
 
-use locklab_core::api::{CheckedRun, CoverageReport, Error, Outcome, PreparedRun, RunResult, Timing};
 use locklab_core::checker::{Property, Report};
 use locklab_core::explain::Explanation;
 use locklab_core::history::{EndReason, EventKind, History};
 use locklab_core::i18n::{Language, Text};
+use locklab_core::jobs::{CheckedRun, CoverageReport, Error, Outcome, PreparedRun, RunResult, Timing};
 use locklab_core::locks;
 use locklab_core::replay::Checksum;
 use locklab_core::scenario::Scenario;

@@ -2,9 +2,9 @@
 
 use std::rc::Rc;
 
-use locklab_core::api::Error;
-use locklab_core::api::explore::{ExploreReport, ExploreRequest};
 use locklab_core::checker::Property;
+use locklab_core::jobs::Error;
+use locklab_core::jobs::explore::{ExploreReport, ExploreRequest};
 use locklab_core::scenario::Scenario;
 use locklab_core::search::{Arrivals, scenario_budget};
 use locklab_core::simulator::{FaultBudget, FaultClass};

@@ -2,9 +2,9 @@
 
 use std::rc::Rc;
 
-use locklab_core::api::{Error, parse_overrides};
 use locklab_core::checker::{Property, RunVerdict};
 use locklab_core::i18n::{Language, Text};
+use locklab_core::jobs::{Error, parse_overrides};
 use locklab_core::teach::lesson::{Cue, Demo, Lesson, Narration, Picture};
 use locklab_core::tr;
 use locklab_core::view::{Element, Focus, LaneOwner, Point, decisive_events, key_moments};

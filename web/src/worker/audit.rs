@@ -1,8 +1,8 @@
 //! Audits a `MONITOR` log, and lays out its report.
 
-use locklab_core::api::Error;
 use locklab_core::audit::Audit;
 use locklab_core::i18n::Text;
+use locklab_core::jobs::Error;
 use locklab_core::time::Span;
 use locklab_core::view::document::{Embedding, Extent};
 use serde::{Deserialize, Serialize};

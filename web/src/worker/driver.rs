@@ -1,10 +1,10 @@
-//! Runs a `core::api` job on one thread, with throttled progress updates and a memory limit.
+//! Runs a `core::jobs` job on one thread, with throttled progress updates and a memory limit.
 
 use std::rc::Rc;
 
-use locklab_core::api::compare::CompareCell;
-use locklab_core::api::{self, Error, Step, StopReason};
 use locklab_core::compare::{self, Cell};
+use locklab_core::jobs::compare::CompareCell;
+use locklab_core::jobs::{self, Error, Step, StopReason};
 use locklab_core::search::Cost;
 use serde::{Deserialize, Serialize};
 
@@ -43,7 +43,7 @@ impl<'a> Driver<'a> {
         Driver { last_update: now(), now, send }
     }
 
-    pub fn run<J: api::Job>(mut self, mut job: J) -> Result<Rc<J::Report>, Error> {
+    pub fn run<J: jobs::Job>(mut self, mut job: J) -> Result<Rc<J::Report>, Error> {
         let start = self.last_update;
         let mut progress = Progress::default();
         loop {

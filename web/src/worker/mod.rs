@@ -1,6 +1,6 @@
 //! Jobs that are too slow for the UI thread, and the JSON protocol between the page and a web worker.
 //!
-//! The page sends one [`Job`] and receives [`Message`]s. The computation is in `core::api`; this module adds a clock,
+//! The page sends one [`Job`] and receives [`Message`]s. The computation is in `core::jobs`; this module adds a clock,
 //! progress updates and a memory limit. The page cancels a job by terminating its worker. Nothing here uses a browser
 //! API, so [`execute`] also runs natively.
 
@@ -19,11 +19,11 @@ pub use level::Solution;
 
 use std::rc::Rc;
 
-use locklab_core::api::Error;
-use locklab_core::api::compare::CompareCell;
-use locklab_core::api::design::{DesignJob, DesignRequest};
-use locklab_core::api::explore::{ExploreJob, ExploreReport, ExploreRequest};
 use locklab_core::compare::FailureMode;
+use locklab_core::jobs::Error;
+use locklab_core::jobs::compare::CompareCell;
+use locklab_core::jobs::design::{DesignJob, DesignRequest};
+use locklab_core::jobs::explore::{ExploreJob, ExploreReport, ExploreRequest};
 use locklab_core::review::{ReviewJob, ReviewReport, ReviewRequest};
 use serde::{Deserialize, Serialize};
 

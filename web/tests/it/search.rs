@@ -1,7 +1,7 @@
-use locklab_core::api::explore::{ExploreJob, SearchVerdict};
-use locklab_core::api::{self, Job as _, StopReason};
 use locklab_core::checker::Property;
 use locklab_core::i18n::Language;
+use locklab_core::jobs::explore::{ExploreJob, SearchVerdict};
+use locklab_core::jobs::{self, Job as _, StopReason};
 use locklab_core::simulator::FaultClass;
 use locklab_web::worker::{Message, Progress};
 use locklab_web::{Action, JobStatus, SearchAction, State, View};
@@ -73,10 +73,10 @@ fn messages_from_a_cancelled_search_are_ignored() {
 }
 
 #[test]
-fn a_search_that_runs_out_of_memory_is_unknown() -> Result<(), api::Error> {
+fn a_search_that_runs_out_of_memory_is_unknown() -> Result<(), jobs::Error> {
     let state = start_search("fenced", Property::NoStaleWrite);
     let mut job = ExploreJob::new(&state.search_request()?)?;
-    api::run_job(&mut job, &mut |_| Some(StopReason::Memory));
+    jobs::run_job(&mut job, &mut |_| Some(StopReason::Memory));
     let report = job.report()?;
     assert_eq!(report.verdict, SearchVerdict::Unknown);
     let html = render(update(&state, SearchAction::Worker(Message::Explore(report.into()))));

@@ -49,7 +49,7 @@ const FORBIDDEN: &[(&str, &str)] = &[
     ("cli/src/", "locklab_live"),
     ("cli/src/commands/", "crate::commands"),
     ("cli/src/input/", "crate::commands"),
-    ("cli/src/jobs/", "crate::commands"),
+    ("cli/src/execution/", "crate::commands"),
     ("cli/src/output/", "crate::commands"),
     ("web/src/", "locklab_live"),
     ("web/src/worker/", "crate::state"),

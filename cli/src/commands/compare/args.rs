@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use clap::Args;
-use locklab_core::api::Shard;
+use locklab_core::jobs::Shard;
 use locklab_core::time::Span;
 
 use crate::input::options::{ExtentArg, parse_shard};

@@ -2,17 +2,17 @@
 
 use std::path::Path;
 
-use locklab_core::api::design::{AlternativeSpec, DesignJob, DesignRequest};
-use locklab_core::api::{self, Job, RunSpec, ScenarioSource};
 use locklab_core::i18n::Language;
+use locklab_core::jobs::design::{AlternativeSpec, DesignJob, DesignRequest};
+use locklab_core::jobs::{self, Job, RunSpec, ScenarioSource};
 use locklab_core::tr;
 use locklab_core::view::document::{Document, Extent};
 
 use super::{CompareArgs, select_lock};
 use crate::error::{CliError, Exit};
+use crate::execution::Executor;
+use crate::execution::interrupt::Interrupt;
 use crate::input::{self, lock_file};
-use crate::jobs::Executor;
-use crate::jobs::interrupt::Interrupt;
 use crate::output::compare::CompareFormat;
 use crate::output::{Output, data, terminal};
 
@@ -50,7 +50,7 @@ fn request(file: &Path, args: &CompareArgs) -> Result<DesignRequest, CliError> {
     let [scenario] = <[ScenarioSource; 1]>::try_from(input::read_scenarios(&[file.to_owned()])?)
         .map_err(|_| CliError::input(tr!("expected a single scenario")))?;
     let alternatives = args.locks.iter().map(|name| alternative(name.trim())).collect::<Result<_, _>>()?;
-    let spec = RunSpec { overrides: api::parse_overrides(&args.overrides)?, ..RunSpec::new(scenario) };
+    let spec = RunSpec { overrides: jobs::parse_overrides(&args.overrides)?, ..RunSpec::new(scenario) };
     Ok(DesignRequest { spec, alternatives })
 }
 

@@ -5,17 +5,17 @@ pub use args::CompareArgs;
 
 mod design;
 
-use locklab_core::api::compare::{CompareJob, CompareRequest, LockSelector};
-use locklab_core::api::{Job, Shard};
 use locklab_core::compare::{FailureMode, Timing};
 use locklab_core::i18n::Language;
+use locklab_core::jobs::compare::{CompareJob, CompareRequest, LockSelector};
+use locklab_core::jobs::{Job, Shard};
 use locklab_core::tr;
 
 use crate::error::{CliError, Exit};
+use crate::execution::Executor;
+use crate::execution::interrupt::Interrupt;
+use crate::execution::shard_file::{JobKind, ShardFile};
 use crate::input::lock_file;
-use crate::jobs::Executor;
-use crate::jobs::interrupt::Interrupt;
-use crate::jobs::shard_file::{JobKind, ShardFile};
 use crate::output::{self, Output, format};
 
 /// Runs the comparison and writes its report or shard file.

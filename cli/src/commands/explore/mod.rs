@@ -6,19 +6,19 @@ pub use args::ExploreArgs;
 use std::io::IsTerminal;
 use std::time::{Duration, Instant};
 
-use locklab_core::api::explore::{ExploreJob, ExploreRequest};
-use locklab_core::api::{self, Job, RunSpec, Shard, StopReason};
 use locklab_core::i18n::Language;
+use locklab_core::jobs::explore::{ExploreJob, ExploreRequest};
+use locklab_core::jobs::{self, Job, RunSpec, Shard, StopReason};
 use locklab_core::search::Arrivals;
 use locklab_core::simulator::parse_budget;
 use locklab_core::time::Span;
 use locklab_core::tr;
 
 use crate::error::{CliError, Exit};
+use crate::execution::Executor;
+use crate::execution::interrupt::Interrupt;
+use crate::execution::shard_file::{JobKind, ShardFile};
 use crate::input::{self, lock_file};
-use crate::jobs::Executor;
-use crate::jobs::interrupt::Interrupt;
-use crate::jobs::shard_file::{JobKind, ShardFile};
 use crate::output::analysis::explore::SearchReporter;
 use crate::output::note::note;
 use crate::output::{Output, format};
@@ -50,11 +50,11 @@ pub fn explore(args: &ExploreArgs, language: Language) -> Result<Exit, CliError>
 fn requests(args: &ExploreArgs, language: Language) -> Result<Vec<ExploreRequest>, CliError> {
     let (scenario, locks) = lock_file::embed(input::read_scenario(&args.file)?, &args.locks)?;
     let template = ExploreRequest {
-        spec: RunSpec { overrides: api::parse_overrides(&args.overrides)?, ..RunSpec::new(scenario) },
-        faults: args.faults.as_deref().map(parse_budget).transpose().map_err(api::Error::from)?,
+        spec: RunSpec { overrides: jobs::parse_overrides(&args.overrides)?, ..RunSpec::new(scenario) },
+        faults: args.faults.as_deref().map(parse_budget).transpose().map_err(jobs::Error::from)?,
         arrivals: if args.scripted_starts { Arrivals::Scripted } else { Arrivals::Free },
         clients: args.clients,
-        properties: api::parse_properties(&args.properties)?,
+        properties: jobs::parse_properties(&args.properties)?,
         split_after: args.split_after,
     };
     template.reject_fault_overrides()?;

@@ -8,8 +8,8 @@ use serde::{Deserialize, Serialize};
 
 use super::messages;
 use crate::error::CliError;
+use crate::execution::shard_file::{FORMAT_VERSION, JobKind, ShardFile, ShardResult};
 use crate::input;
-use crate::jobs::shard_file::{FORMAT_VERSION, JobKind, ShardFile, ShardResult};
 
 /// Far more than any shard needs.
 const MAX_FILE_BYTES: u64 = 256 << 20;

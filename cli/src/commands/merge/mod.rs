@@ -7,12 +7,12 @@ mod files;
 mod messages;
 
 use clap::ValueEnum;
-use locklab_core::api::compare::{CompareJob, CompareRequest, CompareShard};
-use locklab_core::api::explore::{ExploreJob, ExploreRequest, ExploreShard};
 use locklab_core::i18n::Language;
+use locklab_core::jobs::compare::{CompareJob, CompareRequest, CompareShard};
+use locklab_core::jobs::explore::{ExploreJob, ExploreRequest, ExploreShard};
 
 use crate::error::{CliError, Exit};
-use crate::jobs::shard_file::{JobKind, ShardFile};
+use crate::execution::shard_file::{JobKind, ShardFile};
 use crate::output::analysis::explore::SearchReporter;
 use crate::output::{Output, compare, format};
 use files::{RawShard, parse_shards};

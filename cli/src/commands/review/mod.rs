@@ -5,17 +5,17 @@ pub use args::ReviewArgs;
 mod fix;
 mod junit;
 
-use locklab_core::api::{self, Job};
 use locklab_core::i18n::Language;
+use locklab_core::jobs::{self, Job};
 use locklab_core::review::{Deployment, ReviewJob, ReviewReport, ReviewRequest, ReviewVerdict, Subject};
 use locklab_core::tr;
 use locklab_core::view::document::Extent;
 
 use self::args::{ReviewFormat, Topology};
 use crate::error::{CliError, Exit};
+use crate::execution::Executor;
+use crate::execution::interrupt::Interrupt;
 use crate::input::lock_file;
-use crate::jobs::Executor;
-use crate::jobs::interrupt::Interrupt;
 use crate::live;
 use crate::output::{Output, format, terminal};
 
@@ -59,7 +59,7 @@ fn request(args: &ReviewArgs, lock: Option<&str>) -> Result<ReviewRequest, CliEr
         Topology::Sentinel => Deployment::Sentinel,
         Topology::Cluster => Deployment::Cluster,
     });
-    let (overrides, only, accepted) = (api::parse_overrides(&args.overrides)?, args.only.clone(), args.accept.clone());
+    let (overrides, only, accepted) = (jobs::parse_overrides(&args.overrides)?, args.only.clone(), args.accept.clone());
     let (denies_warnings, patches) = (args.deny.is_some(), args.fix.is_some());
     Ok(ReviewRequest {
         subject,

@@ -5,8 +5,8 @@ pub use args::RunArgs;
 
 mod unavailable;
 
-use locklab_core::api::{self, LoadedScenario};
 use locklab_core::i18n::Language;
+use locklab_core::jobs::{self, LoadedScenario};
 use locklab_core::locks::LockSpec;
 use locklab_core::tr;
 use unicode_width::UnicodeWidthStr;
@@ -69,7 +69,7 @@ struct Case {
 }
 
 fn load_cases(args: &RunArgs) -> Result<(Vec<Case>, Batch), CliError> {
-    let overrides = api::parse_overrides(&args.overrides)?;
+    let overrides = jobs::parse_overrides(&args.overrides)?;
     let sources = input::read_scenarios(&args.files)?;
     let scenarios = sources.len();
     let embedded = collect_all(sources.into_iter().map(|source| lock_file::embed_each(source, &args.locks)))?;

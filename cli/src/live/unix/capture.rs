@@ -10,8 +10,8 @@ use locklab_live::{CaptureEnd, Sink};
 
 use super::external::external_redis;
 use crate::error::CliError;
+use crate::execution::interrupt::Interrupt;
 use crate::input::external::ExternalArgs;
-use crate::jobs::interrupt::Interrupt;
 use crate::output::note::note;
 
 /// Captures within the limits on time and bytes. Returns the error that ended the capture early, if one did.

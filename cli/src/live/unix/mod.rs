@@ -12,9 +12,9 @@ mod external;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use locklab_core::api::{LoadedScenario, PreparedRun, RunResult, Timing};
 use locklab_core::history::History;
 use locklab_core::i18n::Text;
+use locklab_core::jobs::{LoadedScenario, PreparedRun, RunResult, Timing};
 use locklab_core::locks::LockSpec;
 use locklab_core::replay::ChoiceSpec;
 use locklab_core::review::Program;
@@ -109,7 +109,7 @@ pub fn cleanup_error() -> Option<CliError> {
 
 impl From<LiveError> for CliError {
     fn from(error: LiveError) -> CliError {
-        locklab_core::api::Error::from(error).into()
+        locklab_core::jobs::Error::from(error).into()
     }
 }
 

@@ -10,7 +10,7 @@ use locklab_core::tr;
 use locklab_live::Console;
 
 use crate::error::CliError;
-use crate::jobs::interrupt::Interrupt;
+use crate::execution::interrupt::Interrupt;
 use crate::output::note::note;
 use crate::output::progress::ProgressLine;
 

@@ -1,9 +1,9 @@
 //! Renders search reports: the conclusion, the verdicts, the counterexamples and the bounds.
 
-use locklab_core::api::explore::{ExploreReport, SearchVerdict};
-use locklab_core::api::{ScenarioSource, Verdicts, subject};
 use locklab_core::checker::Property;
 use locklab_core::i18n::{Language, Text};
+use locklab_core::jobs::explore::{ExploreReport, SearchVerdict};
+use locklab_core::jobs::{ScenarioSource, Verdicts, subject};
 use locklab_core::search::Bound;
 use locklab_core::tr;
 use locklab_core::view::document::{Document, Extent, Inline, Tone};

@@ -1,11 +1,11 @@
 //! A comparison as a document: a table with a row per failure mode and a column per mechanism, then its cells.
 
-use locklab_core::api::compare::{CompareCell, CompareReport, CompareRequest, CompareRow};
 use locklab_core::checker::Amount;
 use locklab_core::compare::{CellVerdict, FailureMode, Timing, counter_note, failover_note, workload_note};
 use locklab_core::i18n::{Language, Text};
+use locklab_core::jobs::compare::{CompareCell, CompareReport, CompareRequest, CompareRow};
 use locklab_core::view::document::{Document, Extent, Inline, Priority, Table, Tone};
-use locklab_core::{api, tr};
+use locklab_core::{jobs, tr};
 
 use super::messages;
 use crate::error::CliError;
@@ -62,7 +62,7 @@ impl<'a> Comparison<'a> {
             self.write_warning(&mut doc);
             details(&mut doc, row, cell, false);
             if let Some(code) = &cell.replay_code
-                && let Some(run) = api::run(&replay::load(code, language)?.0)?.checked()
+                && let Some(run) = jobs::run(&replay::load(code, language)?.0)?.checked()
             {
                 doc.gap();
                 run.write_cause_and_timeline(&mut doc);

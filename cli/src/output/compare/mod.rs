@@ -5,8 +5,8 @@ mod document;
 mod messages;
 
 use clap::ValueEnum;
-use locklab_core::api::compare::{CompareReport, CompareRequest};
 use locklab_core::i18n::Language;
+use locklab_core::jobs::compare::{CompareReport, CompareRequest};
 use locklab_core::view::document::{Document, Extent};
 
 use self::document::Comparison;

@@ -1,7 +1,7 @@
 //! The compact reports of a run: one line of text, or one JUnit test case.
 
-use locklab_core::api::{CheckedRun, Outcome, RunResult};
 use locklab_core::i18n::Text;
+use locklab_core::jobs::{CheckedRun, Outcome, RunResult};
 use locklab_core::tr;
 use locklab_core::view::document::{Inline, Tone};
 use unicode_width::UnicodeWidthStr;

@@ -7,8 +7,8 @@ mod text;
 
 pub use tally::{Batch, Counts};
 
-use locklab_core::api::{CheckedRun, Outcome, RunResult};
 use locklab_core::i18n::Language;
+use locklab_core::jobs::{CheckedRun, Outcome, RunResult};
 use locklab_core::tr;
 use locklab_core::view::document::Extent;
 use locklab_core::view::{mermaid, svg};

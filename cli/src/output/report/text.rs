@@ -7,8 +7,8 @@
 
 use std::cmp::Ordering;
 
-use locklab_core::api::RunResult;
 use locklab_core::i18n::{Language, Text};
+use locklab_core::jobs::RunResult;
 use locklab_core::tr;
 use locklab_core::view::document::{Document, Extent, Inline, Tone};
 

@@ -3,8 +3,8 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use locklab_api::Error;
 use locklab_i18n::tr;
+use locklab_jobs::Error;
 use locklab_review::check_accepted;
 use locklab_view::document::Remark;
 

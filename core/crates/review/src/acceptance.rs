@@ -1,8 +1,8 @@
 //! The names with which users accept findings, in reviews and audits: `id` or `id:operation`.
 
-use locklab_api::Error;
 use locklab_explain::CauseKind;
 use locklab_i18n::Text;
+use locklab_jobs::Error;
 
 use super::{errors, messages};
 

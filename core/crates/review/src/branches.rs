@@ -1,7 +1,7 @@
 //! Finds the `if` lines behind a finding. They send nothing, so a history does not show them.
 
-use locklab_api::{LoadedScenario, PreparedRun};
 use locklab_history::History;
+use locklab_jobs::{LoadedScenario, PreparedRun};
 use locklab_locks::dsl::Statement;
 
 use super::candidate::Candidate;

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use locklab_api::Error;
 use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
+use locklab_jobs::Error;
 
 pub(super) fn unknown_finding(name: &str) -> Error {
     Error::new(tr!("unknown finding \"{name}\"", name))

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use locklab_api::{Checkpoint, Error, Job, Step, run_job};
+use locklab_jobs::{Checkpoint, Error, Job, Step, run_job};
 
 use super::assembly::assemble;
 use super::evidence::TrialRun;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use locklab_api::Error;
 use locklab_i18n::{Text, tr};
+use locklab_jobs::Error;
 use locklab_view::document::Remark;
 
 use super::report::Repeats;

@@ -1,10 +1,10 @@
 //! Derives a level's hints from its minimal counterexample.
 
-use locklab_api::fault_clause;
 use locklab_explain::names;
 use locklab_history::History;
 use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
+use locklab_jobs::fault_clause;
 use locklab_scenario::FaultKind;
 use locklab_search::Counterexample;
 use locklab_simulator::Plan;

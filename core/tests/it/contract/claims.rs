@@ -1,7 +1,7 @@
 //! A review says only what its runs have shown, and each defect stands on its own.
 
-use locklab_core::api::{Job, run_job};
 use locklab_core::checker::Property;
+use locklab_core::jobs::{Job, run_job};
 use locklab_core::review::{Extent, Finding, FindingClass, ReviewJob, ReviewReport, ReviewRequest};
 
 use super::corpus::request;

@@ -18,7 +18,7 @@ use std::fs;
 use std::path::PathBuf;
 
 use expect_test::expect_file;
-use locklab_core::api::{Job, parse_overrides, run_job};
+use locklab_core::jobs::{Job, parse_overrides, run_job};
 use locklab_core::review::{Extent, FindingClass, ReviewJob, ReviewReport, ReviewRequest};
 
 use super::{assert_none, definition, keys};

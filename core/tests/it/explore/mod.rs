@@ -1,4 +1,4 @@
 //! Tests of searches and sweeps through the API. The tests of the search itself are in its crate.
 
-mod api;
 mod arrivals;
+mod jobs;

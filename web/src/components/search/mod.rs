@@ -4,7 +4,7 @@ mod form;
 mod progress;
 mod results;
 
-use locklab_core::api::explore::ExploreJob;
+use locklab_core::jobs::explore::ExploreJob;
 use locklab_core::locks;
 use yew::{Callback, Event, Html, Properties, component, html, use_memo};
 

@@ -2,9 +2,9 @@
 
 use std::rc::Rc;
 
-use locklab_core::api::explore::{ExploreReport, SearchVerdict};
 use locklab_core::checker::Property;
 use locklab_core::i18n::{Language, Text};
+use locklab_core::jobs::explore::{ExploreReport, SearchVerdict};
 use yew::{Html, Properties, classes, component, html, use_memo};
 
 use crate::components::prose::{coverage, definitions, with_code};

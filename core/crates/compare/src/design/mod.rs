@@ -10,7 +10,7 @@
 //!               +-> candidates, smallest change first ----------------+
 //! ```
 //!
-//! A [`Review`] says which conditions to evaluate next. `locklab_api::design::DesignJob` runs it and words the result.
+//! A [`Review`] says which conditions to evaluate next. `locklab_jobs::design::DesignJob` runs it and words the result.
 
 mod candidates;
 pub use candidates::Alternative;

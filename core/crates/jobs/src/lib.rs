@@ -4,12 +4,12 @@
 //! supply files, threads, time and cancellation.
 //!
 //! ```
-//! use locklab_api::{RunSpec, ScenarioSource};
+//! use locklab_jobs::{RunSpec, ScenarioSource};
 //!
 //! let spec = RunSpec::new(ScenarioSource::built_in("expiry/gc-pause")?);
-//! let result = locklab_api::run(&spec)?;
+//! let result = locklab_jobs::run(&spec)?;
 //! assert_eq!(result.passed(), Some(true));
-//! # Ok::<(), locklab_api::Error>(())
+//! # Ok::<(), locklab_jobs::Error>(())
 //! ```
 
 pub mod compare;

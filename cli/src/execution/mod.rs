@@ -1,0 +1,8 @@
+//! Supplies the jobs of [`locklab_core::jobs`] with requests, threads, time, cancellation and shard files.
+
+mod executor;
+pub use executor::Executor;
+
+pub mod interrupt;
+mod messages;
+pub mod shard_file;

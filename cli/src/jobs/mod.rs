@@ -1,8 +1,0 @@
-//! Supplies the jobs of [`locklab_core::api`] with requests, threads, time, cancellation and shard files.
-
-mod executor;
-pub use executor::Executor;
-
-pub mod interrupt;
-mod messages;
-pub mod shard_file;
