@@ -11,7 +11,7 @@ use crate::commands::{
 use crate::error::{CliError, Exit};
 use crate::input::external::ExternalArgs;
 use crate::input::options::InvalidValue;
-use crate::live;
+use crate::platform;
 
 const EXAMPLES: &str = "Start here:
   locklab run expiry/gc-pause                   See how a GC pause causes a lost update
@@ -91,7 +91,7 @@ impl Command {
             Command::List(args) => list::list(args, language),
             Command::Explain(args) => explain::explain(args, language),
             Command::Serve(args) => serve::serve(args),
-            Command::Doctor(args) => live::doctor(args, language),
+            Command::Doctor(args) => platform::doctor(args, language),
             Command::Schema => schema::schema(language),
             Command::Completions(args) => completions::completions(args, Cli::command()),
         }

@@ -5,8 +5,8 @@ mod commands;
 mod error;
 mod execution;
 mod input;
-mod live;
 mod output;
+mod platform;
 mod runner;
 
 use std::env;
@@ -20,7 +20,7 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
     let arguments = env::args_os().skip(1).map(|argument| argument.to_string_lossy().into_owned());
-    if let Some(code) = live::run_helper_process(arguments) {
+    if let Some(code) = platform::run_helper_process(arguments) {
         return code;
     }
     let cli = match output::help::parse(input::language::detect()) {
@@ -32,5 +32,5 @@ fn main() -> ExitCode {
         Ok(exit) => exit.into(),
         Err(error) => error.print(language),
     };
-    live::cleanup_error().map_or(code, |error| error.print(language))
+    platform::cleanup_error().map_or(code, |error| error.print(language))
 }

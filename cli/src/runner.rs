@@ -8,8 +8,8 @@ use locklab_core::tr;
 
 use crate::error::CliError;
 use crate::input::options::LiveArgs;
-use crate::live::LiveRunner;
 use crate::output::progress::ProgressLine;
+use crate::platform::LiveRunner;
 
 /// The backend that executes runs.
 #[derive(Debug)]

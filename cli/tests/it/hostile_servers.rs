@@ -4,7 +4,7 @@
 
 use std::io::Write;
 
-use locklab_live::testing::fake_server;
+use locklab_live_driver::testing::fake_server;
 
 use crate::command::{CommandOutput, GC_PAUSE, locklab};
 

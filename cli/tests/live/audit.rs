@@ -5,8 +5,8 @@ use std::process::Stdio;
 use std::thread;
 use std::time::Duration;
 
-use locklab_live::testing::{TestCluster, TestRedis};
-use locklab_live::{CaptureEnd, ExternalRedis, RedisOptions};
+use locklab_live_driver::testing::{TestCluster, TestRedis};
+use locklab_live_driver::{CaptureEnd, ExternalRedis, RedisOptions};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
@@ -103,7 +103,7 @@ fn capture_that_falls_behind_disconnects() {
         thread::sleep(delay);
         delay += Duration::from_millis(700);
     };
-    let end = locklab_live::capture(&redis, (Duration::from_secs(60), u64::MAX), &work, &mut sink).unwrap();
+    let end = locklab_live_driver::capture(&redis, (Duration::from_secs(60), u64::MAX), &work, &mut sink).unwrap();
     assert!(matches!(end, CaptureEnd::Behind), "{end:?}");
     wait_until("the monitor has gone", || !work() && !cli(server.port(), &["CLIENT", "LIST"]).contains("cmd=monitor"));
 }

@@ -4,7 +4,7 @@ use std::fs;
 
 use locklab_core::explain::CauseKind;
 use locklab_core::review::{Finding, FindingClass, ReviewReport, ReviewVerdict, TrialStatus};
-use locklab_live::testing::TestRedis;
+use locklab_live_driver::testing::TestRedis;
 
 use crate::review::{patched, review};
 use crate::support::locklab;

@@ -41,17 +41,17 @@ const LIVE: &[(&str, &[&str])] = &[
 const TEST_SUPPORT: &str = "testing";
 
 /// The only part of the CLI that is compiled with the live driver.
-const LIVE_SEAM: &str = "cli/src/live/unix/";
+const LIVE_SEAM: &str = "cli/src/platform/unix/";
 
 /// Pairs of a path prefix and an import that is forbidden in the files under it.
 const FORBIDDEN: &[(&str, &str)] = &[
     ("cli/src/", "locklab_web"),
-    ("cli/src/", "locklab_live"),
+    ("cli/src/", "locklab_live_driver"),
     ("cli/src/commands/", "crate::commands"),
     ("cli/src/input/", "crate::commands"),
     ("cli/src/execution/", "crate::commands"),
     ("cli/src/output/", "crate::commands"),
-    ("web/src/", "locklab_live"),
+    ("web/src/", "locklab_live_driver"),
     ("web/src/worker/", "crate::state"),
 ];
 
@@ -60,7 +60,7 @@ pub fn check(tree: &Tree) -> Vec<Violation> {
     for (path, text) in tree.with_suffix(".rs") {
         let code = strip_non_code(text);
         if let Some(relative_path) =
-            path.strip_prefix("cli/live/src/").filter(|relative_path| *relative_path != "lib.rs")
+            path.strip_prefix("cli/live-driver/src/").filter(|relative_path| *relative_path != "lib.rs")
         {
             check_layering(path, relative_path, &code, &mut violations);
         }
@@ -108,7 +108,7 @@ fn check_forbidden(path: &str, code: &str, violations: &mut Vec<Violation>) {
     for (folder, import) in FORBIDDEN {
         for (at, _) in code.match_indices(import) {
             let is_word = !code[..at].ends_with(|before: char| before.is_alphanumeric() || "_-:".contains(before));
-            let is_seam = path.starts_with(LIVE_SEAM) && *import == "locklab_live";
+            let is_seam = path.starts_with(LIVE_SEAM) && *import == "locklab_live_driver";
             if path.starts_with(folder) && is_word && !is_seam {
                 let message = format!("`{}` may not depend on `{import}`", folder.trim_end_matches('/'));
                 violations.push(Violation { file: path.to_owned(), line: line_number(code, at), rule: RULE, message });
@@ -209,40 +209,41 @@ mod tests {
     fn a_forbidden_import_is_reported_with_its_line() {
         let code = "//! Idea.\n\nuse crate::{\n    error::LiveError,\n    redis::Node,\n};\n";
         assert_eq!(
-            messages([("cli/live/src/net/tls.rs", code)]),
-            ["cli/live/src/net/tls.rs:5: imports: `net` may not import `redis`; it may import: deadline, error"]
+            messages([("cli/live-driver/src/net/tls.rs", code)]),
+            ["cli/live-driver/src/net/tls.rs:5: imports: `net` may not import `redis`; it may import: deadline, error"]
         );
     }
 
     #[test]
     fn a_path_in_the_middle_of_code_counts_like_a_use_line() {
-        assert_eq!(messages([("cli/live/src/net/mod.rs", "fn f(s: &crate::redis::Node) {}\n")]).len(), 1);
-        assert_eq!(messages([("cli/live/src/proxy.rs", "fn f(s: &crate::redis::Node) {}\n")]).len(), 0);
+        assert_eq!(messages([("cli/live-driver/src/net/mod.rs", "fn f(s: &crate::redis::Node) {}\n")]).len(), 1);
+        assert_eq!(messages([("cli/live-driver/src/proxy.rs", "fn f(s: &crate::redis::Node) {}\n")]).len(), 0);
     }
 
     #[test]
     fn a_server_module_may_not_import_the_live_driver() {
-        assert_eq!(messages([("cli/live/src/etcd/mod.rs", "use crate::driver::LiveRun;\n")]).len(), 1);
-        assert_eq!(messages([("cli/live/src/driver/mod.rs", "use crate::etcd::Etcd;\n")]).len(), 0);
+        assert_eq!(messages([("cli/live-driver/src/etcd/mod.rs", "use crate::driver::LiveRun;\n")]).len(), 1);
+        assert_eq!(messages([("cli/live-driver/src/driver/mod.rs", "use crate::etcd::Etcd;\n")]).len(), 0);
     }
 
     #[test]
     fn only_one_part_of_the_cli_may_use_the_live_driver() {
-        assert_eq!(messages([("cli/src/runner.rs", "use locklab_live::run;\n")]).len(), 1);
-        assert_eq!(messages([("cli/src/live/unix/mod.rs", "use locklab_live::run;\n")]).len(), 0);
+        assert_eq!(messages([("cli/src/runner.rs", "use locklab_live_driver::run;\n")]).len(), 1);
+        assert_eq!(messages([("cli/src/platform/unix/mod.rs", "use locklab_live_driver::run;\n")]).len(), 0);
     }
 
     #[test]
     fn comments_are_ignored() {
-        assert!(messages([("cli/live/src/net/mod.rs", "//! Never [`crate::redis`].\n")]).is_empty());
+        assert!(messages([("cli/live-driver/src/net/mod.rs", "//! Never [`crate::redis`].\n")]).is_empty());
     }
 
     #[test]
     fn super_must_not_leave_the_top_level_module() {
-        assert_eq!(messages([("cli/live/src/net/mod.rs", "use super::redis::Node;\n")]).len(), 1);
-        assert_eq!(messages([("cli/live/src/net/tls.rs", "use super::super::redis::Node;\n")]).len(), 1);
+        assert_eq!(messages([("cli/live-driver/src/net/mod.rs", "use super::redis::Node;\n")]).len(), 1);
+        assert_eq!(messages([("cli/live-driver/src/net/tls.rs", "use super::super::redis::Node;\n")]).len(), 1);
         assert_eq!(
-            messages([("cli/live/src/net/tls.rs", "use super::Stream;\nmod tests {\n    use super::*;\n}\n")]).len(),
+            messages([("cli/live-driver/src/net/tls.rs", "use super::Stream;\nmod tests {\n    use super::*;\n}\n")])
+                .len(),
             0
         );
     }

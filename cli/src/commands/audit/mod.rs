@@ -16,7 +16,7 @@ use locklab_core::view::document::Extent;
 use self::args::AuditFormat;
 use crate::error::{CliError, Exit};
 use crate::output::{Output, data, format, terminal};
-use crate::{input, live};
+use crate::{input, platform};
 
 const DEFAULT_DURATION: Span = Span::from_secs(60);
 const DEFAULT_MAX_MB: u32 = 1_000;
@@ -32,11 +32,11 @@ pub fn audit(args: &AuditArgs, language: Language) -> Result<Exit, CliError> {
     if let Some(file) = &args.file {
         input::stream(file, &mut |bytes| sink(0, bytes))?;
     } else if let Some(command) = &args.exec {
-        has_program_failed = !live::capture_program(command, args.server_binary.as_deref(), &mut sink, language)?;
+        has_program_failed = !platform::capture_program(command, args.server_binary.as_deref(), &mut sink, language)?;
     } else {
         let duration = Duration::from_micros(args.duration.unwrap_or(DEFAULT_DURATION).micros());
         let max_bytes = u64::from(args.max_mb.unwrap_or(DEFAULT_MAX_MB)) * 1_000_000;
-        lost_server = live::capture(&args.external, (duration, max_bytes), &mut sink, language)?;
+        lost_server = platform::capture(&args.external, (duration, max_bytes), &mut sink, language)?;
     }
     let report = audit.finish().map_err(|error| lost_server.take().unwrap_or(error.into()))?;
 

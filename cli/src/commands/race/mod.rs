@@ -14,7 +14,7 @@ use locklab_core::view::document::Extent;
 use self::args::{Denied, RaceFormat};
 use crate::error::{CliError, Exit};
 use crate::output::{Output, data, format, terminal};
-use crate::{input, live};
+use crate::{input, platform};
 
 const DEFAULT_BUDGET: Span = Span::from_secs(120);
 
@@ -41,7 +41,7 @@ pub fn race(args: &RaceArgs, language: Language) -> Result<Exit, CliError> {
         server_binary: args.server_binary.clone(),
         command: args.command(),
     };
-    let report = live::race(&spec, &options, language)?;
+    let report = platform::race(&spec, &options, language)?;
 
     let name = args.file.as_deref().map_or("race".into(), Path::to_string_lossy);
     let screen = terminal::render(&report.document(Extent::from_verbose(args.verbose)), language);

@@ -16,8 +16,8 @@ use crate::error::{CliError, Exit};
 use crate::execution::Executor;
 use crate::execution::interrupt::Interrupt;
 use crate::input::lock_file;
-use crate::live;
 use crate::output::{Output, format, terminal};
+use crate::platform;
 
 /// A real trial mostly sleeps, so many can share a CPU.
 const REAL_TRIALS_AT_ONCE: u16 = 12;
@@ -83,7 +83,7 @@ fn execute(args: &ReviewArgs, request: &ReviewRequest, language: Language) -> Re
         Executor::new(args.threads, Interrupt::install(), language).run(&mut job, &tr!("trials"));
         return Ok(job.report()?);
     };
-    let mut job = ReviewJob::for_program(request, live::review_program(command, args.server_binary.clone())?)?;
+    let mut job = ReviewJob::for_program(request, platform::review_program(command, args.server_binary.clone())?)?;
     // Ctrl-C also kills the servers, so it ends the command at once. The supervisors clean up.
     Executor::new(args.threads.or(Some(REAL_TRIALS_AT_ONCE)), Interrupt::default(), language)
         .with_progress_log()

@@ -1,6 +1,6 @@
 //! `locklab doctor --redis`.
 
-use locklab_live::testing::TestRedis;
+use locklab_live_driver::testing::TestRedis;
 
 use super::{call, url};
 use crate::support::locklab;

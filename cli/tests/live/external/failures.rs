@@ -5,7 +5,7 @@ use std::process::{Child, Command};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use locklab_live::testing::{TestRedis, TestSentinel, fake_server};
+use locklab_live_driver::testing::{TestRedis, TestSentinel, fake_server};
 use rustix::process::{Pid, Signal, kill_process};
 
 use super::{ERROR_LIMIT, SECRET, assert_rejected, call, keys, start_long_run, try_call, url, wait_until};

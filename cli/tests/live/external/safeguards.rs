@@ -1,6 +1,6 @@
 //! A run on an external Redis server must touch only its own keys and delete them afterwards.
 
-use locklab_live::testing::TestRedis;
+use locklab_live_driver::testing::TestRedis;
 
 use super::{
     assert_cleans_up_after_sigkill, assert_gc_pause_matches, assert_isolated, assert_matches_simulation, call, url,

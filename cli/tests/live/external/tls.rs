@@ -3,7 +3,7 @@
 use std::fs;
 use std::process::Command;
 
-use locklab_live::testing::{TestRedis, free_port};
+use locklab_live_driver::testing::{TestRedis, free_port};
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair, date_time_ymd};
 use tempfile::TempDir;
 

@@ -1,6 +1,6 @@
 //! Every kind of external Redis deployment gives the simulator's verdicts.
 
-use locklab_live::testing::{TestCluster, TestRedis, TestSentinel};
+use locklab_live_driver::testing::{TestCluster, TestRedis, TestSentinel};
 
 use super::doctor::assert_risks;
 use super::safeguards::assert_own_key_names_work;

@@ -5,7 +5,7 @@ use std::os::unix::process::CommandExt;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
-use locklab_live::testing::free_port;
+use locklab_live_driver::testing::free_port;
 use rustix::process::{Pid, Signal, kill_process_group};
 use serde_json::json;
 

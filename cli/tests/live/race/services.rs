@@ -1,6 +1,6 @@
 //! Queues, shared connections and other protocols, under the addresses that applications use.
 
-use locklab_live::testing::free_port;
+use locklab_live_driver::testing::free_port;
 
 use super::{COUNTER, Case, describe};
 

@@ -1,7 +1,7 @@
 //! Generates random Redis commands on a few keys, biased toward the commands that locks use.
 
 use locklab_core::wire::Command;
-use locklab_live::testing::Random;
+use locklab_live_driver::testing::Random;
 
 /// The placeholders are `K` (key), `V` (value), `N` (number), `F` (field or member), `S` (score), `T` (long TTL), `E`
 /// (`EXPIRE` condition) and `L` (channel).

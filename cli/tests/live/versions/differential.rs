@@ -5,7 +5,7 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use locklab_core::servers::redis::{Outcome, Redis, ScriptBudget, Scripting, Settings, Subscriptions, Version};
 use locklab_core::time::LocalTime;
 use locklab_core::wire::{ClientId, Command, Reply};
-use locklab_live::testing::{Random, RedisConnection, TestRedis};
+use locklab_live_driver::testing::{Random, RedisConnection, TestRedis};
 
 use super::commands::command;
 

@@ -10,7 +10,7 @@ use std::process::Command;
 use std::{env, fs, thread};
 
 use locklab_core::servers::redis::Version;
-use locklab_live::testing::TestRedis;
+use locklab_live_driver::testing::TestRedis;
 
 use crate::exact;
 use crate::support::{GC_PAUSE, locklab, workspace};

@@ -36,7 +36,7 @@
 //! no foreign keys, triggers, savepoints, prepared transactions or replication.
 //!
 //! Sources: "Concurrency Control", "Explicit Locking", "Client Connection Defaults" and "Lock Management" in the
-//! PostgreSQL 15 manual. The conformance tests in `locklab-live` compare the model with a real server.
+//! PostgreSQL 15 manual. The conformance tests in `locklab-live-driver` compare the model with a real server.
 
 mod calendar;
 mod datum;

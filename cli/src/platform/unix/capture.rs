@@ -6,7 +6,7 @@ use std::time::Duration;
 use locklab_core::i18n::Language;
 use locklab_core::time::Span;
 use locklab_core::tr;
-use locklab_live::{CaptureEnd, Sink};
+use locklab_live_driver::{CaptureEnd, Sink};
 
 use super::external::external_redis;
 use crate::error::CliError;
@@ -35,7 +35,7 @@ pub fn capture(
         language,
     );
     let interrupt = Interrupt::install();
-    let reason = match locklab_live::capture(&redis, limits, &|| interrupt.is_requested(), sink)? {
+    let reason = match locklab_live_driver::capture(&redis, limits, &|| interrupt.is_requested(), sink)? {
         CaptureEnd::Done => return Ok(None),
         CaptureEnd::Failed(error) => return Ok(Some(error.into())),
         CaptureEnd::TooLarge => tr!("the capture ended early, at the limit of --max-mb"),
@@ -53,7 +53,7 @@ pub fn capture_program(
     language: Language,
 ) -> Result<bool, CliError> {
     let mut is_empty = true;
-    let status = locklab_live::capture_program(command, binary, &mut |server, line| {
+    let status = locklab_live_driver::capture_program(command, binary, &mut |server, line| {
         is_empty = false;
         sink(server, line);
     })?;

@@ -7,7 +7,7 @@ use std::thread::{self, JoinHandle};
 use locklab_core::i18n::{Language, Text};
 use locklab_core::race::{Progress, RaceOptions, RaceReport, Spec};
 use locklab_core::tr;
-use locklab_live::Console;
+use locklab_live_driver::Console;
 
 use crate::error::CliError;
 use crate::execution::interrupt::Interrupt;
@@ -22,7 +22,7 @@ pub fn race(spec: &Spec, options: &RaceOptions, language: Language) -> Result<Ra
         line: RefCell::new(ProgressLine::with_timer(&Text::default(), language)),
         reader: RefCell::new(None),
     };
-    Ok(locklab_live::race(spec, options, &terminal)?)
+    Ok(locklab_live_driver::race(spec, options, &terminal)?)
 }
 
 struct Terminal {

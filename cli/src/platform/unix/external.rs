@@ -3,7 +3,7 @@
 use std::env;
 
 use locklab_core::tr;
-use locklab_live::{ExternalRedis, RedisOptions, TlsOptions};
+use locklab_live_driver::{ExternalRedis, RedisOptions, TlsOptions};
 
 use crate::error::CliError;
 use crate::input::external::ExternalArgs;

@@ -21,8 +21,8 @@ use locklab_core::review::Program;
 use locklab_core::scenario::Topology;
 use locklab_core::time::Span;
 use locklab_core::tr;
-pub use locklab_live::run_helper_process;
-use locklab_live::{Adapter, Clock, External, LiveError, LiveErrorKind, LiveOptions, LiveRequest, LiveRun};
+pub use locklab_live_driver::run_helper_process;
+use locklab_live_driver::{Adapter, Clock, External, LiveError, LiveErrorKind, LiveOptions, LiveRequest, LiveRun};
 
 use self::external::external_redis;
 use crate::error::CliError;
@@ -101,7 +101,7 @@ pub fn review_program(command: &str, server_binary: Option<PathBuf>) -> Result<A
 
 /// Returns an error, with the commands that finish the cleanup, if the runs left anything on an external server.
 pub fn cleanup_error() -> Option<CliError> {
-    let errors = locklab_live::take_leftovers()
+    let errors = locklab_live_driver::take_leftovers()
         .into_iter()
         .map(|leftover| CliError::Server { message: leftover.message(), hint: Some(leftover.hint()) });
     Some(errors.collect::<Vec<_>>()).filter(|errors| !errors.is_empty()).map(CliError::Multiple)
@@ -132,7 +132,7 @@ fn run_lock(
     let source = loaded.text();
     let request =
         LiveRequest { source: &source, scenario: &loaded.scenario, lock, reorders_events: plan.reorders_events };
-    let run = locklab_live::run(request, options, choices.choices(), on_wall_clock);
+    let run = locklab_live_driver::run(request, options, choices.choices(), on_wall_clock);
     into_result(run, |history| match history {
         Ok(history) => prepared.finish(history, timing),
         Err(reason) => prepared.skip(reason),

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
 use locklab_core::view::document::{Document, Inline, Tone};
-use locklab_live::{Capabilities, Diagnosis, LiveError, LiveErrorKind, Risk, probe};
+use locklab_live_driver::{Capabilities, Diagnosis, LiveError, LiveErrorKind, Risk, probe};
 
 use super::external::external_redis;
 use crate::error::{CliError, Exit};
