@@ -59,7 +59,7 @@ fn sources(review: &Review, fixes: &[Fix], finding: &Finding, defects: &[String]
         }
         defects = rest;
     }
-    defects.retain(|defect| !occurrences.is_empty() && occurrences.iter().all(|run| run.comes_after(defect)));
+    defects.retain(|defect| !occurrences.is_empty() && occurrences.iter().all(|run| run.follows(review, defect)));
     defects
 }
 
@@ -77,14 +77,19 @@ fn occurrences<'a>(review: &'a Review, finding: &Finding) -> Vec<Occurrence<'a>>
 }
 
 impl Occurrence<'_> {
-    fn comes_after(&self, key: &str) -> bool {
-        cause(self.witness, key).is_some_and(|earlier| earlier.first_event < self.cause.first_event)
+    /// Returns whether the defect `key` acted first, although a run with such work could have done without it.
+    fn follows(&self, review: &Review, key: &str) -> bool {
+        let is_unavoidable = self.entry.trial.has_long_work() && acts_in(review, Measurement::LongWork, key);
+        !is_unavoidable && cause(self.witness, key).is_some_and(|earlier| earlier.first_event < self.cause.first_event)
     }
 }
 
 fn acts_in_every_run(review: &Review, key: &str) -> bool {
-    let mut everyday = [Measurement::Alone, Measurement::Contended].into_iter().filter_map(|trial| review.entry(trial));
-    everyday.any(|entry| entry.witnesses().any(|witness| cause(witness, key).is_some()))
+    acts_in(review, Measurement::Alone, key) || acts_in(review, Measurement::Contended, key)
+}
+
+fn acts_in(review: &Review, trial: Measurement, key: &str) -> bool {
+    review.entry(trial).is_some_and(|entry| entry.witnesses().any(|witness| cause(witness, key).is_some()))
 }
 
 fn cause<'a>(witness: &'a Witness, key: &str) -> Option<&'a RootCause> {

@@ -150,8 +150,13 @@ impl Trial {
 
     /// Returns whether nothing may go wrong: there is no fault, and all work fits the requested TTL.
     pub fn is_everyday_use(&self) -> bool {
+        self.is_fault_free() && !self.has_long_work()
+    }
+
+    /// Returns whether a client's work outlasts the requested TTL.
+    pub fn has_long_work(&self) -> bool {
         let work = |client: &Client| client.work + client.middle.map_or(Span::ZERO, |middle| middle.work_after);
-        self.is_fault_free() && self.clients.iter().all(|client| work(client) < self.settings.ttl)
+        self.clients.iter().any(|client| work(client) >= self.settings.ttl)
     }
 
     pub fn client(&self, id: ClientId) -> &Client {

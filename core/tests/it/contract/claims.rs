@@ -2,7 +2,7 @@
 
 use locklab_core::checker::Property;
 use locklab_core::jobs::{Job, run_job};
-use locklab_core::review::{Extent, Finding, FindingClass, ReviewJob, ReviewReport, ReviewRequest};
+use locklab_core::review::{Extent, Finding, FindingClass, ReviewJob, ReviewReport, ReviewRequest, Subject};
 
 use super::corpus::request;
 use super::{keys, review};
@@ -48,6 +48,14 @@ fn a_warning_that_only_follows_a_defect_is_to_be_checked_again() {
     let report = trials(&lock, &["acquire-1/reset-request", "release-1/failover/again"]);
     assert_eq!(report.recheck[0].key, "ineffective-renewal:renew");
     assert!(keys(&report, FindingClass::Warning).is_empty());
+}
+
+#[test]
+fn a_defect_that_all_long_work_shows_does_not_explain_a_later_one() {
+    let request = ReviewRequest::new(Subject::BuiltIn("python-redis-lock-auto".to_owned()));
+    let report = review(&ReviewRequest { only: vec!["renew-1".to_owned()], ..request }, Extent::Sweep);
+    assert_eq!(defects(&report), ["acquire-error:acquire", "renewal-not-retried:renew"]);
+    assert!(report.recheck.is_empty(), "{:?}", report.recheck);
 }
 
 #[test]
