@@ -30,7 +30,7 @@ pub(super) fn unknown_trial(filter: &str, ids: &[&str]) -> Error {
 
 pub(super) fn undeclared_call(call: &str) -> Error {
     Error::new(tr!("the adapter does not declare the optional call \"{call}\"", call))
-        .hint(tr!("implement it, and list it under `supports` in the ready message; see docs/adapters.md"))
+        .hint(tr!("implement it, and list it under `supports` in the ready message; see docs/review.md"))
 }
 
 pub(super) fn out_of_range(option: &str, value: Span, min: Span, max: Span) -> Error {

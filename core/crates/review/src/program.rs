@@ -19,7 +19,7 @@ pub trait Program: Send + Sync {
     fn optional_calls(&self, scenario: &Scenario) -> OptionalCalls;
 }
 
-/// What an adapter supports beyond alternating acquires and releases. See `docs/adapters.md`.
+/// What an adapter supports beyond alternating acquires and releases. See `docs/review.md`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct OptionalCalls {
     /// The application can extend the lease.
