@@ -139,7 +139,7 @@ fn assert_terms_and_numbers(length: TourLength) {
         ["fencing token", "防护令牌"],
         ["resource", "资源"],
         ["master", "主节点"],
-        ["failover", "故障转移"],
+        ["failover", "主从切换"],
         ["version", "版本号"],
     ];
     let slides = tour_slides(length);

@@ -152,7 +152,7 @@ fn lock_that_is_never_acquired_does_not_pass() {
     fs::write(&path, "acquire:\n    GET {key} -> \"free\": next, nil: retry\nrelease:\n    DEL {key}\n").unwrap();
     let path = path.to_str().unwrap();
     let args = ["explore", GC_PAUSE, "--lock", path, "--faults", "none", "--property", "no-foreign-release"];
-    for (language, expected) in [("en", "no client ever acquired the lock"), ("zh", "没有客户端获取到锁")] {
+    for (language, expected) in [("en", "no client ever acquired the lock"), ("zh", "没有客户端获得锁")] {
         let result = locklab(&[&args[..], &["--lang", language]].concat());
         assert_eq!((result.code, result.stderr.as_str()), (Some(1), ""), "{}", result.stdout);
         assert!(first_line(&result).contains(expected), "{}", result.stdout);

@@ -41,7 +41,7 @@ fn success_exits_with_zero_and_lists_the_bounds() {
         &[("LOCKLAB_LANG", "zh")],
         b"",
     );
-    assert!(chinese.stdout.starts_with("搜索范围内未发现违例"), "{}", chinese.stdout);
+    assert!(chinese.stdout.starts_with("搜索范围内未发现问题"), "{}", chinese.stdout);
 }
 
 #[test]

@@ -67,7 +67,7 @@ fn chinese_timeline_is_aligned() {
         &chinese.to_string(),
         expect![[r#"
             timeline
-                 时间      A     B     redis   寄存器
+                 时间      A     B     redis   共享数据
                  0 秒      ├─────┼──────▶█A      │     A：SET lock A-1 NX PX 10000 → OK；A
                            ┊     │       █A      │       的租约持续到 10.001 秒
                            █     │       █A      │     A 进入临界区（租约有效期 10 秒）
@@ -103,7 +103,7 @@ fn chinese_timeline_is_aligned() {
                            ├─────┼──────▶│       │     A：EVAL <script> 1 lock A-1 → 0
 
             █ 临界区（客户端）、租约（服务器）   ┊ 等待   ▒ 在临界区内暂停   o 读取   ● 写入
-            * 故障   ! 违例
+            * 故障   ! 问题
         "#]],
     );
 }
