@@ -144,10 +144,9 @@ impl<'a> Comparison<'a> {
         let headings = self.headings();
         let mut table = Table::matrix();
         table.header(tr!("Fault"), headings.iter().map(|(name, _)| name));
-        table.header(
-            option.map(|option| format!("({option})")).unwrap_or_default(),
-            headings.iter().map(|(_, detail)| detail),
-        );
+        // The option takes the ids of the rows, which a terminal shows only in English.
+        let option = Text::new(option.map(|option| format!("({option})")).unwrap_or_default(), "");
+        table.header(option, headings.iter().map(|(_, detail)| detail));
         for (index, mode) in self.report.faults.iter().enumerate() {
             let cells = rows.iter().map(|row| {
                 let cell = &row.cells[index];

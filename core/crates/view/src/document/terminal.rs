@@ -138,8 +138,10 @@ impl Writer {
 
     fn table(&mut self, table: &Table) {
         let id_width = table.rows.iter().filter_map(|row| Some(row.id.as_ref()?.width())).max().unwrap_or(0);
-        let id = |row: &Row| row.id.clone().map(Inline::from);
-        let described = |row: &Row| match &row.id {
+        // Ids are English words, so they can stand for a label only in English.
+        let shows_ids = self.language == Language::English;
+        let id = |row: &Row| row.id.clone().filter(|_| shows_ids);
+        let described = |row: &Row| match &id(row) {
             Some(id) => Inline::from(pad(id, id_width)) + GAP + row.label.clone(),
             None => row.label.clone(),
         };
@@ -149,7 +151,7 @@ impl Writer {
         }
         let available = self.width.saturating_sub(self.indent);
         let wide = grid.split(available);
-        let narrow = self.grid(table, |row| id(row).unwrap_or_else(|| row.label.clone())).split(available);
+        let narrow = self.grid(table, |row| id(row).map_or_else(|| row.label.clone(), Inline::from)).split(available);
         // The labels move below the table if they would split it.
         let has_legend = narrow.len() < wide.len();
         for part in if has_legend { narrow } else { wide } {

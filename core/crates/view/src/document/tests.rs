@@ -1,7 +1,7 @@
 //! One document in every format.
 
 use expect_test::expect;
-use locklab_i18n::Language::English;
+use locklab_i18n::Language::{Chinese, English};
 
 use super::*;
 
@@ -45,6 +45,13 @@ fn a_narrow_terminal_uses_a_legend_and_hanging_indents() {
           1. [a](b) `
     "#]]
     .assert_eq(&unstyled(&sample(), 30));
+}
+
+#[test]
+fn a_chinese_terminal_labels_rows_without_ids() {
+    let mut table = Table::matrix();
+    table.row_with_id("pause", "客户端暂停", [Inline::from("正常")]);
+    assert_eq!(Document::build(|doc| doc.table(table)).terminal(Chinese, 80), "客户端暂停  正常\n\n");
 }
 
 #[test]
