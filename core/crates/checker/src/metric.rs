@@ -92,11 +92,12 @@ impl From<Ratio> for Amount {
     }
 }
 
-/// The name and one-line definition of a metric.
+/// The name, label and one-line definition of a metric.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MetricInfo {
     /// The name.
     pub name: &'static str,
+    label: Message,
     definition: Message,
 }
 
@@ -106,6 +107,11 @@ impl MetricInfo {
         METRICS.iter().find(|metric| metric.name == name)
     }
 
+    /// Returns what reports call the metric. In English, this is its name.
+    pub fn label(&self) -> Text {
+        self.label.text()
+    }
+
     /// Returns the definition.
     pub fn description(&self) -> Text {
         self.definition.text()
@@ -113,7 +119,7 @@ impl MetricInfo {
 }
 
 macro_rules! metrics {
-    ($($name:ident: $type:ty, msg!($definition:literal);)*) => {
+    ($($name:ident: $type:ty, msg!($context:literal => $label:literal), msg!($definition:literal);)*) => {
         /// The metrics of a run. Field names are the keys of `metrics` in TOML and JSON.
         #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
         pub struct Metrics {
@@ -121,7 +127,9 @@ macro_rules! metrics {
         }
 
         /// All metrics, in display order.
-        pub const METRICS: &[MetricInfo] = &[$(MetricInfo { name: stringify!($name), definition: msg!($definition) }),*];
+        pub const METRICS: &[MetricInfo] = &[$(
+            MetricInfo { name: stringify!($name), label: msg!($context => $label), definition: msg!($definition) }
+        ),*];
 
         impl Metrics {
             /// Returns a metric by name, or an error if there is none.
@@ -136,40 +144,74 @@ macro_rules! metrics {
 }
 
 metrics! {
-    overlap: Span, msg!("Overlap between conflicting critical sections, summed over client pairs.");
-    peak_holders: u64, msg!("Most clients in the critical section of one lock at the same time.");
-    lease_overlap: Span, msg!("Overlap between conflicting leases, summed over pairs.");
-    undetected_overlap: Span, msg!("Critical section overlap while both clients considered their leases valid.");
-    overrun: Span, msg!("Time spent in the critical section without a valid lease.");
-    stale_writes: u64, msg!("Writes accepted from an earlier holder after a newer holder's request.");
-    rejected_writes: u64, msg!("Writes rejected by the resource's guard.");
-    false_conflicts: u64, msg!("Writes rejected as conflicts although the value was unchanged since the read.");
-    lost_updates: u64, msg!("Accepted updates missing from the final value.");
-    foreign_releases: u64, msg!("Locks deleted by a non-holder.");
-    foreign_renewals: u64, msg!("Lease expiry times changed by a non-holder.");
-    false_success: u64, msg!("Acquires and renewals that reported success without a valid lease.");
-    false_failure: u64, msg!("Operations that reported failure although the caller held the lock or it was free.");
-    lease_recreations: u64, msg!("Leases that lapsed and resumed within one critical section.");
-    orphan_intervals: Vec<Interval>, msg!("Intervals in which a lease was valid but its holder was not using, acquiring or releasing it.");
-    idle_intervals: Vec<Interval>, msg!("Intervals with a waiting client and an empty critical section, even if the lock was held.");
-    idle_time: Span, msg!("Time with a waiting client and an empty critical section, even if the lock was held.");
-    grants: u64, msg!("Acquires that reported success.");
-    attempts: u64, msg!("Acquire attempts sent, or write attempts if there is no lock.");
-    successful_clients: u64, msg!("Clients that completed the last repetition of their steps.");
-    failed_clients: u64, msg!("Clients that gave up or crashed in their last repetition.");
-    runs: u64, msg!("Job executions that took effect.");
-    missed_runs: u64, msg!("Scheduled job runs that started but never took effect.");
-    oversold: u64, msg!("Items sold beyond the initial stock.");
-    renewals: u64, msg!("Renewals applied by the lock service.");
-    failed_renewals: u64, msg!("Renewals that reported failure to the client.");
-    hold_count: u64, msg!("Reentrancy count stored on the server at the end of the run.");
-    hold_time: Span, msg!("Time spent in the critical section, summed over clients.");
-    longest_hold: Span, msg!("Duration of the longest critical section.");
-    wait_time: Span, msg!("Time spent waiting for the lock, summed over clients.");
-    longest_wait: Span, msg!("Duration of the longest wait for the lock.");
-    max_overtakes: u64, msg!("Maximum number of times a client was overtaken in one wait.");
-    commands: u64, msg!("Commands sent from clients to servers.");
-    messages_per_acquisition: Ratio, msg!("Lock requests and replies per successful acquire.");
+    overlap: Span, msg!("metric" => "overlap"),
+        msg!("Overlap between conflicting critical sections, summed over client pairs.");
+    peak_holders: u64, msg!("metric" => "peak_holders"),
+        msg!("Most clients in the critical section of one lock at the same time.");
+    lease_overlap: Span, msg!("metric" => "lease_overlap"),
+        msg!("Overlap between conflicting leases, summed over pairs.");
+    undetected_overlap: Span, msg!("metric" => "undetected_overlap"),
+        msg!("Critical section overlap while both clients considered their leases valid.");
+    overrun: Span, msg!("metric" => "overrun"),
+        msg!("Time spent in the critical section without a valid lease.");
+    stale_writes: u64, msg!("metric" => "stale_writes"),
+        msg!("Writes accepted from an earlier holder after a newer holder's request.");
+    rejected_writes: u64, msg!("metric" => "rejected_writes"),
+        msg!("Writes rejected by the resource's guard.");
+    false_conflicts: u64, msg!("metric" => "false_conflicts"),
+        msg!("Writes rejected as conflicts although the value was unchanged since the read.");
+    lost_updates: u64, msg!("metric" => "lost_updates"),
+        msg!("Accepted updates missing from the final value.");
+    foreign_releases: u64, msg!("metric" => "foreign_releases"),
+        msg!("Locks deleted by a non-holder.");
+    foreign_renewals: u64, msg!("metric" => "foreign_renewals"),
+        msg!("Lease expiry times changed by a non-holder.");
+    false_success: u64, msg!("metric" => "false_success"),
+        msg!("Acquires and renewals that reported success without a valid lease.");
+    false_failure: u64, msg!("metric" => "false_failure"),
+        msg!("Operations that reported failure although the caller held the lock or it was free.");
+    lease_recreations: u64, msg!("metric" => "lease_recreations"),
+        msg!("Leases that lapsed and resumed within one critical section.");
+    orphan_intervals: Vec<Interval>, msg!("metric" => "orphan_intervals"),
+        msg!("Intervals in which a lease was valid but its holder was not using, acquiring or releasing it.");
+    idle_intervals: Vec<Interval>, msg!("metric" => "idle_intervals"),
+        msg!("Intervals with a waiting client and an empty critical section, even if the lock was held.");
+    idle_time: Span, msg!("metric" => "idle_time"),
+        msg!("Time with a waiting client and an empty critical section, even if the lock was held.");
+    grants: u64, msg!("metric" => "grants"),
+        msg!("Acquires that reported success.");
+    attempts: u64, msg!("metric" => "attempts"),
+        msg!("Acquire attempts sent, or write attempts if there is no lock.");
+    successful_clients: u64, msg!("metric" => "successful_clients"),
+        msg!("Clients that completed the last repetition of their steps.");
+    failed_clients: u64, msg!("metric" => "failed_clients"),
+        msg!("Clients that gave up or crashed in their last repetition.");
+    runs: u64, msg!("metric" => "runs"),
+        msg!("Job executions that took effect.");
+    missed_runs: u64, msg!("metric" => "missed_runs"),
+        msg!("Scheduled job runs that started but never took effect.");
+    oversold: u64, msg!("metric" => "oversold"),
+        msg!("Items sold beyond the initial stock.");
+    renewals: u64, msg!("metric" => "renewals"),
+        msg!("Renewals applied by the lock service.");
+    failed_renewals: u64, msg!("metric" => "failed_renewals"),
+        msg!("Renewals that reported failure to the client.");
+    hold_count: u64, msg!("metric" => "hold_count"),
+        msg!("Reentrancy count stored on the server at the end of the run.");
+    hold_time: Span, msg!("metric" => "hold_time"),
+        msg!("Time spent in the critical section, summed over clients.");
+    longest_hold: Span, msg!("metric" => "longest_hold"),
+        msg!("Duration of the longest critical section.");
+    wait_time: Span, msg!("metric" => "wait_time"),
+        msg!("Time spent waiting for the lock, summed over clients.");
+    longest_wait: Span, msg!("metric" => "longest_wait"),
+        msg!("Duration of the longest wait for the lock.");
+    max_overtakes: u64, msg!("metric" => "max_overtakes"),
+        msg!("Maximum number of times a client was overtaken in one wait.");
+    commands: u64, msg!("metric" => "commands"),
+        msg!("Commands sent from clients to servers.");
+    messages_per_acquisition: Ratio, msg!("metric" => "messages_per_acquisition"),
+        msg!("Lock requests and replies per successful acquire.");
 }
 
 /// Metrics that measure violations, or the guards that prevented them.

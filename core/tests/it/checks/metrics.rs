@@ -69,6 +69,7 @@ fn every_metric_has_description_and_value() {
         let amount = metrics.by_name(metric.name).expect("the name comes from METRICS");
         assert!(!amount.localize(Language::English).is_empty());
         let definition = metric.description();
+        assert_eq!(metric.label().english(), metric.name);
         assert!(definition.english().ends_with('.') && definition.chinese().ends_with('。'), "{}", metric.name);
     }
     let error = metrics.by_name("overlapp").expect_err("a typo");

@@ -24,7 +24,7 @@ pub fn Metrics(properties: &MetricsProperties) -> Html {
             <dl>
                 { for run.report.metrics.notable_metrics().into_iter().map(|(info, value)| html! {
                     <div data-metric={info.name}>
-                        <dt><span class="mono">{ info.name }</span></dt>
+                        <dt><span class="mono" title={info.name}>{ info.label().localize(*language) }</span></dt>
                         <dd class="amount">{ value.localize(*language) }</dd>
                         <dd class="muted small">{ info.description().in_language(*language) }</dd>
                     </div>

@@ -253,7 +253,7 @@ fn property_list(properties: &[Property]) -> Text {
 fn metrics(doc: &mut Document, run: &CheckedRun) {
     let mut table = Table::listing();
     for (info, value) in run.report.metrics.notable_metrics() {
-        table.row(info.name, [Inline::from(value), info.description().into()]);
+        table.row(info.label(), [Inline::from(value), info.description().into()]);
     }
     doc.section(tr!("Metrics"), |doc| doc.table(table));
 }
