@@ -125,7 +125,8 @@ impl CompareReport {
 
     /// Explains the cells in which one of the Redis locks `v1` to `v5` does worse than its predecessor.
     pub fn trade_offs(&self) -> Vec<Text> {
-        let heading = |fault: FailureMode| Text::same(fault.name());
+        // As in a terminal's table: the id in English, and the label in Chinese.
+        let heading = |fault: FailureMode| Text::new(fault.name(), fault.title().chinese());
         locklab_compare::trade_offs(&self.faults, heading, |mechanism, fault| {
             let (_, cell) = self.cells().find(|(row, cell)| row.mechanism == mechanism && cell.fault == fault)?;
             Some(&cell.result.verdict)
