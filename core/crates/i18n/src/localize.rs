@@ -89,9 +89,9 @@ impl<T: Localize> Localize for Vec<T> {
     }
 }
 
-/// Trims the spaces around `和` unless it is next to a Latin letter or a digit.
+/// Trims the spaces around `和` unless it is next to a Latin letter, a digit or code in backticks.
 fn trim_conjunction<'a>(and: &'a str, leading: &[String], last: &str) -> &'a str {
-    let is_latin = |char: Option<char>| char.is_some_and(|char| char.is_ascii_alphanumeric());
+    let is_latin = |char: Option<char>| char.is_some_and(|char| char.is_ascii_alphanumeric() || char == '`');
     let before = leading.last().and_then(|word| word.chars().next_back());
     if is_latin(before) || is_latin(last.chars().next()) { and } else { and.trim() }
 }
