@@ -1,7 +1,7 @@
 //! One test per built-in scenario: it meets its expectations, is deterministic and matches its `.timeline` file.
 //! The files in `field/` reproduce public bug reports and lock implementations. They have no `.timeline`.
 //!
-//! To run one: `cargo test --workspace --test scenarios expiry/gc-pause`.
+//! To run one: `cargo test --test scenarios expiry/gc-pause`.
 
 use std::fmt::Write as _;
 use std::fs;

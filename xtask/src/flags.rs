@@ -5,7 +5,7 @@ use std::path::PathBuf;
 xflags::xflags! {
     /// Development tasks for Locklab.
     cmd xtask {
-        /// Run the tests. By default only the `quick` suite runs, which needs just Rust and a C compiler.
+        /// Run the tests. By default only the `quick` suite runs, which is plain `cargo test`.
         cmd test {
             /// The suites to run: quick, slow, lint, peers, live, browser, windows.
             repeated suite: String
@@ -14,6 +14,9 @@ xflags::xflags! {
             /// Leave out a suite.
             repeated --skip suite: String
         }
+
+        /// Compile the optimized tests that the slow, peers, live and browser suites share.
+        cmd build-tests {}
 
         /// Run the project's own lints: module layering, file length, links and translations.
         cmd tidy {}

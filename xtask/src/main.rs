@@ -18,6 +18,7 @@ fn main() -> anyhow::Result<()> {
     let shell = &workspace::shell()?;
     match Xtask::from_env_or_exit().subcommand {
         XtaskCmd::Test(flags) => test::run(shell, &flags),
+        XtaskCmd::BuildTests(_) => test::build(shell),
         XtaskCmd::Tidy(_) => tidy::run(),
         XtaskCmd::Messages(_) => messages::update(),
         XtaskCmd::Bless(_) => tasks::bless(shell),

@@ -28,16 +28,18 @@ pub fn screenshots(shell: &Shell, flags: &Screenshots) -> anyhow::Result<()> {
 
 /// Reviews the corpus, and prints how many locks get their expected findings.
 pub fn corpus(shell: &Shell) -> anyhow::Result<()> {
-    Ok(cmd!(shell, "cargo test --workspace --test it -- --ignored --nocapture contract::corpus::").run()?)
+    let args = ["--test", "it", "--", "--ignored", "--nocapture", "contract::corpus::"];
+    Ok(test::optimized(shell, "test").args(args).run()?)
 }
 
-/// Runs the fuzz tests with more iterations. They use the test profile, which keeps overflow checks.
+/// Runs the fuzz tests with more iterations. Their profile keeps overflow checks.
 pub fn fuzz(shell: &Shell, flags: &Fuzz) -> anyhow::Result<()> {
     let target = flags.target.as_deref().unwrap_or_default();
     let exists = target.is_empty() || shell.path_exists(format!("core/tests/it/fuzz/{target}.rs"));
     ensure!(exists, "unknown fuzz target `{target}`; see `cargo xtask fuzz --help`");
     let _iterations = shell.push_env("BOLERO_RANDOM_ITERATIONS", flags.iterations.unwrap_or(100_000).to_string());
-    Ok(cmd!(shell, "cargo test --workspace --test it -- fuzz::{target}").run()?)
+    let filter = format!("fuzz::{target}");
+    Ok(test::optimized(shell, "test").args(["--test", "it", "--", "--include-ignored", &filter]).run()?)
 }
 
 /// Runs a benchmark with the profile that `cargo install` uses.

@@ -1,14 +1,14 @@
-//! `cargo xtask test`: runs the test suites. No test belongs to more than one suite.
+//! `cargo xtask test`: runs the test suites.
 //!
-//! Every Cargo command selects the whole workspace, so that features resolve the same way and each dependency is
-//! compiled once. Targets outside the quick suite have `test = false` in their manifest and are selected by name.
+//! The quick suite is plain `cargo test`. The slow, peer, live and browser suites share one optimized build. Their
+//! own test targets have `test = false` in the manifest, and are selected by name.
 
 use std::path::Path;
 use std::time::Instant;
 use std::{env, thread};
 
 use anyhow::{bail, ensure};
-use xshell::{Shell, cmd};
+use xshell::{Cmd, Shell, cmd};
 
 use crate::flags::Test;
 use crate::{setup, web};
@@ -20,13 +20,26 @@ struct Suite {
 }
 
 const SUITES: [Suite; 7] = [
-    Suite { name: "quick", description: "unit, scenario, CLI and fuzz tests", run: quick },
-    Suite { name: "slow", description: "long searches and comparisons", run: slow },
+    Suite { name: "quick", description: "`cargo test`: the core and the CLI", run: quick },
+    Suite { name: "slow", description: "long searches, reviews and fuzzing; the page's state", run: slow },
     Suite { name: "lint", description: "rustfmt, clippy and rustdoc", run: lint },
     Suite { name: "peers", description: "cross-checks against stateright", run: peers },
     Suite { name: "live", description: "real Redis, etcd, ZooKeeper and PostgreSQL servers", run: live },
     Suite { name: "browser", description: "the web page in Chromium and Firefox", run: |shell| browser(shell, &[]) },
     Suite { name: "windows", description: "the CLI and its tests compile for Windows", run: windows },
+];
+
+/// The packages of the optimized build. Every command selects all of them, so that Cargo resolves the same features
+/// and compiles each dependency once. The unit tests of the other crates are not compiled a second time.
+const OPTIMIZED_PACKAGES: [&str; 8] = [
+    "locklab",
+    "locklab-bench",
+    "locklab-compare",
+    "locklab-core",
+    "locklab-e2e",
+    "locklab-live-driver",
+    "locklab-search",
+    "locklab-web",
 ];
 
 /// Runs the selected suites, continuing after a failure, and prints a summary that also lists the suites left out.
@@ -70,14 +83,28 @@ fn select(flags: &Test) -> anyhow::Result<Vec<&str>> {
     Ok(names)
 }
 
-/// Runs the tests that need only Rust and a C compiler.
-pub fn quick(shell: &Shell) -> anyhow::Result<()> {
-    Ok(cmd!(shell, "cargo test --workspace --no-fail-fast -- --quiet").run()?)
+/// Returns a Cargo command, such as `test`, for the optimized build.
+pub fn optimized<'a>(shell: &'a Shell, subcommand: &str) -> Cmd<'a> {
+    let packages = OPTIMIZED_PACKAGES.iter().flat_map(|package| ["-p", package]);
+    cmd!(shell, "cargo {subcommand} --profile slow").args(packages)
 }
 
-/// Runs the integration tests that are marked `#[ignore]` because of their cost.
+/// Compiles the optimized build's tests without running them.
+pub fn build(shell: &Shell) -> anyhow::Result<()> {
+    let targets = ["--lib", "--bin", "locklab-bench", "--test", "it", "--test", "live", "--test", "browser"];
+    Ok(optimized(shell, "test").arg("--no-run").args(targets).run()?)
+}
+
+/// Runs the tests that need only Rust and a C compiler.
+pub fn quick(shell: &Shell) -> anyhow::Result<()> {
+    Ok(cmd!(shell, "cargo test --no-fail-fast -- --quiet").run()?)
+}
+
+/// Runs the tests that are marked `#[ignore]` because of their cost, and the native tests of the page.
 pub fn slow(shell: &Shell) -> anyhow::Result<()> {
-    Ok(cmd!(shell, "cargo test --workspace --no-fail-fast --test it -- --ignored").run()?)
+    optimized(shell, "test").args(["--no-fail-fast", "--test", "it", "--", "--include-ignored", "--quiet"]).run()?;
+    optimized(shell, "test").args(["--lib", "--", "--quiet"]).run()?;
+    Ok(optimized(shell, "test").args(["--lib", "--", "--ignored", "slow_tests::"]).run()?)
 }
 
 fn lint(shell: &Shell) -> anyhow::Result<()> {
@@ -89,7 +116,7 @@ fn lint(shell: &Shell) -> anyhow::Result<()> {
 }
 
 fn peers(shell: &Shell) -> anyhow::Result<()> {
-    Ok(cmd!(shell, "cargo test --workspace --bin locklab-bench").run()?)
+    Ok(optimized(shell, "test").args(["--bin", "locklab-bench"]).run()?)
 }
 
 fn live(shell: &Shell) -> anyhow::Result<()> {
@@ -100,10 +127,10 @@ fn live(shell: &Shell) -> anyhow::Result<()> {
     let folders = Path::new(&python).parent().map(Path::to_owned).into_iter().chain(env::split_paths(&path));
     let _path = shell.push_env("PATH", env::join_paths(folders)?);
     // Unit tests that need a server are marked `#[ignore]`.
-    cmd!(shell, "cargo test --workspace --lib -- --ignored").run()?;
+    optimized(shell, "test").args(["--lib", "--", "--ignored", "--skip", "slow_tests::"]).run()?;
     // These tests spend about half of their time waiting for real timers.
     let threads = (thread::available_parallelism()?.get() + 1).to_string();
-    Ok(cmd!(shell, "cargo test --workspace --test live -- --test-threads {threads}").run()?)
+    Ok(optimized(shell, "test").args(["--test", "live", "--", "--test-threads", &threads]).run()?)
 }
 
 fn windows(shell: &Shell) -> anyhow::Result<()> {
@@ -116,9 +143,9 @@ pub fn browser(shell: &Shell, args: &[&str]) -> anyhow::Result<()> {
     setup::ensure_installed(shell, setup::BROWSER)?;
     web::build(shell)?;
     // Also selecting a test target enables the dev-dependencies' features, so the libraries are not rebuilt.
-    cmd!(shell, "cargo build --workspace --profile test --bin locklab --test browser").run()?;
+    optimized(shell, "build").args(["--bin", "locklab", "--test", "browser"]).run()?;
     // Two browsers would starve each other on a small machine.
-    Ok(cmd!(shell, "cargo test --workspace --test browser -- --test-threads 1 {args...}").run()?)
+    Ok(optimized(shell, "test").args(["--test", "browser", "--", "--test-threads", "1"]).args(args).run()?)
 }
 
 #[cfg(test)]

@@ -7,4 +7,3 @@ mod hostile_servers;
 mod live_options;
 #[cfg(not(unix))]
 mod live_unsupported;
-mod web_parity;

@@ -54,6 +54,7 @@ fn witness_scenario(witness: &Witness) -> Scenario {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn cells_have_the_expected_verdicts() {
     let table = [
         ("none", FailureMode::Pause, CellVerdict::Corrupted),
@@ -140,6 +141,7 @@ fn counting_the_failures_of_the_summary_gives_the_right_order() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn every_lock_runs_the_requested_work_and_ttl() {
     for name in VERSIONS {
         for failure_mode in [FailureMode::CrashHolding, FailureMode::Partition, FailureMode::LongWork] {
@@ -212,6 +214,7 @@ fn inapplicable_cells_give_a_reason() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn cells_are_deterministic() {
     assert_eq!(cell("redlock", FailureMode::Partition), cell("redlock", FailureMode::Partition));
 }

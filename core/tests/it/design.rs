@@ -149,6 +149,7 @@ fn every_result_of_a_full_review_can_be_replayed() {
 
 /// In each of these, the damage needs a rival within a window that is far shorter than the lease.
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn the_rival_arrives_at_the_worst_moment() {
     for (settings, condition) in [
         ("ttl=30s ; lock.retry=5s ; fault=[{pause='A',at='9s',for='28.1s'}]", Condition::WorstMoment),

@@ -163,6 +163,7 @@ fn commands_at_one_instant_share_a_label_in_their_order() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn a_run_unfolds_without_moving_a_label() {
     for name in ["expiry/gc-pause", "tour/failover", "tour/redlock", "tour/holder-crash"] {
         let (_, scene) = run(name);
@@ -197,6 +198,7 @@ fn time_is_to_scale_unless_the_drawing_says_otherwise() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn the_state_agrees_with_every_report_of_a_lease_overrun() {
     for built_in in library::all() {
         let (history, scene) = run(built_in.name);

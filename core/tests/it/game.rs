@@ -32,6 +32,7 @@ fn no_level_is_violated_without_faults() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn all_levels_but_the_last_are_solvable_within_the_budget() {
     for level in LEVELS {
         let (result, plan) = (solve(level), level.search().plan().clone());

@@ -12,6 +12,7 @@ fn header(scenario: &Scenario) -> Header {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn adding_and_removing_a_fault_preserves_comments() {
     for scenario in library::all() {
         let before = Scenario::parse(scenario.name, scenario.text).expect("built-in scenario");

@@ -12,5 +12,5 @@ pub use appearance::{Appearance, Scheme, Size};
 pub use browser::{Browser, with_browser};
 pub use locklab_core::i18n::Language;
 pub use page::{Page, visit, visit_in_firefox};
-pub use server::{PageServer, StaticServer};
+pub use server::{PageServer, StaticServer, locklab_binary};
 pub use thirtyfour::{By, WebElement, extensions::query::ElementQueryable};

@@ -34,7 +34,8 @@ impl PageServer {
     }
 }
 
-fn locklab_binary() -> anyhow::Result<PathBuf> {
+/// Returns the path of the `locklab` binary in the test's target directory.
+pub fn locklab_binary() -> anyhow::Result<PathBuf> {
     let test = std::env::current_exe()?;
     let directory = test.ancestors().nth(2).context("the test binary is not in the target directory")?;
     Ok(directory.join(format!("locklab{}", std::env::consts::EXE_SUFFIX)))

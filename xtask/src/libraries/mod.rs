@@ -95,7 +95,7 @@ pub fn run(shell: &Shell, flags: &Libraries) -> anyhow::Result<()> {
     }
     pages.iter().zip(texts).try_for_each(|(page, text)| shell.write_file(&page["path"], text))?;
     // Updating rewrites the comparison page. A difference without a listed reason still fails.
-    let compare = cmd!(shell, "cargo test --workspace --test it library_models::").env("UPDATE_EXPECT", "1");
+    let compare = cmd!(shell, "cargo test --test it library_models::").env("UPDATE_EXPECT", "1");
     compare.run().with_context(|| format!("failed to match the models to the libraries; see {RECORDS}/models.toml"))
 }
 

@@ -64,6 +64,7 @@ fn input_without_a_lock_is_an_error() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn many_families_fit_on_a_screen_that_ends_with_what_happened() {
     let names = ["order", "stock", "invoice", "payment", "report", "export", "import", "mail", "refund", "coupon"];
     let mut log = String::new();

@@ -50,6 +50,7 @@ fn unknown_name_gets_a_suggestion() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn case_insensitive_match_is_the_preferred_suggestion() {
     assert!(locklab(&["explain", "Pause"]).stderr.ends_with("hint: did you mean \"pause\"?\n"));
 }

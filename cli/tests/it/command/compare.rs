@@ -12,6 +12,7 @@ fn compare(format: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn small_comparisons_include_details_and_replay_codes() {
     let text = compare("text");
     for expected in [
@@ -59,6 +60,7 @@ fn all_formats_agree() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn the_default_table_summarizes_the_classic_locks() {
     let text = locklab(&["compare"]).stdout;
     assert!(text.lines().all(|line| line.len() <= 100), "{text}");
@@ -66,6 +68,7 @@ fn the_default_table_summarizes_the_classic_locks() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn details_show_the_threshold_of_each_unsafe_cell() {
     let args = ["compare", "--lock", "token-lua,set-nx-ex,fenced+fencing", "--faults", "pause,long-work", "-v"];
     let text = locklab(&args).stdout;
@@ -119,6 +122,7 @@ fn options_of_the_other_kind_of_comparison_are_rejected() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn the_users_ttl_and_work_time_decide_a_cell() {
     let cell = |ttl| locklab(&["compare", "--lock", "v5", "--faults", "partition", "--work", "20s", "--ttl", ttl]);
     assert!(cell("1m").stdout.contains("ok in all"));

@@ -146,6 +146,7 @@ fn overrides_are_validated_against_the_selected_lock() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn lock_that_is_never_acquired_does_not_pass() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("never.lock");

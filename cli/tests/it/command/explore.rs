@@ -54,6 +54,7 @@ fn time_and_memory_limits_give_unknown() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn json_output_includes_the_counterexample() {
     let output = explore(&["--lock", "token-lua", "--format", "json"]);
     let document: serde_json::Value = serde_json::from_str(&output.stdout).expect("valid JSON");
@@ -90,6 +91,7 @@ fn duplicate_properties_are_merged_and_duplicate_faults_rejected() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn compares_the_violations_of_several_locks() {
     let heading = "\nViolations by lock\n";
     let output = explore(&["--lock", "get-then-del", "--lock", "token-lua", "-v"]);
@@ -158,6 +160,7 @@ events = ["B.released"]
 "#;
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn searches_a_custom_lock_definition() {
     let search = |text: &str| {
         let args = ["explore", "-", "--faults", "pause=1", "--property", "no-foreign-release"];

@@ -244,6 +244,7 @@ fn metrics_and_their_definitions_require_verbose() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn without_expectations_any_violation_fails_the_run() {
     let text = fs::read_to_string(workspace().join(GC_PAUSE)).unwrap();
     let (scenario, _) = text.split_once("\n[expect").unwrap();
@@ -276,6 +277,7 @@ fn end_of_a_drift_is_explained_as_a_recovery() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn every_command_names_the_settings_and_options_without_effect() {
     let lock = "expiry/gc-pause --lock setnx --set ttl=1s --set retry=4s";
     let unused = "lock.ttl (not used by this lock)";

@@ -50,6 +50,7 @@ fn fix_writes_a_definition_without_defects_and_keeps_the_original() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn accepting_one_operation_does_not_hide_another() {
     let text = "acquire:\n SET {key} {token} NX PX {ttl_ms} -> OK: next, nil: retry\n\
         renew every {ttl}/3:\n PEXPIRE {key} {ttl_ms}\nrelease:\n DEL {key}\n";
@@ -68,6 +69,7 @@ fn summary_does_not_credit_a_lock_with_what_is_broken() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn what_a_fault_does_to_any_lock_is_not_a_defect() {
     for (lock, trial) in [
         ("redisson", "release-1/failover"),
@@ -82,6 +84,7 @@ fn what_a_fault_does_to_any_lock_is_not_a_defect() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn waiter_must_not_wait_for_a_silent_node() {
     for (lock, code) in [("redlock", 0), ("redsync", 1)] {
         assert_eq!(review(&[lock, "--ttl", "2s", "--only", "partition-silent-waiter"]).0, Some(code), "{lock}");
@@ -109,6 +112,7 @@ fn waiter_that_sleeps_through_an_expiry_is_a_defect() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn quorum_lock_must_tolerate_one_failed_node() {
     let is_blocked = |lock| {
         ids(&review(&[lock, "--nodes", "3", "--only", "crash-server"]).1, FindingClass::Defect)

@@ -88,6 +88,7 @@ fn a_short_report_keeps_the_cause_the_fix_and_the_violations_but_does_not_narrat
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn a_short_timeline_keeps_the_command_behind_each_violation() {
     for (scenario, text) in [
         ("sentinel/split-brain", "B to replica-1: SET lock B-1"),

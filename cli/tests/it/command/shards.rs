@@ -93,6 +93,7 @@ fn shard_conflicts_with_format() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn merged_explore_shards_give_the_unsharded_verdicts_and_admit_repeats() {
     let job = TestJob::explore();
     let expected = job.run_unsharded(&["--format", "json", "--threads", "1"]);
@@ -106,6 +107,7 @@ fn merged_explore_shards_give_the_unsharded_verdicts_and_admit_repeats() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn merged_compare_shards_match_the_unsharded_output() {
     let job = TestJob::compare();
     let files = shuffle_and_duplicate(job.shards(3));
@@ -123,6 +125,7 @@ fn merged_compare_shards_match_the_unsharded_output() {
 /// Runs the Slurm script as local processes.
 #[cfg(unix)]
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn killed_shard_is_reported_and_can_be_rerun() {
     for job in [TestJob::explore(), TestJob::compare()] {
         let dir = job.dir.path().join("shards");
@@ -152,6 +155,7 @@ fn killed_shard_is_reported_and_can_be_rerun() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn rejects_mismatched_or_corrupt_files() {
     let compare = TestJob::compare();
     let other = TestJob { arguments: [&compare.arguments[..2], &["token-lua".into()]].concat(), ..TestJob::compare() };
@@ -185,6 +189,7 @@ fn rejects_mismatched_or_corrupt_files() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn rejects_invalid_shard_numbers_and_formats() {
     let assert_rejected = |output: super::CommandOutput, message: &str| {
         assert_eq!(output.code, Some(2), "{}", output.stdout);
@@ -204,6 +209,7 @@ fn rejects_invalid_shard_numbers_and_formats() {
 
 #[cfg(unix)]
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn an_interrupted_comparison_reports_partial_results() {
     let stdout = super::interrupt::output(&["compare", "--all"]);
     assert!(stdout.contains("cells were skipped"), "{stdout}");

@@ -19,6 +19,7 @@ fn a_reserved_client_name_comes_with_a_free_one() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn an_explicit_lease_is_blamed_and_can_be_unset() {
     let report = on_input("run", "unset-lease", &[]).stdout;
     assert!(report.contains("An explicit lease turns the watchdog off."), "{report}");

@@ -33,9 +33,9 @@ mod outcome;
 mod overhead;
 mod result;
 mod setup;
-mod tally;
 #[cfg(test)]
-mod tests;
+mod slow_tests;
+mod tally;
 mod threshold;
 mod timing;
 mod trade_off;

@@ -28,6 +28,7 @@ fn finding<'a>(report: &'a ReviewReport, key: &str) -> &'a Finding {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn a_defect_that_only_follows_another_is_to_be_checked_again() {
     let lock = include_str!("../data/locks/fail-open-with-renewal.lock");
     let report = trials(lock, &["acquire-1/reset-request", "release-1/failover/again"]);
@@ -43,6 +44,7 @@ fn a_defect_that_only_follows_another_is_to_be_checked_again() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn a_warning_that_only_follows_a_defect_is_to_be_checked_again() {
     let lock = include_str!("../data/locks/fail-open-with-renewal.lock").replace("0: stop", "0: lost");
     let report = trials(&lock, &["acquire-1/reset-request", "release-1/failover/again"]);
@@ -51,6 +53,7 @@ fn a_warning_that_only_follows_a_defect_is_to_be_checked_again() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn a_defect_that_all_long_work_shows_does_not_explain_a_later_one() {
     let request = ReviewRequest::new(Subject::BuiltIn("python-redis-lock-auto".to_owned()));
     let report = review(&ReviewRequest { only: vec!["renew-1".to_owned()], ..request }, Extent::Sweep);
@@ -59,6 +62,7 @@ fn a_defect_that_all_long_work_shows_does_not_explain_a_later_one() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn a_release_that_shortens_its_own_entry_returns_no_permit() {
     let lock = include_str!("../data/locks/release-with-grace-period.lock");
     let report =
@@ -67,6 +71,7 @@ fn a_release_that_shortens_its_own_entry_returns_no_permit() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn blocking_is_decided_by_a_client_that_tries() {
     let repaired = include_str!("../data/locks/waiter-repairs-the-ttl.lock");
     let nobody_tries = trials(repaired, &["acquire-3/crash"]);
@@ -77,6 +82,7 @@ fn blocking_is_decided_by_a_client_that_tries() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn a_short_lease_is_a_defect_only_if_it_does_harm() {
     let adopted = trials(include_str!("../data/locks/adopted-lease.lock"), &["release-1/delay-request/again"]);
     assert_eq!(finding(&adopted, "wrong-ttl:acquire").class, FindingClass::Warning);

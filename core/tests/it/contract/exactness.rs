@@ -30,6 +30,7 @@ fn two_mistakes_give_both_findings() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn a_blind_renewal_does_not_hide_a_blind_release() {
     assert_none(mismatch(Lock([ACQUIRES[0], RENEWALS[2], RELEASES[1]])));
 }
@@ -92,6 +93,7 @@ fn a_timeout_ends_a_transaction_with_its_connection() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn a_command_in_flight_arrives_before_the_close_of_a_crashed_client() {
     let text = include_str!("../../corpus/watch-lock-crashes-inside-multi.lock");
     let report = review(&ReviewRequest { only: vec!["search/crash".to_owned()], ..definition(text) }, Extent::Searches);
@@ -99,6 +101,7 @@ fn a_command_in_flight_arrives_before_the_close_of_a_crashed_client() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn a_cause_says_what_the_command_did_and_the_lock_gets_no_margin() {
     for (text, words) in [
         (include_str!("../../corpus/expire-zero.lock"), "`EXPIRE lock 0` deleted the lock at once"),

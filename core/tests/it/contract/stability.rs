@@ -75,6 +75,7 @@ fn causes(definition: &str, faults: &[&str]) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn root_causes_do_not_depend_on_the_spelling_or_an_irrelevant_fault() {
     let mut problems = Vec::new();
     for (number, lock) in Lock::singles().enumerate() {

@@ -122,6 +122,7 @@ fn a_search_says_why_a_stale_write_is_harmless() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn missed_runs_are_one_line_and_no_corruption() {
     const CRON: &str = "
         title = 'A cron host dies with a one-day lock'
@@ -139,6 +140,7 @@ fn missed_runs_are_one_line_and_no_corruption() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn a_cheaper_missed_run_does_not_hide_a_duplicate_from_a_search() {
     let settings = ["wait=0s", "B.starts=0s", "ttl=3s"];
     let job = built_in("jobs/already-done");
@@ -166,6 +168,7 @@ fn skip_if_done_is_an_error_where_it_has_no_effect() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn data_in_a_database_runs_under_every_lock() {
     let settings = ["servers.redis=sentinel", "kind=redisson", "resource.guard=version"];
     let separate = support::scenario("test", &edited(LEDGER, &settings));

@@ -46,6 +46,7 @@ fn reports_are_independent_of_task_order_and_round_trip_through_json() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn data_is_reported_safe_only_if_every_data_property_was_checked() {
     let search = |lock, properties: &[Property]| {
         complete(ExploreJob::new(&ExploreRequest { properties: properties.to_vec(), ..one_pause(lock) }).unwrap())

@@ -53,6 +53,7 @@ fn storage_does_not_change_a_search() {
 
 /// Most built-in definitions skip inference, so this also checks the rule that they get instead.
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn a_prefix_does_not_change_the_grants_of_a_built_in_definition() {
     let others = [
         "[[fault]]\nevict = 'lock'\nat = '100ms'",
@@ -72,6 +73,7 @@ fn a_prefix_does_not_change_the_grants_of_a_built_in_definition() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn storage_does_not_change_the_grants_on_a_quorum() {
     let servers = format!("[servers]\nredis = 'independent'\nnodes = 3\n{}", FAULTS[1]);
     for storage in &STORAGES {

@@ -8,6 +8,7 @@ mod import;
 mod lessons;
 mod matrix;
 mod navigation;
+mod parity;
 mod performance;
 mod review;
 mod run;

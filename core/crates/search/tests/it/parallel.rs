@@ -40,6 +40,7 @@ fn costs(summary: Summary) -> Vec<(Property, Answer<Cost>)> {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn lanes_visit_the_states_of_the_undivided_search_with_little_extra_work() {
     let search = search("token-lua", &[Property::NoForeignRelease], Reductions::Off);
     let (whole, divided) = (undivided(search.clone()), on_threads(search, 2));
@@ -48,6 +49,7 @@ fn lanes_visit_the_states_of_the_undivided_search_with_little_extra_work() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn counterexamples_and_counts_are_independent_of_the_thread_count() {
     let search = search("get-then-del", &Property::ALL, Reductions::Off);
     let summary = on_threads(search.clone(), 1).summary();
@@ -56,6 +58,7 @@ fn counterexamples_and_counts_are_independent_of_the_thread_count() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn shards_together_find_the_minimal_counterexamples() {
     let common = search("get-then-del", &[Property::NoForeignRelease, Property::NoLostUpdate], Reductions::On);
     let shards = [0, 1, 2].map(|index| {

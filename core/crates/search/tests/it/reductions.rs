@@ -147,6 +147,7 @@ fn reductions_change_no_answer_on_one_node() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn reductions_change_no_answer_with_frequent_polling() {
     let (mut full_states, mut reduced_states) = (0, 0);
     for (lock, faults) in [
@@ -167,6 +168,7 @@ fn reductions_change_no_answer_with_frequent_polling() {
 
 /// With one client paused and one polling, the next step of a third client affects both.
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn reductions_change_no_answer_with_three_clients() {
     let third = "[[client]]\nname = \"C\"\nstarts = \"3100us\"\nwork = \"1ms\"\n[expect";
     let text = SINGLE_NODE.replace("[expect", third).replace("@lock", "get-then-del").replace("@latency", "300us");
@@ -238,6 +240,7 @@ fn reductions_change_no_answer_for_any_built_in_lock() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn reductions_hide_no_planted_race() {
     const SET: &str = "SET {key} {token} NX PX {ttl_ms} -> OK: next, nil: retry";
     const CHECK_THEN_SET: &str = "EXISTS {key} -> 0: next, *: retry\n    SET {key} {token} PX {ttl_ms}";

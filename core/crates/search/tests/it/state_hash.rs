@@ -172,12 +172,14 @@ fn merged_states_are_equivalent_for_every_built_in_lock() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn merged_states_are_equivalent_deeper_into_a_run() {
     let faults = ["pause=1", "crash=1", "drop-reply=1", "crash-data-loss=1", "delay=1"];
     assert_sound("", &["token-lua", "fenced", "watchdog"], &faults, MAX_STATES);
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn merged_states_are_equivalent_after_two_faults() {
     assert_sound("", &["token-lua"], &["pause=1,crash=1", "pause=2"], MAX_STATES_TWO_FAULTS);
 }
@@ -201,6 +203,7 @@ fn merged_states_are_equivalent_with_several_servers() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn connection_state_is_hashed() {
     let faults = ["partition-silent=1", "reset=1"];
     assert_sound("", &["watchdog", "bsm-redislock", "redisson"], &faults, MAX_STATES_EVERY_LOCK);

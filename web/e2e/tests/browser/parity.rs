@@ -1,16 +1,17 @@
 //! Checks that the same request gives the same report in the CLI and in the web UI.
 
+use std::process::Command;
+
 use locklab_core::compare::FailureMode;
 use locklab_core::jobs::compare::CompareReport;
 use locklab_core::jobs::design::DesignRequest;
 use locklab_core::jobs::explore::ExploreRequest;
 use locklab_core::jobs::{self, RunSpec, ScenarioSource};
+use locklab_e2e::locklab_binary;
 use locklab_web::worker::{self, Job, Message};
 use locklab_web::{LoadedRun, RunSource};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
-
-use crate::command::locklab;
 
 /// The command-line equivalent of [`spec`].
 const SPEC: &str = "expiry/gc-pause --lock token-lua --set ttl=4s";
@@ -23,10 +24,16 @@ fn spec() -> RunSpec {
     }
 }
 
+/// Returns the standard output of a command, in English.
+fn locklab(command_line: &str) -> String {
+    let mut command = Command::new(locklab_binary().expect("the test runs in the target directory"));
+    let output = command.args(command_line.split(' ')).args(["--lang", "en"]).output().expect("locklab starts");
+    assert!(!output.stdout.is_empty(), "{}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8(output.stdout).expect("UTF-8")
+}
+
 fn cli<T: DeserializeOwned>(command_line: &str) -> T {
-    let args: Vec<&str> = command_line.split(' ').chain(["--format", "json"]).collect();
-    let output = locklab(&args);
-    serde_json::from_str(&output.stdout).unwrap_or_else(|error| panic!("{error}\n{}", output.stderr))
+    serde_json::from_str(&locklab(&format!("{command_line} --format json"))).expect("valid JSON")
 }
 
 /// Runs a job through the worker's JSON protocol. With a stopped clock, the result is the only message.
@@ -60,10 +67,9 @@ fn explore_reports_match() {
 }
 
 #[test]
-#[ignore = "slow; run by cargo xtask test --all"]
 fn design_reviews_match() {
     let Message::Design(page) = web(Job::Design(DesignRequest::new(spec()))) else { panic!("no report") };
-    let expected = locklab(&["compare", "expiry/gc-pause", "--set", "ttl=4s", "--format", "md"]).stdout;
+    let expected = locklab("compare expiry/gc-pause --set ttl=4s --format md");
     assert_eq!(page.markdown.english(), expected);
 }
 
