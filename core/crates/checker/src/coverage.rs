@@ -1,4 +1,7 @@
 //! What a run, or a set of runs, reached. A verdict says nothing about the rest.
+//!
+//! A property holds only if the coverage includes its precondition, such as contention for mutual exclusion. Coverage
+//! describes the past, so it is not part of a state's hash; a search takes the union over all its runs.
 
 use locklab_history::Header;
 use serde::{Deserialize, Serialize};

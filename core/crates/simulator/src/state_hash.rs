@@ -5,7 +5,7 @@
 //! state is hashed separately by its owner.
 //!
 //! A missing field would merge distinct states and could produce a false "holds". Every struct is therefore
-//! destructured without `..`, with a reason for each ignored field. `tests/it/explore/state_hash.rs` tests the result.
+//! destructured without `..`, with a reason for each ignored field. The tests of `locklab-search` check the result.
 
 use std::hash::{Hash, Hasher};
 use std::mem::discriminant;

@@ -1,4 +1,7 @@
 //! Determines who holds a lock from the servers' records, regardless of what the clients believe.
+//!
+//! All Redis locks share one rule, in which patterns select the keys, fields or members that are leases. For a user's
+//! lock, `infer` finds those patterns. If it cannot, the checker answers "unknown" wherever it needs a holder.
 
 mod entry;
 mod grants;
