@@ -56,8 +56,7 @@ impl Comparer {
 
     /// Returns how the outcome of the current run differs from the serial orders, if it does.
     pub fn compare(&mut self, application: &mut Application, baseline: &Baseline) -> Result<Option<Problem>, Stop> {
-        let state = application.read()?.map(|reading| reading.text);
-        self.last = self.changes(application, state)?;
+        self.last = self.read_changes(application)?;
         Ok(self.problem(application, baseline))
     }
 
@@ -92,8 +91,7 @@ impl Comparer {
         }
         self.note_start(application)?;
         pace.run_both(application, experiment.first)?;
-        let state = application.read()?.map(|reading| reading.text);
-        let changes = self.changes(application, state)?;
+        let changes = self.read_changes(application)?;
         self.comparison.record(experiment, changes);
         Ok(())
     }
@@ -107,6 +105,12 @@ impl Comparer {
             application.recorder.next_run();
         }
         Ok(())
+    }
+
+    /// Runs `state`, if there is one, and returns what the current run has changed.
+    fn read_changes(&mut self, application: &mut Application) -> Result<Changes, Stop> {
+        let state = application.read()?.map(|reading| reading.text);
+        self.changes(application, state)
     }
 
     fn changes(&mut self, application: &Application, state: Option<String>) -> Result<Changes, Stop> {
