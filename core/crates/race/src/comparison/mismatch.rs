@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::item::{Cell, Changes, Fate, Field, Item, Path, Segment, Source, Subject};
+use super::samples::sorted;
 
 /// One way in which two runs differ.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -59,12 +60,11 @@ pub fn of_count(subject: &Subject, aspect: Aspect, counts: [usize; 2]) -> Mismat
 
 /// Returns whether two items leave the same behind.
 pub fn is_same(first: &Item, second: &Item) -> bool {
-    let values = |item: &Item| {
-        let mut values: Vec<_> = item.cells.iter().map(|cell| (cell.path.clone(), cell.new.clone())).collect();
-        values.sort();
-        values
-    };
-    first.id == second.id && first.fate == second.fate && values(first) == values(second)
+    first.id == second.id && first.fate == second.fate && new_values(first) == new_values(second)
+}
+
+fn new_values(item: &Item) -> Vec<(&Path, &Option<String>)> {
+    sorted(item.cells.iter().map(|cell| (&cell.path, &cell.new)))
 }
 
 fn of_subject<'a>(subject: &Subject, mut found: Vec<&'a Item>, mut expected: Vec<&'a Item>) -> Vec<Mismatch> {

@@ -80,9 +80,9 @@ impl<T: Ord> Samples<T> {
     }
 }
 
-/// Returns references to `values` in their order, so that two lists can be compared as multisets.
-pub fn sorted<'a, T: Ord>(values: impl IntoIterator<Item = &'a T>) -> Vec<&'a T> {
-    let mut values: Vec<&T> = values.into_iter().collect();
+/// Sorts `values`, so that two lists can be compared as multisets.
+pub fn sorted<T: Ord>(values: impl IntoIterator<Item = T>) -> Vec<T> {
+    let mut values = Vec::from_iter(values);
     values.sort();
     values
 }
