@@ -40,8 +40,29 @@ struct Sides<'a> {
     expected: Vec<&'a Cell>,
 }
 
-/// A place within a subject. It has the id of an item unless any new item can stand in for another.
-type Place<'a> = (Fate, Option<&'a String>, &'a Path);
+/// Where a cell is within its subject. Cells of two runs are compared if they are at the same place.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Place<'a> {
+    fate: Fate,
+    /// The id of the item. A new row has none here, because it may match any new row of the other run.
+    id: Option<&'a String>,
+    path: &'a Path,
+}
+
+impl Place<'_> {
+    /// Returns whether a difference here makes one at `other` redundant. If a list has another length, its elements
+    /// need no mention, and neither does the output of an action with another exit code.
+    fn implies(self, other: Place) -> bool {
+        let aspect = aspect_of(self.path);
+        let is_summary =
+            aspect == Aspect::ExitCode || (aspect == Aspect::Size && aspect_of(other.path) != Aspect::ExitCode);
+        let is_same_item = self.fate == other.fate && self.id == other.id;
+        is_summary
+            && is_same_item
+            && self.path != other.path
+            && other.path.starts_with(&self.path[..self.path.len() - 1])
+    }
+}
 
 /// Returns how `found` differs from `expected`.
 pub fn between(found: &Changes, expected: &Changes) -> Vec<Mismatch> {
@@ -116,24 +137,17 @@ fn of_cells(subject: &Subject, found: &[&Item], expected: &[&Item]) -> Vec<Misma
         remove_common(&mut sides.found, &mut sides.expected, |first, second| first.new == second.new);
         !sides.found.is_empty() || !sides.expected.is_empty()
     });
-    // A different size or exit code says all about what is below it.
-    let summaries = places.keys().filter(|(.., path)| matches!(aspect_of(path), Aspect::Size | Aspect::ExitCode));
-    let summaries: BTreeSet<Place> = summaries.copied().collect();
-    let is_implied = |(fate, id, path): Place| {
-        summaries.iter().any(|summary| {
-            let is_below = path.starts_with(&summary.2[..summary.2.len() - 1]);
-            let is_outranked = aspect_of(summary.2) == Aspect::ExitCode || aspect_of(path) != Aspect::ExitCode;
-            (summary.0, summary.1) == (fate, id) && summary.2 != path && is_below && is_outranked
-        })
-    };
+    let is_summary = |place: &Place| matches!(aspect_of(place.path), Aspect::Size | Aspect::ExitCode);
+    let summaries: Vec<Place> = places.keys().copied().filter(is_summary).collect();
+    let is_implied = |place: Place| summaries.iter().any(|summary| summary.implies(place));
     let mut mismatches: BTreeMap<(Field, Aspect), Mismatch> = BTreeMap::new();
     for (place, sides) in places.iter().filter(|(place, _)| subject.source == Source::State || !is_implied(**place)) {
-        let (field, aspect) = (subject.field(place.2), aspect_of(place.2));
+        let (field, aspect) = (subject.field(place.path), aspect_of(place.path));
         let empty = Mismatch { field: field.clone(), aspect, found: vec![], expected: vec![], is_update: false };
         let mismatch = mismatches.entry((field, aspect)).or_insert(empty);
         mismatch.found.extend(values(&sides.found, &sides.expected));
         mismatch.expected.extend(values(&sides.expected, &sides.found));
-        mismatch.is_update |= place.0 == Fate::Updated;
+        mismatch.is_update |= place.fate == Fate::Updated;
     }
     mismatches.into_values().map(note_arrangement).collect()
 }
@@ -141,7 +155,7 @@ fn of_cells(subject: &Subject, found: &[&Item], expected: &[&Item]) -> Vec<Misma
 fn cells<'a>(items: &[&'a Item]) -> impl Iterator<Item = (Place<'a>, &'a Cell)> {
     items.iter().flat_map(|item| {
         let id = item.id.as_ref().filter(|_| item.fate != Fate::Created || item.subject.source != Source::Table);
-        item.cells.iter().map(move |cell| ((item.fate, id, &cell.path), cell))
+        item.cells.iter().map(move |cell| (Place { fate: item.fate, id, path: &cell.path }, cell))
     })
 }
 
