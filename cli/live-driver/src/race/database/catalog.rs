@@ -99,9 +99,9 @@ impl Catalog {
         if self.bytes > MAX_MEGABYTES << 20 {
             return Err(too_large());
         }
-        let only = if client.dialect == Dialect::Postgres { "ONLY" } else { "" };
         let queries = self.tables.iter().enumerate().map(|(index, Relation { source, values, .. })| {
-            client.select(&format!("SELECT {index}, {} FROM {only} {source} LIMIT {}", values.join(", "), MAX_ROWS + 1))
+            let table = client.only(source);
+            client.select(&format!("SELECT {index}, {} FROM {table} LIMIT {}", values.join(", "), MAX_ROWS + 1))
         });
         let output = client.run(&queries.collect::<String>())?;
         if output.split_terminator('\n').count() > MAX_ROWS {

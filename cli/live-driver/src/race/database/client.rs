@@ -100,6 +100,14 @@ impl Client {
         }
     }
 
+    /// Refers to the rows of `table` itself. PostgreSQL would include those of the tables that inherit from it.
+    pub fn only(&self, table: &str) -> String {
+        match self.dialect {
+            Dialect::Postgres => format!("ONLY {table}"),
+            Dialect::MySql => table.to_owned(),
+        }
+    }
+
     pub fn quote_name(&self, name: &str) -> String {
         match self.dialect {
             Dialect::Postgres => format!("\"{}\"", name.replace('"', "\"\"")),

@@ -139,8 +139,7 @@ impl Snapshot {
         let is_restored =
             |index: &usize| indexes.contains(index) || (method == Method::AllTables && !indexes.is_empty());
         let tables = self.catalog.tables.iter().enumerate().filter(|(index, _)| is_restored(index));
-        let only = if method == Method::MySql { "" } else { "ONLY" };
-        let deletes = tables.clone().map(|(_, table)| format!("DELETE FROM {only} {}", table.source));
+        let deletes = tables.clone().map(|(_, table)| format!("DELETE FROM {}", client.only(&table.source)));
         let inserts = tables.map(|(index, table)| {
             format!(
                 "{} SELECT * FROM {}",
@@ -172,12 +171,13 @@ impl Snapshot {
     }
 
     fn copy_script(&self, client: &Client) -> String {
-        let (begin, only) = match client.dialect {
-            Dialect::Postgres => ("BEGIN ISOLATION LEVEL REPEATABLE READ;", "ONLY"),
-            Dialect::MySql => ("", ""),
+        let begin = match client.dialect {
+            Dialect::Postgres => "BEGIN ISOLATION LEVEL REPEATABLE READ;",
+            Dialect::MySql => "",
         };
         let copies = self.catalog.tables.iter().enumerate().map(|(index, Relation { source, columns, .. })| {
-            format!("CREATE TABLE {} AS SELECT {} FROM {only} {source};\n", copy_of(client, index), columns.join(", "))
+            let table = client.only(source);
+            format!("CREATE TABLE {} AS SELECT {} FROM {table};\n", copy_of(client, index), columns.join(", "))
         });
         let all: Vec<usize> = (0..self.catalog.tables.len()).collect();
         let restore = self.restore_script(client, &all) + &self.drop_script(client) + &self.counters;
