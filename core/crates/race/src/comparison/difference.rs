@@ -184,7 +184,10 @@ impl Writer<'_> {
 
     fn found(&self, mismatch: &Mismatch) -> Text {
         let values = self.values(mismatch, &mismatch.found);
-        let count: u64 = values.english().parse().unwrap_or(0);
+        let count: u64 = match mismatch.found.as_slice() {
+            [Some(count)] => count.parse().unwrap_or(0),
+            _ => 0,
+        };
         match (mismatch.aspect, mismatch.field.subject.source) {
             (Aspect::Created, Source::Table) => tr!("{count} new row" | "{count} new rows", count),
             (Aspect::Created, Source::Calls) => tr!("{count} call" | "{count} calls", count),
