@@ -5,6 +5,7 @@ use serde::Serialize;
 
 use crate::comparison::Scope;
 use crate::problem::Problem;
+use crate::spec::Judge;
 use crate::trace::Trace;
 
 /// The circumstances of a search, which the live driver observes.
@@ -18,10 +19,8 @@ pub struct Conditions {
     pub background: Vec<String>,
     /// Without a `done` command, for how long the application was watched for work after a response.
     pub watched_for: Option<Span>,
-    /// Whether the verdict comes from `check`, and not from a comparison with the serial orders.
-    pub has_check: bool,
-    /// Whether it comes from `state`.
-    pub has_state: bool,
+    /// What gives the verdict.
+    pub judge: Judge,
     /// What has been compared, which is nothing if there is a `check`.
     pub scope: Scope,
     /// Whether the verdict depends on the answers of the actions.

@@ -161,11 +161,11 @@ pub(crate) fn rejection(search: &Search, conditions: &Conditions) -> Option<Text
         search.trials.iter().filter(|trial| trial.outcome == Outcome::TurnedAway && trial.plan.kind != Kind::Expiry);
     healed.find_map(|trial| {
         let trace = &trial.trace;
-        let actor = search.baseline.turned_away(trace, !conditions.has_check).into_iter().find(|actor| {
+        let actor = search.baseline.turned_away(trace, !conditions.judge.is_check()).into_iter().find(|actor| {
             let has_duplicate = trace.steps_of(*actor).any(|step| is_unexpected_duplicate(search, step));
             let has_no_reason = trial.blocked.is_none() && !was_refused(search, trace, *actor);
-            (has_duplicate && !conditions.has_state)
-                || (has_no_reason && conditions.judges_answers && !conditions.has_check)
+            (has_duplicate && !conditions.judge.is_state())
+                || (has_no_reason && conditions.judges_answers && !conditions.judge.is_check())
         })?;
         Some(tr!(
             "In trial {id}, {actor} ended with {answer}, and the result was right only after {actor} had been sent \

@@ -9,6 +9,7 @@ use crate::coverage::{Coverage, rejection};
 use crate::finding::Finding;
 use crate::plan::Kind;
 use crate::search::Search;
+use crate::spec::Judge;
 use crate::step::list_labels;
 use crate::trace::{EXCERPT_CHARS, excerpt};
 use crate::trial::{Blocked, Outcome, Trial};
@@ -39,7 +40,7 @@ pub(crate) fn warnings(
     }
     if !conditions.scope.unmatched.is_empty() {
         let entries = list_labels(&conditions.scope.unmatched, usize::MAX);
-        warnings.push(match conditions.has_check || conditions.has_state {
+        warnings.push(match conditions.judge != Judge::Outcome {
             true => tr!("`ignore` has no effect with `check` or `state`: {entries}.", entries).into(),
             false => tr!("In `ignore`, these match nothing: {entries}.", entries).into(),
         });
@@ -65,7 +66,7 @@ pub(crate) fn warnings(
 fn unusual_reading(search: &Search, conditions: &Conditions) -> Option<Text> {
     let serial = &conditions.serial_readings;
     let is_repeatable =
-        conditions.has_check && serial.iter().zip(serial.iter().skip(2)).all(|(first, again)| first == again);
+        conditions.judge.is_check() && serial.iter().zip(serial.iter().skip(2)).all(|(first, again)| first == again);
     let mut passed =
         search.trials.iter().filter(|trial| trial.outcome == Outcome::Passed && trial.plan.kind == Kind::Pause);
     passed.find_map(|trial| {
@@ -127,7 +128,7 @@ fn doubt(search: &Search, conditions: &Conditions) -> Option<Text> {
              under `ignore`.",
             names = list_labels(&conditions.scope.blurred, UNTESTED_SAMPLE)
         ))
-    } else if !conditions.has_check && conditions.scope.compared.is_empty() {
+    } else if !conditions.judge.is_check() && conditions.scope.compared.is_empty() {
         Some(tr!("Nothing was compared, because `ignore` lists all that the requests change."))
     } else if !baseline.has_writes(&search.locks) {
         Some(tr!("Check that the requests succeed, and that `proxy` lists the service with their data."))
@@ -223,7 +224,7 @@ pub(crate) fn blind_spots(conditions: &Conditions) -> Vec<Text> {
         "Memory that is shared inside one process, races of three or more requests, and SQLite, files or services \
          that are not proxied."
     )];
-    if !conditions.has_check && !conditions.has_state {
+    if conditions.judge == Judge::Outcome {
         spots.push(tr!("Published messages, and the lengths of TTLs. Those need a `check`."));
     }
     if conditions.has_one_server {

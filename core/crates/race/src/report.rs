@@ -124,7 +124,7 @@ impl RaceReport {
             races,
             limits,
             coverage,
-            comparison: (!conditions.has_check).then(|| scope(search, conditions)),
+            comparison: (!conditions.judge.is_check()).then(|| scope(search, conditions)),
             requests: Actor::BOTH.into_iter().map(|actor| summarize_request(search, actor)).collect(),
             services: conditions.services.clone(),
             tallies: coverage::tallies(search),

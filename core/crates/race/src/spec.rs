@@ -41,9 +41,10 @@ pub struct Spec {
 }
 
 /// What gives the verdict.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Judge {
     /// The rows, keys, API calls and answers must be those of a serial order.
+    #[default]
     Outcome,
     /// Exits with 0 if the data is right.
     Check(String),
