@@ -126,7 +126,8 @@ impl State {
         let unmasked = Names::default();
         let names = self.baseline.as_ref().map_or(&unmasked, |baseline| &baseline.names);
         let label = Label { service: channel.service, verb, object: self.secrets.hide_in_name(&object), variant };
-        let named = |touch: Touch| Touch { object: self.secrets.hide_in_name(&touch.object), ..touch }.named(names);
+        let named =
+            |touch: Touch| names.mask_touch(Touch { object: self.secrets.hide_in_name(&touch.object), ..touch });
         Step {
             actor,
             is_inferred: false,

@@ -50,6 +50,7 @@ mod step;
 #[cfg(test)]
 mod test_support;
 mod timeline;
+mod touch;
 mod trace;
 mod trial;
 mod unreached;
@@ -65,7 +66,6 @@ pub use comparison::{
     SKIPPED_IDS, Scope, Stored, Table, bytes_as_text, survives_in_state,
 };
 pub use conditions::{Conditions, Protocol, SerialFailure, Service};
-pub use conflict::Touch;
 pub use coverage::{Coverage, Tally};
 pub use finding::{Finding, Place};
 pub use locks::{Hold, LockEvent, LockUse};
@@ -80,6 +80,7 @@ pub use search::{Control, Lab, Progress, Search};
 pub use secrets::Secrets;
 pub use spec::{Judge, Settings, Spec};
 pub use step::{Access, Key, KeyChange, Label, MULTI, Origin, Reply, Step, StepName};
+pub use touch::Touch;
 pub use trace::{Answer, Event, EventKind, Pause, SerialRun, Trace};
 pub use trial::{Blocked, Outcome, Trial};
 pub use unreached::Unreached;

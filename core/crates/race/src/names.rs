@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use crate::step::{Label, Step};
+use crate::touch::Touch;
 
 /// Gives an object the same name in every run. The default changes nothing.
 #[derive(Clone, Debug, Default)]
@@ -53,6 +54,11 @@ impl Names {
         // A key can contain the current minute, which two runs in a row do not reveal.
         let object_shape = shape(object);
         self.stable.iter().find(|stable| shape(stable) == object_shape).map_or(object, String::as_str).to_owned()
+    }
+
+    /// Gives `touch` the masked name of its object.
+    pub fn mask_touch(&self, touch: Touch) -> Touch {
+        Touch { name: self.mask(&touch.object), ..touch }
     }
 }
 

@@ -4,9 +4,9 @@
 
 use std::collections::BTreeSet;
 
-use crate::conflict::Touch;
 use crate::names::has_digit;
 use crate::step::Access;
+use crate::touch::Touch;
 
 /// Statements that change a connection's settings or only prepare something. No other request can observe them.
 const HOUSEKEEPING: [&str; 10] =

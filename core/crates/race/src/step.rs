@@ -6,8 +6,8 @@ use locklab_history::time::{Span, Time};
 use locklab_i18n::Text;
 
 use crate::actor::Actor;
-use crate::conflict::Touch;
 use crate::secrets::without_tokens;
+use crate::touch::Touch;
 
 /// The verb of a step that consists of several Redis commands.
 pub const MULTI: &str = "MULTI";

@@ -207,7 +207,7 @@ impl Trace {
         let mut trace = Trace { steps: Vec::new(), events: self.events.clone() };
         for step in &self.steps {
             let name = trace.next_name(step.actor, &step.label, names);
-            let touches = step.touches.iter().map(|touch| touch.clone().named(names)).collect();
+            let touches = step.touches.iter().map(|touch| names.mask_touch(touch.clone())).collect();
             trace.steps.push(Step { name, touches, ..step.clone() });
         }
         trace

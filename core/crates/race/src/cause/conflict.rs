@@ -11,9 +11,9 @@ use locklab_i18n::{Text, tr};
 
 use super::{Evidence, Fact};
 use crate::actor::Actor;
-use crate::conflict::Touch;
 use crate::secrets::without_tokens;
 use crate::step::{Access, Reply, Step};
+use crate::touch::Touch;
 use crate::trace::Trace;
 
 /// What one step did to one table or key.
