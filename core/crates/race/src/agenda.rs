@@ -6,10 +6,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::actor::Actor;
-use crate::baseline::{Baseline, Profile};
+use crate::baseline::Baseline;
 use crate::locks::{Hold, LockEvent};
 use crate::plan::{Kind, Plan, Preemption};
 use crate::preemptions::{Continuation, continuations, with_held_reply};
+use crate::profile::Profile;
 use crate::requirement::{Requirement, Wait, first_in_loop};
 use crate::step::{Access, Step};
 use crate::trial::{Blocked, Outcome, Trial};

@@ -1,7 +1,8 @@
 //! Tells a lock from a cached value or a marker: a key is a lock if it has kept a request out.
 
-use crate::baseline::{Baseline, Profile};
+use crate::baseline::Baseline;
 use crate::locks::{Hold, LockEvent};
+use crate::profile::Profile;
 use crate::step::Step;
 use crate::trace::Trace;
 

@@ -4,7 +4,6 @@ use locklab_i18n::{Text, tr};
 use serde::Serialize;
 
 use crate::actor::Actor;
-use crate::baseline::Profile;
 use crate::cause::{Cause, Evidence};
 use crate::comparison::Difference;
 use crate::conditions::{Conditions, SerialFailure};
@@ -12,6 +11,7 @@ use crate::locks::{LockEvent, LockUse};
 use crate::plan::Kind;
 use crate::preemptions::numbered_steps;
 use crate::problem::Problem;
+use crate::profile::Profile;
 use crate::search::Search;
 use crate::step::{Access, Step, StepName};
 use crate::timeline::{self, Timeline};

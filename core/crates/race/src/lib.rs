@@ -39,6 +39,7 @@ mod options;
 mod plan;
 mod preemptions;
 mod problem;
+mod profile;
 mod remarks;
 mod report;
 mod requirement;
@@ -59,7 +60,7 @@ mod words;
 
 pub use actor::{Actor, PerActor};
 pub use address::Address;
-pub use baseline::{Baseline, Profile};
+pub use baseline::Baseline;
 pub use cause::{Cause, CauseKind};
 pub use comparison::{
     ANSWERS, Call, Changes, Comparison, Contents, Counter, Difference, Entry, Experiment, Generator, Reason,
@@ -75,6 +76,7 @@ pub use noise::Noise;
 pub use options::RaceOptions;
 pub use plan::{Kind, Plan, Preemption, TrialId};
 pub use problem::Problem;
+pub use profile::Profile;
 pub use report::{RaceReport, RequestSummary, TrialSummary, Verdict};
 pub use search::{Control, Lab, Progress, Search};
 pub use secrets::Secrets;

@@ -3,9 +3,9 @@
 use locklab_i18n::{Text, tr};
 
 use crate::actor::Actor;
-use crate::baseline::Profile;
 use crate::names::shape;
 use crate::plan::Kind;
+use crate::profile::Profile;
 use crate::secrets::without_tokens;
 use crate::step::{Access, Step, StepName};
 

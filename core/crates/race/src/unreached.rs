@@ -8,8 +8,8 @@ use std::collections::BTreeSet;
 use locklab_i18n::{Text, tr};
 
 use crate::actor::{Actor, PerActor};
-use crate::baseline::Profile;
 use crate::names::shape;
+use crate::profile::Profile;
 use crate::step::{Access, Step};
 use crate::trace::{SerialRun, Trace};
 
