@@ -26,6 +26,7 @@ mod confirm;
 mod conflict;
 mod coverage;
 mod document;
+mod edges;
 mod exclusion;
 mod expiry;
 mod finding;

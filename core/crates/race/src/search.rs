@@ -238,9 +238,15 @@ impl<'a> Search<'a> {
         trial.outcome.differences().iter().filter(move |difference| !known.contains(difference.name.as_str()))
     }
 
+    /// Returns whether `trial` has failed in the way that defines `window`.
+    pub(crate) fn fails_like(&self, trial: &Trial, window: &Window) -> bool {
+        let has = |name: &String| trial.outcome.differences().iter().any(|difference| difference.name == *name);
+        self.class(trial) == Some(window.class) && window.difference.as_ref().is_none_or(has)
+    }
+
     /// Returns whether `trial` has failed within a window, and in no new way.
     fn is_known(&self, trial: &Trial) -> bool {
-        let is_within = |window: &Window| window.contains(&trial.plan) && window.includes(self, trial);
+        let is_within = |window: &Window| window.contains(&trial.plan) && self.fails_like(trial, window);
         self.windows.iter().any(is_within) && self.new_differences(trial).next().is_none()
     }
 
