@@ -1,4 +1,6 @@
-//! `locklab list`: prints the catalog.
+//! `locklab list`: prints the catalog. A terminal gets a screenful, and a pipe gets every entry on a line of its own.
+
+use std::io::IsTerminal;
 
 use clap::Args;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
@@ -12,6 +14,9 @@ use crate::error::{CliError, Exit};
 use crate::input::options::{ExtentArg, PlainFormat};
 use crate::output::analysis::group_by_key;
 use crate::output::{Output, data, terminal};
+
+/// A width in columns at which no entry wraps.
+const UNWRAPPED_WIDTH: usize = 10_000;
 
 /// Arguments of `locklab list`.
 #[derive(Debug, Args)]
@@ -30,7 +35,10 @@ pub struct ListArgs {
 pub fn list(args: &ListArgs, language: Language) -> Result<Exit, CliError> {
     let topics = if args.topic.is_some() { args.topic.as_slice() } else { &Topic::ALL };
     Output::stdout().finish(&match args.format {
-        PlainFormat::Text => terminal::render(&document(topics, args.verbose.extent()), language),
+        PlainFormat::Text if std::io::stdout().is_terminal() => {
+            terminal::render(&document(topics, args.verbose.extent()), language)
+        }
+        PlainFormat::Text => document(topics, Extent::Full).terminal(language, UNWRAPPED_WIDTH),
         PlainFormat::Json => {
             data::json(&topics.iter().map(|topic| (topic.name(), json!(topic.entries()))).collect::<Value>())
         }
@@ -101,4 +109,19 @@ fn index(doc: &mut Document, topics: &[Topic]) {
 /// Returns the number of `names`, and the first of them.
 fn sample(names: &[&str]) -> [Inline; 2] {
     [Tone::Muted.text(names.len().to_string()), terminal::first_names(names.iter().copied()).into()]
+}
+
+#[cfg(test)]
+mod tests {
+    use locklab_core::view::document::SCREEN_LINES;
+
+    use super::*;
+
+    #[test]
+    fn every_list_fits_on_a_terminal() {
+        for topics in Topic::ALL.chunks(1).chain([&Topic::ALL[..]]) {
+            let text = document(topics, Extent::Screen).terminal(Language::English, 100);
+            assert!(text.lines().count() <= SCREEN_LINES, "{text}");
+        }
+    }
 }

@@ -24,6 +24,17 @@ fn every_entry_has_a_summary_in_both_languages() {
 }
 
 #[test]
+fn a_pipe_gets_every_entry_on_a_line_of_its_own() {
+    let lists: Value = serde_json::from_str(&locklab(&["list", "--format", "json"]).stdout).unwrap();
+    for (topic, language) in [("scenarios", "en"), ("locks", "en"), ("locks", "zh")] {
+        let output = locklab_with(&["list", topic, "--lang", language], &[], b"").stdout;
+        let rows = output.lines().skip(1).filter_map(|line| line.split_whitespace().next());
+        let names = lists[topic].as_array().unwrap().iter().map(|entry| entry["name"].as_str().unwrap());
+        assert_eq!(rows.collect::<Vec<_>>(), names.collect::<Vec<_>>(), "{topic}, {language}");
+    }
+}
+
+#[test]
 fn list_filters_by_topic() {
     let result = locklab(&["list", "properties"]);
     assert_eq!(result.code, Some(0));

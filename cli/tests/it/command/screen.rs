@@ -102,16 +102,8 @@ fn a_short_timeline_keeps_the_command_behind_each_violation() {
 }
 
 #[test]
-fn listings_and_descriptions_fit() {
-    for command in [
-        "list",
-        "list scenarios",
-        "list locks",
-        "list findings",
-        "explain token-lua",
-        "explain redisson",
-        "explain redlock/split-vote",
-    ] {
+fn descriptions_fit() {
+    for command in ["explain token-lua", "explain redisson", "explain redlock/split-vote"] {
         last_line(command);
     }
 }
