@@ -7,6 +7,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use locklab_checker::Property;
 use locklab_history::time::Time;
 
 use super::{BarKind, Element, MarkKind, Point, Prominence, Scene};
@@ -22,7 +23,8 @@ pub enum AxisMode {
 }
 
 impl AxisMode {
-    /// Returns the linear scale, unless it would draw a fault on top of an earlier or later start or end of a lease.
+    /// Returns the linear scale, unless it would draw a fault on top of an earlier or later start or end of a lease, or
+    /// draw the critical section of a concurrent holder as a sliver.
     pub fn suited_to(scene: &Scene) -> AxisMode {
         let leases = scene.bars.iter().filter(|bar| bar.kind == BarKind::Lease);
         let changes: BTreeSet<Time> = leases.flat_map(|bar| [bar.from.time, bar.until.time]).collect();
@@ -33,7 +35,13 @@ impl AxisMode {
             near.any(|change| change.0.abs_diff(at.0) > 1_000)
         };
         let mut faults = scene.marks.iter().filter(|mark| mark.kind == MarkKind::Fault);
-        if faults.any(|fault| is_crowded(fault.at.time)) { AxisMode::Adaptive } else { AxisMode::Linear }
+        let overlaps = scene.highlights.iter().filter(|violation| violation.property == Property::MutualExclusion);
+        let entries: BTreeSet<Time> = overlaps.map(|overlap| overlap.from).collect();
+        let has_sliver = scene.bars.iter().any(|bar| {
+            let length = bar.until.time.since(bar.from.time).0;
+            bar.kind == BarKind::Section && entries.contains(&bar.from.time) && length < resolution
+        });
+        if has_sliver || faults.any(|fault| is_crowded(fault.at.time)) { AxisMode::Adaptive } else { AxisMode::Linear }
     }
 }
 

@@ -146,9 +146,16 @@ impl<'s> Focus<'s> {
     }
 
     /// Returns whether a bar or a message in focus is still too short to see at `now`, and goes on.
+    ///
+    /// The critical section of a client whose request is in focus counts too.
     fn begins_interval(&self, now: Time, growth: Span) -> bool {
-        self.elements.iter().any(|element| {
-            let interval = match *element {
+        let sections = (0..).map(Element::Bar).zip(&self.scene.bars).filter(|(_, bar)| {
+            bar.kind == BarKind::Section
+                && bar.from < self.end()
+                && self.exchanges().any(|exchange| exchange.client == bar.lane)
+        });
+        self.elements.iter().copied().chain(sections.map(|(element, _)| element)).any(|element| {
+            let interval = match element {
                 Element::Bar(index) => {
                     let bar = &self.scene.bars[index as usize];
                     bar.from.time..bar.until.time
