@@ -11,8 +11,8 @@ use super::Picture;
 /// The events that a sentence names, written as `at B.wrote A.wrote` or `at A.entered before A.wrote`.
 ///
 /// A name is one of those in a scenario's `events`, or a machine with `waiting`, `sent`, `checked-clock`, `expired`,
-/// `down`, `promoted`, `delayed`, `partitioned` or `clock-jumped`. It means the first such event; `A.sent#2` means the
-/// second.
+/// `down`, `promoted`, `demoted`, `delayed`, `partitioned` or `clock-jumped`. It means the first such event; `A.sent#2`
+/// means the second.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cue {
     /// The events to highlight; at least one. The run stops after the last.
@@ -71,6 +71,7 @@ fn subject_and_verb(event: &EventKind, leases: &LeaseIndex) -> Option<(Machine, 
         }
         EventKind::Fault(FaultEvent::Down { node }) => (Machine::Node(*node), "down"),
         EventKind::Fault(FaultEvent::Promoted { node }) => (Machine::Node(*node), "promoted"),
+        EventKind::Fault(FaultEvent::Demoted { node, .. }) => (Machine::Node(*node), "demoted"),
         EventKind::Fault(FaultEvent::Partitioned { from, .. }) => (*from, "partitioned"),
         EventKind::Fault(FaultEvent::ClockJumped { machine, .. }) => (*machine, "clock-jumped"),
         EventKind::Fault(

@@ -4,7 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use locklab_checker::Property;
 use locklab_explain::names;
-use locklab_history::{ClientEvent, EventKind, FaultEvent, Guard, LockEvent, Mode, Operation, Phase, ResourceKind};
+use locklab_history::{
+    ClientEvent, EventKind, FaultEvent, Guard, LockEvent, Machine, Mode, Operation, Phase, ResourceKind,
+};
 use locklab_i18n::{Text, tr};
 
 use super::build::Builder;
@@ -93,7 +95,9 @@ impl Builder<'_> {
         let mut is_essential = mark.prominence == Prominence::High;
         let label = match (&self.history.events[mark.at.event as usize].kind, mark.kind) {
             (EventKind::Fault(fault), kind) => {
-                is_essential = kind != MarkKind::Recovery && !self.is_setup(mark, fault);
+                // The end of a fault's bar shows its recovery, but a demotion ends no bar.
+                let is_demotion = matches!(fault, FaultEvent::Demoted { .. });
+                is_essential = (kind != MarkKind::Recovery || is_demotion) && !self.is_setup(mark, fault);
                 let label = label_on_machine(fault, &mark.label);
                 if label.is_some() {
                     outline.moved.insert(element, self.lane(lane_owner(fault.machines().0)));
@@ -137,6 +141,9 @@ impl Builder<'_> {
             FaultEvent::Partitioned { from, to, .. } => {
                 let name = names::machine(self.header, *from);
                 Some(tr!("{name} cut off from {peer}", name, peer = names::machine(self.header, *to)))
+            }
+            FaultEvent::Demoted { node, .. } => {
+                Some(tr!("{name} becomes a replica", name = names::machine(self.header, Machine::Node(*node))))
             }
             FaultEvent::Operator { command, .. } => {
                 Some(tr!("an operator runs {command}", command = CommandKind::new(self.header, command, None).label()))

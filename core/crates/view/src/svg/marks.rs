@@ -62,8 +62,8 @@ impl Renderer<'_> {
 
     fn mark(&mut self, element: Element, mark: &Mark, label: &str) {
         // The end of its bar shows the end of a fault, which leaves the one row of labels to its start.
-        if self.options.spacing == Spacing::Compact && mark.kind == MarkKind::Recovery && !self.focus.contains(element)
-        {
+        let is_crowded = self.options.spacing == Spacing::Compact && !self.is_simple();
+        if is_crowded && mark.kind == MarkKind::Recovery && !self.focus.contains(element) {
             return;
         }
         // In a dense timeline, the bar already shows the entry and exit.
