@@ -9,7 +9,7 @@ use locklab_core::view::svg::{
 };
 use locklab_core::view::{Axis, AxisMode, Diagram, Element, Point, Scene};
 
-use super::{Comparison, Cursor, LoadedRun, Run, State, TRACK_LENGTH, View, Viewport};
+use super::{Comparison, Cursor, LoadedRun, Run, SlideKind, State, TRACK_LENGTH, View, Viewport};
 
 /// A timeline is enlarged only while this many pixels remain for its layout.
 const MIN_ENLARGED_WIDTH: u32 = 700;
@@ -84,6 +84,8 @@ impl State {
             mentioned: slides.flat_map(|slide| slide.focus.iter().copied()).collect(),
             present: self.hides_future().then_some(Point { time: self.cursor.at, event: events as u32 }),
             focus: if index == 0 { self.focus().to_vec() } else { Vec::new() },
+            // Anything that has happened may be needed to answer a question.
+            dims_past: self.presentation.as_ref().is_none_or(|shown| shown.slide().kind != SlideKind::Question),
             ..layout.options[index].clone()
         }
     }

@@ -5,7 +5,7 @@ use locklab_history::Phase;
 use locklab_i18n::Text;
 
 use super::{Detail, Renderer};
-use crate::{Element, ExchangeTarget, Focus, Highlight, LaneId, LaneOwner, Scene};
+use crate::{Element, ExchangeTarget, Focus, Highlight, LaneId, LaneOwner, MarkKind, Scene};
 
 /// How much a shape or a label stands out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -81,11 +81,14 @@ impl<'s> Renderer<'s> {
     fn is_shown_as_grant(&self, element: Element, focus: &Focus) -> bool {
         let Element::Exchange(index) = element else { return false };
         let command = &self.scene.exchanges[index as usize];
-        let mut grants = self.scene.outline.grants.keys().filter(|grant| focus.contains(**grant));
-        command.target == ExchangeTarget::Service(Phase::Acquire)
-            && grants.any(|grant| {
-                matches!(grant, Element::Mark(entry) if self.scene.marks[*entry as usize].lane == command.client)
-            })
+        if command.target != ExchangeTarget::Service(Phase::Acquire) {
+            return false;
+        }
+        let marks = (0..).map(Element::Mark).zip(&self.scene.marks);
+        let later = marks.filter(|(_, mark)| mark.lane == command.client && mark.at > command.sent);
+        // The command of an attempt that failed led to no grant, even if the client got one later.
+        let mut attempt = later.take_while(|(_, mark)| mark.kind != MarkKind::Failed(Some(Phase::Acquire)));
+        attempt.any(|(entry, _)| focus.contains(entry) && self.scene.outline.grants.contains_key(&entry))
     }
 
     /// Returns the label of an element at this level of detail. `full` is its own.
@@ -97,7 +100,7 @@ impl<'s> Renderer<'s> {
     pub(super) fn emphasize(&mut self, is_in_focus: bool, is_over: bool) {
         self.emphasis = if is_in_focus {
             Emphasis::Focus
-        } else if is_over && !self.focus.is_empty() && self.options.present.is_some() {
+        } else if is_over && self.options.dims_past && !self.focus.is_empty() && self.options.present.is_some() {
             Emphasis::Past
         } else {
             Emphasis::Normal

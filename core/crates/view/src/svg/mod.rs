@@ -101,8 +101,10 @@ pub struct Options {
     pub min_left: i64,
     /// How much of the run to draw.
     pub detail: Detail,
-    /// The indices of the events that the picture is about. With `present`, the rest of the past is dimmed.
+    /// The indices of the events that the picture is about.
     pub focus: Vec<u32>,
+    /// Whether to dim the rest of the past, if there is a `focus` and a `present`.
+    pub dims_past: bool,
     /// The indices of the events that earlier pictures were about. The simple level keeps their requests.
     pub mentioned: Vec<u32>,
 }
@@ -130,6 +132,7 @@ impl Default for Options {
             min_left: 0,
             detail: Detail::Full,
             focus: Vec::new(),
+            dims_past: true,
             mentioned: Vec::new(),
         }
     }
