@@ -19,6 +19,8 @@ pub use picture::Picture;
 pub struct Lesson {
     /// The title.
     pub title: String,
+    /// What the lesson teaches, in one sentence. It is the block quote under the title.
+    pub summary: String,
     /// The narration of the first run up to the question.
     pub lead_up: Vec<Narration>,
     /// The question.

@@ -21,6 +21,9 @@ pub enum LessonErrorKind {
     /// The title is missing.
     #[error("expected a title: `# ...`")]
     MissingTitle,
+    /// The summary is missing.
+    #[error("expected one line under the title that says what the lesson teaches: `> ...`")]
+    MissingSummary,
     /// A heading is missing or in the wrong place.
     #[error("expected the heading \"## {0}\"")]
     MissingHeading(&'static str),
@@ -67,6 +70,9 @@ impl Lesson {
         let [title @ Block { tag: Tag::Heading { level: HeadingLevel::H1, .. }, .. }, body @ ..] = &blocks[..] else {
             return Err(LessonError { line: 1, kind: LessonErrorKind::MissingTitle });
         };
+        let [summary @ Block { tag: Tag::BlockQuote(_), .. }, body @ ..] = body else {
+            return Err(LessonError { line: title.line, kind: LessonErrorKind::MissingSummary });
+        };
         let mut rest = body;
         let [introduction, question, answers, reveal, variation, key_points] = headings(language).map(|heading| {
             let end = rest.iter().position(|block| matches!(block.tag, Tag::Heading { level: HeadingLevel::H2, .. }));
@@ -80,6 +86,7 @@ impl Lesson {
         let (introduction, question, answers) = (introduction?, question?, answers?.answers()?);
         Ok(Lesson {
             title: title.content().to_owned(),
+            summary: summary.content().to_owned(),
             lead_up: introduction.narration()?,
             question: prose(question.blocks),
             question_cue: question.cue()?,
@@ -100,7 +107,7 @@ struct Block<'t> {
 }
 
 impl Block<'_> {
-    /// Returns the source of a heading or list item without its marker.
+    /// Returns the source of a heading, a list item or a one-line quote without its marker.
     fn content(&self) -> &str {
         self.source.split_once(' ').map_or("", |(_, content)| content.trim())
     }

@@ -28,7 +28,7 @@ pub fn list(language: Language) -> Html {
                         <a class="card" href={format!("#lessons/{}", chapter.stem)}>
                             <span class="number" aria-hidden="true">{ number }</span>
                             <strong>{ &chapter.lesson(language).title }</strong>
-                            <span class="muted">{ inline(&chapter.lesson(language).question) }</span>
+                            <span class="muted">{ inline(&chapter.lesson(language).summary) }</span>
                         </a>
                     </li>
                 }) }
