@@ -23,9 +23,13 @@ pub fn stops(length: TourLength, current: Option<&str>, language: Language) -> H
 
 /// Renders how long the tour takes, with a link to its other length. That stays at the stop `stem` if it has it.
 pub fn lengths(current: TourLength, stem: &str, language: Language) -> Html {
+    let link = |length: TourLength| match length.has_stop(stem) {
+        true => format!("#{}/{stem}", length.slug()),
+        false => format!("#{}", length.slug()),
+    };
     html! {
         for length in TourLength::ALL {
-            <a class="tour-length" href={(length != current).then(|| format!("#{}/{stem}", length.slug()))}>
+            <a class="tour-length" href={(length != current).then(|| link(length))}>
                 { length.label().in_language(language).to_owned() }
             </a>
         }

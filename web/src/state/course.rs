@@ -126,6 +126,11 @@ impl TourLength {
         }
     }
 
+    /// Returns whether it has a stop with this stem.
+    pub fn has_stop(self, stem: &str) -> bool {
+        self.stops().iter().any(|stop| stop.stem == stem)
+    }
+
     /// Returns the time to allow for it. A test checks this against its words and slides.
     pub fn minutes(self) -> u32 {
         match self {

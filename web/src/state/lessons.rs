@@ -156,11 +156,11 @@ impl State {
         self.navigate_to_lessons(path, true)
     }
 
-    /// Opens the route `lessons/{path}`, or that path in the tour.
+    /// Opens the route `lessons/{path}`, or that path in the tour. A lesson that is not a stop opens outside the tour.
     pub(super) fn navigate_to_lessons(mut self, path: &str, is_tour: bool) -> State {
         let (stem, rest) = path.split_once('/').unwrap_or((path, ""));
-        let stops = self.lessons.tour_length.stops();
-        let stem = if is_tour && !stops.iter().any(|stop| stop.stem == stem) { stops[0].stem } else { stem };
+        let stem = if is_tour && stem.is_empty() { self.lessons.tour_length.stops()[0].stem } else { stem };
+        let is_tour = is_tour && self.lessons.tour_length.has_stop(stem);
         let (chapter, notes) = (Chapter::find(stem), (rest == "notes").then_some(Stage::Question));
         self.lessons = LessonsState { chapter, previous: self.lessons.chapter, is_tour, notes, ..self.lessons };
         if is_tour && stem == TABLE {

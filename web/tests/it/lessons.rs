@@ -58,6 +58,19 @@ fn a_link_restores_the_slide() {
 }
 
 #[test]
+fn a_tour_link_to_another_lesson_opens_that_lesson() {
+    let route = |link| open(link).route().unwrap();
+    assert_eq!(route("tour/05-a-lease-is-not-a-mutex/6"), "lessons/05-a-lease-is-not-a-mutex/6");
+    assert_eq!(route("tour/99-nothing/6"), "lessons");
+    assert!(render(open("tour/11-failover")).contains("href=\"#short-tour\""), "the short tour has no such stop");
+}
+
+#[test]
+fn a_card_says_what_its_lesson_teaches() {
+    assert!(render(open("lessons")).contains("Why a crashed holder blocks every other client"));
+}
+
+#[test]
 fn the_workbench_shows_all_of_a_lessons_run() {
     let lesson = question(open("tour/07-the-watchdog"));
     assert!(!lesson.loaded.is_editable());
