@@ -6,6 +6,7 @@ use locklab_core::view::{Focus, translate_code};
 use locklab_core::wire::ClientId;
 use similar::{ChangeTag, TextDiff};
 
+use super::sent_commands::SentCommands;
 use super::{LoadedRun, Run, TokenKind, tokenize_lock};
 
 /// A line of a lock definition, or a step of the application.
@@ -15,7 +16,7 @@ pub struct CodeLine {
     pub number: usize,
     /// The text in English, without a line break.
     pub source: String,
-    /// The text to display.
+    /// The text to display. In a lesson, that is the command which a line of the definition sends.
     pub tokens: Vec<(TokenKind, String)>,
     /// The indices of the clients that are at this line.
     pub clients: Vec<usize>,
@@ -72,12 +73,16 @@ impl Excerpt {
     ) -> Option<Excerpt> {
         let run = loaded.run().ok()?;
         let definition = CodeLine::definition(run, language);
-        let mut lock = used_sections(run, &definition);
+        let shown = |run: &Run, definition: &[CodeLine], events: usize, focus: &[u32]| {
+            let lines = used_sections(run, definition);
+            if loaded.is_lesson { as_sent(&lines, &SentCommands::new(run, events, focus), language) } else { lines }
+        };
+        let mut lock = shown(run, &definition, events, focus);
         if let Some(old) = previous.and_then(|previous| previous.run().ok())
             && old.history.header.definition != run.history.header.definition
             && !lock.is_empty()
         {
-            lock = compare(&used_sections(old, &CodeLine::definition(old, language)), &lock);
+            lock = compare(&shown(old, &CodeLine::definition(old, language), 0, &[]), &lock);
             lock.retain(|line| events == 0 || line.change != ChangeTag::Delete);
         }
 
@@ -212,6 +217,26 @@ fn used_sections(run: &Run, definition: &[CodeLine]) -> Vec<CodeLine> {
         is_release || section.iter().any(|line| executed.contains(&line.number))
     });
     used.flatten().cloned().collect()
+}
+
+/// Displays each line as the command that it sends, and leaves out the lines and sections that have none.
+fn as_sent(lines: &[CodeLine], commands: &SentCommands<'_>, language: Language) -> Vec<CodeLine> {
+    let display = |line: &CodeLine, text: String| CodeLine::new(line.number, &line.source, &tokenize_lock(&text));
+    let mut shown = Vec::new();
+    for (heading, body) in sections(lines).filter_map(<[CodeLine]>::split_first) {
+        let sent = body.iter().filter_map(|line| {
+            let command = commands.of_line(line.number, &line.source, language)?;
+            Some(display(line, format!("  {command}\n")))
+        });
+        let sent: Vec<CodeLine> = sent.collect();
+        if !sent.is_empty() {
+            // Only the name of the section, without the interval in `renew every {ttl}/3:`.
+            let name = heading.source.split([' ', ':']).next().unwrap_or_default();
+            shown.push(display(heading, format!("{name}:\n")));
+            shown.extend(sent);
+        }
+    }
+    shown
 }
 
 /// Returns the line, followed by the script that it calls if that `is_open`.

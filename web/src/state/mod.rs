@@ -23,6 +23,7 @@ mod projector;
 mod review;
 mod run;
 mod search;
+mod sent_commands;
 mod slides;
 mod source;
 mod undo;

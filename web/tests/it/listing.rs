@@ -15,6 +15,26 @@ fn changes(route: &str) -> Vec<String> {
     lines.map(|line| format!("{}{}", line.change, line.source.trim())).collect()
 }
 
+/// Returns the lines of the lock as the slide displays them.
+fn displayed(route: &str) -> Vec<String> {
+    let lock = open(route).excerpt().unwrap().lock;
+    let lines = lock.iter().map(|line| line.tokens.iter().map(|(_, token)| token.as_str()).collect::<String>());
+    lines.map(|line| line.trim().to_owned()).collect()
+}
+
+#[test]
+fn a_lesson_shows_commands_instead_of_the_definition_language() {
+    assert_eq!(displayed("lessons/07-the-watchdog")[..2], ["acquire:", "SET lock A-1 NX PX 6000"]);
+    assert_eq!(displayed("lessons/09-fencing/3")[1], "EVAL @acquire 2 lock {lock}:fence A-1 6000");
+    // A crashes before it sends the last two.
+    let setnx_and_expire = ["acquire:", "SETNX lock A-1", "EXPIRE lock 6", "release:", "DEL lock"];
+    assert_eq!(displayed("lessons/02-setnx-and-expire"), setnx_and_expire);
+    for route in COURSE.iter().flat_map(|chapter| [1, 99].map(|slide| format!("lessons/{}/{slide}", chapter.stem))) {
+        let code = displayed(&route).join("\n");
+        assert!(["->", "{key", "{token", "{ttl"].iter().all(|syntax| !code.contains(syntax)), "{route}: {code}");
+    }
+}
+
 #[test]
 fn a_slide_marks_what_differs_from_the_previous_run_or_stop() {
     assert!(changes("tour/01-setnx").is_empty());

@@ -1,0 +1,76 @@
+//! The commands that a lesson shows in place of the lines of a lock definition, such as `SET lock A-1 NX PX 6000`.
+
+use locklab_core::explain::names;
+use locklab_core::history::{EventKind, History};
+use locklab_core::i18n::Language;
+use locklab_core::tr;
+use locklab_core::view::Focus;
+use locklab_core::wire::ClientId;
+
+use super::Run;
+
+/// The commands of a run, as seen from one slide.
+pub(super) struct SentCommands<'r> {
+    run: &'r Run,
+    /// All commands that come from a line of the definition, the most relevant to the slide first.
+    sendings: Vec<Sending>,
+}
+
+/// A command that a client sends.
+struct Sending {
+    event: usize,
+    client: ClientId,
+    line: usize,
+}
+
+impl<'r> SentCommands<'r> {
+    /// Ranks the commands for a slide that is about the events in `focus`, after the first `events` events.
+    ///
+    /// Those in focus come first, then the latest of the past, and then those that the same client sends next.
+    pub fn new(run: &'r Run, events: usize, focus: &[u32]) -> SentCommands<'r> {
+        let all = run.history.events.iter().enumerate().filter_map(|(index, event)| match &event.kind {
+            EventKind::Sent { client, location: Some(location), .. } => {
+                Some(Sending { event: index, client: *client, line: location.line.into() })
+            }
+            _ => None,
+        });
+        let (mut sendings, mut future): (Vec<_>, Vec<_>) = all.partition(|sending| sending.event < events);
+        let focus = Focus::new(&run.scene, focus);
+        sendings.reverse();
+        sendings.sort_by_key(|sending| focus.exchanges().all(|named| named.sent.event as usize != sending.event));
+        let client = sendings.first().or(future.first()).map(|sending| sending.client);
+        future.sort_by_key(|sending| Some(sending.client) != client);
+        sendings.extend(future);
+        SentCommands { run, sendings }
+    }
+
+    /// Returns the command of the line with this number and source, or `None` if the line has none to show.
+    pub fn of_line(&self, number: usize, source: &str, language: Language) -> Option<String> {
+        let Run { history, scene, .. } = self.run;
+        let Some(sending) = self.sendings.iter().find(|sending| sending.line == number) else {
+            return unsent_command(history, source);
+        };
+        let EventKind::Sent { command, location, .. } = &history.events[sending.event].kind else { return None };
+        let command = names::command(&history.header, command, *location);
+        let mut fanned = scene.exchanges.iter().filter(|exchange| exchange.fan.is_some());
+        Some(match fanned.any(|exchange| self.line_of(exchange.sent.event as usize) == Some(number)) {
+            true => format!("{command} # {}", tr!("to every node").in_language(language)),
+            false => command,
+        })
+    }
+
+    fn line_of(&self, event: usize) -> Option<usize> {
+        self.sendings.iter().find(|sending| sending.event == event).map(|sending| sending.line)
+    }
+}
+
+/// Returns a command that no client gets to, such as the `EXPIRE` after a crash, if it needs only the key and the TTL.
+fn unsent_command(history: &History, source: &str) -> Option<String> {
+    let template = source.split(" -> ").next()?.trim();
+    let mut command = template.replace("{key}", &history.header.locks.first()?.key);
+    if let Some(millis) = history.header.ttl.map(|ttl| ttl.micros() / 1_000) {
+        command = command.replace("{ttl_ms}", &millis.to_string());
+        command = command.replace("{ttl_s}", &millis.div_ceil(1_000).to_string());
+    }
+    (command.starts_with(char::is_uppercase) && !command.contains('{')).then_some(command)
+}
