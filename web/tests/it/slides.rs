@@ -3,14 +3,15 @@
 use std::collections::BTreeSet;
 
 use locklab_core::i18n::Language;
-use locklab_core::view::svg::{Detail, Hover, Options, StyleSheet, client_class, svg};
+use locklab_core::view::svg::{Detail, Hover, Options, STYLE, StyleSheet, client_class, svg};
 use locklab_core::view::{
-    AxisMode, BarKind, Diagram, Element, ExchangeTarget, Focus, LaneOwner, Point, Prominence, Scene, Tone,
+    AxisMode, Bar, BarKind, Diagram, Element, ExchangeTarget, Focus, LaneOwner, Point, Prominence, Scene, Tone,
 };
 use locklab_core::wire::ClientId;
-use locklab_web::{Action, COURSE, Position, Slide, SlideAction, SlideKind, State};
+use locklab_web::{Action, COURSE, Picture, Position, Slide, SlideAction, SlideKind, State};
 
 use crate::course::slides;
+use crate::text_of;
 
 /// A slide that narrates a moment of a run.
 struct Narrated<'s> {
@@ -119,16 +120,18 @@ impl Narrated<'_> {
             && (!has_two_holders || self.timeline(Language::English, Detail::Simple).contains("class=\"overlap\""))
     }
 
-    /// A critical section in focus is at least 2% of the axis wide, unless it is that short.
+    /// A critical section that is in focus, or has a request in focus, is at least 2% of the axis wide.
     fn has_no_sliver(&self) -> bool {
         let focus = Focus::new(self.scene, &self.slide.focus);
         let least = self.scene.end.0 / 50;
         let bars = (0..).map(Element::Bar).zip(&self.scene.bars);
-        let mut sections = bars.filter(|(id, bar)| bar.kind == BarKind::Section && focus.contains(*id));
+        let has_request = |bar: &Bar| {
+            focus.exchanges().any(|request| request.client == bar.lane && (bar.from..bar.until).contains(&request.sent))
+        };
+        let mut sections =
+            bars.filter(|(id, bar)| bar.kind == BarKind::Section && (focus.contains(*id) || has_request(bar)));
         AxisMode::suited_to(self.scene) == AxisMode::Adaptive
-            || sections.all(|(_, bar)| {
-                self.present.time.since(bar.from.time).0 >= least || bar.until.time.since(bar.from.time).0 < least
-            })
+            || sections.all(|(_, bar)| self.present.time.min(bar.until.time).since(bar.from.time).0 >= least)
     }
 }
 
@@ -177,4 +180,46 @@ fn every_slide_shows_what_its_sentence_says() {
         }
     }
     assert!(failures.is_empty(), "{failures:#?}");
+}
+
+fn presented(route: &str) -> State {
+    State::new(Language::English).apply(Action::Navigate(route.to_owned())).apply(Action::Project(Picture::Timeline))
+}
+
+#[test]
+fn a_question_dims_nothing() {
+    let is_dimmed = |route| presented(route).export_picture(None).contains(" past\"");
+    assert!(is_dimmed("tour/09-fencing/6"));
+    assert!(!is_dimmed("tour/09-fencing/7"));
+}
+
+#[test]
+fn a_presented_verdict_shows_the_demotion_or_the_refusal_that_it_names() {
+    for (slide, label) in [(7, "redis becomes a replica"), (11, "NOREPLICAS")] {
+        let text = text_of(&presented(&format!("lessons/19-sentinel-and-cluster/{slide}")).export_picture(None));
+        assert!(text.contains(label), "{slide}: {text}");
+    }
+}
+
+/// Returns the relative luminance of a color such as `5d6675`, as WCAG 2 defines it.
+fn luminance(color: &str) -> f64 {
+    let channel = |start: usize| {
+        let value = f64::from(u8::from_str_radix(&color[start..start + 2], 16).expect("a hex color")) / 255.0;
+        if value <= 0.04045 { value / 12.92 } else { ((value + 0.055) / 1.055).powf(2.4) }
+    };
+    0.2126 * channel(0) + 0.7152 * channel(2) + 0.0722 * channel(4)
+}
+
+#[test]
+fn every_label_color_has_a_contrast_of_4_5_to_1_in_each_theme() {
+    let themes = |name: &str| STYLE.split(&format!("--{name}: #")).skip(1).map(luminance).collect::<Vec<_>>();
+    let clients = ["client-0", "client-1", "client-2", "client-3", "client-4", "client-5"];
+    // A dimmed label is `soft`.
+    for name in ["ink", "soft", "fault", "broken"].into_iter().chain(clients) {
+        assert_eq!(themes(name).len(), themes("lane").len(), "{name}");
+        for (text, lane) in themes(name).into_iter().zip(themes("lane")) {
+            let contrast = (text.max(lane) + 0.05) / (text.min(lane) + 0.05);
+            assert!(contrast >= 4.5, "{name}: {contrast}");
+        }
+    }
 }
